@@ -20,7 +20,7 @@ export const big: Row = {
   how:
     'One replica creates znodes of 100 bytes with paths of 15 characters, 100 at a time, restarts from its log, writes a snapshot, restarts from that, and sends all to an observer with an empty folder. ' +
     'Apache ZooKeeper starts on the same files, in turns. Times are from the fork of a process until it serves; CPU: the processor time of all its threads till then. The longest turn is that of the ' +
-    'event loop, in processor time. It is measured in a run of its own, because that keeps the processor busy.',
+    'event loop, in processor time. It is measured in a run of its own.',
   run: async ({ folder, quick, znodes = quick ? 100_000 : 1_000_000 }) => {
     const bench = new BigTree(await mkdtemp(join(folder, 'zab-bench-big-')), await loopbackServers(2), znodes);
     try {

@@ -1,4 +1,4 @@
-import { type EnsembleNode, type Session, ZabError } from 'zab-ensemble';
+import { type CreateMode, type EnsembleNode, type Session, ZabError } from 'zab-ensemble';
 import { connected } from '../../examples/support/sessions.ts';
 import { Histogram } from './stats.ts';
 
@@ -161,20 +161,33 @@ export class SteadyWriter {
   }
 }
 
-/** Creates `znodes` znodes of 100 bytes under one parent, `lanes` at a time. */
-export async function fill(node: EnsembleNode, parent: string, znodes: number, lanes?: number): Promise<void> {
+export interface FillOptions {
+  /** How many are being created at a time. */
+  readonly lanes?: number;
+  /** Bytes of data. */
+  readonly size?: number;
+  readonly mode?: CreateMode;
+}
+
+/** Creates `znodes` znodes under one parent. */
+export async function fill(node: EnsembleNode, parent: string, znodes: number, options?: FillOptions): Promise<void> {
   const session = await node.openSession({ timeout: 30_000 });
-  await fillBy(session, parent, znodes, lanes);
+  await fillBy(session, parent, znodes, options);
   await session.close();
 }
 
 /** The same in a session of any sort. */
-export async function fillBy(session: Session, parent: string, znodes: number, lanes = 1000): Promise<void> {
+export async function fillBy(
+  session: Session,
+  parent: string,
+  znodes: number,
+  { lanes = 1000, size = 100, mode }: FillOptions = {},
+): Promise<void> {
   await session.create(parent);
-  const data = new Uint8Array(100).fill(120);
+  const data = new Uint8Array(size).fill(120);
   let next = 0;
   const lane = async (): Promise<void> => {
-    while (next < znodes) await session.create(fillPath(parent, next++), data);
+    while (next < znodes) await session.create(fillPath(parent, next++), data, { mode });
   };
   await Promise.all(Array.from({ length: lanes }, lane));
 }

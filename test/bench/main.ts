@@ -10,6 +10,7 @@ import { join } from './join.ts';
 import { measuring } from './measuring.ts';
 import { commits, heap, reads } from './memory.ts';
 import { observer } from './observer.ts';
+import { pauses } from './pauses.ts';
 import { port } from './port.ts';
 import { recipes } from './recipes.ts';
 import { exceeded, line, type Row, type Settings } from './report.ts';
@@ -17,7 +18,23 @@ import { single } from './single.ts';
 import { tls } from './tls.ts';
 import { writes } from './writes.ts';
 
-const ROWS: readonly Row[] = [writes, single, blocked, port, tls, commits, reads, heap, failover, join, big, observer, recipes, measuring];
+const ROWS: readonly Row[] = [
+  writes,
+  single,
+  blocked,
+  port,
+  tls,
+  commits,
+  reads,
+  heap,
+  failover,
+  join,
+  big,
+  pauses,
+  observer,
+  recipes,
+  measuring,
+];
 
 const USAGE = `npm run bench -- [--quick] [--only NAME] [--znodes NUMBER] [--dir FOLDER] [--against FOLDER]
 

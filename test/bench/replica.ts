@@ -2,7 +2,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { answerCalls } from '../../examples/support/processes.ts';
 import { ReplicaProcess } from '../../examples/support/replica.ts';
 import { liveBytes } from './live-memory.ts';
-import { fill, Load, type LoadOptions, type LoadResult, prepareZnodes, SteadyWriter } from './load.ts';
+import { type FillOptions, fill, Load, type LoadOptions, type LoadResult, prepareZnodes, SteadyWriter } from './load.ts';
 import { type Contention, contend } from './recipes/contend.ts';
 import { TurnMeter } from './turns.ts';
 
@@ -30,8 +30,8 @@ const handlers = {
     return load.run(options);
   },
 
-  fill: ({ parent, znodes, lanes }: { parent: string; znodes: number; lanes?: number }): Promise<void> =>
-    fill(replica.node, parent, znodes, lanes),
+  fill: ({ parent, znodes, ...options }: { parent: string; znodes: number } & FillOptions): Promise<void> =>
+    fill(replica.node, parent, znodes, options),
 
   startWriter: async ({ outstanding, pausePerWrite }: { outstanding: number; pausePerWrite: number }): Promise<void> => {
     writer = new SteadyWriter(await replica.node.openSession({ timeout: 30_000 }));
