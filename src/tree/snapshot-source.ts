@@ -4,6 +4,9 @@ import { ZXID_NONE } from '../model/zxid.ts';
 import { AVERSION, CTIME, CVERSION, CZXID, longAt, MTIME, MZXID, numberAt, OWNER, PZXID, sharedLong, VERSION } from './row.ts';
 import { ACL_KEY, type Walk, type ZnodeTable } from './znode-table.ts';
 
+/** A slice ends when its paths and data are this long, because a znode may have a megabyte. */
+const SLICE_BYTES = 0x20000;
+
 /** A walk over the table in slices, while transactions go on. */
 export class TreeSnapshot implements SnapshotSource {
   readonly #walk: Walk;
@@ -19,10 +22,12 @@ export class TreeSnapshot implements SnapshotSource {
 
   next(limit: number): readonly ZnodeRecord[] {
     const out: ZnodeRecord[] = [];
-    while (out.length < limit) {
+    for (let bytes = 0; out.length < limit && bytes < SLICE_BYTES; ) {
       const slot = this.table.step(this.#walk);
       if (slot === 0) break;
-      out.push(recordOf(this.table, slot));
+      const znode = recordOf(this.table, slot);
+      bytes += znode.path.length + (znode.data === null ? 0 : znode.data.length);
+      out.push(znode);
     }
     return out;
   }

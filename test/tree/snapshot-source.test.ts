@@ -1,0 +1,12 @@
+import { expect, test } from 'vitest';
+import { create, dump, Rig, reload, text } from './support.ts';
+
+test('a slice of a snapshot ends with a large znode, however many were asked for', () => {
+  const rig = new Rig();
+  for (let i = 0; i < 5; i++) rig.run(create(`/${i}`, { data: text('x'.repeat(200_000)) }));
+  const source = rig.tree.openSnapshot();
+  const paths = (): string[] => source.next(500).map(({ path }) => path);
+  expect([paths(), paths()]).toEqual([['', '/4'], ['/3']]);
+  source.close();
+  expect(dump(reload(rig.tree))).toEqual(dump(rig.tree));
+});
