@@ -1,13 +1,24 @@
 import type Long from 'long';
 import { LongMap } from '../util/long-map.ts';
 import { longAt, OWNER, OwnerKind, ownerKind } from './row.ts';
+import { SlotSet } from './slot-set.ts';
 import type { ZnodeTable } from './znode-table.ts';
 
 /** Which znodes (by slot) belong to a session, are containers or have a TTL. */
 export class Owners {
   readonly #ephemerals = new LongMap<Set<number>>();
-  readonly containers = new Set<number>();
-  readonly ttls = new Set<number>();
+  readonly #containers = new SlotSet();
+  readonly #ttls = new SlotSet();
+
+  /** A copy, for checks. */
+  get containers(): Set<number> {
+    return new Set(this.#containers);
+  }
+
+  /** A copy, for checks. */
+  get ttls(): Set<number> {
+    return new Set(this.#ttls);
+  }
 
   /** Number of sessions that own znodes. */
   get sessionCount(): number {
@@ -25,8 +36,8 @@ export class Owners {
 
   /** The containers and the znodes with a TTL. It goes on while they change. */
   *disposable(): Generator<number, void> {
-    yield* this.containers;
-    yield* this.ttls;
+    yield* this.#containers;
+    yield* this.#ttls;
   }
 
   add(table: ZnodeTable, slot: number): void {
@@ -40,10 +51,10 @@ export class Owners {
         break;
       }
       case OwnerKind.container:
-        this.containers.add(slot);
+        this.#containers.add(slot);
         break;
       case OwnerKind.ttl:
-        this.ttls.add(slot);
+        this.#ttls.add(slot);
         break;
     }
   }
@@ -58,10 +69,10 @@ export class Owners {
         break;
       }
       case OwnerKind.container:
-        this.containers.delete(slot);
+        this.#containers.delete(slot);
         break;
       case OwnerKind.ttl:
-        this.ttls.delete(slot);
+        this.#ttls.delete(slot);
         break;
     }
   }

@@ -4,7 +4,7 @@ import { Op } from '../../src/model/codes.ts';
 import type { Txn, TxnBody } from '../../src/model/records.ts';
 import { makeZxid } from '../../src/model/zxid.ts';
 import { checkTree, compareTrees } from '../../src/testing/checks/compare.ts';
-import { CTIME, VERSION } from '../../src/tree/row.ts';
+import { CTIME, OWNER, VERSION } from '../../src/tree/row.ts';
 import { ZnodeTree } from '../../src/tree/tree.ts';
 import { ACL_KEY, CRC } from '../../src/tree/znode-table.ts';
 import { octetsFromText } from '../../src/util/bytes.ts';
@@ -240,7 +240,10 @@ describe('compareTrees', () => {
     expect(checkTree(spoilt((tree) => tree.sum.add(1)))).toMatch(/^digest/);
     const unlisted = spoilt((tree) => tree.owners.remove(tree.table, tree.table.find('/e')));
     expect(checkTree(unlisted)).toMatch(/^\/e: missing/);
-    const stale = spoilt((tree) => tree.owners.containers.add(tree.table.find('/p')));
+    const stale = spoilt((tree) => {
+      word('/e', OWNER, 0)(tree);
+      word('/e', OWNER + 1, 0)(tree);
+    });
     expect(checkTree(stale)).toMatch(/^owned znodes/);
   });
 });

@@ -113,13 +113,14 @@ const showAcl = ({ perms, scheme, id }: Acl): string => `${perms}:${scheme}:${id
 export function checkTree(tree: ZnodeTree): string | null {
   const { table, owners } = tree;
   const top = table.find('');
-  let listed = owners.containers.size + owners.ttls.size;
+  const { containers, ttls } = owners;
+  let listed = containers.size + ttls.size;
   for (const slots of owners.sets()) listed += slots.size;
   let owned = 0;
   let count = 0;
   for (let slot = top; slot !== 0; slot = table.following(slot, top)) {
     count++;
-    const list = ownerList(tree, slot);
+    const list = ownerList(tree, slot, containers, ttls);
     if (list === null) continue;
     owned++;
     if (list?.has(slot) !== true) return `${outer(table.path(slot))}: missing among what its owner has`;
@@ -131,15 +132,20 @@ export function checkTree(tree: ZnodeTree): string | null {
 }
 
 /** The list that must hold an owned znode, or null for one without an owner. */
-function ownerList({ table, owners }: ZnodeTree, slot: number): ReadonlySet<number> | undefined | null {
+function ownerList(
+  { table, owners }: ZnodeTree,
+  slot: number,
+  containers: ReadonlySet<number>,
+  ttls: ReadonlySet<number>,
+): ReadonlySet<number> | undefined | null {
   const words = table.words(slot);
   switch (ownerKind(words[OWNER], words[OWNER + 1])) {
     case OwnerKind.session:
       return owners.of(longAt(words, OWNER));
     case OwnerKind.container:
-      return owners.containers;
+      return containers;
     case OwnerKind.ttl:
-      return owners.ttls;
+      return ttls;
     default:
       return null;
   }
