@@ -3,6 +3,12 @@ import type { Done } from '../seams/storage.ts';
 import type { LogEntry } from '../zab/entry.ts';
 import { Cancelled, type Running, run, type Steps, step } from './steps.ts';
 
+/**
+ * After so many entries the log takes the next ones in a later turn. Tens of thousands may have waited
+ * for the installation of a snapshot.
+ */
+const TURN_ENTRIES = 250;
+
 /** Writes the transaction log: takes the entries of `append` calls. */
 export interface Log {
   /** Nothing is being written and nothing waits. */
@@ -83,6 +89,7 @@ export class Calls {
   #jobsEnded: (() => void) | null = null;
   #ended: Error | null = null;
   #logStopped = false;
+  #isPumpPlanned = false;
   #onQuiet: (() => void)[] = [];
 
   /** `failsStore` gets each error of a queued call and returns whether it ends the store. */
@@ -125,13 +132,26 @@ export class Calls {
 
   /** Starts the next calls if they may run. */
   pump(): void {
+    let taken = 0;
     while (this.#queue.length > 0 && this.#current === null && this.#ended === null) {
       const call = this.#queue[0];
       if (!this.#mayStart(call)) return;
+      if (taken >= TURN_ENTRIES) return this.#pumpLater();
       this.#queue.shift();
-      if ('entries' in call) this.#append(call);
-      else this.#start(call);
+      if ('entries' in call) {
+        taken += call.entries.length;
+        this.#append(call);
+      } else this.#start(call);
     }
+  }
+
+  #pumpLater(): void {
+    if (this.#isPumpPlanned) return;
+    this.#isPumpPlanned = true;
+    this.#clock.defer(() => {
+      this.#isPumpPlanned = false;
+      this.pump();
+    });
   }
 
   #mayStart(call: AppendCall | QueuedCall<unknown>): boolean {

@@ -2,6 +2,8 @@ import { expect, it } from 'vitest';
 import { systemClock } from '../../src/node/system-clock.ts';
 import { Calls, type Log } from '../../src/storage/calls.ts';
 import { type Steps, step } from '../../src/storage/steps.ts';
+import { sampleEntries } from '../../src/testing/conformance/storage-kit.ts';
+import type { LogEntry } from '../../src/zab/entry.ts';
 
 const clock = systemClock();
 const log: Log = {
@@ -71,4 +73,22 @@ it('only an accepted epoch is written beside a configuration', async () => {
   });
   await all;
   expect(seen).toEqual(['config begins', 'accepted epoch', 'config is kept', 'append', 'current epoch']);
+});
+
+it('gives the log what has waited a part in each turn, in order', async () => {
+  const taken: LogEntry[] = [];
+  const append = (entries: readonly LogEntry[]): null => {
+    taken.push(...entries);
+    return null;
+  };
+  const busy = { ...log, full: true, append };
+  const calls = new Calls(clock, busy, () => false);
+  calls.isRecovered = true;
+  const entries = sampleEntries(1, 1, 1000);
+  for (const entry of entries) calls.append([entry], () => {});
+  busy.full = false;
+  calls.pump();
+  expect(taken).toHaveLength(250);
+  await expect.poll(() => taken.length).toBe(1000);
+  expect(taken).toEqual(entries);
 });
