@@ -16,6 +16,7 @@ import { TreeLoader } from '../tree/tree-loader.ts';
 import { asError } from '../util/assert.ts';
 import type { Octets } from '../util/bytes.ts';
 import { Fifo } from '../util/fifo.ts';
+import { Inbox } from '../util/inbox.ts';
 import { QuorumDecoder } from '../wire/quorum.ts';
 import { decodeTxn } from '../wire/txn.ts';
 import type { ConfigServer } from '../zab/ensemble-config.ts';
@@ -76,9 +77,12 @@ export class RemoteReplica implements Engine {
 
   start(done: (error: Error | null) => void): void {
     this.#link = this.#parts.open();
+    const inbox = new Inbox(this.#options.clock);
     this.#link.listen(
-      (message) => this.#guarded(message),
-      (error) => this.#ended(error),
+      // Packets outside a time of serving bring a tree, or what the replica had missed. Node would
+      // deliver a thousand of them in one turn.
+      (message) => inbox.add(() => this.#guarded(message), message.kind === 'packets' && message.generation === 0),
+      (error) => inbox.add(() => this.#ended(error), false),
     );
     this.#link.post({ kind: 'start' });
     this.#options.clock.defer(() => done(null));

@@ -6,6 +6,7 @@ import type { Clock } from '../seams/clock.ts';
 import type { Role } from '../session/api.ts';
 import { CONFIG_PATH } from '../tree/paths.ts';
 import { JuteWriter } from '../wire/jute.ts';
+import { encodeQuorumMessage } from '../wire/quorum.ts';
 import { encodeTxn } from '../wire/txn.ts';
 import { LogEntry } from '../zab/entry.ts';
 import { Packet, type QuorumMessage } from '../zab/messages.ts';
@@ -13,7 +14,9 @@ import type { ToApplication } from './link.ts';
 import { PacketOutput } from './packet-output.ts';
 
 /** Znodes of a snapshot that are sent in one turn: about a millisecond of work. */
-const SLICE = 500;
+const SLICE = 250;
+/** The transactions behind a snapshot are sent in pieces of about so many bytes. */
+const PIECE_BYTES = 0x8000;
 /** A snapshot waits while the application has not read more bytes than this. */
 const HIGH_WATER = 1 << 20;
 
@@ -45,8 +48,8 @@ export class StateFeed {
   #snapshotEnd = 0;
   #tree: 'missing' | 'streaming' | 'shown' = 'missing';
   #snapshot: SnapshotSource | null = null;
-  /** Transactions since the snapshot has begun. */
-  #later: LogEntry[] = [];
+  /** The packets of the transactions since the snapshot has begun. */
+  #later: JuteWriter[] = [];
   #laterBytes = 0;
   /** Goes on with the snapshot when the application has read more. */
   #isHeldUp = false;
@@ -60,10 +63,12 @@ export class StateFeed {
     this.#clock = clock;
     this.#maxUnread = maxUnread;
     this.#control = control;
-    this.#packets = new PacketOutput((bytes) => {
-      this.#sentBytes += bytes.length;
-      post({ kind: 'packets', bytes, generation: this.generation });
-    });
+    this.#packets = new PacketOutput((bytes) => this.#send(bytes));
+  }
+
+  #send(bytes: Uint8Array): void {
+    this.#sentBytes += bytes.length;
+    this.#post({ kind: 'packets', bytes, generation: this.generation });
   }
 
   /** Bytes for the application since the beginning, with those that are not sent yet. */
@@ -160,10 +165,11 @@ export class StateFeed {
     const writer = this.#writer;
     writer.reset();
     encodeTxn(writer, txn);
+    const inform: QuorumMessage = { type: Packet.INFORM, entry: new LogEntry(zxid, writer.view()) };
     if (this.#tree === 'shown') {
-      this.#packets.add({ type: Packet.INFORM, entry: new LogEntry(zxid, writer.view()) });
+      this.#packets.add(inform);
     } else {
-      this.#later.push(new LogEntry(zxid, writer.copy()));
+      encodeQuorumMessage(this.#laterPiece(), inform);
       this.#laterBytes += writer.pos;
     }
     // A snapshot waits by itself for an application that is slow.
@@ -171,6 +177,14 @@ export class StateFeed {
     if (waiting <= this.#maxUnread) return;
     this.#dropTree();
     this.#update();
+  }
+
+  #laterPiece(): JuteWriter {
+    const last = this.#later.at(-1);
+    if (last !== undefined && last.pos < PIECE_BYTES) return last;
+    const piece = new JuteWriter(PIECE_BYTES + 4096);
+    this.#later.push(piece);
+    return piece;
   }
 
   /** The application's tree is not that of the replica any more. */
@@ -212,7 +226,8 @@ export class StateFeed {
     snapshot.close();
     this.#snapshot = null;
     this.#packets.add({ type: Packet.SNAPSHOT_END });
-    for (const entry of this.#later) this.#packets.add({ type: Packet.INFORM, entry });
+    this.#packets.flush();
+    for (const piece of this.#later) this.#send(piece.view());
     this.#later = [];
     this.#laterBytes = 0;
     this.#snapshotEnd = this.allBytes;

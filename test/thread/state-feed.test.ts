@@ -2,6 +2,8 @@ import { expect, test } from 'vitest';
 import type { Txn } from '../../src/model/records.ts';
 import type { ReplicaHooks } from '../../src/replica/hooks.ts';
 import type { Clock } from '../../src/seams/clock.ts';
+import type { ReplicaLink, ToApplication } from '../../src/thread/link.ts';
+import { RemoteReplica } from '../../src/thread/remote-replica.ts';
 import { StateFeed } from '../../src/thread/state-feed.ts';
 import { ZnodeTree } from '../../src/tree/tree.ts';
 import { text, write } from '../testing/story.ts';
@@ -27,4 +29,36 @@ test('what an application may leave unread is counted from the end of its copy o
   expect(feed.generation).toBe(1);
   hooks.applied(setRoot(3, 500), 0);
   expect(feed.generation).toBe(0);
+});
+
+test('a tree and the transactions behind it reach the application in pieces, one in each of its turns', () => {
+  const deferred: (() => void)[] = [];
+  const clock = { now: () => 0, defer: (fn: () => void) => void deferred.push(fn) } as Partial<Clock> as Clock;
+  const ignored = new Proxy({}, { get: () => () => {} }) as ReplicaHooks;
+  const tree = new ZnodeTree();
+  const sent: ToApplication[] = [];
+  const hooks = new StateFeed(
+    (message) => void sent.push(message),
+    clock,
+    1 << 26,
+    () => ({ tree }) as never,
+  ).hooks(ignored);
+  hooks.servingChanged(true);
+  for (let counter = 1; counter <= 500; counter++) hooks.applied(setRoot(counter, 1000), null);
+  while (deferred.length > 0) deferred.shift()!();
+
+  let read = 0;
+  const link: ReplicaLink = {
+    listen: (received) => sent.forEach(received),
+    post: (message) => void (read += message.kind === 'read' ? message.bytes : 0),
+    close: () => {},
+  };
+  const remote = new RemoteReplica({ clock } as never, ignored, { open: () => link });
+  remote.start(() => {});
+  while (deferred.length > 0) {
+    deferred.shift()!();
+    expect(read).toBeLessThan(40_000);
+    read = 0;
+  }
+  expect([remote.serving, remote.tree.lastZxid.low]).toEqual([true, 500]);
 });
