@@ -1,9 +1,11 @@
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import type { ByteSocket, SocketHandler } from '../seams/sockets.ts';
 import type { QuorumLink, QuorumLinkHandler } from '../seams/transport.ts';
+import { allocBytes } from '../util/bytes.ts';
+import { Inbox } from '../util/inbox.ts';
 import { JuteWriter } from '../wire/jute.ts';
 import { encodeQuorumMessage, QuorumDecoder } from '../wire/quorum.ts';
-import type { QuorumMessage } from '../zab/messages.ts';
+import { Packet, type QuorumMessage } from '../zab/messages.ts';
 import { NO_ANSWER, QuorumLogin, type QuorumLogins } from './quorum-login.ts';
 
 /**
@@ -13,12 +15,17 @@ import { NO_ANSWER, QuorumLogin, type QuorumLogins } from './quorum-login.ts';
 const OUT_BYTES = 64 * 1024;
 const OUT_LIMIT = 1024 * 1024;
 /**
- * After so many bytes the rest waits for the next turn of the event loop. When a snapshot comes,
- * that is a few ms of work, and there can be megabytes to read at once.
+ * After so many bytes the rest waits for the next turn of the event loop. That is a few ms of work,
+ * and there can be megabytes to read at once.
  */
 const TURN_BYTES = 128 * 1024;
 /** Smaller chunks do not count, because not much can follow them in the same turn. */
 const FULL_CHUNK = 16 * 1024;
+/**
+ * What a synchronisation reads in one turn. Its code often runs for the first time in a process, and
+ * is many times slower then.
+ */
+const PIECE_BYTES = 16 * 1024;
 
 export interface TcpQuorumLinkOptions {
   readonly clock: Clock;
@@ -67,6 +74,9 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   #flushDue = false;
   /** What has come in this turn in full chunks, bytes. */
   #turnBytes = 0;
+  /** The pieces of a chunk while a learner synchronises; null afterwards, and at the leader. */
+  #pieces: Inbox | null;
+  #isUpToDate = false;
   #closed = false;
   #connectTimer: TimerHandle | null = null;
 
@@ -78,6 +88,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
     this.#gone = options.gone;
     this.remote = options.remote;
     this.#decoder = new QuorumDecoder(options.side, options.maxPacket);
+    this.#pieces = options.side === 'learner' ? new Inbox(options.clock) : null;
     this.#connected = options.side === 'leader';
     if (!this.#connected) this.#connectTimer = this.#clock.setTimer(options.connectTimeout, this.#tooLate);
   }
@@ -192,7 +203,25 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   data(chunk: Uint8Array): void {
     if (this.#closed) return;
     if (this.#login !== null) return this.#login.data(chunk);
+    if (this.#pieces !== null && chunk.length >= PIECE_BYTES) return this.#readInPieces(chunk, this.#pieces);
     if (chunk.length >= FULL_CHUNK) this.#count(chunk.length);
+    this.#read(chunk);
+  }
+
+  #readInPieces(chunk: Uint8Array, pieces: Inbox): void {
+    const bytes = allocBytes(chunk.length);
+    bytes.set(chunk);
+    this.#socket.pause();
+    for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
+      pieces.add(() => {
+        this.#read(bytes.subarray(at, at + PIECE_BYTES));
+        if (at + PIECE_BYTES >= bytes.length) this.#socket.resume();
+      }, true);
+    }
+  }
+
+  #read(chunk: Uint8Array): void {
+    if (this.#closed) return;
     const batch = this.#batch;
     let bad: Error | null = null;
     try {
@@ -202,10 +231,19 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
       bad = error as Error;
     }
     if (batch.length > 0) {
+      if (this.#pieces !== null) this.#followSynchronisation(batch);
       this.#handler?.messages(batch);
       batch.length = 0;
     }
     if (bad !== null) this.fail(`bad input: ${bad.message}`);
+  }
+
+  /** It ends with the first transaction after UPTODATE. Before that come the COMMITs that were held back. */
+  #followSynchronisation(batch: readonly QuorumMessage[]): void {
+    for (const message of batch) {
+      if (message.type === Packet.UPTODATE) this.#isUpToDate = true;
+      else if (this.#isUpToDate && 'entry' in message) this.#pieces = null;
+    }
   }
 
   #count(bytes: number): void {

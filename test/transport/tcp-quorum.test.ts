@@ -5,7 +5,7 @@ import { sampleEntries } from '../../src/testing/conformance/storage-kit.ts';
 import { TcpQuorumLink } from '../../src/transport/tcp-quorum.ts';
 import { JuteWriter } from '../../src/wire/jute.ts';
 import { encodeQuorumMessage } from '../../src/wire/quorum.ts';
-import { Packet } from '../../src/zab/messages.ts';
+import { Packet, type QuorumMessage } from '../../src/zab/messages.ts';
 
 const CHUNK = 64 * 1024;
 
@@ -16,8 +16,19 @@ function feed(link: TcpQuorumLink, socket: { isPaused: boolean }, bytes: Uint8Ar
   return bytes.subarray(at);
 }
 
-test('takes megabytes that have come at once in several turns', async () => {
-  const clock = systemClock();
+function encoded(messages: readonly QuorumMessage[]): Uint8Array {
+  const w = new JuteWriter();
+  for (const message of messages) encodeQuorumMessage(w, message);
+  return w.copy();
+}
+
+const entries = sampleEntries(1, 1, 1000, '', 1000);
+const proposals = entries.map((entry): QuorumMessage => ({ type: Packet.PROPOSAL, entry }));
+const upToDate: QuorumMessage = { type: Packet.UPTODATE, zxid: entries[0].zxid };
+
+/** A learner's link that has got `before`. */
+function learnerLink(before: readonly QuorumMessage[]) {
+  const clock = { ...systemClock(), now: () => 0 };
   const socket = {
     isPaused: false,
     pause: () => void (socket.isPaused = true),
@@ -27,14 +38,34 @@ test('takes megabytes that have come at once in several turns', async () => {
   const options = { clock, remote: '', maxPacket: 1 << 20, logins: null, connectTimeout: 1000, dialled, released, gone };
   const link = new TcpQuorumLink({ side: 'learner', ...options });
   link.carry(socket as unknown as ByteSocket);
-  let received = 0;
-  link.attach({ messages: (batch) => void (received += batch.length), drained: () => {}, closed: () => {} });
+  const received: QuorumMessage[] = [];
+  link.attach({ messages: (batch) => void received.push(...batch), drained: () => {}, closed: () => {} });
   link.opened();
+  link.data(encoded(before));
+  received.length = 0;
+  return { clock, socket, link, received, released };
+}
 
-  const w = new JuteWriter();
-  const entries = sampleEntries(1, 1, 1000, '', 1000);
-  for (const entry of entries) encodeQuorumMessage(w, { type: Packet.PROPOSAL, entry });
-  let left = w.copy();
+test.each([
+  ['a synchronisation', [], proposals],
+  ['the COMMITs that waited for UPTODATE', [upToDate], entries.flatMap(({ zxid }) => Array(10).fill({ type: Packet.COMMIT, zxid }))],
+])('reads %s in small pieces, in order, though the socket uses its chunk again', async (_what, before, messages) => {
+  const { clock, socket, link, received } = learnerLink(before);
+  let left = encoded(messages);
+  while (received.length < messages.length) {
+    const [count, bytes] = [received.length, left];
+    left = feed(link, socket, bytes);
+    bytes.fill(0, 0, bytes.length - left.length);
+    await new Promise<void>((resolve) => clock.defer(resolve));
+    expect(encoded(received.slice(count)).length).toBeLessThan(20_000);
+  }
+  expect(Buffer.compare(encoded(received), encoded(messages))).toBe(0);
+  expect(socket.isPaused).toBe(false);
+});
+
+test('takes megabytes that have come at once in several turns', async () => {
+  const { clock, socket, link, received, released } = learnerLink([upToDate, proposals[0]]);
+  let left = encoded(proposals);
   for (let turn = 0; left.length > 0; turn++) {
     expect(turn).toBeLessThan(20);
     const before = left.length;
@@ -43,6 +74,6 @@ test('takes megabytes that have come at once in several turns', async () => {
     await new Promise<void>((resolve) => clock.defer(resolve));
     expect(socket.isPaused).toBe(false);
   }
-  expect(received).toBe(entries.length);
+  expect(received).toHaveLength(entries.length);
   expect(released).not.toHaveBeenCalled();
 });
