@@ -89,6 +89,8 @@ export const SYSTEM_PROPERTIES: ReadonlyMap<string, Setting> = new Map<string, S
       superDigest(value, draft, warn);
     },
   ],
+  // ZooKeeper has no earlyCommit, and ignores the key.
+  ['earlyCommit', flag(sets('earlyCommit'))],
   // Accepted without a warning, because it makes no visible difference.
   ['preAllocSize', () => {}],
   // Errors: the file relies on a feature that does not exist here.

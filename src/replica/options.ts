@@ -74,6 +74,7 @@ export interface ResolvedOptions {
   readonly maxLearnerBacklog: number;
   readonly fsyncWarningThreshold: number;
   readonly snapshotConcurrency: number;
+  readonly earlyCommit: boolean;
   readonly skipAcl: boolean;
   readonly auth: ResolvedAuth;
   /** Null: there is no audit log. */
@@ -259,6 +260,7 @@ function resolveRules(options: PortableNodeOptions) {
   if (election !== 'fast' && election !== 'basic') throw badOption('election', "must be 'fast' or 'basic'", election);
   return {
     election,
+    earlyCommit: flag('earlyCommit', options.earlyCommit ?? false),
     skipAcl: flag('skipAcl', options.skipAcl ?? false),
     extendedTypes: flag('extendedTypes', options.extendedTypes ?? true),
     enforceQuota: flag('enforceQuota', options.enforceQuota ?? false),

@@ -15,6 +15,7 @@ export function zabConfigOf(options: ResolvedOptions, ensemble: EnsembleConfig):
     tickTime: options.tickTime,
     initTime: options.initTime,
     syncTime: options.syncTime,
+    earlyCommit: options.earlyCommit,
     finalizeWait: options.finalizeWait,
     ensemble,
   };

@@ -114,6 +114,12 @@ export interface PortableNodeOptions {
   readonly fsyncWarningThreshold?: number;
   /** Learners that receive a snapshot at the same time. @default 2 */
   readonly snapshotConcurrency?: number;
+  /**
+   * As a follower whose disk makes a quorum with the leader's, commit what both have without waiting
+   * for COMMIT. A write here takes one round trip to the leader instead of two, and may be answered
+   * before the leader's tree shows it. @default false
+   */
+  readonly earlyCommit?: boolean;
   /** `user:base64(sha1(user:password))` of the identity that passes every ACL (see `digestId`). */
   readonly superDigest?: string;
   /** @default false */

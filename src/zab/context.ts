@@ -51,6 +51,7 @@ export interface ZabConfig {
   readonly tickTime: number;
   readonly initTime: number;
   readonly syncTime: number;
+  readonly earlyCommit: boolean;
   readonly finalizeWait: number;
   readonly ensemble: EnsembleConfig;
 }

@@ -122,7 +122,7 @@ export abstract class Learner {
       serverId: config.id,
       protocolVersion: PROTOCOL_VERSION,
       configVersion: config.ensemble.version,
-      takesLeaderAcks: this.introduction === Packet.FOLLOWERINFO,
+      takesLeaderAcks: config.earlyCommit && this.introduction === Packet.FOLLOWERINFO,
     });
   }
 
@@ -424,8 +424,8 @@ export abstract class Learner {
 
 /**
  * A learner with a vote. It acknowledges each proposal when it is durable and applies it at COMMIT,
- * or earlier: when both this server and the leader have it on disk and the leader has said that this
- * is a quorum. That saves a write of this server's clients the way to the leader and back.
+ * or with `earlyCommit` when both this server and the leader have it on disk and the leader has said
+ * that this is a quorum. That saves a write of this server's clients the way to the leader and back.
  */
 export class Follower extends Learner {
   override readonly kind = 'following';

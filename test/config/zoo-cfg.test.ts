@@ -261,6 +261,7 @@ describe('settings that are taken', () => {
     ['4lw.commands.whitelist=*', { fourLetterWords: ['*'] }],
     ['4lw.commands.whitelist=stat, ruok,conf,', { fourLetterWords: ['stat', 'ruok', 'conf'] }],
     ['4lw.commands.whitelist=', { fourLetterWords: [] }],
+    ['earlyCommit=true', { earlyCommit: true }],
     ['readonlymode.enabled=true', { readOnlyMode: true }],
     ['skipACL=yes', { skipAcl: true }],
     ['skipACL=no', { skipAcl: false }],

@@ -51,6 +51,7 @@ test('defaults are filled in', () => {
     maxOutstanding: 100_000,
     maxLearnerBacklog: 268_435_456,
     snapshotConcurrency: 2,
+    earlyCommit: false,
     fsyncWarningThreshold: 1000,
     auth: {
       superDigest: null,

@@ -50,7 +50,7 @@ async function fuzzy(seed: number, before: (s: Saving) => Promise<void>, during:
   forget();
   const written = seen.count('2 did snapshotWritten');
   await during(saving);
-  await level(sim, 1, 2, 3);
+  await level(sim, 3, 2);
   expect(seen.count('2 did snapshotWritten'), 'the snapshot was over too early').toBe(written);
   await sim.until(() => seen.count('2 did snapshotWritten') > written);
   sim.crash(2, { power: true, remains: 'nothing' });

@@ -1,4 +1,4 @@
-import { formatZxid, maxZxid } from '../../src/model/zxid.ts';
+import { formatZxid } from '../../src/model/zxid.ts';
 import type { Session } from '../../src/session/api.ts';
 import { type RecoveredDisk, recoverFrom } from '../../src/testing/explore/disk-check.ts';
 import { packetName } from '../../src/testing/probes/describe.ts';
@@ -36,12 +36,11 @@ export function begin(session: Session, path: string): void {
   session.create(path, path).catch(() => {});
 }
 
-/** Waits until all servers named have what any of them shows, in memory and on disk. */
-export async function level(sim: Simulation, ...ids: number[]): Promise<void> {
-  await sim.until(() => {
-    const last = ids.map((id) => sim.treeOf(id).lastZxid).reduce(maxZxid);
-    return ids.every((id) => sim.treeOf(id).lastZxid.equals(last) && sim.durable.of(id).equals(last));
-  });
+/** Waits until all servers named have what the first one shows, in memory and on disk. */
+export async function level(sim: Simulation, first: number, ...others: number[]): Promise<void> {
+  const { lastZxid } = sim.treeOf(first);
+  const isThere = (id: number): boolean => sim.treeOf(id).lastZxid.equals(lastZxid) && sim.durable.of(id).equals(lastZxid);
+  await sim.until(() => [first, ...others].every(isThere));
 }
 
 const namesIn = (tree: ZnodeTree): string[] => (tree.getChildren('/') ?? []).filter((name) => name !== 'zookeeper').sort();

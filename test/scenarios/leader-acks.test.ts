@@ -3,11 +3,12 @@ import { finale } from '../../src/testing/explore/finale.ts';
 import { begin, bring, bringLedBy3, isPacket, names, namesOnDisk, stage } from './kit.ts';
 
 test.each([
-  [3, 1],
-  [5, 2],
-])('a write at a follower of %i servers takes %i round trips between them', async (servers, trips) => {
+  [3, true, 1],
+  [3, undefined, 2],
+  [5, true, 2],
+])('a write at a follower of %i servers with earlyCommit %s takes %i round trips between them', async (servers, earlyCommit, trips) => {
   const way = 10;
-  const { sim } = stage({ seed: 1, servers, latency: [way, way], diskLatency: [0, 0] });
+  const { sim } = stage({ seed: 1, servers, latency: [way, way], diskLatency: [0, 0], ensemble: { earlyCommit } });
   await bring(sim, ...sim.servers);
   const session = await sim.openSession(sim.servers.find((id) => id !== sim.leader)!);
   await sim.settled();
@@ -17,7 +18,7 @@ test.each([
 });
 
 test('a follower keeps what it has committed before the leader, though its ACK is lost and another server leads next', async () => {
-  const { sim, seen } = stage({ seed: 2 });
+  const { sim, seen } = stage({ seed: 2, ensemble: { earlyCommit: true } });
   await bringLedBy3(sim);
   const session = await sim.openSession(1);
   await sim.settled();

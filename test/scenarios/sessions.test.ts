@@ -37,7 +37,7 @@ async function openingAt1(sim: Simulation): Promise<{ opening: Promise<Session>;
   await bringLedBy3(sim);
   expect(sim.leader).toBe(3);
   const held = new Held();
-  sim.filterSends((_from, to, message, send) => (to === 1 && isPacket(message, 'COMMIT', 'ACK') ? held.keep(send) : true));
+  sim.filterSends((_from, to, message, send) => (to === 1 && isPacket(message, 'COMMIT') ? held.keep(send) : true));
   const opening = sim.node(1).openSession({ timeout: TIMEOUT });
   opening.catch(() => {});
   await sim.until(() => sim.treeOf(2).sessions.size === 1);
@@ -139,7 +139,7 @@ test('ZOOKEEPER-3471: a session that nobody wants any more when its creation com
   const { sim, seen } = stage({ seed: 34710 });
   await bringLedBy3(sim);
   const held = new Held();
-  sim.filterSends((_from, to, message, send) => (to === 1 && isPacket(message, 'COMMIT', 'ACK') ? held.keep(send) : true));
+  sim.filterSends((_from, to, message, send) => (to === 1 && isPacket(message, 'COMMIT') ? held.keep(send) : true));
   const giveUp = new AbortController();
   const opening = outcomeOf(sim.node(1).openSession({ timeout: 10 * TIMEOUT, signal: giveUp.signal }));
   await sim.until(() => sim.treeOf(3).sessions.size === 1);

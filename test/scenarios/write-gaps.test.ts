@@ -83,7 +83,7 @@ test.each([2, 3])('seed %i: less than 10 ms while three servers are replaced, an
     leaders.add(sim.leader);
   };
   for (const id of [1, 2, 3]) {
-    expect(await writer.gapOf(() => join(id + 3)), `server ${id + 3} joins`).toBeLessThan(4);
+    expect(await writer.gapOf(() => join(id + 3)), `server ${id + 3} joins`).toBeLessThan(3);
     expect(await writer.gapOf(() => leave(id)), `server ${id} leaves`).toBeLessThan(10);
   }
   for (const id of [4, 5]) expect(await writer.gapOf(() => leave(id)), `server ${id} leaves`).toBeLessThan(10);

@@ -26,7 +26,8 @@ export const changesMembers = (seed: number): boolean => isChanging(drawRare(see
 /** A leader that alone has clients finds servers whose memory of the log is as short as can be. */
 function drawEnsemble(seed: number): SimulationOptions {
   const drawn = drawOptions(seed);
-  const options = { ...drawn, ...drawFolders(seed, drawn), ...drawThreads(seed) };
+  const ensemble = { ...drawn.ensemble, earlyCommit: new Chance(seed, 'early commit').chance(0.5) };
+  const options = { ...drawn, ensemble, ...drawFolders(seed, drawn), ...drawThreads(seed) };
   if (changesMembers(seed)) return { ...options, ensemble: { ...options.ensemble, reconfigEnabled: true } };
   return isLonely(drawRare(seed)) ? { ...options, ensemble: { ...options.ensemble, commitLogCount: 1 } } : options;
 }

@@ -75,9 +75,8 @@ test('until looks after every event, and rejects when it takes too long or throw
   const sim = await started(5);
   const session = await sim.openSession(1);
   const written = session.create('/a');
-  const shows = (id: number): boolean => sim.treeOf(id).exists('/a') !== undefined;
-  await sim.until(() => sim.servers.some(shows));
-  expect(sim.servers.every(shows)).toBe(false);
+  await sim.until(() => sim.treeOf(sim.leader!).exists('/a') !== undefined);
+  expect(sim.treeOf(followerOf(sim)).exists('/a')).toBeUndefined();
   await written;
   await expect(sim.until(() => sim.now < 0, 100)).rejects.toThrow('not within 100 simulated ms: () => sim.now < 0');
   const thrown = sim.until(() => {

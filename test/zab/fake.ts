@@ -134,6 +134,7 @@ export class FakeContext implements ZabContext {
       tickTime: 100,
       initTime: 1000,
       syncTime: 500,
+      earlyCommit: true,
       finalizeWait: 20,
       ensemble,
     };
