@@ -38,7 +38,7 @@ export class Persistence {
           done(error);
         });
       case 'installSnapshot':
-        state.adoptSnapshot(op.entries);
+        state.adoptSnapshot();
         return storage.installSnapshot(state.openSnapshot(), done);
       case 'truncate':
         if (!op.reload) return storage.truncate(op.zxid, done);

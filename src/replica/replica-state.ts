@@ -194,12 +194,16 @@ export class ReplicaState implements StateMachine {
     return ended && this.#received !== null;
   }
 
-  /** Takes the last received snapshot, with `entries` applied to it, as the new state. */
-  adoptSnapshot(entries: readonly LogEntry[]): void {
+  advanceSnapshot(entry: LogEntry): void {
+    assert(this.#received !== null, 'no snapshot was received');
+    this.#received.apply(txnOf(entry), false);
+  }
+
+  /** Takes the last received snapshot as the new state. */
+  adoptSnapshot(): void {
     assert(this.#received !== null, 'no snapshot was received');
     this.incoming = this.#received;
     this.#received = null;
-    for (const entry of entries) this.incoming.apply(txnOf(entry), false);
   }
 
   /**

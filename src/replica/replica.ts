@@ -14,10 +14,12 @@ import { type Action, Outbox } from '../zab/outbox.ts';
 import { Peer } from '../zab/peer.ts';
 import { DurableSends } from './durable-sends.ts';
 import type { ReplicaControl, ReplicaHooks, ReplicaReport } from './hooks.ts';
+import { LinkPacer, type Slicing, usualSlicing } from './link-pacer.ts';
 import { type LinkOwner, LinkPort } from './link-port.ts';
 import { LoneWrites } from './lone-writes.ts';
 import { Measures } from './measures.ts';
 import type { ResolvedOptions } from './options.ts';
+import { PackedEntries } from './packed-entries.ts';
 import { Persistence } from './persistence.ts';
 import { ProtocolTime } from './protocol-time.ts';
 import { ReplicaState } from './replica-state.ts';
@@ -47,6 +49,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   readonly #history: History;
   readonly #state: ReplicaState;
   readonly #peer: Peer;
+  readonly #pacer: LinkPacer;
   readonly #streams: SnapshotStreams;
   readonly #schedule: SnapshotSchedule;
   readonly #persistence: Persistence;
@@ -71,7 +74,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   #serving = false;
   readonly #counts = { committed: 0, elections: 0, snapshotsSent: 0, linksClosed: 0 };
 
-  constructor(options: ResolvedOptions, hooks: ReplicaHooks) {
+  constructor(options: ResolvedOptions, hooks: ReplicaHooks, slicing: Slicing = usualSlicing(options.clock)) {
     this.#options = options;
     this.#hooks = hooks;
     this.#history = new History(options.commitLogCount);
@@ -87,14 +90,15 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       comparesTrees: () => hooks.comparesTrees(),
     });
     this.#peer = new Peer(
-      zabConfigOf(options, ensemble),
+      zabConfigOf(options, ensemble, slicing.bytes),
       this.#history,
       this.#out,
       this.#state,
       options.election,
       options.random.below(0x7fffffff),
     );
-    this.#streams = new SnapshotStreams(options.snapshotConcurrency, options.clock, this);
+    this.#pacer = new LinkPacer(slicing);
+    this.#streams = new SnapshotStreams(options.snapshotConcurrency, this.#pacer, this);
     this.#schedule = new SnapshotSchedule(options, () => this.#state.openSnapshot());
     this.#persistence = new Persistence(options, this.#history, this.#state, this.#measures, this.#durable);
   }
@@ -218,7 +222,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     this.#step((peer) => peer.stop());
     this.#stopped = true;
     this.#restore?.end(new ZabError('NODE_STOPPED', 'NODE_STOPPED: the node stopped during the restore', 'unknown'));
-    this.#streams.cancelAll();
+    for (const link of this.#links) this.#forget(link);
     this.#state.stopLeading();
     this.#time.stop();
     const released = () => {
@@ -327,12 +331,11 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   }
 
   linkDrained(link: QuorumLink): void {
-    this.#streams.drained(link);
+    this.#pacer.wake(link);
   }
 
   linkClosed(link: QuorumLink, reason: string): void {
-    this.#streams.cancel(link);
-    this.#links.delete(link);
+    this.#forget(link);
     this.#counts.linksClosed++;
     this.#step((peer) => peer.linkClosed(link, reason));
   }
@@ -497,6 +500,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
         return this.#closeLink(action.link as QuorumLink, action.reason, action.level);
       case 'streamSnapshot':
         return this.#streams.start(action.link as QuorumLink, () => this.#state.openSnapshot());
+      case 'nextSlice':
+        return this.#pacer.pace(action.link as QuorumLink, () => this.#step((peer) => peer.nextSlice(action.link)));
       case 'sentDiff':
         return this.#options.metrics.diffs.add();
       case 'readLog':
@@ -533,8 +538,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
    */
   #move(): void {
     this.#peer.stop();
-    this.#streams.cancelAll();
-    this.#links.clear();
+    for (const link of this.#links) this.#forget(link);
     this.#transport.reopen((error) => (error === null ? this.#step((peer) => peer.start()) : this.#fail(error)));
   }
 
@@ -548,16 +552,21 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   }
 
   #closeLink(link: QuorumLink, reason: string, level: 'debug' | 'info' = 'info'): void {
-    this.#streams.cancel(link);
-    this.#links.delete(link);
+    this.#forget(link);
     this.#counts.linksClosed++;
     this.#log(level, `closing the connection to ${link.remote}: ${reason}`);
     link.close(reason);
   }
 
+  #forget(link: QuorumLink): void {
+    this.#links.delete(link);
+    this.#streams.cancel(link);
+    this.#pacer.wake(link);
+  }
+
   #readLog(link: QuorumLink, after: Long, upTo: Long): void {
-    const entries: LogEntry[] = [];
-    const take = (entry: LogEntry) => entries.push(entry) > 0;
+    const entries = new PackedEntries(after);
+    const take = (entry: LogEntry) => entries.add(entry);
     this.#options.storage.readLog(after, upTo, MAX_LOG_SYNC, take, (error) => {
       if (error !== null) this.#log('info', `can't read the log for ${link.remote}, so it gets a snapshot: ${error.message}`);
       this.#step((peer) => peer.logRead(link, error === null ? entries : null));

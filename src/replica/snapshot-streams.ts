@@ -1,13 +1,11 @@
 import PQueue from 'p-queue';
 import type { SnapshotSource } from '../model/records.ts';
-import type { Clock } from '../seams/clock.ts';
 import type { QuorumLink } from '../seams/transport.ts';
 import { Packet } from '../zab/messages.ts';
+import type { LinkPacer } from './link-pacer.ts';
 
 /** Znodes sent in one turn: about a millisecond of work. */
 const SLICE = 500;
-/** The stream waits while the link holds more bytes than this. */
-const HIGH_WATER = 1 << 20;
 
 /** Gets the events of snapshot streams. */
 export interface StreamHost {
@@ -23,31 +21,27 @@ export interface StreamHost {
  */
 export class SnapshotStreams {
   readonly #queue: PQueue;
-  readonly #active = new Map<QuorumLink, { wake: () => void; cancelled: boolean }>();
+  readonly #active = new Set<QuorumLink>();
 
   constructor(
     concurrency: number,
-    readonly clock: Clock,
+    readonly pacer: LinkPacer,
     readonly host: StreamHost,
   ) {
     this.#queue = new PQueue({ concurrency });
   }
 
   start(link: QuorumLink, open: () => SnapshotSource): void {
-    const state = { wake: () => {}, cancelled: false };
-    this.#active.set(link, state);
+    this.#active.add(link);
     const run = async () => {
-      if (state.cancelled) return;
+      if (!this.#active.has(link)) return;
       const source = open();
       try {
         link.send({ type: Packet.SNAPSHOT_HEAD, head: source.head });
         for (let nodes = source.next(SLICE); nodes.length > 0; nodes = source.next(SLICE)) {
           link.send({ type: Packet.SNAPSHOT_NODES, nodes });
-          await new Promise<void>((resolve) => {
-            state.wake = resolve;
-            if (link.buffered <= HIGH_WATER) this.clock.defer(resolve);
-          });
-          if (state.cancelled) return;
+          await new Promise<void>((resolve) => this.pacer.pace(link, resolve));
+          if (!this.#active.has(link)) return;
           this.host.streamProgress(link);
         }
         link.send({ type: Packet.SNAPSHOT_END });
@@ -60,21 +54,8 @@ export class SnapshotStreams {
     this.#queue.add(run).catch((error: unknown) => this.host.streamFailed(link, error));
   }
 
-  /** The link has room again. */
-  drained(link: QuorumLink): void {
-    this.#active.get(link)?.wake();
-  }
-
-  /** The link has closed, so its stream ends. */
+  /** The link has closed, so its stream ends when the pacer wakes it. */
   cancel(link: QuorumLink): void {
-    const state = this.#active.get(link);
-    if (state === undefined) return;
     this.#active.delete(link);
-    state.cancelled = true;
-    state.wake();
-  }
-
-  cancelAll(): void {
-    for (const link of [...this.#active.keys()]) this.cancel(link);
   }
 }

@@ -3,7 +3,7 @@ import type { EnsembleConfig } from '../zab/ensemble-config.ts';
 import type { ResolvedOptions } from './options.ts';
 
 /** The options that the protocol uses. */
-export function zabConfigOf(options: ResolvedOptions, ensemble: EnsembleConfig): ZabConfig {
+export function zabConfigOf(options: ResolvedOptions, ensemble: EnsembleConfig, sliceBytes: number): ZabConfig {
   return {
     id: options.id,
     get quorum() {
@@ -17,6 +17,7 @@ export function zabConfigOf(options: ResolvedOptions, ensemble: EnsembleConfig):
     syncTime: options.syncTime,
     earlyCommit: options.earlyCommit,
     finalizeWait: options.finalizeWait,
+    sliceBytes,
     ensemble,
   };
 }

@@ -1,5 +1,6 @@
 import { type Engine, LocalNode } from '../node/ensemble-node.ts';
 import type { ReplicaHooks } from '../replica/hooks.ts';
+import type { Slicing } from '../replica/link-pacer.ts';
 import { type ResolvedOptions, resolveOptions } from '../replica/options.ts';
 import { Replica } from '../replica/replica.ts';
 import type { Storage } from '../seams/storage.ts';
@@ -21,6 +22,8 @@ import type { Machine } from './time/machine.ts';
 
 /** Bytes that an application may leave unread before it gets a new tree: few, so that this happens. */
 const MAX_UNREAD = 262_144;
+/** The slices of a synchronisation with pauses: two or three small transactions. */
+const SLICE_BYTES = 500;
 
 /** What a simulation gives to each of its servers. */
 export interface ServerSetup {
@@ -34,6 +37,7 @@ export interface ServerSetup {
   readonly transport: () => Transport;
   readonly storage: () => Storage;
   readonly walk: () => SlowWalk;
+  readonly syncPause?: number;
   /** When messages between application and replica arrive; null if they share a thread. */
   readonly threadDelay: Delay | null;
   /** Sees what the node shows if its replica has a thread of its own, and `tapped` sees the replica. */
@@ -139,10 +143,18 @@ export class SimServer {
       this.#engine = newEngine(hooks);
       return this.#engine;
     };
-    const replica = tap((hooks) => new Replica(resolved, hooks), tapped.probe);
+    const replica = tap((hooks) => new Replica(resolved, hooks, this.#slicing()), tapped.probe);
     if (threadDelay === null) return new LocalNode(resolved, kept(replica));
     const remote = inTwoThreads(resolved, { engine: replica, delay: threadDelay, maxUnread: MAX_UNREAD });
     return new LocalNode(applicationOptions(resolved), kept(tap(remote, applicationProbe)));
+  }
+
+  #slicing(): Slicing | undefined {
+    const { syncPause = 0 } = this.setup;
+    if (syncPause === 0) return undefined;
+    const { clock } = this.machine;
+    const chance = this.setup.chance.fork(`slices ${this.#boots}`);
+    return { bytes: SLICE_BYTES, later: (next) => void clock.setTimer((syncPause * chance.below(1000)) / 1000, next) };
   }
 
   /**

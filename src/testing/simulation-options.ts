@@ -53,6 +53,11 @@ export interface SimulationOptions {
    */
   readonly snapshotPause?: number;
   /**
+   * The longest pause after every few transactions that a synchronisation sends or applies. Other
+   * things happen in between, as for a server that has missed much. @default 0, which means no pauses
+   */
+  readonly syncPause?: number;
+  /**
    * Gives every replica a thread of its own beside the application's. This is the shortest and the
    * longest time of a message between the two. @default they share a thread
    */

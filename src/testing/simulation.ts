@@ -150,6 +150,7 @@ export class Simulation implements Disposable {
       transport: () => transport?.(parts) ?? tcpTransport({ sockets }),
       storage: () => storage?.(parts) ?? fileStorage({ dataDir: '/data', fs: disk, preAllocSize, logSizeLimit }),
       walk: () => new SlowWalk(machine.clock, chance.fork('walk'), options.snapshotPause ?? 0),
+      syncPause: options.syncPause,
       applicationProbe: sides.application,
       threadDelay: options.threadLatency === undefined ? null : this.#threadDelay(machine, chance.fork('threads'), options.threadLatency),
     });

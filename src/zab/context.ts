@@ -37,6 +37,8 @@ export interface StateMachine {
   snapshotHead(head: SnapshotHead): boolean;
   snapshotNodes(nodes: readonly ZnodeRecord[]): boolean;
   endSnapshot(): boolean;
+  /** Learner: applies a committed entry to the snapshot that is kept aside. */
+  advanceSnapshot(entry: LogEntry): void;
 }
 
 /**
@@ -53,6 +55,8 @@ export interface ZabConfig {
   readonly syncTime: number;
   readonly earlyCommit: boolean;
   readonly finalizeWait: number;
+  /** About how many bytes of a synchronisation are sent or applied in one turn of the event loop. */
+  readonly sliceBytes: number;
   readonly ensemble: EnsembleConfig;
 }
 

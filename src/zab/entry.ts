@@ -12,3 +12,9 @@ export class LogEntry {
     public txn: unknown = undefined,
   ) {}
 }
+
+/** Entries that follow a position in the log without a gap. */
+export interface LogRange extends Iterable<LogEntry> {
+  /** The zxid of the last one, or the position itself if there is none. */
+  readonly last: Long;
+}

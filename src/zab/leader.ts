@@ -5,7 +5,6 @@ import {
   compareZxid,
   counterOf,
   epochOf,
-  followsInHistory,
   formatZxid,
   LAST_COUNTER,
   makeZxid,
@@ -17,7 +16,7 @@ import {
 import { Fifo } from '../util/fifo.ts';
 import type { ZabContext } from './context.ts';
 import { configText, isSameVoter, serversIn } from './ensemble-config.ts';
-import type { LogEntry } from './entry.ts';
+import type { LogEntry, LogRange } from './entry.ts';
 import { LeadershipConfirmation } from './leadership-confirmation.ts';
 import { type CommitMessage, LearnerHandle } from './learner-handle.ts';
 import type { AckEpochMessage, LearnerInfoMessage, PingMessage, QuorumMessage, RevalidateMessage } from './messages.ts';
@@ -41,6 +40,16 @@ interface Proposal {
 interface PendingConfig {
   readonly zxid: Long;
   readonly text: string;
+}
+
+/** How a synchronisation sends entries that are committed. */
+function* asCommitted(...parts: Iterable<LogEntry>[]): Generator<QuorumMessage, void> {
+  for (const entries of parts) {
+    for (const entry of entries) {
+      yield { type: Packet.PROPOSAL, entry };
+      yield { type: Packet.COMMIT, zxid: entry.zxid };
+    }
+  }
 }
 
 /**
@@ -222,7 +231,15 @@ export class Leader {
     const handle = this.#handles.get(link);
     if (handle === undefined) return;
     handle.release();
-    this.#newLeader(handle);
+    this.#sendSlice(handle);
+  }
+
+  /** The link has room for the next slice of what waits for it. */
+  nextSlice(link: LinkToken): void {
+    const handle = this.#handles.get(link);
+    if (handle === undefined) return;
+    this.streamProgress(link);
+    this.#sendSlice(handle);
   }
 
   /** All connected learners, in any phase. */
@@ -245,21 +262,14 @@ export class Leader {
    * The log was read for a learner. `entries` run from its last zxid to where memory begins, or are
    * null if the log cannot supply them.
    */
-  logRead(link: LinkToken, entries: readonly LogEntry[] | null): void {
+  logRead(link: LinkToken, entries: LogRange | null): void {
     const handle = this.#handles.get(link);
     if (handle === undefined || handle.logSync === null) return;
-    const { upTo, memory } = handle.logSync;
+    const { upTo, memoryFrom, memory } = handle.logSync;
     handle.logSync = null;
-    const all = entries === null ? [] : [...entries, ...memory];
-    let last = handle.lastZxid;
-    for (const entry of all) {
-      if (!followsInHistory(last, entry.zxid)) return this.#snap(handle);
-      last = entry.zxid;
-    }
-    if (!zxidEquals(last, upTo)) return this.#snap(handle);
-    this.#diff(handle, upTo, all);
-    handle.release();
-    this.#newLeader(handle);
+    if (entries === null || !zxidEquals(entries.last, memoryFrom)) return this.#snap(handle);
+    this.#diff(handle, upTo, entries, memory);
+    this.#sendSlice(handle);
   }
 
   /**
@@ -310,7 +320,7 @@ export class Leader {
       return null;
     }
     const zxid = nextZxid(this.#lastProposed);
-    out.installSnapshot([]);
+    out.installSnapshot();
     history.reset(zxid);
     this.#ctx.lookAgain('its state is replaced by a restored one');
     return zxid;
@@ -460,7 +470,7 @@ export class Leader {
     handle.phase = 'syncing';
     if (plan.kind === 'snap') return this.#snap(handle);
     if (plan.kind === 'disk') {
-      handle.logSync = { upTo, memory: history.entriesAfter(plan.memoryFrom, upTo) };
+      handle.logSync = { upTo, memoryFrom: plan.memoryFrom, memory: history.entriesAfter(plan.memoryFrom, upTo) };
       out.act({ kind: 'readLog', link: handle.link, after: handle.lastZxid, upTo: plan.memoryFrom });
       handle.hold();
       this.#forwardOutstanding(handle);
@@ -471,7 +481,7 @@ export class Leader {
       out.send(handle.link, { type: Packet.TRUNC, zxid: upTo });
     } else this.#diff(handle, upTo, history.entriesAfter(handle.lastZxid, upTo));
     this.#forwardOutstanding(handle);
-    this.#newLeader(handle);
+    this.#sendSlice(handle);
   }
 
   /**
@@ -484,14 +494,18 @@ export class Leader {
     return compareZxid(lastZxid, acked) < 0 ? lastZxid : acked;
   }
 
-  #diff(handle: LearnerHandle, upTo: Long, entries: readonly LogEntry[]): void {
+  #diff(handle: LearnerHandle, upTo: Long, ...parts: Iterable<LogEntry>[]): void {
     const { out } = this.#ctx;
     out.act({ kind: 'sentDiff' });
     out.send(handle.link, { type: Packet.DIFF, zxid: upTo });
-    for (const entry of entries) {
-      out.send(handle.link, { type: Packet.PROPOSAL, entry });
-      out.send(handle.link, { type: Packet.COMMIT, zxid: entry.zxid });
-    }
+    handle.release(asCommitted(...parts));
+  }
+
+  /** Sends a slice of what waits for a learner. NEWLEADER follows the last one of a synchronisation. */
+  #sendSlice(handle: LearnerHandle): void {
+    const { config, out } = this.#ctx;
+    if (!handle.sendSlice(config.sliceBytes)) out.act({ kind: 'nextSlice', link: handle.link });
+    else if (handle.phase === 'syncing') this.#newLeader(handle);
   }
 
   /**
@@ -505,10 +519,7 @@ export class Leader {
     out.act({ kind: 'streamSnapshot', link: handle.link });
     handle.hold();
     if (this.#phase === 'broadcast') return this.#forwardOutstanding(handle);
-    for (const entry of history.tail) {
-      handle.forward({ type: Packet.PROPOSAL, entry });
-      handle.forward({ type: Packet.COMMIT, zxid: entry.zxid });
-    }
+    for (const message of asCommitted(history.tail)) handle.forward(message);
   }
 
   #forwardOutstanding(handle: LearnerHandle): void {
@@ -552,6 +563,7 @@ export class Leader {
   #upToDate(handle: LearnerHandle): void {
     this.#ctx.out.send(handle.link, { type: Packet.UPTODATE, zxid: makeZxid(0xffffffff, 0xffffffff) });
     handle.activate();
+    this.#sendSlice(handle);
   }
 
   // ---- broadcast ----
@@ -688,8 +700,10 @@ export class Leader {
   #activate(text: string, designatedLeader: number | null): void {
     this.#config = null;
     this.#ctx.activate(text, designatedLeader);
-    if (designatedLeader === this.#ctx.config.id) this.#countAnew();
-    else this.#phase = 'over';
+    if (designatedLeader === this.#ctx.config.id) return this.#countAnew();
+    this.#phase = 'over';
+    // There will be no next slice, and the learners must hear who leads.
+    for (const h of this.#handles.values()) if (h.phase === 'active') h.sendSlice(Number.POSITIVE_INFINITY);
   }
 
   #pong(handle: LearnerHandle, m: PingMessage): void {

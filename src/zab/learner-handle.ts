@@ -1,6 +1,7 @@
 import type Long from 'long';
 import { compareZxid, ZXID_NONE } from '../model/zxid.ts';
 import { Fifo } from '../util/fifo.ts';
+import { Backlog, sizeOf } from './backlog.ts';
 import type { LogEntry } from './entry.ts';
 import {
   type CommitAndActivateMessage,
@@ -20,11 +21,6 @@ import type { QuorumRules, VoterSet } from './quorum.ts';
  *      (link)  FOLLOWERINFO   ACKEPOCH    DIFF/TRUNC/SNAP  NEWLEADER         ACK        UPTODATE
  */
 export type LearnerPhase = 'connected' | 'known' | 'epochAcked' | 'syncing' | 'newLeaderSent' | 'newLeaderAcked' | 'active';
-
-/** Memory that a waiting message takes beside its entry, in bytes. */
-const MESSAGE_OVERHEAD = 100;
-
-const sizeOf = (message: QuorumMessage): number => MESSAGE_OVERHEAD + ('entry' in message ? message.entry.bytes.length : 0);
 
 /** COMMIT, INFORM, or the same of a change of members. */
 export type CommitMessage = ZxidMessage | EntryMessage | CommitAndActivateMessage | InformAndActivateMessage;
@@ -56,21 +52,16 @@ export class LearnerHandle {
    * While the log is read for it: where its synchronisation ends, and the part that comes from
    * memory.
    */
-  logSync: { readonly upTo: Long; readonly memory: readonly LogEntry[] } | null = null;
+  logSync: { readonly upTo: Long; readonly memoryFrom: Long; readonly memory: readonly LogEntry[] } | null = null;
   /**
    * When it must have reached the next phase, or have been heard from once active. Monotonic ms.
    */
   deadline: number;
   lastHeard: number;
   /**
-   * Messages that wait for the end of a snapshot stream or a log read. Null: they are sent at once.
+   * Messages that wait behind a snapshot, a DIFF or held COMMITs. Null: they are sent at once.
    */
-  #backlog: QuorumMessage[] | null = null;
-  /**
-   * Approximate bytes that wait here. Together with the link's own buffer this is what the learner
-   * costs in memory.
-   */
-  waitingBytes = 0;
+  #backlog: Backlog | null = null;
   /**
    * COMMITs between NEWLEADER and UPTODATE. They wait for UPTODATE, because a 3.8.0 follower fails
    * on them (ZOOKEEPER-4394).
@@ -82,6 +73,7 @@ export class LearnerHandle {
   readonly #syncs = new Fifo<Long>();
   /** COMMITs and INFORMs that wait for the answer to a SYNC. */
   readonly #behindSync = new Fifo<CommitMessage>();
+  #behindSyncBytes = 0;
   /** The confirmation round of each unanswered PING. */
   readonly #pingRounds = new Fifo<number>();
   /** This learner has confirmed the leader for all rounds up to this one. */
@@ -95,6 +87,14 @@ export class LearnerHandle {
   ) {
     this.lastHeard = now;
     this.deadline = now + patience;
+  }
+
+  /**
+   * Approximate bytes that wait here. Together with the link's own buffer this is what the learner
+   * costs in memory.
+   */
+  get waitingBytes(): number {
+    return this.#behindSyncBytes + (this.#backlog?.bytes ?? 0);
   }
 
   setVote(quorum: QuorumRules): void {
@@ -111,15 +111,14 @@ export class LearnerHandle {
   /** Sends a message, behind those that must come first. */
   forward(message: QuorumMessage): void {
     if (this.#backlog === null) return this.out.send(this.link, message);
-    this.#backlog.push(message);
-    this.waitingBytes += sizeOf(message);
+    this.#backlog.add(message);
   }
 
   forwardCommit(message: CommitMessage): void {
     if (this.phase === 'newLeaderSent' || this.phase === 'newLeaderAcked') this.#heldCommits.push(message);
     else if (this.#isBehindSync(message)) {
       this.#behindSync.push(message);
-      this.waitingBytes += sizeOf(message);
+      this.#behindSyncBytes += sizeOf(message);
     } else this.forward(message);
   }
 
@@ -139,7 +138,7 @@ export class LearnerHandle {
     this.forward({ type: Packet.SYNC, zxid: ZXID_NONE });
     for (let head = this.#behindSync.peek(); head !== undefined && !this.#isBehindSync(head); head = this.#behindSync.peek()) {
       this.#behindSync.shift();
-      this.waitingBytes -= sizeOf(head);
+      this.#behindSyncBytes -= sizeOf(head);
       this.forward(head);
     }
   }
@@ -155,22 +154,26 @@ export class LearnerHandle {
   }
 
   /** From here on messages wait. */
-  hold(): void {
-    this.#backlog = [];
+  hold(): Backlog {
+    this.#backlog = new Backlog((message) => this.out.send(this.link, message));
+    return this.#backlog;
   }
 
-  /** The stream has ended: the messages that waited are sent. */
-  release(): void {
-    const waiting = this.#backlog ?? [];
-    this.#backlog = null;
-    this.waitingBytes = 0;
-    for (const message of waiting) this.out.send(this.link, message);
+  /** The messages that waited may leave by {@link sendSlice}, behind `first`. */
+  release(first: Iterable<QuorumMessage> = []): void {
+    (this.#backlog ?? this.hold()).release(first);
   }
 
-  /** UPTODATE has been sent. */
+  /** Sends about so many bytes of what was released. Returns true if nothing waits any more. */
+  sendSlice(bytes: number): boolean {
+    if (this.#backlog?.send(bytes) === true) this.#backlog = null;
+    return this.#backlog === null;
+  }
+
+  /** UPTODATE has been sent: releases the COMMITs that waited for it. */
   activate(): void {
     this.phase = 'active';
-    for (const message of this.#heldCommits) this.out.send(this.link, message);
+    this.release(this.#heldCommits);
     this.#heldCommits = [];
   }
 

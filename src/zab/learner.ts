@@ -1,8 +1,9 @@
 import type Long from 'long';
 import { Op } from '../model/codes.ts';
 import type { Request } from '../model/records.ts';
-import { compareZxid, counterOf, epochOf, followsInHistory, formatZxid, makeZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
+import { compareZxid, counterOf, epochOf, followsInHistory, formatZxid, makeZxid, maxZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import { Fifo } from '../util/fifo.ts';
+import { sizeOfEntry } from './backlog.ts';
 import type { ZabContext } from './context.ts';
 import type { LogEntry } from './entry.ts';
 import { LAST_EPOCH, Packet, PROTOCOL_VERSION, type QuorumMessage } from './messages.ts';
@@ -14,13 +15,13 @@ const DIAL_PAUSE = 20;
 const DIAL_PATIENCE = 1000;
 
 /**
- * A snapshot of the state at `zxid`, the entries that followed it, and the zxid of the last of
+ * A snapshot that has been advanced to `zxid`, the proposals after that, and the zxid of the last of
  * them.
  */
 interface Received {
-  readonly zxid: Long;
+  zxid: Long;
   last: Long;
-  readonly entries: LogEntry[];
+  readonly entries: Fifo<LogEntry>;
 }
 
 /**
@@ -33,7 +34,7 @@ interface Received {
  * PROPOSAL, COMMIT and INFORM follow one rule in every phase. Proposals are logged at once, in
  * order and without gaps. Committed entries are applied, but not before UPTODATE: until then no
  * quorum stands behind this leader's history, and clients could read data that the next leader does
- * not have (ZOOKEEPER-3023).
+ * not have (ZOOKEEPER-3023). They may be many by then, so they are applied in slices.
  */
 export abstract class Learner {
   abstract readonly kind: 'following' | 'observing';
@@ -44,6 +45,8 @@ export abstract class Learner {
   /** A DIFF, TRUNC or SNAP has arrived. */
   #planned = false;
   #inSnapshot = false;
+  /** After UPTODATE, everything that was committed has been applied. */
+  #hasCaughtUp = false;
   /** An earlier TRUNC could not be carried out, so only a snapshot helps. */
   #snapshotOnly = false;
   /**
@@ -85,6 +88,11 @@ export abstract class Learner {
   abstract persisted(seq: number): void;
 
   get serving(): boolean {
+    return this.#hasCaughtUp;
+  }
+
+  /** Whether UPTODATE has come. */
+  protected get isActive(): boolean {
     return this.#phase === 'active';
   }
 
@@ -166,14 +174,14 @@ export abstract class Learner {
 
   /** A write or a sync of this process goes to the leader. Returns false if it was not sent. */
   request(request: Request): boolean {
-    if (this.#phase !== 'active' || this.link === null) return false;
+    if (!this.serving || this.link === null) return false;
     if (request.op === Op.sync) this.#syncs.push(request);
     this.ctx.out.send(this.link, { type: Packet.REQUEST, request });
     return true;
   }
 
   revalidate(sessionId: Long, timeout: number): boolean {
-    if (this.#phase !== 'active' || this.link === null) return false;
+    if (!this.serving || this.link === null) return false;
     this.ctx.out.send(this.link, { type: Packet.REVALIDATE, sessionId, timeout });
     return true;
   }
@@ -315,7 +323,7 @@ export abstract class Learner {
     if (!this.#inSnapshot) return this.fail('a snapshot that was not announced');
     this.#inSnapshot = false;
     if (!this.ctx.app.endSnapshot()) return this.fail('a snapshot that is none');
-    this.#received = { zxid: this.#commitLine, last: this.#commitLine, entries: [] };
+    this.#received = { zxid: this.#commitLine, last: this.#commitLine, entries: new Fifo() };
   }
 
   /**
@@ -326,11 +334,9 @@ export abstract class Learner {
    */
   #adopt({ zxid, entries }: Received): void {
     const { history, out } = this.ctx;
-    let covered = 0;
-    while (covered < entries.length && compareZxid(entries[covered].zxid, this.#commitLine) <= 0) covered++;
-    out.installSnapshot(entries.slice(0, covered));
-    history.reset(covered === 0 ? zxid : entries[covered - 1].zxid);
-    for (const entry of entries.slice(covered)) {
+    out.installSnapshot();
+    history.reset(zxid);
+    for (const entry of entries) {
       history.append(entry);
       out.append(entry);
     }
@@ -351,7 +357,7 @@ export abstract class Learner {
     this.#received = null;
     out.setCurrentEpoch(this.#epoch);
     out.sendDurable(this.link, { type: Packet.ACK, zxid });
-    for (const entry of history.tail) if (compareZxid(entry.zxid, this.#commitLine) > 0) this.logged(entry);
+    for (const entry of history.entriesAfter(maxZxid(this.#commitLine, history.lastCommitted), history.lastLogged)) this.logged(entry);
   }
 
   #upToDate(): void {
@@ -360,8 +366,16 @@ export abstract class Learner {
     if (this.#config !== null) this.ctx.activate(this.#config, null);
     this.#phase = 'active';
     out.sendDurable(this.link, { type: Packet.ACK, zxid: makeZxid(this.#epoch, 0) });
-    this.#apply();
-    out.log('info', `${this.kind} server ${this.leaderId} in epoch ${this.#epoch} from ${formatZxid(this.ctx.history.lastCommitted)}`);
+    this.nextSlice(this.link);
+  }
+
+  /** Applies a slice of what was committed before this server serves. It serves after the last one. */
+  nextSlice(link: LinkToken): void {
+    const { config, history, out } = this.ctx;
+    if (link !== this.link) return;
+    this.#hasCaughtUp = this.#apply(config.sliceBytes);
+    if (!this.#hasCaughtUp) return out.act({ kind: 'nextSlice', link });
+    out.log('info', `${this.kind} server ${this.leaderId} in epoch ${this.#epoch} from ${formatZxid(history.lastCommitted)}`);
   }
 
   // ---- broadcast, and the same rules before it ----
@@ -395,18 +409,38 @@ export abstract class Learner {
     const last = this.#received === null ? this.ctx.history.lastLogged : this.#received.last;
     if (compareZxid(zxid, last) > 0) return this.fail(`COMMIT of ${formatZxid(zxid)}, which is not logged`);
     if (compareZxid(zxid, this.#commitLine) > 0) this.#commitLine = zxid;
-    if (this.#phase === 'active') this.#apply(designatedLeader);
+    if (this.#received !== null) this.#advance(this.#received);
+    if (this.#phase !== 'active') return;
+    // While it catches up it applies one entry for each new one, so that the slices come to an end.
+    this.#apply(this.#hasCaughtUp || designatedLeader !== null ? Number.POSITIVE_INFINITY : 1, designatedLeader);
   }
 
-  /** Applies committed entries in order, and goes by the members that they make. */
-  #apply(designatedLeader: number | null = null): void {
+  /** Nobody sees a received snapshot yet, so it takes committed entries as they come. */
+  #advance(received: Received): void {
+    const { entries } = received;
+    for (let next = entries.peek(); next !== undefined && compareZxid(next.zxid, this.#commitLine) <= 0; next = entries.peek()) {
+      entries.shift();
+      this.ctx.app.advanceSnapshot(next);
+      received.zxid = next.zxid;
+    }
+  }
+
+  /**
+   * Applies about so many bytes of committed entries in order, and goes by the members that they make.
+   * Returns true if none is left.
+   */
+  #apply(bytes: number, designatedLeader: number | null = null): boolean {
     const { history, out, app } = this.ctx;
+    let applied = 0;
     for (let next = history.tail.peek(); next !== undefined; next = history.tail.peek()) {
       if (compareZxid(next.zxid, this.#commitLine) > 0) break;
+      if (applied >= bytes) return false;
+      applied += sizeOfEntry(next);
       out.commit(history.commitNext());
       const config = app.configOf(next);
-      if (config !== null) this.ctx.activate(config, designatedLeader);
+      if (config !== null) this.ctx.activate(config, zxidEquals(next.zxid, this.#commitLine) ? designatedLeader : null);
     }
+    return true;
   }
 
   #synced(): void {
@@ -444,7 +478,7 @@ export class Follower extends Learner {
   }
 
   protected override leaderAcked(zxid: Long): void {
-    if (!this.serving || epochOf(zxid) !== this.epoch) return this.fail('ACK out of turn');
+    if (!this.isActive || epochOf(zxid) !== this.epoch) return this.fail('ACK out of turn');
     this.#leaderAcked = zxid;
     this.#commitDurable(zxid);
   }

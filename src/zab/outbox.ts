@@ -10,7 +10,7 @@ export type PersistOp =
   | { readonly kind: 'append'; readonly entries: LogEntry[]; seq: number }
   | { readonly kind: 'truncate'; readonly zxid: Long; readonly reload: boolean; readonly seq: number }
   | { readonly kind: 'acceptedEpoch' | 'currentEpoch'; readonly epoch: number; readonly seq: number }
-  | { readonly kind: 'installSnapshot'; readonly entries: readonly LogEntry[]; readonly seq: number };
+  | { readonly kind: 'installSnapshot'; readonly seq: number };
 
 /** Rare effects. They are carried out in order, after the sends. */
 export type Action =
@@ -19,6 +19,8 @@ export type Action =
   | { readonly kind: 'election'; readonly peer: number; readonly message: ElectionMessage }
   | { readonly kind: 'reconnectElection' }
   | { readonly kind: 'streamSnapshot'; readonly link: LinkToken }
+  /** Work for this link goes on in a later turn of the event loop, when the link has room. */
+  | { readonly kind: 'nextSlice'; readonly link: LinkToken }
   /** A learner gets what it lacks from the log. Only counted. */
   | { readonly kind: 'sentDiff' }
   | { readonly kind: 'readLog'; readonly link: LinkToken; readonly after: Long; readonly upTo: Long }
@@ -101,12 +103,9 @@ export class Outbox {
     return this.seq;
   }
 
-  /**
-   * Makes the snapshot that was received last, with `entries` applied to it, the whole durable
-   * history.
-   */
-  installSnapshot(entries: readonly LogEntry[]): void {
-    this.persist.push({ kind: 'installSnapshot', entries, seq: ++this.seq });
+  /** Makes the snapshot that was received last, with what was applied to it, the whole durable history. */
+  installSnapshot(): void {
+    this.persist.push({ kind: 'installSnapshot', seq: ++this.seq });
   }
 
   send(link: LinkToken, message: QuorumMessage): void {

@@ -6,7 +6,7 @@ import { BasicElection, claimOf } from './basic-election.ts';
 import type { StateMachine, ZabConfig, ZabContext } from './context.ts';
 import type { Decision, Election } from './election.ts';
 import { describeConfig, isSameVoter } from './ensemble-config.ts';
-import type { LogEntry } from './entry.ts';
+import type { LogRange } from './entry.ts';
 import { FastElection, notification } from './fast-election.ts';
 import type { History } from './history.ts';
 import { Leader } from './leader.ts';
@@ -238,6 +238,15 @@ export class Peer implements ZabContext {
     if (this.#role.kind === 'leading') this.#role.snapshotStreamed(link);
   }
 
+  /** The turn that a `nextSlice` effect has asked for. */
+  nextSlice(link: LinkToken): void {
+    const role = this.#role;
+    if (role.kind === 'looking' || role.kind === 'stopped') return;
+    role.nextSlice(link);
+    this.#tellLookers();
+    this.#settle();
+  }
+
   streamProgress(link: LinkToken): void {
     if (this.#role.kind === 'leading') this.#role.streamProgress(link);
   }
@@ -260,7 +269,7 @@ export class Peer implements ZabContext {
     return this.learners.get(link)?.waitingBytes ?? 0;
   }
 
-  logRead(link: LinkToken, entries: readonly LogEntry[] | null): void {
+  logRead(link: LinkToken, entries: LogRange | null): void {
     if (this.#role.kind === 'leading') this.#role.logRead(link, entries);
   }
 

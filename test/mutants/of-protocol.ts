@@ -257,8 +257,8 @@ export const protocolMutants: readonly Mutant[] = [
     name: 'a follower serves before UPTODATE',
     why: 'until then no quorum stands behind the leader’s history (ZOOKEEPER-3023)',
     file: learner,
-    find: "    return this.#phase === 'active';\n",
-    replace: "    return this.#phase === 'active' || this.#phase === 'newLeader';\n",
+    find: '    return this.#hasCaughtUp;\n',
+    replace: "    return this.#hasCaughtUp || this.#phase === 'newLeader';\n",
     seeds: 10,
   },
   {

@@ -82,10 +82,7 @@ export const synchronisationMutants: readonly Mutant[] = [
     name: 'SNAP without the tail of a new leader',
     why: 'the snapshot ends at the commit line, the new leader’s history does not',
     file: leader,
-    find: `    for (const entry of history.tail) {
-      handle.forward({ type: Packet.PROPOSAL, entry });
-      handle.forward({ type: Packet.COMMIT, zxid: entry.zxid });
-    }`,
+    find: '    for (const message of asCommitted(history.tail)) handle.forward(message);\n',
     replace: '',
     seeds: 30,
   },
@@ -93,16 +90,8 @@ export const synchronisationMutants: readonly Mutant[] = [
     name: 'NEWLEADER before what waited for the snapshot',
     why: 'what comes before NEWLEADER is acknowledged with it (ZOOKEEPER-3104)',
     file: leader,
-    find: `    handle.release();
-    this.#newLeader(handle);
-  }
-
-  /** All connected`,
-    replace: `    this.#newLeader(handle);
-    handle.release();
-  }
-
-  /** All connected`,
+    find: '    handle.release();\n',
+    replace: '    this.#newLeader(handle);\n    handle.release();\n',
     seeds: 30,
   },
   {
@@ -118,8 +107,8 @@ export const synchronisationMutants: readonly Mutant[] = [
     name: 'a snapshot takes effect before NEWLEADER',
     why: 'a commit may rest on what it would replace (ZOOKEEPER-3642)',
     file: learner,
-    find: 'this.#received = { zxid: this.#commitLine, last: this.#commitLine, entries: [] };',
-    replace: 'this.#adopt({ zxid: this.#commitLine, last: this.#commitLine, entries: [] });',
+    find: 'this.#received = { zxid: this.#commitLine, last: this.#commitLine, entries: new Fifo() };',
+    replace: 'this.#adopt({ zxid: this.#commitLine, last: this.#commitLine, entries: new Fifo() });',
     seeds: 25,
   },
   {
@@ -134,8 +123,16 @@ export const synchronisationMutants: readonly Mutant[] = [
     name: 'commits behind a snapshot are lost',
     why: 'what is committed behind the snapshot belongs to the state that is installed',
     file: 'src/replica/replica-state.ts',
-    find: '    for (const entry of entries) this.incoming.apply(txnOf(entry), false);\n',
+    find: '    this.#received.apply(txnOf(entry), false);\n',
     replace: '',
+    seeds: 30,
+  },
+  {
+    name: 'NEWLEADER after the first slice of a DIFF',
+    why: 'the ACK of NEWLEADER stands for the whole history',
+    file: leader,
+    find: "else if (handle.phase === 'syncing') this.#newLeader(handle);",
+    replace: "if (handle.phase === 'syncing') this.#newLeader(handle);",
     seeds: 30,
   },
 ];

@@ -2,6 +2,7 @@ import Long from 'long';
 import { beforeEach, expect, test } from 'vitest';
 import type { SnapshotSource, ZnodeRecord } from '../../src/model/records.ts';
 import { systemClock } from '../../src/node/system-clock.ts';
+import { LinkPacer, usualSlicing } from '../../src/replica/link-pacer.ts';
 import { SnapshotStreams, type StreamHost } from '../../src/replica/snapshot-streams.ts';
 import type { QuorumLink } from '../../src/seams/transport.ts';
 import { Packet, type QuorumMessage } from '../../src/zab/messages.ts';
@@ -36,6 +37,7 @@ class FakeSource implements SnapshotSource {
   }
 }
 
+const pacer = new LinkPacer(usualSlicing(systemClock()));
 const done: string[] = [];
 const host: StreamHost = {
   streamProgress: () => {},
@@ -49,7 +51,7 @@ beforeEach(() => {
 });
 
 test('sends head, slices and end, and closes the walk', async () => {
-  const streams = new SnapshotStreams(1, systemClock(), host);
+  const streams = new SnapshotStreams(1, pacer, host);
   const link = new FakeLink('a');
   const source = new FakeSource(3);
   streams.start(link, () => source);
@@ -60,7 +62,7 @@ test('sends head, slices and end, and closes the walk', async () => {
 });
 
 test('opens no more walks at a time than it may, and the next one when a link of those is gone', async () => {
-  const streams = new SnapshotStreams(2, systemClock(), host);
+  const streams = new SnapshotStreams(2, pacer, host);
   const links = ['a', 'b', 'c'].map((name) => new FakeLink(name, true));
   const sources = links.map(() => new FakeSource(1));
   const opened: string[] = [];
@@ -73,12 +75,13 @@ test('opens no more walks at a time than it may, and the next one when a link of
   await eventually('two streams wait for their links', () => links[0].buffered > 0 && links[1].buffered > 0);
   expect(opened).toEqual(['a', 'b']);
   streams.cancel(links[0]);
+  pacer.wake(links[0]);
   await eventually('the third stream has begun', () => links[2].buffered > 0);
   expect(sources[0].closed).toBe(1);
   expect(done).toEqual([]);
   for (const link of links.slice(1)) {
     link.buffered = 0;
-    streams.drained(link);
+    pacer.wake(link);
   }
   await eventually('both are done', () => done.length === 2);
   expect(done.sort()).toEqual(['b', 'c']);

@@ -73,4 +73,5 @@ export const regressions: readonly Regression[] = [
   { seed: 920054, found: 'a leader that was told to stop answered a read, and told the events of the watch which that set' },
   { seed: 1798103407248, found: 'a server that joined with outdated options never saw a quorum, and the leader lacked just its support' },
   { seed: 990000033, found: 'a client was expected to stay connected, though a server that it had given up had got its session' },
+  { seed: 8800265, found: 'an observer that still caught up was judged by the members in its old tree' },
 ];

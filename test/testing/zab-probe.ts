@@ -137,7 +137,7 @@ class Adapter {
         if (op.reload) told.push(() => this.#recovered(server));
         return;
       case 'installSnapshot': {
-        const zxid = op.entries.at(-1)?.zxid ?? (server.loader as Sequence).zxid;
+        const zxid = (server.loader as Sequence).zxid;
         probe.installing(id, zxid);
         told.push(() => probe.installed(id, zxid));
       }

@@ -55,6 +55,7 @@ export class Cluster implements World {
       syncTime: 500,
       earlyCommit: options.seed % 2 === 0,
       finalizeWait: 20,
+      sliceBytes: [100, 500, 65536][this.dice.below(3)],
     };
     const specs = ids.map((id) => {
       const role = quorum.isVoter(id) ? ('participant' as const) : ('observer' as const);

@@ -39,6 +39,8 @@ export function historyOf(committed: readonly Long[], shape: HistoryShape = {}):
 
 export interface Shape extends HistoryShape {
   readonly id?: number;
+  /** Each message or entry counts 100. */
+  readonly sliceBytes?: number;
   readonly voters?: readonly number[];
   readonly observers?: readonly number[];
   readonly committed?: readonly Long[];
@@ -85,6 +87,9 @@ export class FakeState implements StateMachine {
   endSnapshot(): boolean {
     this.calls.push('end');
     return this.goodSnapshot;
+  }
+  advanceSnapshot({ zxid }: LogEntry): void {
+    this.calls.push(`advance ${short(zxid)}`);
   }
   /** The configuration that an entry makes. */
   configOf(entry: LogEntry): string | null {
@@ -136,6 +141,7 @@ export class FakeContext implements ZabContext {
       syncTime: 500,
       earlyCommit: true,
       finalizeWait: 20,
+      sliceBytes: shape.sliceBytes ?? 65536,
       ensemble,
     };
   }
@@ -159,7 +165,7 @@ export class FakeContext implements ZabContext {
     const lines: string[] = [];
     for (const op of out.persist) {
       if (op.kind === 'append') lines.push(`append ${op.entries.map((e) => short(e.zxid)).join(' ')}`);
-      else if (op.kind === 'installSnapshot') lines.push(`install snapshot ${op.entries.map((e) => short(e.zxid)).join(' ')}`.trim());
+      else if (op.kind === 'installSnapshot') lines.push('install snapshot');
       else if (op.kind === 'truncate') lines.push(`truncate ${short(op.zxid)}${op.reload ? ' reload' : ''}`);
       else lines.push(`${op.kind} ${op.epoch}`);
     }

@@ -1,7 +1,8 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { LAST_COUNTER, ZXID_NONE } from '../../src/model/zxid.ts';
+import { PackedEntries } from '../../src/replica/packed-entries.ts';
 import { Packet } from '../../src/zab/messages.ts';
-import { FakeLink, request, short, z } from './fake.ts';
+import { entry, FakeLink, request, short, z } from './fake.ts';
 import { Ensemble } from './leader-rig.ts';
 
 const WRITE = 5;
@@ -150,13 +151,19 @@ describe('a snapshot to a learner', () => {
     expect(e.effects()).toEqual(['b <- PROPOSAL 1.4', 'b <- PROPOSAL 1.5', 'b <- COMMIT 1.4', 'b <- COMMIT 1.5', 'b <- NEWLEADER 1.0']);
   });
 
+  /** What was read from the log after 1.1. */
+  function packed(...zxids: ReturnType<typeof z>[]) {
+    const entries = new PackedEntries(z(1, 1));
+    for (const zxid of zxids) entries.add(entry(zxid));
+    return entries;
+  }
+
   it('takes the place of a log that cannot be read, or has a hole (ZOOKEEPER-2846)', () => {
-    for (const entries of [null, [], ['hole']]) {
+    for (const entries of [null, packed(), packed(z(1, 2)), packed(z(1, 3))]) {
       e = new Ensemble({ recentLimit: 1, committed: [z(1, 1), z(1, 2), z(1, 3), z(1, 4)], acceptedEpoch: 1, currentEpoch: 1 });
       e.info('a', 2).disk().ackEpoch('a', z(1, 1), 1);
       expect(e.effects()).toContain('read log 1.1..1.3');
-      const read = entries === null ? null : entries.map(() => e.ctx.history.entriesAfter(z(1, 3), z(1, 4))[0]);
-      e.leader.logRead(e.link('a'), read);
+      e.leader.logRead(e.link('a'), entries);
       expect(e.effects()).toEqual(['a <- SNAP 1.4', 'stream a']);
     }
   });
@@ -165,8 +172,7 @@ describe('a snapshot to a learner', () => {
     e = new Ensemble({ recentLimit: 1, committed: [z(1, 1), z(1, 2), z(1, 3)], acceptedEpoch: 1, currentEpoch: 1 });
     e.info('a', 2).disk().ackEpoch('a', z(1, 1), 1);
     e.effects();
-    const [last] = e.ctx.history.entriesAfter(z(1, 2), z(1, 3));
-    e.leader.logRead(e.link('a'), [{ ...last, zxid: z(1, 2) }]);
+    e.leader.logRead(e.link('a'), packed(z(1, 2)));
     expect(e.effects()).toEqual([
       'a <- DIFF 1.3',
       'a <- PROPOSAL 1.2',

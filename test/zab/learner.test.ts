@@ -237,6 +237,40 @@ describe('a link that dies inside the sync', () => {
   });
 });
 
+describe('much that is committed at UPTODATE', () => {
+  const next = (link = rig.link): string[] => {
+    rig.learner.nextSlice(link);
+    return rig.ctx.effects();
+  };
+  beforeEach(() => {
+    rig = new Rig({ sliceBytes: 200 }).discover(5);
+    rig.get(diff(z(5, 5)), ...[1, 2, 3, 4, 5, 6].map((counter) => proposal(z(5, counter))), newLeader(5));
+    expect(rig.get(upToDate)).toEqual(['L <- durable ACK 5.0', 'commit 5.1 5.2', 'nextSlice']);
+  });
+
+  it('is applied in slices, and the server serves after the last one', () => {
+    expect(next(new FakeLink('of an earlier role'))).toEqual([]);
+    expect(next()).toEqual(['commit 5.3 5.4', 'nextSlice']);
+    expect([rig.learner.serving, rig.learner.request(request(SYNC))]).toEqual([false, false]);
+    expect(rig.get(ping)).toEqual(['L <- PING 0.0']);
+    expect(next()).toEqual(['commit 5.5']);
+    expect(rig.learner.serving).toBe(true);
+  });
+
+  it('does not grow by further commits', () => {
+    expect(rig.get(commit(z(5, 6)))).toEqual(['commit 5.3']);
+  });
+
+  it('is applied at once when a change of members names the next leader', () => {
+    rig.ctx.app.changes.set(z(5, 4).toString(), 'earlier').set(z(5, 6).toString(), 'later');
+    expect(rig.get({ type: Packet.COMMITANDACTIVATE, zxid: z(5, 6), designatedLeader: 2 })).toEqual(['commit 5.3 5.4 5.5 5.6']);
+    expect(rig.ctx.activated).toEqual([
+      ['earlier', null],
+      ['later', 2],
+    ]);
+  });
+});
+
 describe('SNAP', () => {
   beforeEach(() => {
     rig = new Rig({ committed: [z(1, 1)] }).discover(5);
@@ -244,8 +278,10 @@ describe('SNAP', () => {
 
   it('takes effect at NEWLEADER in one step with what is committed behind it; the rest goes to the log', () => {
     rig.get(...snap(z(3, 7)), proposal(z(3, 8)), commit(z(3, 8)), proposal(z(5, 1)));
+    expect(rig.ctx.app.calls).toEqual(['begin 3.7', 'end', 'advance 3.8']);
+    expect(rig.history()).toEqual([z(1, 1), z(1, 1)]);
     expect(rig.get(newLeader(5))).toEqual([
-      'install snapshot 3.8',
+      'install snapshot',
       'append 5.1',
       'currentEpoch 5',
       'L <- durable ACK 5.0',

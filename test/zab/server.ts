@@ -295,6 +295,9 @@ export class Server implements StateMachine {
   endSnapshot(): boolean {
     return this.loader !== null;
   }
+  advanceSnapshot(entry: LogEntry): void {
+    this.loader?.apply(entry);
+  }
 
   // ---- the driver ----
 
@@ -338,7 +341,6 @@ export class Server implements StateMachine {
           this.history.currentEpoch = op.epoch;
         });
       case 'installSnapshot': {
-        for (const entry of op.entries) this.loader?.apply(entry);
         this.incoming = this.loader;
         this.loader = null;
         const copy = (this.incoming ?? this.tree).copy();
@@ -378,9 +380,11 @@ export class Server implements StateMachine {
           const { base, log } = this.disk;
           const known = !dice.chance(0.3) && (zxidEquals(after, base.zxid) || log.some((e) => zxidEquals(e.zxid, after)));
           const part = log.filter((e) => compareZxid(e.zxid, after) > 0 && compareZxid(e.zxid, upTo) <= 0);
-          this.step((peer) => peer.logRead(link, known ? part : null));
+          this.step((peer) => peer.logRead(link, known ? Object.assign(part, { last: part.at(-1)?.zxid ?? after }) : null));
         });
       }
+      case 'nextSlice':
+        return void this.reads.push(() => this.step((peer) => peer.nextSlice(action.link)));
       case 'synced':
         return world.watch.synced(this, action.request.cxid);
     }

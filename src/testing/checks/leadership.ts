@@ -45,6 +45,8 @@ export class Leadership extends Blind {
 
   /** By server: whether it observes over the link with this number. */
   readonly #observing = new Map<number, Map<number, boolean>>();
+  /** The servers that serve as observers. One that still catches up has the tree of earlier members. */
+  readonly #observers = new Set<number>();
 
   constructor(ledger: Ledger, quorum: Electorate) {
     super();
@@ -55,6 +57,7 @@ export class Leadership extends Blind {
   override booted(server: number): void {
     this.#lives.set(server, this.#life(server) + 1);
     this.#observing.set(server, new Map());
+    this.#observers.delete(server);
     this.#leading.delete(server);
   }
 
@@ -76,6 +79,7 @@ export class Leadership extends Blind {
     else if (message.type === Packet.ACK && counterOf(message.zxid) !== 0 && this.#observing.get(from)?.get(link) === true)
       this.#ledger.violated('NoObserverVotes', `server ${from}, an observer, acknowledges ${formatZxid(message.zxid)}`);
     else if (message.type === Packet.PING && message.touches !== null && this.#observing.get(from)?.get(link) === true) {
+      if (!this.#observers.has(from)) return;
       const own = this.#quorum.shownBy(from).find(({ id }) => id === from);
       if (own !== undefined && own.role !== 'observer') this.#ledger.violated('EveryVoterVotes', `server ${from}, a participant, observes`);
     }
@@ -111,6 +115,8 @@ export class Leadership extends Blind {
   }
 
   override role(server: number, role: Role, leaderId: number | undefined, epoch: number): void {
+    if (role === 'observing') this.#observers.add(server);
+    else this.#observers.delete(server);
     if (role === 'leading') return this.#leads(server, epoch);
     this.#leading.delete(server);
     if (role === 'looking' || role === 'stopped') return;

@@ -20,6 +20,7 @@ export function drawOptions(seed: number): SimulationOptions {
     latency: [0.05, chance.pick([0.5, 2, 10])],
     diskLatency: [0.02, slowest],
     snapshotPause: walk.pick([0, 0, 0, 0, 50]),
+    syncPause: walk.pick([0, 0, 2]),
     preAllocSize: chance.pick([0, 4096, 65536]),
     logSizeLimit: chance.pick([1024, 16384, 65536]),
     ensemble: {
