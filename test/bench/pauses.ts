@@ -73,7 +73,8 @@ async function startThird({ cluster, leader }: Stage): Promise<number[]> {
 }
 
 async function measure(folder: string, { thread, run }: Case): Promise<number[]> {
-  const cluster = await Cluster.create(folder, 3, [], (id) => (thread && id === 3 ? { thread } : {}));
+  // With few snapshots the leader may have deleted the log that server 3 lacks.
+  const cluster = await Cluster.create(folder, 3, [], (id) => ({ snapRetainCount: 10, ...(thread && id === 3 ? { thread } : {}) }));
   try {
     await cluster.start(1, 2);
     const leader = cluster.get(await cluster.leader());
