@@ -8,9 +8,19 @@ import type { BenchHandlers } from './replica.ts';
 
 export type Replica = Child<BenchHandlers>;
 
+/** Resolves with a port that leads to the given one. */
+export type Route = (port: number) => Promise<number>;
+
+/** For each server the members as it knows them: with the quorum ports of the others behind `route`. */
+export async function routed(servers: readonly ServerSpec[], route: Route): Promise<ServerSpec[][]> {
+  const ports = await Promise.all(servers.map(({ quorumPort }) => route(quorumPort)));
+  return servers.map((own) => servers.map((server, i) => (server === own ? own : { ...server, quorumPort: ports[i] })));
+}
+
 /** An ensemble of replica processes on loopback, with file storage in a temporary folder. */
 export class Cluster {
   readonly #replicas = new Map<number, Replica>();
+  #routed: ServerSpec[][] | undefined;
 
   private constructor(
     readonly servers: readonly ServerSpec[],
@@ -39,13 +49,19 @@ export class Cluster {
     return replica;
   }
 
+  /** Replicas that start from now on reach their leader by `route`. */
+  async reroute(route: Route): Promise<void> {
+    this.#routed = await routed(this.servers, route);
+  }
+
   /** Starts replicas; resolves when they serve. */
   async start(...ids: number[]): Promise<void> {
     await Promise.all(
       ids.map((id) => {
         const replica: Replica = new Child(`replica ${id}`, new URL('replica.ts', import.meta.url), this.nodeOptions);
         this.#replicas.set(id, replica);
-        return replica.call('start', { id, servers: this.servers, dataDir: this.#dataDir(id), options: this.options(id) });
+        const servers = this.#routed?.[id - 1] ?? this.servers;
+        return replica.call('start', { id, servers, dataDir: this.#dataDir(id), options: this.options(id) });
       }),
     );
   }

@@ -4,6 +4,7 @@ import { parseArgs } from 'node:util';
 import { bold, dim, red } from '../../examples/support/print.ts';
 import { big } from './big.ts';
 import { blocked } from './blocked.ts';
+import { distant } from './distant.ts';
 import { compare } from './earlier.ts';
 import { failover } from './failover.ts';
 import { join } from './join.ts';
@@ -21,6 +22,7 @@ import { writes } from './writes.ts';
 const ROWS: readonly Row[] = [
   writes,
   single,
+  distant,
   blocked,
   port,
   tls,

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { ServerSpec } from 'zab-ensemble';
 import { freePorts } from '../../examples/support/ports.ts';
 import { type ApacheOptions, type ApacheServer, apacheServer, modeOf } from '../interop/apache.ts';
+import { type Route, routed } from './cluster.ts';
 
 /** Three servers of Apache ZooKeeper. */
 export class Rival {
@@ -20,17 +21,30 @@ export class Rival {
   /**
    * Null if it is not installed. `observers` more servers are in the configuration, for somebody else to run. `config` gives further keys of a server's configuration file.
    */
-  static async start(parent: string, observers = 0, config: (id: number) => ApacheOptions['config'] = () => ({})): Promise<Rival | null> {
+  static async start(
+    parent: string,
+    observers = 0,
+    config: (id: number) => ApacheOptions['config'] = () => ({}),
+    route: Route = async (port) => port,
+  ): Promise<Rival | null> {
     const ports = await freePorts(9 + 2 * observers);
     const specs = Array.from({ length: 3 + observers }, (_, i): ServerSpec => {
       const [quorumPort, electionPort] = ports.slice(3 + 2 * i);
       return { id: i + 1, host: '127.0.0.1', quorumPort, electionPort, role: i < 3 ? 'participant' : 'observer' };
     });
+    const members = await routed(specs, route);
     const folder = await mkdtemp(join(parent, 'zab-bench-apache-'));
     let servers: ApacheServer[] = [];
     try {
       servers = [1, 2, 3].map((id) =>
-        apacheServer({ id, dir: join(folder, String(id)), clientPort: ports[id - 1], servers: specs, jvm: ['-Xmx1g'], config: config(id) }),
+        apacheServer({
+          id,
+          dir: join(folder, String(id)),
+          clientPort: ports[id - 1],
+          servers: members[id - 1],
+          jvm: ['-Xmx1g'],
+          config: config(id),
+        }),
       );
       await Promise.all(servers.map((server) => server.start()));
       while ((await Promise.all(servers.map(modeOf))).some((mode) => mode === undefined))
@@ -42,6 +56,11 @@ export class Rival {
       if (error instanceof Error && error.message.includes('CANNOT RUN')) return null;
       throw error;
     }
+  }
+
+  async leaderPort(): Promise<number> {
+    const modes = await Promise.all(this.servers.map(modeOf));
+    return this.ports[modes.indexOf('leader')];
   }
 
   async stop(): Promise<void> {

@@ -1,6 +1,5 @@
 import { freePorts } from '../../examples/support/ports.ts';
 import { Child } from '../../examples/support/processes.ts';
-import { modeOf } from '../interop/apache.ts';
 import { Cluster } from './cluster.ts';
 import type { Floor, FloorHandlers } from './floor.ts';
 import { Relay } from './relay.ts';
@@ -41,7 +40,7 @@ export const single: Row = {
     try {
       await cluster.start(...cluster.ids);
       const leader = ports[(await cluster.leader()) - 1];
-      await Promise.all([open('our', ports, leader), rival === null ? null : open('Apache’s', rival.ports, await leaderOf(rival))]);
+      await Promise.all([open('our', ports, leader), rival === null ? null : open('Apache’s', rival.ports, await rival.leaderPort())]);
       await probe.call('open', { port: await echo.call('listen', undefined), folder, size: CONFIG.size });
       await relay.start(folder);
       for (let round = 0; round < (quick ? 5 : 30); round++) {
@@ -66,11 +65,6 @@ export const single: Row = {
     }
   },
 };
-
-async function leaderOf(rival: Rival): Promise<number> {
-  const modes = await Promise.all(rival.servers.map(modeOf));
-  return rival.ports[modes.indexOf('leader')];
-}
 
 function results(
   place: number,
