@@ -14,7 +14,7 @@ const dataUrl = (code: string): string => `data:text/javascript,${encodeURICompo
 /** Options of Node with which a process gets the build in `folder` as `zab-ensemble`. */
 function optionsFor(folder: string): string[] {
   const build = pathToFileURL(join(resolve(folder), 'dist', 'index.js'));
-  if (!existsSync(build)) throw new Error(`${folder} has no build of the package: run "npm ci" there`);
+  if (!existsSync(build)) throw new Error(`${folder} has no build of the package: run "npm ci && npm run build" there`);
   const hook = `export const resolve = (name, context, next) =>
     name === 'zab-ensemble' ? { url: '${build.href}', format: 'module', shortCircuit: true } : next(name, context);`;
   return ['--import', dataUrl(`import { register } from 'node:module'; register(${JSON.stringify(dataUrl(hook))});`)];

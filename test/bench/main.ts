@@ -44,7 +44,7 @@ const USAGE = `npm run bench -- [--quick] [--only NAME] [--znodes NUMBER] [--dir
   --only NAME      one row: ${ROWS.map((row) => row.name).join(', ')}; may be given more than once
   --znodes NUMBER  how many the row "big" has (default: 1000000)
   --dir FOLDER     where the replicas keep their data (default: the folder for temporary files)
-  --against FOLDER a checkout of an earlier release in which "npm ci" has run: each row with both, in turns`;
+  --against FOLDER a checkout of an earlier release after "npm ci && npm run build": each row with both, in turns`;
 
 const FILE_SYSTEMS: Readonly<Record<number, string>> = {
   61267: 'ext4',
