@@ -65,6 +65,7 @@ export const protocolMutants: readonly Mutant[] = [
     this.#acknowledge();
     this.#ownAcked = own;`,
     seeds: 10,
+    from: 15,
   },
   {
     name: 'the leader acknowledges to a follower that makes no quorum with it',
@@ -81,6 +82,7 @@ export const protocolMutants: readonly Mutant[] = [
     find: 'Math.max(0, this.#loggedSeq - this.#durableSeq)',
     replace: '0',
     seeds: 10,
+    from: 15,
   },
   {
     name: 'the leader counts its own ACK of NEWLEADER at once',
