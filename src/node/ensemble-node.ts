@@ -474,7 +474,8 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   #applied(txn: Txn, result: TxnResult | null): void {
     this.#options.audit?.applied(txn, result);
     this.#watches.flush();
-    this.#tree.advanced();
+    // While the replica catches up the events are held back, and the waits with them.
+    if (this.#serving) this.#tree.advanced();
     if (result !== null) for (const holder of this.#holders) holder.applied(txn, result);
   }
 

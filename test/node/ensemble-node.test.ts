@@ -265,6 +265,18 @@ test('reached waits for a zxid, many at once and in any order', async () => {
   await node.tree.reached(makeZxid(1, 9));
 });
 
+test('a wait for a zxid does not end before the events that a replica holds back while it catches up', async () => {
+  const { node, replica } = await startRig();
+  const events: string[] = [];
+  node.watch('/a', ({ path }) => void events.push(path));
+  const reached = node.tree.reached(makeZxid(1, 1)).then(() => [...events]);
+  replica.serve(false);
+  replica.elsewhere(create('/a'));
+  await new Promise(setImmediate);
+  replica.serve(true);
+  expect(await reached).toEqual(['/a']);
+});
+
 test('metrics join the replica’s with those of the sessions', async () => {
   const { node, session } = await openRig();
   session.watch('/a', () => {});
