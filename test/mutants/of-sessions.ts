@@ -141,7 +141,8 @@ export const sessionMutants: readonly Mutant[] = [
     why: 'nobody sees a change before its event (docs/protocol/watches.md)',
     file: 'src/node/ensemble-node.ts',
     find: `    this.#watches.flush();
-    this.#tree.advanced();
+    // While the replica catches up the events are held back, and the waits with them.
+    if (this.#serving) this.#tree.advanced();
     if (result !== null) for (const holder of this.#holders) holder.applied(txn, result);`,
     replace: `    this.#tree.advanced();
     if (result !== null) for (const holder of this.#holders) holder.applied(txn, result);
