@@ -1,16 +1,9 @@
 import { Op } from '../model/codes.ts';
 import type { MultiOp } from '../model/records.ts';
 import { shownPart } from '../tree/procedure-call.ts';
-import { allocBytes } from '../util/bytes.ts';
 import { type CheckedWrite, checkWrite, isTtlFlag } from '../wire/client-writes.ts';
 import { JuteError, type JuteReader, JuteWriter } from '../wire/jute.ts';
 import { decodeRequestBody, encodeRequestBody } from '../wire/requests.ts';
-
-export function copyOf(bytes: Uint8Array): Uint8Array {
-  const copy = allocBytes(bytes.length);
-  copy.set(bytes);
-  return copy;
-}
 
 /** The path of a sync, which the reply repeats; null if the body has none. */
 export function syncPathOf(r: JuteReader): string | null {

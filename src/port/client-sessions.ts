@@ -7,10 +7,11 @@ import type { ResolvedOptions } from '../replica/options.ts';
 import { isSessionPassword, sessionPassword } from '../session/session-id.ts';
 import type { TxnResult } from '../tree/tree.ts';
 import { LongMap } from '../util/long-map.ts';
+import { ByteBlocks } from '../wire/byte-blocks.ts';
 import type { ConnectRequest } from '../wire/client-connect.ts';
-import { decodeRequestBody } from '../wire/requests.ts';
+import type { JuteReader } from '../wire/jute.ts';
+import { readRequestBody } from '../wire/requests.ts';
 import type { SessionTouch } from '../zab/messages.ts';
-import { copyOf } from './bodies.ts';
 import type { Client, SessionService } from './client.ts';
 import { HeldHandshakes } from './held-handshakes.ts';
 import type { RequestRoom } from './request-room.ts';
@@ -58,6 +59,7 @@ export class ClientSessions implements SessionHolder, SessionService {
   readonly #creating = new LongMap<Client>();
   readonly #resuming = new LongMap<Resuming[]>();
   readonly #syncs = new Map<Request, Client>();
+  readonly #blocks = new ByteBlocks();
   readonly #held: HeldHandshakes<Client>;
   /** How long there has been no quorum, ms. */
   #alone = 0;
@@ -188,13 +190,15 @@ export class ClientSessions implements SessionHolder, SessionService {
 
   // ---- requests ----
 
-  write(client: Client, xid: number, op: number, body: Uint8Array): Request | null {
+  write(client: Client, xid: number, op: number, body: JuteReader): Request | null {
     const { control } = this.#replica;
     const { sessionId, auth } = client;
+    const { buf, pos, end } = body;
     // The leader needs the decoded record. Other servers pass the bytes on.
-    const record = control.role === 'leading' ? decodeRequestBody(op, body) : null;
+    const record = control.role === 'leading' ? readRequestBody(op, body) : null;
     const isDecoded = record !== null && record.op !== Op.reconfig;
-    const request: Request = { sessionId, cxid: xid, op, auth, record: isDecoded ? record : null, body: isDecoded ? null : copyOf(body) };
+    const bytes = isDecoded ? null : this.#blocks.copy(buf, pos, end);
+    const request: Request = { sessionId, cxid: xid, op, auth, record: isDecoded ? record : null, body: bytes };
     if (!control.submit(request)) return null;
     this.#replica.audit?.sent(request);
     return request;

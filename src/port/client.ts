@@ -5,7 +5,7 @@ import type { Authentication } from '../session/authentication.ts';
 import type { TxnResult } from '../tree/tree.ts';
 import type { ConnectRequest } from '../wire/client-connect.ts';
 import type { ReadRequest, SetWatchesRequest } from '../wire/client-requests.ts';
-import type { JuteWriter } from '../wire/jute.ts';
+import type { JuteReader, JuteWriter } from '../wire/jute.ts';
 import type { OutputPool } from './output.ts';
 import type { RequestRoom } from './request-room.ts';
 import type { ConnectionStats, PortStats } from './stats.ts';
@@ -79,7 +79,7 @@ export interface SessionService {
    * Hands a checked write to the leader. Null if the server does not serve. `body` is valid only
    * during the call.
    */
-  write(client: Client, xid: number, op: number, body: Uint8Array): Request | null;
+  write(client: Client, xid: number, op: number, body: JuteReader): Request | null;
   sync(client: Client, xid: number, path: string): Request | null;
 }
 

@@ -7,12 +7,14 @@ import type { ReadRequest } from '../wire/client-requests.ts';
  */
 export const PendingKind = { write: 0, sync: 1, read: 2, fixed: 3 } as const;
 
+const NO_PARTS: readonly number[] = [];
+
 /** A client's request that is not answered yet. */
 export class Pending {
   /** The leader has confirmed the sync, and earlier requests are not answered yet. */
   done = false;
   /** The operations of a multi's parts, if the reply depends on them. */
-  parts: readonly number[] = [];
+  parts: readonly number[] = NO_PARTS;
   /** When the request came, monotonic ms. */
   since = 0;
 

@@ -9,7 +9,7 @@ import { octetsFromBytes } from '../util/bytes.ts';
 import { Fifo } from '../util/fifo.ts';
 import { writeReplyHeader } from '../wire/client-replies.ts';
 import { type AuthRequest, decodeReadRequest, isReadOp, type ReadRequest, type SaslRequest, Xid } from '../wire/client-requests.ts';
-import { JuteError, type JuteReader } from '../wire/jute.ts';
+import { JuteError, JuteReader } from '../wire/jute.ts';
 import { shownAddress } from './address.ts';
 import { checkedWrite, plainMulti, syncPathOf } from './bodies.ts';
 import type { Client, ConnectionHost } from './client.ts';
@@ -105,8 +105,8 @@ export class RequestQueue {
     const checked = checkedWrite(op, r);
     if (checked === null) return this.fixed(xid, Err.marshallingError);
     const { parts, isOdd } = checked;
-    const body = buf.subarray(pos, end);
-    const request = sessions.write(this.#client, xid, op, isOdd ? plainMulti(body) : body);
+    const body = isOdd ? new JuteReader(plainMulti(buf.subarray(pos, end))) : new JuteReader(buf, pos, end);
+    const request = sessions.write(this.#client, xid, op, body);
     this.#submitted(PendingKind.write, xid, op, end - pos, request, parts.includes(Op.create2) ? parts : undefined);
   }
 

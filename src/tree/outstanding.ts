@@ -224,8 +224,8 @@ export class Outstanding {
 
   /** Returns what the request only looked at. */
   end(): void {
-    for (const change of this.#seen) if (change.zxid === null) this.#recycle(change);
-    this.#seen.length = 0;
+    // V8 sets the length of an array by a call into its runtime, and drops the array's memory.
+    for (let change = this.#seen.pop(); change !== undefined; change = this.#seen.pop()) if (change.zxid === null) this.#recycle(change);
   }
 
   beginMulti(): void {

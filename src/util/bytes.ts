@@ -19,11 +19,14 @@ interface NativeBuffer extends Uint8Array {
   utf8Write(text: string, offset: number): number;
 }
 
+type ViewConstructor = new (memory: ArrayBufferLike, at: number, length: number) => Uint8Array;
+
 const host = globalThis as unknown as {
   Buffer?: {
     allocUnsafeSlow(n: number): NativeBuffer;
     from: { (b: ArrayBufferLike, o: number, n: number): NativeBuffer; (text: string, encoding: 'latin1'): NativeBuffer };
     prototype: object;
+    [Symbol.species]?: ViewConstructor;
   };
 };
 const native = host.Buffer !== undefined && 'latin1Slice' in host.Buffer.prototype ? host.Buffer : undefined;
@@ -51,6 +54,14 @@ export function asBytes(view: Uint8Array): Uint8Array {
   if (native === undefined || 'latin1Slice' in view) return view;
   return native.from(view.buffer, view.byteOffset, view.byteLength);
 }
+
+/** Node's `Buffer` has a constructor for views that checks nothing in JavaScript. */
+const View = native?.[Symbol.species];
+/** The same for a part of `memory`, in half the time of `subarray`. */
+export const viewOf: (memory: ArrayBufferLike, at: number, length: number) => Uint8Array =
+  View === undefined || View === (native as unknown)
+    ? (memory, at, length) => asBytes(new Uint8Array(memory, at, length))
+    : (memory, at, length) => new View(memory, at, length);
 
 const sliceLatin1Native = (b: Uint8Array, start: number, end: number): string => (b as NativeBuffer).latin1Slice(start, end);
 function sliceLatin1Portable(b: Uint8Array, start: number, end: number): string {

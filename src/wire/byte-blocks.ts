@@ -1,4 +1,4 @@
-import { allocBytes } from '../util/bytes.ts';
+import { allocBytes, viewOf } from '../util/bytes.ts';
 
 const BLOCK_BYTES = 64 * 1024;
 
@@ -9,24 +9,34 @@ const BLOCK_BYTES = 64 * 1024;
  * requests.
  */
 export class ByteBlocks {
-  #block: Uint8Array = allocBytes(0);
+  #block: ArrayBufferLike = new ArrayBuffer(0);
   #used = 0;
+  #size = 0;
+  /** The last bytes that were copied from, and where they are: to ask for that takes as long as a copy. */
+  #source: Uint8Array | null = null;
+  #sourceMemory = this.#block;
+  #sourceAt = 0;
 
   /** A copy of `bytes[start..end)`. Large ones get memory of their own. */
   copy(bytes: Uint8Array, start: number, end: number): Uint8Array {
     const length = end - start;
-    let copy: Uint8Array;
-    if (length > BLOCK_BYTES / 4) {
-      copy = allocBytes(length);
-    } else {
-      if (this.#used + length > this.#block.length) {
-        this.#block = allocBytes(BLOCK_BYTES);
-        this.#used = 0;
-      }
-      copy = this.#block.subarray(this.#used, this.#used + length);
-      this.#used += length;
+    if (bytes !== this.#source) {
+      this.#source = bytes;
+      this.#sourceMemory = bytes.buffer;
+      this.#sourceAt = bytes.byteOffset;
     }
-    copy.set(bytes.subarray(start, end));
+    const copy = length > BLOCK_BYTES / 4 ? allocBytes(length) : this.#take(length);
+    copy.set(new Uint8Array(this.#sourceMemory, this.#sourceAt + start, length));
     return copy;
+  }
+
+  #take(length: number): Uint8Array {
+    if (this.#used + length > this.#size) {
+      this.#block = allocBytes(BLOCK_BYTES).buffer;
+      this.#size = BLOCK_BYTES;
+      this.#used = 0;
+    }
+    this.#used += length;
+    return viewOf(this.#block, this.#used - length, length);
   }
 }

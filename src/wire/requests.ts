@@ -96,7 +96,11 @@ const NO_PATH = '';
  * a multi (-6; 3.8.0 damages its log with it). Bytes after a complete body are ignored.
  */
 export function decodeRequestBody(op: number, body: Uint8Array): LeaderRequest | SyncRequest {
-  const r = new JuteReader(body);
+  return readRequestBody(op, new JuteReader(body));
+}
+
+/** The same for what `r` has left. */
+export function readRequestBody(op: number, r: JuteReader): LeaderRequest | SyncRequest {
   switch (op) {
     case Op.create:
     case Op.create2:
