@@ -278,12 +278,18 @@ export interface SnapshotSource {
 }
 
 /**
+ * A tree of more znodes is large: it keeps them outside of V8's heap. One that knows so before they
+ * come does that from the first, which spares it moving them and pauses of the collector.
+ */
+export const LARGE_TREE = 1 << 17;
+
+/**
  * Receives a snapshot. Order: begin, any number of nodes, end. A new `begin` drops what was loaded
  * before.
  */
 export interface SnapshotSink {
   begin(zxid: Long, head: SnapshotHead): void;
-  /** About how many znodes the snapshot has, by those that have come; again whenever more have come. */
+  /** About how many znodes the snapshot has. Called after `begin`, and again when more is known. */
   expect?(znodes: number): void;
   nodes(batch: readonly ZnodeRecord[]): void;
   /**

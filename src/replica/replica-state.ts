@@ -63,7 +63,8 @@ export class ReplicaState implements StateMachine {
   #loader: TreeLoader | null = null;
   /** A snapshot that was received completely and does not replace the tree yet. */
   #received: ZnodeTree | null = null;
-  #snapshotZxid: Long | null = null;
+  /** What the last SNAP has said. */
+  #announced = { zxid: ZXID_NONE, znodes: 0 };
   #preparer: Preparer | null = null;
   #tracker: SessionTracker | null = null;
   #cleaner: Cleaner | null = null;
@@ -172,15 +173,17 @@ export class ReplicaState implements StateMachine {
     return this.#host.liveSessions();
   }
 
-  beginSnapshot(zxid: Long): void {
+  beginSnapshot(zxid: Long, znodes = 0): void {
     this.#loader = this.newLoader();
     this.#received = null;
-    this.#snapshotZxid = zxid;
+    this.#announced = { zxid, znodes };
   }
 
   snapshotHead(head: SnapshotHead): boolean {
-    const zxid = this.#snapshotZxid;
-    return this.#load((loader) => zxid !== null && loader.begin(zxid, head));
+    return this.#load((loader) => {
+      loader.begin(this.#announced.zxid, head);
+      loader.expect(this.#announced.znodes);
+    });
   }
 
   snapshotNodes(nodes: readonly ZnodeRecord[]): boolean {
@@ -262,6 +265,10 @@ export class ReplicaState implements StateMachine {
   }
 
   // ---- leader ----
+
+  get znodes(): number {
+    return (this.incoming ?? this.tree).nodeCount;
+  }
 
   /**
    * This server begins to lead: every session gets its full timeout again

@@ -57,7 +57,8 @@ export class RemoteReplica implements Engine {
   #loader = new TreeLoader();
   /** The tree that replaces the shown one when it is complete. */
   #incoming: ZnodeTree | null = null;
-  #snapshotZxid = Long.UZERO;
+  /** What the last SNAP has said. */
+  #announced = { zxid: Long.UZERO, znodes: 0 };
   /** Syncs under way, which are answered in order. */
   readonly #syncs = new Fifo<Request>();
   #metrics: Readonly<Record<string, number>> = {};
@@ -194,10 +195,11 @@ export class RemoteReplica implements Engine {
       case Packet.REVALIDATE:
         return this.#hooks.revalidated(message.sessionId, message.valid!);
       case Packet.SNAP:
-        this.#snapshotZxid = message.zxid;
+        this.#announced = { zxid: message.zxid, znodes: message.znodes ?? 0 };
         return;
       case Packet.SNAPSHOT_HEAD:
-        return this.#loader.begin(this.#snapshotZxid, message.head);
+        this.#loader.begin(this.#announced.zxid, message.head);
+        return this.#loader.expect(this.#announced.znodes);
       case Packet.SNAPSHOT_NODES:
         return this.#loader.nodes(message.nodes);
       case Packet.SNAPSHOT_END:

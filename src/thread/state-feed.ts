@@ -198,11 +198,12 @@ export class StateFeed {
   }
 
   #begin(): void {
-    const snapshot = this.#control().tree.openSnapshot();
+    const { tree } = this.#control();
+    const snapshot = tree.openSnapshot();
     this.#snapshot = snapshot;
     this.#tree = 'streaming';
     this.tell({ kind: 'treeBegins' });
-    this.#packets.add({ type: Packet.SNAP, zxid: snapshot.zxid });
+    this.#packets.add({ type: Packet.SNAP, zxid: snapshot.zxid, znodes: tree.nodeCount });
     this.#packets.add({ type: Packet.SNAPSHOT_HEAD, head: snapshot.head });
     this.#later = [];
     this.#continueLater(snapshot);

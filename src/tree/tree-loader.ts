@@ -1,13 +1,10 @@
 import type Long from 'long';
 import type { EncodedZnode } from '../model/encoded-znode.ts';
-import type { SnapshotDigest, SnapshotHead, SnapshotSink, ZnodeRecord } from '../model/records.ts';
+import { LARGE_TREE, type SnapshotDigest, type SnapshotHead, type SnapshotSink, type ZnodeRecord } from '../model/records.ts';
 import { setErrorName } from '../util/error-name.ts';
 import { isBelowRoot } from './paths.ts';
 import { type TreeOptions, ZnodeTree } from './tree.ts';
 import { ACL_KEY } from './znode-table.ts';
-
-/** From so many znodes on the first ones are kept like the others, which saves time now. */
-const LARGE = 1 << 18;
 
 /** A snapshot does not describe a tree. */
 export class SnapshotError extends Error {}
@@ -43,7 +40,7 @@ export class TreeLoader implements SnapshotSink {
   }
 
   expect(znodes: number): void {
-    if (znodes >= LARGE) this.#loading?.table.expectMany();
+    if (znodes > LARGE_TREE) this.#loading?.table.expectMany();
   }
 
   nodes(batch: readonly ZnodeRecord[]): void {

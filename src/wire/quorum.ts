@@ -37,8 +37,11 @@ export function encodeQuorumMessage(w: JuteWriter, m: QuorumMessage): void {
     case Packet.UPTODATE:
     case Packet.DIFF:
     case Packet.TRUNC:
-    case Packet.SNAP:
       writeHead(w, m.type, m.zxid.high, m.zxid.low, -1);
+      return w.int(-1);
+    case Packet.SNAP:
+      writeHead(w, m.type, m.zxid.high, m.zxid.low, m.znodes === undefined ? -1 : 4);
+      if (m.znodes !== undefined) w.int(m.znodes);
       return w.int(-1);
     case Packet.PING:
       return encodePing(w, m.zxid, m.touches);
@@ -296,7 +299,7 @@ export class QuorumDecoder {
       case Packet.SNAP:
         if (this.#leaderReads) throw this.#error('a SNAP from a learner', pos);
         this.#snapshot = this.#newSnapshot();
-        return { type, zxid };
+        return length < 4 ? { type, zxid } : { type, zxid, znodes: readInt(buf, data) };
       case Packet.ACK:
       case Packet.COMMIT:
       case Packet.SYNC:

@@ -1,6 +1,7 @@
 import { EncodedZnode } from '../model/encoded-znode.ts';
 import type { Acl, SnapshotHead, ZnodeRecord } from '../model/records.ts';
 import { ZXID_NONE } from '../model/zxid.ts';
+import { readInt } from '../util/bytes.ts';
 import { readAcls, writeAcls } from './acl.ts';
 import { JuteError, type JuteReader, JuteUnderflow, type JuteWriter } from './jute.ts';
 
@@ -96,6 +97,7 @@ export class SnapshotBodyDecoder {
     try {
       while (this.#step !== 'end') {
         start = r.pos;
+        if (this.#step === 'nodes' && isCutOff(r)) break;
         this.#record(r);
       }
     } catch (error) {
@@ -203,6 +205,20 @@ export class SnapshotBodyDecoder {
     this.#batch = [];
     this.#sink.nodes(batch);
   }
+}
+
+/**
+ * Whether the next znode is known to go on beyond the bytes. Nearly every piece ends so, and an
+ * exception takes as long as dozens of znodes.
+ */
+function isCutOff({ buf, pos, end, maxLength }: JuteReader): boolean {
+  if (pos + 4 > end) return true;
+  const pathLength = readInt(buf, pos);
+  if (pathLength < 2 || pathLength > maxLength) return false;
+  const data = pos + 8 + pathLength;
+  if (data > end) return true;
+  const dataLength = readInt(buf, data - 4);
+  return dataLength >= -1 && dataLength <= maxLength && data + dataLength + STAT_BYTES > end;
 }
 
 function count(r: JuteReader): number {

@@ -14,6 +14,8 @@ export interface StateMachine {
    * transaction with its error. `from` is the learner's link, or null for this process.
    */
   prepare(request: Request, zxid: Long, from: LinkToken | null): LogEntry;
+  /** Leader: how many znodes the committed tree has. */
+  readonly znodes: number;
   /** Leader: sessions were active on a learner. */
   touch(touches: readonly SessionTouch[]): void;
   /**
@@ -33,7 +35,7 @@ export interface StateMachine {
    * Learner: a snapshot arrives, in these steps. It is kept aside until an `installSnapshot`
    * effect, or until the next `beginSnapshot` drops it. False: the data does not describe a tree.
    */
-  beginSnapshot(zxid: Long): void;
+  beginSnapshot(zxid: Long, znodes?: number): void;
   snapshotHead(head: SnapshotHead): boolean;
   snapshotNodes(nodes: readonly ZnodeRecord[]): boolean;
   endSnapshot(): boolean;

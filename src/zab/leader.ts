@@ -1,6 +1,6 @@
 import type Long from 'long';
 import { Op } from '../model/codes.ts';
-import type { Request } from '../model/records.ts';
+import { LARGE_TREE, type Request } from '../model/records.ts';
 import {
   compareZxid,
   counterOf,
@@ -514,8 +514,9 @@ export class Leader {
    * outstanding proposals.
    */
   #snap(handle: LearnerHandle): void {
-    const { history, out } = this.#ctx;
-    out.send(handle.link, { type: Packet.SNAP, zxid: history.lastCommitted });
+    const { history, out, app } = this.#ctx;
+    const snap = { type: Packet.SNAP, zxid: history.lastCommitted };
+    out.send(handle.link, app.znodes > LARGE_TREE ? { ...snap, znodes: app.znodes } : snap);
     out.act({ kind: 'streamSnapshot', link: handle.link });
     handle.hold();
     if (this.#phase === 'broadcast') return this.#forwardOutstanding(handle);

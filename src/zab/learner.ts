@@ -234,7 +234,7 @@ export abstract class Learner {
         if (!this.#plan(m.zxid)) return;
         this.#inSnapshot = true;
         this.ctx.out.log('info', `getting a snapshot of ${formatZxid(m.zxid)} from server ${this.leaderId}`);
-        app.beginSnapshot(m.zxid);
+        app.beginSnapshot(m.zxid, m.znodes);
         return;
       case Packet.SNAPSHOT_HEAD:
         if (this.#inSnapshot && !app.snapshotHead(m.head)) this.fail('a snapshot that is none');

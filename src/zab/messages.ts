@@ -51,10 +51,12 @@ export interface SessionTouch {
   readonly timeout: number;
 }
 
-/** Packets that carry a zxid and nothing else. */
+/** Packets that are about a zxid. */
 export interface ZxidMessage {
   readonly type: 3 | 4 | 7 | 12 | 13 | 14 | 15;
   readonly zxid: Long;
+  /** With the SNAP of a large tree: about how many znodes follow. A transport may leave it out. */
+  readonly znodes?: number;
 }
 export interface RequestMessage {
   readonly type: 1;

@@ -6,7 +6,8 @@ import { MixedEnsemble, SUPER } from './mixed.ts';
 
 /* A server that has nothing joins an ensemble with a large tree and many sessions, while it is written to: it gets a snapshot from a leader of the other kind. */
 
-const FOLDERS = 20;
+/** So many that our leader tells their number with its SNAP. */
+const FOLDERS = 27;
 const PER_FOLDER = 5000;
 const SESSIONS = 1000;
 

@@ -135,14 +135,14 @@ const node = (path: string, data: string): ZnodeRecord => ({
 });
 
 describe('what captures do not hold', () => {
-  it('carries a snapshot of many nodes in any chunks and goes on behind it', () => {
+  it.each([{}, { znodes: 5001 }])('carries a snapshot of many nodes in any chunks and goes on behind it: %o', (size) => {
     const nodes = [node('', ''), ...Array.from({ length: 5000 }, (_, i) => node(`/n${i}`, 'x'.repeat(i % 50)))];
     const head = {
       sessions: [{ id: makeZxid(0xff000000, 9), timeout: 4000 }],
       acls: [{ key: 1, acl: [{ perms: 31, scheme: 'world', id: 'anyone' }] }],
     };
     const sent: QuorumMessage[] = [
-      { type: Packet.SNAP, zxid: makeZxid(1, 9) },
+      { type: Packet.SNAP, zxid: makeZxid(1, 9), ...size },
       { type: Packet.SNAPSHOT_HEAD, head },
       { type: Packet.SNAPSHOT_NODES, nodes },
       { type: Packet.SNAPSHOT_END },

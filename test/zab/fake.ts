@@ -60,6 +60,7 @@ export class FakeState implements StateMachine {
   readonly calls: string[] = [];
   readableEntries = true;
   goodSnapshot = true;
+  znodes = 0;
   prepare(r: Request, zxid: Long): LogEntry {
     return new LogEntry(zxid, BYTES, r.cxid);
   }

@@ -275,6 +275,7 @@ export class Server implements StateMachine {
   configOf(): null {
     return null;
   }
+  readonly znodes = 0;
   readable(): boolean {
     return true;
   }
