@@ -1,5 +1,4 @@
 import { freemem, homedir, hostname, release, totalmem, type, userInfo } from 'node:os';
-import { execPath, version } from 'node:process';
 
 /**
  * Facts about the machine and the user for the four-letter word `envi`, under ZooKeeper's names
@@ -8,8 +7,8 @@ import { execPath, version } from 'node:process';
 export function nodeEnvironment(): [name: string, value: string][] {
   const facts: [string, () => string][] = [
     ['host.name', hostname],
-    ['node.version', () => version.slice(1)],
-    ['node.home', () => execPath],
+    ['node.version', () => process.versions.node],
+    ['node.home', () => process.execPath],
     ['os.name', type],
     ['os.arch', () => process.arch],
     ['os.version', release],

@@ -5,7 +5,7 @@ const CTIME = 24;
 const MTIME = 32;
 const VERSION = 40;
 const PZXID = 60;
-const STAT_BYTES = 68;
+export const STAT_BYTES = 68;
 const SLASH = 0x2f;
 
 /**

@@ -271,6 +271,11 @@ export interface SnapshotSource {
   readonly head: SnapshotHead;
   /** Up to `limit` more znodes, parents before children; empty at the end. */
   next(limit: number): readonly ZnodeRecord[];
+  /**
+   * Writes the next znodes into `bytes[at..end)` as a snapshot has them, which is faster than records,
+   * and returns where they end. It stops at one that does not fit or must come by `next`.
+   */
+  encode?(bytes: Uint8Array, at: number, end: number): number;
   /** The digest block; null when digests are off. Asked for after the end. */
   digest(): SnapshotDigest | null;
   /** Ends the walk. Call it at the end as well. */

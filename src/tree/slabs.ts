@@ -15,6 +15,7 @@ const SPARE = 16;
 class Slab {
   readonly words: Int32Array;
   readonly bytes: Uint8Array;
+  readonly view: DataView;
   /** The size of its blocks. */
   units = 0;
   used = 0;
@@ -26,6 +27,7 @@ class Slab {
   constructor(units: number) {
     this.words = allocWords(2 * units);
     this.bytes = asBytes(new Uint8Array(this.words.buffer));
+    this.view = new DataView(this.words.buffer);
   }
 
   get hasRoom(): boolean {
@@ -116,6 +118,11 @@ export class Slabs {
   /** The same memory as words. */
   words(block: number): Int32Array {
     return this.#slabs[block >>> SLAB_BITS].words;
+  }
+
+  /** The same memory for words that begin anywhere. */
+  view(block: number): DataView {
+    return this.#slabs[block >>> SLAB_BITS].view;
   }
 
   at(block: number): number {

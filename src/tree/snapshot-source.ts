@@ -1,11 +1,16 @@
 import type Long from 'long';
+import { STAT_BYTES } from '../model/encoded-znode.ts';
 import type { SnapshotDigest, SnapshotHead, SnapshotSource, ZnodeRecord } from '../model/records.ts';
 import { ZXID_NONE } from '../model/zxid.ts';
-import { AVERSION, CTIME, CVERSION, CZXID, longAt, MTIME, MZXID, numberAt, OWNER, PZXID, sharedLong, VERSION } from './row.ts';
+import { AVERSION, CTIME, CVERSION, CZXID, longAt, MTIME, MZXID, numberAt, OWNER, PZXID, STAT_WORDS, sharedLong, VERSION } from './row.ts';
 import { ACL_KEY, type Walk, type ZnodeTable } from './znode-table.ts';
 
 /** A slice ends when its paths and data are this long, because a znode may have a megabyte. */
 const SLICE_BYTES = 0x20000;
+
+const long = (word: number): number[] => [word, word + 1];
+/** The stat words as a snapshot has them (docs/protocol/files.md#snapshots). */
+const STORED_ORDER = [...[CZXID, MZXID, CTIME, MTIME].flatMap(long), VERSION, CVERSION, AVERSION, ...[OWNER, PZXID].flatMap(long)];
 
 /** A walk over the table in slices, while transactions go on. */
 export class TreeSnapshot implements SnapshotSource {
@@ -30,6 +35,24 @@ export class TreeSnapshot implements SnapshotSource {
       out.push(znode);
     }
     return out;
+  }
+
+  encode(bytes: Uint8Array, start: number, end: number): number {
+    const { table } = this;
+    const view = new DataView(bytes.buffer, bytes.byteOffset, end);
+    let at = start;
+    for (let slot = this.#walk.slot; slot !== 0; slot = this.#walk.slot) {
+      const stat = table.encodeTexts(slot, view, at, end - STAT_BYTES);
+      if (stat === -1) break;
+      const aclKey = table.get(slot, ACL_KEY);
+      view.setInt32(stat, aclKey >> 31);
+      view.setInt32(stat + 4, aclKey);
+      const words = table.words(slot);
+      for (let i = 0; i < STAT_WORDS; i++) view.setInt32(stat + 8 + 4 * i, words[STORED_ORDER[i]]);
+      at = stat + STAT_BYTES;
+      table.step(this.#walk);
+    }
+    return at;
   }
 
   digest(): SnapshotDigest | null {

@@ -97,7 +97,9 @@ export class ZnodeTable {
    * Znodes often come with others of the same parent.
    */
   findParent(path: string): number {
-    const end = path.lastIndexOf('/');
+    // `lastIndexOf` is a call into V8's runtime.
+    let end = path.length - 1;
+    while (end >= 0 && path[end] !== '/') end--;
     const last = this.#parentPath;
     if (this.#parent === 0 || last.length !== end || !path.startsWith(last)) {
       this.#parentPath = path.slice(0, end);
@@ -242,6 +244,11 @@ export class ZnodeTable {
   /** How long the data is; 0 for none. */
   dataLength(slot: number): number {
     return this.#texts.dataLength(this.#textsOf(slot));
+  }
+
+  /** See {@link ZnodeTexts.encode}. */
+  encodeTexts(slot: number, target: DataView, at: number, end: number): number {
+    return this.#texts.encode(this.#textsOf(slot), target, at, end);
   }
 
   setData(slot: number, data: Octets | null): void {

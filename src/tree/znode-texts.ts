@@ -135,6 +135,27 @@ export class ZnodeTexts {
     return readOctets(this.#records.bytes(ref), at, at + length);
   }
 
+  /**
+   * Writes path and data into `target[at..end)` as a snapshot has them, and returns where they end; -1
+   * if they do not fit or are strings, or if the path is not ASCII.
+   */
+  encode(ref: number, target: DataView, at: number, end: number): number {
+    if (ref <= 0) return -1;
+    const head = this.#head(ref);
+    const pathLength = head & PATH_MASK;
+    const dataLength = (head >>> DATA_SHIFT) - 1;
+    const data = at + 8 + pathLength;
+    const after = data + Math.max(0, dataLength);
+    if (after > end) return -1;
+    const source = this.#records.view(ref);
+    const path = this.#records.at(ref) + HEAD;
+    if (!copyBytes(source, path, target, at + 4, pathLength)) return -1;
+    copyBytes(source, path + pathLength, target, data, after - data);
+    target.setInt32(at, pathLength);
+    target.setInt32(data - 4, dataLength);
+    return after;
+  }
+
   /** How long the data is; 0 for none. */
   dataLength(ref: number): number {
     if (ref > 0) return Math.max(0, (this.#head(ref) >>> DATA_SHIFT) - 1);
@@ -157,4 +178,21 @@ export class ZnodeTexts {
     this.remove(ref);
     return this.add(slot, path, data);
   }
+}
+
+/** Returns whether they are ASCII. For the few bytes of most znodes a loop is faster than a call of `set`. */
+function copyBytes(source: DataView, from: number, target: DataView, to: number, length: number): boolean {
+  let bits = 0;
+  let i = 0;
+  for (; i + 4 <= length; i += 4) {
+    const word = source.getInt32(from + i, true);
+    bits |= word;
+    target.setInt32(to + i, word, true);
+  }
+  for (; i < length; i++) {
+    const byte = source.getUint8(from + i);
+    bits |= byte;
+    target.setUint8(to + i, byte);
+  }
+  return (bits & 0x80808080) === 0;
 }

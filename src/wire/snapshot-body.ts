@@ -1,4 +1,4 @@
-import { EncodedZnode } from '../model/encoded-znode.ts';
+import { EncodedZnode, STAT_BYTES } from '../model/encoded-znode.ts';
 import type { Acl, SnapshotHead, ZnodeRecord } from '../model/records.ts';
 import { ZXID_NONE } from '../model/zxid.ts';
 import { readInt } from '../util/bytes.ts';
@@ -24,9 +24,6 @@ export function encodeSnapshotHead(w: JuteWriter, head: SnapshotHead): void {
     writeAcls(w, entry.acl);
   }
 }
-
-/** The bytes of a znode after its data. */
-const STAT_BYTES = 68;
 
 /** Appends one znode. There are many, so room for the numbers is made once for all. */
 export function encodeZnode(w: JuteWriter, node: ZnodeRecord): void {

@@ -79,6 +79,7 @@ export class SnapshotFileWriter {
     const enough = Math.min(this.#pieceBytes, this.#chunkBytes);
     this.#pieceBytes = 2 * enough;
     while (w.pos < enough) {
+      w.pos = this.#source.encode?.(w.buf, w.pos, enough) ?? w.pos;
       const batch = this.#source.next(PULL);
       if (batch.length === 0) {
         this.#finish();
