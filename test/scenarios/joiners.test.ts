@@ -124,8 +124,8 @@ test('a server that gets other ports keeps its connections, and is found at the 
   await finale(sim);
 });
 
-test('the only participant gets other ports and goes on leading', async () => {
-  const { sim } = stage({ seed: 8, servers: 2, ensemble });
+test.each([1, 4, 6, 7, 8, 9])('the only participant gets other ports and goes on leading, seed %i', async (seed) => {
+  const { sim } = stage({ seed, servers: 2, ensemble });
   await sim.start();
   const session = await sim.openSession(1);
   const [only] = sim.specs;
@@ -137,6 +137,8 @@ test('the only participant gets other ports and goes on leading', async () => {
   expect([sim.leader, sim.node(1).members.servers]).toEqual([1, [expect.objectContaining(moved)]]);
   // Server 2 follows without a vote, and has to find it again.
   await level(sim, 1, 2);
+  // It stores the members after it has applied the change, and knows nobody else to ask.
+  await sim.advance(1000);
   sim.crash(2);
   sim.restart(2);
   await finale(sim);
