@@ -13,10 +13,10 @@ import { Packet, type QuorumMessage } from '../zab/messages.ts';
 import type { ToApplication } from './link.ts';
 import { PacketOutput } from './packet-output.ts';
 
-/** Znodes of a snapshot that are sent in one turn: about a millisecond of work. */
-const SLICE = 250;
+/** Znodes of a snapshot that are sent in one turn. The application takes the first ones with code that is still slow. */
+const SLICE = 100;
 /** The transactions behind a snapshot are sent in pieces of about so many bytes. */
-const PIECE_BYTES = 0x8000;
+const PIECE_BYTES = 0x4000;
 /** A snapshot waits while the application has not read more bytes than this. */
 const HIGH_WATER = 1 << 20;
 

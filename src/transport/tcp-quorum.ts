@@ -22,10 +22,12 @@ const TURN_BYTES = 128 * 1024;
 /** Smaller chunks do not count, because not much can follow them in the same turn. */
 const FULL_CHUNK = 16 * 1024;
 /**
- * What a synchronisation reads in one turn. Its code often runs for the first time in a process, and
+ * What a synchronisation reads at a time. Its code often runs for the first time in a process, and
  * is many times slower then.
  */
 const PIECE_BYTES = 16 * 1024;
+/** The same after NEWLEADER, where each COMMIT of 20 bytes has a transaction applied. */
+const LATE_PIECE_BYTES = 2 * 1024;
 
 export interface TcpQuorumLinkOptions {
   readonly clock: Clock;
@@ -76,6 +78,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   #turnBytes = 0;
   /** The pieces of a chunk while a learner synchronises; null afterwards, and at the leader. */
   #pieces: Inbox | null;
+  #pieceBytes = PIECE_BYTES;
   #isUpToDate = false;
   #closed = false;
   #connectTimer: TimerHandle | null = null;
@@ -203,7 +206,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   data(chunk: Uint8Array): void {
     if (this.#closed) return;
     if (this.#login !== null) return this.#login.data(chunk);
-    if (this.#pieces !== null && chunk.length >= PIECE_BYTES) return this.#readInPieces(chunk, this.#pieces);
+    if (this.#pieces !== null && chunk.length >= this.#pieceBytes) return this.#readInPieces(chunk, this.#pieces);
     if (chunk.length >= FULL_CHUNK) this.#count(chunk.length);
     this.#read(chunk);
   }
@@ -212,10 +215,11 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
     const bytes = allocBytes(chunk.length);
     bytes.set(chunk);
     this.#socket.pause();
-    for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
+    const size = this.#pieceBytes;
+    for (let at = 0; at < bytes.length; at += size) {
       pieces.add(() => {
-        this.#read(bytes.subarray(at, at + PIECE_BYTES));
-        if (at + PIECE_BYTES >= bytes.length) this.#socket.resume();
+        this.#read(bytes.subarray(at, at + size));
+        if (at + size >= bytes.length) this.#socket.resume();
       }, true);
     }
   }
@@ -241,7 +245,8 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   /** It ends with the first transaction after UPTODATE. Before that come the COMMITs that were held back. */
   #followSynchronisation(batch: readonly QuorumMessage[]): void {
     for (const message of batch) {
-      if (message.type === Packet.UPTODATE) this.#isUpToDate = true;
+      if (message.type === Packet.NEWLEADER) this.#pieceBytes = LATE_PIECE_BYTES;
+      else if (message.type === Packet.UPTODATE) this.#isUpToDate = true;
       else if (this.#isUpToDate && 'entry' in message) this.#pieces = null;
     }
   }

@@ -33,7 +33,9 @@ test('what an application may leave unread is counted from the end of its copy o
 
 test('a tree and the transactions behind it reach the application in pieces, one in each of its turns', () => {
   const deferred: (() => void)[] = [];
-  const clock = { now: () => 0, defer: (fn: () => void) => void deferred.push(fn) } as Partial<Clock> as Clock;
+  // Each piece takes a millisecond.
+  let now = 0;
+  const clock = { now: () => now++, defer: (fn: () => void) => void deferred.push(fn) } as Partial<Clock> as Clock;
   const ignored = new Proxy({}, { get: () => () => {} }) as ReplicaHooks;
   const tree = new ZnodeTree();
   const sent: ToApplication[] = [];

@@ -28,7 +28,9 @@ const upToDate: QuorumMessage = { type: Packet.UPTODATE, zxid: entries[0].zxid }
 
 /** A learner's link that has got `before`. */
 function learnerLink(before: readonly QuorumMessage[]) {
-  const clock = { ...systemClock(), now: () => 0 };
+  // Each piece takes a millisecond.
+  let now = 0;
+  const clock = { ...systemClock(), now: () => now++ };
   const socket = {
     isPaused: false,
     pause: () => void (socket.isPaused = true),
@@ -61,6 +63,13 @@ test.each([
   }
   expect(Buffer.compare(encoded(received), encoded(messages))).toBe(0);
   expect(socket.isPaused).toBe(false);
+});
+
+test('reads about a hundred COMMITs at a time after NEWLEADER', async () => {
+  const { clock, link, received } = learnerLink([{ type: Packet.NEWLEADER, zxid: entries[0].zxid, config: null }, upToDate]);
+  link.data(encoded(entries.slice(0, 500).map(({ zxid }) => ({ type: Packet.COMMIT, zxid }))));
+  await new Promise<void>((resolve) => clock.defer(resolve));
+  expect(received).toHaveLength(102);
 });
 
 test('takes megabytes that have come at once in several turns', async () => {

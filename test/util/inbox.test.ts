@@ -26,9 +26,9 @@ function turn(): string {
   return handled;
 }
 
-test('handles one heavy message in a turn, and light ones as soon as the order allows', () => {
+test('works for a millisecond in a turn, and handles a light message at once if nothing waits', () => {
   add('aBcDe');
-  expect([handled, turn(), turn(), turn()]).toEqual(['a', 'aB', 'aBcD', 'aBcDe']);
+  expect([handled, turn(), turn(), turn(), turn()]).toEqual(['a', 'aB', 'aBc', 'aBcD', 'aBcDe']);
   add('f');
   expect([handled, deferred]).toEqual(['aBcDef', []]);
 });
@@ -36,5 +36,14 @@ test('handles one heavy message in a turn, and light ones as soon as the order a
 test('takes its share of the time of a busy application', () => {
   add('ABCDEFGH');
   now += 20;
-  expect([turn(), turn()]).toEqual(['ABCDE', 'ABCDEF']);
+  expect(turn()).toBe('A');
+  now += 20;
+  expect([turn(), turn()]).toEqual(['ABCDEF', 'ABCDEFG']);
+});
+
+test('handles more light messages in a turn than have come', () => {
+  add('Abcd');
+  expect(turn()).toBe('A');
+  add('efg');
+  expect(turn()).toBe('Abcde');
 });
