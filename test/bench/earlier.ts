@@ -20,25 +20,55 @@ function optionsFor(folder: string): string[] {
   return ['--import', dataUrl(`import { register } from 'node:module'; register(${JSON.stringify(dataUrl(hook))});`)];
 }
 
-/** Prints each result of `row` as a multiple of what it is with the build in `folder`. */
+/** The same result of this build and of the earlier one. */
+type Pair = readonly [present: Result, earlier: Result];
+
+/** Prints each result of `row` as a multiple of what it is with the build in `folder`: the median of the rounds, and their range. */
 export async function compare(row: Row, given: Settings, folder: string): Promise<void> {
   const settings = { ...given, isAlone: true };
   const options = optionsFor(folder);
-  const present: Result[][] = [];
-  const earlier: Result[][] = [];
-  const measurePresent = async (): Promise<void> => void present.push(await row.run(settings));
-  const measureEarlier = async (): Promise<void> => void earlier.push(await withOptions(options, () => row.run(settings)));
+  const { turns } = row;
+  const rounds: Pair[][][] = [];
   for (let round = 0; round < ROUNDS; round++) {
-    // Whoever comes first may meet a colder machine.
-    for (const measure of round % 2 === 0 ? [measurePresent, measureEarlier] : [measureEarlier, measurePresent]) await measure();
+    if (turns === undefined) {
+      const [present, earlier] = await both(round, options, () => row.run(settings));
+      rounds.push(present.map((result, i) => [[result, earlier[i]]]));
+    } else rounds.push(await inShortTurns(round, options, [turns(settings), turns(settings)]));
   }
-  for (const [i, { what, unit, show }] of present[0].entries()) {
-    const medians = (runs: readonly Result[][]): number[] => runs.map((results) => results[i].value.median);
-    const [now, before] = [present, earlier].map((runs) => show(spread(medians(runs)).median));
-    const ratios = spread(medians(present).map((value, round) => value / medians(earlier)[round]));
-    const range = dim(`${ratios.min.toFixed(2)} to ${ratios.max.toFixed(2)}`);
-    console.log(`  ${what.padEnd(46)} ${`${now} ${unit}, before ${before}`.padEnd(46)} ${ratios.median.toFixed(2)} times  ${range}`);
+  for (const i of rounds[0].keys()) print(rounds.map((round) => round[i]));
+}
+
+/** Measures this build (0) and the earlier one (1). The order depends on `round`, because whoever comes first may meet a colder machine. */
+async function both<T>(round: number, options: readonly string[], measure: (build: number) => Promise<T>): Promise<T[]> {
+  const results: T[] = [];
+  for (const build of round % 2 === 0 ? [0, 1] : [1, 0])
+    results[build] = await withOptions(build === 0 ? [] : options, () => measure(build));
+  return results;
+}
+
+/** The pairs of each result. */
+async function inShortTurns(round: number, options: readonly string[], builds: readonly AsyncGenerator<Result, void>[]): Promise<Pair[][]> {
+  const pairs = new Map<string, Pair[]>();
+  try {
+    for (;;) {
+      const [{ value: present }, { value: earlier }] = await both(round, options, (build) => builds[build].next());
+      if (!present || !earlier) return [...pairs.values()];
+      pairs.set(present.what, [...(pairs.get(present.what) ?? []), [present, earlier]]);
+    }
+  } finally {
+    await Promise.all(builds.map((build) => build.return()));
   }
+}
+
+function print(rounds: readonly (readonly Pair[])[]): void {
+  const all = rounds.flat();
+  const { what, unit, show } = all[0][0];
+  const [now, before] = [0, 1].map((build) => show(spread(all.map((pair) => pair[build].value.median)).median));
+  const ratios = spread(
+    rounds.map((pairs) => spread(pairs.map(([present, earlier]) => present.value.median / earlier.value.median)).median),
+  );
+  const range = dim(`${ratios.min.toFixed(2)} to ${ratios.max.toFixed(2)}`);
+  console.log(`  ${what.padEnd(46)} ${`${now} ${unit}, before ${before}`.padEnd(46)} ${ratios.median.toFixed(2)} times  ${range}`);
 }
 
 /** Every process that is started meanwhile has these options too: `Child` passes on those of this one. */

@@ -1,6 +1,6 @@
 import { freePorts } from '../../examples/support/ports.ts';
 import { Cluster } from './cluster.ts';
-import { type Result, type Row, whole } from './report.ts';
+import { type Result, type Row, TURN, whole } from './report.ts';
 import { Rival } from './rival.ts';
 import { type Config, note, type Run, rate, reads, Side, writes } from './sides.ts';
 
@@ -16,10 +16,10 @@ export const port: Row = {
   how:
     'Three processes with client ports on loopback, file storage with fsync; 30 sessions of a lean load generator spread over the three, 1000 znodes, in a closed loop. Where Debian’s ' +
     'packages are there the same load goes to three servers of Apache ZooKeeper (1 GiB of heap each, default collector), in turns with ours, both warmed up; the ratio is that of the medians.',
-  run: async ({ folder, quick, isAlone }) => {
+  run: async ({ folder, quick }) => {
     const ports = await freePorts(3);
-    const cluster = await Cluster.create(folder, 3, [], (id) => ({ clientPort: ports[id - 1], clientHost: '127.0.0.1' }));
-    const rival = isAlone ? null : await Rival.start(folder);
+    const cluster = await clusterAt(folder, ports);
+    const rival = await Rival.start(folder);
     const sides = [new Side('our', CONFIGS), ...(rival === null ? [] : [new Side('Apache’s', CONFIGS)])];
     try {
       await cluster.start(...cluster.ids);
@@ -40,7 +40,28 @@ export const port: Row = {
       await cluster.close();
     }
   },
+  async *turns({ folder, quick }) {
+    const ports = await freePorts(3);
+    const cluster = await clusterAt(folder, ports);
+    const side = new Side('our', CONFIGS);
+    try {
+      await cluster.start(...cluster.ids);
+      await side.open(ports, quick ? 2 : 5);
+      for (let turn = 0; turn < TURN.count; turn++) {
+        for (const [at, config] of CONFIGS.entries()) {
+          await side.measure(at, TURN.seconds, TURN.leadIn);
+          yield* results(config, [side.runs[at].slice(-1)]);
+        }
+      }
+    } finally {
+      await side.close();
+      await cluster.close();
+    }
+  },
 };
+
+const clusterAt = (folder: string, ports: readonly number[]): Promise<Cluster> =>
+  Cluster.create(folder, 3, [], (id) => ({ clientPort: ports[id - 1], clientHost: '127.0.0.1' }));
 
 function results({ what, outstanding }: Config, [ours, theirs]: readonly (readonly Run[])[]): Result[] {
   const name = `${what}, ${outstanding} outstanding`;

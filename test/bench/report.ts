@@ -31,7 +31,15 @@ export interface Row {
   /** What is done, in a sentence or two. */
   readonly how: string;
   run(settings: Settings): Promise<Result[]>;
+  /**
+   * Yields its results again and again, each after a fraction of a second, so that two builds can take turns faster than the machine changes
+   * its speed. All its processes have started before the first one.
+   */
+  turns?(settings: Settings): AsyncGenerator<Result, void>;
 }
+
+/** Such a turn, s, and how often each result is measured. */
+export const TURN = { leadIn: 0.05, seconds: 0.25, count: 8 } as const;
 
 export const whole = (n: number): string => Math.round(n).toLocaleString('en-GB');
 export const tenths = (n: number): string => n.toFixed(1);

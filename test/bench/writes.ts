@@ -1,6 +1,6 @@
 import { Cluster } from './cluster.ts';
 import type { LoadResult } from './load.ts';
-import { type Result, type Row, whole } from './report.ts';
+import { type Result, type Row, TURN, whole } from './report.ts';
 import { Histogram, spread } from './stats.ts';
 
 interface Config {
@@ -25,11 +25,7 @@ export const writes: Row = {
   run: async ({ folder, quick }) => {
     const cluster = await Cluster.create(folder, 3);
     try {
-      await cluster.start(...cluster.ids);
-      await cluster.get(1).call('prepare', undefined);
-      await Promise.all(cluster.ids.map((id) => cluster.get(id).call('openClients', undefined)));
-      const leader = await cluster.leader();
-      await measure(cluster, leader, { outstanding: 1000, size: 100 }, 0, quick ? 3 : 10);
+      const leader = await warmUp(cluster, quick);
       const runs = CONFIGS.map((): Run[] => []);
       for (let round = 0; round < (quick ? 1 : 3); round++) {
         for (const [i, config] of CONFIGS.entries()) runs[i].push(await measure(cluster, leader, config, 0.5, quick ? 1.5 : 4));
@@ -39,7 +35,28 @@ export const writes: Row = {
       await cluster.close();
     }
   },
+  async *turns({ folder, quick }) {
+    const cluster = await Cluster.create(folder, 3);
+    try {
+      const leader = await warmUp(cluster, quick);
+      for (let turn = 0; turn < TURN.count; turn++) {
+        for (const config of CONFIGS) yield result(config, [await measure(cluster, leader, config, TURN.leadIn, TURN.seconds)]);
+      }
+    } finally {
+      await cluster.close();
+    }
+  },
 };
+
+/** Starts servers and clients, and resolves with the leader. */
+async function warmUp(cluster: Cluster, quick: boolean): Promise<number> {
+  await cluster.start(...cluster.ids);
+  await cluster.get(1).call('prepare', undefined);
+  await Promise.all(cluster.ids.map((id) => cluster.get(id).call('openClients', undefined)));
+  const leader = await cluster.leader();
+  await measure(cluster, leader, { outstanding: 1000, size: 100 }, 0, quick ? 3 : 10);
+  return leader;
+}
 
 async function measure(cluster: Cluster, leader: number, { outstanding, size }: Config, leadIn: number, seconds: number): Promise<Run> {
   const ids = outstanding === 1 ? cluster.ids.filter((id) => id !== leader).slice(0, 1) : cluster.ids;
