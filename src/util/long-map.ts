@@ -8,21 +8,33 @@ import { getOrAdd } from './get-or-add.ts';
 export class LongMap<V> {
   #byHigh = new Map<number, Map<number, V>>();
   #size = 0;
+  /** The last look-up in `#byHigh`. The sessions of one server share their high half. */
+  #high = 0;
+  #byLow: Map<number, V> | undefined;
 
   get size(): number {
     return this.#size;
   }
 
   get(key: Long): V | undefined {
-    return this.#byHigh.get(key.high)?.get(key.low);
+    return this.#withHigh(key.high)?.get(key.low);
   }
 
   has(key: Long): boolean {
-    return this.#byHigh.get(key.high)?.has(key.low) ?? false;
+    return this.#withHigh(key.high)?.has(key.low) ?? false;
+  }
+
+  #withHigh(high: number): Map<number, V> | undefined {
+    if (high !== this.#high) {
+      this.#high = high;
+      this.#byLow = this.#byHigh.get(high);
+    }
+    return this.#byLow;
   }
 
   set(key: Long, value: V): void {
     const byLow = getOrAdd(this.#byHigh, key.high, () => new Map());
+    if (key.high === this.#high) this.#byLow = byLow;
     const before = byLow.size;
     byLow.set(key.low, value);
     this.#size += byLow.size - before;
@@ -38,6 +50,7 @@ export class LongMap<V> {
 
   clear(): void {
     this.#byHigh.clear();
+    this.#byLow = undefined;
     this.#size = 0;
   }
 
