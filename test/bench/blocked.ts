@@ -5,6 +5,8 @@ import { Histogram, spread } from './stats.ts';
 /** The application of the leader stands still for so long in every so many, ms. */
 const BLOCK = { block: 100, every: 200 };
 const OUTSTANDING = 10;
+/** A block delays only the writes that are under way. On a fast machine they are fewer than one in a hundred. */
+const PERCENTILES = [99, 99.9];
 
 export const blocked: Row = {
   name: 'blocked',
@@ -38,24 +40,24 @@ async function side(folder: string, thread: boolean): Promise<Side> {
   const leader = await cluster.leader();
   const followers = cluster.ids.filter((id) => id !== leader).map((id) => cluster.get(id));
   await Promise.all(followers.map((replica) => replica.call('openClients', undefined)));
-  const p99 = async (seconds: number): Promise<number> => {
+  const latencies = async (seconds: number): Promise<Histogram> => {
     const load = { outstanding: OUTSTANDING / followers.length, size: 100, leadIn: 0.5, seconds };
     const all = new Histogram();
     for (const { counts } of await Promise.all(followers.map((replica) => replica.call('load', load)))) all.merge(new Histogram(counts));
-    return all.percentile(0.99);
+    return all;
   };
-  await p99(2);
-  const idle: number[] = [];
-  const blocking: number[] = [];
+  await latencies(2);
+  const idle: Histogram[] = [];
+  const blocking: Histogram[] = [];
   const alone: number[] = [];
   const resident: number[] = [];
   const name = thread ? 'own thread' : 'one thread';
   return {
     cluster,
     measure: async (seconds) => {
-      idle.push(await p99(seconds));
+      idle.push(await latencies(seconds));
       await cluster.get(leader).call('block', BLOCK);
-      blocking.push(await p99(seconds));
+      blocking.push(await latencies(seconds));
       await cluster.get(leader).call('block', null);
     },
     measureAlone: async () => {
@@ -64,8 +66,13 @@ async function side(folder: string, thread: boolean): Promise<Side> {
       resident.push((await followers[0].call('residentBytes', undefined)) / 2 ** 20);
     },
     results: () => [
-      { what: `p99 of writes, ${name}, idle`, unit: 'ms', value: spread(idle), show: tenths },
-      { what: `p99 of writes, ${name}, blocked`, unit: 'ms', value: spread(blocking), show: tenths, note: ratio(blocking, idle) },
+      ...PERCENTILES.flatMap((percent): Result[] => {
+        const [quiet, busy] = [idle, blocking].map((runs) => runs.map((run) => run.percentile(percent / 100)));
+        return [
+          { what: `p${percent} of writes, ${name}, idle`, unit: 'ms', value: spread(quiet), show: tenths },
+          { what: `p${percent} of writes, ${name}, blocked`, unit: 'ms', value: spread(busy), show: tenths, note: ratio(busy, quiet) },
+        ];
+      }),
       { what: `p50 of one write, ${name}`, unit: 'ms', value: spread(alone), show: hundredths },
       { what: `memory of a process, ${name}`, unit: 'MiB', value: spread(resident), show: whole },
     ],
