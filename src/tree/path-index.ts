@@ -1,3 +1,4 @@
+import { LARGE_TREE } from '../model/records.ts';
 import { allocWords } from '../util/bytes.ts';
 import { textHash } from '../util/text-hash.ts';
 
@@ -5,7 +6,7 @@ import { textHash } from '../util/text-hash.ts';
  * Up to so many paths are in a `Map`. It is faster than pages, but moves all of them when it grows,
  * which takes 4 ms with this number.
  */
-const MAPPED = 1 << 17;
+const MAPPED = LARGE_TREE;
 /** With each path that is added beyond them so many move to the pages. */
 const MOVED = 4;
 /** A page has room for 1024 pairs of hash and slot. One with more than 768 is split. */

@@ -1,13 +1,9 @@
 import type { EncodedZnode } from '../model/encoded-znode.ts';
+import { LARGE_TREE } from '../model/records.ts';
 import { type Octets, readOctets, writeOctets } from '../util/bytes.ts';
 import { Column } from './column.ts';
 import { MOST_BLOCK, Slabs } from './slabs.ts';
 
-/**
- * The znodes in slots below this have their path and data as strings. Reading them is faster, but
- * V8's collector would stop the process for long if it had to look after those of a large tree.
- */
-const STRINGS = 1 << 17;
 /** A record begins with a word: the length of the path, and one more than that of the data. */
 const HEAD = 4;
 const DATA_SHIFT = 16;
@@ -16,6 +12,7 @@ const PATH_MASK = (1 << DATA_SHIFT) - 1;
 /**
  * The path and the data of each znode. Those in the first slots have strings. The others have a record
  * of bytes outside of V8's heap, unless they are too long or the path has characters beyond Latin-1.
+ * Strings are read faster, but V8's collector would stop the process for long with those of a large tree.
  *
  * A reference to a record is positive. One to strings is minus their row, which for the first slots is
  * the slot.
@@ -28,7 +25,7 @@ export class ZnodeTexts {
   readonly #records = new Slabs();
 
   /** `strings`: the first slot without them. It may become smaller as long as no slot from there on is used. */
-  constructor(public strings = STRINGS) {}
+  constructor(public strings = LARGE_TREE) {}
 
   /** Returns the reference to what it keeps for the znode in `slot`. Slots are first used in their order. */
   add(slot: number, path: string, data: Octets | null): number {

@@ -57,7 +57,7 @@ export function asBytes(view: Uint8Array): Uint8Array {
 
 /** Node's `Buffer` has a constructor for views that checks nothing in JavaScript. */
 const View = native?.[Symbol.species];
-/** The same for a part of `memory`, in half the time of `subarray`. */
+/** A part of `memory` as {@link asBytes} would return it. Faster than `subarray`. */
 export const viewOf: (memory: ArrayBufferLike, at: number, length: number) => Uint8Array =
   View === undefined || View === (native as unknown)
     ? (memory, at, length) => asBytes(new Uint8Array(memory, at, length))
