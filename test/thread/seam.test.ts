@@ -48,6 +48,11 @@ class Threads {
     while (this.#waiting.length > 0) this.readOne();
   }
 
+  /** Messages that have reached the blocked application. */
+  get unread(): number {
+    return this.#waiting.length;
+  }
+
   /** The application gets one message and is blocked again. */
   readOne(): void {
     this.#waiting.shift()!();
@@ -135,6 +140,7 @@ test('a session that was left is not kept alive, even if there is always more to
   const opening = node.openSession();
   await eventually('it exists', () => replica.tree.sessions.size === 1);
   const [{ id }] = replica.tree.sessions.values();
+  await eventually('the news has reached the application', () => threads.unread > 0);
   replica.elsewhere(create('/more'));
   threads.readOne();
   const session = await opening;
