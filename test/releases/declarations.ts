@@ -8,7 +8,18 @@ type Member = ts.ClassElement | ts.TypeElement;
 type Method = ts.MethodDeclaration | ts.MethodSignature;
 
 /** Interfaces and classes whose objects only the package makes. A program may pass them back to it, so they can have new members. */
-const MADE_HERE = ['EnsembleNode', 'Session', 'JuteReader', 'JuteWriter', 'Simulation', 'Program', 'ClientProgram', 'RunResult', 'Machine'];
+const MADE_HERE = [
+  'EnsembleNode',
+  'Session',
+  'KeptSession',
+  'JuteReader',
+  'JuteWriter',
+  'Simulation',
+  'Program',
+  'ClientProgram',
+  'RunResult',
+  'Machine',
+];
 
 /** Published declarations, by path below the build's folder. */
 export function readDeclarations(folder: string): Map<string, string> {
@@ -31,7 +42,8 @@ const isStatic = (member: Member): boolean =>
 const isSame = (one: Method, other: Method): boolean => one.name.getText() === other.name.getText() && isStatic(one) === isStatic(other);
 
 const isMadeHere = (type: ts.TypeNode | undefined): boolean =>
-  type !== undefined && ts.isTypeReferenceNode(type) && MADE_HERE.includes(type.typeName.getText());
+  type !== undefined &&
+  (ts.isUnionTypeNode(type) ? type.types.every(isMadeHere) : ts.isTypeReferenceNode(type) && MADE_HERE.includes(type.typeName.getText()));
 
 /** The parameters of a function that programs call. */
 const comparableParameters = ({ parameters }: ts.SignatureDeclaration): ts.ParameterDeclaration[] =>
@@ -85,12 +97,12 @@ function publicClasses(source: ts.SourceFile): Set<string> {
  * Rewrites declarations so that TypeScript can compare those of two releases:
  *
  * - Methods become properties, because TypeScript compares only the parameters of those strictly.
- * - Private members and the brand of `Octets` go: they would make equal types of two releases different.
+ * - Private members, the word `protected` and the brand of `Octets` go: they would make equal types of two releases different.
  * - A class that is not exported becomes empty: its members are no promise.
  * - What only the package makes is taken from every release.
  */
 export function comparable(path: string, text: string): string {
-  const source = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
+  const source = ts.createSourceFile(path, text.replaceAll(/^( *)protected /gm, '$1'), ts.ScriptTarget.Latest, true);
   const classes = publicClasses(source);
   const rewrite = (node: ts.Statement): ts.Statement => {
     if (ts.isInterfaceDeclaration(node)) {

@@ -1,12 +1,14 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readDeclarations, withoutComments } from './declarations.ts';
+import { ENSEMBLE_FILE, packEnsemble } from './ensemble.ts';
 import { makeRelease } from './make.ts';
 import { programsOf, releases, root, runProgram } from './programs.ts';
 
-/* `npm run release:keep`: keeps what the built package publishes, writes and prints, under its version. */
+/* `npm run release:keep [-- NAME]`: keeps what the built package publishes, writes and prints, under NAME or its version. */
 
-const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
+const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
+const version = process.argv[2] ?? manifest.version;
 const folder = join(releases, version);
 const types = join(folder, 'types');
 if (existsSync(types)) throw new Error(`${types} exists: the declarations of a release stay as they were published`);
@@ -17,3 +19,4 @@ for (const [name, text] of readDeclarations(join(root, 'dist'))) {
 }
 for (const name of programsOf(version)) writeFileSync(join(folder, `${name}.txt`), runProgram(version, name));
 await makeRelease(join(releases, `${version}.tar.gz`));
+await packEnsemble(join(folder, ENSEMBLE_FILE));

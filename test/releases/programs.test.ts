@@ -105,8 +105,9 @@ describe.each(versions)('release %s', (version) => {
     expect(refused(declared, today)).toEqual([]);
   });
 
-  test('its programs use every value that it exports, and every member of what an application is given', () => {
-    const words = new Set(files.flatMap((file) => readFileSync(file, 'utf8').match(/\w+/g) ?? []));
+  test('the programs of the releases use every value that it exports, and every member of what an application is given', () => {
+    const all = versions.flatMap((release) => programsOf(release).map((name) => join(releases, release, `${name}.ts`)));
+    const words = new Set(all.flatMap((file) => readFileSync(file, 'utf8').match(/\w+/g) ?? []));
     const given = ['Session', 'EnsembleNode', 'TreeReader', 'Simulation', 'Storage', 'ByteSocket'];
     const exported = [...exportsOf(entriesOf(declared), join(folder, 'types')).values()].flat();
     const wanted = exported.flatMap(({ name, symbol, isValue }) => [
