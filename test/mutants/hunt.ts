@@ -23,23 +23,26 @@ export interface Hunt {
 const PATIENCE = 120;
 
 /**
- * Builds the code with a fault in it, or without, and runs seeds until one fails. `rule` is who judges:
- * see {@link Mutant.rule}.
+ * Builds the code with a fault in it, or without, and runs seeds until one fails.
  */
-export async function hunt(change: Change | null, seeds: readonly number[], rule?: Mutant['rule']): Promise<Hunt> {
+export async function hunt(
+  change: Change | null,
+  seeds: readonly number[],
+  { rule, plan = 'random' }: Pick<Mutant, 'rule' | 'plan'> = {},
+): Promise<Hunt> {
   const { file, dispose } = await buildWith(
     `test/mutants/${rule === undefined ? 'worker' : 'rule-worker'}.ts`,
     change === null ? [] : [change],
   );
   try {
-    return await run(file, rule === undefined ? [] : [rule], seeds);
+    return await run(file, rule ?? plan, seeds);
   } finally {
     await dispose();
   }
 }
 
-async function run(file: string, rule: readonly string[], seeds: readonly number[]): Promise<Hunt> {
-  const child = spawn(process.execPath, [file, ...rule, ...seeds.map(String)], { stdio: ['ignore', 'pipe', 'pipe'] });
+async function run(file: string, judge: string, seeds: readonly number[]): Promise<Hunt> {
+  const child = spawn(process.execPath, [file, judge, ...seeds.map(String)], { stdio: ['ignore', 'pipe', 'pipe'] });
   const closed = new Promise<number | null>((resolve) => child.on('close', resolve));
   let done = 0;
   let complaint = '';

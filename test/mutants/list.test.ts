@@ -76,8 +76,8 @@ describe('a hunt', () => {
   it('kills a fault in a recipe with the rule that it names', { timeout: 2 * MINUTES }, async () => {
     const mutant = named('lock: who gives up counts as who has held');
     expect(mutant.rule).toBe('locks/lock');
-    expect((await hunt(mutant, [1, 2, 3], mutant.rule)).failure).toContain('OneHolder');
-    expect(await hunt(null, [1], mutant.rule)).toEqual({ seeds: 1, seed: 1, failure: null });
+    expect((await hunt(mutant, [1, 2, 3], mutant)).failure).toContain('OneHolder');
+    expect(await hunt(null, [1], mutant)).toEqual({ seeds: 1, seed: 1, failure: null });
   });
 
   it('finds nothing in the code as it is', { timeout: 3 * MINUTES }, async () => {

@@ -1,7 +1,6 @@
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
 import PQueue from 'p-queue';
-import { changesMembers } from '../sim/proof.ts';
 import { type Hunt, hunt } from './hunt.ts';
 import { mutants } from './list.ts';
 import type { Mutant } from './mutant.ts';
@@ -25,13 +24,7 @@ const WIDTH = 54;
 
 const limitOf = ({ seeds }: Mutant): number => Number(values.seeds ?? seeds);
 
-function seedsOf(mutant: Mutant): number[] {
-  const seeds: number[] = [];
-  for (let seed = mutant.from ?? 1; seeds.length < limitOf(mutant); seed++) {
-    if (mutant.changesMembers !== true || changesMembers(seed)) seeds.push(seed);
-  }
-  return seeds;
-}
+const seedsOf = (mutant: Mutant): number[] => Array.from({ length: limitOf(mutant) }, (_, i) => (mutant.from ?? 1) + i);
 
 function row(mutant: Mutant, { failure, seeds }: Hunt, seconds: number): string {
   const from = mutant.from === undefined ? '' : `from ${mutant.from}`;
@@ -50,7 +43,7 @@ const hunts = await Promise.all(
   chosen.map((mutant) =>
     queue.add(async () => {
       const start = Date.now();
-      const end = await hunt(mutant, seedsOf(mutant), mutant.rule);
+      const end = await hunt(mutant, seedsOf(mutant), mutant);
       console.log(row(mutant, end, secondsSince(start)));
       return { mutant, ...end };
     }),
@@ -59,9 +52,10 @@ const hunts = await Promise.all(
 const survivors = hunts.filter(({ failure }) => failure === null).map(({ mutant }) => mutant.name);
 const kills = hunts.filter(({ failure }) => failure !== null);
 let isSound = true;
-for (const rule of new Set(kills.map(({ mutant }) => mutant.rule))) {
-  const fatal = [...new Set(kills.filter(({ mutant }) => mutant.rule === rule).map(({ seed }) => seed))];
-  const control = await hunt(null, fatal, rule);
+for (const rule of new Set(kills.map(({ mutant }) => mutant.rule ?? mutant.plan))) {
+  const own = kills.filter(({ mutant }) => (mutant.rule ?? mutant.plan) === rule);
+  const fatal = [...new Set(own.map(({ seed }) => seed))];
+  const control = await hunt(null, fatal, own[0].mutant);
   isSound &&= control.failure === null;
   const found = control.failure === null ? 'nothing' : `seed ${control.seed}: ${control.failure}`;
   console.log(`${rule ?? 'general exploration'}, without a fault, on the ${fatal.length} seeds that have killed: ${found}`);

@@ -1,3 +1,5 @@
+import type { PlanName } from '../sim/plans.ts';
+
 /** A small deliberate fault in the production code: one piece of text in the place of another. */
 export interface Mutant {
   readonly name: string;
@@ -16,13 +18,13 @@ export interface Mutant {
    */
   readonly from?: number;
   /**
-   * Whether only those seeds count that change the members of the ensemble.
-   * @default false
+   * The plan whose runs look for it. A fault that shows only in rare circumstances needs one that brings them about.
+   * @default 'random'
    */
-  readonly changesMembers?: boolean;
+  readonly plan?: PlanName;
   /**
    * Who looks for it: a rule of a recipe, as `ROOM/RULE`.
-   * @default the general exploration
+   * @default the runs of `plan`
    */
   readonly rule?: string;
 }

@@ -6,9 +6,7 @@ const peer = 'src/zab/peer.ts';
 const quorum = 'src/zab/quorum.ts';
 const state = 'src/replica/replica-state.ts';
 
-type Fault = Omit<Mutant, 'changesMembers'>;
-
-const faults: readonly Fault[] = [
+const faults: readonly Mutant[] = [
   {
     name: 'members: a quorum of the old or of the new ones is enough',
     why: 'either set may turn out to count, so a commit needs both',
@@ -215,4 +213,4 @@ const faults: readonly Fault[] = [
 ];
 
 /** Faults in how the members of an ensemble change. Seeds that change them look for these. */
-export const memberMutants: readonly Mutant[] = faults.map((fault) => ({ ...fault, changesMembers: true }));
+export const memberMutants: readonly Mutant[] = faults.map((fault) => ({ plan: 'members', ...fault }));

@@ -1,11 +1,14 @@
 import { runSeed } from '../../src/testing/explore/run.ts';
-import { proof } from '../sim/proof.ts';
+import { planNamed, runOf } from '../sim/plans.ts';
 import type { Report } from './hunt.ts';
 
-/* Runs the seeds that its arguments name until one fails. Prints a line of JSON for each. */
+/* Runs a plan with the seeds that the other arguments name until one fails. Prints a line of JSON for each. */
 
-for (const seed of process.argv.slice(2).map(Number)) {
-  const { failure } = await runSeed(seed, proof(seed));
+const [name, ...seeds] = process.argv.slice(2);
+const plan = planNamed(name);
+
+for (const seed of seeds.map(Number)) {
+  const { failure } = await runSeed(seed, runOf(seed, plan));
   const report: Report = { seed, failure: failure === null ? null : failure.message };
   console.log(JSON.stringify(report));
   if (failure !== null) break;

@@ -7,7 +7,7 @@ import { report, shrink, traceOf } from '../../src/testing/explore/explore.ts';
 import { type RunResult, runSeed } from '../../src/testing/explore/run.ts';
 import { playerOf } from '../../src/testing/player/record.ts';
 import { formatLine } from '../../src/testing/time/trace.ts';
-import { proof } from './proof.ts';
+import { PLANS, planNamed, planOf, runOf } from './plans.ts';
 import { regressions } from './regressions.ts';
 import { addTo, emptyTotals, printTotals, type Totals } from './totals.ts';
 
@@ -17,11 +17,14 @@ npm run sim -- --seed 7 [--story 200] [--trace file] [--player file.html]
                                                    one run again; the last line is the digest of its trace
 npm run sim -- --minutes 10 [--from 1] [--jobs 2]  as many seeds as fit
 npm run sim -- --seeds 500 [--from 1]              so many seeds
-npm run sim -- --fixed --seeds 60                  the seeds that once found something, then the first 60`;
+npm run sim -- --fixed --seeds 60                  the seeds that once found something, then the first 60
+
+Each seed draws its plan, unless --plan NAME gives one: ${Object.keys(PLANS).join(', ')}`;
 
 const { values } = parseArgs({
   options: {
     seed: { type: 'string' },
+    plan: { type: 'string' },
     seeds: { type: 'string' },
     minutes: { type: 'string' },
     from: { type: 'string' },
@@ -37,6 +40,8 @@ const { values } = parseArgs({
 });
 
 const number = (text: string | undefined, fallback: number): number => (text === undefined ? fallback : Number(text));
+
+const plan = values.plan === undefined ? undefined : planNamed(values.plan);
 
 if (values.help) console.log(USAGE);
 else if (values.worker !== undefined) await work(JSON.parse(values.worker) as Share);
@@ -59,17 +64,19 @@ interface Told {
 }
 
 async function one(seed: number): Promise<void> {
-  let result = await runSeed(seed, proof(seed));
-  if (result.failure !== null && values.shrink !== undefined) result = await shrink(result, proof(seed), Number(values.shrink));
+  let result = await runSeed(seed, runOf(seed, plan));
+  if (result.failure !== null && values.shrink !== undefined) result = await shrink(result, runOf(seed, plan), Number(values.shrink));
   if (result.failure === null) {
     if (values.story !== undefined) for (const line of result.story.slice(-Number(values.story))) console.log(formatLine(line));
-    console.log(`seed ${seed}: ${result.events} events in ${(result.simulatedMs / 1000).toFixed(1)} simulated seconds, nothing found`);
+    console.log(
+      `seed ${seed}, plan ${plan ?? planOf(seed)}: ${result.events} events in ${(result.simulatedMs / 1000).toFixed(1)} simulated seconds, nothing found`,
+    );
   } else {
     for (const line of report(result, number(values.story, 60))) console.log(line);
     process.exitCode = 1;
   }
   if (values.trace !== undefined) writeFileSync(values.trace, traceOf(result));
-  if (values.player !== undefined) writeFileSync(values.player, await playerOf(result, proof(seed)));
+  if (values.player !== undefined) writeFileSync(values.player, await playerOf(result, runOf(seed, plan)));
   console.log(result.digest);
 }
 
@@ -77,7 +84,7 @@ async function work({ first, from, step, seeds, until }: Share): Promise<void> {
   const all = [...first, ...Array.from({ length: Math.min(seeds, 1e6) }, (_, i) => from + i * step)];
   for (const seed of all) {
     if (Date.now() > until) break;
-    const result = await runSeed(seed, proof(seed));
+    const result = await runSeed(seed, runOf(seed, plan));
     const told: Told = { totals: totalsOf(result), failure: result.failure === null ? null : [...report(result, 40), pageHint(seed)] };
     await new Promise<void>((resolve) => void process.send?.(told, () => resolve()));
   }
@@ -86,7 +93,7 @@ async function work({ first, from, step, seeds, until }: Share): Promise<void> {
 
 /** How to get the page of a seed. */
 function pageHint(seed: number): string {
-  return `step by step: npm run sim -- --seed ${seed} --player seed-${seed}.html`;
+  return `step by step: npm run sim -- --plan ${plan ?? planOf(seed)} --seed ${seed} --player seed-${seed}.html`;
 }
 
 function totalsOf(result: RunResult): Totals {
@@ -121,7 +128,7 @@ async function many(): Promise<void> {
 
 function worker(share: Share, totals: Totals): Promise<void> {
   return new Promise((resolve, reject) => {
-    const child = fork(fileURLToPath(import.meta.url), ['--worker', JSON.stringify(share)]);
+    const child = fork(fileURLToPath(import.meta.url), [...process.argv.slice(2), '--worker', JSON.stringify(share)]);
     child.on('message', ({ totals: more, failure }: Told) => {
       addTo(totals, more);
       for (const line of failure ?? []) console.log(line);

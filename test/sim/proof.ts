@@ -10,26 +10,37 @@ import { together } from '../../src/testing/explore/finale.ts';
 import type { RunControl, RunOptions } from '../../src/testing/explore/run.ts';
 import { drawOptions } from '../../src/testing/explore/vary.ts';
 import { Blind, type Deed, Violation } from '../../src/testing/probes/probe.ts';
-import type { ProcessParts, SharedOptions, SimulatedServer, Simulation, SimulationOptions } from '../../src/testing/simulation.ts';
+import type { ProcessParts, SharedOptions, Simulation, SimulationOptions } from '../../src/testing/simulation.ts';
+import { specsOf } from '../../src/testing/simulation-options.ts';
 import { Chance } from '../../src/testing/time/chance.ts';
 import { serversIn } from '../../src/zab/ensemble-config.ts';
 import { QuorumRules } from '../../src/zab/quorum.ts';
-import { drawFaultPlan, isChanging, isLonely } from './plans.ts';
+import { drawMix, type Stage } from './fault-plans.ts';
 
-const ensembleOf = (seed: number): SharedOptions => drawOptions(seed).ensemble ?? {};
+/** Draws runs of one kind. A plan brings together events that chance alone seldom does. */
+export type Plan = (seed: number) => RunOptions;
 
-const drawRare = (seed: number): Chance => new Chance(seed, 'rare plans');
+/** What a plan fixes in a run. Everything else is drawn from the seed. */
+export interface Variation {
+  readonly simulation?: Omit<SimulationOptions, 'seed' | 'ensemble'>;
+  /** With `reconfigEnabled` the members also change at the end of the run. */
+  readonly ensemble?: SharedOptions;
+  /** How long faults happen, ticks. */
+  readonly ticks?: number;
+  readonly faults?: (chance: Chance, stage: Stage) => RunOptions['faults'];
+  /** Runs beside the faults, for those that depend on the state of the ensemble. The faults end only after it. */
+  readonly script?: (sim: Simulation, chance: Chance, control: RunControl) => Promise<void>;
+  readonly workload?: Partial<WorkloadPlan>;
+  /** How many processes have their sessions over the wire. */
+  readonly clients?: number;
+  /** The servers that have clients in their own processes. */
+  readonly places?: (sim: Simulation) => readonly number[];
+}
 
-/** Whether the members of the ensemble change in the run of a seed. */
-export const changesMembers = (seed: number): boolean => isChanging(drawRare(seed));
-
-/** A leader that alone has clients finds servers whose memory of the log is as short as can be. */
-function drawEnsemble(seed: number): SimulationOptions {
-  const drawn = drawOptions(seed);
-  const ensemble = { ...drawn.ensemble, earlyCommit: new Chance(seed, 'early commit').chance(0.5) };
-  const options = { ...drawn, ensemble, ...drawFolders(seed, drawn), ...drawThreads(seed) };
-  if (changesMembers(seed)) return { ...options, ensemble: { ...options.ensemble, reconfigEnabled: true } };
-  return isLonely(drawRare(seed)) ? { ...options, ensemble: { ...options.ensemble, commitLogCount: 1 } } : options;
+function drawEnsemble(seed: number, variation: Variation): SimulationOptions {
+  const drawn = { ...drawOptions(seed), ...variation.simulation };
+  const ensemble = { ...drawn.ensemble, earlyCommit: new Chance(seed, 'early commit').chance(0.5), ...variation.ensemble };
+  return { ...drawFolders(seed, drawn), ...drawThreads(seed), ...drawn, ensemble };
 }
 
 /** In some runs each start of a process names another folder for the log, which must cost nothing. */
@@ -50,20 +61,21 @@ function drawThreads(seed: number): Pick<SimulationOptions, 'threadLatency'> {
 }
 
 /** The proof of the replica under one seed: a drawn ensemble, clients, faults, then calm. */
-export function proof(seed: number): RunOptions {
-  const options = drawEnsemble(seed);
-  const { tickTime = 2000, initLimit = 10, syncLimit = 5 } = ensembleOf(seed);
-  const servers = (options.servers as readonly SimulatedServer[]).map(({ id }) => id);
+export function proof(seed: number, variation: Variation = {}): RunOptions {
+  const options = drawEnsemble(seed, variation);
+  const { ensemble = {} } = options;
+  const { tickTime = 2000, initLimit = 10, syncLimit = 5 } = ensemble;
+  const servers = specsOf(options).map(({ id }) => id);
   const chance = new Chance(seed, 'proof');
-  const duration = chance.between(20, 120) * tickTime;
+  const duration = (variation.ticks ?? chance.between(20, 120)) * tickTime;
   return {
     simulation: options,
     duration,
-    faults: drawFaultPlan(chance, drawRare(seed), { duration, servers, tickTime, syncLimit }),
+    faults: (variation.faults ?? drawMix)(chance, { duration, servers, tickTime, syncLimit }),
     setup: async (sim) => {
-      for (let i = drawClients(seed); i > 0; i--) sim.client();
+      for (let i = variation.clients ?? drawClients(seed); i > 0; i--) sim.client();
     },
-    scenario: (sim, control) => run(sim, control, 8 * initLimit * tickTime + 4 * syncLimit * tickTime + 20_000),
+    scenario: (sim, control) => run(sim, control, { ...variation, ensemble }, 8 * initLimit * tickTime + 4 * syncLimit * tickTime + 20_000),
   };
 }
 
@@ -73,16 +85,16 @@ const drawClients = (seed: number): number => new Chance(seed, 'clients').pick([
 /** Where clients are in the servers' processes: mostly everywhere. With clients at one server alone nothing covers up what only that server has; and with none of them those over the wire are alone. */
 function drawPlaces(sim: Simulation): readonly number[] {
   const chance = new Chance(sim.seed, 'places');
-  if (isLonely(drawRare(sim.seed))) return [Math.max(...sim.participants)];
   if (sim.clients.length > 1 && chance.fork('none').chance(0.4)) return [];
   if (chance.chance(0.6)) return sim.servers;
   return [chance.chance(0.7) ? Math.max(...sim.participants) : chance.pick(sim.servers)];
 }
 
-async function run(sim: Simulation, control: RunControl, patience: number): Promise<Map<string, number>> {
+async function run(sim: Simulation, control: RunControl, variation: Variation, patience: number): Promise<Map<string, number>> {
+  const { reconfigEnabled: changesMembers = false, containerCheckInterval = 60_000 } = variation.ensemble ?? {};
   const workload = new Workload({
     chance: new Chance(sim.seed, 'workload'),
-    plan: drawBounded(sim, control.duration),
+    plan: { ...drawBounded(sim, control.duration), ...variation.workload },
     now: () => sim.now,
     report: (violation) => sim.kernel.fail(violation),
     tickTime: sim.tickTime,
@@ -91,14 +103,14 @@ async function run(sim: Simulation, control: RunControl, patience: number): Prom
   sim.addProbe(new CleanLinks(sim));
   // A system without durable writes takes a write and a sync.
   if (new Chance(sim.seed, 'disks').chance(0.3)) for (const id of sim.servers) sim.disk(id).durableWrites = false;
-  for (const id of drawPlaces(sim)) sim.spawn(id, (program) => workload.boot(program));
+  for (const id of (variation.places ?? drawPlaces)(sim)) sim.spawn(id, (program) => workload.boot(program));
   for (const client of sim.clients) client.spawn((program) => workload.bootClient(program));
-  await sim.advance(control.duration);
-  await core(sim, control, patience);
+  await Promise.all([sim.advance(control.duration), variation.script?.(sim, new Chance(sim.seed, 'script'), control)]);
+  await core(sim, control, changesMembers, patience);
   control.calm();
   // A server that stands still shows what it was before.
   await sim.advance(Math.max(0, ...sim.servers.map((id) => sim.machine(id).pausedUntil - sim.now)));
-  if (changesMembers(sim.seed)) await guideStrays(sim, patience);
+  if (changesMembers) await guideStrays(sim, patience);
   await within(sim, patience, 'everybody serves', () => sim.leader !== undefined && sim.servers.every((id) => sim.serves(id, sim.leader!)));
   // The clients' pauses run out as well.
   workload.calm(Math.max(sim.now, ...sim.clients.map(({ machine }) => machine.pausedUntil)));
@@ -106,7 +118,6 @@ async function run(sim: Simulation, control: RunControl, patience: number): Prom
   workload.quiet();
   await sim.advance(10 * sim.tickTime);
   await within(sim, patience, 'everybody has the same', () => together(sim));
-  const { containerCheckInterval = 60_000 } = ensembleOf(sim.seed);
   if (containerCheckInterval < patience / 4)
     await within(sim, patience, 'empty containers are gone', () => sim.servers.every((id) => isClean(sim, id)));
   return countsOf(workload.finish());
@@ -143,12 +154,12 @@ function drawBounded(sim: Simulation, duration: number): WorkloadPlan {
 }
 
 /** Safety is not enough: with nothing but a quorum left there must be progress, and whoever is cut off from it must know that. */
-async function core(sim: Simulation, control: RunControl, patience: number): Promise<void> {
+async function core(sim: Simulation, control: RunControl, changesMembers: boolean, patience: number): Promise<void> {
   const chance = new Chance(sim.seed, 'core');
   if (!control.mayLose) return;
   let members: readonly ServerSpec[] = sim.specs;
   let next: readonly ServerSpec[] = [];
-  if (changesMembers(sim.seed)) {
+  if (changesMembers) {
     control.calm();
     await guideStrays(sim, patience);
     await within(sim, patience, 'everybody knows the same members', () => membersOf(sim) !== null);
@@ -165,7 +176,7 @@ async function core(sim: Simulation, control: RunControl, patience: number): Pro
   control.calmExcept(cutOff ? [] : lost);
   const core = sim.servers.filter((id) => !lost.includes(id));
   if (cutOff) sim.partition(lost, core);
-  if (changesMembers(sim.seed) && chance.chance(0.5)) {
+  if (changesMembers && chance.chance(0.5)) {
     // Those that are left know the members from their disks alone.
     for (const id of core) sim.crash(id);
     for (const id of core) sim.restart(id);
