@@ -5,6 +5,7 @@ import type { Logger } from '../seams/logger.ts';
 import type { Random } from '../seams/random.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../seams/sockets.ts';
 import { badArgument } from '../session/arguments.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { type ConnectRequest, type ConnectResponse, decodeConnectResponse, encodeConnectRequest } from '../wire/client-connect.ts';
 import { type ReplyHeader, readReplyHeader } from '../wire/client-replies.ts';
 import { encodeReadRequest, isReadOp, type ReadRequest, writeRequestHeader } from '../wire/client-requests.ts';
@@ -42,9 +43,6 @@ export interface ConnectionParts {
   readonly maxRequestBytes: number;
   readonly maxReplyBytes: number;
 }
-
-/** A send buffer that has grown beyond this size is replaced after its batch is written, bytes. */
-const KEPT_BYTES = 65_536;
 
 const isRead = (record: ClientRequest): record is ReadRequest => isReadOp(record.op);
 
@@ -129,7 +127,7 @@ export class ServerConnection implements SocketHandler {
     if (this.#over) return;
     this.#written = this.#requests;
     this.#write(this.#batch);
-    if (this.#batch.buf.length > KEPT_BYTES) this.#batch = new JuteWriter();
+    if (this.#batch.buf.length > THRESHOLDS.clientKeptBytes) this.#batch = new JuteWriter();
     else this.#batch.reset();
   };
 

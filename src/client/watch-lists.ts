@@ -1,12 +1,7 @@
 import type Long from 'long';
 import { Op } from '../model/codes.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { type SetWatchesRequest, WatchMode } from '../wire/client-requests.ts';
-
-/**
- * Largest request that restores watches, bytes. ZooKeeper's clients use the same limit, because a
- * server ends the connection for a request over its own.
- */
-const MAX_BYTES = 128 * 1024;
 
 type List = keyof SetWatchesRequest['lists'];
 
@@ -29,7 +24,7 @@ export function watchRequests(
   const add = (list: List, path: string): void => {
     const onWire = toServer(path);
     const size = 4 + 3 * onWire.length;
-    if (lists === null || bytes + size > MAX_BYTES) {
+    if (lists === null || bytes + size > THRESHOLDS.setWatchesBytes) {
       lists = { data: [], exist: [], child: [], persistent: [], persistentRecursive: [] };
       requests.push({ op, since, lists });
       bytes = 0;

@@ -283,12 +283,6 @@ export interface SnapshotSource {
 }
 
 /**
- * A tree of more znodes is large: it keeps them outside of V8's heap. One that knows so before they
- * come does that from the first, which spares it moving them and pauses of the collector.
- */
-export const LARGE_TREE = 1 << 17;
-
-/**
  * Receives a snapshot. Order: begin, any number of nodes, end. A new `begin` drops what was loaded
  * before.
  */

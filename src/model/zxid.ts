@@ -34,13 +34,6 @@ const isWord = (word: unknown): word is number => typeof word === 'number' && ((
 /** The zxid of an empty history. */
 export const ZXID_NONE: Long = Long.UZERO;
 
-/**
- * The last counter that a transaction may use. The request that would get 0xffffffff makes the
- * ensemble begin a new epoch. If the counter ran over, new transactions would sort before old ones
- * and be lost (ZOOKEEPER-1277, ZOOKEEPER-2789, ZOOKEEPER-4883).
- */
-export const LAST_COUNTER = 0xfffffffe;
-
 /** The zxid of `epoch` and `counter`, each 0 .. 2^32-1. */
 export function makeZxid(epoch: number, counter: number): Long {
   return new Long(counter | 0, epoch | 0, true);
@@ -58,7 +51,7 @@ export const zxidEquals = (a: Long, b: Long): boolean => a.low === b.low && a.hi
 
 export const maxZxid = (a: Long, b: Long): Long => (compareZxid(a, b) >= 0 ? a : b);
 
-/** The zxid after `zxid` in the same epoch. The caller has checked {@link LAST_COUNTER}. */
+/** The zxid after `zxid` in the same epoch. The caller has checked that the counter is not the last. */
 export const nextZxid = (zxid: Long): Long => new Long((zxid.low + 1) | 0, zxid.high, true);
 
 /**

@@ -1,9 +1,8 @@
 import type { Clock, TimerHandle } from '../seams/clock.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 
 /** How long new clients wait for the next leader after a server has lost its leader, ms. */
 export const HOLD_TIME = 1000;
-/** The most clients that wait at a time. */
-const MAX_HELD = 10_000;
 
 /**
  * Clients that connect while there is no leader for a moment. They wait, because an election takes
@@ -32,7 +31,7 @@ export class HeldHandshakes<C> {
   /** Lets a client wait. Returns false if it must be refused. */
   hold(client: C): boolean {
     const left = this.#until - this.#clock.now();
-    if (left <= 0 || this.#held.size >= MAX_HELD) return false;
+    if (left <= 0 || this.#held.size >= THRESHOLDS.heldHandshakes) return false;
     this.#held.add(client);
     this.#timer ??= this.#clock.setTimer(left, this.#expire);
     return true;

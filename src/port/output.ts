@@ -1,4 +1,5 @@
 import type { ByteSocket } from '../seams/sockets.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { JuteWriter } from '../wire/jute.ts';
 import type { ConnectionStats } from './stats.ts';
 import type { Flushable, Turn } from './turn.ts';
@@ -8,24 +9,6 @@ import type { Flushable, Turn } from './turn.ts';
  * again, bytes.
  */
 const OUT_BYTES = 16 * 1024;
-const OUT_LIMIT = 256 * 1024;
-/** The most unused buffers that are kept. */
-const POOL = 256;
-/**
- * With more than this to send, the port takes no more requests from a client until the client has
- * read some, bytes.
- */
-const HIGH_WATER = 1 << 20;
-/**
- * With more than this to send, the connection is closed, bytes. Events and the replies to reads
- * behind a write can exceed {@link HIGH_WATER}.
- */
-const MAX_BACKLOG = 64 << 20;
-/**
- * The limit for all clients together, bytes. Beyond it the port takes requests only from clients
- * that have read everything, and {@link HIGH_WATER} takes the place of {@link MAX_BACKLOG}.
- */
-const MAX_TOGETHER = 256 << 20;
 
 /**
  * The output buffers of all connections. Thousands of connections share a few, because most have
@@ -37,7 +20,7 @@ export class OutputPool {
   waiting = 0;
 
   get isCrowded(): boolean {
-    return this.waiting > MAX_TOGETHER;
+    return this.waiting > THRESHOLDS.portTotalBacklog;
   }
 
   take(): JuteWriter {
@@ -45,7 +28,7 @@ export class OutputPool {
   }
 
   give(writer: JuteWriter): void {
-    if (writer.buf.length > OUT_LIMIT || this.#idle.length >= POOL) return;
+    if (writer.buf.length > THRESHOLDS.portKeptBytes || this.#idle.length >= THRESHOLDS.portIdleBuffers) return;
     writer.reset();
     this.#idle.push(writer);
   }
@@ -94,12 +77,12 @@ export class Output implements Flushable {
 
   /** Whether more requests may be taken from the client. */
   get hasRoom(): boolean {
-    return this.#pool.isCrowded ? this.isEmpty : this.buffered < HIGH_WATER;
+    return this.#pool.isCrowded ? this.isEmpty : this.buffered < THRESHOLDS.portHighWater;
   }
 
   /** Whether the backlog is so large that the connection must be closed. */
   get isTooMuch(): boolean {
-    return this.buffered > (this.#pool.isCrowded ? HIGH_WATER : MAX_BACKLOG);
+    return this.buffered > (this.#pool.isCrowded ? THRESHOLDS.portHighWater : THRESHOLDS.portBacklog);
   }
 
   get isEmpty(): boolean {

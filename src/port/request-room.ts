@@ -1,7 +1,5 @@
 import type { Clock } from '../seams/clock.ts';
-
-/** The most memory for requests that are not answered yet, bytes. Beyond it no more are read. */
-const MAX_BYTES = 128 << 20;
+import { THRESHOLDS } from '../util/thresholds.ts';
 
 /** A connection that has stopped reading until there is room. */
 export interface RoomWaiter {
@@ -27,7 +25,7 @@ export class RequestRoom {
   }
 
   get isFull(): boolean {
-    return this.requests >= this.#maxRequests || this.#bytes >= MAX_BYTES;
+    return this.requests >= this.#maxRequests || this.#bytes >= THRESHOLDS.portRequestBytes;
   }
 
   enter(bytes: number): void {

@@ -1,8 +1,5 @@
 import type { ZnodeTree } from '../tree/tree.ts';
-
-/** So many znodes are looked at each time, and so many of them deleted, which takes a few ms. */
-const MOST_SEEN = 20_000;
-const MOST_DELETED = 500;
+import { THRESHOLDS } from '../util/thresholds.ts';
 
 /**
  * Finds the znodes that the leader must delete: empty containers and expired TTL znodes
@@ -34,7 +31,7 @@ export class Cleaner {
       this.#round = this.#tree.owners.disposable();
     }
     const paths: string[] = [];
-    for (let seen = 0; seen < MOST_SEEN && paths.length < MOST_DELETED; seen++) {
+    for (let seen = 0; seen < THRESHOLDS.cleanerSeen && paths.length < THRESHOLDS.cleanerDeleted; seen++) {
       const { done, value: slot } = this.#round.next();
       if (done) {
         this.#round = null;

@@ -1,8 +1,6 @@
 import type { Clock } from '../seams/clock.ts';
 import type { QuorumLink } from '../seams/transport.ts';
-
-/** The next slice waits while the link holds more bytes than this. */
-const HIGH_WATER = 1 << 20;
+import { THRESHOLDS } from '../util/thresholds.ts';
 
 /** How a synchronisation is divided. Those of a simulation are too short for the usual slices. */
 export interface Slicing {
@@ -12,8 +10,8 @@ export interface Slicing {
   later(next: () => void): void;
 }
 
-/** A few hundred small transactions in each turn: about a millisecond of work. */
-export const usualSlicing = (clock: Clock): Slicing => ({ bytes: 0x10000, later: (next) => clock.defer(next) });
+/** One slice in each turn. */
+export const usualSlicing = (clock: Clock): Slicing => ({ bytes: THRESHOLDS.syncSliceBytes, later: (next) => clock.defer(next) });
 
 /** Tells when the next slice of a long transfer is due. A link has one transfer at a time. */
 export class LinkPacer {
@@ -26,7 +24,7 @@ export class LinkPacer {
 
   /** Calls `next` in a later turn of the event loop, when the link has room or is closed. */
   pace(link: QuorumLink, next: () => void): void {
-    if (link.buffered <= HIGH_WATER) this.#slicing.later(next);
+    if (link.buffered <= THRESHOLDS.linkHighWater) this.#slicing.later(next);
     else this.#waiting.set(link, next);
   }
 

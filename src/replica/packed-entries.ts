@@ -1,9 +1,9 @@
 import type Long from 'long';
 import { followsInHistory } from '../model/zxid.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { JuteReader, JuteWriter } from '../wire/jute.ts';
 import { LogEntry, type LogRange } from '../zab/entry.ts';
 
-const BLOCK_BYTES = 0x40000;
 /** The zxid and the length before each entry. */
 const HEAD_BYTES = 12;
 
@@ -34,7 +34,7 @@ export class PackedEntries implements LogRange {
   #blockFor(size: number): JuteWriter {
     const last = this.#blocks.at(-1);
     if (last !== undefined && last.pos + size <= last.buf.length) return last;
-    const block = new JuteWriter(Math.max(size, BLOCK_BYTES));
+    const block = new JuteWriter(Math.max(size, THRESHOLDS.packedBlockBytes));
     this.#blocks.push(block);
     return block;
   }

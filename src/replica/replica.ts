@@ -6,6 +6,7 @@ import type { LogLevel } from '../seams/logger.ts';
 import type { QuorumLink, QuorumLinkHandler, TransportHandler } from '../seams/transport.ts';
 import type { Role } from '../session/api.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { EnsembleConfig } from '../zab/ensemble-config.ts';
 import type { LogEntry } from '../zab/entry.ts';
 import { History } from '../zab/history.ts';
@@ -29,12 +30,6 @@ import { SnapshotStreams, type StreamHost } from './snapshot-streams.ts';
 import { TransportKeeper } from './transport-keeper.ts';
 import { TreeRecovery } from './tree-recovery.ts';
 import { zabConfigOf } from './zab-config.ts';
-
-/**
- * The most log that is read from disk for one learner, bytes. A learner that needs more gets a
- * snapshot.
- */
-const MAX_LOG_SYNC = 64 << 20;
 
 /**
  * The driver of the protocol. It passes inputs (messages, durable writes, time, requests) to the
@@ -567,7 +562,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   #readLog(link: QuorumLink, after: Long, upTo: Long): void {
     const entries = new PackedEntries(after);
     const take = (entry: LogEntry) => entries.add(entry);
-    this.#options.storage.readLog(after, upTo, MAX_LOG_SYNC, take, (error) => {
+    this.#options.storage.readLog(after, upTo, THRESHOLDS.logSyncBytes, take, (error) => {
       if (error !== null) this.#log('info', `can't read the log for ${link.remote}, so it gets a snapshot: ${error.message}`);
       this.#step((peer) => peer.logRead(link, error === null ? entries : null));
     });

@@ -1,9 +1,7 @@
 import type { SnapshotSource } from '../model/records.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import type { WrittenSnapshot } from './hooks.ts';
 import type { ResolvedOptions } from './options.ts';
-
-/** With this many log files since the last snapshot the next one is due, however small they are. */
-const MOST_FILES = 100;
 
 /**
  * Decides when this server writes a snapshot: after a random number of transactions between half of
@@ -35,7 +33,7 @@ export class SnapshotSchedule {
    * killed repeatedly would start ever more slowly.
    */
   recovered(logFiles: number): void {
-    this.#since += Math.floor((logFiles * this.#options.snapCount) / MOST_FILES);
+    this.#since += Math.floor((logFiles * this.#options.snapCount) / THRESHOLDS.logFilesPerSnapshot);
   }
 
   /**

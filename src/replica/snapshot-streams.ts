@@ -1,11 +1,9 @@
 import PQueue from 'p-queue';
 import type { SnapshotSource } from '../model/records.ts';
 import type { QuorumLink } from '../seams/transport.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { Packet } from '../zab/messages.ts';
 import type { LinkPacer } from './link-pacer.ts';
-
-/** Znodes sent in one turn: about a millisecond of work. */
-const SLICE = 500;
 
 /** Gets the events of snapshot streams. */
 export interface StreamHost {
@@ -38,7 +36,7 @@ export class SnapshotStreams {
       const source = open();
       try {
         link.send({ type: Packet.SNAPSHOT_HEAD, head: source.head });
-        for (let nodes = source.next(SLICE); nodes.length > 0; nodes = source.next(SLICE)) {
+        for (let nodes = source.next(THRESHOLDS.syncSliceZnodes); nodes.length > 0; nodes = source.next(THRESHOLDS.syncSliceZnodes)) {
           link.send({ type: Packet.SNAPSHOT_NODES, nodes });
           await new Promise<void>((resolve) => this.pacer.pace(link, resolve));
           if (!this.#active.has(link)) return;

@@ -1,9 +1,7 @@
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { JuteWriter } from '../wire/jute.ts';
 import { encodeQuorumMessage } from '../wire/quorum.ts';
 import type { QuorumMessage } from '../zab/messages.ts';
-
-/** A buffer that has grown beyond this is dropped when it has been sent. */
-const KEEP_BYTES = 256 * 1024;
 
 /** For the decoders: the bytes come from this process, so no limit protects from them. */
 export const ANY_LENGTH = 0x1fffffff;
@@ -38,7 +36,7 @@ export class PacketOutput {
     const writer = this.#writer;
     if (writer.pos === 0) return;
     const bytes = writer.copy();
-    if (writer.buf.length > KEEP_BYTES) this.#writer = new JuteWriter(4096);
+    if (writer.buf.length > THRESHOLDS.feedKeptBytes) this.#writer = new JuteWriter(4096);
     else writer.reset();
     this.#send(bytes);
   }

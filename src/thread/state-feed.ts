@@ -5,6 +5,7 @@ import type { ReplicaControl, ReplicaHooks } from '../replica/hooks.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Role } from '../session/api.ts';
 import { CONFIG_PATH } from '../tree/paths.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { JuteWriter } from '../wire/jute.ts';
 import { encodeQuorumMessage } from '../wire/quorum.ts';
 import { encodeTxn } from '../wire/txn.ts';
@@ -12,13 +13,6 @@ import { LogEntry } from '../zab/entry.ts';
 import { Packet, type QuorumMessage } from '../zab/messages.ts';
 import type { ToApplication } from './link.ts';
 import { PacketOutput } from './packet-output.ts';
-
-/** Znodes of a snapshot that are sent in one turn. The application takes the first ones with code that is still slow. */
-const SLICE = 100;
-/** The transactions behind a snapshot are sent in pieces of about so many bytes. */
-const PIECE_BYTES = 0x4000;
-/** A snapshot waits while the application has not read more bytes than this. */
-const HIGH_WATER = 1 << 20;
 
 interface Shown {
   readonly role: Role;
@@ -126,7 +120,7 @@ export class StateFeed {
   /** The application has read so many bytes more. */
   read(bytes: number): void {
     this.readBytes += bytes;
-    if (this.#isHeldUp && this.#sentBytes - this.readBytes <= HIGH_WATER) this.#continue();
+    if (this.#isHeldUp && this.#sentBytes - this.readBytes <= THRESHOLDS.feedHighWater) this.#continue();
     else if (this.#tree === 'missing') this.#update();
   }
 
@@ -181,8 +175,8 @@ export class StateFeed {
 
   #laterPiece(): JuteWriter {
     const last = this.#later.at(-1);
-    if (last !== undefined && last.pos < PIECE_BYTES) return last;
-    const piece = new JuteWriter(PIECE_BYTES + 4096);
+    if (last !== undefined && last.pos < THRESHOLDS.feedPieceBytes) return last;
+    const piece = new JuteWriter(THRESHOLDS.feedPieceBytes + 4096);
     this.#later.push(piece);
     return piece;
   }
@@ -217,9 +211,9 @@ export class StateFeed {
 
   #continue(): void {
     const snapshot = this.#snapshot!;
-    this.#isHeldUp = this.#sentBytes - this.readBytes > HIGH_WATER;
+    this.#isHeldUp = this.#sentBytes - this.readBytes > THRESHOLDS.feedHighWater;
     if (this.#isHeldUp) return;
-    const nodes = snapshot.next(SLICE);
+    const nodes = snapshot.next(THRESHOLDS.feedSliceZnodes);
     if (nodes.length > 0) {
       this.#packets.add({ type: Packet.SNAPSHOT_NODES, nodes });
       return this.#continueLater(snapshot);

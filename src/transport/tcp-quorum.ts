@@ -3,6 +3,7 @@ import type { ByteSocket, SocketHandler } from '../seams/sockets.ts';
 import type { QuorumLink, QuorumLinkHandler } from '../seams/transport.ts';
 import { allocBytes } from '../util/bytes.ts';
 import { Inbox } from '../util/inbox.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { JuteWriter } from '../wire/jute.ts';
 import { encodeQuorumMessage, QuorumDecoder } from '../wire/quorum.ts';
 import { Packet, type QuorumMessage } from '../zab/messages.ts';
@@ -13,21 +14,6 @@ import { NO_ANSWER, QuorumLogin, type QuorumLogins } from './quorum-login.ts';
  * replaced.
  */
 const OUT_BYTES = 64 * 1024;
-const OUT_LIMIT = 1024 * 1024;
-/**
- * After so many bytes the rest waits for the next turn of the event loop. That is a few ms of work,
- * and there can be megabytes to read at once.
- */
-const TURN_BYTES = 128 * 1024;
-/** Smaller chunks do not count, because not much can follow them in the same turn. */
-const FULL_CHUNK = 16 * 1024;
-/**
- * What a synchronisation reads at a time. Its code often runs for the first time in a process, and
- * is many times slower then.
- */
-const PIECE_BYTES = 16 * 1024;
-/** The same after NEWLEADER, where each COMMIT of 20 bytes has a transaction applied. */
-const LATE_PIECE_BYTES = 2 * 1024;
 
 export interface TcpQuorumLinkOptions {
   readonly clock: Clock;
@@ -78,7 +64,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   #turnBytes = 0;
   /** The pieces of a chunk while a learner synchronises; null afterwards, and at the leader. */
   #pieces: Inbox | null;
-  #pieceBytes = PIECE_BYTES;
+  #pieceBytes = THRESHOLDS.linkPieceBytes;
   #isUpToDate = false;
   #closed = false;
   #connectTimer: TimerHandle | null = null;
@@ -197,7 +183,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   readonly #written = (): void => {
     if (this.#closed) return;
     this.#inFlight = 0;
-    if (this.#spare.buf.length > OUT_LIMIT) this.#spare = new JuteWriter(OUT_BYTES);
+    if (this.#spare.buf.length > THRESHOLDS.linkKeptBytes) this.#spare = new JuteWriter(OUT_BYTES);
     else this.#spare.reset();
     if (this.#out.pos > 0) this.#flush();
     else this.#handler?.drained();
@@ -207,7 +193,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
     if (this.#closed) return;
     if (this.#login !== null) return this.#login.data(chunk);
     if (this.#pieces !== null && chunk.length >= this.#pieceBytes) return this.#readInPieces(chunk, this.#pieces);
-    if (chunk.length >= FULL_CHUNK) this.#count(chunk.length);
+    if (chunk.length >= THRESHOLDS.linkFullChunk) this.#count(chunk.length);
     this.#read(chunk);
   }
 
@@ -245,7 +231,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   /** It ends with the first transaction after UPTODATE. Before that come the COMMITs that were held back. */
   #followSynchronisation(batch: readonly QuorumMessage[]): void {
     for (const message of batch) {
-      if (message.type === Packet.NEWLEADER) this.#pieceBytes = LATE_PIECE_BYTES;
+      if (message.type === Packet.NEWLEADER) this.#pieceBytes = THRESHOLDS.linkLatePieceBytes;
       else if (message.type === Packet.UPTODATE) this.#isUpToDate = true;
       else if (this.#isUpToDate && 'entry' in message) this.#pieces = null;
     }
@@ -253,13 +239,13 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
 
   #count(bytes: number): void {
     if (this.#turnBytes === 0) this.#clock.defer(this.#nextTurn);
-    const isFirst = this.#turnBytes < TURN_BYTES;
+    const isFirst = this.#turnBytes < THRESHOLDS.linkTurnBytes;
     this.#turnBytes += bytes;
-    if (isFirst && this.#turnBytes >= TURN_BYTES) this.#socket.pause();
+    if (isFirst && this.#turnBytes >= THRESHOLDS.linkTurnBytes) this.#socket.pause();
   }
 
   readonly #nextTurn = (): void => {
-    const wasPaused = this.#turnBytes >= TURN_BYTES;
+    const wasPaused = this.#turnBytes >= THRESHOLDS.linkTurnBytes;
     this.#turnBytes = 0;
     if (wasPaused && !this.#closed) this.#socket.resume();
   };

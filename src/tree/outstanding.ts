@@ -2,6 +2,7 @@ import type Long from 'long';
 import type { Acl } from '../model/records.ts';
 import { compareZxid } from '../model/zxid.ts';
 import type { Octets } from '../util/bytes.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { isOpenList, worldPerms } from './acl.ts';
 import { isDigested, NodeDigester, Sum64 } from './digest.ts';
 import { parentOf } from './paths.ts';
@@ -282,7 +283,7 @@ export class Outstanding {
       zxids.length = 0;
       head = 0;
       this.#below = null;
-    } else if (head > 1024 && head * 2 > queue.length) {
+    } else if (head > THRESHOLDS.queueSlack && head * 2 > queue.length) {
       this.#queue = queue.slice(head);
       this.#zxids = zxids.slice(head);
       head = 0;

@@ -1,17 +1,14 @@
-import { LARGE_TREE } from '../model/records.ts';
 import { allocWords } from '../util/bytes.ts';
 import { textHash } from '../util/text-hash.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 
 /**
- * Up to so many paths are in a `Map`. It is faster than pages, but moves all of them when it grows,
- * which takes 4 ms with this number.
+ * The paths of a small tree are in a `Map`. It is faster than pages, but moves all of them when it
+ * grows. In a large tree so many move to the pages with each path that is added.
  */
-const MAPPED = LARGE_TREE;
-/** With each path that is added beyond them so many move to the pages. */
 const MOVED = 4;
-/** A page has room for 1024 pairs of hash and slot. One with more than 768 is split. */
+/** A page has room for 1024 pairs of hash and slot. */
 const PAGE_WORDS = 2048;
-const MOST_ENTRIES = 768;
 /** So many pages are allocated at a time, as one array. */
 const BLOCK_BITS = 6;
 /** A page whose hashes have so many high bits in common is not split. */
@@ -32,7 +29,7 @@ export class PathIndex {
   /** What is still to be moved from the map to the pages; null as long as the map is enough. */
   #moving: IterableIterator<[string, number]> | null = null;
 
-  constructor(isPath: IsPath, mapped = MAPPED) {
+  constructor(isPath: IsPath, mapped = THRESHOLDS.largeTree) {
     this.#most = mapped;
     this.#paged = new PagedPaths(isPath);
   }
@@ -146,7 +143,7 @@ class PagedPaths {
    */
   add(hash: number, slot: number, path: string | null): boolean {
     let page = this.#directory[hash >>> this.#shift];
-    while (this.#counts[page] === MOST_ENTRIES && this.#depths[page] < MOST_DEPTH) {
+    while (this.#counts[page] === THRESHOLDS.indexPageEntries && this.#depths[page] < MOST_DEPTH) {
       this.#split(page, hash);
       page = this.#directory[hash >>> this.#shift];
     }
@@ -155,7 +152,7 @@ class PagedPaths {
     let at = placeOf(hash);
     for (; words[first + at + 1] !== 0; at = after(at))
       if (words[first + at] === hash && (path === null || this.#isPath(words[first + at + 1], path))) return false;
-    const isFull = this.#counts[page] === MOST_ENTRIES;
+    const isFull = this.#counts[page] === THRESHOLDS.indexPageEntries;
     if (path === null ? isFull || this.#surplus.size > 0 : this.#surplus.size > 0 && this.#surplus.has(path)) return false;
     this.size++;
     if (isFull && path !== null) {

@@ -21,6 +21,7 @@ import { compareZxid } from '../model/zxid.ts';
 import { assert } from '../util/assert.ts';
 import { allocBytes, octetsFromText, readUtf8, writeUtf8 } from '../util/bytes.ts';
 import { LongMap } from '../util/long-map.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { checkAcl, fixAcl } from './acl.ts';
 import { type AclRules, PLAIN_RULES } from './acl-schemes.ts';
 import { DIGEST_VERSION } from './digest.ts';
@@ -444,7 +445,7 @@ export class Preparer {
   #closeSession(): CloseSessionTxn {
     this.#setSession(false);
     const paths: string[] = [];
-    let room = this.#maxData;
+    let room = Math.min(this.#maxData, THRESHOLDS.closeSessionBytes);
     for (const path of this.#out.ephemerals(this.#session)) {
       const change = this.#out.find(path);
       if (change !== null) this.#remove(change, this.#out.find(parentOf(path)));

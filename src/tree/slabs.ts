@@ -1,4 +1,5 @@
 import { allocWords, asBytes } from '../util/bytes.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 
 /** Blocks are multiples of 8 bytes, and a slab has room for 2^15 times 8 bytes of one block size. */
 const UNIT_BITS = 3;
@@ -8,8 +9,6 @@ const SLAB_UNITS = 1 << SLAB_BITS;
 const MOST_SLABS = 1 << (31 - SLAB_BITS);
 /** The largest block, in bytes. */
 export const MOST_BLOCK = 8192;
-/** So many empty slabs are kept for blocks of any size. Others are left to the garbage collector. */
-const SPARE = 16;
 
 /** Blocks of one size. */
 class Slab {
@@ -102,7 +101,7 @@ export class Slabs {
     roomy.splice(roomy.indexOf(number), 1);
     this.#slabs[number] = this.#slabs[0];
     this.#gone.push(number);
-    if (this.#spare.length < SPARE) this.#spare.push(slab);
+    if (this.#spare.length < THRESHOLDS.spareSlabs) this.#spare.push(slab);
   }
 
   /** Whether a block has the size that one of `size` bytes would have. */

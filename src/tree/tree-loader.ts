@@ -1,7 +1,8 @@
 import type Long from 'long';
 import type { EncodedZnode } from '../model/encoded-znode.ts';
-import { LARGE_TREE, type SnapshotDigest, type SnapshotHead, type SnapshotSink, type ZnodeRecord } from '../model/records.ts';
+import type { SnapshotDigest, SnapshotHead, SnapshotSink, ZnodeRecord } from '../model/records.ts';
 import { setErrorName } from '../util/error-name.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { isBelowRoot } from './paths.ts';
 import { type TreeOptions, ZnodeTree } from './tree.ts';
 import { ACL_KEY } from './znode-table.ts';
@@ -40,7 +41,7 @@ export class TreeLoader implements SnapshotSink {
   }
 
   expect(znodes: number): void {
-    if (znodes > LARGE_TREE) this.#loading?.table.expectMany();
+    if (znodes > THRESHOLDS.largeTree) this.#loading?.table.expectMany();
   }
 
   nodes(batch: readonly ZnodeRecord[]): void {

@@ -1,8 +1,8 @@
 import type { EncodedZnode } from '../model/encoded-znode.ts';
-import { LARGE_TREE } from '../model/records.ts';
 import { type Octets, readOctets, writeOctets } from '../util/bytes.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { Column } from './column.ts';
-import { MOST_BLOCK, Slabs } from './slabs.ts';
+import { Slabs } from './slabs.ts';
 
 /** A record begins with a word: the length of the path, and one more than that of the data. */
 const HEAD = 4;
@@ -25,7 +25,7 @@ export class ZnodeTexts {
   readonly #records = new Slabs();
 
   /** `strings`: the first slot without them. It may become smaller as long as no slot from there on is used. */
-  constructor(public strings = LARGE_TREE) {}
+  constructor(public strings = THRESHOLDS.largeTree) {}
 
   /** Returns the reference to what it keeps for the znode in `slot`. Slots are first used in their order. */
   add(slot: number, path: string, data: Octets | null): number {
@@ -45,7 +45,7 @@ export class ZnodeTexts {
   /** Returns 0 if this cannot be a record. */
   #addRecord(path: string, data: Octets | null): number {
     const size = HEAD + path.length + (data === null ? 0 : data.length);
-    if (size > MOST_BLOCK) return 0;
+    if (size > THRESHOLDS.slabRecordBytes) return 0;
     const records = this.#records;
     const record = records.alloc(size);
     if (record === 0) return 0;
@@ -70,7 +70,7 @@ export class ZnodeTexts {
     const end = data + Math.max(0, dataLength);
     const size = HEAD + pathLength + end - data;
     const records = this.#records;
-    const record = size > MOST_BLOCK ? 0 : records.alloc(size);
+    const record = size > THRESHOLDS.slabRecordBytes ? 0 : records.alloc(size);
     if (record === 0) return 0;
     const target = records.bytes(record);
     const at = records.at(record);

@@ -1,3 +1,5 @@
+import { THRESHOLDS } from './thresholds.ts';
+
 /**
  * A queue on one array: push at the end, shift at the front, and access by distance from the front,
  * each in constant time.
@@ -32,7 +34,7 @@ export class Fifo<T> {
     if (this.#head === this.#items.length) {
       this.#items.length = 0;
       this.#head = 0;
-    } else if (this.#head >= 1024 && this.#head * 2 >= this.#items.length) {
+    } else if (this.#head >= THRESHOLDS.queueSlack && this.#head * 2 >= this.#items.length) {
       this.#items.splice(0, this.#head);
       this.#head = 0;
     }

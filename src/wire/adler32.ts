@@ -1,3 +1,5 @@
+import { THRESHOLDS } from '../util/thresholds.ts';
+
 /*
  * Adler-32, the checksum of logs and snapshots (docs/protocol/files.md). Below, `a` is the sum of
  * all bytes and `b` the sum of all values that `a` has had. With `| 0` at each step V8 stays in
@@ -11,12 +13,10 @@ const BASE = 65521;
  */
 const RUN = 3776;
 const BLOCK = 32;
-/** With fewer bytes a view of them costs more than it saves. */
-const FEWEST_VIEWED = 8192;
 
 /** Adler-32 of `bytes[start..end)`, continued from `seed` (1 for a fresh sum); unsigned. */
 export function adler32(bytes: Uint8Array, start: number, end: number, seed = 1): number {
-  const view = end - start < FEWEST_VIEWED ? null : new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const view = end - start < THRESHOLDS.checksumViewBytes ? null : new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   let sum = seed;
   for (let at = start; at < end; at += RUN) {
     const stop = Math.min(end, at + RUN);

@@ -1,6 +1,5 @@
 import { allocBytes, viewOf } from '../util/bytes.ts';
-
-const BLOCK_BYTES = 64 * 1024;
+import { THRESHOLDS } from '../util/thresholds.ts';
 
 /**
  * Makes small copies that share blocks of 64 KiB. Memory of its own costs about a microsecond per
@@ -25,15 +24,15 @@ export class ByteBlocks {
       this.#sourceMemory = bytes.buffer;
       this.#sourceAt = bytes.byteOffset;
     }
-    const copy = length > BLOCK_BYTES / 4 ? allocBytes(length) : this.#take(length);
+    const copy = length > THRESHOLDS.copyBlockBytes / 4 ? allocBytes(length) : this.#take(length);
     copy.set(new Uint8Array(this.#sourceMemory, this.#sourceAt + start, length));
     return copy;
   }
 
   #take(length: number): Uint8Array {
     if (this.#used + length > this.#size) {
-      this.#block = allocBytes(BLOCK_BYTES).buffer;
-      this.#size = BLOCK_BYTES;
+      this.#block = allocBytes(THRESHOLDS.copyBlockBytes).buffer;
+      this.#size = THRESHOLDS.copyBlockBytes;
       this.#used = 0;
     }
     this.#used += length;

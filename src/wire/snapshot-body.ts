@@ -2,6 +2,7 @@ import { EncodedZnode, STAT_BYTES } from '../model/encoded-znode.ts';
 import type { Acl, SnapshotHead, ZnodeRecord } from '../model/records.ts';
 import { ZXID_NONE } from '../model/zxid.ts';
 import { readInt } from '../util/bytes.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { readAcls, writeAcls } from './acl.ts';
 import { JuteError, type JuteReader, JuteUnderflow, type JuteWriter } from './jute.ts';
 
@@ -59,9 +60,6 @@ export interface SnapshotBodySink {
   /** See {@link SnapshotSink}. */
   encoded?(znode: EncodedZnode): boolean;
 }
-
-/** A batch is handed over when it has this many znodes, and at the end of the bytes. */
-const BATCH = 1024;
 
 type Step = 'sessionCount' | 'sessions' | 'aclCount' | 'acls' | 'nodes' | 'end';
 
@@ -175,7 +173,7 @@ export class SnapshotBodyDecoder {
     const ephemeralOwner = r.longLike(ZXID_NONE);
     const pzxid = r.longLike(czxid);
     this.#batch.push({ path, data, aclKey, czxid, mzxid, ctime, mtime, version, cversion, aversion, ephemeralOwner, pzxid });
-    if (this.#batch.length >= BATCH) this.#flush();
+    if (this.#batch.length >= THRESHOLDS.snapshotBatch) this.#flush();
   }
 
   #tookEncoded(r: JuteReader): boolean {
@@ -192,7 +190,7 @@ export class SnapshotBodyDecoder {
     }
     // Batches are faster than many attempts in vain.
     this.#unasked = this.#pause;
-    this.#pause = Math.min(2 * this.#pause + 1, BATCH);
+    this.#pause = Math.min(2 * this.#pause + 1, THRESHOLDS.snapshotBatch);
     return false;
   }
 

@@ -3,6 +3,7 @@ import type { EncodedZnode } from '../model/encoded-znode.ts';
 import type { SnapshotDigest, SnapshotHead, SnapshotSink, SnapshotSource, ZnodeRecord } from '../model/records.ts';
 import { allocBytes } from '../util/bytes.ts';
 import { setErrorName } from '../util/error-name.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { adler32 } from './adler32.ts';
 import { JuteError, JuteReader, JuteWriter } from './jute.ts';
 import { encodeSnapshotEnd, encodeSnapshotHead, encodeZnode, SnapshotBodyDecoder } from './snapshot-body.ts';
@@ -25,15 +26,11 @@ const MAX_LENGTH = 0x10000000;
  * anything unknown.
  */
 const TAIL_BYTES = 256;
-/** So many bytes show how large the znodes are. */
-const SAMPLE_BYTES = 0x8000;
 /**
  * The first piece is so small, and each later one twice as large, up to the usual size: code that
  * runs for the first time is slow.
  */
 const FIRST_BYTES = 0x8000;
-/** Znodes asked for at a time: few, because each may have a megabyte of data. */
-const PULL = 32;
 
 /** A snapshot file cannot be used. */
 export class SnapshotError extends Error {
@@ -60,7 +57,7 @@ export class SnapshotFileWriter {
   #ended = false;
 
   /** `chunkBytes` is what a piece has about, bytes. */
-  constructor(source: SnapshotSource, chunkBytes = 0x40000) {
+  constructor(source: SnapshotSource, chunkBytes = THRESHOLDS.snapshotChunkBytes) {
     this.#source = source;
     this.#chunkBytes = chunkBytes;
     this.#w = new JuteWriter(chunkBytes + 0x4000);
@@ -80,7 +77,7 @@ export class SnapshotFileWriter {
     this.#pieceBytes = 2 * enough;
     while (w.pos < enough) {
       w.pos = this.#source.encode?.(w.buf, w.pos, enough) ?? w.pos;
-      const batch = this.#source.next(PULL);
+      const batch = this.#source.next(THRESHOLDS.snapshotPull);
       if (batch.length === 0) {
         this.#finish();
         return w.view();
@@ -202,7 +199,7 @@ export class SnapshotFileReader {
     }
     this.#consume(r.pos);
     if (step === 'end') this.#state = 'tail';
-    else if (this.#offset >= SAMPLE_BYTES) this.#sink.expect?.(Math.round((this.#znodes * this.#size) / this.#offset));
+    else if (this.#offset >= THRESHOLDS.snapshotSampleBytes) this.#sink.expect?.(Math.round((this.#znodes * this.#size) / this.#offset));
   }
 
   #consume(n: number): void {

@@ -1,19 +1,9 @@
 import type Long from 'long';
 import { Op } from '../model/codes.ts';
-import { LARGE_TREE, type Request } from '../model/records.ts';
-import {
-  compareZxid,
-  counterOf,
-  epochOf,
-  formatZxid,
-  LAST_COUNTER,
-  makeZxid,
-  maxZxid,
-  nextZxid,
-  ZXID_NONE,
-  zxidEquals,
-} from '../model/zxid.ts';
+import type { Request } from '../model/records.ts';
+import { compareZxid, counterOf, epochOf, formatZxid, makeZxid, maxZxid, nextZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import { Fifo } from '../util/fifo.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import type { ZabContext } from './context.ts';
 import { configText, isSameVoter, serversIn } from './ensemble-config.ts';
 import type { LogEntry, LogRange } from './entry.ts';
@@ -282,7 +272,7 @@ export class Leader {
       this.#confirmation.sync(request, from, this.#lastProposed);
       return true;
     }
-    if (counterOf(this.#lastProposed) >= LAST_COUNTER) {
+    if (counterOf(this.#lastProposed) >= THRESHOLDS.lastCounter) {
       this.#ctx.lookAgain('the counter of this epoch is used up');
       return false;
     }
@@ -314,7 +304,7 @@ export class Leader {
    */
   replace(highest: Long): Long | null {
     const { history, out } = this.#ctx;
-    if (counterOf(this.#lastProposed) >= LAST_COUNTER || compareZxid(this.#lastProposed, highest) < 0) {
+    if (counterOf(this.#lastProposed) >= THRESHOLDS.lastCounter || compareZxid(this.#lastProposed, highest) < 0) {
       history.heardEpoch = Math.max(history.heardEpoch, epochOf(highest));
       this.#ctx.lookAgain('the state to restore needs a later epoch');
       return null;
@@ -516,7 +506,7 @@ export class Leader {
   #snap(handle: LearnerHandle): void {
     const { history, out, app } = this.#ctx;
     const snap = { type: Packet.SNAP, zxid: history.lastCommitted };
-    out.send(handle.link, app.znodes > LARGE_TREE ? { ...snap, znodes: app.znodes } : snap);
+    out.send(handle.link, app.znodes > THRESHOLDS.largeTree ? { ...snap, znodes: app.znodes } : snap);
     out.act({ kind: 'streamSnapshot', link: handle.link });
     handle.hold();
     if (this.#phase === 'broadcast') return this.#forwardOutstanding(handle);

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { counterOf, epochOf, makeZxid } from '../../src/index.ts';
+import { THRESHOLDS } from '../../src/util/thresholds.ts';
 import { DiskRig } from './disk-rig.ts';
 import { Rig } from './rig.ts';
 
@@ -7,7 +8,7 @@ import { Rig } from './rig.ts';
  * Every election starts an epoch at counter 0, so the end of a counter is four thousand million writes away. Here the counter of one epoch jumps once, as it does
  * with ZooKeeper's property for such tests (docs/protocol/quorum-port.md#broadcast); or the last counter is an early one.
  */
-const counter = vi.hoisted(() => ({ last: 0xfffffffe, jump: null as { epoch: number; from: number; to: number } | null }));
+const counter = vi.hoisted(() => ({ jump: null as { epoch: number; from: number; to: number } | null }));
 
 vi.mock(import('../../src/model/zxid.ts'), async (original) => {
   const real = await original();
@@ -15,9 +16,6 @@ vi.mock(import('../../src/model/zxid.ts'), async (original) => {
     counter.jump !== null && real.epochOf(zxid) === counter.jump.epoch && real.counterOf(zxid) === counter.jump.from;
   return {
     ...real,
-    get LAST_COUNTER() {
-      return counter.last as typeof real.LAST_COUNTER;
-    },
     nextZxid: (zxid) => (counter.jump !== null && jumps(zxid) ? real.makeZxid(counter.jump.epoch, counter.jump.to) : real.nextZxid(zxid)),
     followsInHistory: (last, next) =>
       real.followsInHistory(last, next) ||
@@ -25,12 +23,13 @@ vi.mock(import('../../src/model/zxid.ts'), async (original) => {
   };
 });
 
+const { lastCounter } = THRESHOLDS;
 let rig: Rig | undefined;
 beforeEach(() => {
-  counter.last = 0xfffffffe;
   counter.jump = null;
 });
 afterEach(async () => {
+  THRESHOLDS.lastCounter = lastCounter;
   if (rig instanceof DiskRig) await rig.close();
   else await rig?.stopAll();
   rig = undefined;
@@ -88,7 +87,7 @@ test('a server that was away while the counter ended comes back', async () => {
 });
 
 test('epochs that end again and again under load', async () => {
-  counter.last = 150;
+  THRESHOLDS.lastCounter = 150;
   const mine = new Rig({ voters: 3, observers: 1, tickTime: 100, snapCount: 100, commitLogCount: 50 });
   rig = mine;
   await mine.startAll();

@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createEnsembleNode, MemoryNetwork, memoryStorage, systemClock } from '../../src/index.ts';
-import { LARGE_TREE } from '../../src/model/records.ts';
 import { ZnodeTable } from '../../src/tree/znode-table.ts';
+import { THRESHOLDS } from '../../src/util/thresholds.ts';
 
 test.each([
-  [LARGE_TREE + 1000, [0]],
+  [THRESHOLDS.largeTree + 1000, [0]],
   [2000, []],
 ])(
   'a learner knows before the first of %i znodes whether its tree will be large',

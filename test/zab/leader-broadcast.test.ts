@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { LAST_COUNTER, ZXID_NONE } from '../../src/model/zxid.ts';
+import { ZXID_NONE } from '../../src/model/zxid.ts';
 import { PackedEntries } from '../../src/replica/packed-entries.ts';
+import { THRESHOLDS } from '../../src/util/thresholds.ts';
 import { Packet } from '../../src/zab/messages.ts';
 import { entry, FakeLink, request, short, z } from './fake.ts';
 import { Ensemble } from './leader-rig.ts';
@@ -345,12 +346,12 @@ describe('the end of a leader', () => {
     single.disk();
     expect(single.leader.serving).toBe(true);
     const { history } = single.ctx;
-    jump(single, LAST_COUNTER - 1);
+    jump(single, THRESHOLDS.lastCounter - 1);
     expect(single.leader.request(request(WRITE), null)).toBe(true);
-    expect(short(single.leader.lastProposed)).toBe(`1.${LAST_COUNTER}`);
+    expect(short(single.leader.lastProposed)).toBe(`1.${THRESHOLDS.lastCounter}`);
     expect(single.leader.request(request(WRITE), null)).toBe(false);
     expect(single.ctx.left).toContain('counter');
-    expect(history.lastLogged).toEqual(z(1, LAST_COUNTER));
+    expect(history.lastLogged).toEqual(z(1, THRESHOLDS.lastCounter));
   });
 
   it('closes every link', () => {

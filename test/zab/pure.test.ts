@@ -6,7 +6,6 @@ import {
   epochOf,
   followsInHistory,
   formatZxid,
-  LAST_COUNTER,
   longOf,
   makeZxid,
   nextZxid,
@@ -15,6 +14,7 @@ import {
 } from '../../src/model/zxid.ts';
 import { Fifo } from '../../src/util/fifo.ts';
 import { LongMap } from '../../src/util/long-map.ts';
+import { THRESHOLDS } from '../../src/util/thresholds.ts';
 import { configText } from '../../src/zab/ensemble-config.ts';
 import { History } from '../../src/zab/history.ts';
 import { NON_VOTER, type Notification, PeerState } from '../../src/zab/messages.ts';
@@ -56,7 +56,7 @@ describe('zxids', () => {
   });
 
   it('count up to the last usable counter inside the epoch', () => {
-    expect(nextZxid(z(7, LAST_COUNTER - 1))).toEqual(z(7, 0xfffffffe));
+    expect(nextZxid(z(7, THRESHOLDS.lastCounter - 1))).toEqual(z(7, 0xfffffffe));
     expect(epochOf(nextZxid(z(7, 0x7fffffff)))).toBe(7);
   });
 

@@ -5,6 +5,7 @@ import { ZXID_NONE, zxidEquals, zxidHex } from '../../model/zxid.ts';
 import type { WatchEvent } from '../../session/api.ts';
 import type { Octets } from '../../util/bytes.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
+import { THRESHOLDS } from '../../util/thresholds.ts';
 
 /**
  * A version of a znode, valid until the next transaction that changes the znode. It never changes.
@@ -334,12 +335,13 @@ export class ReferenceTree {
     const session = this.sessions.get(key);
     if (session !== undefined) session.closed ??= this.#position;
     const owned = this.#ephemerals.get(key) ?? new Set();
+    const fits = [...owned].reduce((bytes, path) => bytes + 3 * path.length + 4, 0) <= THRESHOLDS.closeSessionBytes;
     for (const path of paths ?? []) {
       if (owned.has(path)) this.#delete(path, txn);
       else this.#fault(txn, `the end of session 0x${key} deletes ${path}, which is not its own`);
     }
-    for (const path of [...owned]) {
-      this.#fault(txn, `the end of session 0x${key} forgets ${path}`);
+    for (const path of [...owned].sort()) {
+      if (fits) this.#fault(txn, `the end of session 0x${key} forgets ${path}`);
       this.#delete(path, txn);
     }
   }
