@@ -2,11 +2,9 @@ import type Long from 'long';
 import { STAT_BYTES } from '../model/encoded-znode.ts';
 import type { SnapshotDigest, SnapshotHead, SnapshotSource, ZnodeRecord } from '../model/records.ts';
 import { ZXID_NONE } from '../model/zxid.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { AVERSION, CTIME, CVERSION, CZXID, longAt, MTIME, MZXID, numberAt, OWNER, PZXID, STAT_WORDS, sharedLong, VERSION } from './row.ts';
 import { ACL_KEY, type Walk, type ZnodeTable } from './znode-table.ts';
-
-/** A slice ends when its paths and data are this long, because a znode may have a megabyte. */
-const SLICE_BYTES = 0x20000;
 
 const long = (word: number): number[] => [word, word + 1];
 /** The stat words as a snapshot has them (docs/protocol/files.md#snapshots). */
@@ -15,6 +13,8 @@ const STORED_ORDER = [...[CZXID, MZXID, CTIME, MTIME].flatMap(long), VERSION, CV
 /** A walk over the table in slices, while transactions go on. */
 export class TreeSnapshot implements SnapshotSource {
   readonly #walk: Walk;
+  /** Ephemerals that were deleted ahead of the walk, and that a replay needs. */
+  readonly #early: ZnodeRecord[] = [];
 
   constructor(
     readonly table: ZnodeTable,
@@ -22,12 +22,12 @@ export class TreeSnapshot implements SnapshotSource {
     readonly head: SnapshotHead,
     readonly readDigest: () => SnapshotDigest | null,
   ) {
-    this.#walk = table.walk(table.find(''));
+    this.#walk = table.walk(table.find(''), (slot) => this.#early.push(recordOf(table, slot)));
   }
 
   next(limit: number): readonly ZnodeRecord[] {
-    const out: ZnodeRecord[] = [];
-    for (let bytes = 0; out.length < limit && bytes < SLICE_BYTES; ) {
+    const out = this.#early.splice(0, limit);
+    for (let bytes = 0; out.length < limit && bytes < THRESHOLDS.snapshotSliceBytes; ) {
       const slot = this.table.step(this.#walk);
       if (slot === 0) break;
       const znode = recordOf(this.table, slot);

@@ -15,7 +15,7 @@ import type {
   TxnDigest,
   TxnHeader,
 } from '../model/records.ts';
-import { compareZxid, ZXID_NONE } from '../model/zxid.ts';
+import { compareZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import type { Octets } from '../util/bytes.ts';
 import { LongMap } from '../util/long-map.ts';
 import { READ_ACL } from './acl.ts';
@@ -360,9 +360,7 @@ export class ZnodeTree {
     childCreated(stats.page(row), stats.at(row), body.parentCVersion, header.zxid);
     const slot = table.insert(path, parent, body.data);
     if (slot === 0) {
-      // The fuzzy snapshot already had this znode. Its ACL table is older and may lack the list, so
-      // the list comes from here.
-      this.#replaceAcl(table.find(path), body.acl);
+      this.#createAgain(table.find(path), header, body);
       this.#redigest(parent, stats.page(row), stats.at(row));
       return Err.nodeExists;
     }
@@ -380,6 +378,19 @@ export class ZnodeTree {
       this.onEvent(EventType.nodeChildrenChanged, outer(table.path(parent)), header.zxid, this.aclOf(parent));
     }
     return Err.ok;
+  }
+
+  /** Replays the creation of a znode that the fuzzy snapshot already has. */
+  #createAgain(slot: number, header: TxnHeader, { path, data, acl }: CreateTxn): void {
+    // The snapshot's ACL table is older than its znodes and may lack the list.
+    this.#replaceAcl(slot, acl);
+    const { czxid, mzxid, aversion } = this.stat(slot);
+    if (!zxidEquals(czxid, header.zxid)) return;
+    // If the closeSession of an earlier ephemeral at this path did not list it, the replay has
+    // applied that znode's changes to this one, and no deletion has undone them.
+    if (aversion !== 0) this.#setAcl({ type: 7, path, acl, version: 0 });
+    if (compareZxid(mzxid, czxid) < 0) this.#setData(header, { type: 5, path, data, version: 0 });
+    this.#touched = 0;
   }
 
   #delete(path: string, zxid: Long): number {
@@ -450,7 +461,11 @@ export class ZnodeTree {
     for (const path of body.paths ?? []) this.#delete(inner(path), header.zxid);
     const left = this.owners.of(header.clientId);
     if (left === undefined) return;
-    for (const path of [...left].map((slot) => this.table.path(slot))) this.#delete(path, header.zxid);
+    // The list was cut or is missing. A replay can find these znodes only in its snapshot, and needs
+    // one under each parent to update that parent's pzxid.
+    this.table.visitEarly(left);
+    // Sorted, because the order of the set differs between replicas.
+    for (const path of [...left].map((slot) => this.table.path(slot)).sort()) this.#delete(path, header.zxid);
   }
 
   // ---- digest ----

@@ -388,10 +388,10 @@ export class ZnodeTable {
 
   /**
    * Begins a walk over the subtree of `top`, parents before children. It must be closed, or be
-   * walked to its end.
+   * walked to its end. For `onEarly` see {@link visitEarly}.
    */
-  walk(top: number): Walk {
-    const walk = new Walk(top);
+  walk(top: number, onEarly?: (slot: number) => void): Walk {
+    const walk = new Walk(top, onEarly);
     if (top !== 0) this.#walks.push(walk);
     return walk;
   }
@@ -404,6 +404,23 @@ export class ZnodeTable {
     walk.slot = child !== 0 ? child : this.#after(slot, walk.top);
     if (walk.slot === 0) this.close(walk);
     return slot;
+  }
+
+  /**
+   * Call it before these leaves are removed. For each parent that a walk has visited, its `onEarly`
+   * gets one of the leaves that it has not reached, if there is one.
+   */
+  visitEarly(leaves: ReadonlySet<number>): void {
+    for (const { slot, top, onEarly } of this.#walks) {
+      if (onEarly === undefined || slot === 0) continue;
+      const parents = new Set(Array.from(leaves, (leaf) => this.get(leaf, PARENT)));
+      for (let level = slot; level !== top; level = this.get(level, PARENT)) {
+        if (!parents.has(this.get(level, PARENT))) continue;
+        let ahead = level;
+        while (ahead !== 0 && !leaves.has(ahead)) ahead = this.get(ahead, NEXT);
+        if (ahead !== 0) onEarly(ahead);
+      }
+    }
   }
 
   close(walk: Walk): void {
@@ -444,7 +461,10 @@ const isAsCreated = ({ czxid, mzxid, pzxid, ctime, mtime, version, cversion, ave
 /** Where a walk stands: the znode that comes next. It survives changes of the table. */
 export class Walk {
   slot: number;
-  constructor(readonly top: number) {
+  constructor(
+    readonly top: number,
+    readonly onEarly?: (slot: number) => void,
+  ) {
     this.slot = top;
   }
 }

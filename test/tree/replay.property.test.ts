@@ -1,26 +1,21 @@
-import { describe, expect, it, vi } from 'vitest';
-import type { SnapshotSource } from '../../src/model/records.ts';
+import type Long from 'long';
+import { describe, expect, it } from 'vitest';
+import type { SnapshotSource, Txn, ZnodeRecord } from '../../src/model/records.ts';
+import { OPEN_ACL } from '../../src/tree/acl.ts';
 import { ZnodeTree } from '../../src/tree/tree.ts';
 import { TreeLoader } from '../../src/tree/tree-loader.ts';
+import { THRESHOLDS } from '../../src/util/thresholds.ts';
 import { Monkey, mulberry } from './monkey.ts';
-import { dump, Rig } from './support.ts';
+import { create, del, dump, Rig, set, setAcl } from './support.ts';
 
 // Few znodes have strings, so that the form of a large tree takes part.
-vi.mock('../../src/tree/znode-texts.ts', async (original) => {
-  const { ZnodeTexts } = await original<typeof import('../../src/tree/znode-texts.ts')>();
-  return {
-    ZnodeTexts: class extends ZnodeTexts {
-      constructor() {
-        super(7);
-      }
-    },
-  };
-});
+THRESHOLDS.largeTree = 7;
 
 /** A snapshot under way, taken slice by slice into a loader. */
 class Copy {
   readonly source: SnapshotSource;
   readonly #loader: TreeLoader;
+  readonly #paths = new Set<string>();
   done = false;
 
   constructor(readonly of: ZnodeTree) {
@@ -31,6 +26,10 @@ class Copy {
 
   slice(limit: number): void {
     const batch = this.source.next(limit);
+    for (const { path } of batch) {
+      if (this.#paths.has(path)) throw new Error(`${path} is in the snapshot twice`);
+      this.#paths.add(path);
+    }
     this.#loader.nodes(batch);
     if (batch.length > 0) return;
     this.#loader.end(this.source.digest());
@@ -72,13 +71,58 @@ function miscounted(tree: ZnodeTree): string[] {
   });
 }
 
-function play(seed: number, steps: number): void {
-  const random = mulberry(seed);
+/** Few paths change hands between short sessions. */
+function handOver(rig: Rig, random: (bound: number) => number, sessions: Long[]): void {
+  const who = random(4);
+  sessions[who] ??= rig.open(rig.counter + 1000);
+  const parent = `/p${random(3)}`;
+  const path = `${parent}/e${random(3)}`;
+  const own = create(path, { flags: 1 });
+  const requests = [
+    create(parent),
+    del(parent),
+    own,
+    own,
+    own,
+    create(path),
+    del(path),
+    set(path, `v${rig.counter}`),
+    setAcl(path, OPEN_ACL),
+  ];
+  if (random(8) > 0) rig.propose(requests[random(requests.length)], sessions[who]);
+  else rig.propose({ op: -11 }, sessions.splice(who, 1)[0]);
+}
+
+/** A leader whose closeSession lists at most `listed` ephemerals; null: it has no list. */
+function rigListing(listed: number | null): Rig {
   const rig = new Rig();
+  const prepare = rig.preparer.prepare.bind(rig.preparer);
+  rig.preparer.prepare = (...request): Txn => {
+    const txn = prepare(...request);
+    return txn.body.type === -11 ? { ...txn, body: { type: -11, paths: listed === null ? null : txn.body.paths!.slice(0, listed) } } : txn;
+  };
+  return rig;
+}
+
+/** Walks as Apache's servers do: the names of the children are read with the parent, each child when its turn comes. */
+function* walkByName(tree: ZnodeTree, path: string): Generator<ZnodeRecord> {
+  const source = tree.openSnapshot();
+  const record = source.next(1000).find((znode) => znode.path === path);
+  source.close();
+  if (record === undefined) return;
+  const names = tree.getChildren(path)!;
+  yield record;
+  for (const name of names) yield* walkByName(tree, `${path}/${name}`);
+}
+
+function play(seed: number, steps: number, rig = new Rig(), handsOver = false): void {
+  const random = mulberry(seed);
+  const sessions: Long[] = [];
   const monkey = new Monkey(random);
   const copies: Copy[] = [];
   for (let i = 0; i < steps; i++) {
-    monkey.step(rig);
+    if (handsOver) handOver(rig, random, sessions);
+    else monkey.step(rig);
     // Some stretches are pipelined deeply, some not at all.
     while (rig.outstanding > ((i >> 5) % 3) * 6) rig.commit(1);
     if (random(40) === 0) copies.push(new Copy(rig.tree));
@@ -108,6 +152,46 @@ describe('any history', () => {
   it('gives one tree, by the log alone and over fuzzy snapshots (ZOOKEEPER-2355, ZOOKEEPER-3127, ZOOKEEPER-3144, ZOOKEEPER-3145, ZOOKEEPER-3249)', () => {
     for (let seed = 1; seed <= 80; seed++) play(seed, 400);
   });
+
+  it.each([null, 0, 1])('gives one tree if a closeSession lists %s of its ephemerals', (listed) => {
+    for (let seed = 1; seed <= 60; seed++) play(seed, 400, rigListing(listed), seed % 6 > 0);
+  });
+
+  // An ephemeral that neither the snapshot nor the log mentions leaves no trace of its parent.
+  it.each([null, 1, Infinity])(
+    'gives one tree over Apache’s snapshots if a closeSession lists %s, with pzxid if it lists all',
+    (listed) => {
+      const shown = (tree: ZnodeTree): unknown =>
+        Object.fromEntries(
+          [...tree.walk('/')].map(([path, { octets, stat }]) => [
+            path,
+            { octets, ...stat, pzxid: listed === Infinity ? stat.pzxid : null },
+          ]),
+        );
+      for (let seed = 1; seed <= 300; seed++) {
+        const random = mulberry(seed);
+        const rig = rigListing(listed);
+        const sessions: Long[] = [];
+        const work = (steps: number): void => {
+          for (let i = 0; i < steps; i++) handOver(rig, random, sessions);
+          rig.commit();
+        };
+        work(60);
+        const from = rig.log.length;
+        const source = rig.tree.openSnapshot();
+        source.close();
+        const loader = new TreeLoader();
+        loader.begin(source.zxid, source.head);
+        for (const record of walkByName(rig.tree, '')) {
+          loader.nodes([record]);
+          work(random(12));
+        }
+        loader.end(null);
+        for (const txn of rig.log.slice(from)) loader.tree!.apply(txn, false);
+        expect(shown(loader.tree!), `seed ${seed}`).toEqual(shown(rig.tree));
+      }
+    },
+  );
 
   it('is foreseen without digests as well', () => {
     const random = mulberry(77);
