@@ -103,6 +103,24 @@ export class TlsError extends ZabError {
   }
 }
 
+/**
+ * A server cannot use its stored data. `CORRUPT`: a file is corrupt, missing or inconsistent with the
+ * others. `DIVERGED`: its history is not the ensemble's. `FOREIGN`: it belongs to another ensemble.
+ */
+export class DataError extends Error {
+  /** Its own, so that `JSON.stringify` shows it. */
+  override readonly name = 'DataError';
+
+  constructor(
+    readonly code: 'CORRUPT' | 'DIVERGED' | 'FOREIGN',
+    message: string,
+    options?: ErrorOptions,
+  ) {
+    super(message, options);
+  }
+}
+setErrorName(DataError, 'DataError');
+
 /** Outside of the class: esbuild renames a class that names itself, and `console.log` shows it. */
 function errorOfNumber(err: number, path: string | undefined, chroot: string, why: string): ZabError {
   const code = CODE_OF_NUMBER.get(err) ?? 'SYSTEM_ERROR';

@@ -13,7 +13,7 @@ export type FileDone = (error: Error | null) => void;
  */
 export type OpenMode = 'read' | 'create' | 'createDurable' | 'modify';
 
-/** An open file. One write or truncation at a time; reads may run beside. No method throws. */
+/** An open file. One write or truncation at a time; reads and syncs may run beside. No method throws. */
 export interface OpenFile {
   /** Whether a finished {@link write} is durable already, so that no {@link datasync} is needed. */
   readonly durableWrites: boolean;
@@ -58,6 +58,8 @@ export interface FileSystem {
   unlink(path: string, done: FileDone): void;
   /** Makes a folder and those above it, durably; no error if it exists. */
   mkdir(path: string, done: FileDone): void;
+  /** Removes an empty directory. Without this method, evicted quarantines leave empty directories. */
+  rmdir?(path: string, done: FileDone): void;
   fsyncDir(path: string, done: FileDone): void;
   /**
    * Takes the lock `path` for this store object, against others in this and in other processes; an

@@ -24,6 +24,14 @@ export interface Recovered {
    * spares them to the next.
    */
   readonly logFiles?: number;
+  /** What {@link Storage.keepIdentity} has kept. */
+  readonly identity?: string;
+  /**
+   * `wait`: the history was quarantined, so the server must not vote. This is durable, and lasts until
+   * the next `installSnapshot` or `setCurrentEpoch`, even if entries are appended before.
+   * `vote`: the operator allows the server to vote without a history. This overrides `wait`.
+   */
+  readonly whenEmpty?: 'wait' | 'vote';
 }
 
 /**
@@ -71,10 +79,10 @@ export interface Storage {
    */
   open(options: StorageOptions, done: (error: Error | null, config?: string) => void): void;
   /**
-   * Plays the history into `sink`, in slices that leave the event loop free between them. A damaged
-   * record at the very end of the log is a torn write and is cut off; damage anywhere else is an
-   * error that names file and offset, and nothing is deleted. May be called again after a
-   * truncation.
+   * Plays the history into `sink`, in slices that leave the event loop free between them. A torn
+   * write at the end of the log is truncated. Corrupt, missing or inconsistent data is a `DataError`
+   * with the code `CORRUPT`: nothing is changed then, and the store stays open. I/O errors and wrong
+   * options are other errors. May be called again after a truncation or a quarantine.
    */
   recover(sink: RecoverySink, done: (error: Error | null, found?: Recovered) => void): void;
   /**
@@ -96,6 +104,15 @@ export interface Storage {
    * Without this method a server starts with the members of its options.
    */
   keepConfig?(text: string, done: Done): void;
+  /** Keeps the identity of the ensemble, one line of printable ASCII, durably, in place of the one before. */
+  keepIdentity?(text: string, done: Done): void;
+  /**
+   * Sets the whole history aside, atomically and durably. May be called at any time after `open`, also
+   * after a failed recovery. The next recovery finds no history, a `currentEpoch` of 0 and
+   * `whenEmpty: 'wait'`. `acceptedEpoch` stays, and so do identity and configuration if they are
+   * intact. `place` tells an operator where the old data is.
+   */
+  quarantine?(reason: 'corrupt' | 'diverged', done: (error: Error | null, place?: string) => void): void;
   /**
    * Replaces the whole history by a snapshot, durably: afterwards the store holds the snapshot and
    * an empty log that continues at its zxid. Until it is done, a crash leaves the old history.

@@ -1,22 +1,27 @@
 import type Long from 'long';
 import type { SnapshotSource } from '../model/records.ts';
-import { compareZxid, ZXID_NONE } from '../model/zxid.ts';
+import { compareZxid, formatZxid, ZXID_NONE } from '../model/zxid.ts';
 import type { FileSystem, LockNotes } from '../seams/file-system.ts';
 import type { NewGunzip } from '../seams/gunzip.ts';
 import type { DiskUsage, Recovered, RecoverySink, StorageOptions } from '../seams/storage.ts';
-import { octetsFromText, octetsToBytes } from '../util/bytes.ts';
 import type { LogEntry } from '../zab/entry.ts';
 import { Calls } from './calls.ts';
+import { bytesOf, unlessCorrupt } from './checksums.ts';
 import { Disk, DiskError } from './disk.ts';
+import { fitsMark, markOfConfig, readConfig, readIdentity, writeIdentity } from './ensemble-files.ts';
 import { checkEpoch, type EpochName, type Epochs, readEpochs, writeEpoch } from './epochs.ts';
 import { bytesIn, CONFIG_FILE, type Folders, readServerId, removeLeftovers, snapshotPath, temporaryPath } from './layout.ts';
 import { readRange } from './log-files.ts';
 import { type LogOptions, LogWriter } from './log-writer.ts';
 import type { Store } from './openable-storage.ts';
 import { foldersOf, openHomes, placeFiles } from './placement.ts';
-import { planTruncation, purgeHistory, recoverHistory, truncateHistory } from './recovery.ts';
+import { beginQuarantine, endQuarantine, pendingQuarantines, placeOf } from './quarantine.ts';
+import { planTruncation, purgeHistory, readHistory, settleHistory, truncateHistory } from './recovery.ts';
+import { findWhenEmpty, initializePath, reset, waitPath } from './reset.ts';
 import { discard, install, writeSnapshot } from './snapshots.ts';
 import { run, type Steps } from './steps.ts';
+import { checkEpochs, endingAt } from './watermark.ts';
+import { WatermarkWriter } from './watermark-writer.ts';
 
 export interface FileStoreSettings extends LogOptions {
   readonly dataDir: string;
@@ -36,11 +41,13 @@ export class DataDirectory implements Store {
   readonly #disk: Disk;
   #folders: Folders;
   readonly #log: LogWriter;
+  readonly #watermark: WatermarkWriter;
   readonly calls: Calls;
   #unlocks: Steps<void>[] = [];
   /** Ends the wait for a lock. */
   #giveUpLock: () => void = () => {};
   #epochs: Epochs = { acceptedEpoch: 0, currentEpoch: 0 };
+  #whenEmpty: Recovered['whenEmpty'];
   /** A write has failed: the files are left as they are, for the next start to recover. */
   #broken = false;
 
@@ -49,8 +56,10 @@ export class DataDirectory implements Store {
     this.#options = options;
     this.#disk = new Disk(settings.fs, settings.fsync, settings.gunzip);
     this.#folders = foldersOf(settings);
+    this.#watermark = new WatermarkWriter(this.#disk, options.clock, (error) => this.#fatal(error));
     this.#log = new LogWriter(this.#disk, () => this.#folders, options.clock, settings, {
       progress: () => this.calls.pump(),
+      reached: (ends) => this.#watermark.raise({ ends: ends.reduce<readonly Long[]>(endingAt, this.#watermark.marks.ends) }),
       failed: (error) => this.#fatal(error),
       flushed: options.flushed,
     });
@@ -70,6 +79,7 @@ export class DataDirectory implements Store {
   #isFatal(error: Error): boolean {
     if (!(error instanceof DiskError)) return false;
     this.#broken = true;
+    this.#watermark.fail(error);
     const { dataDir } = this.#settings;
     this.#options.logger('error', 'writing to the data directory failed: nothing more is written until a restart', {
       dataDir,
@@ -106,16 +116,30 @@ export class DataDirectory implements Store {
       this.#folders = foldersOf(homes);
       const { snapshots, logs } = this.#folders;
       for (const folder of new Set([dataDir, dataLogDir])) yield* disk.syncDir(folder);
-      for (const folder of new Set([dataDir, snapshots, dataLogDir, logs])) yield* removeLeftovers(disk, folder);
+      for (const folder of new Set([snapshots, logs])) yield* removeLeftovers(disk, folder);
       for (const folder of new Set([dataDir, dataLogDir])) yield* this.#checkId(folder);
       const { serverId, clock, logger } = this.#options;
-      yield* placeFiles(disk, homes, `${serverId}-${clock.wall()}`, (from, to) => {
-        logger('info', 'dataDir or dataLogDir has changed: copied the files of the server', { from, to });
-      });
-      return yield* disk.readUtf8(`${dataDir}/${CONFIG_FILE}`);
+      yield* placeFiles(disk, homes, `${serverId}-${clock.wall()}`, logger);
+      if ((yield* this.#watermark.load(snapshots)) === 'unreadable') {
+        logger('warn', 'the watermark is unreadable: this start cannot detect missing files', { dataDir });
+      }
+      yield* this.#finishQuarantines();
+      // The recovery reports a corrupt configuration, so that the store is open for a quarantine.
+      return (yield* unlessCorrupt(readConfig(disk, dataDir, this.#watermark.marks))) ?? undefined;
     } catch (error) {
-      yield* this.#unlock();
+      yield* this.#release();
       throw error;
+    }
+  }
+
+  *#finishQuarantines(): Steps<void> {
+    for (const quarantine of yield* pendingQuarantines(this.#disk, this.#folders)) {
+      // An installation is complete by now. Its marker is left if an earlier release has completed it.
+      if (quarantine.reason === 'replaced') yield* endQuarantine(this.#disk, this.#folders, quarantine);
+      else {
+        yield* reset(this.#disk, this.#folders, this.#watermark, quarantine);
+        this.#options.logger('warn', 'completed an interrupted quarantine', { place: placeOf(this.#folders.snapshots, quarantine) });
+      }
     }
   }
 
@@ -130,7 +154,7 @@ export class DataDirectory implements Store {
     if (stored !== undefined && readServerId(stored) !== own)
       throw new Error(`${folder}/myid: the directory belongs to server ${stored.trim()}, not to ${own}`);
     if (stored === undefined && folder === this.#settings.dataDir) {
-      yield* this.#disk.replace(folder, 'myid', octetsToBytes(octetsFromText(String(own))));
+      yield* this.#disk.replace(folder, 'myid', bytesOf(String(own)));
     }
   }
 
@@ -140,10 +164,11 @@ export class DataDirectory implements Store {
     } catch (error) {
       this.#warn('closing the log file failed', error);
     }
-    yield* this.#unlock();
-  }
-
-  *#unlock(): Steps<void> {
+    try {
+      yield* this.#watermark.close();
+    } catch (error) {
+      this.#warn('closing the watermark failed', error);
+    }
     for (const unlock of this.#unlocks.splice(0)) {
       try {
         yield* unlock;
@@ -155,16 +180,51 @@ export class DataDirectory implements Store {
 
   *recover(sink: RecoverySink): Steps<Recovered> {
     yield* this.#log.closeFile(true);
-    const warn = (message: string): void => this.#options.logger('warn', message);
-    const { last, base, fresh, logBytes, logFiles } = yield* recoverHistory(this.#disk, this.#folders, sink, warn);
-    this.#epochs = yield* readEpochs(this.#disk, this.#folders.snapshots, last);
-    this.#log.reset(last, fresh, logBytes);
-    return { lastZxid: last, snapshotZxid: base ?? ZXID_NONE, logFiles, ...this.#epochs };
+    const [disk, folders, { marks }, { logger }] = [this.#disk, this.#folders, this.#watermark, this.#options];
+    const identity = yield* readIdentity(disk, folders.snapshots, marks);
+    const config = yield* readConfig(disk, this.#settings.dataDir, marks);
+    const { found, base = ZXID_NONE, fresh } = yield* readHistory(disk, folders, marks, sink, logger);
+    const { epochs, stored, outdated } = yield* readEpochs(disk, folders.snapshots, found.last);
+    checkEpochs(folders.snapshots, marks, epochs);
+
+    yield* settleHistory(disk, folders, found, logger);
+    // With checksums in the epoch files a stale watermark would count again, so it is replaced first.
+    if (outdated.length > 0) yield* this.#watermark.store({});
+    for (const name of outdated) yield* writeEpoch(disk, folders.snapshots, name, epochs[name]);
+    if (!fresh || stored.acceptedEpoch > 0) {
+      const ends = found.ends.reduce<readonly Long[]>(endingAt, marks.ends);
+      this.#watermark.raise({
+        ...stored,
+        ends,
+        hasIdentity: identity !== undefined,
+        config: config === undefined ? undefined : markOfConfig(config),
+      });
+    }
+    this.#whenEmpty = yield* findWhenEmpty(disk, folders, !found.last.isZero(), stored.currentEpoch > 0);
+    this.#epochs = epochs;
+    this.#log.reset(found.last, fresh, found.bytes);
+    return { lastZxid: found.last, snapshotZxid: base, logFiles: found.files, ...epochs, identity, whenEmpty: this.#whenEmpty };
+  }
+
+  *quarantine(reason: 'corrupt' | 'diverged'): Steps<string> {
+    yield* this.#log.closeFile(true);
+    // The operator has not meant it for this loss.
+    yield* this.#disk.remove(initializePath(this.#folders));
+    const quarantine = yield* beginQuarantine(this.#disk, this.#folders, reason);
+    yield* reset(this.#disk, this.#folders, this.#watermark, quarantine);
+    this.#epochs = { acceptedEpoch: this.#watermark.marks.acceptedEpoch, currentEpoch: 0 };
+    this.#whenEmpty = 'wait';
+    this.#log.reset(ZXID_NONE, true, 0);
+    return placeOf(this.#folders.snapshots, quarantine);
   }
 
   *truncate(zxid: Long): Steps<void> {
     yield* this.#log.closeFile(true);
     const plan = yield* planTruncation(this.#disk, this.#folders, zxid);
+    if (compareZxid(zxid, this.#log.durable) < 0) {
+      this.#options.logger('info', 'truncating the log', { lastKept: formatZxid(zxid), lastDropped: formatZxid(this.#log.durable) });
+      yield* this.#watermark.store({ ends: endingAt(this.#watermark.marks.ends, zxid) });
+    }
     yield* truncateHistory(this.#disk, this.#folders, plan);
     this.#log.reset(zxid, plan.fresh, this.#log.bytesSinceSnapshot);
   }
@@ -173,16 +233,35 @@ export class DataDirectory implements Store {
     checkEpoch(this.#epochs, name, epoch);
     yield* writeEpoch(this.#disk, this.#folders.snapshots, name, epoch);
     this.#epochs = { ...this.#epochs, [name]: epoch };
+    this.#watermark.raise({ [name]: epoch });
+    if (name === 'currentEpoch' && this.#whenEmpty !== undefined) {
+      for (const pathOf of [initializePath, waitPath]) yield* this.#disk.remove(pathOf(this.#folders));
+      this.#whenEmpty = undefined;
+    }
   }
 
   *keepConfig(text: string): Steps<void> {
-    yield* this.#disk.replace(this.#settings.dataDir, CONFIG_FILE, octetsToBytes(octetsFromText(text)));
+    // A crash between the two last steps must not look like corruption.
+    if (!fitsMark(text, this.#watermark.marks.config)) yield* this.#watermark.store({ config: undefined });
+    yield* this.#disk.replace(this.#settings.dataDir, CONFIG_FILE, bytesOf(text));
+    yield* this.#watermark.store({ config: markOfConfig(text) });
+  }
+
+  *keepIdentity(text: string): Steps<void> {
+    yield* writeIdentity(this.#disk, this.#folders.snapshots, text);
+    this.#watermark.raise({ hasIdentity: true });
   }
 
   *installSnapshot(source: SnapshotSource): Steps<void> {
     yield* this.#log.closeFile(true);
     const temporary = yield* this.#write(source);
-    yield* install(this.#disk, this.#folders, temporary, source.zxid);
+    // Marks up to the snapshot's zxid hold for the old history and for the new one.
+    const { ends } = this.#watermark.marks;
+    const kept = ends.filter((end) => compareZxid(end, source.zxid) <= 0);
+    if (kept.length < ends.length) yield* this.#watermark.store({ ends: kept });
+    yield* install(this.#disk, this.#folders, temporary, source.zxid, this.#options.logger);
+    this.#watermark.raise({ ends: endingAt([], source.zxid) });
+    if (this.#whenEmpty !== undefined) yield* this.#disk.remove(waitPath(this.#folders));
     this.#log.reset(source.zxid, false, 0);
   }
 
@@ -220,7 +299,7 @@ export class DataDirectory implements Store {
   *readLog(after: Long, upTo: Long, maxBytes: number, sink: (entry: LogEntry) => boolean): Steps<void> {
     const { path, position, durable } = this.#log;
     const end = compareZxid(upTo, durable) > 0 ? durable : upTo;
-    yield* readRange(this.#disk, this.#folders, { path, position }, after, end, maxBytes, sink);
+    yield* readRange(this.#disk, this.#folders, { path, position, ends: this.#watermark.marks.ends }, after, end, maxBytes, sink);
   }
 
   purge(keep: number): Steps<void> {

@@ -3,6 +3,7 @@ import type { NewGunzip } from '../seams/gunzip.ts';
 import { allocBytes, readUtf8 } from '../util/bytes.ts';
 import { setErrorName } from '../util/error-name.ts';
 import { readTextFile } from '../util/text-file.ts';
+import { folderOf } from './layout.ts';
 import { Cancelled, release, type Steps, step } from './steps.ts';
 
 /** A failed file operation. The message names the operation, the path and the cause. */
@@ -57,6 +58,16 @@ export class Disk {
     );
   }
 
+  /** Like {@link readdir}, but a directory that does not exist is empty. */
+  *namesIn(path: string): Steps<readonly string[]> {
+    try {
+      return yield* this.readdir(path);
+    } catch (error) {
+      if (error instanceof DiskError && error.code === 'ENOENT') return [];
+      throw error;
+    }
+  }
+
   /** The size of a file in bytes; -1 if it does not exist. */
   *size(path: string): Steps<number> {
     return yield* named(
@@ -80,6 +91,33 @@ export class Disk {
       path,
       step((done) => this.#fs.unlink(path, done)),
     );
+  }
+
+  /** Deletes a file durably, if it exists. */
+  *remove(path: string): Steps<void> {
+    if ((yield* this.size(path)) < 0) return;
+    yield* this.unlink(path);
+    yield* this.syncDir(folderOf(path));
+  }
+
+  /** Creates an empty file durably, unless it exists. */
+  *touch(path: string): Steps<void> {
+    if ((yield* this.size(path)) < 0) yield* (yield* this.open(path, 'create')).close();
+    yield* this.syncDir(folderOf(path));
+  }
+
+  /** Removes a directory if it exists and is empty, and the file system can. */
+  *removeIfEmpty(path: string): Steps<void> {
+    if (this.#fs.rmdir === undefined) return;
+    try {
+      yield* named(
+        'delete',
+        path,
+        step((done) => this.#fs.rmdir?.(path, done)),
+      );
+    } catch (error) {
+      if (!(error instanceof DiskError && ['ENOENT', 'ENOTEMPTY', 'EEXIST', 'EBUSY'].includes(error.code))) throw error;
+    }
   }
 
   *mkdir(path: string): Steps<void> {
@@ -106,17 +144,18 @@ export class Disk {
 
   /** The first 4096 bytes of a file that people write, as text; undefined if it does not exist. */
   *readText(path: string): Steps<string | undefined> {
-    const bytes = yield* this.#readStart(path, 4096);
+    const bytes = yield* this.readStart(path, 4096);
     return bytes === undefined ? undefined : readTextFile(bytes).text;
   }
 
   /** The text of a file of our own; undefined if it does not exist. */
   *readUtf8(path: string): Steps<string | undefined> {
-    const bytes = yield* this.#readStart(path, Number.POSITIVE_INFINITY);
+    const bytes = yield* this.readStart(path, Number.POSITIVE_INFINITY);
     return bytes === undefined ? undefined : readUtf8(bytes, 0, bytes.length);
   }
 
-  *#readStart(path: string, limit: number): Steps<Uint8Array | undefined> {
+  /** The first `limit` bytes of a file; undefined if it does not exist. */
+  *readStart(path: string, limit: number): Steps<Uint8Array | undefined> {
     const size = yield* this.size(path);
     if (size < 0) return undefined;
     const file = yield* this.open(path, 'read');

@@ -1,11 +1,13 @@
 import type Long from 'long';
 import { epochOf, formatZxid } from '../model/zxid.ts';
-import { octetsFromText, octetsToBytes } from '../util/bytes.ts';
+import { bytesOf, checksumOf, corrupt } from './checksums.ts';
 import type { Disk } from './disk.ts';
 import type { Steps } from './steps.ts';
 
 /*
- * The two epoch files (docs/protocol/files.md#snapshots): decimal text without a newline.
+ * The two epoch files (docs/protocol/files.md#epochs): a decimal number, then a line with its checksum
+ * in spaces and tabs. ZooKeeper reads only the first line and earlier releases trim white space, so
+ * both accept it. Neither writes it, which shows that one of them has used the directory.
  */
 
 export type EpochName = 'acceptedEpoch' | 'currentEpoch';
@@ -30,14 +32,30 @@ export function checkEpoch(epochs: Epochs, name: EpochName, epoch: number): void
   }
 }
 
+const checksumLine = (digits: string): string =>
+  checksumOf(digits).toString(2).padStart(32, '0').replaceAll('0', ' ').replaceAll('1', '\t');
+
 /** Replaces an epoch file durably. */
 export function* writeEpoch(disk: Disk, folder: string, name: EpochName, epoch: number): Steps<void> {
-  yield* disk.replace(folder, name, octetsToBytes(octetsFromText(String(epoch))));
+  yield* disk.replace(folder, name, bytesOf(`${epoch}\n${checksumLine(String(epoch))}`));
+}
+
+interface EpochFile {
+  readonly epoch: number;
+  readonly hasChecksum: boolean;
+}
+
+export interface FoundEpochs {
+  readonly epochs: Epochs;
+  /** The same, with 0 for a missing file. */
+  readonly stored: Epochs;
+  /** The files that have to be written again: with a higher epoch, or with a checksum. */
+  readonly outdated: readonly EpochName[];
 }
 
 /**
  * Reads both epochs and fits them to a history that ends at `lastZxid`. A missing file stands for
- * the epoch of the history.
+ * the epoch of the history. Changes no file.
  *
  * A crash between the end of a synchronisation and the write of `currentEpoch` leaves a history
  * with a later epoch than that file (ZOOKEEPER-1653, ZOOKEEPER-2354). Then `currentEpoch` is
@@ -45,28 +63,34 @@ export function* writeEpoch(disk: Disk, folder: string, name: EpochName, epoch: 
  * has one of them has that history. `acceptedEpoch` is written before the synchronisation, so a
  * lower one is an error.
  */
-export function* readEpochs(disk: Disk, folder: string, lastZxid: Long): Steps<Epochs> {
+export function* readEpochs(disk: Disk, folder: string, lastZxid: Long): Steps<FoundEpochs> {
   const reached = epochOf(lastZxid);
   const accepted = yield* readEpoch(disk, folder, 'acceptedEpoch');
   const current = yield* readEpoch(disk, folder, 'currentEpoch');
-  const acceptedEpoch = accepted ?? reached;
-  const currentEpoch = Math.max(current ?? reached, reached);
+  const acceptedEpoch = accepted?.epoch ?? reached;
+  const currentEpoch = Math.max(current?.epoch ?? reached, reached);
   if (acceptedEpoch < reached) {
-    throw new Error(`${folder}/acceptedEpoch: ${acceptedEpoch} is lower than the epoch of the last transaction, ${formatZxid(lastZxid)}`);
+    throw corrupt(`${folder}/acceptedEpoch: ${acceptedEpoch} is lower than the epoch of the last transaction, ${formatZxid(lastZxid)}`);
   }
   if (acceptedEpoch < currentEpoch) {
     const shown = accepted === undefined ? `missing, so ${acceptedEpoch}` : String(acceptedEpoch);
-    throw new Error(`${folder}/acceptedEpoch: ${shown} is lower than currentEpoch, ${currentEpoch}`);
+    throw corrupt(`${folder}/acceptedEpoch: ${shown} is lower than currentEpoch, ${currentEpoch}`);
   }
-  if (current !== undefined && current < currentEpoch) yield* writeEpoch(disk, folder, 'currentEpoch', currentEpoch);
-  return { acceptedEpoch, currentEpoch };
+  const outdated: EpochName[] = [];
+  if (accepted?.hasChecksum === false) outdated.push('acceptedEpoch');
+  if (current !== undefined && (current.epoch < currentEpoch || !current.hasChecksum)) outdated.push('currentEpoch');
+  const stored: Epochs = { acceptedEpoch: accepted?.epoch ?? 0, currentEpoch: current === undefined ? 0 : currentEpoch };
+  return { epochs: { acceptedEpoch, currentEpoch }, stored, outdated };
 }
 
 /** The epoch in a file; undefined if the file does not exist. */
-export function* readEpoch(disk: Disk, folder: string, name: EpochName): Steps<number | undefined> {
+export function* readEpoch(disk: Disk, folder: string, name: EpochName): Steps<EpochFile | undefined> {
   const text = yield* disk.readText(`${folder}/${name}`);
   if (text === undefined) return undefined;
-  const epoch = Number(text.trim());
-  if (!/^\d{1,10}$/.test(text.trim()) || epoch > 0xffffffff) throw new Error(`${folder}/${name}: ${JSON.stringify(text)} is not an epoch`);
-  return epoch;
+  const digits = text.trim();
+  const epoch = Number(digits);
+  if (!/^\d{1,10}$/.test(digits) || epoch > 0xffffffff) throw corrupt(`${folder}/${name}: ${JSON.stringify(digits)} is not an epoch`);
+  const hasChecksum = /\s{33}$/.test(text);
+  if (hasChecksum && !text.endsWith(checksumLine(digits))) throw corrupt(`${folder}/${name}: wrong checksum for the epoch ${digits}`);
+  return { epoch, hasChecksum };
 }

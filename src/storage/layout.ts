@@ -13,11 +13,20 @@ import type { Steps } from './steps.ts';
 const SNAPSHOT = /^snapshot\.([0-9a-f]{1,16})(\.gz|\.snappy)?$/;
 const LOG = /^log\.([0-9a-f]{1,16})$/;
 const INSTALL = /^install\.([0-9a-f]{1,16})$/;
-/** Files of interrupted writes: our own, and ZooKeeper's for its epoch files. */
-const LEFTOVER = /^tmp\.|^(?:acceptedEpoch|currentEpoch|myid|zab-ensemble\.(?:config|log-dir|log-id))\.tmp$/;
+/** Files of interrupted writes in `version-2`: our own, and ZooKeeper's for its epoch files. */
+const LEFTOVER =
+  /^tmp\.(?:folder|(?:log\.|snapshot\.)?[0-9a-f]{1,16}(?:\.gz|\.snappy)?|(?:accepted|current)Epoch|zab-ensemble\..+)$|^(?:(?:accepted|current)Epoch|zab-ensemble\.(?:log-dir|identity))\.tmp$/;
+/** The same in the directory above, which the application may use too. */
+const LEFTOVER_ABOVE = /^(?:myid|zab-ensemble\.(?:config|log-id))\.tmp$/;
 
 /** In `dataDir`: the configuration text that the ensemble has agreed on. */
 export const CONFIG_FILE = 'zab-ensemble.config';
+/** Beside the snapshots: the identity of the ensemble. */
+export const IDENTITY_FILE = 'zab-ensemble.identity';
+/** Beside the snapshots: a lower bound of what the directory holds. */
+export const WATERMARK_FILE = 'zab-ensemble.watermark';
+/** Beside the snapshots, from a quarantine until the next synchronisation. */
+export const WAIT_FILE = 'zab-ensemble.wait';
 
 export interface SnapshotFile {
   readonly path: string;
@@ -112,9 +121,12 @@ export function* bytesIn(disk: Disk, folder: string): Steps<number> {
   return bytes;
 }
 
-/** Removes the files of interrupted writes. */
+/** Removes the files of interrupted writes from `folder`, a `version-2`, and from the directory above. */
 export function* removeLeftovers(disk: Disk, folder: string): Steps<void> {
-  for (const name of yield* disk.readdir(folder)) {
-    if (LEFTOVER.test(name)) yield* disk.unlink(`${folder}/${name}`);
+  for (const [where, pattern] of [
+    [folderOf(folder), LEFTOVER_ABOVE],
+    [folder, LEFTOVER],
+  ] as const) {
+    for (const name of yield* disk.readdir(where)) if (pattern.test(name)) yield* disk.unlink(`${where}/${name}`);
   }
 }

@@ -3,6 +3,7 @@ import { compareZxid, epochOf, followsInHistory, formatZxid, nextZxid, ZXID_NONE
 import { allocBytes } from '../util/bytes.ts';
 import { LOG_HEADER_BYTES, type LogEnd, LogReader, MAX_TORN_BYTES, RECORD_OVERHEAD, type RecordSink } from '../wire/txnlog.ts';
 import { LogEntry } from '../zab/entry.ts';
+import { corrupt } from './checksums.ts';
 import { type Disk, READ_BYTES } from './disk.ts';
 import { type Folders, firstLogFor, type LogFile, listLogs, listSnapshots } from './layout.ts';
 import type { Steps } from './steps.ts';
@@ -18,7 +19,7 @@ function* readLogFile(disk: Disk, file: LogFile, limit: number, sink: RecordSink
   return { end: reader.end(), records: reader.records };
 }
 
-const damage = (file: LogFile, end: LogEnd): Error => new Error(`${file.path}: damaged at offset ${end.offset}: ${end.reason}`);
+const damage = (file: LogFile, end: LogEnd): Error => corrupt(`${file.path}: damaged at offset ${end.offset}: ${end.reason}`);
 
 /** A record that was looked for in a log. */
 export interface FoundRecord {
@@ -50,6 +51,16 @@ export function* lastRecord(disk: Disk, logs: readonly LogFile[]): Steps<FoundRe
   return undefined;
 }
 
+/** The zxid of the last record before any corruption, or the one in the file's name. */
+export function* lastIntactZxid(disk: Disk, file: LogFile): Steps<Long> {
+  let last = file.zxid;
+  yield* readLogFile(disk, file, Number.MAX_SAFE_INTEGER, (zxid) => {
+    last = zxid;
+    return true;
+  });
+  return last;
+}
+
 /**
  * Whether the same record, byte for byte, is in these files. If so, everything before it is the
  * same too.
@@ -74,6 +85,10 @@ const equalBytes = (a: Uint8Array, b: Uint8Array): boolean => a.length === b.len
 /** What a replay found. */
 export interface Replay {
   readonly last: Long;
+  /** The last zxid of each epoch from the base on, ascending. */
+  readonly ends: readonly Long[];
+  /** The torn write after the last record, if there is one. */
+  readonly torn: { readonly file: LogFile; readonly end: LogEnd } | undefined;
   /** Bytes of the records passed to the sink. */
   readonly bytes: number;
   /** Number of files with records. */
@@ -115,6 +130,7 @@ export function* replay(
   const logs = yield* listLogs(disk, folders.logs);
   const start = firstLogFor(logs, base);
   const met = meet.map(() => false);
+  const ends: Long[] = [];
   let last = base;
   let first: Long | undefined;
   let bytes = 0;
@@ -135,6 +151,7 @@ export function* replay(
       else if (!follows) error = gap(file, offset, last, zxid);
       if (error !== undefined) return false;
       torn = undefined;
+      if (zxid.high !== last.high) ends.push(last);
       last = zxid;
       bytes += payload.length + RECORD_OVERHEAD;
       return sink(zxid, payload);
@@ -153,12 +170,12 @@ export function* replay(
       repairs.push({ file, offset: records === 0 || end.offset < LOG_HEADER_BYTES ? 0 : end.offset });
     }
   }
-  return { last, bytes, files: count, first, firstFile: logs[start]?.zxid, met, repairs, padded, end: ending };
+  return { last, ends: [...ends, last], torn, bytes, files: count, first, firstFile: logs[start]?.zxid, met, repairs, padded, end: ending };
 }
 
 function gap(file: LogFile, offset: number, last: Long, next: Long): Error {
   const where = zxidEquals(last, ZXID_NONE) ? 'there is no snapshot and' : `after ${formatZxid(last)}`;
-  return new Error(`${file.path}: ${where} transactions are missing before ${formatZxid(next)} at offset ${offset}`);
+  return corrupt(`${file.path}: ${where} transactions are missing before ${formatZxid(next)} at offset ${offset}`);
 }
 
 /**
@@ -273,13 +290,16 @@ export function* findCut(disk: Disk, folders: Folders, base: Long, zxid: Long): 
 export interface DurablePart {
   readonly path: string | null;
   readonly position: number;
+  /** The last zxid of each recent epoch. */
+  readonly ends: readonly Long[];
 }
 
 /**
  * Passes the entries after `after` up to `upTo` to `sink`: see Storage.readLog. ZooKeeper keeps its
  * log when a leader sends it a snapshot, which leaves a gap in the log before that snapshot.
  * Between epochs the zxids do not show such a gap. So the log must hold the zxid of every snapshot
- * on the way (ZOOKEEPER-2846).
+ * on the way (ZOOKEEPER-2846), and the end of every epoch: a file that no recovery reads any more may
+ * have been truncated or deleted.
  */
 export function* readRange(
   disk: Disk,
@@ -292,9 +312,9 @@ export function* readRange(
 ): Steps<void> {
   const logs = yield* listLogs(disk, folders.logs);
   const snapshots = yield* listSnapshots(disk, folders.snapshots);
-  /** Whether there is a snapshot between `from` and `to`. */
-  const passesOver = (from: Long, to: Long): boolean =>
-    snapshots.some(({ zxid }) => compareZxid(zxid, from) > 0 && compareZxid(zxid, to) < 0);
+  const known = [...snapshots.map(({ zxid }) => zxid), ...durable.ends];
+  /** Whether the history is known to have a zxid between `from` and `to`. */
+  const passesOver = (from: Long, to: Long): boolean => known.some((zxid) => compareZxid(zxid, from) > 0 && compareZxid(zxid, to) < 0);
   let last: Long | undefined;
   let bytes = 0;
   let isEnough = false;
@@ -308,7 +328,7 @@ export function* readRange(
       }
       if (compareZxid(zxid, last) <= 0) return true;
       if (compareZxid(zxid, upTo) > 0) return false;
-      if (!followsInHistory(last, zxid) || passesOver(last, zxid)) error = gap(file, offset, last, zxid);
+      if (!followsInHistory(last, zxid) || (zxid.high !== last.high && passesOver(last, zxid))) error = gap(file, offset, last, zxid);
       bytes += payload.length;
       if (bytes > maxBytes) error = new Error(`readLog: more than ${maxBytes} bytes after ${formatZxid(after)}`);
       if (error !== undefined) return false;

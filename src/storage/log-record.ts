@@ -1,4 +1,4 @@
-import { octetsFromText, octetsToBytes } from '../util/bytes.ts';
+import { bytesOf } from './checksums.ts';
 import type { Disk } from './disk.ts';
 import type { Steps } from './steps.ts';
 
@@ -50,5 +50,3 @@ export function* writeRecord(disk: Disk, snapshots: string, record: LogRecord | 
   if ((yield* readLogId(disk, dataLogDir)) !== id) yield* disk.replace(dataLogDir, ID, bytesOf(id));
   yield* disk.replace(snapshots, RECORD, bytesOf(`${id} ${dataLogDir}`));
 }
-
-const bytesOf = (text: string): Uint8Array => octetsToBytes(octetsFromText(text));

@@ -46,6 +46,8 @@ export interface LogOptions {
 export interface LogWriterHost {
   /** Called after each batch: waiting calls may continue. */
   progress(): void;
+  /** These entries have become durable: the last of each epoch in a batch. Called before any `done`. */
+  reached(ends: readonly Long[]): void;
   /** A write has failed, and the writer has stopped for good. */
   failed(error: Error): void;
   /** A batch is durable, after `ms` of writing. */
@@ -83,10 +85,13 @@ export class LogWriter implements Log {
   #fill = new JuteWriter(0x20000);
   #waiting: Done[] = [];
   #first: Long | null = null;
+  /** The last entry of each epoch in it. */
+  #ends: Long[] = [];
   /** The batch being written. */
   #flight = new JuteWriter(0x20000);
   #finishing: Done[] = [];
   #flightLast: Long = ZXID_NONE;
+  #flightEnds: Long[] = [];
   #busy = false;
   /** When the write in flight began, monotonic ms. */
   #writeAt = 0;
@@ -142,7 +147,12 @@ export class LogWriter implements Log {
     const fill = this.#fill;
     if (entries.length > 0) this.#first ??= entries[0].zxid;
     const before = fill.pos;
-    for (const entry of entries) appendRecord(fill, entry.bytes);
+    const ends = this.#ends;
+    for (const { zxid, bytes } of entries) {
+      appendRecord(fill, bytes);
+      if (ends.length > 0 && ends[ends.length - 1].high === zxid.high) ends[ends.length - 1] = zxid;
+      else ends.push(zxid);
+    }
     this.bytesSinceSnapshot += fill.pos - before;
     this.#last = last;
     this.#waiting.push(done);
@@ -198,6 +208,8 @@ export class LogWriter implements Log {
     this.#finishing = this.#waiting;
     this.#waiting = [];
     this.#flightLast = this.#last;
+    this.#flightEnds = this.#ends;
+    this.#ends = [];
     const first = this.#first;
     this.#first = null;
     if (first === null) {
@@ -304,6 +316,7 @@ export class LogWriter implements Log {
       if (this.#flight.pos > 0) this.#host.flushed?.(this.#clock.now() - this.#writeAt);
       this.#position += this.#flight.pos;
       this.#durable = this.#flightLast;
+      if (this.#flightEnds.length > 0) this.#host.reached(this.#flightEnds);
     }
     this.#flight.reset();
     this.#finishing = [];

@@ -27,6 +27,8 @@ interface Kept {
   log: LogEntry[];
   epochs: Epochs;
   config?: string;
+  identity?: string;
+  whenEmpty?: 'wait';
 }
 
 /**
@@ -96,7 +98,8 @@ class MemoryStore implements Store {
     const { acceptedEpoch, currentEpoch } = this.#kept.epochs;
     const reached = epochOf(last);
     this.#kept.epochs = { acceptedEpoch: Math.max(acceptedEpoch, reached), currentEpoch: Math.max(currentEpoch, reached) };
-    return { lastZxid: last, snapshotZxid: base?.zxid ?? ZXID_NONE, ...this.#kept.epochs };
+    const { epochs, identity, whenEmpty } = this.#kept;
+    return { lastZxid: last, snapshotZxid: base?.zxid ?? ZXID_NONE, ...epochs, identity, whenEmpty };
   }
 
   *truncate(zxid: Long): Steps<void> {
@@ -117,6 +120,7 @@ class MemoryStore implements Store {
     yield* this.#turn();
     checkEpoch(this.#kept.epochs, name, epoch);
     this.#kept.epochs = { ...this.#kept.epochs, [name]: epoch };
+    if (name === 'currentEpoch') this.#kept.whenEmpty = undefined;
   }
 
   *keepConfig(text: string): Steps<void> {
@@ -124,10 +128,27 @@ class MemoryStore implements Store {
     this.#kept.config = text;
   }
 
+  *keepIdentity(text: string): Steps<void> {
+    yield* this.#turn();
+    this.#kept.identity = text;
+  }
+
+  /** Drops the history: no operator could look at it in memory. */
+  *quarantine(): Steps<undefined> {
+    yield* this.#turn();
+    const kept = this.#kept;
+    kept.epochs = { acceptedEpoch: Math.max(kept.epochs.acceptedEpoch, epochOf(endOf(kept))), currentEpoch: 0 };
+    kept.snapshots = [];
+    kept.log = [];
+    kept.whenEmpty = 'wait';
+    this.#log.reset(ZXID_NONE, 0);
+  }
+
   *installSnapshot(source: SnapshotSource): Steps<void> {
     const snapshot = yield* this.#pull(source);
     this.#kept.snapshots = [snapshot];
     this.#kept.log = [];
+    this.#kept.whenEmpty = undefined;
     this.#log.reset(source.zxid, 0);
   }
 

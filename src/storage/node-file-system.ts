@@ -36,6 +36,7 @@ export function nodeFileSystem(): FileSystem {
     rename: (from, to, done) => fs.rename(from, to, told(done)),
     unlink: (path, done) => fs.unlink(path, told(done)),
     mkdir,
+    rmdir: (path, done) => fs.rmdir(path, told(done)),
     fsyncDir,
     lock: takeLock,
   };

@@ -9,7 +9,7 @@ import type { Steps } from './steps.ts';
 
 /**
  * What a {@link Storage} does between `open` and `close`. A method runs only when it may: all but
- * `open` and `recover` after a recovery, and those that change the history alone. The snapshots
+ * the early ones after a recovery, and those that change the history alone. The snapshots
  * that they get are closed for them.
  */
 export interface Store {
@@ -20,6 +20,9 @@ export interface Store {
   truncate(zxid: Long): Steps<void>;
   setEpoch(name: EpochName, epoch: number): Steps<void>;
   keepConfig(text: string): Steps<void>;
+  keepIdentity(text: string): Steps<void>;
+  /** Returns where the old data is, if it can be looked at. */
+  quarantine(reason: 'corrupt' | 'diverged'): Steps<string | undefined>;
   installSnapshot(source: SnapshotSource): Steps<void>;
   /** The snapshot must not count before `logged` has passed. */
   saveSnapshot(source: SnapshotSource, logged: Steps<void>): Steps<void>;
@@ -76,6 +79,7 @@ export class OpenableStorage<S extends Store> implements Storage {
       isEarly: true,
       exclusive: 'the history is being recovered again',
       *steps() {
+        store.calls.isRecovered = false;
         const found = yield* store.recover(sink);
         store.calls.isRecovered = true;
         return found;
@@ -113,6 +117,24 @@ export class OpenableStorage<S extends Store> implements Storage {
   keepConfig(text: string, done: Done): void {
     const store = this.opened(done);
     store?.calls.queue({ name: 'keepConfig', isEarly: true, isBeside: true, steps: () => store.keepConfig(text), done });
+  }
+
+  keepIdentity(text: string, done: Done): void {
+    if (!/^[ -~]*$/.test(text)) return this.#refuse(done, `an identity is one line of printable ASCII, not ${JSON.stringify(text)}`);
+    const store = this.opened(done);
+    store?.calls.queue({ name: 'keepIdentity', isEarly: true, steps: () => store.keepIdentity(text), done });
+  }
+
+  quarantine(reason: 'corrupt' | 'diverged', done: (error: Error | null, place?: string) => void): void {
+    if (reason !== 'corrupt' && reason !== 'diverged') return this.#refuse(done, `${reason} is not a reason for a quarantine`);
+    const store = this.opened(done);
+    store?.calls.queue({
+      name: 'quarantine',
+      isEarly: true,
+      exclusive: 'the history is being quarantined',
+      steps: () => store.quarantine(reason),
+      done,
+    });
   }
 
   installSnapshot(source: SnapshotSource, done: Done): void {

@@ -1,11 +1,27 @@
 import type Long from 'long';
 import { compareZxid, formatZxid } from '../model/zxid.ts';
+import type { Logger } from '../seams/logger.ts';
 import { allocBytes } from '../util/bytes.ts';
+import { bytesOf } from './checksums.ts';
 import { type Disk, READ_BYTES } from './disk.ts';
-import { EPOCH_NAMES, readEpoch, writeEpoch } from './epochs.ts';
-import { type Folders, folderOf, type LogFile, listInstalls, listLogs, listSnapshots, nameOf } from './layout.ts';
+import { markOfConfig } from './ensemble-files.ts';
+import { EPOCH_NAMES, readEpoch } from './epochs.ts';
+import {
+  CONFIG_FILE,
+  type Folders,
+  folderOf,
+  IDENTITY_FILE,
+  type LogFile,
+  listInstalls,
+  listLogs,
+  listSnapshots,
+  nameOf,
+  WAIT_FILE,
+  WATERMARK_FILE,
+} from './layout.ts';
 import { holdsRecord, lastRecord } from './log-files.ts';
 import { type LogRecord, readLogId, readRecord, recordPath, writeRecord } from './log-record.ts';
+import { isMarker } from './quarantine.ts';
 import { finishInstall } from './snapshots.ts';
 import type { Steps } from './steps.ts';
 
@@ -59,9 +75,10 @@ function* isSameFolder(disk: Disk, folder: string, other: string): Steps<boolean
 /**
  * Gathers the files of a store in the given folders. Throws if files are missing or do not form one
  * history, and then loses none. `newId` identifies a folder that holds a log for the first time.
- * `report` is called for each folder from which files were copied.
  */
-export function* placeFiles(disk: Disk, homes: Homes, newId: string, report: (from: string, to: string) => void): Steps<void> {
+export function* placeFiles(disk: Disk, homes: Homes, newId: string, logger: Logger): Steps<void> {
+  const report = (from: string, to: string): void =>
+    logger('info', 'dataDir or dataLogDir has changed: copied the files of the server', { from, to });
   const folders = foldersOf(homes);
   const { snapshots, logs } = folders;
   const own = [...new Set([snapshots, logs])];
@@ -75,7 +92,7 @@ export function* placeFiles(disk: Disk, homes: Homes, newId: string, report: (fr
     // A snapshot whose installation was interrupted replaces the whole history, so the former log
     // is not needed.
     yield* remember(disk, homes, record, newId);
-    yield* finishInstall(disk, own);
+    yield* finishInstall(disk, folders, logger);
   } else if (record !== undefined) {
     const former = yield* formerLogs(disk, homes, record);
     if (former !== undefined) sources.push(former);
@@ -93,7 +110,7 @@ export function* placeFiles(disk: Disk, homes: Homes, newId: string, report: (fr
   }
   yield* remember(disk, homes, record, newId);
   for (const path of misplaced) yield* disk.unlink(path);
-  if (misplaced.length > 0) for (const folder of own) yield* disk.syncDir(folder);
+  for (const folder of new Set(misplaced.map(folderOf))) yield* disk.syncDir(folder);
 }
 
 function* remember(disk: Disk, { dataDir, dataLogDir }: Homes, record: LogRecord | undefined, newId: string): Steps<void> {
@@ -121,7 +138,7 @@ function* formerLogs(disk: Disk, homes: Homes, record: LogRecord): Steps<string 
   throw new Error(
     `${former}: this folder held the log of ${homes.dataDir}. The log is neither here nor in ${folders.logs}, and acknowledged writes would be lost without it. ` +
       `Set dataLogDir to the folder with the log, or copy its log.* files to ${folders.logs}. ` +
-      `If the log is lost, \`rm ${quote(recordPath(folders.snapshots))}\` lets the server start from its newest snapshot`,
+      `If the log is lost, \`rm -f ${quote(recordPath(folders.snapshots))} ${quote(`${folders.snapshots}/${WATERMARK_FILE}`)}\` lets the server start from its newest snapshot`,
   );
 }
 
@@ -175,15 +192,15 @@ function* divided(disk: Disk, found: readonly LogFile[], present: readonly LogFi
 
 const setAside = (snapshots: string, files: readonly { readonly path: string }[]): string => {
   const folder = quote(`${snapshots}/unused`);
-  return `mkdir -p ${folder} && mv ${files.map((file) => quote(file.path)).join(' ')} ${folder}/`;
+  return `mkdir -p ${folder} && mv ${files.map((file) => quote(file.path)).join(' ')} ${folder}/ && rm -f ${quote(`${snapshots}/${WATERMARK_FILE}`)}`;
 };
 
 /** Quotes a path for a shell. */
 const quote = (path: string): string => (/^[\w./:@%+-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`);
 
 /**
- * Copies the snapshots from `from` to `to`, and raises the epochs in `to` to those in `from`.
- * Returns the files found in `from`.
+ * Copies the snapshots and our own files from `from` to `to`, and raises the epochs and the
+ * configuration in `to` to those in `from`. Returns the files found in `from`.
  */
 function* gatherState(disk: Disk, from: string, to: string): Steps<string[]> {
   const found: string[] = [];
@@ -193,10 +210,23 @@ function* gatherState(disk: Disk, from: string, to: string): Steps<string[]> {
     found.push(path);
   }
   for (const name of EPOCH_NAMES) {
-    const epoch = yield* readEpoch(disk, from, name);
-    if (epoch === undefined) continue;
-    if (epoch > ((yield* readEpoch(disk, to, name)) ?? -1)) yield* writeEpoch(disk, to, name, epoch);
+    const file = yield* readEpoch(disk, from, name);
+    if (file === undefined) continue;
+    if (file.epoch > ((yield* readEpoch(disk, to, name))?.epoch ?? -1)) yield* copyFile(disk, `${from}/${name}`, to);
     found.push(`${from}/${name}`);
+  }
+  for (const name of yield* disk.readdir(from)) {
+    if (![IDENTITY_FILE, WATERMARK_FILE, WAIT_FILE].includes(name) && !isMarker(name)) continue;
+    if ((yield* disk.size(`${to}/${name}`)) < 0) yield* copyFile(disk, `${from}/${name}`, to);
+    found.push(`${from}/${name}`);
+  }
+  const config = yield* disk.readUtf8(`${folderOf(from)}/${CONFIG_FILE}`);
+  if (config !== undefined) {
+    const other = yield* disk.readUtf8(`${folderOf(to)}/${CONFIG_FILE}`);
+    if (other === undefined || compareZxid(markOfConfig(config).version, markOfConfig(other).version) > 0) {
+      yield* disk.replace(folderOf(to), CONFIG_FILE, bytesOf(config));
+    }
+    found.push(`${folderOf(from)}/${CONFIG_FILE}`);
   }
   // Left from a time when `from` held the snapshots.
   if ((yield* disk.size(recordPath(from))) >= 0) found.push(recordPath(from));
@@ -204,7 +234,7 @@ function* gatherState(disk: Disk, from: string, to: string): Steps<string[]> {
 }
 
 /** Copies a file to another folder, durably and atomically. Holes stay holes. */
-function* copyFile(disk: Disk, path: string, folder: string): Steps<void> {
+export function* copyFile(disk: Disk, path: string, folder: string): Steps<void> {
   const name = nameOf(path);
   const temporary = `${folder}/tmp.${name}`;
   if ((yield* disk.size(temporary)) >= 0) yield* disk.unlink(temporary);

@@ -1,15 +1,19 @@
 import type Long from 'long';
+import { DataError } from '../model/errors.ts';
 import type { SnapshotSink } from '../model/records.ts';
 import { compareZxid, formatZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
+import type { Logger } from '../seams/logger.ts';
 import type { RecoverySink } from '../seams/storage.ts';
 import { ZnodeTree } from '../tree/tree.ts';
 import { SnapshotError } from '../wire/snapshot.ts';
 import { LogEntry } from '../zab/entry.ts';
+import { corrupt } from './checksums.ts';
 import { type Disk, DiskError } from './disk.ts';
 import { type Folders, firstLogFor, listLogs, listSnapshots, nameOf, type SnapshotFile } from './layout.ts';
 import { beginsHistory, type Cut, findCut, type Replay, repair, replay, secure, trim } from './log-files.ts';
 import { describeFault, findFault, loadSnapshot } from './snapshots.ts';
 import { Cancelled, type Steps } from './steps.ts';
+import { checkEnds, type Marks } from './watermark.ts';
 
 interface Rejected {
   readonly file: SnapshotFile;
@@ -18,12 +22,9 @@ interface Rejected {
 
 /** The history as it stands on disk. */
 export interface RecoveredHistory {
-  readonly last: Long;
+  readonly found: Replay;
   /** zxid of the snapshot that it starts with; undefined if it starts without one. */
   readonly base: Long | undefined;
-  /** Bytes of log records after the snapshot. */
-  readonly logBytes: number;
-  readonly logFiles: number;
   /** Nothing has ever been stored: no snapshot and no log record. */
   readonly fresh: boolean;
 }
@@ -86,43 +87,56 @@ function* tryToLoad(disk: Disk, file: SnapshotFile, sink: SnapshotSink): Steps<S
   }
 }
 
-/**
- * Passes the history to `sink` and makes the log end with its last record. What it reports is
- * durable, because the server tells others of it. `warn` gets a message for each skipped snapshot.
- */
-export function* recoverHistory(
-  disk: Disk,
-  folders: Folders,
-  sink: RecoverySink,
-  warn: (message: string) => void,
-): Steps<RecoveredHistory> {
+/** Passes the history to `sink`, and checks that it is complete and reaches `marks`. Changes no file. */
+export function* readHistory(disk: Disk, folders: Folders, marks: Marks, sink: RecoverySink, logger: Logger): Steps<RecoveredHistory> {
   const { file, rejected } = yield* loadNewest(disk, folders, sink);
-  for (const bad of rejected) warn(`skipped an unusable snapshot: ${describeFault(bad.file, bad.fault)}`);
+  for (const bad of rejected) logger('warn', `skipped an unusable snapshot: ${describeFault(bad.file, bad.fault)}`);
   const base = file?.zxid;
   const meet = rejected.map((bad) => bad.file.zxid);
   const steps = replay(disk, folders, base ?? ZXID_NONE, meet, (zxid, payload) => {
     sink.entry(new LogEntry(zxid, payload));
     return true;
   });
-  const found = yield* blaming(rejected, steps);
-  if (base === undefined) checkComplete(folders, found, rejected);
-  if (found.firstFile === undefined) yield* checkLogless(disk, folders);
-  for (const [i, bad] of rejected.entries()) checkPassedOver(bad, found, found.met[i]);
+  try {
+    const found = yield* steps;
+    if (base === undefined) checkComplete(folders, found, rejected);
+    if (found.firstFile === undefined) yield* checkLogless(disk, folders, marks);
+    for (const [i, bad] of rejected.entries()) checkPassedOver(bad, found, found.met[i]);
+    checkEnds(folders, marks, base ?? ZXID_NONE, found.ends);
+    return { found, base, fresh: base === undefined && found.first === undefined };
+  } catch (error) {
+    throw blaming(disk, rejected, error);
+  }
+}
+
+/** Makes the log end with its last record, durably, because the server tells others of it. */
+export function* settleHistory(disk: Disk, folders: Folders, found: Replay, logger: Logger): Steps<void> {
+  if (found.torn !== undefined) {
+    const { file, end } = found.torn;
+    const dropped = end.dropped === undefined ? {} : { firstDropped: formatZxid(end.dropped[0]), lastDropped: formatZxid(end.dropped[1]) };
+    logger('warn', 'truncating a torn write at the end of the log', {
+      file: file.path,
+      offset: end.offset,
+      reason: end.reason,
+      lastKept: formatZxid(found.last),
+      ...dropped,
+    });
+  }
   yield* repair(disk, folders, found.repairs);
   if (found.end !== undefined) yield* secure(disk, found.end);
   yield* trim(disk, found.padded);
-  return { last: found.last, base, logBytes: found.bytes, logFiles: found.files, fresh: base === undefined && found.first === undefined };
 }
 
-/** Adds the skipped snapshots to an error, because one of them may be the cause. */
-function* blaming<T>(rejected: readonly Rejected[], steps: Steps<T>): Steps<T> {
-  try {
-    return yield* steps;
-  } catch (error) {
-    if (rejected.length === 0 || !(error instanceof Error) || error instanceof DiskError || error instanceof Cancelled) throw error;
-    const list = rejected.map(({ file, fault }) => describeFault(file, fault)).join('; ');
-    throw new Error(`${error.message}; snapshots that cannot be used: ${list}`, { cause: error });
-  }
+/**
+ * Adds the skipped snapshots to an error, because one of them may be the cause. If one has a format
+ * that cannot be read here, nothing shows that the data is corrupt.
+ */
+function blaming(disk: Disk, rejected: readonly Rejected[], error: unknown): unknown {
+  if (rejected.length === 0 || !(error instanceof Error) || error instanceof DiskError || error instanceof Cancelled) return error;
+  const faults = rejected.map(({ file, fault }) => describeFault(file, fault)).filter((fault) => !error.message.includes(fault));
+  const message = faults.length === 0 ? error.message : `${error.message}; snapshots that cannot be used: ${faults.join('; ')}`;
+  const isUnsupported = rejected.some(({ file }) => file.compression === 'snappy' || (file.compression === 'gzip' && !disk.gunzip));
+  return error instanceof DataError && !isUnsupported ? corrupt(message) : new Error(message, { cause: error });
 }
 
 /**
@@ -133,11 +147,11 @@ function checkComplete(folders: Folders, found: Replay, rejected: readonly Rejec
   const { first, firstFile } = found;
   const bad = rejected.map(({ file, fault }) => `; ${describeFault(file, fault)}`).join('');
   if (first === undefined || firstFile === undefined) {
-    if (bad !== '') throw new Error(`${folders.snapshots}: there is no usable snapshot and no log${bad}`);
+    if (bad !== '') throw corrupt(`${folders.snapshots}: there is no usable snapshot and no log${bad}`);
     return;
   }
   if (!beginsHistory(first, firstFile)) {
-    throw new Error(
+    throw corrupt(
       `${folders.logs}: the log starts at ${formatZxid(first)}, and no usable snapshot covers the transactions before it${bad}`,
     );
   }
@@ -146,15 +160,15 @@ function checkComplete(folders: Folders, found: Replay, rejected: readonly Rejec
 /**
  * A store without a log can only have the one snapshot that a leader sent. Further snapshots are
  * written only while a log exists, so then the log is missing, with the writes after the newest
- * snapshot.
+ * snapshot. Without a watermark the directory is new to us, and a wrong `dataLogDir` is the likely cause.
  */
-function* checkLogless(disk: Disk, { snapshots, logs }: Folders): Steps<void> {
+function* checkLogless(disk: Disk, { snapshots, logs }: Folders, marks: Marks): Steps<void> {
   const files = (yield* listSnapshots(disk, snapshots)).filter((file) => !zxidEquals(file.zxid, ZXID_NONE));
   if (files.length < 2) return;
-  throw new Error(
+  const message =
     `${logs}: the log is missing: there must have been one, because ${snapshots} holds ${files.map((file) => nameOf(file.path)).join(', ')}. ` +
-      `Set dataLogDir to the folder with the log.* files, or copy them to ${logs}. If they are lost, keep only the newest snapshot to start from it`,
-  );
+    `Set dataLogDir to the folder with the log.* files, or copy them to ${logs}. If they are lost, keep only the newest snapshot to start from it`;
+  throw marks.ends.length > 0 ? corrupt(message) : new Error(message);
 }
 
 /**
@@ -166,7 +180,7 @@ function* checkLogless(disk: Disk, { snapshots, logs }: Folders): Steps<void> {
 function checkPassedOver({ file, fault }: Rejected, found: Replay, met: boolean): void {
   if (met || zxidEquals(file.zxid, ZXID_NONE)) return;
   if (fault.incomplete && compareZxid(found.last, file.zxid) < 0) return;
-  throw new Error(`${describeFault(file, fault)}; the older snapshots and logs cannot replace it`);
+  throw corrupt(`${describeFault(file, fault)}; the older snapshots and logs cannot replace it`);
 }
 
 /** What a truncation deletes. */

@@ -2,6 +2,7 @@ import type Long from 'long';
 import type { SnapshotSink, SnapshotSource } from '../model/records.ts';
 import { formatZxid } from '../model/zxid.ts';
 import { type Gunzip, GunzipError, type NewGunzip } from '../seams/gunzip.ts';
+import type { Logger } from '../seams/logger.ts';
 import { allocBytes } from '../util/bytes.ts';
 import { adler32 } from '../wire/adler32.ts';
 import {
@@ -14,7 +15,8 @@ import {
   SnapshotFileWriter,
 } from '../wire/snapshot.ts';
 import type { Disk } from './disk.ts';
-import { type Folders, folderOf, installPath, listInstalls, listLogs, listSnapshots, type SnapshotFile } from './layout.ts';
+import { type Folders, folderOf, installPath, listInstalls, listSnapshots, type SnapshotFile } from './layout.ts';
+import { beginQuarantine, endQuarantine, hasHistory, moveHistory, pendingQuarantines, placeOf } from './quarantine.ts';
 import { type Steps, step } from './steps.ts';
 
 /** Compressed bytes per turn of the event loop. They expand to several times as much. */
@@ -52,33 +54,33 @@ export function* discard(disk: Disk, path: string): Steps<void> {
 /**
  * Replaces the whole history by the snapshot at `temporary`. After the first rename the old history
  * no longer counts: if the server crashes, {@link finishInstall} completes the installation at the
- * next start, before anything is read. The old files are deleted before the snapshot gets its final
+ * next start, before anything is read. The old files are moved away before the snapshot gets its final
  * name. Otherwise a log or snapshot beyond its zxid would pass for its continuation.
  */
-export function* install(disk: Disk, folders: Folders, temporary: string, zxid: Long): Steps<void> {
+export function* install(disk: Disk, folders: Folders, temporary: string, zxid: Long, logger: Logger): Steps<void> {
   yield* disk.rename(temporary, installPath(folders, zxid));
   yield* disk.syncDir(folders.snapshots);
-  yield* finishInstall(disk, [...new Set([folders.snapshots, folders.logs])]);
+  yield* finishInstall(disk, folders, logger);
 }
 
-/**
- * Completes an interrupted installation. `folders` are all folders that may hold a part of the old
- * history.
- */
-export function* finishInstall(disk: Disk, folders: readonly string[]): Steps<void> {
+/** Completes an installation that has begun. The old history is quarantined. */
+export function* finishInstall(disk: Disk, folders: Folders, logger: Logger): Steps<void> {
+  const own = new Set([folders.snapshots, folders.logs]);
   const pending: SnapshotFile[] = [];
-  for (const folder of folders) pending.push(...(yield* listInstalls(disk, folder)));
+  for (const folder of own) pending.push(...(yield* listInstalls(disk, folder)));
   if (pending.length === 0) return;
   if (pending.length > 1)
     throw new Error(`${pending.map((file) => file.path).join(' and ')}: only one of these can be the snapshot to install`);
   const [file] = pending;
-  // Snapshots first: every reader refuses a log without its snapshot, so after a crash the rest of
-  // the old history cannot pass for a complete one.
-  for (const list of [listSnapshots, listLogs]) {
-    for (const folder of folders) {
-      for (const old of yield* list(disk, folder)) yield* disk.unlink(old.path);
-      yield* disk.syncDir(folder);
-    }
+  const begun = (yield* pendingQuarantines(disk, folders)).find(({ reason }) => reason === 'replaced');
+  if (begun !== undefined || (yield* hasHistory(disk, folders))) {
+    const quarantine = begun ?? (yield* beginQuarantine(disk, folders, 'replaced'));
+    yield* moveHistory(disk, folders, quarantine);
+    yield* endQuarantine(disk, folders, quarantine);
+    const place = placeOf(folders.snapshots, quarantine);
+    logger('info', 'a snapshot replaces the history: the old files are quarantined', { zxid: formatZxid(file.zxid), place });
+  } else {
+    for (const folder of own) for (const empty of yield* listSnapshots(disk, folder)) yield* disk.remove(empty.path);
   }
   yield* disk.rename(file.path, file.path.replace(/install(\.[0-9a-f]+)$/, 'snapshot$1'));
   yield* disk.syncDir(folderOf(file.path));

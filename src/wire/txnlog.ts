@@ -87,6 +87,8 @@ export interface LogEnd {
   readonly offset: number;
   /** What is wrong there; empty for 'end', 'padding' and 'stopped'. */
   readonly reason: string;
+  /** For 'torn': the first and the last zxid that can still be read in the interrupted write. */
+  readonly dropped?: readonly [first: Long, last: Long];
 }
 
 /**

@@ -158,6 +158,47 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     }
   },
 
+  async 'the identity that was kept last is recovered, also after a snapshot is installed'(bench) {
+    if (bench.storage.keepIdentity === undefined) return;
+    same((await bench.calls.recover()).identity, undefined, 'the identity of an empty store');
+    const { calls } = bench;
+    await Promise.all([calls.keepIdentity('first'), calls.keepIdentity(' second 2 '), calls.installSnapshot(new SampleSource(z(1, 5)))]);
+    same((await (await bench.restart()).recover()).identity, ' second 2 ', 'the identity');
+  },
+
+  async 'a quarantine empties the history and keeps the accepted epoch, the identity and the configuration'(bench) {
+    if (bench.storage.quarantine === undefined) return;
+    const identity = bench.storage.keepIdentity && 'ours';
+    const config = bench.storage.keepConfig && 'server.1=a:1:2\nversion=1';
+    await bench.calls.recover();
+    if (identity !== undefined) await bench.calls.keepIdentity(identity);
+    if (config !== undefined) await bench.calls.keepConfig(config);
+    await bench.calls.setAcceptedEpoch(3);
+    await bench.calls.setCurrentEpoch(1);
+    await bench.calls.append(...sampleEntries(1, 1, 5));
+    await bench.calls.saveSnapshot(new SampleSource(z(1, 3)));
+    await bench.calls.quarantine('diverged');
+    for (const found of [await bench.calls.recover(), await (await bench.restart()).recover()]) {
+      check(zxidEquals(found.lastZxid, ZXID_NONE), 'the last zxid is zero');
+      same([found.snapshot, found.entries], ['none', []], 'the history');
+      same([found.acceptedEpoch, found.currentEpoch, found.identity, found.whenEmpty], [3, 0, identity, 'wait'], 'the state');
+    }
+    same(bench.calls.config, config, 'the configuration');
+  },
+
+  async 'after a quarantine a store waits until it gets a snapshot or a current epoch'(bench) {
+    if (bench.storage.quarantine === undefined) return;
+    for (const end of [() => bench.calls.setCurrentEpoch(1), () => bench.calls.installSnapshot(new SampleSource(z(1, 9)))]) {
+      await (await bench.restart()).quarantine('corrupt');
+      await bench.calls.recover();
+      await bench.calls.setAcceptedEpoch(1);
+      await bench.calls.append(...sampleEntries(1, 1, 2));
+      same((await (await bench.restart()).recover()).whenEmpty, 'wait', 'with a part of the history');
+      await end();
+      same((await (await bench.restart()).recover()).whenEmpty, undefined, 'after the synchronisation');
+    }
+  },
+
   async 'a history that is ahead of its current epoch raises it'(bench) {
     await bench.calls.recover();
     await bench.calls.setAcceptedEpoch(2);

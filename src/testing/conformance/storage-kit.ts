@@ -2,6 +2,7 @@ import type Long from 'long';
 import type { SnapshotDigest, SnapshotHead, SnapshotSource, ZnodeRecord } from '../../model/records.ts';
 import { formatZxid, makeZxid, ZXID_NONE } from '../../model/zxid.ts';
 import type { Clock } from '../../seams/clock.ts';
+import type { Logger } from '../../seams/logger.ts';
 import type { Recovered, RecoverySink, Storage } from '../../seams/storage.ts';
 import { octetsFromBytes, octetsFromText } from '../../util/bytes.ts';
 import { JuteWriter } from '../../wire/jute.ts';
@@ -150,9 +151,9 @@ export class StorageCalls {
   /** What `open` has given: the configuration that was kept. */
   config: string | undefined;
 
-  open(serverId = 1): Promise<void> {
+  open(serverId = 1, logger: Logger = () => {}): Promise<void> {
     return this.#call((done) =>
-      this.storage.open({ serverId, clock: this.clock, logger: () => {} }, (error, config) => {
+      this.storage.open({ serverId, clock: this.clock, logger }, (error, config) => {
         this.config = config;
         done(error);
       }),
@@ -161,6 +162,21 @@ export class StorageCalls {
 
   keepConfig(text: string): Promise<void> {
     return this.#call((done) => this.storage.keepConfig?.(text, done));
+  }
+
+  keepIdentity(text: string): Promise<void> {
+    return this.#call((done) => this.storage.keepIdentity?.(text, done));
+  }
+
+  async quarantine(reason: 'corrupt' | 'diverged'): Promise<string | undefined> {
+    let place: string | undefined;
+    await this.#call((done) =>
+      this.storage.quarantine?.(reason, (error, value) => {
+        place = value;
+        done(error);
+      }),
+    );
+    return place;
   }
 
   async recover(): Promise<RecoveredHistory> {

@@ -456,6 +456,19 @@ export class SimDisk implements FileSystem {
     else this.#change(null, 'durable', { line: `mkdir ${path}`, needsSpace: true, apply: () => this.#addFolder(path) }, done);
   }
 
+  rmdir(path: string, done: FileDone): void {
+    const step: Step = {
+      line: `rmdir ${path}`,
+      check: () => {
+        if (!this.#folders.has(path)) return failure('ENOENT', `rmdir ${path}`);
+        const isEmpty = ![...this.#names.live.keys(), ...this.#folders].some((name) => name.startsWith(`${path}/`));
+        return isEmpty ? null : failure('ENOTEMPTY', `rmdir ${path}`);
+      },
+      apply: () => this.remove(path),
+    };
+    this.#change(null, 'cached', step, done);
+  }
+
   fsyncDir(path: string, done: FileDone): void {
     const step: Step = {
       line: `syncDir ${path}`,

@@ -1,0 +1,167 @@
+import type { Clock } from '../seams/clock.ts';
+import { JuteWriter } from '../wire/jute.ts';
+import { type Disk, DiskError, type DiskFile } from './disk.ts';
+import { WATERMARK_FILE } from './layout.ts';
+import { release, run, type Steps, step } from './steps.ts';
+import { encodeSlot, type Marks, NO_MARKS, readWatermark, SLOT_BYTES, type Watermark } from './watermark.ts';
+
+/** A raised watermark is synced in the background after this time, ms. */
+const SYNC_DELAY = 1000;
+
+/** Keeps the watermark file up to date. At most one write is in flight, and the latest marks win. */
+export class WatermarkWriter {
+  readonly #disk: Disk;
+  readonly #clock: Clock;
+  readonly #failed: (error: Error) => void;
+  readonly #slot = new JuteWriter(SLOT_BYTES);
+  #folder = '';
+  #marks: Marks = NO_MARKS;
+  #sequence = 0;
+  #exists = false;
+  #isNameDurable = false;
+  #file: DiskFile | null = null;
+  /** How many slots are yet to be written. */
+  #due = 0;
+  #isWriting = false;
+  #isSyncing = false;
+  /** Whether the marks have changed since {@link store}. */
+  #hasChanged = false;
+  /** Set while a background sync is planned. */
+  #cancelSync: (() => void) | null = null;
+  #isStopped = false;
+  #error: Error | null = null;
+  #waiting: (() => void)[] = [];
+
+  /** `failed` is called when a write or sync fails. Nothing is written after that. */
+  constructor(disk: Disk, clock: Clock, failed: (error: Error) => void) {
+    this.#disk = disk;
+    this.#clock = clock;
+    this.#failed = failed;
+  }
+
+  get marks(): Marks {
+    return this.#marks;
+  }
+
+  /** Reads the file. Must come first. */
+  *load(folder: string): Steps<Watermark['state']> {
+    const { state, sequence, marks } = yield* readWatermark(this.#disk, folder);
+    this.#folder = folder;
+    this.#marks = marks;
+    this.#sequence = sequence;
+    this.#exists = state !== 'missing';
+    this.#isNameDurable = this.#exists;
+    return state;
+  }
+
+  /** Records what has become durable. Nothing waits for the write. */
+  raise(changes: Partial<Marks>): void {
+    this.#marks = { ...this.#marks, ...changes };
+    this.#hasChanged = true;
+    // Without fsync the watermark could reach the disk before the data, so it waits for the close.
+    if (!this.#disk.fsync || this.#isStopped) return;
+    this.#due ||= 1;
+    this.#pump();
+    this.#planSync();
+  }
+
+  /** Changes the marks durably, in both slots. This is the only way to lower them. */
+  *store(changes: Partial<Marks>): Steps<void> {
+    this.#marks = { ...this.#marks, ...changes };
+    this.#hasChanged = false;
+    // A write that is in flight has the former marks.
+    const written = this.#sequence + (this.#isWriting ? 1 : 0) + 2;
+    yield* step((done) => {
+      this.#due = 2;
+      this.#pump();
+      this.#when(
+        () => (this.#sequence >= written || !this.#isWriting) && !this.#isSyncing,
+        () => done(this.#error),
+      );
+    });
+    yield* this.#sync();
+  }
+
+  /** Ends all writing, because the store has failed. */
+  fail(error: Error): void {
+    this.#error ??= error;
+  }
+
+  /** Makes the last marks durable, unless the store has failed, and closes the file. */
+  *close(): Steps<void> {
+    this.#isStopped = true;
+    this.#cancelSync?.();
+    yield* release((done) =>
+      this.#when(
+        () => !this.#isWriting && !this.#isSyncing,
+        () => done(null),
+      ),
+    );
+    try {
+      if (this.#hasChanged && this.#error === null) yield* this.store({});
+    } finally {
+      const file = this.#file;
+      this.#file = null;
+      if (file !== null) yield* file.close();
+    }
+  }
+
+  #pump(): void {
+    if (this.#isWriting || this.#due === 0 || this.#error !== null) return;
+    this.#isWriting = true;
+    if (this.#file === null) {
+      run(this.#clock, this.#disk.open(`${this.#folder}/${WATERMARK_FILE}`, this.#exists ? 'modify' : 'create'), (error, file) => {
+        this.#file = file ?? null;
+        this.#isWriting = false;
+        this.#continue(error);
+      });
+      return;
+    }
+    const { file, path } = this.#file;
+    const sequence = this.#sequence + 1;
+    this.#due--;
+    encodeSlot(this.#slot, sequence, this.#marks);
+    file.write(this.#slot.buf, this.#slot.pos, (sequence % 2) * SLOT_BYTES, (error) => {
+      this.#sequence = sequence;
+      this.#isWriting = false;
+      this.#continue(error === null ? null : new DiskError('write', path, error));
+    });
+  }
+
+  #planSync(): void {
+    if (this.#cancelSync !== null) return;
+    const timer = this.#clock.setTimer(SYNC_DELAY, () => {
+      this.#cancelSync = null;
+      if (this.#isStopped || this.#error !== null) return;
+      if (this.#isWriting || this.#isSyncing) this.#planSync();
+      if (this.#isSyncing) return;
+      this.#isSyncing = true;
+      run(this.#clock, this.#sync(), (error) => {
+        this.#isSyncing = false;
+        this.#continue(error);
+      });
+    });
+    this.#cancelSync = () => this.#clock.clearTimer(timer);
+  }
+
+  *#sync(): Steps<void> {
+    if (this.#file === null) return;
+    yield* this.#file.sync();
+    if (!this.#isNameDurable) yield* this.#disk.syncDir(this.#folder);
+    this.#isNameDurable = true;
+  }
+
+  #continue(error: Error | null): void {
+    if (error !== null && this.#error === null) {
+      this.#error = error;
+      this.#failed(error);
+    }
+    this.#pump();
+    if (this.#waiting.length > 0) for (const check of this.#waiting.splice(0)) check();
+  }
+
+  #when(holds: () => boolean, done: () => void): void {
+    if (holds()) this.#clock.defer(done);
+    else this.#waiting.push(() => this.#when(holds, done));
+  }
+}

@@ -1,0 +1,127 @@
+import type Long from 'long';
+import type { DataError } from '../model/errors.ts';
+import { compareZxid, formatZxid, makeZxid, ZXID_NONE } from '../model/zxid.ts';
+import { readInt } from '../util/bytes.ts';
+import { adler32 } from '../wire/adler32.ts';
+import type { JuteWriter } from '../wire/jute.ts';
+import { corrupt, unlessCorrupt } from './checksums.ts';
+import type { Disk } from './disk.ts';
+import { EPOCH_NAMES, type Epochs, readEpoch } from './epochs.ts';
+import { type Folders, WATERMARK_FILE } from './layout.ts';
+import type { Steps } from './steps.ts';
+
+/*
+ * The watermark is a lower bound of what a data directory holds (docs/protocol/files.md#watermark).
+ * Checksums cannot show that a file is missing or has lost its end; the watermark can. It rises only
+ * after the data is durable, so it may lag. It is lowered durably before data is removed on purpose.
+ */
+
+export interface ConfigMark {
+  readonly version: Long;
+  /** The checksum of the text without its version. */
+  readonly members: number;
+}
+
+export interface Marks extends Epochs {
+  /** The last durable zxid of each recent epoch, ascending. */
+  readonly ends: readonly Long[];
+  readonly hasIdentity: boolean;
+  readonly config: ConfigMark | undefined;
+}
+
+export const NO_MARKS: Marks = { acceptedEpoch: 0, currentEpoch: 0, ends: [], hasIdentity: false, config: undefined };
+
+/** The file has two slots of one sector each. They are written in turn, so a torn write spares one. */
+export const SLOT_BYTES = 512;
+const FORMAT = 1;
+const HEAD_BYTES = 40;
+const MAX_ENDS = (SLOT_BYTES - HEAD_BYTES) / 8;
+const HAS_IDENTITY = 1;
+const HAS_CONFIG = 2;
+
+/** The ends of the epochs after the history has grown to `last`, or was truncated to it. */
+export function endingAt(ends: readonly Long[], last: Long): Long[] {
+  if (last.isZero()) return [];
+  return [...ends.filter((end) => end.high >>> 0 < last.high >>> 0), last].slice(-MAX_ENDS);
+}
+
+/** Replaces the content of `w` by one slot. */
+export function encodeSlot(w: JuteWriter, sequence: number, { acceptedEpoch, currentEpoch, ends, hasIdentity, config }: Marks): void {
+  const flags = (hasIdentity ? HAS_IDENTITY : 0) | (config === undefined ? 0 : HAS_CONFIG);
+  w.reset();
+  for (const value of [0, FORMAT, sequence, acceptedEpoch, currentEpoch, flags, config?.members ?? 0]) w.int(value | 0);
+  w.long(config?.version ?? ZXID_NONE);
+  w.int(ends.length);
+  for (const end of ends) w.long(end);
+  w.setInt(0, adler32(w.buf, 4, w.pos));
+}
+
+interface Slot {
+  readonly sequence: number;
+  readonly marks: Marks;
+}
+
+function decodeSlot(bytes: Uint8Array): Slot | undefined {
+  if (bytes.length < HEAD_BYTES) return undefined;
+  const int = (at: number): number => readInt(bytes, at) >>> 0;
+  const zxid = (at: number): Long => makeZxid(int(at), int(at + 4));
+  const size = HEAD_BYTES + 8 * int(36);
+  if (size > bytes.length || int(0) !== adler32(bytes, 4, size) || int(4) !== FORMAT) return undefined;
+  const marks: Marks = {
+    acceptedEpoch: int(12),
+    currentEpoch: int(16),
+    hasIdentity: (int(20) & HAS_IDENTITY) !== 0,
+    config: (int(20) & HAS_CONFIG) === 0 ? undefined : { members: int(24), version: zxid(28) },
+    ends: Array.from({ length: int(36) }, (_, i) => zxid(HEAD_BYTES + 8 * i)),
+  };
+  return { sequence: int(8), marks };
+}
+
+export interface Watermark extends Slot {
+  /**
+   * `stale`: ZooKeeper or an earlier release has written an epoch file since, and may have truncated
+   * the log. Only the epochs are still bounds then.
+   */
+  readonly state: 'valid' | 'stale' | 'missing' | 'unreadable';
+}
+
+/** Reads the watermark in `folder`, the directory of the snapshots. Changes no file. */
+export function* readWatermark(disk: Disk, folder: string): Steps<Watermark> {
+  const bytes = yield* disk.readStart(`${folder}/${WATERMARK_FILE}`, 2 * SLOT_BYTES);
+  if (bytes === undefined) return { state: 'missing', sequence: 0, marks: NO_MARKS };
+  const [a, b] = [decodeSlot(bytes.subarray(0, SLOT_BYTES)), decodeSlot(bytes.subarray(SLOT_BYTES))];
+  // Sequence numbers wrap around.
+  const slot = a === undefined || (b !== undefined && ((b.sequence - a.sequence) | 0) > 0) ? b : a;
+  if (slot === undefined) return { state: 'unreadable', sequence: 0, marks: NO_MARKS };
+  const { acceptedEpoch, currentEpoch } = slot.marks;
+  for (const name of EPOCH_NAMES) {
+    const file = yield* unlessCorrupt(readEpoch(disk, folder, name));
+    if (file?.hasChecksum === false) return { ...slot, state: 'stale', marks: { ...NO_MARKS, acceptedEpoch, currentEpoch } };
+  }
+  return { ...slot, state: 'valid' };
+}
+
+/** The error for a directory that holds less than its watermark says. */
+export const lossOf = (problem: string): DataError =>
+  corrupt(`${problem}. To accept the files as they are, delete version-2/${WATERMARK_FILE} in the data directory`);
+
+/**
+ * Throws if a history lacks transactions that were durable. It starts at the snapshot `base`, and
+ * `ends` has its last zxid of each epoch.
+ */
+export function checkEnds(folders: Folders, marks: Marks, base: Long, ends: readonly Long[]): void {
+  for (const mark of marks.ends) {
+    if (compareZxid(mark, base) <= 0 || ends.some((end) => end.high === mark.high && compareZxid(end, mark) >= 0)) continue;
+    const before = ends.filter((end) => compareZxid(end, mark) < 0).at(-1) ?? base;
+    throw lossOf(
+      `${folders.logs}: the transactions after ${formatZxid(before)} up to ${formatZxid(mark)} were durable and are missing: a log or snapshot is corrupt, truncated or deleted`,
+    );
+  }
+}
+
+/** Throws if an epoch is lower than it has been. */
+export function checkEpochs(folder: string, marks: Marks, epochs: Epochs): void {
+  for (const name of EPOCH_NAMES) {
+    if (epochs[name] < marks[name]) throw lossOf(`${folder}/${name} is missing or lower than ${marks[name]}, which was stored`);
+  }
+}
