@@ -15,12 +15,13 @@ import { isListening, type LifeSocket, openLifeSocket } from './node-life-socket
  *
  * Whether a holder is alive is decided by the first of these that is conclusive:
  *
- * - its socket (see LifeSocket), between all containers of one machine;
+ * - its socket (see LifeSocket), between all containers of one machine, and across a reboot on a
+ *   disk that only one machine can use;
  * - its process id, between processes of the same pid namespace;
- * - the boot of its machine: on a disk that only one machine can use, a holder of an earlier boot
- *   is dead;
  * - its heartbeat, a regular write to its file. This works between machines that share a volume,
  *   but takes time.
+ *
+ * Another boot id proves nothing: a sandbox may hide it or show one of its own.
  */
 
 /** Times of the heartbeat, ms. */
@@ -169,19 +170,18 @@ class ProcessLock {
 
   async #isAlive(other: Holder, own: Holder): Promise<boolean> {
     const isSameBoot = other.boot === own.boot;
-    if (other.life === null) return (isSameBoot || other.boot === UNKNOWN) && isRunning(other);
-    const isOwnDisk = other.life.isOwnDisk && own.life!.isOwnDisk;
-    if (isSameBoot) {
-      const listens = await isListening(other.life.socket);
-      if (listens === true) return true;
-      const seesIt = other.life.pidNamespace === own.life!.pidNamespace;
-      // Without an own disk a refused connection proves nothing: two mounts of a network file
-      // system do not share their sockets.
-      if (listens === false && (isOwnDisk || (seesIt && other.pid === own.pid))) return false;
-      if (seesIt && !isRunning(other)) return false;
-    } else if (isOwnDisk) {
-      return false;
+    if (other.life === null) {
+      if (isSameBoot || other.boot === UNKNOWN) return isRunning(other);
+      return other.started !== UNKNOWN && other.pid !== own.pid && startOf(other.pid) === other.started;
     }
+    const listens = await isListening(other.life.socket);
+    if (listens === true) return true;
+    const isOwnDisk = other.life.isOwnDisk && own.life!.isOwnDisk;
+    const seesIt = isSameBoot && other.life.pidNamespace === own.life!.pidNamespace;
+    // Without an own disk a refused connection proves nothing: two mounts of a network file
+    // system do not share their sockets.
+    if (listens === false && (isOwnDisk || (seesIt && other.pid === own.pid))) return false;
+    if (seesIt && !isRunning(other)) return false;
     return this.#hasHeartbeat(other);
   }
 
@@ -241,7 +241,7 @@ function parse(path: string, name: string): Holder | null {
 const socketOf = (path: string, token: string): string => `${path}.${token}.socket`;
 
 function describe({ pid, boot, life }: Holder, own: Holder): string {
-  if (boot !== own.boot && life !== null) return `process ${pid} of another machine`;
+  if (boot !== own.boot && life?.isOwnDisk === false) return `process ${pid} of another machine`;
   return life === null || life.pidNamespace === own.life!.pidNamespace ? `process ${pid}` : `process ${pid} of another container`;
 }
 

@@ -1,6 +1,6 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -79,6 +79,24 @@ describe.runIf(canUnshare)('between containers that share a volume', () => {
     expect((await hold(true)).says).toMatch(/in use/);
     await release();
     expect(readdirSync(folder)).toEqual([]);
+  });
+});
+
+describe.runIf(process.platform === 'linux')('a holder with another boot id', () => {
+  it('keeps the lock while it lives, and loses it when it is dead', async () => {
+    const { child } = await hold(false);
+    const name = readdirSync(folder).find((file) => !file.endsWith('.socket')) as string;
+    renameSync(join(folder, name), join(folder, name.replace(/^(lock\.\d+\.\d+)\.[^.]+/, '$1.abc')));
+    await expect(take()).rejects.toThrow(`in use by process ${child.pid}`);
+    child.kill('SIGKILL');
+    await once(child, 'exit');
+    await (await take({ waiting() {} }, { beat: 20, patience: 200 }))();
+  });
+
+  it('is judged by its heartbeat if it has no socket, also on a local disk', async () => {
+    const file = `${path}.7.100.abc.${'0'.repeat(16)}1${'a'.repeat(12)}`;
+    writeFileSync(file, '');
+    await expect(take({ waiting: () => writeFileSync(file, '1') }, { beat: 20, patience: 60_000 })).rejects.toThrow('in use by process 7');
   });
 });
 
