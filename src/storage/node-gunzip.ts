@@ -8,6 +8,8 @@ class NodeGunzip implements Gunzip {
   readonly #gunzip: GunzipStream = createGunzip();
   #waiting: ((error: Error | null) => void) | null = null;
   #failure: Error | null = null;
+  /** zlib ends the stream by itself when padding follows the data, and then answers no more calls. */
+  #hasEnded = false;
 
   constructor(take: (chunk: Uint8Array) => void) {
     this.#gunzip.on('data', (chunk: Uint8Array) => {
@@ -23,21 +25,31 @@ class NodeGunzip implements Gunzip {
       const isData = error.code?.startsWith('Z_') === true;
       this.#fail(isData ? new GunzipError(error.message, error.code === 'Z_BUF_ERROR') : error);
     });
-    this.#gunzip.on('end', () => this.#settle(this.#failure));
+    this.#gunzip.on('end', () => {
+      this.#hasEnded = true;
+      this.#settle(this.#failure);
+    });
   }
 
   push(chunk: Uint8Array, done: (error: Error | null) => void): void {
-    this.#waiting = done;
-    this.#gunzip.write(chunk, () => this.#settle(this.#failure));
+    if (this.#awaitsStream(done)) this.#gunzip.write(chunk, () => this.#settle(this.#failure));
   }
 
   end(done: (error: Error | null) => void): void {
-    this.#waiting = done;
-    this.#gunzip.end();
+    if (this.#awaitsStream(done)) this.#gunzip.end();
   }
 
   close(): void {
+    this.#waiting = null;
     this.#gunzip.destroy();
+  }
+
+  /** Takes the callback of a call. False if the stream is over, so that the answer is known. */
+  #awaitsStream(done: (error: Error | null) => void): boolean {
+    this.#waiting = done;
+    if (!this.#hasEnded && this.#failure === null) return true;
+    void Promise.resolve().then(() => this.#settle(this.#failure));
+    return false;
   }
 
   #fail(error: Error): void {
