@@ -3,7 +3,7 @@ import { followsInHistory, formatZxid, ZXID_NONE } from '../model/zxid.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Done } from '../seams/storage.ts';
 import { JuteWriter } from '../wire/jute.ts';
-import { appendRecord, LOG_HEADER_BYTES, MAX_TORN_BYTES, payloadIsOf, writeLogHeader } from '../wire/txnlog.ts';
+import { appendRecord, LOG_HEADER_BYTES, MAX_TORN_BYTES, payloadIsOf, SECTOR, writeLogHeader } from '../wire/txnlog.ts';
 import type { LogEntry } from '../zab/entry.ts';
 import type { Log } from './calls.ts';
 import { type Disk, DiskError, type DiskFile } from './disk.ts';
@@ -294,9 +294,11 @@ export class LogWriter implements Log {
 
   /** Each piece is durable before the next is written, so a crash tears at most one of them. */
   *#writePieces(file: DiskFile, bytes: Uint8Array): Steps<void> {
-    for (let at = 0; at < bytes.length; at += MAX_WRITE_BYTES) {
-      const piece = bytes.subarray(at, at + MAX_WRITE_BYTES);
+    for (let at = 0; at < bytes.length; ) {
+      // Pieces end with a sector: a reader takes a sector that was lost only in part for corruption.
+      const piece = bytes.subarray(at, at + MAX_WRITE_BYTES - ((this.#position + at) % SECTOR));
       yield* file.write(piece, piece.length, this.#position + at);
+      at += piece.length;
       if (!file.file.durableWrites) yield* file.sync();
     }
   }

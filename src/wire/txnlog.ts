@@ -22,7 +22,8 @@ const TIME_AT = 20;
 /** Longer than any transaction: such a length is damage. */
 const MAX_PAYLOAD = 0x10000000;
 /** The unit in which a disk loses part of a write. */
-const SECTOR = 512;
+export const SECTOR = 512;
+const ADLER_MODULUS = 65521;
 
 /**
  * The most that one torn write can have left behind. Writers of logs keep a batch well below this.
@@ -80,7 +81,7 @@ export type RecordSink = (zxid: Long, payload: Uint8Array, offset: number) => bo
 export interface LogEnd {
   /**
    * 'end': with the last record. 'padding': zeros follow the last record. 'torn': an interrupted
-   * write follows, and nothing intact after it; it may be cut off if this is the newest file.
+   * write explains what follows; it may be cut off if this is the newest file.
    * 'corrupt': damage that no interrupted write explains. 'stopped': the sink returned false.
    */
   readonly kind: 'end' | 'padding' | 'torn' | 'corrupt' | 'stopped';
@@ -237,9 +238,9 @@ export class LogReader {
   }
 
   /**
-   * An interrupted write leaves some of its sectors, and nothing intact after it unless a whole
-   * sector in between stayed zero. Anything else was intact once and has been damaged. If it were
-   * cut off as an interrupted write, acknowledged transactions would be lost.
+   * An interrupted write leaves a first part of its bytes, in which whole sectors may have stayed
+   * zero. Anything else was intact once and is corrupt. If it were cut off as an interrupted write,
+   * acknowledged transactions would be lost.
    */
   #judge(): LogEnd {
     const offset = this.#offset;
@@ -252,12 +253,74 @@ export class LogReader {
     const bytes = this.#join();
     const end = this.#contentEnd - offset;
     if (offset === 0 && !isTornHeader(bytes)) return { kind: 'corrupt', offset, reason: this.#bad };
-    const intact = findIntact(bytes, end);
+    const intact = findIntact(bytes, 1, end);
     if (intact >= 0 && !hasZeroSector(bytes, offset, intact)) {
       return { kind: 'corrupt', offset, reason: `${this.#bad}${where}, and an intact record follows at offset ${offset + intact}` };
     }
-    return { kind: 'torn', offset, reason: this.#bad };
+    const objection = offset === 0 ? '' : whyNotTorn(bytes.subarray(0, end), offset);
+    if (objection !== '') return { kind: 'corrupt', offset, reason: `${this.#bad}${where}, and ${objection}` };
+    return { kind: 'torn', offset, reason: this.#bad, dropped: zxidsIn(bytes, offset, end, intact) };
   }
+}
+
+/**
+ * Why no interrupted write explains the bad record that `b` begins with; empty if one does. `b`
+ * starts at `offset` of its file, and only zeros follow it.
+ */
+function whyNotTorn(b: Uint8Array, offset: number): string {
+  const length = int(b, 8);
+  // Lost bytes are zeros, so they make no number larger.
+  if (int(b, 0) !== 0 || length < 0 || length > MAX_PAYLOAD) return 'no record begins like this';
+  // Zeros in a value look like a lost sector, so this check must come before those for one.
+  const flipped = flippedBytes(b).find((at) => !mayBeLost(b, offset, at));
+  if (flipped !== undefined) return `one flipped bit at offset ${offset + flipped} explains it`;
+  if (mayBeLost(b, offset, 8) || mayBeLost(b, offset, 11)) return '';
+  if (length < MIN_PAYLOAD) return 'its length was written';
+  const mark = 12 + length;
+  const isIncomplete = b[mark] === END_OF_RECORD ? hasZeroSector(b, offset, mark) : mayBeLost(b, offset, mark);
+  return isIncomplete ? '' : 'it was written to its end';
+}
+
+/** Whether byte `at` of `b` is beyond the content or in a sector of zeros. */
+function mayBeLost(b: Uint8Array, offset: number, at: number): boolean {
+  const from = at - ((offset + at) % SECTOR);
+  return at >= b.length || b.subarray(Math.max(0, from), from + SECTOR).every((byte) => byte === 0);
+}
+
+/** The bytes of length, checksum and payload in which one flipped bit would make the first record intact. */
+function flippedBytes(b: Uint8Array): number[] {
+  const found: number[] = [];
+  const length = int(b, 8);
+  const fits = (size: number): boolean => size >= MIN_PAYLOAD && b[12 + size] === END_OF_RECORD;
+  for (let bit = 0; bit < 31; bit++) {
+    const other = length ^ (1 << bit);
+    if (fits(other) && recordReason(b, 0, other) === '') found.push(11 - (bit >> 3));
+  }
+  if (!fits(length)) return found;
+  const [stored, actual] = [int(b, 4), adler32(b, 12, 12 + length)];
+  const differing = stored ^ actual;
+  if ((differing & (differing - 1)) === 0) found.push(4 + (Math.clz32(differing) >> 3));
+  // Adding d to the n-th byte from the end adds d to the lower half of an Adler-32, and n * d to the upper.
+  const [lower, upper] = [(stored & 0xffff) - (actual & 0xffff), (stored >>> 16) - (actual >>> 16)];
+  for (let mask = 1; mask < 0x100; mask <<= 1) {
+    if ((lower - mask) % ADLER_MODULUS !== 0 && (lower + mask) % ADLER_MODULUS !== 0) continue;
+    for (let n = 1; n <= length; n++) {
+      const at = 12 + length - n;
+      const d = (b[at] ^ mask) - b[at];
+      if ((lower - d) % ADLER_MODULUS === 0 && (upper - n * d) % ADLER_MODULUS === 0) found.push(at);
+    }
+  }
+  return found;
+}
+
+/** The first and last readable zxid of a torn write, whose first intact record is at `intact`. */
+function zxidsIn(b: Uint8Array, offset: number, end: number, intact: number): LogEnd['dropped'] {
+  const isReadable = offset > 0 && [12 + ZXID_AT, 19 + ZXID_AT].every((at) => !mayBeLost(b.subarray(0, end), offset, at));
+  const first = isReadable ? 0 : intact;
+  if (first < 0) return undefined;
+  let last = first;
+  for (let at = intact; at >= 0; at = findIntact(b, at + int(b, at + 8) + RECORD_OVERHEAD, end)) last = at;
+  return [payloadZxid(b.subarray(first + 12)), payloadZxid(b.subarray(last + 12))];
 }
 
 const isHeader = (b: Uint8Array): boolean => int(b, 0) === LOG_MAGIC && int(b, 4) === LOG_VERSION;
@@ -284,10 +347,10 @@ function recordReason(b: Uint8Array, at: number, length: number): string {
   return '';
 }
 
-/** Where the first intact record starts in `b[1..end)`; -1 if there is none. */
-function findIntact(view: Uint8Array, end: number): number {
+/** Where the first intact record starts in `b[from..end)`; -1 if there is none. */
+function findIntact(view: Uint8Array, from: number, end: number): number {
   const b = asBytes(view);
-  for (let at = 1; at + MIN_PAYLOAD + RECORD_OVERHEAD <= end; at++) {
+  for (let at = from; at + MIN_PAYLOAD + RECORD_OVERHEAD <= end; at++) {
     if (b[at] !== 0 || b[at + 1] !== 0 || b[at + 2] !== 0 || b[at + 3] !== 0) continue;
     const length = int(b, at + 8);
     if (length < MIN_PAYLOAD || length > end - at - RECORD_OVERHEAD) continue;

@@ -39,13 +39,13 @@ function read(file: Uint8Array, chunk = 1 << 20, most = Number.MAX_SAFE_INTEGER)
 }
 
 /** A log with records 1.1 to 1.count, and where each starts. */
-function sampleLog(count: number, dataBytes = 60): { bytes: Buffer; starts: number[] } {
+function sampleLog(count: number, dataBytes = 60, mark = ''): { bytes: Buffer; starts: number[] } {
   const w = new JuteWriter();
   writeLogHeader(w);
   const starts: number[] = [];
   for (let i = 1; i <= count; i++) {
     starts.push(w.pos);
-    appendRecord(w, sampleEntry(1, i, '', dataBytes).bytes);
+    appendRecord(w, sampleEntry(1, i, mark, dataBytes).bytes);
   }
   return { bytes: Buffer.from(w.copy()), starts };
 }
@@ -131,6 +131,44 @@ describe('a damaged log', () => {
         expect(end.reason).not.toBe('');
       }
     }
+  });
+
+  it('is corrupt when one bit has flipped in a record full of zeros, also in the last record', () => {
+    const { bytes, starts } = sampleLog(2, 1200, '\0'.repeat(1200));
+    const wrong: string[] = [];
+    for (let at = starts[0]; at < bytes.length; at++) {
+      const start = starts[at < starts[1] ? 0 : 1];
+      for (const bit of at - start < 12 ? [0, 1, 2, 3, 4, 5, 6, 7] : [at % 8]) {
+        const damaged = padded(bytes, at % 2 === 0 ? 0 : 2000);
+        damaged[at] ^= 1 << bit;
+        const { end } = read(damaged);
+        if (end.kind !== 'corrupt' || end.offset !== start) wrong.push(`${at}.${bit}`);
+      }
+    }
+    expect(wrong).toEqual([]);
+  });
+
+  it('is corrupt when the last record is overwritten in part', () => {
+    const { bytes, starts } = sampleLog(2);
+    for (const at of [0, 4, 8, 50]) {
+      expect(read(padded(bytes).fill(0x77, starts[1] + at, starts[1] + at + 4)).end.kind).toBe('corrupt');
+    }
+  });
+
+  it('is never corrupt when any sectors of the last write are lost, at any alignment', () => {
+    const wrong: string[] = [];
+    for (let size = 600; size < 1112; size++) {
+      const { bytes, starts } = sampleLog(3, size, size % 2 === 0 ? '' : '\0'.repeat(size));
+      for (let lost = 1; lost < 16; lost++) {
+        const torn = padded(bytes, 2048);
+        for (let i = 0; i < 4; i++) {
+          const from = starts[1] - (starts[1] % 512) + i * 512;
+          if ((lost >> i) & 1) torn.fill(0, Math.max(starts[1], from), from + 512);
+        }
+        if (read(torn).end.kind === 'corrupt') wrong.push(`${size}/${lost}`);
+      }
+    }
+    expect(wrong).toEqual([]);
   });
 
   it('is torn, not corrupt, when sectors of one write arrived out of order', () => {
