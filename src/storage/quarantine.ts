@@ -87,6 +87,8 @@ export function* moveHistory(disk: Disk, folders: Folders, quarantine: Quarantin
     const [target, dataLogDir] = [`${placeOf(folders.snapshots, quarantine)}/version-2`, placeOf(folders.logs, quarantine)];
     for (const folder of [target, `${dataLogDir}/version-2`]) yield* removeLeftovers(disk, folder);
     yield* writeRecord(disk, target, { id: nameOf(dataLogDir), dataLogDir });
+    // An interrupted attempt may have written the id without making its name durable.
+    yield* disk.syncDir(dataLogDir);
   }
   for (const folder of both(folders)) {
     for (const old of yield* list(disk, folder, reason)) if (old.number <= number - KEPT[reason]) yield* evict(disk, placeOf(folder, old));

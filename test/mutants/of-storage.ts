@@ -154,7 +154,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     name: 'a received snapshot leaves the old log',
     why: 'a log that reaches beyond the snapshot would be taken for its continuation',
-    file: snapshots,
+    file: 'src/storage/quarantine.ts',
     find: 'of [listSnapshots, listLogs]',
     replace: 'of [listSnapshots]',
     seeds: 30,
@@ -163,7 +163,7 @@ export const storageMutants: readonly Mutant[] = [
     name: 'an installation is not finished at the start',
     why: 'from its first rename on the old history is dead',
     file: placement,
-    find: '    yield* finishInstall(disk, own);\n',
+    find: '    yield* finishInstall(disk, folders, logger);\n',
     replace: '',
     seeds: 75,
   },

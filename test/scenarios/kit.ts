@@ -64,14 +64,15 @@ export const zxidsOnDisk = (sim: Simulation, id: number): string[] => onDisk(sim
 /** The text of a file in a server's `version-2`; undefined if there is none. */
 export function fileText(sim: Simulation, id: number, name: string): string | undefined {
   const bytes = sim.disk(id).get(`/data/version-2/${name}`);
-  return bytes === undefined ? undefined : octetsToText(octetsFromBytes(bytes));
+  return bytes === undefined ? undefined : octetsToText(octetsFromBytes(bytes)).trim();
 }
 
-/** Names of the files in a server's `version-2`. */
+/** Names of ZooKeeper's files in a server's `version-2`. */
 export const files = (sim: Simulation, id: number): string[] =>
   sim
     .disk(id)
     .list('/data/version-2')
+    .filter((path) => !/\/quarantine\/|\/zab-ensemble\./.test(path))
     .map((path) => path.slice('/data/version-2/'.length));
 
 /** Whether a message is one of the packets named, such as NEWLEADER. */

@@ -165,9 +165,10 @@ async function startedWrong(
   for (const [path, bytes] of overlooked) if (!path.includes('zab-ensemble')) disk.put(path, bytes);
 }
 
-/** Carries out `mkdir -p FOLDER && mv FILE... FOLDER/`. */
+/** Carries out `mkdir -p FOLDER && mv FILE... FOLDER/ && rm -f FILE`. */
 function obey(disk: LabDisk, command: string): void {
-  const [, folder, files] = /^mkdir -p (\S+) && mv (.+) \1\/$/.exec(command) as RegExpExecArray;
+  const [, folder, files, removed] = /^mkdir -p (\S+) && mv (.+) \1\/ && rm -f (\S+)$/.exec(command) as RegExpExecArray;
+  disk.remove(removed);
   for (const path of files.split(' ')) {
     const bytes = disk.get(path);
     if (bytes === undefined) throw new Error(`there is no ${path}`);
@@ -247,7 +248,7 @@ describe('a log that is in none of the folders named', () => {
     disk.remove('/l');
     for (const homes of [TWO, OTHER, ONE]) {
       await expect(start(disk, homes)).rejects.toThrow(
-        /^\/l\/version-2: this folder held the log of \/d.*`rm \/d\/version-2\/zab-ensemble\.log-dir`/,
+        /^\/l\/version-2: this folder held the log of \/d.*`rm -f \/d\/version-2\/zab-ensemble\.log-dir \S+watermark`/,
       );
     }
     // The volume is mounted elsewhere.
@@ -259,7 +260,7 @@ describe('a log that is in none of the folders named', () => {
     const disk = new LabDisk();
     await lived(disk, TWO);
     await visit(disk, TWO, (calls) => calls.saveSnapshot(new SampleSource(makeZxid(2, 9))));
-    disk.remove('/d/version-2/zab-ensemble.log-dir');
+    for (const name of ['log-dir', 'watermark']) disk.remove(`/d/version-2/zab-ensemble.${name}`);
     await expect(start(disk, OTHER)).rejects.toThrow(/\/m\/version-2: the log is missing.*snapshot\.200000009, snapshot\.100000004/);
     expectWhole(disk, TWO, await visit(disk, TWO), []);
   });
@@ -322,7 +323,7 @@ it('two names of one folder are one folder', async () => {
       await calls.append(...sampleEntries(1, ++count, count));
       await calls.close();
     }
-    expect((await readdir(join(dataDir, 'version-2'))).filter((name) => !name.startsWith('log.'))).toEqual([]);
+    expect((await readdir(join(dataDir, 'version-2'))).filter((name) => !name.startsWith('log.'))).toEqual(['zab-ensemble.watermark']);
   } finally {
     await rm(folder, { recursive: true });
   }

@@ -302,7 +302,7 @@ export class Nemesis {
       this.#sim.crash(id, { power: true });
       disk.lying = false;
       // Flip one bit at the end of the log, which has no copy in other files.
-      const logs = lies ? [] : disk.list('/data').filter((path) => path.includes('/log.'));
+      const logs = lies ? [] : disk.list('/data').filter((path) => path.includes('/log.') && !path.includes('/quarantine/'));
       for (let i = 0; i < bits; i++) disk.rot(i === 0 ? logs.at(-1) : undefined);
       this.#sim.restart(id);
     });
