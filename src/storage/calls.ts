@@ -1,13 +1,8 @@
 import type { Clock } from '../seams/clock.ts';
 import type { Done } from '../seams/storage.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import type { LogEntry } from '../zab/entry.ts';
 import { Cancelled, type Running, run, type Steps, step } from './steps.ts';
-
-/**
- * After so many entries the log takes the next ones in a later turn. Tens of thousands may have waited
- * for the installation of a snapshot.
- */
-const TURN_ENTRIES = 250;
 
 /** Writes the transaction log: takes the entries of `append` calls. */
 export interface Log {
@@ -136,7 +131,7 @@ export class Calls {
     while (this.#queue.length > 0 && this.#current === null && this.#ended === null) {
       const call = this.#queue[0];
       if (!this.#mayStart(call)) return;
-      if (taken >= TURN_ENTRIES) return this.#pumpLater();
+      if (taken >= THRESHOLDS.logTurnEntries) return this.#pumpLater();
       this.#queue.shift();
       if ('entries' in call) {
         taken += call.entries.length;

@@ -3,6 +3,7 @@ import type { NewGunzip } from '../seams/gunzip.ts';
 import { allocBytes, readUtf8 } from '../util/bytes.ts';
 import { setErrorName } from '../util/error-name.ts';
 import { readTextFile } from '../util/text-file.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { folderOf } from './layout.ts';
 import { Cancelled, release, type Steps, step } from './steps.ts';
 
@@ -18,10 +19,8 @@ export class DiskError extends Error {
 }
 setErrorName(DiskError, 'DiskError');
 
-/** Bytes per read. Small enough to process in a few ms, so that the event loop stays free. */
-export const READ_BYTES = 0x10000;
 /**
- * The first read of a file. Each one after it is twice as long, up to {@link READ_BYTES}: code that
+ * The first read of a file. Each one after it is twice as long, up to `fileReadBytes`: code that
  * runs for the first time is many times slower.
  */
 const FIRST_READ_BYTES = 0x1000;
@@ -210,7 +209,7 @@ class ReadAhead {
   readonly #file: DiskFile;
   readonly #end: number;
   #at = 0;
-  #length = FIRST_READ_BYTES;
+  #length = Math.min(FIRST_READ_BYTES, THRESHOLDS.fileReadBytes);
   #chunk = allocBytes(0);
   #isReading = false;
   #done: (error: Error | null, count: number) => void = () => {};
@@ -224,7 +223,7 @@ class ReadAhead {
   #begin(): void {
     const want = Math.min(this.#length, this.#end - this.#at);
     if (want <= 0) return;
-    this.#length = Math.min(2 * want, READ_BYTES);
+    this.#length = Math.min(2 * want, THRESHOLDS.fileReadBytes);
     this.#isReading = true;
     this.#chunk = allocBytes(want);
     this.#file.file.read(this.#chunk, 0, want, this.#at, (error, count) => {

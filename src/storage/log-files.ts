@@ -1,10 +1,11 @@
 import type Long from 'long';
 import { compareZxid, epochOf, followsInHistory, formatZxid, nextZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import { allocBytes } from '../util/bytes.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { LOG_HEADER_BYTES, type LogEnd, LogReader, MAX_TORN_BYTES, RECORD_OVERHEAD, type RecordSink } from '../wire/txnlog.ts';
 import { LogEntry } from '../zab/entry.ts';
 import { corrupt } from './checksums.ts';
-import { type Disk, READ_BYTES } from './disk.ts';
+import type { Disk } from './disk.ts';
 import { type Folders, firstLogFor, type LogFile, listLogs, listSnapshots } from './layout.ts';
 import type { Steps } from './steps.ts';
 
@@ -217,7 +218,7 @@ export function* secure(disk: Disk, end: Place): Steps<void> {
   if (!disk.fsync) return;
   const open = yield* disk.open(end.file.path, 'modify');
   try {
-    const bytes = allocBytes(Math.min(READ_BYTES, end.offset));
+    const bytes = allocBytes(Math.min(THRESHOLDS.fileReadBytes, end.offset));
     for (let at = Math.max(0, end.offset - MAX_TORN_BYTES); at < end.offset; ) {
       const count = yield* open.read(bytes, 0, Math.min(bytes.length, end.offset - at), at);
       if (count === 0) break;

@@ -2,21 +2,15 @@ import Long from 'long';
 import { followsInHistory, formatZxid, ZXID_NONE } from '../model/zxid.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Done } from '../seams/storage.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { JuteWriter } from '../wire/jute.ts';
-import { appendRecord, LOG_HEADER_BYTES, MAX_TORN_BYTES, payloadIsOf, SECTOR, writeLogHeader } from '../wire/txnlog.ts';
+import { appendRecord, LOG_HEADER_BYTES, payloadIsOf, SECTOR, writeLogHeader } from '../wire/txnlog.ts';
 import type { LogEntry } from '../zab/entry.ts';
 import type { Log } from './calls.ts';
 import { type Disk, DiskError, type DiskFile } from './disk.ts';
 import { type Folders, logPath } from './layout.ts';
 import { Cancelled, type Running, run, type Steps } from './steps.ts';
 
-/** Once a batch has this many bytes, further appends wait for the next one. */
-const MAX_BATCH_BYTES = 0x200000;
-/**
- * A single append may be larger than a batch. It is written in pieces of this size, half of what a
- * reader accepts as one torn write.
- */
-const MAX_WRITE_BYTES = MAX_TORN_BYTES / 2;
 /**
  * ZooKeeper extends a file when less than this is left in it
  * (docs/protocol/files.md#transaction-log).
@@ -27,10 +21,6 @@ const SPARE_BYTES = 4096;
  * `preAllocSize`. Small at first, because a start after a kill reads all of it.
  */
 const FIRST_BYTES = 0x100000;
-/**
- * How many zeros are written ahead at a time. Only a batch of at most half this size writes them.
- */
-const ZERO_BYTES = 0x20000;
 /**
  * The name of the first file where its first zxid does not prove that it is the very first
  * transaction: see {@link LogWriter}.
@@ -132,7 +122,7 @@ export class LogWriter implements Log {
 
   /** Enough entries are gathered: append no more until the next {@link LogWriterHost.progress}. */
   get full(): boolean {
-    return this.#fill.pos >= MAX_BATCH_BYTES;
+    return this.#fill.pos >= THRESHOLDS.logBatchBytes;
   }
 
   /** Takes entries. Returns an error and takes none if they do not continue the history. */
@@ -268,7 +258,7 @@ export class LogWriter implements Log {
     const file = this.#file as DiskFile;
     const batch = this.#flight;
     this.#writeAt = this.#clock.now();
-    if (batch.pos > MAX_WRITE_BYTES) {
+    if (batch.pos > THRESHOLDS.logWriteBytes) {
       run(this.#clock, this.#writePieces(file, batch.view()), (error) => this.#complete(error));
       return;
     }
@@ -283,9 +273,9 @@ export class LogWriter implements Log {
    */
   #withZeros(batch: JuteWriter): number {
     const end = this.#position + batch.pos;
-    if (end <= this.#written || batch.pos > ZERO_BYTES / 2) return batch.pos;
+    if (end <= this.#written || batch.pos > THRESHOLDS.logZeroBytes / 2) return batch.pos;
     if (this.#options.preAllocSize === 0 || !this.#disk.fsync) return batch.pos;
-    this.#written = Math.min(end + ZERO_BYTES, this.#allocated);
+    this.#written = Math.min(end + THRESHOLDS.logZeroBytes, this.#allocated);
     const length = this.#written - this.#position;
     batch.reserve(length - batch.pos);
     batch.buf.fill(0, batch.pos, length);
@@ -296,7 +286,8 @@ export class LogWriter implements Log {
   *#writePieces(file: DiskFile, bytes: Uint8Array): Steps<void> {
     for (let at = 0; at < bytes.length; ) {
       // Pieces end with a sector: a reader takes a sector that was lost only in part for corruption.
-      const piece = bytes.subarray(at, at + MAX_WRITE_BYTES - ((this.#position + at) % SECTOR));
+      const end = Math.ceil((this.#position + at + THRESHOLDS.logWriteBytes) / SECTOR) * SECTOR;
+      const piece = bytes.subarray(at, end - this.#position);
       yield* file.write(piece, piece.length, this.#position + at);
       at += piece.length;
       if (!file.file.durableWrites) yield* file.sync();

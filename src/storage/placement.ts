@@ -2,8 +2,9 @@ import type Long from 'long';
 import { compareZxid, formatZxid } from '../model/zxid.ts';
 import type { Logger } from '../seams/logger.ts';
 import { allocBytes } from '../util/bytes.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { bytesOf } from './checksums.ts';
-import { type Disk, READ_BYTES } from './disk.ts';
+import type { Disk } from './disk.ts';
 import { markOfConfig } from './ensemble-files.ts';
 import { EPOCH_NAMES, readEpoch } from './epochs.ts';
 import {
@@ -243,7 +244,7 @@ export function* copyFile(disk: Disk, path: string, folder: string): Steps<void>
     const target = yield* disk.open(temporary, 'create');
     try {
       const size = yield* disk.size(path);
-      const bytes = allocBytes(READ_BYTES);
+      const bytes = allocBytes(THRESHOLDS.fileReadBytes);
       for (let at = 0; at < size; ) {
         const count = yield* source.read(bytes, 0, Math.min(bytes.length, size - at), at);
         if (count === 0) break;

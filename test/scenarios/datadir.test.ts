@@ -143,6 +143,7 @@ test('ZOOKEEPER-2325, 3056: a directory that has lost all but its epochs does no
   for (const id of sim.servers) sim.crash(id);
   sim.checks.forgot(3);
   for (const name of files(sim, 3)) if (!name.endsWith('Epoch')) sim.disk(3).remove(`/data/version-2/${name}`);
+  sim.disk(3).remove('/data/version-2/zab-ensemble.watermark');
   expect(files(sim, 3)).toEqual(['acceptedEpoch', 'currentEpoch']);
   // Server 1 was not in epoch 2: a vote with that epoch is better than its own, whatever stands behind it.
   const back = seen.lines.length;

@@ -170,7 +170,9 @@ describe('a damaged log', () => {
     }
     expect(wrong).toEqual([]);
   });
+});
 
+describe('a log with zeros in place of data', () => {
   it('is torn, not corrupt, when sectors of one write arrived out of order', () => {
     const { bytes, starts } = sampleLog(60);
     for (const sector of [1, 3, 5]) {
