@@ -20,7 +20,7 @@ import { planTruncation, purgeHistory, readHistory, settleHistory, truncateHisto
 import { findWhenEmpty, initializePath, reset, waitPath } from './reset.ts';
 import { discard, install, writeSnapshot } from './snapshots.ts';
 import { run, type Steps } from './steps.ts';
-import { checkEpochs, endingAt } from './watermark.ts';
+import { type ConfigMark, checkEpochs, endingAt } from './watermark.ts';
 import { WatermarkWriter } from './watermark-writer.ts';
 
 export interface FileStoreSettings extends LogOptions {
@@ -47,6 +47,8 @@ export class DataDirectory implements Store {
   /** Ends the wait for a lock. */
   #giveUpLock: () => void = () => {};
   #epochs: Epochs = { acceptedEpoch: 0, currentEpoch: 0 };
+  /** The configuration that the watermark is known to hold durably. */
+  #syncedConfig: ConfigMark | undefined;
   #whenEmpty: Recovered['whenEmpty'];
   /** A write has failed: the files are left as they are, for the next start to recover. */
   #broken = false;
@@ -241,10 +243,21 @@ export class DataDirectory implements Store {
   }
 
   *keepConfig(text: string): Steps<void> {
-    // A crash between the two last steps must not look like corruption.
-    if (!fitsMark(text, this.#watermark.marks.config)) yield* this.#watermark.store({ config: undefined });
+    // Whichever watermark a crash leaves, the new file must not look corrupt beside it.
+    const former = this.#watermark.marks.config;
+    if (former !== this.#syncedConfig || !fitsMark(text, former)) yield* this.#watermark.store({ config: undefined });
     yield* this.#disk.replace(this.#settings.dataDir, CONFIG_FILE, bytesOf(text));
-    yield* this.#watermark.store({ config: markOfConfig(text) });
+    const config = markOfConfig(text);
+    this.#watermark.raise({ config });
+    // Synced in the background, because writes wait for a reconfiguration.
+    this.calls.job({
+      name: 'watermark',
+      steps: () => this.#watermark.store({}),
+      done: (error) => {
+        if (error === null) this.#syncedConfig = config;
+        else this.#fatal(error);
+      },
+    });
   }
 
   *keepIdentity(text: string): Steps<void> {

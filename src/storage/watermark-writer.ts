@@ -68,10 +68,10 @@ export class WatermarkWriter {
   /** Changes the marks durably, in both slots. This is the only way to lower them. */
   *store(changes: Partial<Marks>): Steps<void> {
     this.#marks = { ...this.#marks, ...changes };
-    this.#hasChanged = false;
-    // A write that is in flight has the former marks.
-    const written = this.#sequence + (this.#isWriting ? 1 : 0) + 2;
+    const marks = this.#marks;
     yield* step((done) => {
+      // A write that is in flight has the former marks.
+      const written = this.#sequence + (this.#isWriting ? 1 : 0) + 2;
       this.#due = 2;
       this.#pump();
       this.#when(
@@ -80,6 +80,7 @@ export class WatermarkWriter {
       );
     });
     yield* this.#sync();
+    this.#hasChanged = this.#marks !== marks;
   }
 
   /** Ends all writing, because the store has failed. */
