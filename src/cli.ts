@@ -3,9 +3,10 @@ import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import type Long from 'long';
 import type { FileCommand } from './cli/files/command.ts';
+import { checkData, dryRunLogger, dryRunStorage, hasLockFile } from './cli/inspect.ts';
 import { LineFile } from './cli/line-file.ts';
 import { forceMembers } from './config/forced-members.ts';
-import { findFolderTroubles } from './config/node-folders.ts';
+import { findFileTroubles, findFolderTroubles } from './config/node-folders.ts';
 import {
   type AuditLog,
   configFromZooCfg,
@@ -40,8 +41,8 @@ Without --force the command only tells what would happen, and what can be lost.
 With "shell" it talks to servers, like zkCli.sh. With "history", "show", "backup" and "restore" it
 works on their files. Each has a --help of its own.
 
-  --check             report errors in the file, settings without effect and folders that this
-                      user can't write, and exit
+  --check             report errors in the file, settings without effect, folders that this
+                      user can't write and data that is corrupt or missing, and exit
   --log-level LEVEL   the lowest level that is logged: debug, info (the default), warn or error
   --log-format FORM   text (the default), or json with one object per line
   --audit-log FILE    tell in this file who changes what; with audit.enable=true and without this
@@ -132,7 +133,8 @@ async function nodeOf(file: string): Promise<{ node: EnsembleNode; options: Ense
   try {
     const { options, warnings } = await configFromZooCfg(file);
     for (const warning of warnings) log('warn', `${file}: ${warning}`);
-    const audit = command?.auditFile === undefined ? options.audit : auditTo(command.auditFile);
+    const auditFile = command?.check || command?.members !== undefined ? undefined : command?.auditFile;
+    const audit = auditFile === undefined ? options.audit : auditTo(auditFile);
     return { node: createEnsembleNode({ ...options, logger: log, audit }), options };
   } catch (error) {
     if (!(error instanceof ZabError)) throw error;
@@ -177,6 +179,8 @@ function shownPort(port: number, host = '::'): string {
 async function check(file: string, options: EnsembleNodeOptions): Promise<void> {
   const { dataDir = '', dataLogDir = dataDir } = options;
   const troubles = await findFolderTroubles([dataDir, dataLogDir]);
+  if (troubles.length === 0) await checkData(options, log).catch((error: Error) => troubles.push(error.message));
+  if (command?.auditFile !== undefined) troubles.push(...(await findFileTroubles(command.auditFile)));
   if (troubles.length > 0) return refuse(troubles.map((trouble) => `${file}: ${trouble}`).join('\n'));
   const text = `${file} is in order: ${describe(options)}`;
   if (command?.isJson) log('info', text);
@@ -186,8 +190,15 @@ async function check(file: string, options: EnsembleNodeOptions): Promise<void> 
 /** Reports the members of a stopped server, or forces others on it. */
 async function members(file: string, options: EnsembleNodeOptions, ids: readonly number[], force: boolean): Promise<void> {
   const { dataDir = '', dataLogDir } = options;
-  const server = { ...options, storage: fileStorage({ dataDir, dataLogDir }), clock: systemClock(), logger: log };
   try {
+    const storage = force ? fileStorage({ dataDir, dataLogDir }) : await dryRunStorage(options);
+    const server = {
+      ...options,
+      storage,
+      clock: systemClock(),
+      logger: force ? log : dryRunLogger(log),
+      mayRun: !force && hasLockFile(dataDir),
+    };
     process.stdout.write(`${await forceMembers(server, ids, force)}\n`);
   } catch (error) {
     refuse(`${file}: ${(error as Error).message}`);
@@ -202,9 +213,8 @@ async function keep(file: string, id: number, version: Long, servers: readonly S
   try {
     const kept = await keepMembers(file, version, servers, id);
     if (kept !== undefined) log('info', `the members of the ensemble have changed and are saved in ${kept}`);
-    else log('info', `the members of the ensemble have changed and are saved in dataDir only: ${file} has no dynamicConfigFile`);
   } catch (error) {
-    log('error', 'could not save the members of the ensemble for the next start', { error });
+    log('error', 'could not save the members of the ensemble in the configuration file: only dataDir has them', { error });
   }
 }
 

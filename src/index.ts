@@ -1,13 +1,9 @@
-import {
-  type Backup,
-  type BackupOptions as PortableBackupOptions,
-  backup as portableBackup,
-  restore as portableRestore,
-} from './archive/backup.ts';
+import { type Backup, type BackupOptions as PortableBackupOptions, backup as portableBackup } from './archive/backup.ts';
 import { type HistoryOptions as PortableHistoryOptions, history as portableHistory } from './archive/changes.ts';
 import type { ArchiveOptions as PortableArchiveOptions } from './archive/data-files.ts';
 import { type Moment, type PastTree, openAt as portableOpenAt } from './archive/past-tree.ts';
 import type { ZnodeChange } from './archive/path-search.ts';
+import { restore as portableRestore } from './archive/restore.ts';
 import { connectSession } from './client/connect.ts';
 import type { ConnectOptions as PortableConnectOptions } from './client/options.ts';
 import { keptMembers } from './config/node-kept-members.ts';
@@ -144,15 +140,17 @@ export interface BackupOptions extends Omit<PortableBackupOptions, HostParts> {}
  * again. The data directory is only read, so a server may be using it, Apache ZooKeeper's too. It
  * takes as much memory as the tree of a server.
  *
- * Rejects with BAD_ARGUMENTS for files of no server, and with an error that names what is damaged.
+ * Rejects with BAD_ARGUMENTS for files of no server, and with a DataError if data is corrupt or missing.
  */
 export function backup(dataDir: string, target: string, options: BackupOptions = {}): Promise<Backup> {
   return portableBackup(dataDir, target, { ...options, ...hostParts() });
 }
 
 /**
- * Puts a backup into the empty data directory of a new server. `source` is the file, or a folder
- * whose newest backup is taken. Every server of a new ensemble needs it before any of them starts.
+ * Puts a backup into the empty data directory of a new server. `source` is a file of any name, a
+ * directory whose newest backup is taken, or a data directory with its log. Every server of a new
+ * ensemble needs it before any of them starts. Old sessions end, and zxids continue beyond those of
+ * the lost ensemble. The result describes the backup, and its `file` is the new snapshot.
  *
  * Rejects with BAD_ARGUMENTS if the directory is not empty or `source` is no backup, and with an
  * error that names the process if the directory is in use.

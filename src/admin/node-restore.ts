@@ -67,7 +67,7 @@ export class RestoreCommand {
       const state = await readSnapshot(bodyOf(request), report.digest() !== null, limit);
       // From here on the connection is silent until the ensemble has the state.
       request.socket.setTimeout(0);
-      if (!state.isExact)
+      if (state.isExact === false)
         logger('warn', 'restore: the snapshot was made while its tree changed, and may have parts of some changes', fields);
       const zxid = await host.restore(state);
       this.#nextAt = monotonicNow() + this.#interval;

@@ -1,24 +1,23 @@
 import Long from 'long';
-import type { SnapshotDigest, SnapshotSink } from '../model/records.ts';
-import { formatZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
+import { formatZxid, ZXID_NONE } from '../model/zxid.ts';
 import { badArgument } from '../session/arguments.ts';
+import { corrupt } from '../storage/checksums.ts';
 import { Disk, DiskError } from '../storage/disk.ts';
-import { listSnapshots, type SnapshotFile, snapshotAt, snapshotPath, temporaryPath } from '../storage/layout.ts';
-import { foldersOf, openHomes } from '../storage/placement.ts';
-import { describeFault, discard, loadSnapshot, writeSnapshot } from '../storage/snapshots.ts';
+import { nameOf, type SnapshotFile, snapshotPath, temporaryPath } from '../storage/layout.ts';
+import { discard, loadSnapshot, writeSnapshot } from '../storage/snapshots.ts';
 import type { Steps } from '../storage/steps.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
-import { TreeLoader } from '../tree/tree-loader.ts';
 import { octetsFromText } from '../util/bytes.ts';
 import { SnapshotError } from '../wire/snapshot.ts';
-import type { ArchiveOptions } from './data-files.ts';
+import { type ArchiveOptions, type DataFiles, findFiles } from './data-files.ts';
 import { type Moment, readPast } from './past-tree.ts';
-import { finished } from './reading.ts';
+import { finished, READ_ATTEMPTS } from './reading.ts';
+import { StateSink } from './state-sink.ts';
 
 /*
  * A backup is a snapshot file of ZooKeeper's that holds exactly one state. The snapshots of a running
- * server are fuzzy: they need the log. The last block of a snapshot names the last transaction that
- * it has parts of, so a backup is known by the same zxid there and in its name.
+ * server are fuzzy: they need the log. The last block of a snapshot has the zxid and the digest of the
+ * tree at its end, so a backup is known by znodes that have this digest.
  */
 
 /** A backup, after it was read again and checked. */
@@ -37,9 +36,6 @@ export interface BackupOptions extends ArchiveOptions {
   readonly moment?: Moment;
 }
 
-/** A server that is running may delete or cut files while they are read. Then they are read again. */
-const ATTEMPTS = 3;
-
 /**
  * Writes the state in a data directory to the folder `target`, as `snapshot.<zxid>`. The files are
  * only read, so a server may be using them. Digests in the log are compared on the way, and the
@@ -51,17 +47,25 @@ export function backup(dataDir: string, target: string, options: BackupOptions):
   return finished(options.clock, save(dataDir, target, options), options.signal);
 }
 
-const OF_SERVER = /^(?:log\.[\da-f]+|(?:accepted|current)Epoch)$/;
+const OF_SERVER = /^(?:log\.[\da-f]+|(?:accepted|current)Epoch|zab-ensemble\.(?:log-dir|watermark))$/;
+
+/** Whether the snapshots in a directory with these entries belong to a log. */
+export const isOfServer = (folder: string, names: readonly string[]): boolean =>
+  nameOf(folder) === 'version-2' || names.some((name) => OF_SERVER.test(name));
 
 function* save(dataDir: string, target: string, options: BackupOptions): Steps<Backup> {
   const disk = new Disk(options.fs, true, options.gunzip);
   yield* disk.mkdir(target);
-  if ((yield* disk.readdir(target)).some((name) => OF_SERVER.test(name))) throw badArgument(`${target} is the folder of a server`);
-  return yield* store(disk, target, readSteady(dataDir, options));
+  if (isOfServer(target, yield* disk.readdir(target))) throw badArgument(`${target} is the folder of a server`);
+  return yield* store(
+    disk,
+    target,
+    readSteady(() => findFiles(dataDir, options), options),
+  );
 }
 
 /** Writes a state to a folder and reads it again. The file gets its name when it is in order. */
-function* store(disk: Disk, folder: string, reading: Steps<ZnodeTree>): Steps<Backup> {
+export function* store(disk: Disk, folder: string, reading: Steps<ZnodeTree>): Steps<Backup> {
   const { temporary, zxid, digest } = yield* write(disk, folder, reading);
   try {
     const written = yield* check(disk, { path: temporary, zxid, compression: 'none' });
@@ -96,18 +100,19 @@ function* write(disk: Disk, folder: string, reading: Steps<ZnodeTree>): Steps<{ 
 }
 
 /** Reads the whole state with its digests, until no running server has come in between. */
-function* readSteady(dataDir: string, options: BackupOptions): Steps<ZnodeTree> {
+export function* readSteady(find: () => Steps<DataFiles>, options: BackupOptions): Steps<ZnodeTree> {
   for (let attempt = 1; ; attempt++) {
     try {
-      const { tree, damage } = yield* readPast(dataDir, options.moment ?? { zxid: Long.MAX_UNSIGNED_VALUE }, options, true);
+      const files = yield* find();
+      const { tree, damage } = yield* readPast(files, options.moment ?? { zxid: Long.MAX_UNSIGNED_VALUE }, true);
       if (damage !== undefined) {
-        throw new Error(`${damage}. The state before that ends at ${formatZxid(tree.lastZxid)}, and can be kept if it is asked for`);
+        throw corrupt(`${damage}. Nothing was written. The readable state ends at ${formatZxid(tree.lastZxid)}: \`backup --to\` saves it`);
       }
-      if (tree.digestMismatches > 0) throw new Error(`${dataDir}: the digests in its files are not those of its znodes`);
+      if (tree.digestMismatches > 0) throw corrupt(`${files.folders.snapshots}: the digests in its files are not those of its znodes`);
       return tree;
     } catch (error) {
       const mayPass = !(error instanceof DiskError) || error.code === 'ENOENT';
-      if (!mayPass || attempt === ATTEMPTS || options.signal?.aborted) throw error;
+      if (!mayPass || attempt === READ_ATTEMPTS || options.signal?.aborted) throw error;
     }
   }
 }
@@ -120,82 +125,31 @@ function* refuseOther(disk: Disk, file: SnapshotFile, digest: Long): Steps<void>
 }
 
 function* check(disk: Disk, file: SnapshotFile): Steps<Backup> {
-  const tree = yield* load(disk, file);
-  return { file: file.path, zxid: tree.lastZxid, digest: tree.digest(), znodes: tree.nodeCount, sessions: tree.sessions.size };
+  return summaryOf(file.path, yield* loadBackup(disk, file));
 }
 
-/** Reads a backup, and compares its checksums and its digest. */
-function* load(disk: Disk, file: SnapshotFile): Steps<ZnodeTree> {
-  const loader = new TreeLoader({ digest: true });
-  let block: SnapshotDigest | null = null;
-  const sink: SnapshotSink = {
-    begin: (zxid, head) => loader.begin(zxid, head),
-    nodes: (batch) => loader.nodes(batch),
-    end(digest) {
-      block = digest;
-      loader.end(digest);
-    },
-  };
+export const summaryOf = (file: string, tree: ZnodeTree): Backup => ({
+  file,
+  zxid: tree.lastZxid,
+  digest: tree.digest(),
+  znodes: tree.nodeCount,
+  sessions: tree.sessions.size,
+});
+
+/** Reads a backup, and compares its checksums and its digest. The name of the file does not matter. */
+export function* loadBackup(disk: Disk, file: SnapshotFile): Steps<ZnodeTree> {
+  const sink = new StateSink(true);
   try {
     yield* loadSnapshot(disk, file, sink);
   } catch (error) {
-    if (error instanceof SnapshotError) throw new Error(describeFault(file, error), { cause: error });
+    if (error instanceof SnapshotError) throw corrupt(`${file.path}: ${error.message}`);
     throw error;
   }
-  const tree = loader.tree!;
-  if (!isOf(block, file.zxid)) {
-    throw badArgument(`${file.path} is no backup: a running server wrote it, and it is complete only with the log after it`);
+  const { tree, highest, isExact, withoutAcl } = sink.state();
+  if (isExact !== true || withoutAcl !== undefined) {
+    const reason = isExact === undefined ? 'it has no digest that proves it complete' : 'its tree changed while it was written';
+    throw badArgument(`${file.path} is no backup: ${reason}. Restore a directory that has the log after it too`);
   }
-  if (tree.digestMismatches > 0) throw new Error(`${file.path}: its digest is not that of its znodes`);
+  tree.lastZxid = highest;
   return tree;
-}
-
-const isOf = (block: SnapshotDigest | null, zxid: Long): boolean => block !== null && zxidEquals(block.zxid, zxid);
-
-/**
- * Puts a backup into the empty data directory of a new server. `source` is the file, or a folder
- * whose newest backup is taken. Every server of a new ensemble needs it before any of them starts.
- *
- * Rejects with BAD_ARGUMENTS if the directory is not empty or `source` is no backup, and with an
- * error that names the process if the directory is in use.
- */
-export function restore(source: string, dataDir: string, options: ArchiveOptions): Promise<Backup> {
-  return finished(options.clock, put(source, dataDir, options), options.signal);
-}
-
-/** What may be in the data directory of a server that has never run. */
-const NO_DATA = /^(?:myid|initialize|lost\+found|version-2|zab-ensemble\.lock.*|.*\.cfg(?:\..*)?)$/;
-
-function* put(source: string, dataDir: string, options: ArchiveOptions): Steps<Backup> {
-  const { dataLogDir = dataDir } = options;
-  const disk = new Disk(options.fs, true, options.gunzip);
-  const file = yield* findBackup(disk, source);
-  for (const folder of new Set([dataDir, dataLogDir])) yield* refuseFull(disk, folder, NO_DATA);
-  const unlocks: Steps<void>[] = [];
-  try {
-    const homes = yield* openHomes(disk, { dataDir, dataLogDir }, function* (folder) {
-      unlocks.push(yield* disk.lock(`${folder}/zab-ensemble.lock`, { waiting() {}, lost() {} }));
-    });
-    const { snapshots, logs } = foldersOf(homes);
-    for (const folder of new Set([snapshots, logs])) yield* refuseFull(disk, folder, /^lost\+found$/);
-    return yield* store(disk, snapshots, load(disk, file));
-  } finally {
-    for (const unlock of unlocks) yield* unlock;
-  }
-}
-
-function* findBackup(disk: Disk, source: string): Steps<SnapshotFile> {
-  const file = snapshotAt(source);
-  if (file !== undefined) return file;
-  const [newest] = yield* listSnapshots(disk, source);
-  if (newest === undefined) throw badArgument(`${source} holds no backup: its name would be snapshot.<zxid>`);
-  return newest;
-}
-
-function* refuseFull(disk: Disk, folder: string, allowed: RegExp): Steps<void> {
-  if ((yield* disk.size(folder)) < 0) return;
-  const found = (yield* disk.readdir(folder)).filter((name) => !allowed.test(name)).sort();
-  if (found.length === 0) return;
-  const more = found.length > 3 ? ` and ${found.length - 3} more` : '';
-  throw badArgument(`${folder} is not empty: it holds ${found.slice(0, 3).join(', ')}${more}`);
 }

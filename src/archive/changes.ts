@@ -1,11 +1,14 @@
+import Long from 'long';
 import type { ZnodeRecord } from '../model/records.ts';
-import { compareZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
-import { checkedPath } from '../session/arguments.ts';
-import { replay } from '../storage/log-files.ts';
-import { findFault, loadSnapshot } from '../storage/snapshots.ts';
+import { compareZxid, counterOf, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
+import { badArgument, checkedPath } from '../session/arguments.ts';
+import { corrupt } from '../storage/checksums.ts';
+import type { SnapshotFile } from '../storage/layout.ts';
+import { describeFault, findFault, loadSnapshot } from '../storage/snapshots.ts';
 import type { Steps } from '../storage/steps.ts';
 import { decodeTxn } from '../wire/txn.ts';
-import { type ArchiveOptions, before, findFiles } from './data-files.ts';
+import { replayComplete } from './completeness.ts';
+import { type ArchiveOptions, before, type DataFiles, findFiles } from './data-files.ts';
 import { PathSearch, type ZnodeChange } from './path-search.ts';
 import { streamed } from './reading.ts';
 
@@ -28,20 +31,34 @@ export async function* history(dataDir: string, path: string, options: HistoryOp
 }
 
 function* read(dataDir: string, search: PathSearch, options: ArchiveOptions): Steps<void> {
-  const { disk, folders, snapshots, logs } = yield* findFiles(dataDir, options);
-  const base = logs.length === 0 ? undefined : before(logs[0].zxid);
-  const isWhole = base !== undefined && zxidEquals(base, ZXID_NONE);
-  for (const snapshot of isWhole ? [] : [...snapshots].reverse()) {
-    if ((yield* findFault(disk, snapshot)) !== null) continue;
+  const files = yield* findFiles(dataDir, options);
+  const { disk, logs } = files;
+  let base = logs.length === 0 ? undefined : before(logs[0].zxid);
+  if (base === undefined || !zxidEquals(base, ZXID_NONE)) {
+    const snapshot = yield* firstSnapshot(files, base);
     const nodes = (batch: readonly ZnodeRecord[]): void => {
       // The log tells of all later changes.
       for (const record of batch) if (base === undefined || compareZxid(record.mzxid, base) <= 0) search.record(record);
     };
     yield* loadSnapshot(disk, snapshot, { begin() {}, nodes, end() {} });
-    break;
+    if (base === undefined || compareZxid(snapshot.zxid, base) < 0) base = snapshot.zxid;
   }
-  yield* replay(disk, folders, base ?? ZXID_NONE, [], (_zxid, payload) => {
+  yield* replayComplete(files, base, Long.MAX_UNSIGNED_VALUE, (payload) => {
     if (search.mayConcern(payload)) search.txn(decodeTxn(payload));
-    return true;
   });
+}
+
+/** The oldest readable snapshot that the log continues. The log begins after `base`; undefined if there is none. */
+function* firstSnapshot({ disk, folders, snapshots }: DataFiles, base: Long | undefined): Steps<SnapshotFile> {
+  if (snapshots.length === 0 && base === undefined) throw badArgument(`${folders.snapshots} holds no data yet`);
+  const older = snapshots.find(({ zxid }) => base === undefined || compareZxid(zxid, base) <= 0);
+  const isContinued = (file: SnapshotFile): boolean =>
+    base === undefined ? file === older : compareZxid(file.zxid, base) >= 0 || (file === older && counterOf(base) === 0);
+  let faults = '';
+  for (const snapshot of snapshots.filter(isContinued).reverse()) {
+    const fault = yield* findFault(disk, snapshot);
+    if (fault === null) return snapshot;
+    faults += `; ${describeFault(snapshot, fault)}`;
+  }
+  throw corrupt(`${folders.snapshots}: no readable snapshot holds the state before the log${faults}`);
 }

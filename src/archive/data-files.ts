@@ -1,15 +1,16 @@
 import type Long from 'long';
-import { ZabError } from '../model/errors.ts';
 import { counterOf, epochOf, makeZxid, ZXID_NONE } from '../model/zxid.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { FileSystem } from '../seams/file-system.ts';
 import type { NewGunzip } from '../seams/gunzip.ts';
 import { badArgument } from '../session/arguments.ts';
-import { Disk, DiskError } from '../storage/disk.ts';
-import { type Folders, type LogFile, listLogs, listSnapshots, type SnapshotFile } from '../storage/layout.ts';
-import { readRecord } from '../storage/log-record.ts';
-import { foldersOf } from '../storage/placement.ts';
+import { corrupt } from '../storage/checksums.ts';
+import { Disk } from '../storage/disk.ts';
+import { type Folders, folderOf, type LogFile, listLogs, listSnapshots, type SnapshotFile, WAIT_FILE } from '../storage/layout.ts';
+import { readLogId, readRecord } from '../storage/log-record.ts';
+import { isMarker } from '../storage/quarantine.ts';
 import type { Steps } from '../storage/steps.ts';
+import { readWatermark, type Watermark } from '../storage/watermark.ts';
 
 /** Where the files of a server are, and how to read them. */
 export interface ArchiveOptions {
@@ -33,30 +34,54 @@ export interface DataFiles {
   readonly snapshots: readonly SnapshotFile[];
   /** The oldest first. */
   readonly logs: readonly LogFile[];
+  readonly watermark: Watermark;
 }
 
-/** Finds the files. Throws BAD_ARGUMENTS if this is no data directory. */
-export function* findFiles(dataDir: string, options: ArchiveOptions): Steps<DataFiles> {
+/**
+ * The `dataLogDir` that holds the log. As at a start, a log that is not in the `given` one yet is looked
+ * for where it was before.
+ */
+export function* locateLog(disk: Disk, dataDir: string, given: string | undefined): Steps<string> {
+  const record = yield* readRecord(disk, `${dataDir}/version-2`);
+  const isRecorded = record !== undefined && (yield* readLogId(disk, record.dataLogDir)) === record.id;
+  for (const folder of [given, dataDir, isRecorded ? record.dataLogDir : undefined]) {
+    if (folder !== undefined && (yield* logsIn(disk, `${folder}/version-2`)).length > 0) return folder;
+  }
+  return given ?? record?.dataLogDir ?? dataDir;
+}
+
+/** Whether a file beside the snapshots shows that the history there no longer counts. */
+export const marksReplacement = (name: string): boolean => name === WAIT_FILE || isMarker(name) || name.startsWith('install.');
+
+function* logsIn(disk: Disk, folder: string): Steps<LogFile[]> {
+  return (yield* disk.size(folder)) < 0 ? [] : yield* listLogs(disk, folder);
+}
+
+/**
+ * Finds the files. `snapshots` is the `version-2` of the data directory, or a copy of it under any name.
+ * Throws BAD_ARGUMENTS if there is none, and a DataError if the files are not one history.
+ */
+export function* findFiles(dataDir: string, options: ArchiveOptions, snapshots = `${dataDir}/version-2`): Steps<DataFiles> {
   if (typeof dataDir !== 'string' || dataDir === '') throw badArgument('the data directory must be the path of a folder');
   const disk = new Disk(options.fs, false, options.gunzip);
-  const { snapshots } = foldersOf({ dataDir, dataLogDir: dataDir });
-  try {
-    const record = yield* readRecord(disk, snapshots);
-    const dataLogDir = options.dataLogDir ?? record?.dataLogDir ?? dataDir;
-    const folders = foldersOf({ dataDir, dataLogDir });
-    return { disk, folders, snapshots: yield* listSnapshots(disk, snapshots), logs: yield* listLogs(disk, folders.logs) };
-  } catch (error) {
-    if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error;
-    throw new ZabError(
-      'BAD_ARGUMENTS',
-      `BAD_ARGUMENTS: ${dataDir} is no data directory of a server: ${error.message}`,
-      'not-done',
-      undefined,
-      {
-        cause: error,
-      },
-    );
-  }
+  if ((yield* disk.size(snapshots)) < 0) throw badArgument(`${dataDir} is no data directory of a server: ${snapshots} does not exist`);
+  // Before the files, which a running server extends meanwhile.
+  const watermark = yield* readWatermark(disk, snapshots);
+  const marker = (yield* disk.readdir(snapshots)).find(marksReplacement);
+  if (marker !== undefined) throw corrupt(`${snapshots}/${marker}: the server has not finished replacing its history`);
+  const folders: Folders = { snapshots, logs: yield* logFolderOf(disk, snapshots, options.dataLogDir) };
+  return { disk, folders, watermark, snapshots: yield* listSnapshots(disk, snapshots), logs: yield* listLogs(disk, folders.logs) };
+}
+
+function* logFolderOf(disk: Disk, snapshots: string, given: string | undefined): Steps<string> {
+  if (!snapshots.endsWith('/version-2')) return snapshots;
+  const dataLogDir = yield* locateLog(disk, folderOf(snapshots), given);
+  const logs = `${dataLogDir}/version-2`;
+  const [record, id] = [yield* readRecord(disk, snapshots), yield* readLogId(disk, dataLogDir)];
+  if (record !== undefined && id !== undefined && id !== record.id) throw corrupt(`${logs} holds another log than that of ${snapshots}`);
+  if ((yield* disk.size(logs)) >= 0) return logs;
+  if (record !== undefined) throw badArgument(`${logs} does not exist, and the log of ${snapshots} is not in ${record.dataLogDir}`);
+  return snapshots;
 }
 
 /** What the transaction `zxid` continues: nothing if it is the very first one (see `beginsHistory`). */

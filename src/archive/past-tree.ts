@@ -1,18 +1,21 @@
 import Long from 'long';
 import type { SnapshotSink } from '../model/records.ts';
-import { compareZxid, formatZxid, type LongInput, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
+import { compareZxid, formatZxid, type LongInput, maxZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import { TreeView } from '../node/local-tree.ts';
 import { badArgument, checkedLong, show } from '../session/arguments.ts';
+import { corrupt } from '../storage/checksums.ts';
 import { DiskError } from '../storage/disk.ts';
 import type { SnapshotFile } from '../storage/layout.ts';
 import { firstRecord, replay } from '../storage/log-files.ts';
 import { loadSnapshot } from '../storage/snapshots.ts';
 import { Cancelled, type Steps } from '../storage/steps.ts';
+import { CONFIG_PATH } from '../tree/paths.ts';
 import { ZnodeTree } from '../tree/tree.ts';
 import { TreeLoader } from '../tree/tree-loader.ts';
 import { SnapshotError } from '../wire/snapshot.ts';
 import { decodeTxn } from '../wire/txn.ts';
 import { payloadTime } from '../wire/txnlog.ts';
+import { replayComplete } from './completeness.ts';
 import { type ArchiveOptions, before, type DataFiles, findFiles } from './data-files.ts';
 import { finished } from './reading.ts';
 
@@ -45,7 +48,7 @@ export async function openAt(dataDir: string, moment: Moment, options: ArchiveOp
 }
 
 function* read(dataDir: string, moment: Moment, options: ArchiveOptions): Steps<PastTree> {
-  const { tree, damage } = yield* readPast(dataDir, moment, options, false);
+  const { tree, damage } = yield* readPast(yield* findFiles(dataDir, options), moment, false);
   return new PastTree(tree, damage);
 }
 
@@ -56,19 +59,29 @@ export interface Past {
 }
 
 /** Reads the tree of a moment. With `digest` it compares the digests that the files have. */
-export function* readPast(dataDir: string, moment: Moment, options: ArchiveOptions, digest: boolean): Steps<Past> {
-  const files = yield* findFiles(dataDir, options);
+export function* readPast(files: DataFiles, moment: Moment, digest: boolean): Steps<Past> {
   const limit = 'zxid' in moment ? checkedLong('the zxid', moment.zxid) : yield* lastAt(files, checkedTime(moment.time));
+  const faults: string[] = [];
+  let start: Start | null = null;
   for (const snapshot of files.snapshots) {
-    const tree = compareZxid(snapshot.zxid, limit) > 0 ? null : yield* load(files, snapshot, limit, digest);
-    if (tree !== null) return yield* replayed(files, tree, limit);
+    if (compareZxid(snapshot.zxid, limit) <= 0) start ??= yield* load(files, snapshot, limit, digest, faults);
   }
   const [first] = files.logs;
-  if (first === undefined || !zxidEquals(before(first.zxid), ZXID_NONE)) {
-    if (first === undefined && files.snapshots.length === 0) throw badArgument(`${dataDir} holds no data yet`);
-    throw badArgument(`the files in ${dataDir} show no state as old as that of ${formatZxid(limit)}`);
+  if (start === null && (first === undefined || !zxidEquals(before(first.zxid), ZXID_NONE))) {
+    const folder = files.folders.snapshots;
+    if (faults.length > 0) throw corrupt(`no snapshot can be read: ${faults.join('; ')}`);
+    if (first === undefined && files.snapshots.length === 0) throw badArgument(`${folder} holds no data yet`);
+    throw badArgument(`the files in ${folder} show no state as old as that of ${formatZxid(limit)}`);
   }
-  return yield* replayed(files, new ZnodeTree({ digest }), limit);
+  start ??= { tree: new ZnodeTree({ digest }), reach: ZXID_NONE };
+  const damage = yield* upToDamage(complete(files, start, limit));
+  return { tree: start.tree, damage: damage === undefined ? undefined : [damage, ...faults].join('; ') };
+}
+
+/** The tree of a fuzzy snapshot, and the last transaction that it has parts of. */
+interface Start {
+  readonly tree: ZnodeTree;
+  readonly reach: Long;
 }
 
 function checkedTime(time: Date | number): number {
@@ -112,17 +125,21 @@ const isDamage = (error: unknown): error is Error =>
 
 /**
  * Loads a snapshot. Null if it is damaged, or holds parts of transactions after `limit`, which were
- * carried out while it was written.
+ * carried out while it was written. Damage is added to `faults`.
  */
-function* load({ disk }: DataFiles, snapshot: SnapshotFile, limit: Long, digest: boolean): Steps<ZnodeTree | null> {
+function* load({ disk }: DataFiles, snapshot: SnapshotFile, limit: Long, digest: boolean, faults: string[]): Steps<Start | null> {
   const loader = new TreeLoader({ digest });
+  let reach = snapshot.zxid;
   const refuseLater = (zxid: Long): void => {
+    reach = maxZxid(reach, zxid);
     if (compareZxid(zxid, limit) > 0) throw new SnapshotError(`it has parts of ${formatZxid(zxid)}`, false);
   };
   const sink: SnapshotSink = {
     begin: (zxid, head) => loader.begin(zxid, head),
     nodes: (batch) => {
-      for (const { mzxid, pzxid } of batch) {
+      for (const { path, mzxid, pzxid } of batch) {
+        // Its mzxid is the version of the members, which need not be a transaction.
+        if (path === CONFIG_PATH) continue;
         refuseLater(mzxid);
         refuseLater(pzxid);
       }
@@ -136,19 +153,20 @@ function* load({ disk }: DataFiles, snapshot: SnapshotFile, limit: Long, digest:
   };
   try {
     yield* loadSnapshot(disk, snapshot, sink);
-    return loader.tree;
+    return { tree: loader.tree!, reach };
   } catch (error) {
     if (!isDamage(error)) throw error;
+    if (compareZxid(reach, limit) <= 0) faults.push(`${snapshot.path}: ${error.message}`);
     return null;
   }
 }
 
-/** The tree with the log's transactions up to `limit`. */
-function* replayed({ disk, folders }: DataFiles, tree: ZnodeTree, limit: Long): Steps<Past> {
-  const apply = replay(disk, folders, tree.lastZxid, [], (zxid, payload) => {
-    if (compareZxid(zxid, limit) > 0) return false;
-    tree.apply(decodeTxn(payload), false);
-    return true;
-  });
-  return { tree, damage: yield* upToDamage(apply) };
+/** Applies the log's transactions up to `limit`. */
+function* complete(files: DataFiles, { tree, reach }: Start, limit: Long): Steps<void> {
+  yield* replayComplete(files, tree.lastZxid, limit, (payload) => tree.apply(decodeTxn(payload), false));
+  if (compareZxid(tree.lastZxid, reach) < 0) {
+    throw corrupt(
+      `${files.folders.logs}: the log ends at ${formatZxid(tree.lastZxid)}, but the snapshot has parts of ${formatZxid(reach)}`,
+    );
+  }
 }

@@ -2,6 +2,9 @@ import type { Clock } from '../seams/clock.ts';
 import { abortError } from '../session/calls.ts';
 import { Cancelled, run, type Step, type Steps } from '../storage/steps.ts';
 
+/** A running server may delete or truncate files while they are read. Then they are read again. */
+export const READ_ATTEMPTS = 3;
+
 /** Runs steps to their end, unless `signal` aborts. */
 export function finished<T>(clock: Clock, steps: Steps<T>, signal: AbortSignal | undefined): Promise<T> {
   return new Promise((resolve, reject) => {

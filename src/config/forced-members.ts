@@ -10,6 +10,8 @@ export interface StoppedServer extends Pick<PortableNodeOptions, 'id' | 'servers
   readonly storage: Storage;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** The storage takes no lock, and the directory has a lock file. */
+  readonly mayRun?: boolean;
 }
 
 const NOTHING: RecoverySink = { begin() {}, nodes() {}, end() {}, entry() {} };
@@ -32,7 +34,7 @@ export async function forceMembers(server: StoppedServer, ids: readonly number[]
     const { lastZxid } = found!;
     const ensemble = new EnsembleConfig(id, server.servers, longOf(server.configVersion));
     if (kept !== undefined) ensemble.restore(kept);
-    const state = `Server ${id} is stopped. Its last transaction is ${formatZxid(lastZxid)}, and its members are:\n${linesOf(ensemble.text)}`;
+    const state = `Server ${id} ${server.mayRun ? 'is running or was killed' : 'is stopped'}. Its last transaction is ${formatZxid(lastZxid)}, and its members are:\n${linesOf(ensemble.text)}`;
     if (ids.length === 0) return state;
     if (lastZxid.isZero()) throw new Error(`server ${id} has no data: begin with a server that has some`);
 

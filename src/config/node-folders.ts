@@ -33,6 +33,12 @@ export async function findFolderTroubles(folders: readonly string[]): Promise<st
   return [...new Set(troubles)];
 }
 
+/** The same for a file that is appended to, or created. */
+export async function findFileTroubles(file: string): Promise<string[]> {
+  const reason = await refusal((await nearest(file)) === file ? file : dirname(file), W_OK);
+  return reason === null ? [] : [`${file}: ${reason}`];
+}
+
 /** Of two names that end in a hexadecimal number, the one with the larger number. */
 const later = (a: string, b: string): string => (a.length > b.length || (a.length === b.length && a > b) ? a : b);
 

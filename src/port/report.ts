@@ -7,6 +7,7 @@ import type { LearnerReport, ReplicaControl, WrittenSnapshot } from '../replica/
 import type { ResolvedOptions, ResolvedPort } from '../replica/options.ts';
 import type { Sizes } from '../replica/size-range.ts';
 import type { DiskUsage } from '../seams/storage.ts';
+import { ExactSnapshot } from '../tree/exact-snapshot.ts';
 import { CONFIG_PATH } from '../tree/paths.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import { WatchKind, type WatchTable } from '../tree/watches.ts';
@@ -150,7 +151,7 @@ export class PortReport implements PortView {
   }
 
   openSnapshot(): SnapshotSource {
-    return this.#control.tree.openSnapshot();
+    return new ExactSnapshot(this.#control.tree);
   }
 
   digest(): { readonly zxid: Long; readonly value: Long } | null {

@@ -13,6 +13,7 @@ import type {
 } from '../model/records.ts';
 import { compareZxid, formatZxid, ZXID_NONE } from '../model/zxid.ts';
 import type { QuorumLink } from '../seams/transport.ts';
+import { ExactSnapshot } from '../tree/exact-snapshot.ts';
 import { CONFIG_PATH } from '../tree/paths.ts';
 import { Preparer } from '../tree/prepare.ts';
 import { type TreeOptions, type TxnResult, ZnodeTree } from '../tree/tree.ts';
@@ -34,6 +35,7 @@ import type { LearnerReport, ReplicaReport } from './hooks.ts';
 import { nextConfig } from './next-config.ts';
 import type { ResolvedOptions } from './options.ts';
 import { Procedures } from './procedures.ts';
+import { markRestored } from './restored-state.ts';
 import { SessionTracker } from './session-tracker.ts';
 import { SizeRange } from './size-range.ts';
 
@@ -113,6 +115,7 @@ export class ReplicaState implements StateMachine {
       this.incoming.apply(txn, false);
       return { txn, result: null };
     }
+    ExactSnapshot.beforeApply(this.tree, txn);
     const result = this.tree.apply(txn, applying(txn.header));
     if (this.#preparer !== null) {
       this.#preparer.applied(entry.zxid);
@@ -210,20 +213,13 @@ export class ReplicaState implements StateMachine {
   }
 
   /**
-   * Takes a state from a backup like a received snapshot, as the change `zxid`. Its sessions have
-   * ended: a client that went on with one would believe in ephemeral znodes that are not there. The
-   * members are those of today.
+   * Takes a state from a backup like a received snapshot, as the change `zxid`. The members are those
+   * of today.
    */
   offer(tree: ZnodeTree, zxid: Long): void {
-    const time = this.#options.clock.wall();
-    const sessions = [...[...tree.sessions.values()].map(({ id }) => id), ...tree.orphanedSessions()];
-    for (const clientId of sessions) {
-      const header = { clientId, cxid: 0, zxid, time, type: Op.closeSession };
-      tree.apply({ header, body: { type: Op.closeSession, paths: null }, digest: null }, false);
-    }
+    markRestored(tree, zxid);
     const text = this.configInTree;
     tree.setConfig(octetsFromText(text), versionOf(text) ?? ZXID_NONE, 0);
-    tree.lastZxid = zxid;
     this.#received = tree;
   }
 

@@ -25,6 +25,7 @@ import { Persistence } from './persistence.ts';
 import { ProtocolTime } from './protocol-time.ts';
 import { ReplicaState } from './replica-state.ts';
 import { Restore, type RestoreDone, type SavedState } from './restore.ts';
+import { clockEpoch, endsInRestore, epochAfterBackup } from './restored-state.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 import { SnapshotStreams, type StreamHost } from './snapshot-streams.ts';
 import { TransportKeeper } from './transport-keeper.ts';
@@ -158,8 +159,10 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     // What was proposed before comes first.
     this.#drain();
     const { tree, highest } = restore.state;
-    const refusal = restore.refusal(this.#serving && this.#peer.mayReplace, this.#peer.epoch);
+    const epoch = Math.max(this.#peer.epoch, clockEpoch(this.#options.clock.wall()));
+    const refusal = restore.refusal(this.#serving && this.#peer.mayReplace, epoch);
     if (refusal !== null) return restore.end(refusal);
+    this.#history.heardEpoch = Math.max(this.#history.heardEpoch, epoch, epochAfterBackup(highest));
     this.#step((peer) => {
       restore.zxid = peer.replace(highest);
       if (restore.zxid !== null) this.#state.offer(tree, restore.zxid);
@@ -248,6 +251,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       history.currentEpoch = found.currentEpoch;
       this.#schedule.recovered(found.logFiles ?? 0);
       this.#state.incoming = sink.tree;
+      if (endsInRestore(sink.tree)) history.heardEpoch = clockEpoch(this.#options.clock.wall());
       this.#log('info', `recovered to ${formatZxid(found.lastZxid)}, epochs ${found.acceptedEpoch}/${found.currentEpoch}`);
       if (sink.hasSnapshot || !zxidEquals(found.lastZxid, ZXID_NONE)) return done(null);
       // ZooKeeper refuses a directory that has a log but no snapshot. So an empty store gets a

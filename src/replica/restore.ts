@@ -3,6 +3,7 @@ import { ZabError } from '../model/errors.ts';
 import { epochOf } from '../model/zxid.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import { EPOCH_LEAP } from '../zab/messages.ts';
+import { epochAfterBackup, LAST_RESTORED_EPOCH } from './restored-state.ts';
 
 /** A state from a backup. */
 export interface SavedState {
@@ -30,10 +31,10 @@ export class Restore {
   /** Why it cannot begin on a server that may lead in `epoch`; null if it can. */
   refusal(mayReplace: boolean, epoch: number): ZabError | null {
     const last = epochOf(this.state.highest);
-    if (last > epoch + EPOCH_LEAP) {
+    if (epochAfterBackup(this.state.highest) >= Math.min(epoch + EPOCH_LEAP, LAST_RESTORED_EPOCH)) {
       return new ZabError(
         'BAD_ARGUMENTS',
-        `BAD_ARGUMENTS: the state is of epoch ${last}, which the ensemble in epoch ${epoch} cannot reach`,
+        `BAD_ARGUMENTS: the state is of epoch ${last}, which the ensemble cannot reach: nothing was restored`,
       );
     }
     if (mayReplace) return null;

@@ -1,6 +1,7 @@
 import type { ZabConfig } from '../zab/context.ts';
 import type { EnsembleConfig } from '../zab/ensemble-config.ts';
 import type { ResolvedOptions } from './options.ts';
+import { clockEpoch } from './restored-state.ts';
 
 /** The options that the protocol uses. */
 export function zabConfigOf(options: ResolvedOptions, ensemble: EnsembleConfig, sliceBytes: number): ZabConfig {
@@ -18,6 +19,7 @@ export function zabConfigOf(options: ResolvedOptions, ensemble: EnsembleConfig, 
     earlyCommit: options.earlyCommit,
     finalizeWait: options.finalizeWait,
     sliceBytes,
+    clockEpoch: () => clockEpoch(options.clock.wall()),
     ensemble,
   };
 }

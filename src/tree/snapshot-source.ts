@@ -64,7 +64,7 @@ export class TreeSnapshot implements SnapshotSource {
   }
 }
 
-function recordOf(table: ZnodeTable, slot: number): ZnodeRecord {
+export function recordOf(table: ZnodeTable, slot: number): ZnodeRecord {
   const words = table.words(slot);
   const czxid = longAt(words, CZXID);
   return {

@@ -1,7 +1,9 @@
+import type Long from 'long';
 import { EventType, type EventTypeCode } from '../model/codes.ts';
-import { inner, outer } from './paths.ts';
-import { CZXID, MZXID, PZXID } from './row.ts';
-import type { ZnodeTable } from './znode-table.ts';
+import { zxidEquals } from '../model/zxid.ts';
+import { CONFIG_PATH, inner, outer } from './paths.ts';
+import { CZXID, longAt, MZXID, PZXID } from './row.ts';
+import { CHILDREN, type ZnodeTable } from './znode-table.ts';
 
 /**
  * The events for a watch on the znode at `path` alone when a snapshot of the leader replaces the whole
@@ -13,23 +15,34 @@ export function diffZnode(before: ZnodeTable, after: ZnodeTable, path: string, e
   const isKept = isSame(before, old, after, now);
   if (old !== 0 && !isKept) emit(EventType.nodeDeleted, outer(path));
   if (now === 0) return;
-  const words = after.words(now);
   if (!isKept) {
+    const words = after.words(now);
     emit(EventType.nodeCreated, outer(path));
     if (!areEqual(words, PZXID, words, CZXID)) emit(EventType.nodeChildrenChanged, outer(path));
     return;
   }
   if (!hasSameData(before, old, after, now)) emit(EventType.nodeDataChanged, outer(path));
-  if (!areEqual(words, PZXID, before.words(old), PZXID)) emit(EventType.nodeChildrenChanged, outer(path));
+  if (!hasSameChildren(before, old, after, now)) emit(EventType.nodeChildrenChanged, outer(path));
 }
 
 /** Whether two slots have the znode of one creation; slot 0 has none. */
 export const isSame = (before: ZnodeTable, old: number, after: ZnodeTable, now: number): boolean =>
   old !== 0 && now !== 0 && areEqual(before.words(old), CZXID, after.words(now), CZXID);
 
-/** Whether the same znode has had no new data. */
+/** Whether the same znode has had no new data. After a restore, equal zxids may be of different histories. */
 export const hasSameData = (before: ZnodeTable, old: number, after: ZnodeTable, now: number): boolean =>
-  areEqual(before.words(old), MZXID, after.words(now), MZXID);
+  areEqual(before.words(old), MZXID, after.words(now), MZXID) && before.data(old) === after.data(now);
+
+function hasSameChildren(before: ZnodeTable, old: number, after: ZnodeTable, now: number): boolean {
+  if (!areEqual(before.words(old), PZXID, after.words(now), PZXID) || before.get(old, CHILDREN) !== after.get(now, CHILDREN)) return false;
+  // A znode may have millions of children, and within one history the zxid is enough.
+  if (zxidEquals(restorePoint(before), restorePoint(after))) return true;
+  const path = before.path(old);
+  return before.childNames(old).every((name) => after.find(`${path}/${name}`) !== 0);
+}
+
+/** The zxid of the last restore, or 0. It is kept as the pzxid of /zookeeper/config, which has no children. */
+export const restorePoint = (table: ZnodeTable): Long => longAt(table.words(table.find(CONFIG_PATH)), PZXID);
 
 /** Whether two rows have the same zxid, each at a word of its own. */
 const areEqual = (a: Int32Array, i: number, b: Int32Array, j: number): boolean => a[i] === b[j] && a[i + 1] === b[j + 1];

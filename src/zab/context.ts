@@ -59,6 +59,8 @@ export interface ZabConfig {
   readonly finalizeWait: number;
   /** About how many bytes of a synchronisation are sent or applied in one turn of the event loop. */
   readonly sliceBytes: number;
+  /** The epoch that a restore would begin now. A member may have accepted it in a restore that failed. */
+  readonly clockEpoch?: () => number;
   readonly ensemble: EnsembleConfig;
 }
 

@@ -359,7 +359,8 @@ export class Leader {
     }
     if (compareZxid(m.configVersion, config.ensemble.version) > 0) return this.#drop(handle, 'it knows a newer configuration');
     const acceptedEpoch = epochOf(m.zxid);
-    const reachable = Math.min(Math.max(this.#ctx.history.promisedEpoch, this.#epoch) + EPOCH_LEAP, LAST_EPOCH - 1);
+    const plausible = Math.max(this.#ctx.history.promisedEpoch, this.#epoch, config.clockEpoch?.() ?? 0);
+    const reachable = Math.min(plausible + EPOCH_LEAP, LAST_EPOCH - 1);
     if (acceptedEpoch > reachable) return this.#drop(handle, `nobody accepts epoch ${acceptedEpoch} here`);
     for (const other of this.#handles.values()) {
       if (other !== handle && other.serverId === m.serverId) this.#drop(other, `server ${m.serverId} has connected again`);

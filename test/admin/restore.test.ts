@@ -184,6 +184,43 @@ it('gives a new ensemble an old state, takes the snapshot command’s answer, an
   expect(textAt(one.nodes[0], '/new')).toBe('');
 });
 
+const snapshotOf = (one: Place): Promise<Response> => fetch(`http://127.0.0.1:${one.adminPorts[0]}/commands/snapshot`, { headers: SUPER });
+
+it('fires watches although the other ensemble had the same zxids, and passes all that it has issued since', async () => {
+  const [lost, fresh] = [await ensemble(1, {}), await ensemble(1, { restore: true })];
+  for (const [name, { nodes }] of Object.entries({ lost, fresh })) {
+    const session = await nodes[0].openSession();
+    await session.create('/app', name);
+    await session.create(`/app/${name}`);
+  }
+  const snapshot = new Uint8Array(await (await snapshotOf(lost)).arrayBuffer());
+  for (let election = 0; election < 3; election++) {
+    await lost.nodes[0].stop();
+    await lost.start(1);
+  }
+  const [near, below]: string[][] = [[], []];
+  fresh.nodes[0].watch('/app', ({ type }) => void near.push(type));
+  fresh.nodes[0].watch('/app', ({ type, path }) => void below.push(`${type} ${path}`), { recursive: true });
+  expect(await restoreAt(fresh, 1, snapshot)).toMatchObject({ status: 200 });
+  expect(near).toEqual(['dataChanged', 'childrenChanged']);
+  expect(below).toEqual(['deleted /app/fresh', 'dataChanged /app', 'created /app/lost']);
+  expect(fresh.nodes[0].epoch).toBeGreaterThan(lost.nodes[0].epoch);
+});
+
+it('gets one exact state from the snapshot command, whatever changes during the download', async () => {
+  const one = await ensemble(1, { restore: true });
+  const session = await one.nodes[0].openSession();
+  const acl = [{ perms: 19, scheme: 'world', id: 'anyone' }];
+  await session.create('/app', 'before', { acl });
+  // More than sockets buffer. Newer znodes come first in a snapshot.
+  for (let i = 0; i < 40; i++) await session.create(`/large${i}`, new Uint8Array(1_000_000));
+  const answer = await snapshotOf(one);
+  await session.setData('/app', 'after');
+  await session.setAcl('/app', [{ ...acl[0], perms: 3 }]);
+  expect(await restoreAt(one, 1, new Uint8Array(await answer.arrayBuffer()))).toMatchObject({ status: 200 });
+  expect([textAt(one.nodes[0], '/app'), one.nodes[0].tree.getAcl('/app')?.acl]).toEqual(['before', acl]);
+});
+
 it('is off unless it is switched on', async () => {
   const one = await ensemble(1, {});
   const { status, body } = await restoreAt(one, 1, saved);
@@ -247,6 +284,15 @@ describe('a snapshot file that comes in pieces', () => {
     const { tree, highest, isExact } = await readSnapshot(pieces(saved, 7), true, saved.length);
     expect([tree.getChildren('/')?.includes('kept'), isExact, epochOf(highest)]).toEqual([true, true, 1]);
     await expect(readSnapshot(pieces(saved, 7), true, saved.length - 1)).rejects.toThrow(TooLarge);
+  });
+
+  it('is refused if it lacks an ACL', async () => {
+    const tree = new ZnodeTree();
+    for (let n = 1; n < 100; n++) write(tree, `/z${n}`, makeZxid(1, n), 1);
+    const header = { clientId: ZXID_NONE, cxid: 0, zxid: makeZxid(1, 100), time: 0, type: 7 };
+    const body: TxnBody = { type: 7, path: '/z1', acl: [{ perms: 3, scheme: 'world', id: 'anyone' }], version: 1 };
+    const file = fileOf(tree, () => tree.apply({ header, body, digest: null }, false));
+    await expect(readSnapshot(pieces(file, 1000), false, 1e6)).rejects.toThrow('it lacks the ACL of /z1');
   });
 
   it('is known to mix two states if its tree changed meanwhile', async () => {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { freePorts, loopbackServers } from '../../examples/support/ports.ts';
-import { backup, compareZxid, connect, formatZxid, type Long, openAt, type PastTree, type Session } from '../../src/index.ts';
+import { backup, compareZxid, connect, formatZxid, type Long, openAt, type PastTree, parseZxidHex, type Session } from '../../src/index.ts';
 import { adler32 } from '../../src/wire/adler32.ts';
 import { decodedLogs, unpack, writeFiles } from '../storage/datadirs.ts';
 import { run } from './in-process.ts';
@@ -113,7 +113,7 @@ describe('an ensemble under load', () => {
     await next.start();
     const session = await connect(next.address);
     const expected = new Map<string, string>();
-    const upTo = (await openAt(next.dataDirs[0], { zxid: kept.zxid })).lastZxid;
+    const upTo = parseZxidHex(kept.zxid.slice(2))!;
     for (const { path, value, zxid } of acknowledged) if (compareZxid(zxid, upTo) <= 0) expected.set(path, value);
     expect(expected.size).toBeGreaterThan(1000);
     const found = new Map<string, string>();
@@ -134,10 +134,11 @@ describe('an ensemble under load', () => {
   });
 });
 
+/** All but what the end of sessions changes. */
 const contentOf = (tree: PastTree): string[] =>
   [...tree.walk('/')]
-    .filter(([path]) => path !== '/zookeeper/config')
-    .map(([path, znode]) => `${path} ${znode.text()} ${JSON.stringify(znode.stat)}`)
+    .filter(([path, { stat }]) => !/^\/zookeeper\/(?:config|.*_stats)$/.test(path) && stat.ephemeralOwner.isZero())
+    .map(([path, znode]) => `${path} ${znode.text()} ${JSON.stringify({ ...znode.stat, cversion: 0, numChildren: 0, pzxid: 0 })}`)
     .sort();
 
 describe('files of ZooKeeper', () => {

@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, lstatSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Long from 'long';
@@ -71,10 +71,30 @@ test('the client port is left to the line of this server, if that has one', asyn
   }
 });
 
-test('a file that names no other one is left as it is', async () => {
+test('server lines give way to a dynamic file, and what they implied stays', async () => {
+  const file = join(folder, 'zoo.cfg');
+  writeFileSync(join(folder, 'myid'), '1');
+  writeFileSync(file, `server.1=a:1:2;2181;2281\n# kept\nserver.2=b:1:2\ngroup.1=1:2\nweight.1=1\ndataDir=${folder}\n`);
+  expect(await keepMembers(file, version('100000005'), [member(1)], 1)).toBe(`${file}.dynamic.100000005`);
+  const implied = 'reconfigEnabled=false\nstandaloneEnabled=false\nsecureClientPort=2281\nsecureClientPortAddress=0.0.0.0';
+  expect(readFileSync(file, 'utf8')).toBe(`${implied}\ndynamicConfigFile=${file}.dynamic.100000005\n# kept\ndataDir=${folder}\n`);
+  expect(readFileSync(`${file}.dynamic.100000005`, 'utf8')).toBe('server.1=[::1]:11:21:participant\n');
+});
+
+test.each([0o600, 0o664])('the file keeps its mode %d, and a link to it stays a link', async (mode) => {
+  const [file, link] = [join(folder, 'real.cfg'), join(folder, 'zoo.cfg')];
+  writeFileSync(file, `dynamicConfigFile=${folder}/members\n`);
+  chmodSync(file, mode);
+  symlinkSync(file, link);
+  const dynamic = await keepMembers(link, version('5'), [member(1)]);
+  expect([link, dynamic!].map((path) => statSync(path).mode & 0o777)).toEqual([mode, mode]);
+  expect([lstatSync(link).isSymbolicLink(), readFileSync(file, 'utf8')]).toEqual([true, `dynamicConfigFile=${dynamic}\n`]);
+});
+
+test('server lines stay while no reconfiguration has happened', async () => {
   const file = join(folder, 'zoo.cfg');
   writeFileSync(file, 'dataDir=/d\nserver.1=a:1:2\n');
-  expect(await keepMembers(file, version('5'), [member(1)])).toBeUndefined();
+  expect(await keepMembers(file, version('100000000'), [member(1)])).toBeUndefined();
   expect(readFileSync(file, 'utf8')).toBe('dataDir=/d\nserver.1=a:1:2\n');
 });
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test, vi } from 'vitest';
 import { freePorts, loopbackServers } from '../../examples/support/ports.ts';
-import { backup, compareZxid, connect, openAt, restore, type Stat } from '../../src/index.ts';
+import { backup, compareZxid, connect, epochOf, restore, type Stat } from '../../src/index.ts';
 import { apacheServer, requirePackages } from './apache.ts';
 
 /* A backup of a running server of ZooKeeper, with which an ensemble of ZooKeeper's servers begins. */
@@ -44,10 +44,9 @@ test('ZooKeeper is backed up under load, and goes on from it as an ensemble', as
     const kept = acknowledged.filter(({ stat }) => compareZxid(stat.czxid, made[0].zxid) <= 0).map(({ path }) => path.slice(1));
     expect(kept.length).toBeGreaterThan(100);
     expect(children).toEqual(expect.arrayContaining(kept));
-    await session.create('/after', '');
+    const { stat } = await session.create('/after', '');
     await session.close();
-    const state = await openAt(next[0].dataDir, { zxid: made[0].zxid });
-    expect(state.lastZxid).toEqual(made[0].zxid);
+    expect(epochOf(stat.czxid)).toBeGreaterThan(0x10000);
   } finally {
     await Promise.all(next.map((server) => server.stop()));
   }

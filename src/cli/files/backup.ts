@@ -19,8 +19,9 @@ ${EXITS}`;
 
 const RESTORE_USAGE = `Usage: zab-ensemble restore [options] <backup> <dataDir | zoo.cfg>
 
-Puts a backup into the empty data directory of a new server, and checks what was written. A folder
-stands for the newest backup in it. Do this for every server of the new ensemble before one starts.
+Puts a backup into the empty data directory of a new server, and checks what was written. The backup
+is a file of any name, a folder whose newest backup is taken, or a copy of a data directory.
+Do this for every server of the new ensemble before one starts.
 
   --json  prints JSON
 

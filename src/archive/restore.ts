@@ -1,0 +1,118 @@
+import type Long from 'long';
+import { counterOf, formatZxid, makeZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
+import { EPOCH_TIME, epochAfterBackup, LAST_RESTORED_EPOCH, markRestored } from '../replica/restored-state.ts';
+import { badArgument } from '../session/arguments.ts';
+import { Disk, DiskError } from '../storage/disk.ts';
+import { folderOf, listSnapshots, type SnapshotFile, snapshotAt, WATERMARK_FILE } from '../storage/layout.ts';
+import { foldersOf, openHomes } from '../storage/placement.ts';
+import { type Steps, step } from '../storage/steps.ts';
+import { encodeSlot, NO_MARKS, SLOT_BYTES } from '../storage/watermark.ts';
+import type { ZnodeTree } from '../tree/tree.ts';
+import { JuteWriter } from '../wire/jute.ts';
+import { type Backup, isOfServer, loadBackup, readSteady, store, summaryOf } from './backup.ts';
+import { type ArchiveOptions, findFiles } from './data-files.ts';
+import { finished } from './reading.ts';
+
+/**
+ * Puts a backup into the empty data directory of a new server. What is written depends on the backup
+ * alone, so the directories of all servers agree, whenever each is restored.
+ */
+export function restore(source: string, dataDir: string, options: ArchiveOptions): Promise<Backup> {
+  return finished(options.clock, put(source, dataDir, options), options.signal);
+}
+
+/** What may be in the data directory of a server that has never run. */
+const NO_DATA = /^(?:myid|initialize|lost\+found|version-2|zab-ensemble\.lock.*|.*\.cfg(?:\..*)?)$/;
+/** The same for its `version-2`, with what an interrupted restore leaves. */
+const NO_HISTORY = /^(?:lost\+found|tmp\.[\da-f]+)$/;
+
+function* put(source: string, dataDir: string, options: ArchiveOptions): Steps<Backup> {
+  const { dataLogDir = dataDir, clock } = options;
+  const disk = new Disk(options.fs, true, options.gunzip);
+  const reading = yield* findSource(disk, source, { ...options, dataLogDir: undefined });
+  for (const folder of new Set([dataDir, dataLogDir])) yield* refuseFull(disk, folder, NO_DATA);
+  const unlocks: Steps<void>[] = [];
+  try {
+    const homes = yield* openHomes(disk, { dataDir, dataLogDir }, function* (folder) {
+      unlocks.push(yield* disk.lock(`${folder}/zab-ensemble.lock`, { waiting() {}, lost() {} }));
+    });
+    const { snapshots, logs } = foldersOf(homes);
+    for (const folder of new Set([snapshots, logs])) yield* refuseFull(disk, folder, NO_HISTORY);
+    // The new ensemble must not take the same epoch from the clock as one that has just ended.
+    yield* step((done) => clock.setTimer(EPOCH_TIME - (clock.wall() % EPOCH_TIME), () => done(null)));
+    let restored!: Backup;
+    function* restoring(): Steps<ZnodeTree> {
+      const tree = yield* reading;
+      restored = summaryOf(source, tree);
+      markRestored(tree, zxidAfter(tree.lastZxid));
+      return tree;
+    }
+    const { file, zxid } = yield* store(disk, snapshots, restoring());
+    yield* writeWatermark(disk, snapshots, zxid);
+    return { ...restored, file };
+  } finally {
+    for (const unlock of unlocks) yield* unlock;
+  }
+}
+
+/** The counter stays, so that different backups never give the same zxid. */
+function zxidAfter(zxid: Long): Long {
+  const epoch = epochAfterBackup(zxid);
+  if (epoch > LAST_RESTORED_EPOCH) throw badArgument(`too few epochs are left after ${formatZxid(zxid)}: nothing was restored`);
+  return makeZxid(epoch, counterOf(zxid));
+}
+
+/** Records that the snapshot is the whole history, although it has no log. */
+function* writeWatermark(disk: Disk, folder: string, zxid: Long): Steps<void> {
+  const slot = new JuteWriter(SLOT_BYTES);
+  encodeSlot(slot, 0, { ...NO_MARKS, ends: [zxid] });
+  const bytes = new Uint8Array(2 * SLOT_BYTES);
+  for (const at of [0, SLOT_BYTES]) bytes.set(slot.view(), at);
+  yield* disk.replace(folder, WATERMARK_FILE, bytes);
+}
+
+/** Finds out what `source` is. Returns the steps that read its state. */
+function* findSource(disk: Disk, source: string, options: ArchiveOptions): Steps<Steps<ZnodeTree>> {
+  if ((yield* disk.size(source)) < 0) throw badArgument(`${source} does not exist`);
+  const names = yield* namesIfFolder(disk, source);
+  if (names === undefined) return readFile(disk, source, options);
+  if (isOfServer(source, names)) return readSteady(() => findFiles(source, options, source), options);
+  if (names.includes('version-2')) return readSteady(() => findFiles(source, options), options);
+  const [newest] = yield* listSnapshots(disk, source);
+  if (newest === undefined) throw badArgument(`${source} holds no backup named snapshot.<zxid>: name the file itself`);
+  return loadBackup(disk, newest);
+}
+
+function* namesIfFolder(disk: Disk, path: string): Steps<readonly string[] | undefined> {
+  try {
+    return yield* disk.readdir(path);
+  } catch (error) {
+    if (error instanceof DiskError && error.code === 'ENOTDIR') return undefined;
+    throw error;
+  }
+}
+
+function* readFile(disk: Disk, path: string, options: ArchiveOptions): Steps<ZnodeTree> {
+  const named = snapshotAt(path);
+  const folder = path.includes('/') ? folderOf(path) || '/' : '.';
+  if (named === undefined || !isOfServer(folder, yield* disk.readdir(folder))) {
+    return yield* loadBackup(disk, { path, zxid: ZXID_NONE, compression: yield* compressionOf(disk, path) });
+  }
+  const tree = yield* readSteady(() => findFiles(folder, options, folder), options);
+  if (zxidEquals(tree.lastZxid, named.zxid)) return tree;
+  throw badArgument(`${path} is no backup: the files beside it go on to ${formatZxid(tree.lastZxid)}. Restore ${folder} to include them`);
+}
+
+function* compressionOf(disk: Disk, path: string): Steps<SnapshotFile['compression']> {
+  const [first, second] = (yield* disk.readStart(path, 2)) ?? [];
+  if (first === 0x1f && second === 0x8b) return 'gzip';
+  return first === 0x82 && second === 0x53 ? 'snappy' : 'none';
+}
+
+function* refuseFull(disk: Disk, folder: string, allowed: RegExp): Steps<void> {
+  if ((yield* disk.size(folder)) < 0) return;
+  const found = (yield* disk.readdir(folder)).filter((name) => !allowed.test(name)).sort();
+  if (found.length === 0) return;
+  const more = found.length > 3 ? ` and ${found.length - 3} more` : '';
+  throw badArgument(`${folder} is not empty: it holds ${found.slice(0, 3).join(', ')}${more}`);
+}

@@ -1,0 +1,71 @@
+import { existsSync, readdirSync } from 'node:fs';
+import { checkLogless } from '../archive/completeness.ts';
+import { findFiles, locateLog, marksReplacement } from '../archive/data-files.ts';
+import { finished, READ_ATTEMPTS } from '../archive/reading.ts';
+import { DryRunFileSystem } from '../config/node-dry-run.ts';
+import { type EnsembleNodeOptions, fileStorage, systemClock } from '../index.ts';
+import type { Logger } from '../seams/logger.ts';
+import type { Recovered, Storage } from '../seams/storage.ts';
+import { Disk } from '../storage/disk.ts';
+
+/* Looks at the data of a server as its next start would, without writing. */
+
+/** The storage of a server, whose changes never reach the disk. */
+export async function dryRunStorage({ dataDir = '', dataLogDir = dataDir }: EnsembleNodeOptions): Promise<Storage> {
+  const fs = new DryRunFileSystem();
+  // A start would copy the log to a new dataLogDir, and this one would copy it to memory.
+  const present = await finished(systemClock(), locateLog(new Disk(fs, false), dataDir, dataLogDir), undefined);
+  return fileStorage({ dataDir, dataLogDir: present, fsync: false, fs });
+}
+
+/** Whether a server has locked the directory: it is running, or was killed. */
+export const hasLockFile = (dataDir: string): boolean =>
+  existsSync(dataDir) && readdirSync(dataDir).some((name) => name.startsWith('zab-ensemble.lock'));
+
+/** Rejects if a start would refuse the data, or might begin without a part of it. */
+export async function checkData(options: EnsembleNodeOptions, logger: Logger): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await checkOnce(options, attempt === 1 ? logger : () => {});
+    } catch (error) {
+      if (attempt === READ_ATTEMPTS || !hasLockFile(options.dataDir ?? '')) throw error;
+    }
+  }
+}
+
+async function checkOnce(options: EnsembleNodeOptions, logger: Logger): Promise<void> {
+  const { dataDir = '', dataLogDir, standalone } = options;
+  const { lastZxid, currentEpoch, logFiles } = await recover(await dryRunStorage(options), options.id, logger);
+  const folder = `${dataDir}/version-2`;
+  if (!existsSync(folder)) return;
+  const marker = readdirSync(folder).find(marksReplacement);
+  if (marker !== undefined) return logger('warn', `${folder}/${marker}: the history is being replaced, and a start goes on with that`);
+  // A member that has never been part of a quorum has no log.
+  if (logFiles !== 0 || (!standalone && currentEpoch === 0)) return;
+  const parts = { fs: new DryRunFileSystem(), clock: systemClock() };
+  const files = await finished(parts.clock, findFiles(dataDir, { dataLogDir, ...parts }), undefined);
+  if (files.snapshots.length > 0) checkLogless(files, lastZxid);
+  else if (currentEpoch > 0) throw new Error(`${dataDir} is of epoch ${currentEpoch} but has no log and no snapshot`);
+}
+
+/** Passes on the warnings of a dry run, as what a start would report. */
+export const dryRunLogger =
+  (logger: Logger): Logger =>
+  (level, message, fields) => {
+    if (level === 'warn' || level === 'error') logger(level, `a start would report: ${message}`, fields);
+  };
+
+async function recover(storage: Storage, serverId: number, logger: Logger): Promise<Recovered> {
+  try {
+    return await new Promise((resolve, reject) => {
+      storage.open({ serverId, clock: systemClock(), logger: dryRunLogger(logger) }, (refusal) => {
+        if (refusal !== null) return reject(refusal);
+        storage.recover({ begin() {}, nodes() {}, end() {}, entry() {} }, (error, found) =>
+          error === null ? resolve(found!) : reject(error),
+        );
+      });
+    });
+  } finally {
+    await new Promise<void>((resolve) => storage.close(resolve));
+  }
+}
