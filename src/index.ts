@@ -38,7 +38,8 @@ export function createEnsembleNode(options: EnsembleNodeOptions): EnsembleNode;
  * with the same options, it starts the member that it is. While no member answers it waits, and
  * never begins an ensemble of its own. Every server needs `reconfigEnabled`.
  *
- * Rejects with BAD_OPTIONS, with ABORTED when the signal aborts, and with RECONFIG_DISABLED.
+ * Rejects with BAD_OPTIONS, with ABORTED when the signal aborts, with RECONFIG_DISABLED, and with a
+ * {@link DataError} if the data directory belongs to another ensemble.
  */
 export function createEnsembleNode(options: JoinOptions): Promise<EnsembleNode>;
 export function createEnsembleNode(options: JoinOptions | EnsembleNodeOptions): Promise<EnsembleNode> | EnsembleNode {
@@ -62,9 +63,9 @@ async function join(options: JoinOptions): Promise<EnsembleNode> {
   // Reports a wrong option before the search.
   if (thread !== false) threadStart(own);
   const create = (learnt: PortableNodeOptions): EnsembleNode => {
-    const { id, servers, configVersion, reconfigEnabled } = learnt;
+    const { id, servers, configVersion, reconfigEnabled, ensembleId } = learnt;
     if (thread === false) return createServedNode(learnt, servicesOf(options));
-    return threadedNode({ ...own, id, servers, configVersion, reconfigEnabled });
+    return threadedNode({ ...own, id, servers, configVersion, reconfigEnabled, ensembleId });
   };
   return joinEnsemble(withDefaults(options, false), dataDir === undefined ? null : keptMembers(dataDir), create);
 }
@@ -172,7 +173,7 @@ export { keepMembers } from './config/node-dynamic-file.ts';
 export { configFromZooCfg, type ZooCfgFile } from './config/node-zoo-cfg-file.ts';
 export { type EnsembleNodeOptions, type FileStorageOptions, fileStorage, type TcpTransportOptions, tcpTransport } from './defaults.ts';
 // Errors, values and their helpers.
-export { type ErrorCode, type Outcome, TlsError, type TlsFault, ZabError } from './model/errors.ts';
+export { DataError, type ErrorCode, type Outcome, TlsError, type TlsFault, ZabError } from './model/errors.ts';
 export type {
   Acl,
   Id,

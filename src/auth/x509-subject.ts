@@ -1,4 +1,4 @@
-import { asBytes, readUtf8 } from '../util/bytes.ts';
+import { asBytes, readUtf8, toHex } from '../util/bytes.ts';
 import { type DerValue, derAt, readDer } from '../util/der.ts';
 
 /** Types of a name's parts that have a word, by number. All others are written as their number. */
@@ -35,15 +35,13 @@ function textOf({ content }: DerValue): string {
   const [type, value] = [derAt(content, 0), derAt(content, 1)];
   const number = numberOf(type.content);
   const keyword = KEYWORDS.get(number);
-  if (keyword === undefined || !TEXT_TAGS.has(value.tag)) return `${keyword ?? number}=#${hex(value.bytes)}`;
+  if (keyword === undefined || !TEXT_TAGS.has(value.tag)) return `${keyword ?? number}=#${toHex(value.bytes)}`;
   return `${keyword}=${escaped(readUtf8(value.content, 0, value.content.length))}`;
 }
 
 /** A backslash goes before special characters, and before spaces at the beginning and the end. */
 const escaped = (text: string): string =>
   text.replaceAll(/[,=+<>#;"\\]|^[ \r]+|(?<![ \r])[ \r]+$/g, (special) => special.replaceAll(/./gs, '\\$&')).replaceAll('\0', '\\00');
-
-const hex = (bytes: Uint8Array): string => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 
 /** An object identifier such as `2.5.4.3`. Its parts may have any length. */
 function numberOf(bytes: Uint8Array): string {

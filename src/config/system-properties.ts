@@ -76,6 +76,7 @@ export const SYSTEM_PROPERTIES: ReadonlyMap<string, Setting> = new Map<string, S
   ['enforceQuota', flag(sets('enforceQuota'))],
   ['digest.enabled', flag(sets('digest'))],
   ['extendedTypesEnabled', flag(sets('extendedTypes'))],
+  ['db.autocreate', flag(sets('autocreate'))],
   ['datadir.autocreate', flag((on, draft) => void (draft.autocreate = on))],
   // ZooKeeper takes these only from the command line of its JVM. Here the file is the place for
   // them.
@@ -89,12 +90,12 @@ export const SYSTEM_PROPERTIES: ReadonlyMap<string, Setting> = new Map<string, S
       superDigest(value, draft, warn);
     },
   ],
-  // ZooKeeper has no earlyCommit, and ignores the key.
+  // ZooKeeper has neither of these two, and ignores the keys.
+  ['selfRepair', flag(sets('selfRepair'))],
   ['earlyCommit', flag(sets('earlyCommit'))],
   // Accepted without a warning, because it makes no visible difference.
   ['preAllocSize', () => {}],
   // Errors: the file relies on a feature that does not exist here.
-  ['db.autocreate', flag(refusedIf(false, 'joining without a vote until the data has arrived is not supported'))],
   ['emulate353TTLNodes', flag(refusedIf(true, 'the TTL znodes of ZooKeeper 3.5.3 are not supported'))],
   ['client.portUnification', flag(sets('clientPortUnification'))],
   ['client.certReload', flag((on, { tls }) => void (tls.client.reload = on))],

@@ -37,6 +37,11 @@ export class ServerMetrics {
   readonly revalidations = this.#add('revalidate_count', new Counter());
   readonly expiredSessions = this.#add('stale_sessions_expired', new Counter());
 
+  // ---- data integrity, which ZooKeeper has no names for ----
+  readonly foreignRefusals = this.#add('foreign_refusals_count', new Counter());
+  readonly divergences = this.#add('divergences_count', new Counter());
+  readonly repairs = this.#add('repairs_count', new Counter());
+
   // ---- a learner, by the leader's wall clock ----
   readonly receivedProposals = this.#add('learner_proposal_received_count', new Counter());
   readonly receivedCommits = this.#add('learner_commit_received_count', new Counter());

@@ -94,6 +94,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   #leaderId: number | undefined;
   #epoch = 0;
   #members: Members;
+  #ensembleId: string | undefined;
   #isLeaving = false;
   /** Set when the node has been stopped, or has stopped because of `cause`. */
   #ended: { readonly cause: Error | null } | null = null;
@@ -169,6 +170,10 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
 
   get serving(): boolean {
     return this.#serving;
+  }
+
+  get ensembleId(): string | undefined {
+    return this.#ensembleId;
   }
 
   get members(): Members {
@@ -428,6 +433,10 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       located: () => {
         if (this.#ended === null) this.#port.open((error) => this.#fail(error));
       },
+      identified: (ensembleId) => {
+        this.#ensembleId = ensembleId;
+      },
+      dataError: (error) => this.emit('dataError', error),
       fatal: (error) => this.#fail(error),
     };
   }

@@ -1,4 +1,5 @@
 import type Long from 'long';
+import type { DataError } from '../model/errors.ts';
 import type { Request, Txn, TxnHeader } from '../model/records.ts';
 import type { ServerAddress } from '../seams/transport.ts';
 import type { Access } from '../session/access.ts';
@@ -66,6 +67,10 @@ export interface ReplicaHooks {
   located(): void;
   /** The sessions of this process that must be kept alive, read at each heartbeat. */
   liveSessions(): readonly SessionTouch[];
+  /** The identity of the ensemble is known. */
+  identified(ensembleId: string): void;
+  /** Corrupt, diverged or foreign data was detected. */
+  dataError(error: DataError): void;
   /** The replica stopped because of this error. */
   fatal(error: Error): void;
 }

@@ -15,6 +15,7 @@ import { silent } from '../session/listeners.ts';
 import { badOption, flag, MAX_INT, wholeOption } from '../session/options.ts';
 import { isProcedureName } from '../session/procedures.ts';
 import { MAX_SERVER_ID, type SessionIdShare } from '../session/session-id.ts';
+import { isEnsembleId } from '../zab/identity.ts';
 import { MAX_PARTICIPANTS } from '../zab/quorum.ts';
 import { type ResolvedAuth, resolveAuth } from './auth-options.ts';
 
@@ -75,6 +76,9 @@ export interface ResolvedOptions {
   readonly fsyncWarningThreshold: number;
   readonly snapshotConcurrency: number;
   readonly earlyCommit: boolean;
+  readonly selfRepair: boolean;
+  readonly autocreate: boolean;
+  readonly ensembleId: string | undefined;
   readonly skipAcl: boolean;
   readonly auth: ResolvedAuth;
   /** Null: there is no audit log. */
@@ -150,6 +154,7 @@ export function resolveOptions(options: PortableNodeOptions): ResolvedOptions {
     ...resolveTimes(options),
     ...resolveLimits(options),
     ...resolveRules(options),
+    ...resolveIntegrity(options),
     auth: resolveAuth(options, options.logger ?? silent),
     audit: resolveAudit(options),
     procedures: resolveProcedures(options.procedures ?? {}),
@@ -266,6 +271,16 @@ function resolveRules(options: PortableNodeOptions) {
     enforceQuota: flag('enforceQuota', options.enforceQuota ?? false),
     digest: flag('digest', options.digest ?? false),
   } as const;
+}
+
+function resolveIntegrity(options: PortableNodeOptions): Pick<ResolvedOptions, 'selfRepair' | 'autocreate' | 'ensembleId'> {
+  const { ensembleId, storage } = options;
+  const selfRepair = flag('selfRepair', options.selfRepair ?? false);
+  if (selfRepair && storage?.quarantine === undefined)
+    throw badOption('selfRepair', 'must be false with a storage that has no quarantine', true);
+  if (ensembleId !== undefined && !isEnsembleId(ensembleId))
+    throw badOption('ensembleId', 'must be 16 lower-case hexadecimal digits', ensembleId);
+  return { selfRepair, autocreate: flag('autocreate', options.autocreate ?? true), ensembleId };
 }
 
 function resolveStandalone(value: unknown, servers: readonly ServerSpec[]): boolean {

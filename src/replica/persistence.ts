@@ -37,6 +37,8 @@ export class Persistence {
           if (error === null) history.currentEpoch = op.epoch;
           done(error);
         });
+      case 'identity':
+        return storage.keepIdentity!(op.text, done);
       case 'installSnapshot':
         state.adoptSnapshot();
         return storage.installSnapshot(state.openSnapshot(), done);

@@ -1,8 +1,8 @@
 import type Long from 'long';
-import { ZabError } from '../model/errors.ts';
+import { DataError, ZabError } from '../model/errors.ts';
 import type { Request, TxnHeader } from '../model/records.ts';
-import { formatZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import type { LogLevel } from '../seams/logger.ts';
+import type { Done } from '../seams/storage.ts';
 import type { QuorumLink, QuorumLinkHandler, TransportHandler } from '../seams/transport.ts';
 import type { Role } from '../session/api.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
@@ -15,6 +15,7 @@ import { type Action, Outbox } from '../zab/outbox.ts';
 import { Peer } from '../zab/peer.ts';
 import { DurableSends } from './durable-sends.ts';
 import type { ReplicaControl, ReplicaHooks, ReplicaReport } from './hooks.ts';
+import { Integrity } from './integrity.ts';
 import { LinkPacer, type Slicing, usualSlicing } from './link-pacer.ts';
 import { type LinkOwner, LinkPort } from './link-port.ts';
 import { LoneWrites } from './lone-writes.ts';
@@ -25,12 +26,12 @@ import { Persistence } from './persistence.ts';
 import { ProtocolTime } from './protocol-time.ts';
 import { ReplicaState } from './replica-state.ts';
 import { Restore, type RestoreDone, type SavedState } from './restore.ts';
-import { clockEpoch, endsInRestore, epochAfterBackup } from './restored-state.ts';
+import { clockEpoch, epochAfterBackup } from './restored-state.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 import { SnapshotStreams, type StreamHost } from './snapshot-streams.ts';
+import { recoverStore } from './store-recovery.ts';
 import { TransportKeeper } from './transport-keeper.ts';
-import { TreeRecovery } from './tree-recovery.ts';
-import { zabConfigOf } from './zab-config.ts';
+import { identityOf, zabConfigOf } from './zab-config.ts';
 
 /**
  * The driver of the protocol. It passes inputs (messages, durable writes, time, requests) to the
@@ -55,6 +56,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   readonly #links = new Set<QuorumLink>();
   readonly #ensemble: EnsembleConfig;
   readonly #transport: TransportKeeper;
+  readonly #integrity: Integrity;
+  #isRepairing = false;
   #restore: Restore | null = null;
   readonly #loneWrites = new LoneWrites();
   #draining = false;
@@ -77,6 +80,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     this.#measures = new Measures(options);
     const ensemble = new EnsembleConfig(options.id, options.servers, options.configVersion, options.reconfigEnabled);
     this.#ensemble = ensemble;
+    this.#integrity = new Integrity(options, ensemble, (error) => hooks.dataError(error));
     this.#transport = new TransportKeeper(options, ensemble, this);
     this.#time = new ProtocolTime(options.clock, options.tickTime / 2, () => this.#tick());
     this.#state = new ReplicaState(options, ensemble, {
@@ -88,6 +92,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     this.#peer = new Peer(
       zabConfigOf(options, ensemble, slicing.bytes),
       this.#history,
+      identityOf(options, this.#out),
       this.#out,
       this.#state,
       options.election,
@@ -176,7 +181,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
 
   metrics(): Record<string, number> {
     const { nodeCount, sessions, digestMismatches } = this.tree;
-    return { ...this.#counts, outstanding: this.#history.tail.length, znodes: nodeCount, sessions: sessions.size, digestMismatches };
+    const counts = { ...this.#counts, ...this.#integrity.counts };
+    return { ...counts, outstanding: this.#history.tail.length, znodes: nodeCount, sessions: sessions.size, digestMismatches };
   }
 
   // ---- life ----
@@ -199,6 +205,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       this.#recover((failure) => {
         if (failure !== null) return failed(failure);
         if (this.#stopped) return;
+        const { committed } = this.#peer.identity;
+        if (committed !== undefined) this.#identified(committed);
         this.#transport.open((refusal) => {
           if (refusal !== null) return failed(refusal);
           done(null);
@@ -230,36 +238,36 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     this.#transport.close(() => this.#options.storage.close(released));
   }
 
-  #recover(done: (error: Error | null) => void): void {
-    const history = this.#history;
-    const times = this.#measures.start();
-    const sink = new TreeRecovery(this.#state, {
-      begin: (zxid) => {
-        times.begin();
-        history.reset(zxid);
-      },
-      entry: (entry) => {
-        times.entry();
-        history.recovered(entry);
-        this.#schedule.logged(1);
-      },
+  #recover(done: Done): void {
+    this.#load((error) => {
+      if (error instanceof DataError) this.#integrity.report(error);
+      if (this.#stopped || !this.#integrity.isRepairable(error)) return done(error);
+      this.#startOver(error, done);
     });
-    this.#options.storage.recover(sink, (error, found) => {
-      if (error !== null || found === undefined) return done(error ?? new Error('the storage returned no result'));
-      times.end();
-      history.acceptedEpoch = found.acceptedEpoch;
-      history.currentEpoch = found.currentEpoch;
-      this.#schedule.recovered(found.logFiles ?? 0);
-      this.#state.incoming = sink.tree;
-      if (endsInRestore(sink.tree)) history.heardEpoch = clockEpoch(this.#options.clock.wall());
-      this.#log('info', `recovered to ${formatZxid(found.lastZxid)}, epochs ${found.acceptedEpoch}/${found.currentEpoch}`);
-      if (sink.hasSnapshot || !zxidEquals(found.lastZxid, ZXID_NONE)) return done(null);
-      // ZooKeeper refuses a directory that has a log but no snapshot. So an empty store gets a
-      // snapshot of the empty tree first, as ZooKeeper's own servers write one.
-      if (found.currentEpoch === 0) return this.#options.storage.saveSnapshot(this.#state.openSnapshot(), done);
-      // The store has lost its log and snapshots. It must not take part: its epoch could win it an
-      // election, and the others would then drop their data too.
-      done(new Error(`the data directory is of epoch ${found.currentEpoch} but has no log and no snapshot: its data has been lost`));
+  }
+
+  #load(done: Done): void {
+    const { history, identity } = this.#peer;
+    recoverStore(this.#options, { history, identity, state: this.#state, schedule: this.#schedule, measures: this.#measures }, done);
+  }
+
+  /** Goes on without history. Such a server has no vote until a healthy quorum has synchronised it. */
+  #startOver(cause: DataError, done: Done): void {
+    this.#integrity.quarantine(cause, (error) => (error === null ? this.#load(done) : done(error)));
+  }
+
+  /** The history of a running replica has turned out to be unusable: repairs it, or stops. */
+  #abandon(cause: DataError): void {
+    this.#integrity.report(cause);
+    if (!this.#integrity.isRepairable(cause)) return this.#fail(cause);
+    this.#isRepairing = true;
+    this.#step((peer) => peer.stop());
+    this.#startOver(cause, (error) => {
+      if (error !== null) return this.#fail(error);
+      if (this.#stopped) return;
+      this.#isRepairing = false;
+      this.#durableSends.durable(this.#out.seq, false);
+      this.#move();
     });
   }
 
@@ -340,7 +348,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   }
 
   election(from: number, message: ElectionMessage): void {
-    this.#step((peer) => peer.electionMessage(from, message));
+    if (!this.#isRepairing) this.#step((peer) => peer.electionMessage(from, message));
   }
 
   electionLink(peer: number, up: boolean): void {
@@ -366,6 +374,9 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
    * leader may count them.
    */
   readonly #durable = (error: Error | null, seq: number): void => {
+    // The write belongs to the history that is being quarantined.
+    if (this.#isRepairing) return;
+    if (error instanceof DataError && !this.#stopped) return this.#abandon(error);
     if (error !== null) return this.#fail(error);
     if (!this.#enter()) return;
     try {
@@ -493,6 +504,14 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
         return this.#transport.current?.sendElection(action.peer, action.message);
       case 'reconnectElection':
         return this.#transport.current?.reconnectElection();
+      case 'backOffElection':
+        return this.#transport.current?.backOffElection?.(action.peer);
+      case 'identified':
+        return this.#identified(action.ensembleId);
+      case 'refused':
+        return this.#integrity.report(new DataError(action.code, action.text));
+      case 'diverged':
+        return this.#abandon(new DataError('DIVERGED', action.text));
       case 'dial':
         return this.#dial(action.peer);
       case 'closeLink':
@@ -522,6 +541,11 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     }
   }
 
+  #identified(ensembleId: string): void {
+    this.#log('info', `this server belongs to ensemble ${ensembleId}`);
+    this.#hooks.identified(ensembleId);
+  }
+
   /**
    * The next start goes by the members that the ensemble has agreed on. Those that only files name
    * are left to the files, so that they can be changed there.
@@ -532,8 +556,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   }
 
   /**
-   * This transport cannot change while it is open, so every link ends, and the next role begins
-   * among the new members.
+   * Ends every link and begins the next role on a reopened transport: after a repair, or because this
+   * transport cannot change its members while it is open.
    */
   #move(): void {
     this.#peer.stop();
@@ -597,6 +621,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     const old = this.#state.showIncoming();
     if (this.#peer.kind === 'leading') this.#state.startLeading();
     if (old !== null) this.#hooks.treeReplaced(old, this.#state.tree);
+    if (old !== null) this.#integrity.watchDigests(this.#state.tree, () => this.#step((peer) => peer.digestMismatch()));
     if (this.#restore !== null) this.#options.clock.defer(() => this.#goOnRestoring());
   }
 

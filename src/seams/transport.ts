@@ -130,6 +130,11 @@ export interface OpenTransport {
   /** Tries again at once to connect to every peer without an election link. */
   reconnectElection(): void;
   /**
+   * The election link to `peer` leads to a server of another ensemble. If it breaks, it should be made
+   * again only after a pause, because each new link displaces that of a real member with the same id.
+   */
+  backOffElection?(peer: number): void;
+  /**
    * Connects to the quorum port of `peer`; messages sent before it is connected wait. A failure to
    * connect comes as `closed`, also when no server of the ensemble has that id. Every call makes a
    * link of its own.

@@ -1,6 +1,6 @@
 import type { EventEmitter } from 'eventemitter3';
 import type Long from 'long';
-import type { ZabError } from '../model/errors.ts';
+import type { DataError, ZabError } from '../model/errors.ts';
 import type { Acl, Id, Stat } from '../model/records.ts';
 import type { LongInput } from '../model/zxid.ts';
 import type { Clock } from '../seams/clock.ts';
@@ -120,6 +120,21 @@ export interface PortableNodeOptions {
    * before the leader's tree shows it. @default false
    */
   readonly earlyCommit?: boolean;
+  /**
+   * If this server's files are corrupt or its history has diverged, quarantine them and resynchronise
+   * from a healthy quorum, instead of stopping with a {@link DataError}. @default false
+   */
+  readonly selfRepair?: boolean;
+  /**
+   * Whether an empty server may help to found a new ensemble. If false, it does so only with the file
+   * `initialize` in its `dataDir`, as with ZooKeeper's `db.autocreate`. @default true
+   */
+  readonly autocreate?: boolean;
+  /**
+   * The {@link EnsembleNode.ensembleId} of an existing ensemble. The server refuses any other, even
+   * with an empty disk. @default the one in its storage, or that of its first leader
+   */
+  readonly ensembleId?: string;
   /** `user:base64(sha1(user:password))` of the identity that passes every ACL (see `digestId`). */
   readonly superDigest?: string;
   /** @default false */
@@ -252,6 +267,11 @@ export interface NodeEvents {
    * server is not among them, it was removed and follows without a vote until it is stopped.
    */
   config: [version: Long, servers: readonly ServerSpec[]];
+  /**
+   * Corrupt files, a diverged history or a server of another ensemble was detected. `fatal` follows if
+   * the replica cannot go on. A lasting condition is reported once a minute.
+   */
+  dataError: [error: DataError];
   /** The replica has stopped because of this error and can't be started again. */
   fatal: [error: Error];
   /**
@@ -331,6 +351,11 @@ export interface EnsembleNode extends EventEmitter<NodeEvents>, AsyncDisposable 
   readonly tree: TreeReader;
   /** The members of the ensemble as this server knows them. The event `config` tells of others. */
   readonly members: Members;
+  /**
+   * The identity of the ensemble: 16 hexadecimal digits. Undefined until a quorum has stored it, which
+   * servers of Apache ZooKeeper do not.
+   */
+  readonly ensembleId: string | undefined;
   /** Resolves when the node has been stopped; rejects with the error that stopped it. */
   readonly closed: Promise<void>;
   /**

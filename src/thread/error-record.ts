@@ -1,4 +1,4 @@
-import { type ErrorCode, type Outcome, ZabError } from '../model/errors.ts';
+import { DataError, type ErrorCode, type Outcome, ZabError } from '../model/errors.ts';
 import { asError, InvariantError } from '../util/assert.ts';
 
 /** An error on its way between threads, which keep only the classes that the language has. */
@@ -31,6 +31,7 @@ export function errorOf(record: ErrorRecord): Error {
 function ofClass({ name, message, fields }: ErrorRecord, options: ErrorOptions | undefined): Error {
   const { code, outcome, path } = fields;
   if (name === 'ZabError') return new ZabError(code as ErrorCode, message, outcome as Outcome, path as string | undefined, options);
+  if (name === 'DataError') return new DataError(code as DataError['code'], message, options);
   return name === 'InvariantError' ? new InvariantError(message, options) : new Error(message, options);
 }
 

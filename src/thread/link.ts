@@ -46,6 +46,8 @@ export type ToApplication =
   /** What the replica has written into the znode of the configuration, without a transaction. */
   | { readonly kind: 'configZnode'; readonly data: Octets; readonly version: Long; readonly time: number }
   | { readonly kind: 'config'; readonly version: Long; readonly servers: readonly ConfigServer[] }
+  | { readonly kind: 'identified'; readonly ensembleId: string }
+  | { readonly kind: 'dataError'; readonly error: ErrorRecord }
   /** A client of the replica's port has taken the session over. */
   | { readonly kind: 'taken'; readonly sessionId: Long }
   | { readonly kind: 'metrics'; readonly metrics: Readonly<Record<string, number>> }

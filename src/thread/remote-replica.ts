@@ -1,6 +1,6 @@
 import Long from 'long';
 import { Op } from '../model/codes.ts';
-import { ZabError } from '../model/errors.ts';
+import { type DataError, ZabError } from '../model/errors.ts';
 import type { Request, Txn } from '../model/records.ts';
 import { zxidEquals } from '../model/zxid.ts';
 import type { Engine } from '../node/ensemble-node.ts';
@@ -163,6 +163,10 @@ export class RemoteReplica implements Engine {
       case 'config':
         this.servers = message.servers;
         return this.#hooks.configChanged(Long.fromValue(message.version), message.servers);
+      case 'identified':
+        return this.#hooks.identified(message.ensembleId);
+      case 'dataError':
+        return this.#hooks.dataError(errorOf(message.error) as DataError);
       case 'taken':
         return this.#hooks.taken(Long.fromValue(message.sessionId));
       case 'metrics':

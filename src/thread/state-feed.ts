@@ -11,6 +11,7 @@ import { encodeQuorumMessage } from '../wire/quorum.ts';
 import { encodeTxn } from '../wire/txn.ts';
 import { LogEntry } from '../zab/entry.ts';
 import { Packet, type QuorumMessage } from '../zab/messages.ts';
+import { errorRecord } from './error-record.ts';
 import type { ToApplication } from './link.ts';
 import { PacketOutput } from './packet-output.ts';
 
@@ -97,6 +98,14 @@ export class StateFeed {
         inner.treeReplaced(oldTree, newTree);
         this.#dropTree();
         this.#update();
+      },
+      identified: (ensembleId) => {
+        inner.identified(ensembleId);
+        this.tell({ kind: 'identified', ensembleId });
+      },
+      dataError: (error) => {
+        inner.dataError(error);
+        this.tell({ kind: 'dataError', error: errorRecord(error) });
       },
       configChanged: (version, servers) => {
         inner.configChanged(version, servers);

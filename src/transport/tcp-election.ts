@@ -204,6 +204,12 @@ export class ElectionManager {
     else if (peer.retryTimer === null) this.#connect(peer);
   }
 
+  /** See {@link OpenTransport.backOffElection}. */
+  backOff(id: number): void {
+    const peer = this.#peers.get(id);
+    if (peer !== undefined) peer.retryAfter = RETRY_LAST;
+  }
+
   isUp(id: number): boolean {
     return (this.#peers.get(id)?.link ?? null) !== null;
   }

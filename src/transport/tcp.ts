@@ -240,6 +240,10 @@ class TcpTransport implements OpenTransport {
     this.#election.reconnect();
   }
 
+  backOffElection(peer: number): void {
+    this.#election.backOff(peer);
+  }
+
   // ---- closing ----
 
   close(done: () => void): void {

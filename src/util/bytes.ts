@@ -149,3 +149,6 @@ export function octetsToText(octets: Octets): string {
   }
   return octets;
 }
+
+/** Two lower-case hexadecimal digits for each byte. */
+export const toHex = (bytes: Uint8Array): string => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');

@@ -1,5 +1,6 @@
 import { readUtf8 } from '../util/bytes.ts';
 import type { ElectionMessage, Notification, PeerStateCode } from '../zab/messages.ts';
+import { EXTENSION_SCHEME, parseExtension } from './extension.ts';
 import { Input } from './frame-input.ts';
 import { JuteError, JuteReader, JuteUnderflow, JuteWriter } from './jute.ts';
 
@@ -101,7 +102,9 @@ function writeNotification(w: JuteWriter, m: Notification): void {
   w.longNumber(m.peerEpoch);
   w.int(m.version);
   // The config came with version 2.
-  if (m.version >= 2) w.string(m.config ?? '');
+  if (m.version < 2) return;
+  w.string(m.config ?? '');
+  if (m.extension !== undefined) w.string(EXTENSION_SCHEME + JSON.stringify(m.extension));
 }
 
 /**
@@ -194,10 +197,29 @@ function readNotification(r: JuteReader, length: number): Notification | null {
   const version = length <= LEGACY_EPOCH_BODY ? 0 : r.int();
   let config: string | null = null;
   if (version >= 2) {
-    if (r.remaining < 4) return null;
-    const size = r.int();
-    if (size < 0 || size > r.remaining) return null;
-    config = readUtf8(r.buf, r.pos, r.pos + size);
+    config = readText(r);
+    if (config === null) return null;
   }
-  return { kind: 'notification', state: state as PeerStateCode, leader, zxid, electionEpoch, peerEpoch, version, config };
+  const notification = {
+    kind: 'notification',
+    state: state as PeerStateCode,
+    leader,
+    zxid,
+    electionEpoch,
+    peerEpoch,
+    version,
+    config,
+  } as const;
+  const rest = readText(r);
+  if (!rest?.startsWith(EXTENSION_SCHEME)) return notification;
+  const extension = parseExtension(rest.slice(EXTENSION_SCHEME.length));
+  return extension === undefined ? null : { ...notification, extension };
+}
+
+/** Null if no complete string follows. */
+function readText(r: JuteReader): string | null {
+  const size = r.remaining < 4 ? -1 : r.int();
+  if (size < 0 || size > r.remaining) return null;
+  r.pos += size;
+  return readUtf8(r.buf, r.pos - size, r.pos);
 }

@@ -2,9 +2,11 @@ import Long from 'long';
 import type { Id, Request } from '../model/records.ts';
 import { allocBytes, asBytes, readInt, readUtf8 } from '../util/bytes.ts';
 import { LogEntry } from '../zab/entry.ts';
+import type { Extension } from '../zab/extension.ts';
 import { type LearnerInfoMessage, Packet, type QuorumMessage, type SessionTouch, type ZxidMessage } from '../zab/messages.ts';
 import { readIds, writeIds } from './acl.ts';
 import { ByteBlocks } from './byte-blocks.ts';
+import { EXTENSION_SCHEME, parseExtension } from './extension.ts';
 import { JuteError, JuteReader, type JuteWriter } from './jute.ts';
 import { encodeRequestBody } from './requests.ts';
 import { encodeSnapshotEnd, encodeSnapshotHead, encodeZnode, SnapshotBodyDecoder } from './snapshot-body.ts';
@@ -38,13 +40,14 @@ export function encodeQuorumMessage(w: JuteWriter, m: QuorumMessage): void {
     case Packet.DIFF:
     case Packet.TRUNC:
       writeHead(w, m.type, m.zxid.high, m.zxid.low, -1);
-      return w.int(-1);
+      return writeExtension(w, m.extension);
     case Packet.SNAP:
       writeHead(w, m.type, m.zxid.high, m.zxid.low, m.znodes === undefined ? -1 : 4);
       if (m.znodes !== undefined) w.int(m.znodes);
-      return w.int(-1);
+      return writeExtension(w, m.extension);
     case Packet.PING:
-      return encodePing(w, m.zxid, m.touches);
+      encodePing(w, m.zxid, m.touches);
+      return writeExtension(w, m.extension);
     case Packet.REVALIDATE:
       writeHead(w, m.type, -1, -1, m.valid === undefined ? 12 : 9);
       w.long(m.sessionId);
@@ -99,7 +102,13 @@ function encodeRare(w: JuteWriter, m: RareMessage): void {
       w.int(m.currentEpoch);
       break;
   }
-  w.int(-1);
+  writeExtension(w, 'extension' in m ? m.extension : undefined);
+}
+
+/** An extension travels in the authinfo, which ZooKeeper reads only in a REQUEST. */
+function writeExtension(w: JuteWriter, extension: Extension | undefined): void {
+  if (extension === undefined) w.int(-1);
+  else writeIds(w, [{ scheme: EXTENSION_SCHEME, id: JSON.stringify(extension) }]);
 }
 
 /** Type, zxid and the length of the data. */
@@ -141,7 +150,6 @@ function encodePing(w: JuteWriter, zxid: Long, touches: readonly SessionTouch[] 
       w.int(touch.timeout);
     }
   }
-  w.int(-1);
 }
 
 // ---- decoding ----
@@ -241,9 +249,20 @@ export class QuorumDecoder {
       }
       const next = this.#packetEnd(buf, pos, end);
       if (next < 0) return pos;
-      out.push(this.#packet(buf, pos, next));
+      const message = this.#packet(buf, pos, next);
+      const authinfo = pos + HEAD_BYTES + Math.max(0, readInt(buf, pos + 12));
+      out.push(next - authinfo === 4 || message.type === Packet.REQUEST ? message : this.#extended(message, buf, authinfo, next));
       pos = next;
     }
+  }
+
+  /** The message with the extension in its authinfo, `buf[at..end)`. */
+  #extended(message: QuorumMessage, buf: Uint8Array, at: number, end: number): QuorumMessage {
+    const found = readIds(new JuteReader(buf, at, end)).find(({ scheme }) => scheme === EXTENSION_SCHEME);
+    if (found === undefined) return message;
+    const extension = parseExtension(found.id);
+    if (extension === undefined) throw this.#error('a malformed extension', at);
+    return Object.assign(message, { extension });
   }
 
   #error(message: string, at: number): JuteError {

@@ -3,9 +3,11 @@ import type { Request, SnapshotHead, ZnodeRecord } from '../model/records.ts';
 import type { EnsembleConfig } from './ensemble-config.ts';
 import type { LogEntry } from './entry.ts';
 import type { History } from './history.ts';
+import type { Identity } from './identity.ts';
 import type { SessionTouch } from './messages.ts';
 import type { LinkToken, Outbox } from './outbox.ts';
 import type { QuorumRules } from './quorum.ts';
+import type { VoteScreen } from './vote-screen.ts';
 
 /** What the replicated state offers to the protocol. All calls are synchronous. */
 export interface StateMachine {
@@ -68,6 +70,8 @@ export interface ZabConfig {
 export interface ZabContext {
   readonly config: ZabConfig;
   readonly history: History;
+  readonly identity: Identity;
+  readonly screen: VoteScreen;
   readonly out: Outbox;
   readonly app: StateMachine;
   now: number;

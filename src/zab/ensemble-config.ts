@@ -140,6 +140,17 @@ export class EnsembleConfig {
     return true;
   }
 
+  /** Whether an announcement would change the configuration or the known voters. */
+  wouldLearnFrom(text: string): boolean {
+    return this.compare(text) !== 'old' || text.endsWith(`\n${PENDING}`);
+  }
+
+  /** Whether a configuration has one of the known servers, with the same id and address. */
+  sharesServerWith(text: string): boolean {
+    const known = addressesOf(this.known);
+    return serversIn(text)?.some((server) => [known.get(server.id), this.#told?.get(server.id)].includes(addressOf(server))) === true;
+  }
+
   /** Whether the server has a vote here, or in a configuration that another server has in its log. */
   mayLead(id: number): boolean {
     return this.quorum.isVoter(id) || this.#heard.some((server) => server.id === id && isVoter(server));

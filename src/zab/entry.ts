@@ -1,4 +1,5 @@
 import type Long from 'long';
+import { toHex } from '../util/bytes.ts';
 
 /**
  * One transaction in the log: its zxid and its bytes (header, body and optional digest). It is
@@ -12,6 +13,15 @@ export class LogEntry {
     public txn: unknown = undefined,
   ) {}
 }
+
+/** The header of a transaction: session, cxid, zxid, time and type. */
+const HEADER_BYTES = 32;
+
+/**
+ * Tells apart entries of different histories that have the same zxid. It covers the header only,
+ * because ZooKeeper may encode the rest anew when it passes a transaction on.
+ */
+export const fingerprintOf = ({ bytes }: LogEntry): string => toHex(bytes.subarray(0, HEADER_BYTES));
 
 /** Entries that follow a position in the log without a gap. */
 export interface LogRange extends Iterable<LogEntry> {

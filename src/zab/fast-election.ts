@@ -21,6 +21,9 @@ interface SettledVote extends Vote {
  * ZooKeeper then waits `finalizeWait` for a better vote. Here the wait ends as soon as every other
  * voter has voted in this round or has no link, because no better vote can come. This saves most of
  * the time of a failover.
+ *
+ * A voter that abstains (see VoteScreen) follows the election without announcing a vote, until
+ * enough others vouch for its proposal.
  */
 export class FastElection implements Election {
   proposal: Vote;
@@ -32,6 +35,8 @@ export class FastElection implements Election {
   #resendAt = 0;
   #resendWait = FIRST_RESEND;
   #finalizeAt = Number.POSITIVE_INFINITY;
+  /** Whether the proposal was left out of a notification. */
+  #hasWithheld = false;
   readonly #own: Vote;
   readonly #ctx: ZabContext;
 
@@ -64,6 +69,7 @@ export class FastElection implements Election {
       this.#answer(from);
       return undefined;
     }
+    if (vote === undefined && this.#votes.delete(from)) return this.#tally();
     if (vote === undefined || !this.#mayLead(from) || !this.#mayLead(vote.leader)) return undefined;
     if (message.state === PeerState.LOOKING) return this.#looking(from, vote, message);
     if (message.state === PeerState.OBSERVING) return undefined;
@@ -76,7 +82,8 @@ export class FastElection implements Election {
    */
   linkChanged(peer: number, up: boolean): Decision | undefined {
     if (up) {
-      if (!this.#votes.has(peer)) this.#sendTo(peer);
+      // A stranger must ask: it may have dialled a reused address, and would take over our members.
+      if (!this.#votes.has(peer) && this.#ctx.config.serverIds.has(peer)) this.#sendTo(peer);
       return undefined;
     }
     this.#votes.delete(peer);
@@ -86,11 +93,13 @@ export class FastElection implements Election {
 
   tick(): Decision | undefined {
     const { now, out, config } = this.#ctx;
+    if (!this.#maySupport(this.proposal)) this.#finalizeAt = Number.POSITIVE_INFINITY;
     if (now >= this.#finalizeAt) return { vote: this.proposal, round: this.round };
     if (now >= this.#resendAt) {
       const leading = config.quorum.isPresentVoter(config.id) ? undefined : this.#leading();
       if (leading !== undefined) return { vote: leading, round: leading.round };
       this.#resendWait = Math.min(this.#resendWait * 2, LAST_RESEND);
+      if (this.#resendWait === LAST_RESEND) this.#ctx.screen.explainWait();
       out.act({ kind: 'reconnectElection' });
       this.#broadcast();
     }
@@ -100,7 +109,7 @@ export class FastElection implements Election {
   #looking(from: number, vote: Vote, n: Notification): Decision | undefined {
     // A server without a vote may have gone ahead of all voters. Its support may still be needed, by
     // members that only their logs have, and nobody follows it into its round.
-    const isAlone = this.#votes.size === 0;
+    const isAlone = this.#votes.size === 0 || this.#ctx.screen.abstains;
     if (n.electionEpoch < this.round && !isAlone) {
       this.#answer(from);
       return undefined;
@@ -130,7 +139,8 @@ export class FastElection implements Election {
     if (n.electionEpoch === this.round) {
       this.#votes.set(from, vote);
       const inRound = this.#supporters(this.#votes, vote, sameLeader);
-      if (this.#ctx.config.quorum.isQuorum(inRound) && this.#leaderConfirmed(vote, n.electionEpoch)) return { vote, round: this.round };
+      const isElected = this.#ctx.config.quorum.isQuorum(inRound) && this.#maySupport(vote);
+      if (isElected && this.#leaderConfirmed(vote, n.electionEpoch)) return { vote, round: this.round };
       // That server leads in this round and may lack only our vote.
       if (n.state === PeerState.LEADING && from === vote.leader && this.#prefers(vote, this.proposal)) return this.#propose(vote, true);
     }
@@ -151,6 +161,10 @@ export class FastElection implements Election {
   #leading(): SettledVote | undefined {
     const leaders = [...this.#settled].filter(([id, vote]) => vote.state === PeerState.LEADING && vote.leader === id);
     return leaders.map(([, vote]) => vote).sort((a, b) => b.peerEpoch - a.peerEpoch || b.round - a.round)[0];
+  }
+
+  #maySupport(vote: Vote): boolean {
+    return this.#ctx.screen.maySupport(this.#supporters(this.#votes, vote, sameLeader));
   }
 
   #mayLead(id: number): boolean {
@@ -204,7 +218,9 @@ export class FastElection implements Election {
 
   #tally(): Decision | undefined {
     const { quorum, finalizeWait, id } = this.#ctx.config;
-    if (!quorum.isQuorum(this.#supporters(this.#votes, this.proposal, sameVote))) {
+    const maySupport = this.#maySupport(this.proposal);
+    if (maySupport && this.#hasWithheld) this.#broadcast();
+    if (!maySupport || !quorum.isQuorum(this.#supporters(this.#votes, this.proposal, sameVote))) {
       this.#finalizeAt = Number.POSITIVE_INFINITY;
       return undefined;
     }
@@ -217,6 +233,7 @@ export class FastElection implements Election {
   #broadcast(): void {
     const { config, now } = this.#ctx;
     this.#resendAt = now + this.#resendWait;
+    this.#hasWithheld = false;
     for (const voter of config.quorum.ids) if (voter !== config.id) this.#sendTo(voter);
   }
 
@@ -230,7 +247,9 @@ export class FastElection implements Election {
   }
 
   #sendTo(peer: number): void {
-    this.#ctx.out.act({ kind: 'election', peer, message: notification(this.#ctx, peer, PeerState.LOOKING, this.proposal, this.round) });
+    const vote = this.#maySupport(this.proposal) ? this.proposal : NO_VOTE;
+    if (vote !== this.proposal) this.#hasWithheld = true;
+    this.#ctx.out.act({ kind: 'election', peer, message: notification(this.#ctx, peer, PeerState.LOOKING, vote, this.round) });
   }
 }
 
@@ -245,5 +264,6 @@ export function notification(ctx: ZabContext, to: number, state: PeerStateCode, 
     peerEpoch: vote.peerEpoch,
     version: 2,
     config: ctx.config.ensemble.announcedTo(to),
+    extension: { ensemble: ctx.identity.committed, empty: ctx.history.empty },
   };
 }

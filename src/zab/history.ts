@@ -1,8 +1,9 @@
 import type Long from 'long';
-import { compareZxid, epochOf, followsInHistory, formatZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
+import { compareZxid, counterOf, epochOf, followsInHistory, formatZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import { assert, InvariantError } from '../util/assert.ts';
 import { Fifo } from '../util/fifo.ts';
-import type { LogEntry } from './entry.ts';
+import { fingerprintOf, type LogEntry } from './entry.ts';
+import type { EmptyMode } from './extension.ts';
 
 /**
  * What this server's log holds, as the protocol sees it. Positions, always in this order:
@@ -33,6 +34,10 @@ export class History {
    * is not in our log.
    */
   wantsSnapshot = false;
+  /** How this server takes part in elections while it is {@link empty}. */
+  emptyMode: EmptyMode = 'new';
+  /** The epoch in which the digest of the tree has differed from the leader's. */
+  mismatchEpoch: number | undefined;
   readonly tail = new Fifo<LogEntry>();
   readonly #recent = new Fifo<LogEntry>();
   /**
@@ -40,12 +45,18 @@ export class History {
    * memory.
    */
   #recentBase: Long = ZXID_NONE;
+  /** The entry at `#recentBase` or its fingerprint. A snapshot on disk has neither. */
+  #baseEntry: LogEntry | string | undefined;
+  /** False after a recovery, which also applies entries that were never committed. */
+  #hasCommitted = false;
   #promisedEpoch = 0;
 
   constructor(readonly recentLimit: number) {}
 
   /** Starts from a recovered store whose whole log has been applied. */
-  reset(lastZxid: Long): void {
+  reset(lastZxid: Long, fingerprint?: string): void {
+    this.#baseEntry = fingerprint;
+    this.#hasCommitted = false;
     this.lastLogged = lastZxid;
     this.lastCommitted = lastZxid;
     this.tail.clear();
@@ -81,6 +92,23 @@ export class History {
     return Math.max(this.currentEpoch, epochOf(this.lastLogged));
   }
 
+  /** Undefined once this server has synchronised with a leader, or has any transaction. */
+  get empty(): EmptyMode | undefined {
+    return this.currentEpoch === 0 && this.lastLogged.isZero() ? this.emptyMode : undefined;
+  }
+
+  /** The last zxid that is certainly committed, if one is known. */
+  get knownCommitted(): Long | undefined {
+    return this.#hasCommitted ? this.lastCommitted : undefined;
+  }
+
+  /** The zxid before `lastLogged`, if it is known. */
+  get beforeLast(): Long | undefined {
+    if (counterOf(this.lastLogged) > 1) return this.lastLogged.sub(1);
+    const entries = this.entriesAfter(this.#recentBase, this.lastLogged);
+    return entries.length === 0 ? undefined : (entries.at(-2)?.zxid ?? this.#recentBase);
+  }
+
   /** A gap is refused, on receive as on append (ZOOKEEPER-2846, ZOOKEEPER-4925). */
   canAppend(entry: LogEntry): boolean {
     return followsInHistory(this.lastLogged, entry.zxid);
@@ -100,6 +128,7 @@ export class History {
       throw new InvariantError(`commit order: ${formatZxid(entry.zxid)} after ${formatZxid(this.lastCommitted)}`);
     }
     this.lastCommitted = entry.zxid;
+    this.#hasCommitted = true;
     this.#remember(entry);
     return entry;
   }
@@ -121,12 +150,21 @@ export class History {
 
   /** Whether `zxid` is an entry in memory, or the position right before the first one. */
   knows(zxid: Long): boolean {
-    if (zxidEquals(zxid, this.#recentBase)) return true;
+    return zxidEquals(zxid, this.#recentBase) || this.#find(zxid) !== undefined;
+  }
+
+  /** The fingerprint of the entry with this zxid, if it is in memory. */
+  fingerprintAt(zxid: Long): string | undefined {
+    const entry = zxidEquals(zxid, this.#recentBase) ? this.#baseEntry : this.#find(zxid);
+    return typeof entry === 'object' ? fingerprintOf(entry) : entry;
+  }
+
+  #find(zxid: Long): LogEntry | undefined {
     for (const list of [this.#recent, this.tail]) {
       const at = firstAfter(list, zxid) - 1;
-      if (at >= 0 && zxidEquals(list.at(at).zxid, zxid)) return true;
+      if (at >= 0 && zxidEquals(list.at(at).zxid, zxid)) return list.at(at);
     }
-    return false;
+    return undefined;
   }
 
   /** Entries kept in memory with `after` < zxid <= `upTo`, in order. */
@@ -144,7 +182,9 @@ export class History {
 
   #remember(entry: LogEntry): void {
     this.#recent.push(entry);
-    if (this.#recent.length > this.recentLimit) this.#recentBase = (this.#recent.shift() as LogEntry).zxid;
+    if (this.#recent.length <= this.recentLimit) return;
+    this.#baseEntry = this.#recent.shift() as LogEntry;
+    this.#recentBase = this.#baseEntry.zxid;
   }
 }
 

@@ -1,19 +1,32 @@
 import type Long from 'long';
 import { Op } from '../model/codes.ts';
 import type { Request } from '../model/records.ts';
-import { compareZxid, counterOf, epochOf, formatZxid, makeZxid, maxZxid, nextZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
+import {
+  compareZxid,
+  counterOf,
+  epochOf,
+  formatZxid,
+  makeZxid,
+  maxZxid,
+  nextZxid,
+  parseZxidHex,
+  ZXID_NONE,
+  zxidEquals,
+} from '../model/zxid.ts';
 import { Fifo } from '../util/fifo.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
+import { contradiction, introductionFault, isEmptyVoter, lostCommit, mightWin } from './admission.ts';
 import type { ZabContext } from './context.ts';
 import { configText, isSameVoter, serversIn } from './ensemble-config.ts';
-import type { LogEntry, LogRange } from './entry.ts';
+import { fingerprintOf, type LogEntry, type LogRange } from './entry.ts';
+import type { Extension } from './extension.ts';
 import { LeadershipConfirmation } from './leadership-confirmation.ts';
 import { type CommitMessage, LearnerHandle } from './learner-handle.ts';
 import type { AckEpochMessage, LearnerInfoMessage, PingMessage, QuorumMessage, RevalidateMessage } from './messages.ts';
 import { EPOCH_LEAP, LAST_EPOCH, Packet, PROTOCOL_VERSION } from './messages.ts';
 import type { LinkToken } from './outbox.ts';
 import { QuorumRules, type VoterSet } from './quorum.ts';
-import { planSync } from './sync-plan.ts';
+import { planSync, type SyncPlan } from './sync-plan.ts';
 
 /** Connections that have not sent FOLLOWERINFO or OBSERVERINFO. */
 const MAX_STRANGERS = 256;
@@ -32,10 +45,11 @@ interface PendingConfig {
   readonly text: string;
 }
 
-/** How a synchronisation sends entries that are committed. */
-function* asCommitted(...parts: Iterable<LogEntry>[]): Generator<QuorumMessage, void> {
+/** How a synchronisation sends the committed entries after a zxid. */
+function* asCommitted(after: Long, ...parts: Iterable<LogEntry>[]): Generator<QuorumMessage, void> {
   for (const entries of parts) {
     for (const entry of entries) {
+      if (compareZxid(entry.zxid, after) <= 0) continue;
       yield { type: Packet.PROPOSAL, entry };
       yield { type: Packet.COMMIT, zxid: entry.zxid };
     }
@@ -76,6 +90,10 @@ export class Leader {
    * The promise holds even if the link is lost later.
    */
   #promised: VoterSet;
+  /** Those of them that cannot have lost a write that they once acknowledged. */
+  #vouching: VoterSet;
+  /** What each of them knew of the ensemble's identity. */
+  readonly #identities = new Map<VoterSet, Extension>();
   /**
    * Number of the write of currentEpoch. When it is durable, with everything before it, our own ACK
    * of NEWLEADER counts.
@@ -91,6 +109,7 @@ export class Leader {
     this.#ctx = ctx;
     this.#self = ctx.config.quorum.bit(ctx.config.id);
     this.#promised = this.#self;
+    this.#vouching = ctx.screen.abstains ? 0 : this.#self;
     this.#lastProposed = ctx.history.lastLogged;
     this.#establishBy = ctx.now + ctx.config.initTime;
     this.#nextTick = ctx.now + ctx.config.tickTime / 2;
@@ -143,7 +162,7 @@ export class Leader {
     let strangers = 0;
     let oldest: LearnerHandle | undefined;
     for (const handle of this.#handles.values()) {
-      if (handle.phase !== 'connected') continue;
+      if (handle.phase !== 'connected' && handle.phase !== 'refused') continue;
       oldest ??= handle;
       strangers++;
     }
@@ -249,8 +268,8 @@ export class Leader {
   }
 
   /**
-   * The log was read for a learner. `entries` run from its last zxid to where memory begins, or are
-   * null if the log cannot supply them.
+   * The log was read for a learner. `entries` run to where memory begins, or are null if the log
+   * cannot supply them. They include the learner's last entry if it has named the one before.
    */
   logRead(link: LinkToken, entries: LogRange | null): void {
     const handle = this.#handles.get(link);
@@ -258,7 +277,13 @@ export class Leader {
     const { upTo, memoryFrom, memory } = handle.logSync;
     handle.logSync = null;
     if (entries === null || !zxidEquals(entries.last, memoryFrom)) return this.#snap(handle);
-    this.#diff(handle, upTo, entries, memory);
+    let fingerprint: string | undefined;
+    if (handle.extension?.previous !== undefined) {
+      const [first] = entries;
+      if (first === undefined || !zxidEquals(first.zxid, handle.lastZxid)) return this.#snap(handle);
+      fingerprint = fingerprintOf(first);
+    }
+    this.#diff(handle, upTo, fingerprint, entries, memory);
     this.#sendSlice(handle);
   }
 
@@ -335,12 +360,14 @@ export class Leader {
       } else if (now > handle.deadline) this.#drop(handle, `not synchronised within the limit (${handle.phase})`);
     }
     if (this.#phase !== 'broadcast') {
+      if (this.#phase === 'epochAck') this.#explainWait();
       if (now > this.#establishBy) this.#ctx.lookAgain(`no quorum within initLimit (${this.#phase})`);
       return;
     }
     let alive = this.#self;
     for (const h of this.#handles.values()) if (h.forwarding) alive |= h.bit;
     if (!config.quorum.isQuorum(alive)) return this.#ctx.lookAgain('a quorum of followers is gone');
+    this.#settleIdentity();
     this.#confirmation.heartbeat(this.#lastProposed);
   }
 
@@ -350,13 +377,11 @@ export class Leader {
     const { config } = this.#ctx;
     const isParticipant = m.type === Packet.FOLLOWERINFO;
     if (handle.phase !== 'connected') return this.#drop(handle, 'FOLLOWERINFO twice');
-    if (m.protocolVersion !== PROTOCOL_VERSION) return this.#drop(handle, `protocol version 0x${m.protocolVersion.toString(16)}`);
-    if (m.serverId === config.id) return this.#drop(handle, 'it has the id of this server');
-    if (!config.ensemble.learnsFromVotes) {
-      if (!config.serverIds.has(m.serverId)) return this.#drop(handle, `server id ${m.serverId} is not another one of ours`);
-      if (isParticipant !== config.quorum.isVoter(m.serverId))
-        return this.#drop(handle, `server ${m.serverId} has another role in our configuration`);
-    }
+    handle.extension = m.extension;
+    if (this.#ctx.screen.refusesForeign(m.serverId, m.extension)) return this.#refuse(handle);
+    const fault = introductionFault(this.#ctx, m);
+    if (fault !== undefined) return this.#drop(handle, fault);
+    if (this.#phase === 'broadcast' && this.#keepsOut(handle, m)) return;
     if (compareZxid(m.configVersion, config.ensemble.version) > 0) return this.#drop(handle, 'it knows a newer configuration');
     const acceptedEpoch = epochOf(m.zxid);
     const plausible = Math.max(this.#ctx.history.promisedEpoch, this.#epoch, config.clockEpoch?.() ?? 0);
@@ -373,6 +398,34 @@ export class Leader {
     handle.acceptedEpoch = acceptedEpoch;
     if (this.#phase === 'discovery') return this.#discover();
     this.#leaderInfo(handle);
+  }
+
+  /**
+   * An established leader does not resign for a learner that claims a longer history: if that were
+   * this ensemble's, the quorum would leave by itself. Returns whether the learner stays out.
+   */
+  #keepsOut(handle: LearnerHandle, m: LearnerInfoMessage): boolean {
+    handle.contradiction = contradiction(this.#ctx, this.#epoch, m.extension);
+    if (handle.contradiction !== undefined) {
+      this.#admit(handle);
+      return true;
+    }
+    if (epochOf(m.zxid) <= this.#epoch || !mightWin(this.#ctx, this.#epoch, m)) return false;
+    const epochs = `it has accepted epoch ${epochOf(m.zxid)}, and the quorum is in epoch ${this.#epoch}`;
+    this.#ctx.screen.warn(`refusing server ${m.serverId}: ${epochs}. Check whether its data directory is of this ensemble`);
+    return true;
+  }
+
+  /** Tells a learner why it cannot follow. It closes the link itself, so that the message is not lost. */
+  #refuse(handle: LearnerHandle, diverged?: string): void {
+    handle.phase = 'refused';
+    handle.isParticipant = false;
+    handle.bit = 0;
+    this.#sendLeaderInfo(handle, { diverged });
+  }
+
+  #extend(handle: LearnerHandle, fields?: Extension): { readonly extension?: Extension } {
+    return handle.extend({ ...this.#ctx.identity.announcement, established: this.serving, ...fields });
   }
 
   /** This server and the voters that have identified themselves. */
@@ -409,7 +462,12 @@ export class Leader {
     }
     // The learner may write the epoch down before this server has. Only promises that are durable make
     // an epoch this server's own, and its own promise is one of them.
-    this.#ctx.out.send(handle.link, { type: Packet.LEADERINFO, zxid: makeZxid(this.#epoch, 0), protocolVersion: PROTOCOL_VERSION });
+    this.#sendLeaderInfo(handle);
+  }
+
+  #sendLeaderInfo(handle: LearnerHandle, fields?: Extension): void {
+    const info = { type: Packet.LEADERINFO, zxid: makeZxid(this.#epoch, 0), protocolVersion: PROTOCOL_VERSION };
+    this.#ctx.out.send(handle.link, { ...info, ...this.#extend(handle, fields) });
   }
 
   #ackEpoch(handle: LearnerHandle, m: AckEpochMessage): void {
@@ -418,24 +476,91 @@ export class Leader {
     handle.currentEpoch = m.currentEpoch;
     handle.lastZxid = m.zxid;
     if (this.#phase === 'epochAck') return this.#checkEpochAcks();
-    this.#startSync(handle);
+    this.#admit(handle);
   }
 
   #checkEpochAcks(): void {
-    const { config, history, out } = this.#ctx;
+    const { config, history, identity, screen, out } = this.#ctx;
     if (history.acceptedEpoch !== this.#epoch) return;
     for (const h of this.#handles.values()) {
       if (h.phase !== 'epochAcked' || h.currentEpoch === -1) continue;
+      if (h.bit === 0 || screen.isExcluded(h.serverId as number)) continue;
+      const isEmpty = isEmptyVoter(this.#ctx, h);
       const ahead = h.currentEpoch - history.reachedEpoch || compareZxid(h.lastZxid, history.lastLogged);
-      if (h.bit !== 0 && ahead > 0) {
+      if (!isEmpty && ahead > 0) {
         return this.#ctx.lookAgain(`server ${h.serverId} has a longer history: epoch ${h.currentEpoch}, ${formatZxid(h.lastZxid)}`);
       }
       this.#promised |= h.bit;
+      if (!isEmpty) this.#vouching |= h.bit;
+      this.#identities.set(h.bit, h.extension ?? {});
     }
     if (!config.quorum.isQuorum(this.#promised)) return;
+    if (!config.quorum.intersectsEveryQuorum(this.#vouching)) return;
     this.#phase = 'synchronisation';
+    identity.propose([...this.#identities.values()], this.#epoch);
     this.#newLeaderSeq = out.setCurrentEpoch(this.#epoch);
-    for (const h of this.#handles.values()) if (h.phase === 'epochAcked') this.#startSync(h);
+    this.#admitWaiting();
+  }
+
+  #explainWait(): void {
+    const { config, screen } = this.#ctx;
+    const empty = config.quorum.ids.filter((id) => (config.quorum.bit(id) & this.#promised & ~this.#vouching) !== 0);
+    if (empty.length > 0) screen.warn(`waiting for more voters: those without history (${empty.join(', ')}) do not complete a quorum`);
+  }
+
+  // ---- admission ----
+
+  #admitWaiting(): void {
+    for (const handle of this.#handles.values()) this.#admit(handle);
+  }
+
+  /** Synchronises or refuses a learner, unless it has to wait for the other voters. */
+  #admit(handle: LearnerHandle): void {
+    const { config, identity, screen } = this.#ctx;
+    if (this.#phase === 'over') return;
+    if (handle.phase === 'connected' && handle.contradiction !== undefined) {
+      if (config.quorum.isQuorum(this.#confirmers(handle))) this.#refuse(handle, handle.contradiction);
+    }
+    if (handle.phase !== 'epochAcked') return;
+    if (screen.refusesForeign(handle.serverId as number, handle.extension)) return this.#refuse(handle);
+    const { ensemble, proposed = ensemble } = identity.announcement;
+    // It is foreign if the proposal is committed.
+    if (!this.serving && proposed !== undefined && (handle.extension?.ensemble ?? proposed) !== proposed) return;
+    if (isEmptyVoter(this.#ctx, handle) && !this.#mayRefill(handle)) return;
+    const lost = lostCommit(this.#ctx, handle);
+    if (lost === undefined) this.#startSync(handle);
+    else this.#refuse(handle, lost);
+  }
+
+  /**
+   * An empty voter has its vote back after a synchronisation, so that must bring all that it may have
+   * acknowledged. A leader that was deposed with the help of this very voter does not have it.
+   */
+  #mayRefill(handle: LearnerHandle): boolean {
+    const { config, history } = this.#ctx;
+    if (config.quorum.intersectsEveryQuorum(this.#self)) return true;
+    if (!config.quorum.intersectsEveryQuorum(this.#confirmers(handle))) return false;
+    return compareZxid(this.#leaderAcked.get(handle.serverId as number) ?? ZXID_NONE, history.lastCommitted) <= 0;
+  }
+
+  /** The voters that have confirmed this leader since the learner began to wait. */
+  #confirmers(handle: LearnerHandle): VoterSet {
+    if (!this.serving) return this.#synchronised();
+    handle.awaitedRound ??= this.#confirmation.heartbeat(this.#lastProposed);
+    return this.#confirmation.answered(handle.awaitedRound);
+  }
+
+  /** The voters that have this epoch and its initial history on disk. */
+  #synchronised(counts: (handle: LearnerHandle) => boolean = () => true): VoterSet {
+    let set = this.#durableSeq >= this.#newLeaderSeq ? this.#self : 0;
+    for (const h of this.#handles.values()) if ((h.phase === 'newLeaderAcked' || h.phase === 'active') && counts(h)) set |= h.bit;
+    return set;
+  }
+
+  /** Commits the proposed identity if a quorum has stored it. */
+  #settleIdentity(): void {
+    const { config, identity } = this.#ctx;
+    if (config.quorum.isQuorum(this.#synchronised((h) => h.extension?.storesIdentity === true))) identity.commitProposal();
   }
 
   // ---- synchronisation ----
@@ -456,23 +581,37 @@ export class Leader {
     }
     if (this.#phase === 'broadcast') this.#commitReady();
     const upTo = this.#phase === 'broadcast' ? maxZxid(history.lastCommitted, kept) : history.lastLogged;
-    const plan = planSync(history, upTo, handle.lastZxid);
+    const plan = this.#planFor(handle, upTo);
     out.log('info', `server ${handle.serverId} at ${formatZxid(handle.lastZxid)} gets ${plan.kind.toUpperCase()} to ${formatZxid(upTo)}`);
     handle.phase = 'syncing';
     if (plan.kind === 'snap') return this.#snap(handle);
     if (plan.kind === 'disk') {
       handle.logSync = { upTo, memoryFrom: plan.memoryFrom, memory: history.entriesAfter(plan.memoryFrom, upTo) };
-      out.act({ kind: 'readLog', link: handle.link, after: handle.lastZxid, upTo: plan.memoryFrom });
+      const after = parseZxidHex(handle.extension?.previous ?? '') ?? handle.lastZxid;
+      out.act({ kind: 'readLog', link: handle.link, after, upTo: plan.memoryFrom });
       handle.hold();
       this.#forwardOutstanding(handle);
       return;
     }
     if (plan.kind === 'trunc') {
       out.act({ kind: 'sentDiff' });
-      out.send(handle.link, { type: Packet.TRUNC, zxid: upTo });
-    } else this.#diff(handle, upTo, history.entriesAfter(handle.lastZxid, upTo));
+      out.send(handle.link, { type: Packet.TRUNC, zxid: upTo, ...this.#extend(handle, { fingerprint: history.fingerprintAt(upTo) }) });
+    } else this.#diff(handle, upTo, history.fingerprintAt(handle.lastZxid), history.entriesAfter(handle.lastZxid, upTo));
     this.#forwardOutstanding(handle);
     this.#sendSlice(handle);
+  }
+
+  #planFor(handle: LearnerHandle, upTo: Long): SyncPlan {
+    const { history } = this.#ctx;
+    const { lastZxid, extension } = handle;
+    // A snapshot is installed atomically. After half of a DIFF a crash would leave a voter that
+    // seems merely to lag.
+    if (isEmptyVoter(this.#ctx, handle) && !zxidEquals(lastZxid, upTo)) return { kind: 'snap', upTo };
+    const plan = planSync(history, upTo, lastZxid);
+    // A common point that cannot be verified is not trusted, unless service waits for this learner.
+    if (!this.serving || extension === undefined || lastZxid.isZero()) return plan;
+    const evidence = plan.kind === 'disk' ? extension.previous : history.fingerprintAt(plan.kind === 'trunc' ? upTo : lastZxid);
+    return evidence !== undefined && extension.canVerify === true ? plan : { kind: 'snap', upTo };
   }
 
   /**
@@ -485,11 +624,11 @@ export class Leader {
     return compareZxid(lastZxid, acked) < 0 ? lastZxid : acked;
   }
 
-  #diff(handle: LearnerHandle, upTo: Long, ...parts: Iterable<LogEntry>[]): void {
+  #diff(handle: LearnerHandle, upTo: Long, fingerprint: string | undefined, ...parts: Iterable<LogEntry>[]): void {
     const { out } = this.#ctx;
     out.act({ kind: 'sentDiff' });
-    out.send(handle.link, { type: Packet.DIFF, zxid: upTo });
-    handle.release(asCommitted(...parts));
+    out.send(handle.link, { type: Packet.DIFF, zxid: upTo, ...this.#extend(handle, { fingerprint }) });
+    handle.release(asCommitted(handle.lastZxid, ...parts));
   }
 
   /** Sends a slice of what waits for a learner. NEWLEADER follows the last one of a synchronisation. */
@@ -506,12 +645,13 @@ export class Leader {
    */
   #snap(handle: LearnerHandle): void {
     const { history, out, app } = this.#ctx;
-    const snap = { type: Packet.SNAP, zxid: history.lastCommitted };
+    const fingerprint = history.fingerprintAt(history.lastCommitted);
+    const snap = { type: Packet.SNAP, zxid: history.lastCommitted, ...this.#extend(handle, { fingerprint }) };
     out.send(handle.link, app.znodes > THRESHOLDS.largeTree ? { ...snap, znodes: app.znodes } : snap);
     out.act({ kind: 'streamSnapshot', link: handle.link });
     handle.hold();
     if (this.#phase === 'broadcast') return this.#forwardOutstanding(handle);
-    for (const message of asCommitted(history.tail)) handle.forward(message);
+    for (const message of asCommitted(history.lastCommitted, history.tail)) handle.forward(message);
   }
 
   #forwardOutstanding(handle: LearnerHandle): void {
@@ -523,7 +663,7 @@ export class Leader {
     const { out, config, now } = this.#ctx;
     handle.phase = 'newLeaderSent';
     handle.deadline = now + config.initTime;
-    out.send(handle.link, { type: Packet.NEWLEADER, zxid: makeZxid(this.#epoch, 0), config: this.#configText() });
+    out.send(handle.link, { type: Packet.NEWLEADER, zxid: makeZxid(this.#epoch, 0), config: this.#configText(), ...this.#extend(handle) });
   }
 
   /**
@@ -540,9 +680,8 @@ export class Leader {
 
   #checkNewLeaderAcks(): void {
     const { config, history, out } = this.#ctx;
-    let acked = this.#durableSeq >= this.#newLeaderSeq ? this.#self : 0;
-    for (const h of this.#handles.values()) if (h.phase === 'newLeaderAcked') acked |= h.bit;
-    if (!config.quorum.isQuorum(acked)) return;
+    if (!config.quorum.isQuorum(this.#synchronised())) return this.#admitWaiting();
+    this.#settleIdentity();
     const text = this.#configText();
     this.#phase = 'broadcast';
     this.#lastProposed = makeZxid(this.#epoch, 0);
@@ -550,10 +689,11 @@ export class Leader {
     out.log('info', `leading epoch ${this.#epoch} from ${formatZxid(history.lastCommitted)}`);
     for (const h of this.#handles.values()) if (h.phase === 'newLeaderAcked') this.#upToDate(h);
     if (text !== config.ensemble.text) this.#activate(text, this.#nextLeader(text, makeZxid(this.#epoch, 0)));
+    this.#admitWaiting();
   }
 
   #upToDate(handle: LearnerHandle): void {
-    this.#ctx.out.send(handle.link, { type: Packet.UPTODATE, zxid: makeZxid(0xffffffff, 0xffffffff) });
+    this.#ctx.out.send(handle.link, { type: Packet.UPTODATE, zxid: makeZxid(0xffffffff, 0xffffffff), ...this.#extend(handle) });
     handle.activate();
     this.#sendSlice(handle);
   }
@@ -588,6 +728,9 @@ export class Leader {
       if (handle.phase === 'newLeaderSent') {
         handle.phase = 'newLeaderAcked';
         handle.acked = maxZxid(handle.acked, zxid);
+        // The identity may have been committed while this server ran a release without one.
+        this.#ctx.identity.learn({ ensemble: handle.extension?.ensemble });
+        this.#settleIdentity();
         if (this.#phase === 'synchronisation') this.#checkNewLeaderAcks();
         else this.#upToDate(handle);
         if (this.#phase === 'broadcast') this.#acknowledged(handle);
@@ -703,6 +846,7 @@ export class Leader {
     handle.pong();
     this.#ctx.app.touch(m.touches);
     this.#confirmation.answer();
+    this.#admitWaiting();
   }
 
   #revalidate(handle: LearnerHandle, m: RevalidateMessage): void {

@@ -5,6 +5,7 @@ import { Fifo } from '../util/fifo.ts';
 import type { ZabContext } from './context.ts';
 import type { LearnerHandle } from './learner-handle.ts';
 import type { LinkToken } from './outbox.ts';
+import type { VoterSet } from './quorum.ts';
 
 interface PendingSync {
   readonly request: Request;
@@ -41,10 +42,12 @@ export class LeadershipConfirmation {
     return this.#syncs.length;
   }
 
-  heartbeat(lastProposed: Long): void {
+  /** Begins a round of PINGs and returns its number. */
+  heartbeat(lastProposed: Long): number {
     this.#lastProposed = lastProposed;
     this.#round++;
-    for (const h of this.#handles.values()) if (h.phase === 'active') h.ping(lastProposed, this.#round);
+    for (const h of this.#handles.values()) if (h.phase === 'active') h.ping(lastProposed, this.#round, this.#ctx.identity.committed);
+    return this.#round;
   }
 
   sync(request: Request, from: LinkToken | null, lastProposed: Long): void {
@@ -74,9 +77,14 @@ export class LeadershipConfirmation {
 
   #confirmed(round: number): boolean {
     if (round > this.#round) return false;
+    return this.#ctx.config.quorum.isQuorum(this.answered(round));
+  }
+
+  /** This server, and the voters that have answered this round or a later one. */
+  answered(round: number): VoterSet {
     const { quorum, id } = this.#ctx.config;
     let set = quorum.bit(id);
     for (const h of this.#handles.values()) if (h.confirmedRound >= round) set |= h.bit;
-    return quorum.isQuorum(set);
+    return set;
   }
 }

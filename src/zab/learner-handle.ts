@@ -3,6 +3,7 @@ import { compareZxid, ZXID_NONE } from '../model/zxid.ts';
 import { Fifo } from '../util/fifo.ts';
 import { Backlog, sizeOf } from './backlog.ts';
 import type { LogEntry } from './entry.ts';
+import type { Extension } from './extension.ts';
 import {
   type CommitAndActivateMessage,
   type EntryMessage,
@@ -19,8 +20,10 @@ import type { QuorumRules, VoterSet } from './quorum.ts';
  *
  *     connected -> known -> epochAcked -> syncing -> newLeaderSent -> newLeaderAcked -> active
  *      (link)  FOLLOWERINFO   ACKEPOCH    DIFF/TRUNC/SNAP  NEWLEADER         ACK        UPTODATE
+ *
+ * A learner of another ensemble or history is `refused` before its synchronisation.
  */
-export type LearnerPhase = 'connected' | 'known' | 'epochAcked' | 'syncing' | 'newLeaderSent' | 'newLeaderAcked' | 'active';
+export type LearnerPhase = 'connected' | 'known' | 'epochAcked' | 'syncing' | 'newLeaderSent' | 'newLeaderAcked' | 'active' | 'refused';
 
 /** COMMIT, INFORM, or the same of a change of members. */
 export type CommitMessage = ZxidMessage | EntryMessage | CommitAndActivateMessage | InformAndActivateMessage;
@@ -41,6 +44,13 @@ export class LearnerHandle {
   bit: VoterSet = 0;
   acceptedEpoch = 0;
   takesLeaderAcks = false;
+  /** From its introduction. Undefined for Apache ZooKeeper and earlier releases. */
+  extension: Extension | undefined;
+  /** Why it has diverged, if the others confirm this leader. */
+  contradiction: string | undefined;
+  /** The round of PINGs in which the others must confirm this leader before this learner is answered. */
+  awaitedRound: number | undefined;
+  #knowsIdentity = false;
   /** From ACKEPOCH. */
   currentEpoch = -1;
   lastZxid: Long = ZXID_NONE;
@@ -177,9 +187,18 @@ export class LearnerHandle {
     this.#heldCommits = [];
   }
 
-  ping(zxid: Long, round: number): void {
+  /** The part of a message that carries an extension, if the learner reads those. */
+  extend(extension: Extension): { readonly extension?: Extension } {
+    if (this.extension === undefined) return {};
+    this.#knowsIdentity = extension.ensemble !== undefined;
+    return { extension };
+  }
+
+  /** A PING also brings an identity that was committed after the learner's UPTODATE. */
+  ping(zxid: Long, round: number, ensemble: string | undefined): void {
     this.#pingRounds.push(round);
-    this.out.send(this.link, { type: 5, zxid, touches: null });
+    const ping = { type: Packet.PING, zxid, touches: null };
+    this.out.send(this.link, ensemble === undefined || this.#knowsIdentity ? ping : { ...ping, ...this.extend({ ensemble }) });
   }
 
   pong(): void {

@@ -1,11 +1,23 @@
 import type Long from 'long';
 import { Op } from '../model/codes.ts';
 import type { Request } from '../model/records.ts';
-import { compareZxid, counterOf, epochOf, followsInHistory, formatZxid, makeZxid, maxZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
+import {
+  compareZxid,
+  counterOf,
+  epochOf,
+  followsInHistory,
+  formatZxid,
+  makeZxid,
+  maxZxid,
+  ZXID_NONE,
+  zxidEquals,
+  zxidHex,
+} from '../model/zxid.ts';
 import { Fifo } from '../util/fifo.ts';
 import { sizeOfEntry } from './backlog.ts';
 import type { ZabContext } from './context.ts';
-import type { LogEntry } from './entry.ts';
+import { fingerprintOf, type LogEntry } from './entry.ts';
+import type { Extension } from './extension.ts';
 import { LAST_EPOCH, Packet, PROTOCOL_VERSION, type QuorumMessage } from './messages.ts';
 import type { LinkToken } from './outbox.ts';
 
@@ -20,8 +32,26 @@ const DIAL_PATIENCE = 1000;
  */
 interface Received {
   zxid: Long;
+  /** The entry at `zxid`, once the snapshot has been advanced. */
+  base?: LogEntry;
   last: Long;
   readonly entries: Fifo<LogEntry>;
+}
+
+/** What a learner adds to its introduction. */
+function describeHistory({ history, identity }: ZabContext): Extension {
+  const { lastLogged, beforeLast, knownCommitted } = history;
+  return {
+    ...identity.announcement,
+    storesIdentity: identity.isStorable,
+    empty: history.empty,
+    epoch: history.reachedEpoch,
+    last: zxidHex(lastLogged),
+    previous: beforeLast && zxidHex(beforeLast),
+    committed: knownCommitted && zxidHex(knownCommitted),
+    canVerify: history.fingerprintAt(lastLogged) !== undefined,
+    mismatchEpoch: history.mismatchEpoch,
+  };
 }
 
 /**
@@ -65,6 +95,10 @@ export abstract class Learner {
   #lastHeard: number;
   /** From NEWLEADER. It takes effect when the leader is established. */
   #config: string | null = null;
+  /** The last extension that the leader has sent. Undefined for Apache ZooKeeper and earlier releases. */
+  #extension: Extension | undefined;
+  /** From SNAP. */
+  #snapshotFingerprint: string | undefined;
   readonly #syncs = new Fifo<Request>();
 
   constructor(
@@ -131,7 +165,19 @@ export abstract class Learner {
       protocolVersion: PROTOCOL_VERSION,
       configVersion: config.ensemble.version,
       takesLeaderAcks: config.earlyCommit && this.introduction === Packet.FOLLOWERINFO,
+      extension: describeHistory(this.ctx),
     });
+  }
+
+  /**
+   * This server or its leader has a wrong tree. It leaves, and asks again: if a quorum still follows
+   * that leader, this server is the one. If the others leave too, they elect another leader.
+   */
+  digestMismatch(): void {
+    if (this.#extension === undefined || !this.isActive) return;
+    this.ctx.history.mismatchEpoch = this.#epoch;
+    this.ctx.screen.exclude(this.leaderId, 'diverged');
+    this.fail('its digest differs');
   }
 
   closed(link: LinkToken, reason: string): void {
@@ -204,6 +250,7 @@ export abstract class Learner {
       case Packet.INFORMANDACTIVATE:
         return this.#inform(m.entry, m.designatedLeader);
       case Packet.PING:
+        if (m.extension !== undefined && !this.#accepts(m.extension)) return;
         this.ctx.out.send(link, { type: Packet.PING, zxid: m.zxid, touches: this.ctx.app.touches() });
         return;
       case Packet.SYNC:
@@ -221,18 +268,18 @@ export abstract class Learner {
 
   #handshake(m: QuorumMessage): void {
     const { app } = this.ctx;
+    if ('extension' in m && m.extension !== undefined && !this.#accepts(m.extension)) return;
     switch (m.type) {
       case Packet.LEADERINFO:
         return this.#leaderInfo(epochOf(m.zxid), m.protocolVersion);
       case Packet.DIFF:
-        if (this.#snapshotOnly) return this.fail('DIFF where only a snapshot can help');
-        this.#plan(m.zxid);
-        return;
+        return this.#diff(m.zxid);
       case Packet.TRUNC:
         return this.#truncate(m.zxid);
       case Packet.SNAP:
         if (!this.#plan(m.zxid)) return;
         this.#inSnapshot = true;
+        this.#snapshotFingerprint = m.extension?.fingerprint;
         this.ctx.out.log('info', `getting a snapshot of ${formatZxid(m.zxid)} from server ${this.leaderId}`);
         app.beginSnapshot(m.zxid, m.znodes);
         return;
@@ -252,6 +299,39 @@ export abstract class Learner {
       default:
         return this.fail(`packet type ${m.type} from the leader in ${this.#phase}`);
     }
+  }
+
+  /** Reads an extension of the leader. Returns false if this server cannot follow it. */
+  #accepts(extension: Extension): boolean {
+    const { identity, screen } = this.ctx;
+    this.#extension = extension;
+    if (screen.refusesForeign(this.leaderId, extension)) {
+      screen.exclude(this.leaderId, 'foreign');
+      this.fail('it belongs to another ensemble');
+    } else if (extension.diverged !== undefined) this.#diverge(extension.diverged);
+    else if (this.acknowledging) identity.learn({ ensemble: extension.ensemble });
+    return this.link !== null;
+  }
+
+  /** Compares our entry at `zxid` with the leader's. Returns false if they differ. */
+  #verifies(zxid: Long): boolean {
+    const [own, leaders] = [this.ctx.history.fingerprintAt(zxid), this.#extension?.fingerprint];
+    if (own === undefined || leaders === undefined || own === leaders) return true;
+    this.#diverge(`they have different transactions at ${formatZxid(zxid)}`);
+    return false;
+  }
+
+  /** The histories differ. Only a quorum decides which one is the ensemble's. */
+  #diverge(evidence: string): void {
+    const { out, screen } = this.ctx;
+    const text = `the history of this server has diverged from that of server ${this.leaderId}`;
+    if (this.#extension?.established === true) {
+      this.stop();
+      return out.act({ kind: 'diverged', text: `${text}, which leads a quorum: ${evidence}` });
+    }
+    out.act({ kind: 'refused', code: 'DIVERGED', text: `${text}: ${evidence}. Waiting for a quorum with one history` });
+    screen.exclude(this.leaderId, 'diverged');
+    this.fail('it has another history');
   }
 
   /**
@@ -296,6 +376,16 @@ export abstract class Learner {
     return true;
   }
 
+  #diff(upTo: Long): void {
+    const { history, screen } = this.ctx;
+    if (this.#snapshotOnly) return this.fail('DIFF where only a snapshot can help');
+    if (this.#extension === undefined && screen.abstains && counterOf(upTo) !== 0) {
+      // An earlier release does not know that an empty voter needs its history in one atomic step.
+      return this.#retryWithSnapshot('DIFF to a voter without history');
+    }
+    if (this.#verifies(history.lastLogged)) this.#plan(upTo);
+  }
+
   /**
    * Entries beyond `zxid` were never committed. If the tree has them (after a restart it has the
    * whole log), it is read again (ZOOKEEPER-5094). A zxid that is not in the log may lie inside our
@@ -305,18 +395,28 @@ export abstract class Learner {
     const { history, out } = this.ctx;
     if (this.#snapshotOnly) return this.fail('TRUNC where only a snapshot can help');
     if (!history.knows(zxid)) {
-      history.wantsSnapshot = true;
-      return this.fail(`TRUNC to ${formatZxid(zxid)}, which is no point of this log that is still known`);
+      return this.#retryWithSnapshot(`TRUNC to ${formatZxid(zxid)}, which is no point of this log that is still known`);
     }
-    if (!this.#plan(zxid)) return;
+    if (compareZxid(zxid, history.knownCommitted ?? ZXID_NONE) < 0) {
+      // Only a leader that does not read our introduction asks for this. A snapshot quarantines what it replaces.
+      const text = `server ${this.leaderId} lacks the committed transactions after ${formatZxid(zxid)}: asking it for a snapshot`;
+      out.act({ kind: 'refused', code: 'DIVERGED', text });
+      return this.#retryWithSnapshot('TRUNC of committed transactions');
+    }
+    if (!this.#verifies(zxid) || !this.#plan(zxid)) return;
     out.log(
       'info',
       `cutting the log at ${formatZxid(zxid)}: server ${this.leaderId} has not what comes behind, up to ${formatZxid(history.lastLogged)}`,
     );
     const reload = compareZxid(zxid, history.lastCommitted) < 0;
     out.truncate(zxid, reload);
-    if (reload) history.reset(zxid);
+    if (reload) history.reset(zxid, history.fingerprintAt(zxid));
     else history.truncate(zxid);
+  }
+
+  #retryWithSnapshot(reason: string): void {
+    this.ctx.history.wantsSnapshot = true;
+    this.fail(reason);
   }
 
   #snapshotEnd(): void {
@@ -332,10 +432,10 @@ export abstract class Learner {
    * history to be committed. Its snapshot ends there, and our own entries beyond it may be the only
    * copies that an acknowledged write rests on.
    */
-  #adopt({ zxid, entries }: Received): void {
+  #adopt({ zxid, base, entries }: Received): void {
     const { history, out } = this.ctx;
     out.installSnapshot();
-    history.reset(zxid);
+    history.reset(zxid, base === undefined ? this.#snapshotFingerprint : fingerprintOf(base));
     for (const entry of entries) {
       history.append(entry);
       out.append(entry);
@@ -356,6 +456,7 @@ export abstract class Learner {
     if (this.#received !== null) this.#adopt(this.#received);
     this.#received = null;
     out.setCurrentEpoch(this.#epoch);
+    this.ctx.identity.learn(this.#extension ?? {});
     out.sendDurable(this.link, { type: Packet.ACK, zxid });
     for (const entry of history.entriesAfter(maxZxid(this.#commitLine, history.lastCommitted), history.lastLogged)) this.logged(entry);
   }
@@ -422,6 +523,7 @@ export abstract class Learner {
       entries.shift();
       this.ctx.app.advanceSnapshot(next);
       received.zxid = next.zxid;
+      received.base = next;
     }
   }
 

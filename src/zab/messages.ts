@@ -1,6 +1,7 @@
 import type Long from 'long';
 import type { Request, SnapshotHead, ZnodeRecord } from '../model/records.ts';
 import type { LogEntry } from './entry.ts';
+import type { Extension } from './extension.ts';
 
 /**
  * Packet types of the quorum port (docs/protocol/quorum-port.md#packets). The negative ones are the
@@ -51,8 +52,13 @@ export interface SessionTouch {
   readonly timeout: number;
 }
 
+/** A message that may have an extension. A transport must deliver it, or identities and histories are not compared. */
+interface Extensible {
+  readonly extension?: Extension;
+}
+
 /** Packets that are about a zxid. */
-export interface ZxidMessage {
+export interface ZxidMessage extends Extensible {
   readonly type: 3 | 4 | 7 | 12 | 13 | 14 | 15;
   readonly zxid: Long;
   /** With the SNAP of a large tree: about how many znodes follow. A transport may leave it out. */
@@ -67,7 +73,7 @@ export interface EntryMessage {
   readonly entry: LogEntry;
 }
 /** `touches` is null from the leader, and a list (perhaps empty) from a learner. */
-export interface PingMessage {
+export interface PingMessage extends Extensible {
   readonly type: 5;
   readonly zxid: Long;
   readonly touches: readonly SessionTouch[] | null;
@@ -90,13 +96,13 @@ export interface InformAndActivateMessage {
   readonly entry: LogEntry;
 }
 /** `config` is the ensemble's configuration text, or null to and from old servers. */
-export interface NewLeaderMessage {
+export interface NewLeaderMessage extends Extensible {
   readonly type: 10;
   readonly zxid: Long;
   readonly config: string | null;
 }
 /** FOLLOWERINFO or OBSERVERINFO; `zxid` is acceptedEpoch with counter 0. */
-export interface LearnerInfoMessage {
+export interface LearnerInfoMessage extends Extensible {
   readonly type: 11 | 16;
   readonly zxid: Long;
   readonly serverId: number;
@@ -106,7 +112,7 @@ export interface LearnerInfoMessage {
   readonly takesLeaderAcks?: boolean;
 }
 /** `zxid` is the new epoch with counter 0. */
-export interface LeaderInfoMessage {
+export interface LeaderInfoMessage extends Extensible {
   readonly type: 17;
   readonly zxid: Long;
   readonly protocolVersion: number;
@@ -163,7 +169,7 @@ export const NON_VOTER = -(2 ** 63);
  * bits on the wire and are numbers here. `version` is 0 and `config` null for the old bodies of 28
  * bytes (`peerEpoch` undefined) and 40 bytes.
  */
-export interface Notification {
+export interface Notification extends Extensible {
   readonly kind: 'notification';
   readonly state: PeerStateCode;
   readonly leader: number;

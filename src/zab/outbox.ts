@@ -10,6 +10,7 @@ export type PersistOp =
   | { readonly kind: 'append'; readonly entries: LogEntry[]; seq: number }
   | { readonly kind: 'truncate'; readonly zxid: Long; readonly reload: boolean; readonly seq: number }
   | { readonly kind: 'acceptedEpoch' | 'currentEpoch'; readonly epoch: number; readonly seq: number }
+  | { readonly kind: 'identity'; readonly text: string; readonly seq: number }
   | { readonly kind: 'installSnapshot'; readonly seq: number };
 
 /** Rare effects. They are carried out in order, after the sends. */
@@ -30,6 +31,14 @@ export type Action =
   | { readonly kind: 'configChanged' }
   /** Other servers count, or will count soon: the transport has to know them. */
   | { readonly kind: 'serversChanged' }
+  /** The other end of this election link belongs to another ensemble. */
+  | { readonly kind: 'backOffElection'; readonly peer: number }
+  /** The identity of the ensemble is committed. */
+  | { readonly kind: 'identified'; readonly ensembleId: string }
+  /** Another server was refused because of its data. */
+  | { readonly kind: 'refused'; readonly code: 'FOREIGN' | 'DIVERGED'; readonly text: string }
+  /** A quorum has another history than this server, which must not go on with its own. */
+  | { readonly kind: 'diverged'; readonly text: string }
   | { readonly kind: 'log'; readonly level: 'info' | 'warn'; readonly text: string };
 
 /** A message that may leave only when everything up to write `seq` is durable. */
@@ -101,6 +110,10 @@ export class Outbox {
   setCurrentEpoch(epoch: number): number {
     this.persist.push({ kind: 'currentEpoch', epoch, seq: ++this.seq });
     return this.seq;
+  }
+
+  keepIdentity(text: string): void {
+    this.persist.push({ kind: 'identity', text, seq: ++this.seq });
   }
 
   /** Makes the snapshot that was received last, with what was applied to it, the whole durable history. */

@@ -9,12 +9,14 @@ import { describeConfig, isSameVoter } from './ensemble-config.ts';
 import type { LogRange } from './entry.ts';
 import { FastElection, notification } from './fast-election.ts';
 import type { History } from './history.ts';
+import type { Identity } from './identity.ts';
 import { Leader } from './leader.ts';
 import { Follower, type Learner, Observer } from './learner.ts';
 import type { LearnerHandle } from './learner-handle.ts';
 import { type ElectionMessage, type Notification, PeerState, type QuorumMessage } from './messages.ts';
 import type { LinkToken, Outbox } from './outbox.ts';
 import { compareVotes, NO_VOTE, type Vote, voteOf } from './vote.ts';
+import { VoteScreen } from './vote-screen.ts';
 
 /**
  * Messages kept for a link that arrived before this server knew that it leads. A learner sends
@@ -40,6 +42,7 @@ type Role = { kind: 'looking'; election: Election } | { kind: 'stopped' } | Lead
  */
 export class Peer implements ZabContext {
   now = 0;
+  readonly screen: VoteScreen = new VoteScreen(this);
   #role: Role = { kind: 'stopped' };
   #vote: Vote = NO_VOTE;
   #round = 0;
@@ -55,6 +58,8 @@ export class Peer implements ZabContext {
    */
   readonly #handedOver = new Map<LinkToken, number>();
   readonly #upLinks = new Set<number>();
+  /** Servers whose election link has failed while this one was empty. */
+  readonly #failedLinks = new Set<number>();
   /** The last configuration with other members that was logged as a warning. */
   #foreignConfig: string | undefined;
   /**
@@ -66,6 +71,7 @@ export class Peer implements ZabContext {
   constructor(
     readonly config: ZabConfig,
     readonly history: History,
+    readonly identity: Identity,
     readonly out: Outbox,
     readonly app: StateMachine,
     readonly algorithm: 'fast' | 'basic',
@@ -129,7 +135,9 @@ export class Peer implements ZabContext {
   }
 
   electionLinkUp(peer: number): boolean {
-    return this.#upLinks.has(peer);
+    if (this.screen.isExcluded(peer)) return false;
+    // Before empty servers found an ensemble, they give a voter with history the time to connect.
+    return this.#upLinks.has(peer) || (this.history.empty !== undefined && !this.#failedLinks.has(peer));
   }
 
   // ---- steps ----
@@ -163,6 +171,7 @@ export class Peer implements ZabContext {
   electionMessage(from: number, message: ElectionMessage): void {
     const { id, serverIds, ensemble } = this.config;
     if (from === id || !(serverIds.has(from) || ensemble.learnsFromVotes)) return;
+    if (!this.screen.accepts(from, message)) return this.#refuse(from, message);
     if (message.kind === 'notification' && message.config !== null && !this.#keepsUpWith(from, message.config)) {
       return this.#warnOfConfig(from, message.config);
     }
@@ -177,9 +186,20 @@ export class Peer implements ZabContext {
     this.#settle();
   }
 
+  /**
+   * A server that is refused still hears who leads, so that it can report the conflict too. Only
+   * settled servers answer, and only looking ones, so answers never cause answers.
+   */
+  #refuse(from: number, message: ElectionMessage): void {
+    if (message.kind !== 'notification' || message.extension === undefined) return;
+    if (message.state === PeerState.LOOKING) this.#tellVote(from);
+  }
+
   electionLink(peer: number, up: boolean): void {
+    this.screen.linkChanged(peer);
     if (up) this.#upLinks.add(peer);
     else {
+      if (this.history.empty !== undefined) this.#failedLinks.add(peer);
       this.#upLinks.delete(peer);
       this.#lookers.delete(peer);
     }
@@ -294,6 +314,13 @@ export class Peer implements ZabContext {
     if (role.kind !== 'leading') return role.revalidate(sessionId, timeout);
     this.out.act({ kind: 'revalidated', sessionId, valid: role.revalidate(sessionId, timeout) });
     return true;
+  }
+
+  /** The digest of the tree differs from the leader's, and this server may repair itself. */
+  digestMismatch(): void {
+    const role = this.#role;
+    if (role.kind === 'following' || role.kind === 'observing') role.digestMismatch();
+    this.#settle();
   }
 
   /** Whether this server leads and may {@link replace} the state. */

@@ -60,6 +60,11 @@ export class QuorumRules {
     for (const rule of this.#rules) if (!rule.isQuorum(set)) return false;
     return true;
   }
+
+  /** Whether every committed write was acknowledged by one of these voters. Each quorum is such a set. */
+  intersectsEveryQuorum(set: VoterSet): boolean {
+    return this.#rules.every((rule) => !rule.isQuorum(~set));
+  }
 }
 
 /** The rule of one set of voters. */

@@ -33,10 +33,10 @@ export const sameVote = (a: Vote, b: Vote): boolean => compareVotes(a, b) === 0;
 export const sameLeader = (a: Vote, b: Vote): boolean => a.leader === b.leader && a.peerEpoch === b.peerEpoch;
 
 /**
- * The vote in a notification, or undefined if it has none (from a server without a vote, or an old
- * one without an epoch).
+ * The vote in a notification, or undefined if it has none (from a server without a vote, an old
+ * one without an epoch, or one of ZooKeeper without a database, whose zxid is -1).
  */
 export function voteOf(n: Notification): Vote | undefined {
-  if (n.leader === NON_VOTER || n.peerEpoch === undefined) return undefined;
+  if (n.leader === NON_VOTER || n.peerEpoch === undefined || n.zxid.not().isZero()) return undefined;
   return { leader: n.leader, zxid: n.zxid, peerEpoch: n.peerEpoch };
 }

@@ -77,7 +77,7 @@ const SECRET = `metricsProvider.ssl.keyStore.password=x`;
 const REFUSED = `secureClientPortAddress=127.0.0.1 emulate353TTLNodes=true electionAlg=1 electionAlg=2
   DigestAuthenticationProvider.digestAlg=SHA3-256 sessionRequireClientSASLAuth=true enforce.auth.enabled=true
   ssl.ciphersuites=x ssl.context.supplier.class=x ssl.crl=true ssl.ocsp=true ssl.clientAuth=yes
-  ssl.keyStore.type=BCFKS ssl.trustStore.type=crt ssl.protocol=TLSv1.1 db.autocreate=false oraclePath=/x quorum.auth.enableSasl=true
+  ssl.keyStore.type=BCFKS ssl.trustStore.type=crt ssl.protocol=TLSv1.1 oraclePath=/x quorum.auth.enableSasl=true
   quorum.auth.learnerRequireSasl=true quorum.auth.serverRequireSasl=true dynamicConfigFile=/x`;
 
 const words = (text: string): string[] => text.split(/\s+/);

@@ -174,8 +174,8 @@ const faults: readonly Mutant[] = [
     name: 'members: a learner is not told of a change in the log of a new leader',
     why: 'a learner that has the change in its tree would wait for a quorum of both for ever',
     file: leader,
-    find: 'makeZxid(this.#epoch, 0), config: this.#configText() }',
-    replace: 'makeZxid(this.#epoch, 0), config: this.#ctx.config.ensemble.text }',
+    find: 'makeZxid(this.#epoch, 0), config: this.#configText(),',
+    replace: 'makeZxid(this.#epoch, 0), config: this.#ctx.config.ensemble.text,',
     seeds: 10,
   },
   {

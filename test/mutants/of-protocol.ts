@@ -186,7 +186,7 @@ export const protocolMutants: readonly Mutant[] = [
     name: 'a leader without a quorum of ACKs of NEWLEADER',
     why: 'Leadership2: a quorum has the leader’s history before it serves',
     file: leader,
-    find: 'if (!config.quorum.isQuorum(acked)) return;',
+    find: 'if (!config.quorum.isQuorum(this.#synchronised())) return this.#admitWaiting();',
     replace: '',
     seeds: 10,
   },

@@ -242,3 +242,6 @@ function dumpOf(text: string): Partial<PortView> {
   );
   return { sessions: () => view, ephemerals: () => owned, connections: () => clients };
 }
+
+/** The only names in `mntr` that ZooKeeper does not have. */
+export const OWN_METRICS = ['zk_foreign_refusals_count', 'zk_divergences_count', 'zk_repairs_count'];

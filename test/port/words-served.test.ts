@@ -2,7 +2,7 @@ import { afterEach, expect, it } from 'vitest';
 import { parseWord } from '../../src/port/four-letter.ts';
 import { eventually } from '../ensemble/client.ts';
 import { ask, linesOf } from './ask.ts';
-import { answersOf } from './four-letter-vectors.ts';
+import { answersOf, OWN_METRICS } from './four-letter-vectors.ts';
 import { PortRig } from './rig.ts';
 
 /* Which four-letter words are answered, and when. */
@@ -33,7 +33,7 @@ it('a standalone server, with a store in memory that takes nothing on the disk',
   expect(await ask(port, 'hash')).toBe('');
   const names = [...linesOf(await ask(port, 'mntr'), '\t').keys()];
   const known = linesOf(answersOf('standalone').get('mntr')!, '\t');
-  expect(names.filter((name) => !known.has(name))).toEqual([]);
+  expect(names.filter((name) => !known.has(name))).toEqual(OWN_METRICS);
 });
 
 it('times are taken anew: of each answer, and since it serves', async () => {

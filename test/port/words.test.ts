@@ -6,7 +6,7 @@ import { formatZxid } from '../../src/index.ts';
 import { octetsFromText } from '../../src/util/bytes.ts';
 import { within } from '../ensemble/client.ts';
 import { type Asking, ask, linesOf } from './ask.ts';
-import { answersOf } from './four-letter-vectors.ts';
+import { answersOf, OWN_METRICS } from './four-letter-vectors.ts';
 import { ok, PortRig } from './rig.ts';
 
 /* Four-letter words to an ensemble with a client at each server. */
@@ -163,7 +163,7 @@ it('mntr: names that ZooKeeper has too, in each role, and numbers that are right
   ] as const) {
     const text = await word(id, 'mntr');
     const fields = linesOf(text, '\t');
-    expect([...fields.keys()].filter((key) => !known(`ensemble-${file}`).has(key) && !key.endsWith('_per_namespace'))).toEqual([]);
+    expect([...fields.keys()].filter((key) => !known(`ensemble-${file}`).has(key) && !key.endsWith('_per_namespace'))).toEqual(OWN_METRICS);
     expect(fields.get('zk_server_state')).toBe(file);
     expect(fields.get('zk_peer_state')).toMatch(/^(lead|follow|observ)ing - broadcast$/);
     const number = (name: string) => Number(fields.get(`zk_${name}`));

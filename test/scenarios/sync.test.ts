@@ -1,7 +1,21 @@
 import { expect, test } from 'vitest';
 import { finale } from '../../src/testing/explore/finale.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';
-import { beganAnew, begin, bring, create, cutBehind, isPacket, level, linesOf, names, namesOnDisk, stage, zxidsOnDisk } from './kit.ts';
+import {
+  beganAnew,
+  begin,
+  bring,
+  bringLedBy3,
+  create,
+  cutBehind,
+  isPacket,
+  level,
+  linesOf,
+  names,
+  namesOnDisk,
+  stage,
+  zxidsOnDisk,
+} from './kit.ts';
 
 /*
  * A synchronisation that breaks off, or that is served from a log with a hole: nobody may take for done what has not come.
@@ -82,13 +96,17 @@ async function snapshotWithoutNewLeader(sim: Simulation): Promise<void> {
 
 test('ZOOKEEPER-3642: a snapshot whose NEWLEADER never came counts for nothing', async () => {
   const { sim, seen } = stage({ seed: 3642, ensemble: { commitLogCount: 1 } });
+  // A server that has never synchronised would have no vote.
+  await bringLedBy3(sim);
+  sim.crash(1);
+  const down = seen.lines.length;
   await snapshotWithoutNewLeader(sim);
   await sim.until(() => seen.has('1<3 SNAPSHOT_END'));
   sim.crash(3);
   sim.filterSends(null);
   const crash = seen.lines.length;
   await sim.until(() => sim.leader === 2 && sim.serves(1, 2));
-  expect(linesOf(seen, /^1<3 NEWLEADER/)).toEqual([]);
+  expect(linesOf(seen, /^1<3 NEWLEADER/, down)).toEqual([]);
   // It tells the next leader of what is on its disk, which is nothing, and so it gets everything.
   expect(linesOf(seen, /^1>2 ACKEPOCH/, crash)).toEqual(['1>2 ACKEPOCH 0x0']);
   expect(linesOf(seen, /^1<2 (DIFF|TRUNC|SNAP) /, crash)).toEqual(['1<2 SNAP 0x100000003']);

@@ -99,14 +99,17 @@ test('ZOOKEEPER-4352: an empty server gets a snapshot from a leader that has beg
   expect(names(sim, 3)).toEqual([...all, 'last'].sort());
 });
 
-test('ZOOKEEPER-4352: only a memory that reaches back to the very first transaction serves an empty server with a DIFF, of all of them', async () => {
+test('ZOOKEEPER-4352: only a memory that reaches back to the very first transaction serves a server without any with a DIFF, of all of them', async () => {
   const { sim, seen } = stage({ seed: 43520 });
   await bring(sim, 1, 2);
+  await bring(sim, 3);
+  sim.crash(3);
+  const down = seen.lines.length;
   const session = await sim.openSession(2);
   await create(session, '/a', '/b');
   sim.restart(3);
   await sim.until(() => sim.serves(3, 2));
-  expect(linesOf(seen, /^3<2 (DIFF|SNAP|PROPOSAL) /)).toEqual([
+  expect(linesOf(seen, /^3<2 (DIFF|SNAP|PROPOSAL) /, down)).toEqual([
     '3<2 DIFF 0x100000003',
     '3<2 PROPOSAL 0x100000001',
     '3<2 PROPOSAL 0x100000002',

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { ZXID_NONE } from '../../src/model/zxid.ts';
 import type { ZabConfig } from '../../src/zab/context.ts';
 import { EnsembleConfig } from '../../src/zab/ensemble-config.ts';
+import { Identity } from '../../src/zab/identity.ts';
 import { Follower } from '../../src/zab/learner.ts';
 import { type Notification, Packet, PeerState, PROTOCOL_VERSION } from '../../src/zab/messages.ts';
 import { Outbox } from '../../src/zab/outbox.ts';
@@ -236,8 +237,17 @@ class Looking {
         return ensemble.ids;
       },
     };
-    this.peer = new Peer(Object.assign(Object.create(rules), fixed(config), { ensemble }), history, this.out, this.state, 'fast', 7);
+    this.peer = new Peer(
+      Object.assign(Object.create(rules), fixed(config), { ensemble }),
+      history,
+      new Identity(this.out, null),
+      this.out,
+      this.state,
+      'fast',
+      7,
+    );
     this.peer.start();
+    for (const id of [3, 4, 5]) this.peer.electionLink(id, false);
     this.peer.electionLink(2, true);
     this.out.clear();
   }

@@ -5,9 +5,11 @@ import type { StateMachine, ZabConfig, ZabContext } from '../../src/zab/context.
 import { EnsembleConfig } from '../../src/zab/ensemble-config.ts';
 import { LogEntry } from '../../src/zab/entry.ts';
 import { History } from '../../src/zab/history.ts';
+import { Identity } from '../../src/zab/identity.ts';
 import type { QuorumMessage } from '../../src/zab/messages.ts';
 import { Packet } from '../../src/zab/messages.ts';
 import { Outbox } from '../../src/zab/outbox.ts';
+import { VoteScreen } from '../../src/zab/vote-screen.ts';
 
 /** What roles are tested with: a context whose outbox can be read as text, one line per effect. */
 
@@ -110,6 +112,8 @@ export class FakeContext implements ZabContext {
   readonly history: History;
   readonly out = new Outbox();
   readonly app = new FakeState();
+  identity = new Identity(this.out, null);
+  readonly screen = new VoteScreen(this);
   readonly up = new Set<number>();
   /** Why the role wants to end. */
   left: string | null = null;
@@ -167,6 +171,7 @@ export class FakeContext implements ZabContext {
     for (const op of out.persist) {
       if (op.kind === 'append') lines.push(`append ${op.entries.map((e) => short(e.zxid)).join(' ')}`);
       else if (op.kind === 'installSnapshot') lines.push('install snapshot');
+      else if (op.kind === 'identity') lines.push(`identity ${op.text}`);
       else if (op.kind === 'truncate') lines.push(`truncate ${short(op.zxid)}${op.reload ? ' reload' : ''}`);
       else lines.push(`${op.kind} ${op.epoch}`);
     }

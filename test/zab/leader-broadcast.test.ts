@@ -134,7 +134,7 @@ describe('a snapshot to a learner', () => {
   it('carries the committed state; the leader that is not established sends its tail behind it (ZOOKEEPER-3104)', () => {
     e = new Ensemble({ recentLimit: 1, committed: [z(1, 1), z(1, 2)], tail: [z(2, 1)], acceptedEpoch: 2, currentEpoch: 2 });
     e.info('a', 2).disk().effects();
-    e.ackEpoch('a', ZXID_NONE, 0);
+    e.ackEpoch('a', ZXID_NONE, 1);
     expect(e.effects()).toEqual(['currentEpoch 3', 'a <- SNAP 1.2', 'stream a']);
     e.leader.snapshotStreamed(e.link('a'));
     expect(e.effects()).toEqual(['a <- PROPOSAL 2.1', 'a <- COMMIT 2.1', 'a <- NEWLEADER 3.0']);

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ZXID_NONE } from '../../src/model/zxid.ts';
+import { Identity } from '../../src/zab/identity.ts';
 import { Packet, PROTOCOL_VERSION, type VoteResponse } from '../../src/zab/messages.ts';
 import { Outbox } from '../../src/zab/outbox.ts';
 import { Peer } from '../../src/zab/peer.ts';
@@ -13,7 +14,7 @@ class Rig {
 
   constructor() {
     const { config, history } = this.ctx;
-    this.peer = new Peer(config, history, this.out, new FakeState(), 'basic', 7);
+    this.peer = new Peer(config, history, new Identity(this.out, null), this.out, new FakeState(), 'basic', 7);
     this.peer.now = 1000;
     this.peer.start();
   }

@@ -4,6 +4,7 @@ import { compareZxid, followsInHistory, formatZxid, ZXID_NONE, zxidEquals } from
 import type { StateMachine, ZabConfig } from '../../src/zab/context.ts';
 import { LogEntry } from '../../src/zab/entry.ts';
 import { History } from '../../src/zab/history.ts';
+import { Identity } from '../../src/zab/identity.ts';
 import type { ElectionMessage, QuorumMessage } from '../../src/zab/messages.ts';
 import { type Action, type DurableSend, Outbox, type PersistOp } from '../../src/zab/outbox.ts';
 import { Peer } from '../../src/zab/peer.ts';
@@ -173,7 +174,7 @@ export class Server implements StateMachine {
     this.history.currentEpoch = this.disk.currentEpoch;
     this.tree = new Sequence();
     this.incoming = this.disk.replay();
-    this.peer = new Peer(this.config, this.history, this.out, this, algorithm, dice.below(1 << 20));
+    this.peer = new Peer(this.config, this.history, new Identity(this.out, null), this.out, this, algorithm, dice.below(1 << 20));
     this.step((peer) => peer.start());
   }
 

@@ -110,6 +110,9 @@ class TappedTransport implements OpenTransport {
     outer.link = this.open.dial(peer, outer);
     return outer;
   }
+  backOffElection(peer: number): void {
+    this.open.backOffElection?.(peer);
+  }
   get setServers(): OpenTransport['setServers'] {
     return this.open.setServers?.bind(this.open);
   }
@@ -191,6 +194,17 @@ class TappedStorage implements Storage {
     this.tapped.probe.agreed(this.tapped.id, text);
     if (this.inner.keepConfig === undefined) done(null);
     else this.inner.keepConfig(text, done);
+  }
+  get keepIdentity(): Storage['keepIdentity'] {
+    return this.inner.keepIdentity?.bind(this.inner);
+  }
+  get quarantine(): Storage['quarantine'] {
+    const { inner, walk } = this;
+    if (inner.quarantine === undefined) return undefined;
+    return (reason, done) => {
+      walk.end();
+      inner.quarantine?.(reason, done);
+    };
   }
   recover(sink: RecoverySink, done: (error: Error | null, found?: Recovered) => void): void {
     this.walk.end();

@@ -1,0 +1,68 @@
+import { DataError } from '../model/errors.ts';
+import { formatZxid, ZXID_NONE } from '../model/zxid.ts';
+import type { Done, Recovered } from '../seams/storage.ts';
+import type { History } from '../zab/history.ts';
+import { type Identity, parseIdentity } from '../zab/identity.ts';
+import type { Measures } from './measures.ts';
+import type { ResolvedOptions } from './options.ts';
+import type { ReplicaState } from './replica-state.ts';
+import { clockEpoch, endsInRestore } from './restored-state.ts';
+import type { SnapshotSchedule } from './snapshot-schedule.ts';
+import { TreeRecovery } from './tree-recovery.ts';
+
+/** The parts of a replica that start from what its store holds. */
+export interface RecoveredParts {
+  readonly history: History;
+  readonly identity: Identity;
+  readonly state: ReplicaState;
+  readonly schedule: SnapshotSchedule;
+  readonly measures: Measures;
+}
+
+/** Reads the open store into `parts`: at the start, and again after a quarantine. */
+export function recoverStore(options: ResolvedOptions, parts: RecoveredParts, done: Done): void {
+  const { storage, logger, id, autocreate } = options;
+  const { history, identity, state, schedule, measures } = parts;
+  const times = measures.start();
+  history.reset(ZXID_NONE);
+  const sink = new TreeRecovery(state, {
+    begin: (zxid) => {
+      times.begin();
+      history.reset(zxid);
+    },
+    entry: (entry) => {
+      times.entry();
+      history.recovered(entry);
+      schedule.logged(1);
+    },
+  });
+  storage.recover(sink, (error, found) => {
+    if (error !== null || found === undefined) return done(error ?? new Error('the storage returned no result'));
+    times.end();
+    history.acceptedEpoch = found.acceptedEpoch;
+    history.currentEpoch = found.currentEpoch;
+    history.emptyMode = found.whenEmpty ?? (autocreate ? 'new' : 'wait');
+    history.mismatchEpoch = undefined;
+    identity.load(parseIdentity(found.identity));
+    schedule.recovered(found.logFiles ?? 0);
+    state.incoming = sink.tree;
+    if (endsInRestore(sink.tree)) history.heardEpoch = clockEpoch(options.clock.wall());
+    logger('info', `recovered to ${formatZxid(found.lastZxid)}, epochs ${found.acceptedEpoch}/${found.currentEpoch}`, { server: id });
+    const hasFiles = sink.hasSnapshot || !found.lastZxid.isZero();
+    const fault = faultOf(found, hasFiles, identity);
+    if (fault !== null || hasFiles) return done(fault);
+    // ZooKeeper refuses a directory that has a log but no snapshot. So an empty store gets a
+    // snapshot of the empty tree first, as ZooKeeper's own servers write one.
+    storage.saveSnapshot(state.openSnapshot(), done);
+  });
+}
+
+function faultOf({ currentEpoch }: Recovered, hasFiles: boolean, { committed, expected }: Identity): DataError | null {
+  if (expected !== undefined && committed !== expected) {
+    const advice = 'Nothing was changed: start with the right directory or an empty one';
+    return new DataError('FOREIGN', `the data directory belongs to ensemble ${committed}, not to ensemble ${expected}. ${advice}`);
+  }
+  if (hasFiles || currentEpoch === 0) return null;
+  // Its epoch could win it an election, and the others would then drop their data too.
+  return new DataError('CORRUPT', `the data directory is of epoch ${currentEpoch} but has no log and no snapshot: its data has been lost`);
+}

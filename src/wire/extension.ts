@@ -1,0 +1,41 @@
+import type { Extension } from '../zab/extension.ts';
+import { isEnsembleId } from '../zab/identity.ts';
+
+/** Marks an extension on the wire (docs/protocol/extension.md). */
+export const EXTENSION_SCHEME = 'zab-ensemble';
+const MAX_LENGTH = 4096;
+
+const isText = (value: unknown): boolean => typeof value === 'string' && /^[ -~]*$/.test(value);
+const isFlag = (value: unknown): boolean => typeof value === 'boolean';
+const isEpoch = (value: unknown): boolean => typeof value === 'number' && value >>> 0 === value;
+
+const FIELDS: Readonly<Record<keyof Extension, (value: unknown) => boolean>> = {
+  ensemble: isEnsembleId,
+  proposed: isEnsembleId,
+  proposedEpoch: isEpoch,
+  empty: (value) => value === 'new' || value === 'wait' || value === 'vote',
+  storesIdentity: isFlag,
+  epoch: isEpoch,
+  last: isText,
+  previous: isText,
+  committed: isText,
+  canVerify: isFlag,
+  mismatchEpoch: isEpoch,
+  fingerprint: isText,
+  diverged: isText,
+  established: isFlag,
+};
+
+/** Undefined if the text is malformed. Unknown fields are dropped: a later release may have added them. */
+export function parseExtension(text: string): Extension | undefined {
+  if (text.length > MAX_LENGTH || !text.startsWith('{')) return undefined;
+  let given: Record<string, unknown>;
+  try {
+    given = JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+  const known = Object.entries(FIELDS).filter(([name]) => name in given);
+  if (!known.every(([name, isValid]) => isValid(given[name]))) return undefined;
+  return Object.fromEntries(known.map(([name]) => [name, given[name]]));
+}

@@ -1,0 +1,45 @@
+/**
+ * How a server without history takes part in elections:
+ *
+ * - `new`: it votes for the first leader of a new ensemble, until it hears that there is a history;
+ * - `wait`: it has no vote until it has synchronised;
+ * - `vote`: the operator has given it a vote, with the `initialize` file.
+ */
+export type EmptyMode = 'new' | 'wait' | 'vote';
+
+/**
+ * What this library adds to votes and to the handshake of the quorum port
+ * (docs/protocol/extension.md). Apache ZooKeeper and earlier releases neither send nor read it. It
+ * is plain JSON data: zxids are hexadecimal text.
+ */
+export interface Extension {
+  /** The committed identity of the sender's ensemble. */
+  readonly ensemble?: string;
+  /** An identity that is not known to be committed, and the epoch in which it was proposed. */
+  readonly proposed?: string;
+  readonly proposedEpoch?: number;
+  /** Present if the sender has no history. */
+  readonly empty?: EmptyMode;
+
+  // From a learner, with FOLLOWERINFO or OBSERVERINFO:
+  readonly storesIdentity?: boolean;
+  /** The epoch of its history, and its last zxid. */
+  readonly epoch?: number;
+  readonly last?: string;
+  /** The zxid before `last`, if it is known. */
+  readonly previous?: string;
+  /** The last zxid that it knows to be committed. */
+  readonly committed?: string;
+  /** Whether it has the fingerprint of `last`. */
+  readonly canVerify?: boolean;
+  /** The epoch in which its tree's digest differed from the leader's. */
+  readonly mismatchEpoch?: number;
+
+  // From a leader:
+  /** Of the entry at which a synchronisation begins. */
+  readonly fingerprint?: string;
+  /** Why the learner's history is not a part of the leader's. */
+  readonly diverged?: string;
+  /** Whether a quorum has adopted the leader's history. */
+  readonly established?: boolean;
+}

@@ -1,0 +1,101 @@
+import type { Extension } from './extension.ts';
+import type { Outbox } from './outbox.ts';
+
+/** An identity as it is stored. Without `proposedEpoch` it is committed. */
+export interface IdentityRecord {
+  readonly id: string;
+  readonly proposedEpoch?: number;
+}
+
+export const isEnsembleId = (value: unknown): value is string => typeof value === 'string' && /^[0-9a-f]{16}$/.test(value);
+
+export const formatIdentity = ({ id, proposedEpoch }: IdentityRecord): string =>
+  proposedEpoch === undefined ? id : `${id} proposed ${proposedEpoch}`;
+
+/** Undefined if the text is not an identity. */
+export function parseIdentity(text: string | undefined): IdentityRecord | undefined {
+  const [, id, epoch] = /^(\S+)(?: proposed (\d+))?$/.exec(text ?? '') ?? [];
+  if (!isEnsembleId(id)) return undefined;
+  return epoch === undefined ? { id } : { id, proposedEpoch: Number(epoch) };
+}
+
+/**
+ * The identity of the ensemble, as this server knows it.
+ *
+ * It is agreed like one value in Paxos, with the epoch as ballot: a leader proposes it with
+ * NEWLEADER, and commits it when a quorum has stored it. Only a committed identity refuses peers.
+ * Otherwise a first leader that crashed could return as a stranger to its own ensemble.
+ */
+export class Identity {
+  #record: IdentityRecord | undefined;
+
+  /**
+   * @param draw makes a new identity. Null if the storage cannot keep one: this server then takes no
+   * part in the agreement, like one of Apache ZooKeeper.
+   * @param expected the identity that the options demand
+   */
+  constructor(
+    readonly out: Outbox,
+    readonly draw: (() => string) | null,
+    readonly expected?: string,
+  ) {}
+
+  /** Starts from what a recovery has found. */
+  load(record: IdentityRecord | undefined): void {
+    this.#record = record;
+  }
+
+  get isStorable(): boolean {
+    return this.draw !== null;
+  }
+
+  get committed(): string | undefined {
+    return this.#stored ?? this.expected;
+  }
+
+  get #stored(): string | undefined {
+    return this.#record?.proposedEpoch === undefined ? this.#record?.id : undefined;
+  }
+
+  /** What other servers are told. */
+  get announcement(): Extension {
+    const { committed } = this;
+    if (committed !== undefined) return { ensemble: committed };
+    return this.#record === undefined ? {} : { proposed: this.#record.id, proposedEpoch: this.#record.proposedEpoch };
+  }
+
+  isForeign(other: Extension | undefined): boolean {
+    return this.committed !== undefined && other?.ensemble !== undefined && other.ensemble !== this.committed;
+  }
+
+  isShared(other: Extension | undefined): boolean {
+    return this.committed !== undefined && other?.ensemble === this.committed;
+  }
+
+  /** Leader: proposes the identity that a quorum with these followers may have agreed on, or a new one. */
+  propose(followers: readonly Extension[], epoch: number): void {
+    if (this.draw === null || this.committed !== undefined) return;
+    const ballot = ({ ensemble, proposedEpoch = -1 }: Extension): number => (ensemble === undefined ? proposedEpoch : epoch);
+    const latest = followers.reduce((a, b) => (ballot(b) > ballot(a) ? b : a), this.announcement);
+    this.#store({ id: latest.ensemble ?? latest.proposed ?? this.draw(), proposedEpoch: epoch });
+  }
+
+  /** Leader: a quorum has stored the proposal. */
+  commitProposal(): void {
+    this.learn({ ensemble: this.expected ?? this.#record?.id });
+  }
+
+  /** Takes over what a server with the same history announces. A committed identity never changes. */
+  learn({ ensemble, proposed, proposedEpoch = 0 }: Extension): void {
+    if (!this.isStorable || this.#stored !== undefined) return;
+    if (ensemble !== undefined) {
+      this.#store({ id: ensemble });
+      this.out.act({ kind: 'identified', ensembleId: ensemble });
+    } else if (proposed !== undefined) this.#store({ id: proposed, proposedEpoch });
+  }
+
+  #store(record: IdentityRecord): void {
+    this.#record = record;
+    this.out.keepIdentity(formatIdentity(record));
+  }
+}

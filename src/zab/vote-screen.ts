@@ -1,0 +1,165 @@
+import { LogThrottle } from '../util/log-throttle.ts';
+import { describeConfig, type EnsembleConfig } from './ensemble-config.ts';
+import type { Extension } from './extension.ts';
+import type { History } from './history.ts';
+import type { Identity } from './identity.ts';
+import { type ElectionMessage, type Notification, PeerState } from './messages.ts';
+import type { Outbox } from './outbox.ts';
+import type { VoterSet } from './quorum.ts';
+import { type Vote, voteOf } from './vote.ts';
+
+/** The parts of a server that its {@link VoteScreen} uses. */
+interface ScreenHost {
+  readonly config: { readonly id: number; readonly initTime: number; readonly ensemble: EnsembleConfig };
+  readonly history: History;
+  readonly identity: Identity;
+  readonly out: Outbox;
+  readonly now: number;
+}
+
+/** Why the votes of a member are ignored, and until when, monotonic ms. */
+interface Exclusion {
+  readonly cause: 'foreign' | 'diverged';
+  readonly until: number;
+}
+
+/**
+ * Decides whose votes count in an election. Those of another ensemble or of a diverged history do
+ * not, and neither does this server's own while it lacks the history that others have.
+ */
+export class VoteScreen {
+  readonly #host: ScreenHost;
+  readonly #excluded = new Map<number, Exclusion>();
+  /** The last accepted notification of each member. */
+  readonly #heard = new Map<number, Notification>();
+  readonly #warnings = new LogThrottle();
+
+  constructor(host: ScreenHost) {
+    this.#host = host;
+  }
+
+  // ---- other servers ----
+
+  /** Whether an election message may have any effect. */
+  accepts(from: number, message: ElectionMessage): boolean {
+    if (message.kind !== 'notification') return !this.isExcluded(from);
+    const { identity, config, out } = this.#host;
+    if (this.refusesForeign(from, message.extension)) {
+      this.exclude(from, 'foreign');
+      out.act({ kind: 'backOffElection', peer: from });
+      return false;
+    }
+    const isShared = identity.isShared(message.extension);
+    if (isShared && this.#causeOf(from) === 'foreign') this.#excluded.delete(from);
+    if (!isShared && !this.#mayBelong(from, message)) return false;
+    if (config.ensemble.ids.has(from)) this.#heard.set(from, message);
+    const causes = [this.#causeOf(from), this.#causeOf(message.leader)];
+    // A server without an identity passes on votes for a foreign one.
+    if (!isShared && causes.includes('foreign')) return false;
+    // Of two histories, the one that a quorum follows is the ensemble's.
+    return !causes.includes('diverged') || message.state !== PeerState.LOOKING || message.extension?.empty !== undefined;
+  }
+
+  /**
+   * Whether a server that does not prove our identity may change the members. A stranger must have
+   * a member in common with us. An empty server may have its configuration from anybody.
+   */
+  #mayBelong(from: number, { config: text, extension }: Notification): boolean {
+    const { identity, config } = this.#host;
+    const { ensemble } = config;
+    if (text === null || !ensemble.wouldLearnFrom(text)) return true;
+    if (extension?.empty !== undefined && identity.committed !== undefined) return false;
+    if (ensemble.ids.has(from) || ensemble.sharesServerWith(text)) return true;
+    this.warn(`ignoring server ${from}: it is not a member, and its configuration has no member of ours: ${describeConfig(text)}`);
+    return false;
+  }
+
+  /** Whether the server belongs to another ensemble. If so, that is reported. */
+  refusesForeign(server: number, extension: Extension | undefined): boolean {
+    const { identity, out } = this.#host;
+    if (!identity.isForeign(extension)) return false;
+    const ids = `it belongs to ensemble ${extension?.ensemble}, and this server to ensemble ${identity.committed}`;
+    out.act({
+      kind: 'refused',
+      code: 'FOREIGN',
+      text: `refusing server ${server}: ${ids}. Check the addresses and data directories of both`,
+    });
+    return true;
+  }
+
+  /** Holds the next elections without this member. */
+  exclude(server: number, cause: Exclusion['cause']): void {
+    const { now, config } = this.#host;
+    if (config.ensemble.ids.has(server)) this.#excluded.set(server, { cause, until: now + config.initTime });
+  }
+
+  isExcluded(server: number): boolean {
+    return this.#causeOf(server) !== undefined;
+  }
+
+  #causeOf(server: number): Exclusion['cause'] | undefined {
+    const exclusion = this.#excluded.get(server);
+    return exclusion !== undefined && this.#host.now < exclusion.until ? exclusion.cause : undefined;
+  }
+
+  /** The next connection may be to another process, with another disk. */
+  linkChanged(server: number): void {
+    this.#excluded.delete(server);
+  }
+
+  /** The member's last vote. While it looks for a leader, its own history is not longer than that. */
+  lastVoteOf(server: number): Vote | undefined {
+    const heard = this.#heard.get(server);
+    return heard === undefined ? undefined : voteOf(heard);
+  }
+
+  // ---- empty disks ----
+
+  /** Whether the ensemble is known to have served before, so that an empty server may have lost writes. */
+  get knowsOfHistory(): boolean {
+    const { history, identity } = this.#host;
+    return !history.lastLogged.isZero() || identity.committed !== undefined || [...this.#heard.values()].some(showsHistory);
+  }
+
+  /** Whether a server in this state can vouch that it has every write that it has ever acknowledged. */
+  canVouch(empty: Extension['empty']): boolean {
+    return empty === undefined || empty === 'vote' || (empty === 'new' && !this.knowsOfHistory);
+  }
+
+  /** Whether this server is a voter that may only support what others vouch for. */
+  get abstains(): boolean {
+    const { history, config } = this.#host;
+    return !this.canVouch(history.empty) && config.ensemble.quorum.isVoter(config.id);
+  }
+
+  /** Whether this server may support the candidate of these voters. */
+  maySupport(supporters: VoterSet): boolean {
+    if (!this.abstains) return true;
+    const { quorum } = this.#host.config.ensemble;
+    let vouching = 0;
+    for (const [id, { extension }] of this.#heard) if (this.canVouch(extension?.empty)) vouching |= quorum.bit(id);
+    return quorum.intersectsEveryQuorum(supporters & vouching);
+  }
+
+  /** Says why this server has no leader, if it abstains. */
+  explainWait(): void {
+    if (!this.abstains) return;
+    this.warn(
+      'this server has no history, so it does not vote: waiting for a quorum of the other voters to synchronise from. ' +
+        'If the ensemble is new, or their data is lost for good, create the file "initialize" in dataDir and restart',
+    );
+  }
+
+  /** Logs a lasting condition, at most once a minute. */
+  warn(text: string): void {
+    if (this.#warnings.admits(text, this.#host.now)) this.#host.out.log('warn', text);
+  }
+}
+
+function showsHistory(notification: Notification): boolean {
+  const { extension, state } = notification;
+  if (extension?.ensemble !== undefined) return true;
+  const vote = voteOf(notification);
+  // A server that serves still shows the zxid of its election, but with the new epoch.
+  return vote !== undefined && (!vote.zxid.isZero() || (extension === undefined && state !== PeerState.LOOKING && vote.peerEpoch > 0));
+}

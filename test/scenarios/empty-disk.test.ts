@@ -1,0 +1,90 @@
+import { expect, test } from 'vitest';
+import { finale } from '../../src/testing/explore/finale.ts';
+import { createSimulation } from '../../src/testing/simulation.ts';
+import { bring, bringLedBy3, create, names } from './kit.ts';
+
+const tickTime = 200;
+
+function wipe(sim, id) {
+  sim.checks.forgot(id);
+  sim.crash(id);
+  sim.disk(id).remove('/data');
+}
+
+const initialize = (sim, id) => sim.disk(id).put('/data/initialize', new Uint8Array(0));
+
+test.each(['fast', 'basic'])('an empty server and one that lags wait for the one with the writes (%s)', async (election) => {
+  const sim = createSimulation({ seed: 1, ensemble: { tickTime, election }, story: 100_000 });
+  await bringLedBy3(sim);
+  sim.crash(1);
+  await create(await sim.openSession(3), '/a');
+  sim.crash(3);
+  wipe(sim, 2);
+  for (const id of [1, 2]) sim.restart(id);
+  await sim.advance(20_000);
+  expect(sim.leader).toBeUndefined();
+  expect(sim.story(100_000)).toMatch(/has no history, so it does not vote|without history \(2\) do not complete a quorum/);
+  await bring(sim, 1, 2, 3);
+  sim.crash(3);
+  await sim.until(() => sim.leader !== undefined);
+  expect(names(sim, sim.leader)).toEqual(['a']);
+});
+
+test('a leader that was deposed with the help of a server does not refill its disk', async () => {
+  const sim = createSimulation({ seed: 2, ensemble: { tickTime, syncLimit: 100, election: 'basic' } });
+  await bringLedBy3(sim);
+  sim.isolate(3);
+  for (const id of [1, 2]) sim.crash(id, { power: true });
+  await bring(sim, 1, 2);
+  await create(await sim.openSession(1), '/a');
+  sim.crash(1);
+  wipe(sim, 2);
+  sim.network.heal(2, 3);
+  sim.network.heal(3, 2);
+  let hasAsked = false;
+  sim.addProbe({ received: (from, to, _link, { type }) => (hasAsked ||= from === 2 && to === 3 && type === 18) });
+  sim.restart(2);
+  await sim.advance(5000);
+  expect([hasAsked, sim.node(3).role, sim.node(2).serving]).toEqual([true, 'leading', false]);
+  sim.heal();
+  await bring(sim, 1, 2, 3);
+  await finale(sim);
+  expect(names(sim, 2)).toEqual(['a']);
+});
+
+test.each([2, 4])('half of %i voters have every write, so they refill an empty one', async (servers) => {
+  const sim = createSimulation({ seed: 3, servers, ensemble: { tickTime } });
+  await sim.start();
+  await create(await sim.openSession(1), '/a');
+  if (servers === 4) sim.crash(3);
+  wipe(sim, servers);
+  await bring(sim, servers);
+  expect(names(sim, servers)).toEqual(['a']);
+});
+
+test.each([1, 2, 3])('two empty servers wait beside survivor %i until the operator gives one a vote', async (survivor) => {
+  const sim = createSimulation({ seed: survivor, ensemble: { tickTime } });
+  await sim.start();
+  await create(await sim.openSession(survivor), '/a');
+  const lost = sim.servers.filter((id) => id !== survivor);
+  for (const id of lost) wipe(sim, id);
+  for (const id of lost) sim.restart(id);
+  await sim.advance(20_000);
+  expect(sim.leader).toBeUndefined();
+  sim.crash(lost[0]);
+  initialize(sim, lost[0]);
+  await bring(sim, 1, 2, 3);
+  expect(lost.map((id) => names(sim, id))).toEqual([['a'], ['a']]);
+});
+
+test.each(['fast', 'basic'])('without autocreate only servers with the file initialize found an ensemble (%s)', async (election) => {
+  const sim = createSimulation({ seed: 4, ensemble: { tickTime, election, autocreate: false } });
+  initialize(sim, 1);
+  for (const id of sim.servers) sim.restart(id);
+  await sim.advance(20_000);
+  expect(sim.leader).toBeUndefined();
+  sim.crash(2);
+  initialize(sim, 2);
+  await bring(sim, 1, 2, 3);
+  expect(sim.disk(1).get('/data/initialize')).toBeUndefined();
+});

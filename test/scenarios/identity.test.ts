@@ -1,0 +1,107 @@
+import { expect, test } from 'vitest';
+import { memoryStorage } from '../../src/storage/memory-storage.ts';
+import { createSimulation } from '../../src/testing/simulation.ts';
+import { copyDirectory, OUTSIDE, Outsider, outsiders, runEpoch, specAt, write } from '../sim/outsiders.ts';
+import { bring } from './kit.ts';
+
+const TIMES = { tickTime: 200 };
+const idsOf = (servers) => [...new Set(servers.map(({ node }) => node.ensembleId))];
+const ONE_ID = [expect.stringMatching(/^[0-9a-f]{16}$/)];
+
+/** Leaves the directory as a release without identities would. */
+function dropIdentity(server) {
+  server.kill();
+  for (const name of ['identity', 'watermark']) server.host.disk.remove(`${OUTSIDE}/version-2/zab-ensemble.${name}`);
+}
+
+test('existing directories acquire one identity, and keep it', async () => {
+  const servers = outsiders(createSimulation({ seed: 1 }), 10, [1, 2, 3], TIMES);
+  await runEpoch(servers, '/a');
+  for (const server of servers) dropIdentity(server);
+  await runEpoch(servers);
+  const ids = idsOf(servers);
+  expect(ids).toEqual(ONE_ID);
+  // The next leader is the one that does not know it.
+  dropIdentity(servers[2]);
+  servers[1].kill();
+  await runEpoch([servers[0], servers[2]]);
+  expect([idsOf(servers), servers[2].node.role, servers[0].names]).toEqual([ids, 'leading', ['a']]);
+});
+
+test('a first leader that crashes at any step returns to its own ensemble', async () => {
+  for (let step = 1; ; step++) {
+    const sim = createSimulation({ seed: step, ensemble: TIMES });
+    sim.disk(3).crashAt(step, 'after', () => sim.crash(3));
+    for (const id of sim.servers) sim.restart(id);
+    await sim.advance(3000);
+    if (sim.isUp(3)) return expect(step).toBeGreaterThan(20);
+    await bring(sim, 1, 2, 3);
+    expect(idsOf(sim.servers.map((id) => ({ node: sim.node(id) }))), `step ${step}`).toEqual(ONE_ID);
+  }
+});
+
+test('an identity is committed only when a quorum stores it', async () => {
+  const sim = createSimulation({ seed: 2 });
+  const servers = outsiders(sim, 10, [1, 2, 3], TIMES);
+  servers[1].start({ storage: Object.assign(memoryStorage(), { keepIdentity: undefined }) });
+  servers[2].start();
+  await write(servers.slice(1), '/a');
+  expect(idsOf(servers.slice(1))).toEqual([undefined]);
+  servers[0].start();
+  await write(servers);
+  expect(idsOf([servers[0], servers[2]])).toEqual(ONE_ID);
+});
+
+/** Servers 2 and 3 serve. Server 1 is down and has the directory of an older ensemble. */
+async function withForeignDirectory(options) {
+  const sim = createSimulation({ seed: 3 });
+  const [other] = outsiders(sim, 20, [1], TIMES);
+  for (let i = 0; i < 6; i++) await runEpoch([other], `/foreign-${i}`);
+  const [intruder, ...members] = outsiders(sim, 10, [1, 2, 3], { ...TIMES, ...options });
+  await runEpoch(members, '/mine');
+  copyDirectory(other.host.disk, OUTSIDE, intruder.host.disk);
+  return { sim, other, intruder, members };
+}
+
+test.each(['fast', 'basic'])('a foreign directory neither deposes the leader nor wins a %s election', async (election) => {
+  const { sim, other, intruder, members } = await withForeignDirectory({ election, selfRepair: true });
+  const { epoch, ensembleId } = members[0].node;
+  intruder.start();
+  await sim.advance(10_000);
+  expect([members[0].node.epoch, members[0].node.serving]).toEqual([epoch, true]);
+  const leader = members.find(({ node }) => node.role === 'leading');
+  expect(leader.errors).toEqual([expect.stringMatching(`^FOREIGN: refusing server 1: .*${other.node.ensembleId}.*${ensembleId}`)]);
+  expect(leader.node.metrics().foreignRefusals).toBeGreaterThan(0);
+  expect(intruder.errors[0]).toMatch(new RegExp(`^FOREIGN: .*${ensembleId}.*${other.node.ensembleId}`));
+  await runEpoch(members, '/more');
+  expect([members[0].names, intruder.node.serving, intruder.node.metrics().repairs]).toEqual([['mine', 'more'], false, 0]);
+});
+
+test('a foreign directory without an identity does not depose the leader', async () => {
+  const { sim, intruder, members } = await withForeignDirectory({});
+  const { epoch } = members[0].node;
+  dropIdentity(intruder);
+  intruder.start();
+  await sim.until(() => intruder.fatal !== undefined);
+  expect(intruder.fatal).toMatchObject({ code: 'DIVERGED', message: expect.stringContaining('ahead of the leader') });
+  expect([members[0].node.epoch, members[0].names]).toEqual([epoch, ['mine']]);
+});
+
+test.each([true, false])('two ensembles stay apart when one reuses an address of the other (identities: %s)', async (hasIdentity) => {
+  const sim = createSimulation({ seed: 4 });
+  const options = { ...TIMES, reconfigEnabled: true };
+  const [a, b, dead] = outsiders(sim, 10, [1, 2, 3], options);
+  const [founder] = outsiders(sim, 20, [11], options);
+  const storageOf = () => (hasIdentity ? {} : { storage: Object.assign(memoryStorage(), { keepIdentity: undefined }) });
+  await write([a.start(storageOf()), b.start(storageOf())], '/mine');
+  await write([founder.start(storageOf())], '/theirs');
+  const spec = specAt(dead.host, 12);
+  const heir = new Outsider(sim, dead.host, { ...options, id: 12, servers: [...founder.options.servers, { ...spec, role: 'observer' }] });
+  await write([founder, heir.start(storageOf())]);
+  await sim.run(founder.node.reconfigure({ add: [spec] }));
+  b.kill();
+  founder.kill();
+  await sim.advance(20_000);
+  const membersOf = ({ node }) => node.members.servers.map(({ id }) => id);
+  expect([membersOf(a), a.names, membersOf(heir), heir.names]).toEqual([[1, 2, 3], ['mine'], [11, 12], ['theirs']]);
+});
