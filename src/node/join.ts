@@ -7,7 +7,7 @@ import type { EnsembleNode, Members, MembersChange, PortableNodeOptions, ServerS
 import { silent } from '../session/listeners.ts';
 import { isDone } from '../session/members.ts';
 import { badOption } from '../session/options.ts';
-import { MemberSearch, SEARCH_IDS, type SearchOptions } from './member-search.ts';
+import { type FoundEnsemble, MemberSearch, SEARCH_IDS, type SearchOptions } from './member-search.ts';
 
 /** The first id that is drawn for a server. Smaller ones are left to people. */
 const FIRST_ID = 1000;
@@ -16,9 +16,18 @@ const PAUSE = 200;
 
 /** What an earlier start has left beside the server's data. */
 export interface JoinMemory {
-  /** `members` is null if the server has never been told of a change of members. */
-  read(): Promise<{ readonly id: number | undefined; readonly members: Members | null }>;
-  keepId(id: number): Promise<void>;
+  read(): Promise<KeptMembership>;
+  /** Lets the server run under another id, which replaces the stored one only with `commitId`. */
+  proposeId(id: number): Promise<void>;
+  commitId(id: number): Promise<void>;
+}
+
+export interface KeptMembership {
+  readonly id?: number;
+  /** An id under which the server has asked to become a member, with an unknown outcome. */
+  readonly proposedId?: number;
+  /** Undefined if the server has never been told of a change of members. */
+  readonly members?: Members;
 }
 
 /** Options that a server learns from the ensemble which it joins. */
@@ -64,29 +73,45 @@ export async function joinEnsemble(
   resolveOptions({ ...rest, id: id ?? FIRST_ID, servers: [{ ...self, role: 'participant', id: id ?? FIRST_ID }] });
   const search: SearchOptions = { servers, self, sockets, clock, random, logger, signal };
 
-  const kept = await memory?.read();
-  const knownId = id ?? kept?.id;
-  const members = kept?.members && memberOf(kept.members, knownId) ? kept.members : await new MemberSearch(search).found;
-  const former = memberOf(members, knownId);
-  const hasMoved = former !== undefined && !isAt(former, self);
-  // The members would go on looking for it at its old address.
-  if (hasMoved && id !== undefined) {
-    throw badOption('id', `must be another one than that of the member at ${former.host}:${former.electionPort}`, id);
-  }
-  const ownId = hasMoved || knownId === undefined ? FIRST_ID + random.below(SEARCH_IDS - FIRST_ID) : knownId;
-  if (ownId !== kept?.id) await memory?.keepId(ownId);
+  const kept = (await memory?.read()) ?? {};
+  const ownIds = id === undefined ? [kept.id, kept.proposedId] : [id];
+  const isMember = kept.members?.servers.some((server) => ownIds.includes(server.id));
+  const members: FoundEnsemble = isMember ? (kept.members as Members) : await new MemberSearch(search).found;
+  const ownId = chooseId(options, kept, members);
+  // The first id is stored by the storage itself.
+  const isProposed = kept.id !== undefined && (ownId !== kept.id || kept.proposedId !== undefined);
+  if (isProposed && ownId !== kept.id) await memory?.proposeId(ownId);
   const own: ServerSpec = { client: clientOf(rest), ...self, id: ownId };
 
-  const node = create({ ...rest, ...startingMembers(members, own), id: ownId, reconfigEnabled: true });
+  const ensembleId = rest.ensembleId ?? members.ensembleId;
+  const node = create({ ...rest, ...startingMembers(members, own), id: ownId, ensembleId, reconfigEnabled: true });
   try {
     await Promise.race([node.start(), node.ready({ signal })]);
-    const replaced = node.members.servers.filter((server) => server.id !== ownId && (server.id === former?.id || isAt(server, self)));
+    const replaced = node.members.servers.filter((server) => server.id !== ownId && (ownIds.includes(server.id) || isAt(server, self)));
     await add(node, { add: [own], remove: replaced.map((server) => server.id) }, options);
+    if (isProposed) await memory?.commitId(ownId);
     return node;
   } catch (error) {
     await node.stop();
     throw error;
   }
+}
+
+/** A member that has moved needs another id, because the others look for the old one at the old address. */
+function chooseId({ id, self, random }: JoiningNodeOptions, kept: KeptMembership, members: Members): number {
+  const stored = [kept.id, kept.proposedId];
+  if (id === undefined) {
+    const present = members.servers.find((server) => stored.includes(server.id) && isAt(server, self));
+    const unused = stored.find((one) => one !== undefined && memberOf(members, one) === undefined);
+    return present?.id ?? unused ?? FIRST_ID + random.below(SEARCH_IDS - FIRST_ID);
+  }
+  const member = memberOf(members, id);
+  if (member === undefined) return id;
+  if (!isAt(member, self))
+    throw badOption('id', `must be another one than that of the member at ${member.host}:${member.electionPort}`, id);
+  // It would vote with a history that lacks what this member has acknowledged.
+  if (kept.id !== undefined && !stored.includes(id)) throw badOption('id', `must be ${kept.id}, the server that dataDir belongs to`, id);
+  return id;
 }
 
 /**

@@ -14,7 +14,7 @@ import { LogThrottle } from '../util/log-throttle.ts';
 import { ElectionDecoder, encodeElectionHeader, encodeElectionMessage } from '../wire/election.ts';
 import { JuteWriter } from '../wire/jute.ts';
 import { configText, serversIn, versionOf } from '../zab/ensemble-config.ts';
-import { type ElectionMessage, PeerState } from '../zab/messages.ts';
+import { type ElectionMessage, type Notification, PeerState } from '../zab/messages.ts';
 import { NO_VOTE } from '../zab/vote.ts';
 
 /** How long a server may take to answer, ms. One that takes part in an election answers after it. */
@@ -39,14 +39,19 @@ export interface SearchOptions {
   readonly signal: AbortSignal | undefined;
 }
 
+/** The members of an ensemble, and its identity if it has one. */
+export interface FoundEnsemble extends Members {
+  readonly ensembleId?: string;
+}
+
 /** Asks one server for its configuration, as a server does that looks for a leader. */
 class Question implements SocketHandler {
   readonly #socket: ByteSocket;
   readonly #decoder = new ElectionDecoder({ header: false, algorithm: 'fast' });
-  readonly #answered: (config: string | null, trouble: string) => void;
+  readonly #answered: (answer: Notification | null, trouble: string) => void;
   #over = false;
 
-  constructor(options: SearchOptions, { address, port }: Server, answered: (config: string | null, trouble: string) => void) {
+  constructor(options: SearchOptions, { address, port }: Server, answered: (answer: Notification | null, trouble: string) => void) {
     this.#answered = answered;
     this.#socket = options.sockets.connect(address, port, this);
     const self = { ...options.self, id: SEARCH_IDS + options.random.below(0x7fffffff) };
@@ -74,7 +79,7 @@ class Question implements SocketHandler {
       return this.#answer(null, (error as Error).message);
     }
     for (const message of messages) {
-      if (message.kind === 'notification' && message.config) return this.#answer(message.config, '');
+      if (message.kind === 'notification' && message.config) return this.#answer(message, '');
     }
   }
 
@@ -86,10 +91,10 @@ class Question implements SocketHandler {
     this.#answer(null, reason);
   }
 
-  #answer(config: string | null, trouble: string): void {
+  #answer(answer: Notification | null, trouble: string): void {
     if (this.#over) return;
     this.end();
-    this.#answered(config, trouble);
+    this.#answered(answer, trouble);
   }
 }
 
@@ -98,13 +103,13 @@ class Question implements SocketHandler {
  * signal aborts.
  */
 export class MemberSearch implements Abortable {
-  readonly found: Promise<Members>;
+  readonly found: Promise<FoundEnsemble>;
   readonly #options: SearchOptions;
   readonly #servers: ServerList;
   readonly #timer: Timer;
   readonly #lines = new LogThrottle();
   #question: Question | null = null;
-  #resolve!: (members: Members) => void;
+  #resolve!: (found: FoundEnsemble) => void;
   #reject!: (error: ZabError) => void;
 
   constructor(options: SearchOptions) {
@@ -142,17 +147,18 @@ export class MemberSearch implements Abortable {
   #ask(): void {
     this.#servers.next(PATIENCE, (server) => {
       if (server === null) return this.#pause();
-      this.#question = new Question(this.#options, server, (config, trouble) => this.#answered(server, config, trouble));
+      this.#question = new Question(this.#options, server, (answer, trouble) => this.#answered(server, answer, trouble));
       this.#timer.set(PATIENCE, () => this.#answered(server, null, 'no answer'));
     });
   }
 
-  #answered(server: Server, config: string | null, trouble: string): void {
+  #answered(server: Server, answer: Notification | null, trouble: string): void {
     this.#endQuestion();
-    const servers = config === null ? null : serversIn(config);
+    const config = answer?.config ?? '';
+    const servers = serversIn(config);
     if (servers !== null) {
       this.#end();
-      return this.#resolve({ version: versionOf(config as string) ?? ZXID_NONE, servers });
+      return this.#resolve({ version: versionOf(config) ?? ZXID_NONE, servers, ensembleId: answer?.extension?.ensemble });
     }
     server.trouble = trouble;
     if (this.#servers.isRoundOver) this.#pause();

@@ -10,7 +10,16 @@ import { bytesOf, unlessCorrupt } from './checksums.ts';
 import { Disk, DiskError } from './disk.ts';
 import { fitsMark, markOfConfig, readConfig, readIdentity, writeIdentity } from './ensemble-files.ts';
 import { checkEpoch, type EpochName, type Epochs, readEpochs, writeEpoch } from './epochs.ts';
-import { bytesIn, CONFIG_FILE, type Folders, readServerId, removeLeftovers, snapshotPath, temporaryPath } from './layout.ts';
+import {
+  bytesIn,
+  CONFIG_FILE,
+  type Folders,
+  PROPOSED_ID_FILE,
+  readServerId,
+  removeLeftovers,
+  snapshotPath,
+  temporaryPath,
+} from './layout.ts';
 import { readRange } from './log-files.ts';
 import { type LogOptions, LogWriter } from './log-writer.ts';
 import type { Store } from './openable-storage.ts';
@@ -153,8 +162,11 @@ export class DataDirectory implements Store {
   *#checkId(folder: string): Steps<void> {
     const own = this.#options.serverId;
     const stored = yield* this.#disk.readText(`${folder}/myid`);
-    if (stored !== undefined && readServerId(stored) !== own)
-      throw new Error(`${folder}/myid: the directory belongs to server ${stored.trim()}, not to ${own}`);
+    if (stored !== undefined && readServerId(stored) !== own) {
+      const proposed = yield* this.#disk.readText(`${folder}/${PROPOSED_ID_FILE}`);
+      if (readServerId(proposed ?? '') !== own)
+        throw new Error(`${folder}/myid: the directory belongs to server ${stored.trim()}, not to ${own}`);
+    }
     if (stored === undefined && folder === this.#settings.dataDir) {
       yield* this.#disk.replace(folder, 'myid', bytesOf(String(own)));
     }

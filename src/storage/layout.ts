@@ -21,6 +21,8 @@ const LEFTOVER_ABOVE = /^(?:myid|zab-ensemble\.(?:config|log-id))\.tmp$/;
 
 /** In `dataDir`: the configuration text that the ensemble has agreed on. */
 export const CONFIG_FILE = 'zab-ensemble.config';
+/** In `dataDir`: the id under which the server joins again. It becomes `myid` when that is committed. */
+export const PROPOSED_ID_FILE = 'zab-ensemble.proposed-id';
 /** Beside the snapshots: the identity of the ensemble. */
 export const IDENTITY_FILE = 'zab-ensemble.identity';
 /** Beside the snapshots: a lower bound of what the directory holds. */

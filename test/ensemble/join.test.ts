@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -170,6 +170,56 @@ test('a server that has lost its disk takes its own place with another id', asyn
   const again = await joined(places[0], places[2]);
   expect(again.id).not.toBe(third.id);
   await eventually('it has replaced itself', () => ids(founder).length === 3 && ids(founder).includes(again.id));
+});
+
+test('a member keeps its id until the ensemble has accepted it at a new address', async () => {
+  const [home, old, other, moved] = await Promise.all(Array.from({ length: 4 }, place));
+  const founder = first(home);
+  await founder.start();
+  const nodes = [founder, await joined(home, old), await joined(home, other)];
+  await eventually('all know three', () => nodes.every((node) => ids(node).length === 3));
+  for (const node of nodes) await stop(node);
+  const elsewhere = { ...options(home, old), self: moved };
+  const myid = async () => Number(await readFile(join(elsewhere.dataDir!, 'myid'), 'utf8'));
+
+  const ending = new AbortController();
+  const logger = (_level: string, text: string) => text.startsWith('Cannot open channel') && ending.abort();
+  expect(await failureOf(createEnsembleNode({ ...elsewhere, logger, signal: ending.signal }))).toMatchObject({ code: 'ABORTED' });
+  expect(await myid()).toBe(nodes[1].id);
+
+  const [, back] = await Promise.all([first(home).start(), joined(home, old)]);
+  expect(back.id).toBe(nodes[1].id);
+  await joined(home, other);
+  await stop(back);
+  const replacement = kept(await within('it moves', createEnsembleNode(elsewhere)));
+  expect(await myid()).toBe(replacement.id);
+  expect(ids(replacement)).toHaveLength(3);
+  expect(ids(replacement)).not.toContain(back.id);
+});
+
+test("a member's id is refused with the directory of another member", async () => {
+  const [home, self] = await Promise.all([place(), place()]);
+  const founder = first(home);
+  await founder.start();
+  const second = await joined(home, self);
+  await second.openSession();
+  await stop(second);
+  await expect(createEnsembleNode({ ...options(home, self), id: 1, self: home })).rejects.toThrow(`must be ${second.id}`);
+});
+
+test('a server that has founded an ensemble cannot join another one with its data', async () => {
+  const [home, self] = await Promise.all([place(), place()]);
+  const [founder, stray] = [first(home), first(self)];
+  await Promise.all([founder.start(), stray.start()]);
+  await (await stray.openSession()).create('/stray');
+  await stop(stray);
+  await expect(createEnsembleNode(options(home, self))).rejects.toMatchObject({
+    code: 'FOREIGN',
+    message: expect.stringContaining(`ensemble ${stray.ensembleId}, not to ensemble ${founder.ensembleId}`),
+  });
+  const again = first(self);
+  await again.start();
+  expect([ids(founder), again.tree.exists('/stray') !== undefined]).toEqual([[1], true]);
 });
 
 test('without an answer it waits, and its signal ends that', async () => {
