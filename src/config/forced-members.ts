@@ -3,7 +3,10 @@ import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { Recovered, RecoverySink, Storage } from '../seams/storage.ts';
 import type { PortableNodeOptions } from '../session/api.ts';
+import { sha1 } from '../tree/sha1.ts';
+import { toHex } from '../util/bytes.ts';
 import { configText, EnsembleConfig } from '../zab/ensemble-config.ts';
+import { formatIdentity, parseIdentity } from '../zab/identity.ts';
 
 /** The server whose members are forced, which must not run. */
 export interface StoppedServer extends Pick<PortableNodeOptions, 'id' | 'servers' | 'configVersion' | 'standalone'> {
@@ -47,14 +50,20 @@ export async function forceMembers(server: StoppedServer, ids: readonly number[]
     const voters = left.map(({ group, weight, ...member }) => ({ ...member, role: 'participant' as const }));
     // Later than all that this server knows, so that it counts at the next start and for the others.
     const text = configText(voters, nextZxid(maxZxid(lastZxid, ensemble.version)));
-    if (force) await call((done) => storage.keepConfig!(text, done));
-
     const lost = known.filter((other) => !ids.includes(other));
+    const identity = lost.length === 0 ? undefined : successorOf(found!, voters);
+    if (force) {
+      await call((done) => storage.setAcceptedEpoch(found!.acceptedEpoch + SKIPPED_EPOCHS, done));
+      if (identity !== undefined) await call((done) => storage.keepIdentity!(formatIdentity({ id: identity }), done));
+      await call((done) => storage.keepConfig!(text, done));
+    }
+
     const others = ids.filter((other) => other !== id);
     return [
       state,
       `${force ? 'From its next start on it has' : 'With --force it begins again with'} these members alone:`,
       linesOf(text),
+      ...(identity === undefined ? [] : [`Their ensemble has the new identity ${identity}, which must be the same at each of them.`]),
       ...(lost.length === 0 ? [] : [`Acknowledged writes that only ${serversOf(lost)} had are lost.`]),
       ...(lost.length === 0 ? [] : [`Never start ${serversOf(lost)} with the old data again: a second ensemble could form.`]),
       ...(others.length === 0 ? [] : [`Run the same command at ${serversOf(others)} before any of them starts.`]),
@@ -63,6 +72,16 @@ export async function forceMembers(server: StoppedServer, ids: readonly number[]
   } finally {
     await new Promise<void>((resolve) => storage.close(resolve));
   }
+}
+
+/** The lost servers may have gone through epochs that the survivors never saw. Their zxids must not be reused. */
+const SKIPPED_EPOCHS = 1000;
+
+/** The identity that keeps the lost servers out. Each survivor derives the same one on its own. */
+function successorOf(found: Recovered, survivors: readonly { readonly id: number }[]): string | undefined {
+  const former = parseIdentity(found.identity);
+  const ids = survivors.map(({ id }) => id).sort((a, b) => a - b);
+  return former === undefined ? undefined : toHex(sha1(`${former.id} ${ids.join()}`).subarray(0, 8));
 }
 
 const linesOf = (text: string): string => text.replaceAll(/^/gm, '  ');

@@ -77,6 +77,18 @@ test('two of five begin again alone, with what they have', { timeout: LIMIT }, a
   for (const node of running) expect(node.members.servers.map(({ id }) => id)).toEqual([1, 4]);
 });
 
+test('the old majority is refused when it returns, and its epochs are not reused', { timeout: LIMIT }, async () => {
+  const servers = await ensemble(3);
+  await Promise.all(running.map((node) => node.stop()));
+  await run('members', fileOf(1), '1', '--force');
+  await start(servers, [1, 2, 3]);
+  const [survivor, old] = running;
+  await (await old.openSession()).create('/old');
+  await expect.poll(() => survivor.metrics().foreignRefusals, { timeout: LIMIT }).toBeGreaterThan(0);
+  expect([survivor.members.servers.length, old.members.servers.length, survivor.tree.exists('/old')]).toEqual([1, 3, undefined]);
+  expect(survivor.epoch).toBeGreaterThan(1000);
+});
+
 test('what it refuses changes nothing', { timeout: LIMIT }, async () => {
   await ensemble(1);
   await Promise.all(running.map((node) => node.stop()));
