@@ -1,4 +1,5 @@
 import type { Mutant } from './mutant.ts';
+import { accidentMutants } from './of-accidents.ts';
 import { memberMutants } from './of-members.ts';
 import { portMutants } from './of-port.ts';
 import { protocolMutants } from './of-protocol.ts';
@@ -14,6 +15,7 @@ export const mutants: readonly Mutant[] = [
   ...protocolMutants,
   ...synchronisationMutants,
   ...memberMutants,
+  ...accidentMutants,
   ...sessionMutants,
   ...portMutants,
   ...treeMutants,

@@ -1,11 +1,17 @@
 import type { RunOptions } from '../../src/testing/explore/run.ts';
 import { Chance } from '../../src/testing/time/chance.ts';
+import { divergedDisk, emptyDisk, flippedBit, foreignDisk, reusedAddress } from './accidents.ts';
 import { drawChanges, drawDepositions, drawLonely, drawReconnections } from './fault-plans.ts';
 import { type Plan, proof } from './proof.ts';
 
 /** Every plan by its name, for `npm run sim -- --plan NAME` and for the `plan` of a mutant. */
 export const PLANS = {
   random: (seed) => proof(seed),
+  'empty-disk': emptyDisk,
+  'flipped-bit': flippedBit,
+  'foreign-disk': foreignDisk,
+  'diverged-disk': divergedDisk,
+  'reused-address': reusedAddress,
   members: (seed) => proof(seed, { ensemble: { reconfigEnabled: true }, faults: drawChanges }),
   depositions: (seed) => proof(seed, { faults: drawDepositions }),
   reconnections: (seed) => proof(seed, { faults: drawReconnections }),
