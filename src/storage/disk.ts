@@ -4,7 +4,6 @@ import { allocBytes, readUtf8 } from '../util/bytes.ts';
 import { setErrorName } from '../util/error-name.ts';
 import { readTextFile } from '../util/text-file.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
-import { folderOf } from './layout.ts';
 import { Cancelled, release, type Steps, step } from './steps.ts';
 
 /** A failed file operation. The message names the operation, the path and the cause. */
@@ -96,13 +95,17 @@ export class Disk {
   *remove(path: string): Steps<void> {
     if ((yield* this.size(path)) < 0) return;
     yield* this.unlink(path);
-    yield* this.syncDir(folderOf(path));
+    yield* this.#syncName(path);
   }
 
   /** Creates an empty file durably, unless it exists. */
   *touch(path: string): Steps<void> {
     if ((yield* this.size(path)) < 0) yield* (yield* this.open(path, 'create')).close();
-    yield* this.syncDir(folderOf(path));
+    yield* this.#syncName(path);
+  }
+
+  #syncName(path: string): Steps<void> {
+    return this.syncDir(path.slice(0, path.lastIndexOf('/')));
   }
 
   /** Removes a directory if it exists and is empty, and the file system can. */
