@@ -400,7 +400,8 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       },
       applying: (header) => {
         this.#guests?.applying(header);
-        const isOwn = this.#sessions.applying(header) || (this.#servesClients && this.#port.sessions.applying(header));
+        // The port first: a client there may be resuming a session of this process.
+        const isOwn = (this.#servesClients && this.#port.sessions.applying(header)) || this.#sessions.applying(header);
         return isOwn || this.#options.audit?.awaits(header) === true;
       },
       applied: (txn, result) => this.#applied(txn, result),

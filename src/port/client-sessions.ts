@@ -221,7 +221,10 @@ export class ClientSessions implements SessionHolder, SessionService {
     return this.#sessions.has(sessionId) || this.#creating.has(sessionId);
   }
 
-  applying({ clientId, cxid }: TxnHeader): boolean {
+  applying({ clientId, cxid, type }: TxnHeader): boolean {
+    // A follower may commit before the leader, whose answer would then confirm a closed session.
+    if (type === Op.closeSession)
+      for (const { client } of this.#resuming.get(clientId) ?? []) client.refuse('it has expired or was closed');
     const client = this.#sessions.get(clientId);
     client?.applying(cxid);
     return client !== undefined || this.#creating.has(clientId);

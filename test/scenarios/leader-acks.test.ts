@@ -38,3 +38,32 @@ test('a follower keeps what it has committed before the leader, though its ACK i
   await finale(sim);
   for (const id of sim.servers) expect(namesOnDisk(sim, id)).toEqual(['kept', 'next']);
 });
+
+test.each([3, 1])(
+  'a follower that has committed the end of a session at server %i does not resume it on the older word of the leader',
+  async (holder) => {
+    const { sim } = stage({ seed: 3, ensemble: { earlyCommit: true } });
+    await bringLedBy3(sim);
+    const session = await sim.openSession(holder);
+    const { id, password } = session;
+    const held: (() => void)[] = [];
+    // The question and the ACKs behind it are slow, so the leader answers before it commits.
+    sim.filterSends((from, to, message, send) => {
+      if (from === 2 && isPacket(message, 'ACK')) return false;
+      if (from !== 1 || to !== 3 || isPacket(message, 'REQUEST') || (held.length === 0 && !isPacket(message, 'REVALIDATE'))) return true;
+      held.push(send);
+      return false;
+    });
+    const outcome = sim.connect({ servers: [1], resume: { id, password } }).then(
+      () => 'resumed',
+      ({ code }) => code,
+    );
+    await sim.until(() => held.length > 0);
+    const closed = session.close();
+    await sim.until(() => !sim.treeOf(1).sessions.has(id));
+    sim.filterSends(null);
+    for (const send of held) send();
+    await closed;
+    expect(await outcome).toBe('SESSION_EXPIRED');
+  },
+);
