@@ -22,51 +22,48 @@ export interface Hunt {
 /** A run that never ends is a fault that was found, too: no run of good code comes near this, s. */
 const PATIENCE = 120;
 
-/**
- * Builds the code with a fault in it, or without, and runs seeds until one fails.
- */
-export async function hunt(
-  change: Change | null,
-  seeds: readonly number[],
-  { rule, plan = 'random' }: Pick<Mutant, 'rule' | 'plan'> = {},
-): Promise<Hunt> {
-  const { file, dispose } = await buildWith(
-    `test/mutants/${rule === undefined ? 'worker' : 'rule-worker'}.ts`,
-    change === null ? [] : [change],
-  );
-  try {
-    return await run(file, rule ?? plan, seeds);
-  } finally {
-    await dispose();
+type Judge = Pick<Mutant, 'rule' | 'plan'>;
+
+/** Builds the code with a fault in it, or without, and runs seeds until one fails or ends after `deadline` (ms since 1970). */
+export async function hunt(change: Change | null, seeds: readonly number[], judge: Judge = {}, deadline = Infinity): Promise<Hunt> {
+  let end: Hunt = { seeds: 0, seed: seeds[0], failure: null };
+  for await (const report of reports(change, seeds, judge)) {
+    end = { seeds: end.seeds + 1, ...report };
+    if (report.failure !== null || Date.now() > deadline) break;
   }
+  return end;
 }
 
-async function run(file: string, judge: string, seeds: readonly number[]): Promise<Hunt> {
-  const child = spawn(process.execPath, [file, judge, ...seeds.map(String)], { stdio: ['ignore', 'pipe', 'pipe'] });
+/** Runs all the seeds, unless the process ends. */
+export async function killRate(mutant: Mutant, seeds: readonly number[]): Promise<{ seeds: number; failures: string[] }> {
+  const all: Report[] = [];
+  for await (const report of reports(mutant, seeds, mutant)) all.push(report);
+  return { seeds: all.length, failures: all.flatMap(({ failure }) => failure ?? []) };
+}
+
+async function* reports(change: Change | null, seeds: readonly number[], { rule, plan = 'random' }: Judge): AsyncGenerator<Report> {
+  const entry = `test/mutants/${rule === undefined ? 'worker' : 'rule-worker'}.ts`;
+  const { file, dispose } = await buildWith(entry, change === null ? [] : [change]);
+  const child = spawn(process.execPath, [file, rule ?? plan, ...seeds.map(String)], { stdio: ['ignore', 'pipe', 'pipe'] });
   const closed = new Promise<number | null>((resolve) => child.on('close', resolve));
+  const timer = setTimeout(() => child.kill('SIGKILL'), PATIENCE * 1000);
   let done = 0;
   let complaint = '';
-  let failure: string | null = null;
-  let overdue = false;
-  const late = (): void => {
-    overdue = true;
-    child.kill('SIGKILL');
-  };
-  let timer = setTimeout(late, PATIENCE * 1000);
   child.stderr.on('data', (text) => {
     complaint += text;
   });
-  for await (const line of createInterface(child.stdout)) {
+  try {
+    for await (const line of createInterface(child.stdout)) {
+      timer.refresh();
+      done++;
+      yield JSON.parse(line) as Report;
+    }
+    if ((await closed) === 0) return;
+    const cause = /^\w*Error.*/m.exec(complaint)?.[0] ?? complaint.trim().split('\n').at(-1);
+    yield { seed: seeds[done], failure: child.killed ? `a run did not end within ${PATIENCE} s` : `the process ended: ${cause}` };
+  } finally {
     clearTimeout(timer);
-    timer = setTimeout(late, PATIENCE * 1000);
-    done++;
-    failure = (JSON.parse(line) as Report).failure;
+    child.kill('SIGKILL');
+    await dispose();
   }
-  const code = await closed;
-  clearTimeout(timer);
-  if (code !== 0) {
-    failure = overdue ? `a run did not end within ${PATIENCE} s` : `the process ended: ${complaint.trim().split('\n').at(-1)}`;
-    done++;
-  }
-  return { seeds: done, seed: seeds[done - 1], failure };
 }

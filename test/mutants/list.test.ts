@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { buildWith, type Change, mutated } from './build.ts';
 import { hunt } from './hunt.ts';
 import { mutants } from './list.ts';
+import { verdictOf } from './verdict.ts';
 
 /* The list fits the code, and the machinery works: the whole hunt is `npm run mutants`. */
 
@@ -66,9 +67,8 @@ describe('a hunt', () => {
   it.each(['acknowledge before fsync: a proposal', 'commit without a quorum', 'a follower serves before UPTODATE'])(
     'kills: %s',
     async (name) => {
-      const { failure, seeds } = await hunt(named(name), [1, 2, 3]);
+      const { failure } = await hunt(named(name), [1, 2, 3], { plan: 'double-crashes' });
       expect(failure).not.toBeNull();
-      expect(seeds).toBeLessThanOrEqual(3);
     },
     3 * MINUTES,
   );
@@ -82,6 +82,20 @@ describe('a hunt', () => {
 
   it('finds nothing in the code as it is', { timeout: 3 * MINUTES }, async () => {
     expect(await hunt(null, [1, 2])).toEqual({ seeds: 2, seed: 2, failure: null });
+  });
+
+  it('is undecided if its time runs out', { timeout: 2 * MINUTES }, async () => {
+    const end = await hunt(null, [1, 2, 3, 4, 5, 6], { plan: 'busy-cleaner' }, 0);
+    expect([end.seeds, verdictOf({ seeds: 1 }, end)]).toEqual([1, 'undecided']);
+  });
+
+  it.each([
+    [10, 'found', 'killed'],
+    [11, 'found', 'late'],
+    [59, null, 'undecided'],
+    [60, null, 'SURVIVED'],
+  ])('of %i seeds for a mutant of 10, with the failure %s, is %s', (seeds, failure, verdict) => {
+    expect(verdictOf({ seeds: 10 }, { seeds, seed: seeds, failure })).toBe(verdict);
   });
 
   it('takes the end of the process for a find', { timeout: 2 * MINUTES }, async () => {

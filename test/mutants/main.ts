@@ -1,65 +1,90 @@
 import { cpus } from 'node:os';
 import { parseArgs } from 'node:util';
 import PQueue from 'p-queue';
-import { type Hunt, hunt } from './hunt.ts';
+import { Chance } from '../../src/testing/time/chance.ts';
+import { planNamed } from '../sim/plans.ts';
+import { type Hunt, hunt, killRate } from './hunt.ts';
 import { mutants } from './list.ts';
 import type { Mutant } from './mutant.ts';
+import { patienceFor, type Verdict, verdictOf } from './verdict.ts';
 
-const USAGE = `npm run mutants [-- --only 'text|another'] [--jobs 2] [--seeds 100]
+const USAGE = `npm run mutants [-- options]
 
 Puts deliberate faults into the code, one at a time, and lets the exploration look for each. Prints how
 many seeds each has needed, and what was seen. At the end the code without a fault runs the seeds that
-have killed something: nothing must be seen there. Ends with an error if a mutant survives, or if the
-good code does not. --seeds takes the place of every mutant's own limit.`;
+have killed something. Fails if a mutant survives, or if the good code does not.
 
+--only 'text|another'  the mutants with one of these in their names
+--jobs 2               processes at a time
+--shuffle 7            in an order that follows from this number
+--minutes 2            starts no hunt after this time, and ends those that still run after twice as long
+--seeds 100            in place of every mutant's own number
+--plan NAME            in place of every mutant's own plan
+--rate                 only measures how many of the seeds kill`;
+
+const TEXT = { type: 'string' } as const;
+const FLAG = { type: 'boolean' } as const;
 const { values } = parseArgs({
-  options: { only: { type: 'string' }, jobs: { type: 'string' }, seeds: { type: 'string' }, help: { type: 'boolean' } },
+  options: { only: TEXT, jobs: TEXT, shuffle: TEXT, minutes: TEXT, seeds: TEXT, plan: TEXT, rate: FLAG, help: FLAG },
 });
-if (values.help) {
-  console.log(USAGE);
-  process.exit();
-}
-const jobs = Number(values.jobs ?? cpus().length);
-const WIDTH = 54;
 
-const limitOf = ({ seeds }: Mutant): number => Number(values.seeds ?? seeds);
-
-const seedsOf = (mutant: Mutant): number[] => Array.from({ length: limitOf(mutant) }, (_, i) => (mutant.from ?? 1) + i);
-
-function row(mutant: Mutant, { failure, seeds }: Hunt, seconds: number): string {
-  const from = mutant.from === undefined ? '' : `from ${mutant.from}`;
-  const verdict = failure === null ? 'SURVIVED' : 'killed';
-  const needed = `${String(seeds).padStart(4)} of ${String(limitOf(mutant)).padEnd(4)} ${from.padEnd(9)}`;
-  return `${mutant.name.padEnd(WIDTH)} ${verdict.padEnd(8)} ${needed} ${String(seconds).padStart(4)} s  ${failure?.slice(0, 110) ?? ''}`;
+interface Outcome extends Hunt {
+  readonly mutant: Mutant;
+  readonly verdict: Verdict;
 }
 
-const chosen = mutants.filter(({ name }) => values.only?.split('|').some((text) => name.includes(text)) ?? true);
-const queue = new PQueue({ concurrency: jobs });
+const queue = new PQueue({ concurrency: Number(values.jobs ?? cpus().length) });
 const began = Date.now();
+const budget = Number(values.minutes ?? Infinity) * 60_000;
 const secondsSince = (time: number): number => Math.round((Date.now() - time) / 1000);
-console.log(`${chosen.length} mutants, Node ${process.version}`);
-console.log(`${'mutant'.padEnd(WIDTH)} ${''.padEnd(8)} seeds needed of limit    time  what was found`);
-const hunts = await Promise.all(
-  chosen.map((mutant) =>
-    queue.add(async () => {
-      const start = Date.now();
-      const end = await hunt(mutant, seedsOf(mutant), mutant);
-      console.log(row(mutant, end, secondsSince(start)));
-      return { mutant, ...end };
-    }),
-  ),
-);
-const survivors = hunts.filter(({ failure }) => failure === null).map(({ mutant }) => mutant.name);
-const kills = hunts.filter(({ failure }) => failure !== null);
-let isSound = true;
-for (const rule of new Set(kills.map(({ mutant }) => mutant.rule ?? mutant.plan))) {
-  const own = kills.filter(({ mutant }) => (mutant.rule ?? mutant.plan) === rule);
-  const fatal = [...new Set(own.map(({ seed }) => seed))];
-  const control = await hunt(null, fatal, own[0].mutant);
-  isSound &&= control.failure === null;
-  const found = control.failure === null ? 'nothing' : `seed ${control.seed}: ${control.failure}`;
-  console.log(`${rule ?? 'general exploration'}, without a fault, on the ${fatal.length} seeds that have killed: ${found}`);
+const firstSeeds = (length: number): number[] => Array.from({ length }, (_, i) => i + 1);
+const judgeOf = ({ rule, plan = 'random' }: Mutant): string => rule ?? plan;
+const labelOf = (mutant: Mutant): string => `${mutant.name.padEnd(66)} ${judgeOf(mutant).padEnd(18)}`;
+
+if (values.help) console.log(USAGE);
+else if (values.rate) await queue.addAll(choose().map((mutant) => () => printRate(mutant)));
+else await huntAll(choose());
+
+function choose(): Mutant[] {
+  const plan = values.plan === undefined ? undefined : planNamed(values.plan);
+  const chosen = mutants
+    .filter(({ name }) => values.only?.split('|').some((text) => name.includes(text)) ?? true)
+    .map((mutant) => ({ ...mutant, seeds: Number(values.seeds ?? mutant.seeds), plan: plan ?? mutant.plan }));
+  if (chosen.length === 0) throw new RangeError(`no mutant has '${values.only}' in its name`);
+  return values.shuffle === undefined ? chosen : new Chance(Number(values.shuffle), 'mutants').shuffle(chosen);
 }
-console.log(`${chosen.length - survivors.length} of ${chosen.length} mutants killed in ${secondsSince(began)} s`);
-if (survivors.length > 0) console.log(`survived: ${survivors.join(', ')}`);
-process.exitCode = survivors.length === 0 && isSound ? 0 : 1;
+
+async function printRate(mutant: Mutant): Promise<void> {
+  const { seeds, failures } = await killRate(mutant, firstSeeds(mutant.seeds));
+  console.log(`${labelOf(mutant)} ${failures.length} of ${seeds}  ${failures[0]?.slice(0, 110) ?? ''}`);
+}
+
+async function huntOne(mutant: Mutant): Promise<Outcome[]> {
+  const start = Date.now();
+  if (start > began + budget) return [];
+  const end = await hunt(mutant, firstSeeds(patienceFor(mutant)), mutant, began + 2 * budget);
+  const verdict = verdictOf(mutant, end);
+  const cost = `${String(end.seeds).padStart(3)} of ${String(mutant.seeds).padEnd(3)} ${String(secondsSince(start)).padStart(4)} s`;
+  console.log(`${labelOf(mutant)} ${verdict.padEnd(9)} ${cost}  ${end.failure?.slice(0, 110) ?? ''}`);
+  return [{ mutant, verdict, ...end }];
+}
+
+/** Whether the code without a fault passes the seeds of these kills, which have one judge. */
+async function control(kills: readonly Outcome[]): Promise<boolean> {
+  const fatal = [...new Set(kills.map(({ seed }) => seed))];
+  const { seed, failure } = await hunt(null, fatal, kills[0].mutant);
+  const found = failure === null ? 'nothing' : `seed ${seed}: ${failure}`;
+  console.log(`${judgeOf(kills[0].mutant)}, without a fault, on the ${fatal.length} seeds that have killed: ${found}`);
+  return failure === null;
+}
+
+async function huntAll(chosen: readonly Mutant[]): Promise<void> {
+  console.log(`${chosen.length} mutants, Node ${process.version}`);
+  const outcomes = (await queue.addAll(chosen.map((mutant) => () => huntOne(mutant)))).flat();
+  const kills = outcomes.filter(({ failure }) => failure !== null);
+  const judges = [...new Set(kills.map(({ mutant }) => judgeOf(mutant)))];
+  const controls = await queue.addAll(judges.map((judge) => () => control(kills.filter(({ mutant }) => judgeOf(mutant) === judge))));
+  console.log(`${kills.length} of ${outcomes.length} mutants killed in ${secondsSince(began)} s`);
+  for (const { verdict, mutant } of outcomes) if (verdict !== 'killed') console.log(`${verdict}: ${mutant.name}`);
+  process.exitCode = controls.includes(false) || outcomes.some(({ verdict }) => verdict === 'SURVIVED') ? 1 : 0;
+}

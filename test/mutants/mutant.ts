@@ -10,13 +10,8 @@ export interface Mutant {
   /** Found exactly once in the file. */
   readonly find: string;
   readonly replace: string;
-  /** The exploration must find it within so many seeds: about three times what it has needed. */
+  /** The exploration should find it within so many seeds: at least three times the mean, which `--rate` measures. */
   readonly seeds: number;
-  /**
-   * The first of these seeds: a better one for a fault that shows only in rare circumstances.
-   * @default 1
-   */
-  readonly from?: number;
   /**
    * The plan whose runs look for it. A fault that shows only in rare circumstances needs one that brings them about.
    * @default 'random'

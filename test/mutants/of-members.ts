@@ -55,7 +55,7 @@ const faults: readonly Mutant[] = [
     find: "this.#phase = 'over';",
     replace: '',
     seeds: 10,
-    from: 267,
+    plan: 'hand-overs',
   },
   {
     name: 'members: an older configuration takes the place of a later one',

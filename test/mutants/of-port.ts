@@ -56,7 +56,8 @@ const inPort: readonly Mutant[] = [
     file: sessions,
     find: 'if (compareZxid(request.lastZxidSeen, lastZxid) > 0) {',
     replace: 'if (lastZxid === null) {',
-    seeds: 150,
+    seeds: 10,
+    plan: 'stranded-servers',
   },
   {
     name: 'port: a session goes on without the leader’s word',
@@ -76,7 +77,8 @@ const inPort: readonly Mutant[] = [
     file: sessions,
     find: "    const record = { op: Op.sync, path: '/' } as const;\n",
     replace: '    return client.refuse();\n',
-    seeds: 40,
+    seeds: 10,
+    plan: 'moving-sessions',
   },
   {
     name: 'port: without a quorum a session is said not to exist',
@@ -84,8 +86,8 @@ const inPort: readonly Mutant[] = [
     file: connection,
     find: '    const { readOnly } = this.#host.sessions;\n',
     replace: '    const readOnly = false;\n',
-    seeds: 40,
-    from: 260,
+    seeds: 10,
+    plan: 'stranded-servers',
   },
   {
     name: 'port: what watches have missed is not told',
@@ -93,7 +95,8 @@ const inPort: readonly Mutant[] = [
     file: reads,
     find: 'this.watches.catchUp(this.#control.tree, since, lists',
     replace: 'this.watches.catchUp(this.#control.tree, this.#control.tree.lastZxid, lists',
-    seeds: 170,
+    seeds: 10,
+    plan: 'flapping-clients',
   },
   {
     name: 'port: events that the client may not see',
@@ -117,7 +120,8 @@ const inPort: readonly Mutant[] = [
     file: requests,
     find: "      if (ends) this.#client.close('the session has expired or was closed');\n",
     replace: '',
-    seeds: 65,
+    seeds: 10,
+    plan: 'moving-sessions',
   },
   {
     name: 'port: a write of an earlier connection answers another',
@@ -125,8 +129,8 @@ const inPort: readonly Mutant[] = [
     file: requests,
     find: 'if (first?.kind !== PendingKind.write || first.xid !== cxid) return null;',
     replace: 'if (first?.kind !== PendingKind.write) return null;',
-    seeds: 45,
-    from: 75,
+    seeds: 10,
+    plan: 'flapping-clients',
   },
   {
     name: 'port: clients are kept when the ensemble is lost',
@@ -134,8 +138,8 @@ const inPort: readonly Mutant[] = [
     file: sessions,
     find: "      if (!isNew) client.close('the server has lost its ensemble');\n",
     replace: '',
-    seeds: 40,
-    from: 45,
+    seeds: 10,
+    plan: 'moving-sessions',
   },
   {
     name: 'port: a throttled client is forgotten',
@@ -155,7 +159,8 @@ const inClient: readonly Mutant[] = [
     file: keeper,
     find: '      lastZxidSeen: this.lastZxid,\n',
     replace: '      lastZxidSeen: ZXID_NONE,\n',
-    seeds: 150,
+    seeds: 10,
+    plan: 'stranded-servers',
   },
   {
     name: 'client: a lost write is said not to be done',
@@ -163,7 +168,8 @@ const inClient: readonly Mutant[] = [
     file: 'src/client/remote-calls.ts',
     find: 'if (call instanceof RemoteCall && connection.hasWritten(call.index)) {',
     replace: 'if (call.settled) {',
-    seeds: 35,
+    seeds: 10,
+    plan: 'flapping-clients',
   },
   {
     name: 'client: a write is tried again after its connection was lost',
@@ -208,7 +214,8 @@ const inClient: readonly Mutant[] = [
     file: watches,
     find: '    if (absent === false) this.#absent.delete(path);\n',
     replace: '    if (!absent) this.#absent.delete(path);\n',
-    seeds: 40,
+    seeds: 10,
+    plan: 'flapping-clients',
   },
   {
     name: 'client: what one-shot watches missed is told to those that stay',
@@ -218,7 +225,8 @@ const inClient: readonly Mutant[] = [
       else if (this.#isRestored(watch)) this.#missed.add(watch);
 `,
     replace: '      watch.fired(event, out);\n',
-    seeds: 170,
+    seeds: 10,
+    plan: 'flapping-clients',
   },
   {
     name: 'client: no pings',
@@ -250,7 +258,8 @@ const inClient: readonly Mutant[] = [
     file: keeper,
     find: '    if (!zxidEquals(zxid, NO_ZXID)) this.lastZxid = maxZxid(this.lastZxid, zxid);\n',
     replace: '    if (zxidEquals(zxid, NO_ZXID)) this.lastZxid = maxZxid(this.lastZxid, zxid);\n',
-    seeds: 30,
+    seeds: 10,
+    plan: 'flapping-clients',
   },
 ];
 

@@ -65,7 +65,7 @@ export const protocolMutants: readonly Mutant[] = [
     this.#acknowledge();
     this.#ownAcked = own;`,
     seeds: 10,
-    from: 15,
+    plan: 'early-commits',
   },
   {
     name: 'the leader acknowledges to a follower that makes no quorum with it',
@@ -73,7 +73,8 @@ export const protocolMutants: readonly Mutant[] = [
     file: leader,
     find: '      if (!this.#ctx.config.quorum.isQuorum(this.#self | h.bit)) continue;\n',
     replace: '',
-    seeds: 30,
+    seeds: 10,
+    plan: 'weighted-groups',
   },
   {
     name: 'a follower commits at the leader’s ACK before its own disk has it',
@@ -82,7 +83,7 @@ export const protocolMutants: readonly Mutant[] = [
     find: 'Math.max(0, this.#loggedSeq - this.#durableSeq)',
     replace: '0',
     seeds: 10,
-    from: 15,
+    plan: 'early-commits',
   },
   {
     name: 'the leader counts its own ACK of NEWLEADER at once',
@@ -154,8 +155,8 @@ export const protocolMutants: readonly Mutant[] = [
     file: 'src/zab/basic-election.ts',
     find: 'return maxZxid(history.lastLogged, makeZxid(history.reachedEpoch, 0));',
     replace: 'return history.lastLogged;',
-    seeds: 30,
-    from: 60,
+    seeds: 10,
+    plan: 'empty-epoch',
   },
   {
     name: 'the epoch is not raised',
@@ -171,8 +172,8 @@ export const protocolMutants: readonly Mutant[] = [
     file: leader,
     find: "h.phase !== 'epochAcked' || h.currentEpoch === -1",
     replace: "h.phase !== 'epochAcked'",
-    seeds: 30,
-    from: 95,
+    seeds: 10,
+    plan: 'lost-promises',
   },
   {
     name: 'a leader without a quorum of ACKEPOCH',
@@ -204,7 +205,8 @@ export const protocolMutants: readonly Mutant[] = [
     file: 'src/zab/quorum.ts',
     find: 'groups > Math.floor(this.#groups.length / 2)',
     replace: 'groups >= Math.floor(this.#groups.length / 2)',
-    seeds: 30,
+    seeds: 10,
+    plan: 'weighted-groups',
   },
   {
     name: 'weights are ignored',
@@ -212,7 +214,8 @@ export const protocolMutants: readonly Mutant[] = [
     file: 'src/zab/quorum.ts',
     find: 'if (weight > group.need) groups++;',
     replace: 'if (weight > 0) groups++;',
-    seeds: 30,
+    seeds: 10,
+    plan: 'weighted-groups',
   },
   {
     name: 'observers count',
@@ -244,8 +247,8 @@ export const protocolMutants: readonly Mutant[] = [
     file: leader,
     find: 'else proposal.acks &= ~handle.bit;',
     replace: '',
-    seeds: 45,
-    from: 140,
+    seeds: 10,
+    plan: 'withdrawn-acks',
   },
   {
     name: 'a follower applies what is not committed',
@@ -285,7 +288,8 @@ export const protocolMutants: readonly Mutant[] = [
     file: leader,
     find: "if (!config.quorum.isQuorum(alive)) return this.#ctx.lookAgain('a quorum of followers is gone');",
     replace: '',
-    seeds: 15,
+    seeds: 20,
+    plan: 'depositions',
   },
   {
     name: 'a silent follower counts as alive',
@@ -293,7 +297,8 @@ export const protocolMutants: readonly Mutant[] = [
     file: leader,
     find: 'if (now - handle.lastHeard > config.syncTime) this.#drop',
     replace: 'if (now - handle.lastHeard > 1000 * config.syncTime) this.#drop',
-    seeds: 35,
+    seeds: 20,
+    plan: 'depositions',
   },
   {
     name: 'sync is answered without asking the followers',
@@ -301,7 +306,8 @@ export const protocolMutants: readonly Mutant[] = [
     file: 'src/zab/leadership-confirmation.ts',
     find: '      if (!this.#confirmed(sync.round)) return;\n',
     replace: '',
-    seeds: 5,
+    seeds: 20,
+    plan: 'depositions',
   },
   {
     name: 'sync rests on a PING from before it',
@@ -309,7 +315,8 @@ export const protocolMutants: readonly Mutant[] = [
     file: 'src/zab/leadership-confirmation.ts',
     find: 'round: this.#round + 1 }',
     replace: 'round: this.#round }',
-    seeds: 5,
+    seeds: 20,
+    plan: 'depositions',
   },
   {
     name: 'a commit overtakes the answer to a sync',
@@ -328,5 +335,14 @@ export const protocolMutants: readonly Mutant[] = [
     if (rounds.length > 0) this.confirmedRound = rounds.at(rounds.length - 1);
     rounds.shift();`,
     seeds: 10,
+  },
+  {
+    name: 'a leader ignores a voter with a longer history',
+    why: 'the election may name a server that lacks committed transactions',
+    file: 'src/zab/leader.ts',
+    find: '!isEmpty && ahead > 0',
+    replace: 'false',
+    seeds: 10,
+    plan: 'longer-history',
   },
 ];

@@ -51,7 +51,8 @@ export const sessionMutants: readonly Mutant[] = [
     file: state,
     find: 'if (!this.#touchKnown(sessionId, timeout, this.#host.now())) return false;',
     replace: 'this.#touchKnown(sessionId, timeout, this.#host.now());',
-    seeds: 30,
+    seeds: 10,
+    plan: 'moving-sessions',
   },
   {
     name: 'REVALIDATE does not move the session',
@@ -68,7 +69,8 @@ export const sessionMutants: readonly Mutant[] = [
     file: state,
     find: 'mustOwn(request) && !tracker.checkOwner(request.sessionId, from ?? this.#here)',
     replace: 'mustOwn(request) && request.cxid < 0',
-    seeds: 25,
+    seeds: 10,
+    plan: 'moving-sessions',
   },
   {
     name: 'sessions are not asked for after a new election',
@@ -85,7 +87,8 @@ export const sessionMutants: readonly Mutant[] = [
     find: `    if (!this.#sessionOk()) return this.#fail(Err.sessionExpired);
     if (record.op === Op.reconfig)`,
     replace: '    if (record.op === Op.reconfig)',
-    seeds: 45,
+    seeds: 10,
+    plan: 'moving-sessions',
   },
   {
     name: 'the end of a session forgets new ephemerals',
@@ -118,7 +121,8 @@ export const sessionMutants: readonly Mutant[] = [
     file: 'src/node/call-queue.ts',
     find: 'if (first === undefined || !first.isWrite || first.cxid !== header.cxid) return null;',
     replace: 'if (first === undefined || !first.isWrite) return null;',
-    seeds: 45,
+    seeds: 10,
+    plan: 'moving-sessions',
   },
   {
     name: 'calls hang when the leader is lost',
@@ -219,7 +223,8 @@ export const sessionMutants: readonly Mutant[] = [
     file: 'src/node/ensemble-node.ts',
     find: 'this.#watches.treeReplaced(oldTree, newTree);',
     replace: '',
-    seeds: 25,
+    seeds: 10,
+    plan: 'snapshot-syncs',
   },
   {
     name: 'a watch misses what a new tree gets after its snapshot',
@@ -227,7 +232,8 @@ export const sessionMutants: readonly Mutant[] = [
     file: 'src/tree/tree.ts',
     find: 'this.onEvent = this.comparison.onEvent;',
     replace: '',
-    seeds: 30,
+    seeds: 10,
+    plan: 'snapshot-syncs',
   },
   {
     name: 'a snapshot’s new znode passes for the old one',
@@ -235,7 +241,7 @@ export const sessionMutants: readonly Mutant[] = [
     file: 'src/tree/tree-diff.ts',
     find: 'old !== 0 && now !== 0 && areEqual(before.words(old), CZXID, after.words(now), CZXID)',
     replace: 'old !== 0 && now !== 0',
-    seeds: 165,
-    from: 50,
+    seeds: 10,
+    plan: 'snapshot-syncs',
   },
 ];

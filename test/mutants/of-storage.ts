@@ -47,7 +47,8 @@ export const storageMutants: readonly Mutant[] = [
     file: 'src/storage/disk.ts',
     find: '    yield* this.syncDir(folder);\n',
     replace: '',
-    seeds: 40,
+    seeds: 10,
+    plan: 'disk-failures',
   },
   {
     name: 'no fsync of the folder behind a new log file',
@@ -64,8 +65,8 @@ export const storageMutants: readonly Mutant[] = [
     find: `    yield* open.truncate(offset);
     yield* open.sync();`,
     replace: '    yield* open.truncate(offset);',
-    seeds: 30,
-    from: 95,
+    seeds: 10,
+    plan: 'truncations',
   },
   {
     name: 'a start reports what is in the cache only',
@@ -73,8 +74,8 @@ export const storageMutants: readonly Mutant[] = [
     file: recovery,
     find: '  if (found.end !== undefined) yield* secure(disk, found.end);\n',
     replace: '',
-    seeds: 30,
-    from: 143,
+    seeds: 10,
+    plan: 'double-crashes',
   },
   {
     name: 'a torn tail stays',
@@ -82,7 +83,8 @@ export const storageMutants: readonly Mutant[] = [
     file: recovery,
     find: '  yield* repair(disk, folders, found.repairs);\n',
     replace: '',
-    seeds: 40,
+    seeds: 10,
+    plan: 'disk-failures',
   },
   {
     name: 'checksums of log records are not checked',
@@ -90,8 +92,8 @@ export const storageMutants: readonly Mutant[] = [
     file: 'src/wire/txnlog.ts',
     find: "if (int(b, at) !== 0 || int(b, at + 4) >>> 0 !== adler32(b, at + 12, end)) return 'a wrong checksum';",
     replace: '',
-    seeds: 30,
-    from: 95,
+    seeds: 10,
+    plan: 'bit-rot',
   },
   {
     name: 'damage in the middle of a log is passed over',
@@ -99,8 +101,8 @@ export const storageMutants: readonly Mutant[] = [
     file: logs,
     find: "    if (end.kind === 'corrupt') throw damage(file, end);\n    if (end.kind === 'stopped')",
     replace: "    if (end.kind === 'stopped')",
-    seeds: 30,
-    from: 95,
+    seeds: 10,
+    plan: 'bit-rot',
   },
   {
     name: 'TRUNC cuts one too few',
@@ -108,7 +110,8 @@ export const storageMutants: readonly Mutant[] = [
     file: logs,
     find: '      if (compareZxid(found, zxid) > 0) {\n',
     replace: '      if (compareZxid(found, nextZxid(zxid)) > 0) {\n',
-    seeds: 90,
+    seeds: 10,
+    plan: 'truncations',
   },
   {
     name: 'TRUNC cuts one too many',
@@ -116,7 +119,8 @@ export const storageMutants: readonly Mutant[] = [
     file: logs,
     find: '      if (compareZxid(found, zxid) > 0) {\n',
     replace: '      met ||= zxidEquals(found, zxid);\n      if (compareZxid(found, zxid) >= 0) {\n',
-    seeds: 90,
+    seeds: 10,
+    plan: 'truncations',
   },
   {
     name: 'TRUNC leaves later files',
@@ -124,8 +128,8 @@ export const storageMutants: readonly Mutant[] = [
     file: logs,
     find: 'return met ? { repairs: [cutAt, ...later], empty } : undefined;',
     replace: 'return met ? { repairs: [cutAt, ...later.slice(1)], empty } : undefined;',
-    seeds: 130,
-    from: 38,
+    seeds: 10,
+    plan: 'truncations',
   },
   {
     name: 'a snapshot is named after the log’s end',
@@ -141,7 +145,8 @@ export const storageMutants: readonly Mutant[] = [
     file: store,
     find: '      if (logged !== undefined) yield* logged;\n',
     replace: '',
-    seeds: 30,
+    seeds: 10,
+    plan: 'disk-failures',
   },
   {
     name: 'the log is not looked for in its former folder',
@@ -149,7 +154,8 @@ export const storageMutants: readonly Mutant[] = [
     file: placement,
     find: 'of sources)',
     replace: 'of sources.slice(0, 0))',
-    seeds: 100,
+    seeds: 10,
+    plan: 'moving-logs',
   },
   {
     name: 'a received snapshot leaves the old log',
@@ -157,7 +163,8 @@ export const storageMutants: readonly Mutant[] = [
     file: 'src/storage/quarantine.ts',
     find: 'of [listSnapshots, listLogs]',
     replace: 'of [listSnapshots]',
-    seeds: 30,
+    seeds: 10,
+    plan: 'snapshot-syncs',
   },
   {
     name: 'an installation is not finished at the start',
@@ -165,7 +172,8 @@ export const storageMutants: readonly Mutant[] = [
     file: placement,
     find: '    yield* finishInstall(disk, folders, logger);\n',
     replace: '',
-    seeds: 75,
+    seeds: 10,
+    plan: 'snapshot-syncs',
   },
   {
     name: 'the purge deletes a log that is needed',
@@ -197,6 +205,7 @@ export const storageMutants: readonly Mutant[] = [
     file: writer,
     find: "if (error !== null) return this.#complete(new DiskError('write', path, error));",
     replace: 'if (error !== null) return this.#complete(null);',
-    seeds: 40,
+    seeds: 10,
+    plan: 'disk-failures',
   },
 ];

@@ -12,7 +12,8 @@ export const synchronisationMutants: readonly Mutant[] = [
     file: plan,
     find: ": { kind: 'trunc', upTo };",
     replace: ": { kind: 'diff', upTo };",
-    seeds: 15,
+    seeds: 10,
+    plan: 'truncations',
   },
   {
     name: 'DIFF to a learner with a tail of its own',
@@ -21,6 +22,7 @@ export const synchronisationMutants: readonly Mutant[] = [
     find: "if (history.knows(peer)) return { kind: 'diff', upTo };",
     replace: "if (compareZxid(peer, history.oldestKnown) >= 0) return { kind: 'diff', upTo };",
     seeds: 20,
+    plan: 'depositions',
   },
   {
     name: 'TRUNC is not carried out',
@@ -28,7 +30,8 @@ export const synchronisationMutants: readonly Mutant[] = [
     file: learner,
     find: '    out.truncate(zxid, reload);\n',
     replace: '',
-    seeds: 15,
+    seeds: 10,
+    plan: 'truncations',
   },
   {
     name: 'TRUNC leaves the tree as it is',
@@ -36,7 +39,8 @@ export const synchronisationMutants: readonly Mutant[] = [
     file: 'src/replica/persistence.ts',
     find: 'if (error === null) this.state.incoming = sink.tree;',
     replace: '',
-    seeds: 55,
+    seeds: 10,
+    plan: 'truncations',
   },
   {
     name: 'TRUNC to an unknown point is tried again for ever',
@@ -45,6 +49,7 @@ export const synchronisationMutants: readonly Mutant[] = [
     find: '    this.ctx.history.wantsSnapshot = true;\n',
     replace: '',
     seeds: 30,
+    plan: 'lonely-leader',
   },
   {
     name: 'DIFF ends at the commit line of a new leader',
@@ -68,7 +73,8 @@ export const synchronisationMutants: readonly Mutant[] = [
     file: leader,
     find: 'const kept = this.#committedBy(handle);',
     replace: 'const kept = ZXID_NONE;',
-    seeds: 100,
+    seeds: 10,
+    plan: 'early-commits',
   },
   {
     name: 'a late learner misses the waiting proposals',
@@ -92,7 +98,8 @@ export const synchronisationMutants: readonly Mutant[] = [
     file: leader,
     find: '    handle.release();\n',
     replace: '    this.#newLeader(handle);\n    handle.release();\n',
-    seeds: 30,
+    seeds: 10,
+    plan: 'snapshot-syncs',
   },
   {
     name: 'proposals in the middle of a snapshot',
@@ -101,7 +108,8 @@ export const synchronisationMutants: readonly Mutant[] = [
     find: `    out.act({ kind: 'streamSnapshot', link: handle.link });
     handle.hold();`,
     replace: "    out.act({ kind: 'streamSnapshot', link: handle.link });",
-    seeds: 30,
+    seeds: 10,
+    plan: 'snapshot-syncs',
   },
   {
     name: 'a snapshot takes effect before NEWLEADER',
@@ -109,7 +117,8 @@ export const synchronisationMutants: readonly Mutant[] = [
     file: learner,
     find: 'this.#received = { zxid: this.#commitLine, last: this.#commitLine, entries: new Fifo() };',
     replace: 'this.#adopt({ zxid: this.#commitLine, last: this.#commitLine, entries: new Fifo() });',
-    seeds: 25,
+    seeds: 10,
+    plan: 'snapshot-syncs',
   },
   {
     name: 'a snapshot is sent under a later zxid',
@@ -125,7 +134,8 @@ export const synchronisationMutants: readonly Mutant[] = [
     file: 'src/replica/replica-state.ts',
     find: '    this.#received.apply(txnOf(entry), false);\n',
     replace: '',
-    seeds: 30,
+    seeds: 10,
+    plan: 'snapshot-syncs',
   },
   {
     name: 'NEWLEADER after the first slice of a DIFF',

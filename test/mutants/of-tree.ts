@@ -144,8 +144,8 @@ export const treeMutants: readonly Mutant[] = [
     find: `    if (change.children > 0) return this.#fail(Err.notEmpty);
     if (!isDisposable`,
     replace: '    if (!isDisposable',
-    seeds: 45,
-    from: 60,
+    seeds: 10,
+    plan: 'busy-cleaner',
   },
   {
     name: 'containers are never removed',
@@ -219,8 +219,8 @@ export const treeMutants: readonly Mutant[] = [
     file: tree,
     find: 'dataSet(page, at, body.version, header.zxid, header.time);',
     replace: 'dataSet(page, at, page[at + 10] + 1, header.zxid, header.time);',
-    seeds: 300,
-    from: 123,
+    seeds: 10,
+    plan: 'fuzzy-snapshots',
   },
   {
     name: 'Stat on replay: pzxid needs the child to be there',
@@ -234,8 +234,8 @@ export const treeMutants: readonly Mutant[] = [
     if (slot === 0) return Err.noNode;
     childDeleted(stats.page(row), stats.at(row), zxid);
     this.#redigest(parent, stats.page(row), stats.at(row));`,
-    seeds: 40,
-    from: 95,
+    seeds: 10,
+    plan: 'fuzzy-snapshots',
   },
   {
     name: 'Stat on replay: a creation counts again',
@@ -243,8 +243,8 @@ export const treeMutants: readonly Mutant[] = [
     file: row,
     find: 'const next = cversion === -1 ? (now + 1) | 0 : cversion;',
     replace: 'const next = (now + 1) | 0;',
-    seeds: 225,
-    from: 71,
+    seeds: 10,
+    plan: 'fuzzy-snapshots',
   },
   {
     name: 'Stat from a snapshot: cversion',
@@ -325,5 +325,23 @@ export const treeMutants: readonly Mutant[] = [
     find: '    this.sessions.delete(header.clientId);\n',
     replace: '    this.sessions.delete(header.clientId);\n    if (header.zxid.low % 2 === 0) return;\n',
     seeds: 10,
+  },
+  {
+    name: 'replay: a znode keeps the data of an unlisted ephemeral',
+    why: 'a closeSession may list only some ephemerals, and a fuzzy snapshot may have their successors',
+    file: 'src/tree/tree.ts',
+    find: 'if (!zxidEquals(czxid, header.zxid)) return;',
+    replace: 'return;',
+    seeds: 10,
+    plan: 'fuzzy-snapshots',
+  },
+  {
+    name: 'replay: a snapshot lacks an unlisted ephemeral',
+    why: 'its deletion sets the pzxid of its parent',
+    file: 'src/tree/tree.ts',
+    find: 'this.table.visitEarly(left);',
+    replace: '',
+    seeds: 10,
+    plan: 'fuzzy-snapshots',
   },
 ];

@@ -3,7 +3,7 @@ import type { Report } from './hunt.ts';
 
 /*
  * Judges a recipe: `ROOM/RULE` is an export of test/recipes/rules/ROOM.ts. Runs the seeds that the
- * other arguments name until one fails. Prints a line of JSON for each.
+ * other arguments name. Prints a line of JSON for each.
  */
 
 const [name, ...seeds] = process.argv.slice(2);
@@ -18,7 +18,6 @@ for (const seed of seeds.map(Number)) {
   });
   const report: Report = { seed, failure };
   console.log(JSON.stringify(report));
-  if (failure !== null) break;
 }
 // A mutant may leave things behind that keep the process alive.
 process.exit(0);

@@ -2,7 +2,7 @@ import { runSeed } from '../../src/testing/explore/run.ts';
 import { planNamed, runOf } from '../sim/plans.ts';
 import type { Report } from './hunt.ts';
 
-/* Runs a plan with the seeds that the other arguments name until one fails. Prints a line of JSON for each. */
+/* Runs a plan with the seeds that the other arguments name. Prints a line of JSON for each. */
 
 const [name, ...seeds] = process.argv.slice(2);
 const plan = planNamed(name);
@@ -11,7 +11,6 @@ for (const seed of seeds.map(Number)) {
   const { failure } = await runSeed(seed, runOf(seed, plan));
   const report: Report = { seed, failure: failure === null ? null : failure.message };
   console.log(JSON.stringify(report));
-  if (failure !== null) break;
 }
 // A mutant may leave things behind that keep the process alive.
 process.exit(0);

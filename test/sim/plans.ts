@@ -1,8 +1,21 @@
 import type { RunOptions } from '../../src/testing/explore/run.ts';
 import { Chance } from '../../src/testing/time/chance.ts';
 import { divergedDisk, emptyDisk, flippedBit, foreignDisk, reusedAddress } from './accidents.ts';
+import { busyCleaner, flappingClients, movingSessions, strandedServers } from './client-plans.ts';
 import { drawChanges, drawDepositions, drawLonely, drawReconnections } from './fault-plans.ts';
 import { type Plan, proof } from './proof.ts';
+import {
+  earlyCommits,
+  emptyEpoch,
+  handOvers,
+  longerHistory,
+  lostPromises,
+  truncations,
+  weightedGroups,
+  withdrawnAcks,
+} from './protocol-plans.ts';
+import { bitRot, diskFailures, doubleCrashes, fuzzySnapshots, movingLogs, snapshotSyncs } from './storage-plans.ts';
+import { resetThresholds, tinySizes } from './tiny-sizes.ts';
 
 /** Every plan by its name, for `npm run sim -- --plan NAME` and for the `plan` of a mutant. */
 export const PLANS = {
@@ -12,6 +25,25 @@ export const PLANS = {
   'foreign-disk': foreignDisk,
   'diverged-disk': divergedDisk,
   'reused-address': reusedAddress,
+  'tiny-sizes': tinySizes,
+  'longer-history': longerHistory,
+  'lost-promises': lostPromises,
+  'empty-epoch': emptyEpoch,
+  'early-commits': earlyCommits,
+  'withdrawn-acks': withdrawnAcks,
+  'hand-overs': handOvers,
+  'weighted-groups': weightedGroups,
+  truncations,
+  'fuzzy-snapshots': fuzzySnapshots,
+  'snapshot-syncs': snapshotSyncs,
+  'double-crashes': doubleCrashes,
+  'disk-failures': diskFailures,
+  'bit-rot': bitRot,
+  'moving-logs': movingLogs,
+  'flapping-clients': flappingClients,
+  'stranded-servers': strandedServers,
+  'moving-sessions': movingSessions,
+  'busy-cleaner': busyCleaner,
   members: (seed) => proof(seed, { ensemble: { reconfigEnabled: true }, faults: drawChanges }),
   depositions: (seed) => proof(seed, { faults: drawDepositions }),
   reconnections: (seed) => proof(seed, { faults: drawReconnections }),
@@ -30,16 +62,18 @@ export function planNamed(name: string): PlanName {
   return name as PlanName;
 }
 
-/** The plan of a seed in the general exploration. The broad plans get 60% of the seeds, and all plans share the rest. */
+/** The plan of a seed in the general exploration. The broad plans get 70% of the seeds, and all plans share the rest. */
 export function planOf(seed: number): PlanName {
   const chance = new Chance(seed, 'which plan');
   const percent = chance.below(100);
-  if (percent < 40) return 'random';
-  if (percent < 55) return 'members';
-  return percent < 60 ? 'depositions' : chance.pick(NAMES);
+  if (percent < 30) return 'random';
+  if (percent < 50) return 'tiny-sizes';
+  if (percent < 65) return 'members';
+  return percent < 70 ? 'depositions' : chance.pick(NAMES);
 }
 
 /** The run of a seed. */
 export function runOf(seed: number, plan: PlanName = planOf(seed)): RunOptions {
+  resetThresholds();
   return PLANS[plan](seed);
 }

@@ -40,18 +40,17 @@ export interface Variation {
 function drawEnsemble(seed: number, variation: Variation): SimulationOptions {
   const drawn = { ...drawOptions(seed), ...variation.simulation };
   const ensemble = { ...drawn.ensemble, earlyCommit: new Chance(seed, 'early commit').chance(0.5), ...variation.ensemble };
-  return { ...drawFolders(seed, drawn), ...drawThreads(seed), ...drawn, ensemble };
+  const storage = new Chance(seed, 'folders').chance(0.1) ? movingLog(drawn) : undefined;
+  return { storage, ...drawThreads(seed), ...drawn, ensemble };
 }
 
-/** In some runs each start of a process names another folder for the log, which must cost nothing. */
-function drawFolders(seed: number, { preAllocSize, logSizeLimit }: SimulationOptions): Pick<SimulationOptions, 'storage'> {
-  const chance = new Chance(seed, 'folders');
-  if (!chance.chance(0.1)) return {};
-  const storage = ({ fs }: ProcessParts): Storage => {
-    const dataLogDir = chance.pick(['/data', '/data/a', '/data/b']);
-    return fileStorage({ dataDir: '/data', dataLogDir, fs, preAllocSize, logSizeLimit });
-  };
-  return { storage };
+/** Each start of a process names another directory for the log, which must cost nothing. */
+export function movingLog({
+  preAllocSize = 65536,
+  logSizeLimit,
+}: Pick<SimulationOptions, 'preAllocSize' | 'logSizeLimit'>): (parts: ProcessParts) => Storage {
+  return ({ fs, chance }) =>
+    fileStorage({ dataDir: '/data', dataLogDir: chance.pick(['/data', '/data/a', '/data/b']), fs, preAllocSize, logSizeLimit });
 }
 
 /** In some runs every application has its replica in another thread, at times behind a slow link. */

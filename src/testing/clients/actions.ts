@@ -121,7 +121,8 @@ export class Actions {
     const { plan } = this.#context;
     const tag = `${this.#context.nextTag()}|`;
     const size = this.#chance.chance(plan.large) ? plan.largeSize : plan.size;
-    return tag.padEnd(this.#chance.between(0, size), 'x');
+    // On disk, zeros look like space that was never written.
+    return tag.padEnd(this.#chance.between(0, size), this.#chance.pick(['x', '\0']));
   }
 
   #create(path: string, mode: CreateMode): Part {

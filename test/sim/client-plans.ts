@@ -1,0 +1,69 @@
+import type { Fault } from '../../src/testing/explore/faults.ts';
+import type { Chance } from '../../src/testing/time/chance.ts';
+import type { Stage } from './fault-plans.ts';
+import { every, narrow, only, TICK } from './plan-kit.ts';
+import type { Plan } from './proof.ts';
+
+const CLIENTS = [-1, -2, -3];
+const OVER_THE_WIRE = { clients: CLIENTS.length, places: (): number[] => [] };
+
+/** Each client loses its connections once in the next three ticks. */
+const disconnections = (at: number, chance: Chance, { servers }: Pick<Stage, 'servers'>): Fault[] =>
+  CLIENTS.flatMap((client) => {
+    const lost = at + chance.below(3 * TICK);
+    return servers.map((id) => ({ at: lost, kind: 'reset', servers: [client, id] }));
+  });
+
+/** Clients with watches and writes in flight lose their connections all the time, and one server often lags. */
+export const flappingClients: Plan = narrow({
+  ...OVER_THE_WIRE,
+  simulation: { diskLatency: [0.02, 30] },
+  ensemble: { syncLimit: 5 },
+  workload: {
+    ...only({ register: 8, read: 6, watch: 1 }),
+    pause: [0, 50],
+    keys: 2,
+    oneShot: 0.8,
+    oneServer: 0.3,
+    sessionCalls: [100, 1000],
+  },
+  faults: every(3, (at, chance, { servers }) => [
+    { at, kind: 'partition', servers: [chance.pick(servers)], ms: 2 * TICK },
+    ...disconnections(at, chance, { servers }),
+  ]),
+});
+
+/** One server is cut off and read-only. At times clients find no other, with sessions and zxids that it does not know. */
+export const strandedServers: Plan = narrow({
+  ...OVER_THE_WIRE,
+  ensemble: { readOnlyMode: true },
+  workload: { readOnly: 1, oneServer: 0, sessionCalls: [2, 10], left: 0.4, resumed: 0.8 },
+  faults: (chance, stage) => {
+    const [stranded, ...others] = chance.shuffle(stage.servers);
+    return [
+      { at: 5 * TICK, kind: 'partition', servers: [stranded], ms: stage.duration },
+      ...every(14, (at) => [{ at, kind: 'crashAll', servers: others, ms: 5 * TICK }])(chance, stage),
+    ];
+  },
+});
+
+/** Leaders change often under sessions that move between clients and expire quickly. */
+export const movingSessions: Plan = narrow({
+  clients: CLIENTS.length,
+  simulation: { diskLatency: [0.02, 20] },
+  ensemble: { readOnlyMode: false, syncLimit: 5 },
+  workload: { sessionCalls: [3, 20], left: 0.6, resumed: 0.8, timeout: [2, 10], pipelined: 0.2, pipeline: 5 },
+  faults: every(10, (at, chance, { servers }) => [
+    { at, kind: chance.pick(['partition', 'pause']), servers: [0], ms: 8 * TICK },
+    { at, kind: 'reset', servers: chance.shuffle(servers).slice(0, 2) },
+    { at, kind: chance.pick(['pause', 'isolate']), servers: [chance.pick(CLIENTS)], ms: 8 * TICK },
+  ]),
+});
+
+/** The cleaner runs all the time, while children of containers are in flight on slow disks. */
+export const busyCleaner: Plan = narrow({
+  simulation: { diskLatency: [5, 30] },
+  ensemble: { containerCheckInterval: 10 },
+  workload: { ...only({ container: 10, ttl: 1 }), keys: 1, pause: [0, 30] },
+  ticks: 30,
+});
