@@ -25,6 +25,9 @@ const MAX_UNREAD = 262_144;
 /** The slices of a synchronisation with pauses: two or three small transactions. */
 const SLICE_BYTES = 500;
 
+/** The replica that each machine has started last, for what only the admin port can ask of it. */
+export const REPLICAS = new WeakMap<Machine, Replica>();
+
 /** What a simulation gives to each of its servers. */
 export interface ServerSetup {
   readonly spec: ServerSpec;
@@ -143,7 +146,11 @@ export class SimServer {
       this.#engine = newEngine(hooks);
       return this.#engine;
     };
-    const replica = tap((hooks) => new Replica(resolved, hooks, this.#slicing()), tapped.probe);
+    const replica = tap((hooks) => {
+      const made = new Replica(resolved, hooks, this.#slicing());
+      REPLICAS.set(this.machine, made);
+      return made;
+    }, tapped.probe);
     if (threadDelay === null) return new LocalNode(resolved, kept(replica));
     const remote = inTwoThreads(resolved, { engine: replica, delay: threadDelay, maxUnread: MAX_UNREAD });
     return new LocalNode(applicationOptions(resolved), kept(tap(remote, applicationProbe)));

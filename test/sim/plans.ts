@@ -14,6 +14,7 @@ import {
   weightedGroups,
   withdrawnAcks,
 } from './protocol-plans.ts';
+import { restores } from './restores.ts';
 import { bitRot, diskFailures, doubleCrashes, fuzzySnapshots, movingLogs, snapshotSyncs } from './storage-plans.ts';
 import { resetThresholds, tinySizes } from './tiny-sizes.ts';
 
@@ -50,6 +51,7 @@ export const PLANS = {
   // Only the first leader has clients, and servers keep as little of the log in memory as they can.
   'lonely-leader': (seed) =>
     proof(seed, { ensemble: { commitLogCount: 1 }, places: (sim) => [Math.max(...sim.participants)], faults: drawLonely }),
+  restores,
 } satisfies Record<string, Plan>;
 
 export type PlanName = keyof typeof PLANS;

@@ -6,7 +6,7 @@ import { getOrAdd } from '../../util/get-or-add.ts';
 import type { LogEntry } from '../../zab/entry.ts';
 import type { QuorumMessage } from '../../zab/messages.ts';
 import { Blind, Violation } from '../probes/probe.ts';
-import { type Proposal, Proposals, sameBytes } from './proposal.ts';
+import { type Proposal, Proposals, RESTORE, sameBytes } from './proposal.ts';
 import { ServerLog } from './server-log.ts';
 
 export type Report = (violation: Violation) => void;
@@ -138,6 +138,8 @@ export class Ledger extends Blind {
   }
 
   override installing(server: number, zxid: Long): void {
+    const isRestore = this.#leading.has(server) && this.proposals.find(zxid) === undefined;
+    if (isRestore) this.#broadcast(server, this.log(server).end, { zxid, bytes: RESTORE });
     const to = this.#known(server, zxid, 'installs a snapshot of');
     if (to !== undefined) this.log(server).handed.push({ kind: 'install', to });
   }
@@ -193,7 +195,7 @@ export class Ledger extends Blind {
   }
 
   /** An unknown entry: its leader gives it to its own store before any other server gets it. */
-  #broadcast(server: number, after: Proposal, { zxid, bytes }: LogEntry): Proposal {
+  #broadcast(server: number, after: Proposal, { zxid, bytes }: Pick<LogEntry, 'zxid' | 'bytes'>): Proposal {
     const epoch = epochOf(zxid);
     if (this.#leading.get(server) !== epoch)
       this.violated('Integrity', `server ${server} logs ${formatZxid(zxid)}, which no leader of that epoch has broadcast`);

@@ -27,6 +27,9 @@ export class Proposal {
   }
 }
 
+/** Stands for the bytes of a live restore, which takes the place of one transaction. */
+export const RESTORE = new Uint8Array(0);
+
 /** The entry of a history of `depth` entries that ends at `end`, which must be at least as long. */
 export function entryAt(end: Proposal, depth: number): Proposal {
   let at = end;

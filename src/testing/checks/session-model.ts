@@ -4,7 +4,7 @@ import type { TxnBody, TxnHeader } from '../../model/records.ts';
 import { zxidEquals } from '../../model/zxid.ts';
 import { LongMap } from '../../util/long-map.ts';
 import { decodeTxn } from '../../wire/txn.ts';
-import type { Proposal } from './proposal.ts';
+import { type Proposal, RESTORE } from './proposal.ts';
 
 /** Exists from the entry at depth `from` until the one at depth `to`. */
 interface Span {
@@ -56,6 +56,11 @@ export class SessionModel {
   }
 
   add({ bytes, depth }: Proposal): void {
+    if (bytes === RESTORE) {
+      for (const { id } of [...this.#open.values()]) this.#close(id, depth);
+      for (const path of [...this.#alive.keys()]) this.#remove(path, depth);
+      return;
+    }
     if (bytes.length === 0) this.complete = false;
     if (!this.complete) return;
     const { header, body } = decodeTxn(bytes);

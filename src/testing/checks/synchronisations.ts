@@ -73,7 +73,7 @@ export class Synchronisations extends Blind {
   }
 
   override installing(server: number, zxid: Long): void {
-    if (this.#of(server).isEarly)
+    if (this.#of(server).isEarly && this.#ledger.epochLedBy(server) === undefined)
       this.#ledger.violated(
         'KeptUntilNewLeader',
         `server ${server} replaces its history by a snapshot of ${formatZxid(zxid)} before NEWLEADER`,
