@@ -1,0 +1,127 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { build } from 'tsup';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { freePorts, loopbackServers } from '../../examples/support/ports.ts';
+import { connect, createEnsembleNode, type EnsembleNode, type EnsembleNodeOptions, type Session, ZabError } from '../../src/index.ts';
+import { IDENTITY_FILE } from '../../src/storage/layout.ts';
+import { treeOf } from '../releases/release.ts';
+
+/* One server after the other moves between the last release and this version, while clients write. */
+
+const RELEASE = 'b6114b9';
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+const PATIENCE = { timeout: 90_000 };
+
+type Version = (options: EnsembleNodeOptions) => EnsembleNode;
+
+const folder = mkdtempSync(join(tmpdir(), 'zab-upgrade-'));
+const current: Version = createEnsembleNode;
+let released: Version;
+
+beforeAll(async () => {
+  execFileSync('git', ['archive', '--output', join(folder, 'release.tar'), RELEASE, 'src'], { cwd: ROOT });
+  execFileSync('tar', ['xf', 'release.tar'], { cwd: folder });
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+  await build({
+    config: false,
+    entry: [join(folder, 'src/index.ts')],
+    outDir: join(folder, 'dist'),
+    format: 'cjs',
+    target: 'node20',
+    shims: true,
+    noExternal: [/^p-/],
+    silent: true,
+  });
+  released = (createRequire(import.meta.url)(join(folder, 'dist/index.cjs')) as { createEnsembleNode: Version }).createEnsembleNode;
+});
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+/** Clients that create znodes without a pause. Any error but a lost connection fails the test, so their sessions must last. */
+class Writers {
+  readonly acknowledged: string[] = [];
+  readonly #running: Promise<unknown>;
+  #isStopped = false;
+
+  constructor(sessions: readonly Session[]) {
+    this.#running = Promise.all(sessions.map((session, i) => this.#write(session, `/client${i}-`)));
+  }
+
+  async #write(session: Session, prefix: string): Promise<void> {
+    for (let n = 0; !this.#isStopped; n++) {
+      try {
+        await session.ready();
+        this.acknowledged.push((await session.create(`${prefix}${n}`, 'data')).path);
+      } catch (error) {
+        if (!(error instanceof ZabError && error.code === 'CONNECTION_LOSS')) throw error;
+      }
+    }
+    await session.close();
+  }
+
+  async progress(): Promise<void> {
+    const goal = this.acknowledged.length + 100;
+    await Promise.race([this.#running, vi.waitUntil(() => this.acknowledged.length >= goal, PATIENCE)]);
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#running;
+  }
+}
+
+test.for([
+  { order: 'last', settings: {} },
+  // A member that returns is beyond the leader's log, and gets a snapshot.
+  { order: 'first', settings: { reconfigEnabled: true, snapCount: 20, commitLogCount: 1 } },
+])('upgrade, downgrade and upgrade, the leader $order', async ({ order, settings }, { onTestFinished }) => {
+  const [servers, ports] = [await loopbackServers(3), await freePorts(3)];
+  const dataDirOf = (id: number): string => join(folder, order, String(id));
+  const nodes: EnsembleNode[] = [];
+  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
+  const start = (version: Version, id: number): Promise<void> => {
+    nodes[id - 1] = version({
+      ...settings,
+      id,
+      servers,
+      digest: true,
+      dataDir: dataDirOf(id),
+      clientHost: '127.0.0.1',
+      clientPort: ports[id - 1],
+    });
+    return nodes[id - 1].start();
+  };
+  await Promise.all(servers.map(({ id }) => start(released, id)));
+  const address = ports.map((port) => `127.0.0.1:${port}`).join();
+  const writers = new Writers(await Promise.all([1, 2, 3, 4].map(() => connect(address, { timeout: 40_000 }))));
+  await writers.progress();
+
+  const identities = new Set<string | undefined>();
+  for (const version of [current, released, current]) {
+    const { leaderId } = nodes[0];
+    const followers = servers.map(({ id }) => id).filter((id) => id !== leaderId);
+    for (const id of order === 'first' ? [leaderId!, ...followers] : [...followers, leaderId!]) {
+      await nodes[id - 1].stop();
+      await writers.progress();
+      await start(version, id);
+      await writers.progress();
+    }
+    if (version === released) continue;
+    await vi.waitUntil(() => nodes.every(({ ensembleId }) => ensembleId !== undefined), PATIENCE);
+    for (const { ensembleId } of nodes) identities.add(ensembleId);
+  }
+  await writers.stop();
+
+  await Promise.all(nodes.map((node) => node.sync()));
+  const trees = nodes.map(treeOf);
+  expect(writers.acknowledged.filter((path) => !(path in trees[0]))).toEqual([]);
+  expect(trees).toEqual([trees[0], trees[0], trees[0]]);
+  await Promise.all(nodes.map((node) => node.stop()));
+  for (const { id } of servers) identities.add(readFileSync(join(dataDirOf(id), 'version-2', IDENTITY_FILE), 'utf8').split('\n')[0]);
+  expect([...identities]).toEqual([expect.stringMatching(/^[\da-f]{16}$/)]);
+  console.log(`leader ${order}: 9 restarts, ${writers.acknowledged.length} acknowledged writes, none lost`);
+});
