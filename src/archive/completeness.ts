@@ -40,7 +40,10 @@ export function* replayComplete(files: DataFiles, base: Long, limit: Long, sink:
   if (isReached) return;
   checkUpTo(undefined);
   const isInLog = isLater(last) || met[0] || (counterOf(base) === 0 && files.logs.length > 0);
-  if (!isInLog) checkLogless(files, base);
+  if (isInLog) return;
+  checkLogless(files, base);
+  if (base.isZero() && watermark.marks.currentEpoch === 0)
+    throw corrupt(`${folders.snapshots}: the server is empty and has not synchronised yet`);
 }
 
 /** A history that ends in the snapshot `base` is complete only if the watermark says so. Its log may be elsewhere. */

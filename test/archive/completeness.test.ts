@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, truncateSync, w
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { checkData } from '../../src/cli/inspect.ts';
-import { backup, openAt, restore } from '../../src/index.ts';
+import { backup, createEnsembleNode, MemoryNetwork, openAt, restore, systemClock } from '../../src/index.ts';
 import { run } from '../cli/in-process.ts';
 import { unpack, writeFiles } from '../storage/datadirs.ts';
 import { createEach, logsOf, scratch, withServer } from './server.ts';
@@ -78,6 +78,19 @@ it('does not back up a history that is being replaced, which a start would compl
   await expect(backup(at('data'), at('backups'))).rejects.toThrow('has not finished replacing its history');
   await check(at('data'));
   expect(existsSync(pending)).toBe(true);
+});
+
+it('does not back up a member that waits for its first synchronisation', async () => {
+  const at = scratch();
+  const servers = [1, 2].map((id) => ({ id, host: `server${id}`, quorumPort: 1, electionPort: 2 }));
+  const options = { id: 1, servers, dataDir: at('data') };
+  // The second start writes a watermark.
+  for (let start = 0; start < 2; start++) {
+    await using node = createEnsembleNode({ ...options, transport: new MemoryNetwork(systemClock()).transport() });
+    await Promise.race([node.start(), new Promise((resolve) => node.once('role', resolve))]);
+  }
+  await expect(backup(at('data'), at('backups'))).rejects.toThrow('has not synchronised yet');
+  await checkData(options, () => {});
 });
 
 it('accepts directories that rightly have no log', async () => {
