@@ -105,6 +105,15 @@ export const storageMutants: readonly Mutant[] = [
     plan: 'bit-rot',
   },
   {
+    name: 'a flipped bit passes for a torn write',
+    why: 'only what an interrupted write explains is truncated (docs/protocol/files.md#torn-writes)',
+    file: 'src/wire/txnlog.ts',
+    find: "offset === 0 ? '' : whyNotTorn(bytes.subarray(0, end), offset);",
+    replace: "'';",
+    seeds: 30,
+    plan: 'bit-rot',
+  },
+  {
     name: 'TRUNC cuts one too few',
     why: 'everything after the zxid goes',
     file: logs,
