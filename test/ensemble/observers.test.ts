@@ -69,7 +69,7 @@ test('observers never count: one voter of three with three observers does not se
   await eventually('nobody serves', () => rest.every((id) => !rig.node(id).serving));
   expect(await failureOf(leader.sync())).toEqual({ code: 'CONNECTION_LOSS', outcome: 'not-done' });
   await nobodyServes(rig, rest, 1000);
-  await rig.start(3);
+  await rig.start(leader.id === 1 ? 2 : 1);
   await rig.verify([]);
   expect(rig.node(6).tree.exists('/a')).toBeDefined();
 });

@@ -214,7 +214,7 @@ test('a standalone server opens no port for others', async () => {
   await session.create('/a');
   expect(node.tree.getData('/zookeeper/config')?.text()).toBe('');
   expect(await readdir(join(folder, 'log', 'version-2'))).toEqual(['log.100000001']);
-  const state = ['acceptedEpoch', 'currentEpoch', 'snapshot.0', 'zab-ensemble.log-dir', 'zab-ensemble.watermark'];
+  const state = ['acceptedEpoch', 'currentEpoch', 'snapshot.0', 'zab-ensemble.identity', 'zab-ensemble.log-dir', 'zab-ensemble.watermark'];
   expect((await readdir(join(folder, 'data', 'version-2'))).sort()).toEqual(state);
   for (const server of taken) server.close();
 });

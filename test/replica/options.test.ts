@@ -52,6 +52,8 @@ test('defaults are filled in', () => {
     maxLearnerBacklog: 268_435_456,
     snapshotConcurrency: 2,
     earlyCommit: false,
+    selfRepair: false,
+    autocreate: true,
     fsyncWarningThreshold: 1000,
     auth: {
       superDigest: null,
