@@ -1,11 +1,88 @@
 import type Long from 'long';
-import { compareZxid, formatZxid, makeZxid, maxZxid, parseZxidHex } from '../model/zxid.ts';
+import { compareZxid, epochOf, formatZxid, makeZxid, maxZxid, parseZxidHex, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import type { ZabContext } from './context.ts';
 import type { Extension } from './extension.ts';
 import type { LearnerHandle } from './learner-handle.ts';
 import { type LearnerInfoMessage, Packet, PROTOCOL_VERSION } from './messages.ts';
+import type { VoterSet } from './quorum.ts';
+import { planSync, type SyncPlan } from './sync-plan.ts';
 
-/* What a leader checks before a learner may take part. */
+/** The parts of a leader that its {@link Admission} uses. */
+interface AdmissionHost {
+  /** The voters that have confirmed the leader since this learner began to wait. */
+  confirmers(handle: LearnerHandle): VoterSet;
+  /** By follower, the last zxid that it may have committed early. */
+  readonly leaderAcked: ReadonlyMap<number, Long>;
+  synchronise(handle: LearnerHandle): void;
+  refuse(handle: LearnerHandle, diverged?: string): void;
+}
+
+/** Decides for a leader whether and when a learner is synchronised: it may be foreign, diverged or empty. */
+export class Admission {
+  constructor(
+    readonly ctx: ZabContext,
+    readonly leader: { readonly epoch: number; readonly serving: boolean },
+    readonly host: AdmissionHost,
+  ) {}
+
+  /**
+   * An established leader does not resign for a learner that claims a longer history: if that were
+   * this ensemble's, the quorum would leave by itself. Returns whether the learner stays out.
+   */
+  keepsOut(handle: LearnerHandle, m: LearnerInfoMessage): boolean {
+    handle.contradiction = contradiction(this.ctx, this.leader.epoch, m.extension);
+    if (handle.contradiction !== undefined) {
+      this.consider(handle);
+      return true;
+    }
+    if (epochOf(m.zxid) <= this.leader.epoch || !mightWin(this.ctx, this.leader.epoch, m)) return false;
+    const epochs = `it has accepted epoch ${epochOf(m.zxid)}, and the quorum is in epoch ${this.leader.epoch}`;
+    this.ctx.screen.warn(`refusing server ${m.serverId}: ${epochs}. Check whether its data directory is of this ensemble`);
+    return true;
+  }
+
+  /** Synchronises or refuses a learner, unless it has to wait for the other voters. */
+  consider(handle: LearnerHandle): void {
+    const { config, identity, screen } = this.ctx;
+    if (handle.phase === 'connected' && handle.contradiction !== undefined) {
+      if (config.quorum.isQuorum(this.host.confirmers(handle))) this.host.refuse(handle, handle.contradiction);
+    }
+    if (handle.phase !== 'epochAcked') return;
+    if (screen.refusesForeign(handle.serverId as number, handle.extension)) return this.host.refuse(handle);
+    const { ensemble, proposed = ensemble } = identity.announcement;
+    // It is foreign if the proposal is committed.
+    if (!this.leader.serving && proposed !== undefined && (handle.extension?.ensemble ?? proposed) !== proposed) return;
+    if (isEmptyVoter(this.ctx, handle) && !this.#mayRefill(handle)) return;
+    const lost = lostCommit(this.ctx, handle);
+    if (lost === undefined) this.host.synchronise(handle);
+    else this.host.refuse(handle, lost);
+  }
+
+  /**
+   * An empty voter has its vote back after a synchronisation, so that must bring all that it may have
+   * acknowledged. A leader that was deposed with the help of this very voter does not have it.
+   */
+  #mayRefill(handle: LearnerHandle): boolean {
+    const { config, history } = this.ctx;
+    if (config.quorum.intersectsEveryQuorum(config.quorum.bit(config.id))) return true;
+    if (!config.quorum.intersectsEveryQuorum(this.host.confirmers(handle))) return false;
+    return compareZxid(this.host.leaderAcked.get(handle.serverId as number) ?? ZXID_NONE, history.lastCommitted) <= 0;
+  }
+
+  /** How an admitted learner is brought to `upTo`. */
+  plan(handle: LearnerHandle, upTo: Long): SyncPlan {
+    const { history } = this.ctx;
+    const { lastZxid, extension } = handle;
+    // A snapshot is installed atomically. After half of a DIFF a crash would leave a voter that
+    // seems merely to lag.
+    if (isEmptyVoter(this.ctx, handle) && !zxidEquals(lastZxid, upTo)) return { kind: 'snap', upTo };
+    const plan = planSync(history, upTo, lastZxid);
+    // A common point that cannot be verified is not trusted, unless service waits for this learner.
+    if (!this.leader.serving || extension === undefined || lastZxid.isZero()) return plan;
+    const evidence = plan.kind === 'disk' ? extension.previous : history.fingerprintAt(plan.kind === 'trunc' ? upTo : lastZxid);
+    return evidence !== undefined && extension.canVerify === true ? plan : { kind: 'snap', upTo };
+  }
+}
 
 /** Why the introduction is not valid here; undefined if it is. */
 export function introductionFault({ config }: ZabContext, m: LearnerInfoMessage): string | undefined {
@@ -26,7 +103,7 @@ function isAhead({ history }: ZabContext, epoch: number, reached: number, last: 
  * What contradicts the established leader of `epoch` in a learner's introduction, if anything. Either
  * the learner has diverged, or the leader has lost its quorum.
  */
-export function contradiction(ctx: ZabContext, epoch: number, learner: Extension = {}): string | undefined {
+function contradiction(ctx: ZabContext, epoch: number, learner: Extension = {}): string | undefined {
   if (learner.mismatchEpoch === epoch) return 'the digest of its tree differs';
   const last = parseZxidHex(learner.last ?? '');
   if (last === undefined || !isAhead(ctx, epoch, learner.epoch ?? 0, last)) return undefined;
@@ -37,14 +114,14 @@ export function contradiction(ctx: ZabContext, epoch: number, learner: Extension
  * Whether a voter that does not describe its history might win an election against the leader of
  * `epoch`. It may have another ensemble's directory, so the leader must not resign for it.
  */
-export function mightWin(ctx: ZabContext, epoch: number, { serverId, extension }: LearnerInfoMessage): boolean {
+function mightWin(ctx: ZabContext, epoch: number, { serverId, extension }: LearnerInfoMessage): boolean {
   if (extension !== undefined || !ctx.config.quorum.isVoter(serverId)) return false;
   const vote = ctx.screen.lastVoteOf(serverId);
   return vote === undefined || isAhead(ctx, epoch, vote.peerEpoch, vote.zxid);
 }
 
 /** Names a committed transaction of the learner that the leader's history is known to lack, if any. */
-export function lostCommit({ history }: ZabContext, { extension }: LearnerHandle): string | undefined {
+function lostCommit({ history }: ZabContext, { extension }: LearnerHandle): string | undefined {
   const committed = parseZxidHex(extension?.committed ?? '');
   if (committed === undefined || compareZxid(committed, history.oldestKnown) < 0 || history.knows(committed)) return undefined;
   return `it has committed ${formatZxid(committed)}, which the leader does not have`;

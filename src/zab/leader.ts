@@ -15,7 +15,7 @@ import {
 } from '../model/zxid.ts';
 import { Fifo } from '../util/fifo.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
-import { contradiction, introductionFault, isEmptyVoter, lostCommit, mightWin } from './admission.ts';
+import { Admission, introductionFault, isEmptyVoter } from './admission.ts';
 import type { ZabContext } from './context.ts';
 import { configText, isSameVoter, serversIn } from './ensemble-config.ts';
 import { fingerprintOf, type LogEntry, type LogRange } from './entry.ts';
@@ -26,7 +26,6 @@ import type { AckEpochMessage, LearnerInfoMessage, PingMessage, QuorumMessage, R
 import { EPOCH_LEAP, LAST_EPOCH, Packet, PROTOCOL_VERSION } from './messages.ts';
 import type { LinkToken } from './outbox.ts';
 import { QuorumRules, type VoterSet } from './quorum.ts';
-import { planSync, type SyncPlan } from './sync-plan.ts';
 
 /** Connections that have not sent FOLLOWERINFO or OBSERVERINFO. */
 const MAX_STRANGERS = 256;
@@ -83,6 +82,7 @@ export class Leader {
    */
   readonly #leaderAcked = new Map<number, Long>();
   readonly #confirmation: LeadershipConfirmation;
+  readonly #admission: Admission;
   #phase: 'discovery' | 'epochAck' | 'synchronisation' | 'broadcast' | 'over' = 'discovery';
   #epoch = 0;
   /**
@@ -114,6 +114,12 @@ export class Leader {
     this.#establishBy = ctx.now + ctx.config.initTime;
     this.#nextTick = ctx.now + ctx.config.tickTime / 2;
     this.#confirmation = new LeadershipConfirmation(ctx, this.#handles);
+    this.#admission = new Admission(ctx, this, {
+      confirmers: (handle) => this.#confirmers(handle),
+      leaderAcked: this.#leaderAcked,
+      synchronise: (handle) => this.#startSync(handle),
+      refuse: (handle, diverged) => this.#refuse(handle, diverged),
+    });
   }
 
   get serving(): boolean {
@@ -381,7 +387,7 @@ export class Leader {
     if (this.#ctx.screen.refusesForeign(m.serverId, m.extension)) return this.#refuse(handle);
     const fault = introductionFault(this.#ctx, m);
     if (fault !== undefined) return this.#drop(handle, fault);
-    if (this.#phase === 'broadcast' && this.#keepsOut(handle, m)) return;
+    if (this.#phase === 'broadcast' && this.#admission.keepsOut(handle, m)) return;
     if (compareZxid(m.configVersion, config.ensemble.version) > 0) return this.#drop(handle, 'it knows a newer configuration');
     const acceptedEpoch = epochOf(m.zxid);
     const plausible = Math.max(this.#ctx.history.promisedEpoch, this.#epoch, config.clockEpoch?.() ?? 0);
@@ -398,22 +404,6 @@ export class Leader {
     handle.acceptedEpoch = acceptedEpoch;
     if (this.#phase === 'discovery') return this.#discover();
     this.#leaderInfo(handle);
-  }
-
-  /**
-   * An established leader does not resign for a learner that claims a longer history: if that were
-   * this ensemble's, the quorum would leave by itself. Returns whether the learner stays out.
-   */
-  #keepsOut(handle: LearnerHandle, m: LearnerInfoMessage): boolean {
-    handle.contradiction = contradiction(this.#ctx, this.#epoch, m.extension);
-    if (handle.contradiction !== undefined) {
-      this.#admit(handle);
-      return true;
-    }
-    if (epochOf(m.zxid) <= this.#epoch || !mightWin(this.#ctx, this.#epoch, m)) return false;
-    const epochs = `it has accepted epoch ${epochOf(m.zxid)}, and the quorum is in epoch ${this.#epoch}`;
-    this.#ctx.screen.warn(`refusing server ${m.serverId}: ${epochs}. Check whether its data directory is of this ensemble`);
-    return true;
   }
 
   /** Tells a learner why it cannot follow. It closes the link itself, so that the message is not lost. */
@@ -476,7 +466,7 @@ export class Leader {
     handle.currentEpoch = m.currentEpoch;
     handle.lastZxid = m.zxid;
     if (this.#phase === 'epochAck') return this.#checkEpochAcks();
-    this.#admit(handle);
+    this.#admission.consider(handle);
   }
 
   #checkEpochAcks(): void {
@@ -511,39 +501,9 @@ export class Leader {
   // ---- admission ----
 
   #admitWaiting(): void {
-    for (const handle of this.#handles.values()) this.#admit(handle);
+    for (const handle of this.#handles.values()) if (this.#phase !== 'over') this.#admission.consider(handle);
   }
 
-  /** Synchronises or refuses a learner, unless it has to wait for the other voters. */
-  #admit(handle: LearnerHandle): void {
-    const { config, identity, screen } = this.#ctx;
-    if (this.#phase === 'over') return;
-    if (handle.phase === 'connected' && handle.contradiction !== undefined) {
-      if (config.quorum.isQuorum(this.#confirmers(handle))) this.#refuse(handle, handle.contradiction);
-    }
-    if (handle.phase !== 'epochAcked') return;
-    if (screen.refusesForeign(handle.serverId as number, handle.extension)) return this.#refuse(handle);
-    const { ensemble, proposed = ensemble } = identity.announcement;
-    // It is foreign if the proposal is committed.
-    if (!this.serving && proposed !== undefined && (handle.extension?.ensemble ?? proposed) !== proposed) return;
-    if (isEmptyVoter(this.#ctx, handle) && !this.#mayRefill(handle)) return;
-    const lost = lostCommit(this.#ctx, handle);
-    if (lost === undefined) this.#startSync(handle);
-    else this.#refuse(handle, lost);
-  }
-
-  /**
-   * An empty voter has its vote back after a synchronisation, so that must bring all that it may have
-   * acknowledged. A leader that was deposed with the help of this very voter does not have it.
-   */
-  #mayRefill(handle: LearnerHandle): boolean {
-    const { config, history } = this.#ctx;
-    if (config.quorum.intersectsEveryQuorum(this.#self)) return true;
-    if (!config.quorum.intersectsEveryQuorum(this.#confirmers(handle))) return false;
-    return compareZxid(this.#leaderAcked.get(handle.serverId as number) ?? ZXID_NONE, history.lastCommitted) <= 0;
-  }
-
-  /** The voters that have confirmed this leader since the learner began to wait. */
   #confirmers(handle: LearnerHandle): VoterSet {
     if (!this.serving) return this.#synchronised();
     handle.awaitedRound ??= this.#confirmation.heartbeat(this.#lastProposed);
@@ -581,7 +541,7 @@ export class Leader {
     }
     if (this.#phase === 'broadcast') this.#commitReady();
     const upTo = this.#phase === 'broadcast' ? maxZxid(history.lastCommitted, kept) : history.lastLogged;
-    const plan = this.#planFor(handle, upTo);
+    const plan = this.#admission.plan(handle, upTo);
     out.log('info', `server ${handle.serverId} at ${formatZxid(handle.lastZxid)} gets ${plan.kind.toUpperCase()} to ${formatZxid(upTo)}`);
     handle.phase = 'syncing';
     if (plan.kind === 'snap') return this.#snap(handle);
@@ -599,19 +559,6 @@ export class Leader {
     } else this.#diff(handle, upTo, history.fingerprintAt(handle.lastZxid), history.entriesAfter(handle.lastZxid, upTo));
     this.#forwardOutstanding(handle);
     this.#sendSlice(handle);
-  }
-
-  #planFor(handle: LearnerHandle, upTo: Long): SyncPlan {
-    const { history } = this.#ctx;
-    const { lastZxid, extension } = handle;
-    // A snapshot is installed atomically. After half of a DIFF a crash would leave a voter that
-    // seems merely to lag.
-    if (isEmptyVoter(this.#ctx, handle) && !zxidEquals(lastZxid, upTo)) return { kind: 'snap', upTo };
-    const plan = planSync(history, upTo, lastZxid);
-    // A common point that cannot be verified is not trusted, unless service waits for this learner.
-    if (!this.serving || extension === undefined || lastZxid.isZero()) return plan;
-    const evidence = plan.kind === 'disk' ? extension.previous : history.fingerprintAt(plan.kind === 'trunc' ? upTo : lastZxid);
-    return evidence !== undefined && extension.canVerify === true ? plan : { kind: 'snap', upTo };
   }
 
   /**
