@@ -96,7 +96,7 @@ export class ClientSessions implements SessionHolder, SessionService {
     const { control } = this.#replica;
     if (control.serving || control.role !== 'looking') return;
     this.#alone += ms;
-    if (mayServeReads && this.#alone >= Math.max(READ_ONLY_DELAY, this.#options.tickTime)) this.#setReadOnly(true);
+    if (mayServeReads && this.#alone >= Math.max(READ_ONLY_DELAY, this.#options.tickTime)) this.#setReadOnly(control.awaitsTree !== true);
   }
 
   #setReadOnly(readOnly: boolean): void {

@@ -117,6 +117,8 @@ export interface ReplicaControl {
   readonly leaderId: number | undefined;
   readonly epoch: number;
   readonly serving: boolean;
+  /** Whether `tree` is still the empty one of the start, although the ensemble has data. */
+  readonly awaitsTree?: boolean;
   /** The current tree; another object after `treeReplaced`. */
   readonly tree: ZnodeTree;
   /**

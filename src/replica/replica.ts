@@ -121,6 +121,9 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   get tree(): ZnodeTree {
     return this.#state.tree;
   }
+  get awaitsTree(): boolean {
+    return this.#shownEpoch === 0 && (this.#peer.screen.knowsOfHistory || this.#history.empty === 'wait');
+  }
   get servers() {
     return this.#ensemble.servers;
   }

@@ -88,3 +88,20 @@ test.each(['fast', 'basic'])('without autocreate only servers with the file init
   await bring(sim, 1, 2, 3);
   expect(sim.disk(1).get('/data/initialize')).toBeUndefined();
 });
+
+test.each([true, false])(
+  'a server that waits for its first quorum shows no empty tree to read-only clients (wiped: %s)',
+  async (isWiped) => {
+    const sim = createSimulation({ seed: 5, servers: 5, ensemble: { tickTime, readOnlyMode: true } });
+    await sim.start();
+    await create(await sim.openSession(1), '/a');
+    await sim.node(2).sync();
+    for (const id of [1, 3, 4, 5]) sim.crash(id);
+    if (isWiped) wipe(sim, 1);
+    sim.restart(1);
+    await sim.advance(10_000);
+    const read = async (id) => (await (await sim.connect({ servers: [id], readOnly: true })).getData('/a')).text();
+    expect(await read(2)).toBe('/a');
+    await expect(read(1)).rejects.toMatchObject({ code: 'CONNECTION_LOSS' });
+  },
+);
