@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { finale } from '../../src/testing/explore/finale.ts';
+import { runSeed } from '../../src/testing/explore/run.ts';
 import { createSimulation } from '../../src/testing/simulation.ts';
 import { bring, bringLedBy3, create, names } from './kit.ts';
 
@@ -105,3 +106,15 @@ test.each([true, false])(
     await expect(read(1)).rejects.toMatchObject({ code: 'CONNECTION_LOSS' });
   },
 );
+
+test('the fault bitRot with selfRepair ends in a repair, which no rule takes for a loss', async () => {
+  const { failure } = await runSeed(1, {
+    simulation: { ensemble: { tickTime, selfRepair: true }, preAllocSize: 0 },
+    faults: [1, 2].map((id) => ({ at: 2000 * id, kind: 'bitRot', servers: [id], ms: 10 })),
+    async scenario(sim) {
+      await create(await sim.openSession(3), '/a', '/b', '/c', '/d');
+      await sim.until(() => [1, 2].some((id) => sim.isUp(id) && sim.node(id).metrics().repairs === 1));
+    },
+  });
+  expect(failure).toBeNull();
+});

@@ -101,12 +101,13 @@ export class Ledger extends Blind {
 
   // ---- disks ----
 
-  override recovered(server: number, { lastZxid }: Recovered): void {
+  override recovered(server: number, { lastZxid, whenEmpty }: Recovered): void {
     const log = this.log(server);
     const last = this.#known(server, lastZxid, 'recovers');
     const isFirst = log.recovering;
     const isTrusted = !log.unread && !this.isForgetful(server);
-    const missing = log.unread || last === undefined ? 0 : log.missingAfter(last);
+    // A store in quarantine has reported its loss, like one that refuses to start.
+    const missing = log.unread || whenEmpty === 'wait' || last === undefined ? 0 : log.missingAfter(last);
     log.recovering = false;
     log.unread = false;
     if (last === undefined) return;
