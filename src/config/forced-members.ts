@@ -6,7 +6,7 @@ import type { PortableNodeOptions } from '../session/api.ts';
 import { sha1 } from '../tree/sha1.ts';
 import { toHex } from '../util/bytes.ts';
 import { configText, EnsembleConfig } from '../zab/ensemble-config.ts';
-import { formatIdentity, parseIdentity } from '../zab/identity.ts';
+import { formatIdentity, type IdentityRecord, parseIdentity } from '../zab/identity.ts';
 
 /** The server whose members are forced, which must not run. */
 export interface StoppedServer extends Pick<PortableNodeOptions, 'id' | 'servers' | 'configVersion' | 'standalone'> {
@@ -54,7 +54,7 @@ export async function forceMembers(server: StoppedServer, ids: readonly number[]
     const identity = lost.length === 0 ? undefined : successorOf(found!, voters);
     if (force) {
       await call((done) => storage.setAcceptedEpoch(found!.acceptedEpoch + SKIPPED_EPOCHS, done));
-      if (identity !== undefined) await call((done) => storage.keepIdentity!(formatIdentity({ id: identity }), done));
+      if (identity !== undefined) await call((done) => storage.keepIdentity!(formatIdentity(identity), done));
       await call((done) => storage.keepConfig!(text, done));
     }
 
@@ -63,7 +63,7 @@ export async function forceMembers(server: StoppedServer, ids: readonly number[]
       state,
       `${force ? 'From its next start on it has' : 'With --force it begins again with'} these members alone:`,
       linesOf(text),
-      ...(identity === undefined ? [] : [`Their ensemble has the new identity ${identity}, which must be the same at each of them.`]),
+      ...(identity === undefined ? [] : [`Their ensemble has the new identity ${identity.id}, which must be the same at each of them.`]),
       ...(lost.length === 0 ? [] : [`Acknowledged writes that only ${serversOf(lost)} had are lost.`]),
       ...(lost.length === 0 ? [] : [`Never start ${serversOf(lost)} with the old data again: a second ensemble could form.`]),
       ...(others.length === 0 ? [] : [`Run the same command at ${serversOf(others)} before any of them starts.`]),
@@ -78,10 +78,13 @@ export async function forceMembers(server: StoppedServer, ids: readonly number[]
 const SKIPPED_EPOCHS = 1000;
 
 /** The identity that keeps the lost servers out. Each survivor derives the same one on its own. */
-function successorOf(found: Recovered, survivors: readonly { readonly id: number }[]): string | undefined {
+function successorOf(found: Recovered, survivors: readonly { readonly id: number }[]): IdentityRecord | undefined {
   const former = parseIdentity(found.identity);
   const ids = survivors.map(({ id }) => id).sort((a, b) => a - b);
-  return former === undefined ? undefined : toHex(sha1(`${former.id} ${ids.join()}`).subarray(0, 8));
+  if (former === undefined) return undefined;
+  // A command that corrects an earlier one, with no leader in between, replaces it.
+  const forced = former.forced?.epoch === found.currentEpoch ? former.forced : { from: former.id, epoch: found.currentEpoch };
+  return { id: toHex(sha1(`${forced.from} ${ids.join()}`).subarray(0, 8)), forced };
 }
 
 const linesOf = (text: string): string => text.replaceAll(/^/gm, '  ');

@@ -50,6 +50,7 @@ export function compareZxid(a: Long, b: Long): number {
 export const zxidEquals = (a: Long, b: Long): boolean => a.low === b.low && a.high === b.high;
 
 export const maxZxid = (a: Long, b: Long): Long => (compareZxid(a, b) >= 0 ? a : b);
+export const minZxid = (a: Long, b: Long): Long => (compareZxid(a, b) <= 0 ? a : b);
 
 /** The zxid after `zxid` in the same epoch. The caller has checked that the counter is not the last. */
 export const nextZxid = (zxid: Long): Long => new Long((zxid.low + 1) | 0, zxid.high, true);

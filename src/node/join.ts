@@ -88,6 +88,9 @@ export async function joinEnsemble(
   try {
     await Promise.race([node.start(), node.ready({ signal })]);
     const replaced = node.members.servers.filter((server) => server.id !== ownId && (ownIds.includes(server.id) || isAt(server, self)));
+    for (const { id: former, host, electionPort } of replaced) {
+      logger('warn', `replacing server ${former} at ${host}:${electionPort}, whose address or data directory this server has`);
+    }
     await add(node, { add: [own], remove: replaced.map((server) => server.id) }, options);
     if (isProposed) await memory?.commitId(ownId);
     return node;

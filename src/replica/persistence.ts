@@ -35,6 +35,7 @@ export class Persistence {
       case 'currentEpoch':
         return storage.setCurrentEpoch(op.epoch, (error) => {
           if (error === null) history.currentEpoch = op.epoch;
+          if (history.emptyMode === 'restored') history.emptyMode = 'new';
           done(error);
         });
       case 'identity':

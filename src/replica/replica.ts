@@ -398,8 +398,15 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       if (peer.now < this.#nextDuties) return;
       this.#nextDuties = peer.now + Math.min(this.#options.tickTime / 2, this.#options.containerCheckInterval);
       this.#dropSlow();
+      this.#markCommitted();
       if (this.#serving) for (const request of this.#state.duties()) peer.request(request);
     });
+  }
+
+  /** Lets the next start tell committed transactions from a tail that a leader may truncate. */
+  #markCommitted(): void {
+    const zxid = this.#history.knownCommitted;
+    if (this.#serving && zxid !== undefined) this.#options.storage.markCommitted?.(zxid);
   }
 
   /** Closes the links of servers that read too slowly, before their messages fill the memory. */
@@ -636,6 +643,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
 
   #setServing(serving: boolean): void {
     if (serving === this.#serving) return;
+    this.#markCommitted();
     this.#serving = serving;
     this.#hooks.servingChanged(serving);
   }

@@ -1,5 +1,5 @@
 import { DataError } from '../model/errors.ts';
-import { formatZxid, ZXID_NONE } from '../model/zxid.ts';
+import { epochOf, formatZxid, ZXID_NONE } from '../model/zxid.ts';
 import type { Done, Recovered } from '../seams/storage.ts';
 import type { History } from '../zab/history.ts';
 import { type Identity, parseIdentity } from '../zab/identity.ts';
@@ -41,7 +41,10 @@ export function recoverStore(options: ResolvedOptions, parts: RecoveredParts, do
     times.end();
     history.acceptedEpoch = found.acceptedEpoch;
     history.currentEpoch = found.currentEpoch;
-    history.emptyMode = found.whenEmpty ?? (autocreate ? 'new' : 'wait');
+    history.knownCommitted = found.committed;
+    // A restored directory gets a later epoch and an identity from its first leader.
+    const isRestored = endsInRestore(sink.tree) && found.identity === undefined && found.currentEpoch === epochOf(found.lastZxid);
+    history.emptyMode = isRestored ? 'restored' : (found.whenEmpty ?? (autocreate ? 'new' : 'wait'));
     history.mismatchEpoch = undefined;
     identity.load(parseIdentity(found.identity));
     schedule.recovered(found.logFiles ?? 0);
@@ -57,9 +60,9 @@ export function recoverStore(options: ResolvedOptions, parts: RecoveredParts, do
   });
 }
 
-function faultOf({ currentEpoch }: Recovered, hasFiles: boolean, { committed, expected }: Identity): DataError | null {
-  if (expected !== undefined && committed !== expected) {
-    const advice = 'Nothing was changed: start with the right directory or an empty one';
+function faultOf({ currentEpoch }: Recovered, hasFiles: boolean, { committed, expected, isExpected }: Identity): DataError | null {
+  if (!isExpected) {
+    const advice = 'Nothing was changed: check the options dataDir, ensembleId and join';
     return new DataError('FOREIGN', `the data directory belongs to ensemble ${committed}, not to ensemble ${expected}. ${advice}`);
   }
   if (hasFiles || currentEpoch === 0) return null;

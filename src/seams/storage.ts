@@ -26,6 +26,8 @@ export interface Recovered {
   readonly logFiles?: number;
   /** What {@link Storage.keepIdentity} has kept. */
   readonly identity?: string;
+  /** A zxid of this history that {@link Storage.markCommitted} was given, or one before it. */
+  readonly committed?: Long;
   /**
    * `wait`: the history was quarantined, so the server must not vote. This is durable, and lasts until
    * the next `installSnapshot` or `setCurrentEpoch`, even if entries are appended before.
@@ -106,6 +108,11 @@ export interface Storage {
   keepConfig?(text: string, done: Done): void;
   /** Keeps the identity of the ensemble, one line of printable ASCII, durably, in place of the one before. */
   keepIdentity?(text: string, done: Done): void;
+  /**
+   * Everything up to `zxid` is committed, which may be more than is durable. The store may record that
+   * lazily. It must forget a mark that a truncation, a snapshot or a quarantine removes from the history.
+   */
+  markCommitted?(zxid: Long): void;
   /**
    * Sets the whole history aside, atomically and durably. May be called at any time after `open`, also
    * after a failed recovery. The next recovery finds no history, a `currentEpoch` of 0 and

@@ -1,6 +1,6 @@
 import type Long from 'long';
 import type { SnapshotSource } from '../model/records.ts';
-import { compareZxid, formatZxid, ZXID_NONE } from '../model/zxid.ts';
+import { compareZxid, formatZxid, minZxid, ZXID_NONE } from '../model/zxid.ts';
 import type { FileSystem, LockNotes } from '../seams/file-system.ts';
 import type { NewGunzip } from '../seams/gunzip.ts';
 import type { DiskUsage, Recovered, RecoverySink, StorageOptions } from '../seams/storage.ts';
@@ -163,6 +163,7 @@ export class DataDirectory implements Store {
     const own = this.#options.serverId;
     const stored = yield* this.#disk.readText(`${folder}/myid`);
     if (stored !== undefined && readServerId(stored) !== own) {
+      if (stored.trim() === '') throw new Error(`${folder}/myid is empty: it must hold the id of this server`);
       const proposed = yield* this.#disk.readText(`${folder}/${PROPOSED_ID_FILE}`);
       if (readServerId(proposed ?? '') !== own)
         throw new Error(`${folder}/myid: the directory belongs to server ${stored.trim()}, not to ${own}`);
@@ -217,7 +218,9 @@ export class DataDirectory implements Store {
     this.#whenEmpty = yield* findWhenEmpty(disk, folders, !found.last.isZero(), stored.currentEpoch > 0);
     this.#epochs = epochs;
     this.#log.reset(found.last, fresh, found.bytes);
-    return { lastZxid: found.last, snapshotZxid: base, logFiles: found.files, ...epochs, identity, whenEmpty: this.#whenEmpty };
+    // A mark before the snapshot may be of a history that the snapshot has replaced.
+    const committed = marks.committed.isZero() || compareZxid(marks.committed, base) < 0 ? undefined : marks.committed;
+    return { lastZxid: found.last, snapshotZxid: base, logFiles: found.files, ...epochs, identity, committed, whenEmpty: this.#whenEmpty };
   }
 
   *quarantine(reason: 'corrupt' | 'diverged'): Steps<string> {
@@ -237,7 +240,8 @@ export class DataDirectory implements Store {
     const plan = yield* planTruncation(this.#disk, this.#folders, zxid);
     if (compareZxid(zxid, this.#log.durable) < 0) {
       this.#options.logger('info', 'truncating the log', { lastKept: formatZxid(zxid), lastDropped: formatZxid(this.#log.durable) });
-      yield* this.#watermark.store({ ends: endingAt(this.#watermark.marks.ends, zxid) });
+      const { ends, committed } = this.#watermark.marks;
+      yield* this.#watermark.store({ ends: endingAt(ends, zxid), committed: minZxid(committed, zxid) });
     }
     yield* truncateHistory(this.#disk, this.#folders, plan);
     this.#log.reset(zxid, plan.fresh, this.#log.bytesSinceSnapshot);
@@ -277,13 +281,18 @@ export class DataDirectory implements Store {
     this.#watermark.raise({ hasIdentity: true });
   }
 
+  markCommitted(zxid: Long): void {
+    const committed = minZxid(zxid, this.#log.durable);
+    if (this.calls.ended === null && compareZxid(committed, this.#watermark.marks.committed) > 0) this.#watermark.raise({ committed });
+  }
+
   *installSnapshot(source: SnapshotSource): Steps<void> {
     yield* this.#log.closeFile(true);
     const temporary = yield* this.#write(source);
     // Marks up to the snapshot's zxid hold for the old history and for the new one.
     const { ends } = this.#watermark.marks;
     const kept = ends.filter((end) => compareZxid(end, source.zxid) <= 0);
-    if (kept.length < ends.length) yield* this.#watermark.store({ ends: kept });
+    if (kept.length < ends.length) yield* this.#watermark.store({ ends: kept, committed: ZXID_NONE });
     yield* install(this.#disk, this.#folders, temporary, source.zxid, this.#options.logger);
     this.#watermark.raise({ ends: endingAt([], source.zxid) });
     if (this.#whenEmpty !== undefined) yield* this.#disk.remove(waitPath(this.#folders));

@@ -21,6 +21,7 @@ export interface Store {
   setEpoch(name: EpochName, epoch: number): Steps<void>;
   keepConfig(text: string): Steps<void>;
   keepIdentity(text: string): Steps<void>;
+  markCommitted?(zxid: Long): void;
   /** Returns where the old data is, if it can be looked at. */
   quarantine(reason: 'corrupt' | 'diverged'): Steps<string | undefined>;
   installSnapshot(source: SnapshotSource): Steps<void>;
@@ -117,6 +118,10 @@ export class OpenableStorage<S extends Store> implements Storage {
   keepConfig(text: string, done: Done): void {
     const store = this.opened(done);
     store?.calls.queue({ name: 'keepConfig', isEarly: true, isBeside: true, steps: () => store.keepConfig(text), done });
+  }
+
+  markCommitted(zxid: Long): void {
+    this.#store?.markCommitted?.(zxid);
   }
 
   keepIdentity(text: string, done: Done): void {

@@ -1,4 +1,5 @@
 import type Long from 'long';
+import { DataError } from '../model/errors.ts';
 import { compareZxid, formatZxid } from '../model/zxid.ts';
 import type { Logger } from '../seams/logger.ts';
 import { allocBytes } from '../util/bytes.ts';
@@ -25,6 +26,7 @@ import { type LogRecord, readLogId, readRecord, recordPath, writeRecord } from '
 import { isMarker } from './quarantine.ts';
 import { finishInstall } from './snapshots.ts';
 import type { Steps } from './steps.ts';
+import { REFILL_ADVICE } from './watermark.ts';
 
 /*
  * Moves the files of a store to the folders that the options name. `dataLogDir` may have been
@@ -120,7 +122,7 @@ function* remember(disk: Disk, { dataDir, dataLogDir }: Homes, record: LogRecord
     if (record !== undefined && (yield* disk.size(recordPath(snapshots))) >= 0) yield* writeRecord(disk, snapshots, undefined);
     return;
   }
-  const id = (yield* readLogId(disk, dataLogDir)) ?? newId;
+  const id = (yield* readLogId(disk, dataLogDir)) ?? (record?.dataLogDir === dataLogDir ? record.id : newId);
   if (record?.id !== id || record.dataLogDir !== dataLogDir) yield* writeRecord(disk, snapshots, { id, dataLogDir });
 }
 
@@ -135,11 +137,19 @@ function* formerLogs(disk: Disk, homes: Homes, record: LogRecord): Steps<string 
   if (former !== folders.logs && (yield* readLogId(disk, record.dataLogDir)) === record.id) {
     if (!(yield* isSameFolder(disk, folders.logs, former))) return former === folders.snapshots ? undefined : former;
   }
-  if ((yield* readLogId(disk, homes.dataLogDir)) === record.id || (yield* listLogs(disk, folders.logs)).length > 0) return undefined;
+  const id = yield* readLogId(disk, homes.dataLogDir);
+  if (former === folders.logs && id !== undefined && id !== record.id) {
+    const ids = `its zab-ensemble.log-id is ${id}, and the log of ${homes.dataDir} has ${record.id}`;
+    throw new DataError(
+      'FOREIGN',
+      `${homes.dataLogDir} holds the log of another server: ${ids}. Nothing was changed: mount the right volume`,
+    );
+  }
+  if (id === record.id || (yield* listLogs(disk, folders.logs)).length > 0) return undefined;
   throw new Error(
     `${former}: this folder held the log of ${homes.dataDir}. The log is neither here nor in ${folders.logs}, and acknowledged writes would be lost without it. ` +
       `Set dataLogDir to the folder with the log, or copy its log.* files to ${folders.logs}. ` +
-      `If the log is lost, \`rm -f ${quote(recordPath(folders.snapshots))} ${quote(`${folders.snapshots}/${WATERMARK_FILE}`)}\` lets the server start from its newest snapshot`,
+      `${REFILL_ADVICE} \`rm -f ${quote(recordPath(folders.snapshots))} ${quote(`${folders.snapshots}/${WATERMARK_FILE}`)}\` lets the server start from its newest snapshot`,
   );
 }
 

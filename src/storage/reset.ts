@@ -9,7 +9,7 @@ import { lastIntactZxid } from './log-files.ts';
 import { copyFile } from './placement.ts';
 import { endQuarantine, moveFiles, moveHistory, placeOf, type Quarantine } from './quarantine.ts';
 import type { Steps } from './steps.ts';
-import type { Marks } from './watermark.ts';
+import { type Marks, NO_MARKS } from './watermark.ts';
 import type { WatermarkWriter } from './watermark-writer.ts';
 
 /*
@@ -39,7 +39,7 @@ export function* reset(disk: Disk, folders: Folders, watermark: WatermarkWriter,
     yield* disk.remove(`${dataDir}/${CONFIG_FILE}`);
   }
   const hasIdentity = typeof identity === 'string';
-  yield* watermark.store({ acceptedEpoch, currentEpoch: 0, ends: [], hasIdentity, config: config === null ? undefined : marks.config });
+  yield* watermark.store({ ...NO_MARKS, acceptedEpoch, hasIdentity, config: config === null ? undefined : marks.config });
   yield* writeEpoch(disk, snapshots, 'acceptedEpoch', acceptedEpoch);
   yield* moveFiles(disk, snapshots, quarantine, [`${snapshots}/currentEpoch`, ...(hasIdentity ? [] : [`${snapshots}/${IDENTITY_FILE}`])]);
   yield* moveHistory(disk, folders, quarantine);

@@ -25,16 +25,18 @@ export interface ConfigMark {
 export interface Marks extends Epochs {
   /** The last durable zxid of each recent epoch, ascending. */
   readonly ends: readonly Long[];
+  /** The last durable zxid that is known to be committed; zero if none is. */
+  readonly committed: Long;
   readonly hasIdentity: boolean;
   readonly config: ConfigMark | undefined;
 }
 
-export const NO_MARKS: Marks = { acceptedEpoch: 0, currentEpoch: 0, ends: [], hasIdentity: false, config: undefined };
+export const NO_MARKS: Marks = { acceptedEpoch: 0, currentEpoch: 0, ends: [], committed: ZXID_NONE, hasIdentity: false, config: undefined };
 
 /** The file has two slots of one sector each. They are written in turn, so a torn write spares one. */
 export const SLOT_BYTES = 512;
 const FORMAT = 1;
-const HEAD_BYTES = 40;
+const HEAD_BYTES = 48;
 const MAX_ENDS = (SLOT_BYTES - HEAD_BYTES) / 8;
 const HAS_IDENTITY = 1;
 const HAS_CONFIG = 2;
@@ -46,12 +48,17 @@ export function endingAt(ends: readonly Long[], last: Long): Long[] {
 }
 
 /** Replaces the content of `w` by one slot. */
-export function encodeSlot(w: JuteWriter, sequence: number, { acceptedEpoch, currentEpoch, ends, hasIdentity, config }: Marks): void {
+export function encodeSlot(
+  w: JuteWriter,
+  sequence: number,
+  { acceptedEpoch, currentEpoch, ends, committed, hasIdentity, config }: Marks,
+): void {
   const flags = (hasIdentity ? HAS_IDENTITY : 0) | (config === undefined ? 0 : HAS_CONFIG);
   w.reset();
   for (const value of [0, FORMAT, sequence, acceptedEpoch, currentEpoch, flags, config?.members ?? 0]) w.int(value | 0);
   w.long(config?.version ?? ZXID_NONE);
   w.int(ends.length);
+  w.long(committed);
   for (const end of ends) w.long(end);
   w.setInt(0, adler32(w.buf, 4, w.pos));
 }
@@ -72,6 +79,7 @@ function decodeSlot(bytes: Uint8Array): Slot | undefined {
     currentEpoch: int(16),
     hasIdentity: (int(20) & HAS_IDENTITY) !== 0,
     config: (int(20) & HAS_CONFIG) === 0 ? undefined : { members: int(24), version: zxid(28) },
+    committed: zxid(40),
     ends: Array.from({ length: int(36) }, (_, i) => zxid(HEAD_BYTES + 8 * i)),
   };
   return { sequence: int(8), marks };
@@ -101,9 +109,13 @@ export function* readWatermark(disk: Disk, folder: string): Steps<Watermark> {
   return { ...slot, state: 'valid' };
 }
 
+/** Comes before any advice that starts a server with less than it has acknowledged. */
+export const REFILL_ADVICE =
+  'If other servers have the data, move dataDir and dataLogDir away and restart: a member that votes with a part of its history can lose acknowledged writes. Only if this is the last copy,';
+
 /** The error for a directory that holds less than its watermark says. */
 export const lossOf = (problem: string): DataError =>
-  corrupt(`${problem}. To accept the files as they are, delete version-2/${WATERMARK_FILE} in the data directory`);
+  corrupt(`${problem}. ${REFILL_ADVICE} delete version-2/${WATERMARK_FILE} to accept the files as they are`);
 
 /**
  * Throws if a history lacks transactions that were durable. It starts at the snapshot `base`, and

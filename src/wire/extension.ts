@@ -13,7 +13,7 @@ const FIELDS: Readonly<Record<keyof Extension, (value: unknown) => boolean>> = {
   ensemble: isEnsembleId,
   proposed: isEnsembleId,
   proposedEpoch: isEpoch,
-  empty: (value) => value === 'new' || value === 'wait' || value === 'vote',
+  empty: (value) => value === 'new' || value === 'wait' || value === 'vote' || value === 'restored',
   storesIdentity: isFlag,
   epoch: isEpoch,
   last: isText,

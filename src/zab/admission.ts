@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { compareZxid, epochOf, formatZxid, makeZxid, maxZxid, parseZxidHex, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
+import { compareZxid, counterOf, epochOf, formatZxid, makeZxid, maxZxid, parseZxidHex, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import type { ZabContext } from './context.ts';
 import type { Extension } from './extension.ts';
 import type { LearnerHandle } from './learner-handle.ts';
@@ -123,7 +123,7 @@ function mightWin(ctx: ZabContext, epoch: number, { serverId, extension }: Learn
 /** Names a committed transaction of the learner that the leader's history is known to lack, if any. */
 function lostCommit({ history }: ZabContext, { extension }: LearnerHandle): string | undefined {
   const committed = parseZxidHex(extension?.committed ?? '');
-  if (committed === undefined || compareZxid(committed, history.oldestKnown) < 0 || history.knows(committed)) return undefined;
+  if (committed === undefined || counterOf(committed) === 0 || !history.lacks(committed)) return undefined;
   return `it has committed ${formatZxid(committed)}, which the leader does not have`;
 }
 

@@ -3,9 +3,10 @@
  *
  * - `new`: it votes for the first leader of a new ensemble, until it hears that there is a history;
  * - `wait`: it has no vote until it has synchronised;
- * - `vote`: the operator has given it a vote, with the `initialize` file.
+ * - `vote`: the operator has given it a vote, with the `initialize` file;
+ * - `restored`: it has only a backup, which may found an ensemble but says nothing of an existing one.
  */
-export type EmptyMode = 'new' | 'wait' | 'vote';
+export type EmptyMode = 'new' | 'wait' | 'vote' | 'restored';
 
 /**
  * What this library adds to votes and to the handshake of the quorum port

@@ -164,7 +164,7 @@ export class FastElection implements Election {
   }
 
   #maySupport(vote: Vote): boolean {
-    return this.#ctx.screen.maySupport(this.#supporters(this.#votes, vote, sameLeader));
+    return this.#ctx.screen.maySupport(vote, this.#supporters(this.#votes, vote, sameLeader));
   }
 
   #mayLead(id: number): boolean {

@@ -5,6 +5,8 @@ import { Fifo } from '../util/fifo.ts';
 import { fingerprintOf, type LogEntry } from './entry.ts';
 import type { EmptyMode } from './extension.ts';
 
+const MAX_EPOCH_CHANGES = 1000;
+
 /**
  * What this server's log holds, as the protocol sees it. Positions, always in this order:
  *
@@ -24,6 +26,8 @@ export class History {
   currentEpoch = 0;
   lastLogged: Long = ZXID_NONE;
   lastCommitted: Long = ZXID_NONE;
+  /** The last zxid that is certainly committed. After a recovery `lastCommitted` is not: it is the end of the log. */
+  knownCommitted: Long | undefined;
   /**
    * The latest epoch that a learner had accepted before it connected. The next epoch that we lead
    * is later, so one election is enough for that learner.
@@ -47,8 +51,8 @@ export class History {
   #recentBase: Long = ZXID_NONE;
   /** The entry at `#recentBase` or its fingerprint. A snapshot on disk has neither. */
   #baseEntry: LogEntry | string | undefined;
-  /** False after a recovery, which also applies entries that were never committed. */
-  #hasCommitted = false;
+  /** Where the history before `recent` passes from one epoch to the next: the entries on both sides. */
+  readonly #epochChanges = new Fifo<readonly [last: Long, first: Long]>();
   #promisedEpoch = 0;
 
   constructor(readonly recentLimit: number) {}
@@ -56,7 +60,8 @@ export class History {
   /** Starts from a recovered store whose whole log has been applied. */
   reset(lastZxid: Long, fingerprint?: string): void {
     this.#baseEntry = fingerprint;
-    this.#hasCommitted = false;
+    this.knownCommitted = undefined;
+    this.#epochChanges.clear();
     this.lastLogged = lastZxid;
     this.lastCommitted = lastZxid;
     this.tail.clear();
@@ -92,14 +97,10 @@ export class History {
     return Math.max(this.currentEpoch, epochOf(this.lastLogged));
   }
 
-  /** Undefined once this server has synchronised with a leader, or has any transaction. */
+  /** Undefined once this server has synchronised with a leader, or has a transaction that is no restore. */
   get empty(): EmptyMode | undefined {
+    if (this.emptyMode === 'restored') return 'restored';
     return this.currentEpoch === 0 && this.lastLogged.isZero() ? this.emptyMode : undefined;
-  }
-
-  /** The last zxid that is certainly committed, if one is known. */
-  get knownCommitted(): Long | undefined {
-    return this.#hasCommitted ? this.lastCommitted : undefined;
   }
 
   /** The zxid before `lastLogged`, if it is known. */
@@ -128,7 +129,7 @@ export class History {
       throw new InvariantError(`commit order: ${formatZxid(entry.zxid)} after ${formatZxid(this.lastCommitted)}`);
     }
     this.lastCommitted = entry.zxid;
-    this.#hasCommitted = true;
+    this.knownCommitted = entry.zxid;
     this.#remember(entry);
     return entry;
   }
@@ -151,6 +152,12 @@ export class History {
   /** Whether `zxid` is an entry in memory, or the position right before the first one. */
   knows(zxid: Long): boolean {
     return zxidEquals(zxid, this.#recentBase) || this.#find(zxid) !== undefined;
+  }
+
+  /** Whether this history is known to have no entry with this zxid. */
+  lacks(zxid: Long): boolean {
+    if (compareZxid(zxid, this.#recentBase) >= 0) return !this.knows(zxid);
+    return [...this.#epochChanges].some(([last, first]) => compareZxid(zxid, last) > 0 && compareZxid(zxid, first) < 0);
   }
 
   /** The fingerprint of the entry with this zxid, if it is in memory. */
@@ -184,7 +191,10 @@ export class History {
     this.#recent.push(entry);
     if (this.#recent.length <= this.recentLimit) return;
     this.#baseEntry = this.#recent.shift() as LogEntry;
-    this.#recentBase = this.#baseEntry.zxid;
+    const { zxid } = this.#baseEntry;
+    if (zxid.high !== this.#recentBase.high) this.#epochChanges.push([this.#recentBase, zxid]);
+    if (this.#epochChanges.length > MAX_EPOCH_CHANGES) this.#epochChanges.shift();
+    this.#recentBase = zxid;
   }
 }
 

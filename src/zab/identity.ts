@@ -5,18 +5,23 @@ import type { Outbox } from './outbox.ts';
 export interface IdentityRecord {
   readonly id: string;
   readonly proposedEpoch?: number;
+  /** The identity that forced members have left, and the current epoch at that time. */
+  readonly forced?: { readonly from: string; readonly epoch: number };
 }
 
 export const isEnsembleId = (value: unknown): value is string => typeof value === 'string' && /^[0-9a-f]{16}$/.test(value);
 
-export const formatIdentity = ({ id, proposedEpoch }: IdentityRecord): string =>
-  proposedEpoch === undefined ? id : `${id} proposed ${proposedEpoch}`;
+export function formatIdentity({ id, proposedEpoch, forced }: IdentityRecord): string {
+  if (forced !== undefined) return `${id} forced ${forced.epoch} ${forced.from}`;
+  return proposedEpoch === undefined ? id : `${id} proposed ${proposedEpoch}`;
+}
 
 /** Undefined if the text is not an identity. */
-export function parseIdentity(text: string | undefined): IdentityRecord | undefined {
-  const [, id, epoch] = /^(\S+)(?: proposed (\d+))?$/.exec(text ?? '') ?? [];
+export function parseIdentity(text = ''): IdentityRecord | undefined {
+  const [id, state, epoch, from] = text.split(' ');
   if (!isEnsembleId(id)) return undefined;
-  return epoch === undefined ? { id } : { id, proposedEpoch: Number(epoch) };
+  if (state === 'forced') return { id, forced: { from, epoch: Number(epoch) } };
+  return state === 'proposed' ? { id, proposedEpoch: Number(epoch) } : { id };
 }
 
 /**
@@ -51,6 +56,11 @@ export class Identity {
 
   get committed(): string | undefined {
     return this.#stored ?? this.expected;
+  }
+
+  /** Whether it is the one that the options demand, or the successor that the operator has forced. */
+  get isExpected(): boolean {
+    return this.expected === undefined || this.expected === this.committed || this.expected === this.#record?.forced?.from;
   }
 
   get #stored(): string | undefined {

@@ -415,7 +415,7 @@ export class Leader {
   }
 
   #extend(handle: LearnerHandle, fields?: Extension): { readonly extension?: Extension } {
-    return handle.extend({ ...this.#ctx.identity.announcement, established: this.serving, ...fields });
+    return handle.extend({ ...this.#ctx.identity.announcement, empty: this.#ctx.history.empty, established: this.serving, ...fields });
   }
 
   /** This server and the voters that have identified themselves. */

@@ -305,7 +305,7 @@ export abstract class Learner {
   #accepts(extension: Extension): boolean {
     const { identity, screen } = this.ctx;
     this.#extension = extension;
-    if (screen.refusesForeign(this.leaderId, extension)) {
+    if (screen.refusesForeign(this.leaderId, extension) || screen.refusesRestored(this.leaderId, extension)) {
       screen.exclude(this.leaderId, 'foreign');
       this.fail('it belongs to another ensemble');
     } else if (extension.diverged !== undefined) this.#diverge(extension.diverged);

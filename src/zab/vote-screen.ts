@@ -43,7 +43,7 @@ export class VoteScreen {
   /** Whether an election message may have any effect. */
   accepts(from: number, message: ElectionMessage): boolean {
     if (message.kind !== 'notification') return !this.isExcluded(from);
-    const { identity, config, out } = this.#host;
+    const { identity, history, config, out } = this.#host;
     if (this.refusesForeign(from, message.extension)) {
       this.exclude(from, 'foreign');
       out.act({ kind: 'backOffElection', peer: from });
@@ -53,6 +53,9 @@ export class VoteScreen {
     if (isShared && this.#causeOf(from) === 'foreign') this.#excluded.delete(from);
     if (!isShared && !this.#mayBelong(from, message)) return false;
     if (config.ensemble.ids.has(from)) this.#heard.set(from, message);
+    // What was heard of the candidate may be outdated, unless the sender has no history either.
+    const couldWin = message.extension?.empty !== undefined && (message.peerEpoch ?? 0) > history.reachedEpoch;
+    if (couldWin && this.refusesRestored(message.leader, this.#heard.get(message.leader)?.extension)) return false;
     const causes = [this.#causeOf(from), this.#causeOf(message.leader)];
     // A server without an identity passes on votes for a foreign one.
     if (!isShared && causes.includes('foreign')) return false;
@@ -84,6 +87,15 @@ export class VoteScreen {
       code: 'FOREIGN',
       text: `refusing server ${server}: ${ids}. Check the addresses and data directories of both`,
     });
+    return true;
+  }
+
+  /** Whether a candidate has only a backup, with which it would roll this ensemble back. If so, that is reported. */
+  refusesRestored(server: number, extension: Extension | undefined): boolean {
+    const { identity, out } = this.#host;
+    if (identity.committed === undefined || extension?.empty !== 'restored' || extension.established === true) return false;
+    const text = `refusing server ${server} as leader: its directory was restored from a backup, and this server belongs to ensemble ${identity.committed}`;
+    out.act({ kind: 'refused', code: 'FOREIGN', text });
     return true;
   }
 
@@ -121,8 +133,19 @@ export class VoteScreen {
     return !history.lastLogged.isZero() || identity.committed !== undefined || [...this.#heard.values()].some(showsHistory);
   }
 
+  get #knowsOfIdentity(): boolean {
+    return this.#host.identity.committed !== undefined || [...this.#heard.values()].some((n) => n.extension?.ensemble !== undefined);
+  }
+
+  /** A member with a history, beside which even `initialize` must not found an empty ensemble. */
+  get #survivor(): number | undefined {
+    if (this.#host.history.empty !== 'vote') return undefined;
+    return [...this.#heard].find(([, heard]) => heard.extension?.empty === undefined && showsHistory(heard))?.[0];
+  }
+
   /** Whether a server in this state can vouch that it has every write that it has ever acknowledged. */
   canVouch(empty: Extension['empty']): boolean {
+    if (empty === 'restored') return !this.#knowsOfIdentity;
     return empty === undefined || empty === 'vote' || (empty === 'new' && !this.knowsOfHistory);
   }
 
@@ -133,7 +156,8 @@ export class VoteScreen {
   }
 
   /** Whether this server may support the candidate of these voters. */
-  maySupport(supporters: VoterSet): boolean {
+  maySupport(candidate: Vote, supporters: VoterSet): boolean {
+    if (candidate.peerEpoch === 0 && candidate.zxid.isZero() && this.#survivor !== undefined) return false;
     if (!this.abstains) return true;
     const { quorum } = this.#host.config.ensemble;
     let vouching = 0;
@@ -141,13 +165,23 @@ export class VoteScreen {
     return quorum.intersectsEveryQuorum(supporters & vouching);
   }
 
-  /** Says why this server has no leader, if it abstains. */
+  /** Says why this server has no leader, if it is for lack of a history. */
   explainWait(): void {
-    if (!this.abstains) return;
-    this.warn(
-      'this server has no history, so it does not vote: waiting for a quorum of the other voters to synchronise from. ' +
-        'If the ensemble is new, or their data is lost for good, create the file "initialize" in dataDir and restart',
-    );
+    const { history, config } = this.#host;
+    const { quorum } = config.ensemble;
+    const waiting = 'so it does not vote: waiting for a quorum of the other voters to synchronise from';
+    const force = 'run "zab-ensemble members --force" at the survivors and let this server join them';
+    if (this.#survivor !== undefined) {
+      this.warn(`not founding an ensemble, because server ${this.#survivor} has a history. If it cannot be elected, ${force}`);
+    } else if (history.empty !== undefined && !quorum.isVoter(config.id)) {
+      this.warn(`waiting for a quorum of the voters ${quorum.ids.join(', ')}. If most of them are lost for good, ${force}`);
+    } else if (this.abstains && history.empty === 'restored') {
+      const advice = 'To replace a disk, start with an empty directory; to go back to the backup, restore every server';
+      this.warn(`this server was restored from a backup, and its ensemble still exists, ${waiting}. ${advice}`);
+    } else if (this.abstains) {
+      const advice = 'If the ensemble is new, or their data is lost for good, create the file "initialize" in dataDir and restart';
+      this.warn(`this server has no history, ${waiting}. ${advice}`);
+    }
   }
 
   /** Logs a lasting condition, at most once a minute. */

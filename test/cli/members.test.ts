@@ -24,8 +24,10 @@ afterEach(async () => {
 const dataDirOf = (id: number): string => join(folder, String(id));
 const fileOf = (id: number): string => join(folder, `${id}.cfg`);
 
-async function start(servers: readonly ServerSpec[], ids: readonly number[]): Promise<void> {
-  running = ids.map((id) => createEnsembleNode({ id, servers, dataDir: dataDirOf(id), tickTime: 200, initLimit: 100, syncLimit: 50 }));
+async function start(servers: readonly ServerSpec[], ids: readonly number[], ensembleId?: string): Promise<void> {
+  running = ids.map((id) =>
+    createEnsembleNode({ id, servers, ensembleId, dataDir: dataDirOf(id), tickTime: 200, initLimit: 100, syncLimit: 50 }),
+  );
   await Promise.all(running.map((node) => node.start()));
 }
 
@@ -67,9 +69,11 @@ test('two of five begin again alone, with what they have', { timeout: LIMIT }, a
   expect(plan.stdout).toMatch(/Run the same command at server 4 before any of them starts\.\nNothing has changed\.\n$/);
   await expect(readFile(join(dataDirOf(1), 'zab-ensemble.config'))).rejects.toThrow('ENOENT');
 
+  // A first attempt with a wrong list is corrected.
+  expect((await run('members', fileOf(1), '--force', '1,2,4')).code).toBe(0);
   const forced = await Promise.all([1, 4].map((id) => run('members', fileOf(id), '--force', '1,4')));
   for (const { code, stdout } of forced) expect([code, stdout]).toEqual([0, expect.stringMatching(/The members are saved\.\n$/)]);
-  await start(servers, [1, 4]);
+  await start(servers, [1, 4], running[0].ensembleId);
   await using session = await running[0].openSession();
   expect(String((await session.getData('/before')).data)).toBe('kept');
   expect(await session.exists('/last')).not.toBeNull();

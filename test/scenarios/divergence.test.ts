@@ -63,6 +63,28 @@ test.each(['fast', 'basic'])('a diverged server that wins a %s election gets no 
   expect([odd, ...healthy].map((server) => server.names)).toEqual([names, names, names]);
 });
 
+test.each([500, 2])(
+  'a copy in a later epoch does not replace the writes of a restarted quorum (commitLogCount %i)',
+  async (commitLogCount) => {
+    const sim = createSimulation({ seed: 1 });
+    const [servers, copies] = [10, 20].map((host) => outsiders(sim, host, [1, 2, 3], { ...TIMES, commitLogCount }));
+    await runEpoch(servers, '/common');
+    for (const [i, { host }] of servers.entries()) copyDirectory(host.disk, OUTSIDE, copies[i].host.disk);
+    await write(servers, '/own');
+    await runEpoch(copies, ...paths('copy', 5));
+    for (const server of servers) server.kill();
+    const [odd, ...healthy] = servers;
+    copyDirectory(copies[0].host.disk, OUTSIDE, odd.host.disk);
+    for (const server of servers) {
+      server.start();
+      await sim.advance(1000);
+    }
+    await write(healthy);
+    expect(healthy[0].names).toEqual(['common', 'own']);
+    await sim.until(() => odd.fatal?.code === 'DIVERGED');
+  },
+);
+
 test('a server whose committed writes a rolled-back majority lacks does not truncate them', async () => {
   const sim = createSimulation({ seed: 1 });
   const [[intact, ...others], [, ...images]] = [10, 20].map((host) => outsiders(sim, host, [1, 2, 3], TIMES));

@@ -118,3 +118,17 @@ test('the fault bitRot with selfRepair ends in a repair, which no rule takes for
   });
   expect(failure).toBeNull();
 });
+
+test('initialize founds no empty ensemble beside an observer that has the data', async () => {
+  const sim = createSimulation({ seed: 6, observers: 1, ensemble: { tickTime }, story: 100_000 });
+  await sim.start();
+  await create(await sim.openSession(4), '/a');
+  for (const id of sim.participants) wipe(sim, id);
+  for (const id of sim.participants) {
+    initialize(sim, id);
+    sim.restart(id);
+    await sim.advance(5000);
+  }
+  expect(sim.leader).toBeUndefined();
+  expect(sim.story(100_000)).toContain('not founding an ensemble, because server 4 has a history');
+});

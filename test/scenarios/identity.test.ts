@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { backup } from '../../src/archive/backup.ts';
+import { restore } from '../../src/archive/restore.ts';
 import { memoryStorage } from '../../src/storage/memory-storage.ts';
 import { createSimulation } from '../../src/testing/simulation.ts';
 import { copyDirectory, OUTSIDE, Outsider, outsiders, runEpoch, specAt, write } from '../sim/outsiders.ts';
@@ -104,4 +106,43 @@ test.each([true, false])('two ensembles stay apart when one reuses an address of
   await sim.advance(20_000);
   const membersOf = ({ node }) => node.members.servers.map(({ id }) => id);
   expect([membersOf(a), a.names, membersOf(heir), heir.names]).toEqual([[1, 2, 3], ['mine'], [11, 12], ['theirs']]);
+});
+
+/** Replaces the directory of each target by a restore of the first backup of `source`. */
+async function restoreAt(sim, source, targets) {
+  const { disk, machine } = source.host;
+  // The simulated disk gives directories no size.
+  const stat = (path, done) => (disk.list(path).length > 0 ? machine.clock.defer(() => done(null, 0)) : disk.stat(path, done));
+  const fs = new Proxy(disk, { get: (_, name) => (name === 'stat' ? stat : (disk[name]?.bind?.(disk) ?? disk[name])) });
+  const parts = { fs, clock: machine.clock };
+  if (disk.list('/restored').length === 0) {
+    await sim.run(backup(OUTSIDE, '/backups', parts));
+    await sim.run(restore('/backups', '/restored', parts));
+  }
+  for (const target of targets) {
+    target.kill();
+    copyDirectory(disk, '/restored', target.host.disk);
+  }
+}
+
+test.each([
+  ['fast', false],
+  ['basic', false],
+  ['fast', true],
+])('a restored member makes no quorum with one that lags (%s; all began from that backup: %s)', async (election, wasRestored) => {
+  const sim = createSimulation({ seed: 5 });
+  const servers = outsiders(sim, 10, [1, 2, 3], { ...TIMES, election, selfRepair: true });
+  const [restored, lagging, intact] = servers;
+  await runEpoch(servers, '/early');
+  await restoreAt(sim, intact, wasRestored ? servers : []);
+  await runEpoch(servers);
+  lagging.kill();
+  await runEpoch([restored, intact], '/late');
+  await restoreAt(sim, intact, [restored]);
+  intact.kill();
+  for (const server of [restored, lagging]) server.start();
+  await sim.advance(10_000);
+  expect([restored.node.serving, lagging.node.serving]).toEqual([false, false]);
+  await write([restored, lagging, intact.start()]);
+  for (const server of servers) expect(server.names).toEqual(['early', 'late']);
 });

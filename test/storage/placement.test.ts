@@ -328,3 +328,10 @@ it('two names of one folder are one folder', async () => {
     await rm(folder, { recursive: true });
   }
 });
+
+it('refuses the log volume of another server', async () => {
+  const disk = new LabDisk();
+  await lived(disk, TWO);
+  disk.put('/l/zab-ensemble.log-id', new TextEncoder().encode('2-77'));
+  await expect(visit(disk, TWO)).rejects.toMatchObject({ code: 'FOREIGN', message: expect.stringContaining('mount the right volume') });
+});

@@ -195,6 +195,9 @@ class TappedStorage implements Storage {
     if (this.inner.keepConfig === undefined) done(null);
     else this.inner.keepConfig(text, done);
   }
+  markCommitted(zxid: Long): void {
+    this.inner.markCommitted?.(zxid);
+  }
   get keepIdentity(): Storage['keepIdentity'] {
     return this.inner.keepIdentity?.bind(this.inner);
   }
