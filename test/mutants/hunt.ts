@@ -41,7 +41,7 @@ export async function killRate(mutant: Mutant, seeds: readonly number[]): Promis
   return { seeds: all.length, failures: all.flatMap(({ failure }) => failure ?? []) };
 }
 
-async function* reports(change: Change | null, seeds: readonly number[], { rule, plan = 'random' }: Judge): AsyncGenerator<Report> {
+async function* reports(change: Change | null, seeds: readonly number[], { rule, plan = '' }: Judge): AsyncGenerator<Report> {
   const entry = `test/mutants/${rule === undefined ? 'worker' : 'rule-worker'}.ts`;
   const { file, dispose } = await buildWith(entry, change === null ? [] : [change]);
   const child = spawn(process.execPath, [file, rule ?? plan, ...seeds.map(String)], { stdio: ['ignore', 'pipe', 'pipe'] });

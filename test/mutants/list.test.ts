@@ -67,7 +67,7 @@ describe('a hunt', () => {
   it.each(['acknowledge before fsync: a proposal', 'commit without a quorum', 'a follower serves before UPTODATE'])(
     'kills: %s',
     async (name) => {
-      const { failure } = await hunt(named(name), [1, 2, 3], { plan: 'double-crashes' });
+      const { failure } = await hunt(named(name), [1, 2, 3]);
       expect(failure).not.toBeNull();
     },
     3 * MINUTES,

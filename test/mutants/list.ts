@@ -4,6 +4,7 @@ import { memberMutants } from './of-members.ts';
 import { portMutants } from './of-port.ts';
 import { protocolMutants } from './of-protocol.ts';
 import { recipeMutants } from './of-recipes.ts';
+import { restoreMutants } from './of-restores.ts';
 import { sessionMutants } from './of-sessions.ts';
 import { storageMutants } from './of-storage.ts';
 import { synchronisationMutants } from './of-synchronisation.ts';
@@ -21,5 +22,6 @@ export const mutants: readonly Mutant[] = [
   ...treeMutants,
   ...storageMutants,
   ...transportMutants,
+  ...restoreMutants,
   ...recipeMutants,
 ].sort((a, b) => b.seeds - a.seeds);

@@ -38,7 +38,7 @@ const began = Date.now();
 const budget = Number(values.minutes ?? Infinity) * 60_000;
 const secondsSince = (time: number): number => Math.round((Date.now() - time) / 1000);
 const firstSeeds = (length: number): number[] => Array.from({ length }, (_, i) => i + 1);
-const judgeOf = ({ rule, plan = 'random' }: Mutant): string => rule ?? plan;
+const judgeOf = ({ rule, plan = 'any' }: Mutant): string => rule ?? plan;
 const labelOf = (mutant: Mutant): string => `${mutant.name.padEnd(66)} ${judgeOf(mutant).padEnd(18)}`;
 
 if (values.help) console.log(USAGE);

@@ -14,7 +14,7 @@ export interface Mutant {
   readonly seeds: number;
   /**
    * The plan whose runs look for it. A fault that shows only in rare circumstances needs one that brings them about.
-   * @default 'random'
+   * @default two dense runs, then the general exploration
    */
   readonly plan?: PlanName;
   /**

@@ -15,6 +15,7 @@ const faults: readonly Mutant[] = [
     return true;`,
     replace: '    return this.#rules.some((rule) => rule.isQuorum(set));',
     seeds: 10,
+    plan: 'member-churn',
   },
   {
     name: 'members: the next ones do not count while a change is pending',
@@ -23,6 +24,7 @@ const faults: readonly Mutant[] = [
     find: '[voters, next].filter(',
     replace: '[voters].filter(',
     seeds: 10,
+    plan: 'member-churn',
   },
   {
     name: 'members: a leader counts by the old ones until a change is committed',
@@ -31,6 +33,7 @@ const faults: readonly Mutant[] = [
     find: '    config.ensemble.pend(text);\n',
     replace: '',
     seeds: 10,
+    plan: 'member-churn',
   },
   {
     name: 'members: a change in the log does not count in an election',
@@ -46,7 +49,8 @@ const faults: readonly Mutant[] = [
     file: leader,
     find: 'if (designatedLeader === this.#ctx.config.id) return this.#countAnew();',
     replace: 'if (designatedLeader === this.#ctx.config.id) return;',
-    seeds: 15,
+    seeds: 20,
+    plan: 'members',
   },
   {
     name: 'members: a leader that has named another one goes on',
@@ -79,7 +83,8 @@ const faults: readonly Mutant[] = [
     file: config,
     find: ' observer` :',
     replace: ' ` :',
-    seeds: 15,
+    seeds: 10,
+    plan: 'member-churn',
   },
   {
     name: 'members: a quorum of both is needed for ever',
@@ -104,6 +109,7 @@ const faults: readonly Mutant[] = [
     find: 'const config = app.configOf(next);',
     replace: 'const config = null;',
     seeds: 20,
+    plan: 'members',
   },
   {
     name: 'members: a change needs no quorum of the new ones that is there',
@@ -119,7 +125,8 @@ const faults: readonly Mutant[] = [
     file: 'src/zab/learner.ts',
     find: '    if (this.#config !== null) this.ctx.activate(this.#config, null);\n',
     replace: '',
-    seeds: 15,
+    seeds: 20,
+    plan: 'members',
   },
   {
     name: 'members: a transaction that changes them is one like any other',

@@ -138,7 +138,7 @@ const inPort: readonly Mutant[] = [
     file: sessions,
     find: "      if (!isNew) client.close('the server has lost its ensemble');\n",
     replace: '',
-    seeds: 10,
+    seeds: 20,
     plan: 'moving-sessions',
   },
   {
@@ -147,7 +147,8 @@ const inPort: readonly Mutant[] = [
     file: 'src/port/request-room.ts',
     find: '      connection.resume();\n',
     replace: '',
-    seeds: 40,
+    seeds: 10,
+    plan: 'waiting-clients',
   },
 ];
 
@@ -242,7 +243,8 @@ const inClient: readonly Mutant[] = [
     file: keeper,
     find: '    if (this.#isReal) this.#armExpiry(connection.lastHeard);\n',
     replace: '',
-    seeds: 35,
+    seeds: 10,
+    plan: 'waiting-clients',
   },
   {
     name: 'client: gives its session up too early',

@@ -139,7 +139,8 @@ export const protocolMutants: readonly Mutant[] = [
     file: 'src/zab/vote.ts',
     find: '  if (a.peerEpoch !== b.peerEpoch) return a.peerEpoch - b.peerEpoch;\n',
     replace: '',
-    seeds: 15,
+    seeds: 10,
+    plan: 'empty-epoch',
   },
   {
     name: 'votes: the zxid is ignored',
@@ -147,7 +148,8 @@ export const protocolMutants: readonly Mutant[] = [
     file: 'src/zab/vote.ts',
     find: 'compareZxid(a.zxid, b.zxid) || a.leader - b.leader',
     replace: 'a.leader - b.leader',
-    seeds: 15,
+    seeds: 10,
+    plan: 'lagging-voters',
   },
   {
     name: 'basic election: what is claimed ignores the epoch',
@@ -182,6 +184,7 @@ export const protocolMutants: readonly Mutant[] = [
     find: 'if (!config.quorum.isQuorum(this.#promised)) return;',
     replace: '',
     seeds: 10,
+    plan: 'member-churn',
   },
   {
     name: 'a leader without a quorum of ACKs of NEWLEADER',
@@ -198,6 +201,7 @@ export const protocolMutants: readonly Mutant[] = [
     find: 'popCount(set & this.#all) * 2 > this.#count',
     replace: 'popCount(set & this.#all) * 2 >= this.#count',
     seeds: 10,
+    plan: 'member-churn',
   },
   {
     name: 'a quorum is half of the groups',
@@ -288,8 +292,8 @@ export const protocolMutants: readonly Mutant[] = [
     file: leader,
     find: "if (!config.quorum.isQuorum(alive)) return this.#ctx.lookAgain('a quorum of followers is gone');",
     replace: '',
-    seeds: 20,
-    plan: 'depositions',
+    seeds: 10,
+    plan: 'isolated-leaders',
   },
   {
     name: 'a silent follower counts as alive',
@@ -297,8 +301,8 @@ export const protocolMutants: readonly Mutant[] = [
     file: leader,
     find: 'if (now - handle.lastHeard > config.syncTime) this.#drop',
     replace: 'if (now - handle.lastHeard > 1000 * config.syncTime) this.#drop',
-    seeds: 20,
-    plan: 'depositions',
+    seeds: 10,
+    plan: 'isolated-leaders',
   },
   {
     name: 'sync is answered without asking the followers',
@@ -324,7 +328,8 @@ export const protocolMutants: readonly Mutant[] = [
     file: 'src/zab/learner-handle.ts',
     find: 'lastProposed !== undefined && compareZxid(zxidOf(message), lastProposed) > 0',
     replace: 'lastProposed !== undefined && compareZxid(zxidOf(message), lastProposed) > 1',
-    seeds: 35,
+    seeds: 30,
+    plan: 'random',
   },
   {
     name: 'a PONG confirms the latest PING',

@@ -11,7 +11,8 @@ export const sessionMutants: readonly Mutant[] = [
     file: 'src/replica/session-tracker.ts',
     find: 'Math.floor((now + timeout) / this.#tick)',
     replace: 'Math.floor(now / this.#tick)',
-    seeds: 25,
+    seeds: 30,
+    plan: 'random',
   },
   {
     name: 'sessions never expire',
@@ -87,8 +88,7 @@ export const sessionMutants: readonly Mutant[] = [
     find: `    if (!this.#sessionOk()) return this.#fail(Err.sessionExpired);
     if (record.op === Op.reconfig)`,
     replace: '    if (record.op === Op.reconfig)',
-    seeds: 10,
-    plan: 'moving-sessions',
+    seeds: 45,
   },
   {
     name: 'the end of a session forgets new ephemerals',
@@ -121,8 +121,8 @@ export const sessionMutants: readonly Mutant[] = [
     file: 'src/node/call-queue.ts',
     find: 'if (first === undefined || !first.isWrite || first.cxid !== header.cxid) return null;',
     replace: 'if (first === undefined || !first.isWrite) return null;',
-    seeds: 10,
-    plan: 'moving-sessions',
+    seeds: 30,
+    plan: 'reconnections',
   },
   {
     name: 'calls hang when the leader is lost',

@@ -15,7 +15,8 @@ export const storageMutants: readonly Mutant[] = [
     file: writer,
     find: 'if (file.durableWrites || !this.#disk.fsync) return this.#complete(null);',
     replace: 'if (file.durableWrites || this.#position >= 0) return this.#complete(null);',
-    seeds: 15,
+    seeds: 10,
+    plan: 'double-crashes',
   },
   {
     name: 'no fsync of snapshots',
@@ -48,7 +49,7 @@ export const storageMutants: readonly Mutant[] = [
     find: '    yield* this.syncDir(folder);\n',
     replace: '',
     seeds: 10,
-    plan: 'disk-failures',
+    plan: 'double-crashes',
   },
   {
     name: 'no fsync of the folder behind a new log file',
@@ -83,7 +84,7 @@ export const storageMutants: readonly Mutant[] = [
     file: recovery,
     find: '  yield* repair(disk, folders, found.repairs);\n',
     replace: '',
-    seeds: 10,
+    seeds: 30,
     plan: 'disk-failures',
   },
   {
@@ -172,8 +173,8 @@ export const storageMutants: readonly Mutant[] = [
     file: 'src/storage/quarantine.ts',
     find: 'of [listSnapshots, listLogs]',
     replace: 'of [listSnapshots]',
-    seeds: 10,
-    plan: 'snapshot-syncs',
+    seeds: 30,
+    plan: 'lonely-leader',
   },
   {
     name: 'an installation is not finished at the start',
@@ -214,7 +215,7 @@ export const storageMutants: readonly Mutant[] = [
     file: writer,
     find: "if (error !== null) return this.#complete(new DiskError('write', path, error));",
     replace: 'if (error !== null) return this.#complete(null);',
-    seeds: 10,
+    seeds: 30,
     plan: 'disk-failures',
   },
 ];

@@ -12,8 +12,8 @@ export const synchronisationMutants: readonly Mutant[] = [
     file: plan,
     find: ": { kind: 'trunc', upTo };",
     replace: ": { kind: 'diff', upTo };",
-    seeds: 10,
-    plan: 'truncations',
+    seeds: 20,
+    plan: 'lonely-leader',
   },
   {
     name: 'DIFF to a learner with a tail of its own',
@@ -21,8 +21,8 @@ export const synchronisationMutants: readonly Mutant[] = [
     file: plan,
     find: "if (history.knows(peer)) return { kind: 'diff', upTo };",
     replace: "if (compareZxid(peer, history.oldestKnown) >= 0) return { kind: 'diff', upTo };",
-    seeds: 20,
-    plan: 'depositions',
+    seeds: 10,
+    plan: 'isolated-leaders',
   },
   {
     name: 'TRUNC is not carried out',
@@ -66,6 +66,7 @@ export const synchronisationMutants: readonly Mutant[] = [
     find: "const upTo = this.#phase === 'broadcast' ? maxZxid(history.lastCommitted, kept) : history.lastLogged;",
     replace: 'const upTo = history.lastLogged;',
     seeds: 20,
+    plan: 'reconnections',
   },
   {
     name: 'TRUNC of what the learner has committed by itself',
@@ -82,7 +83,8 @@ export const synchronisationMutants: readonly Mutant[] = [
     file: leader,
     find: '    for (const { entry } of this.#outstanding) handle.forward({ type: Packet.PROPOSAL, entry });\n',
     replace: '',
-    seeds: 10,
+    seeds: 20,
+    plan: 'truncations',
   },
   {
     name: 'SNAP without the tail of a new leader',
@@ -90,7 +92,8 @@ export const synchronisationMutants: readonly Mutant[] = [
     file: leader,
     find: '    for (const message of asCommitted(history.lastCommitted, history.tail)) handle.forward(message);\n',
     replace: '',
-    seeds: 30,
+    seeds: 10,
+    plan: 'lagging-voters',
   },
   {
     name: 'NEWLEADER before what waited for the snapshot',
@@ -99,7 +102,7 @@ export const synchronisationMutants: readonly Mutant[] = [
     find: '    handle.release();\n',
     replace: '    this.#newLeader(handle);\n    handle.release();\n',
     seeds: 10,
-    plan: 'snapshot-syncs',
+    plan: 'lagging-voters',
   },
   {
     name: 'proposals in the middle of a snapshot',
@@ -144,5 +147,6 @@ export const synchronisationMutants: readonly Mutant[] = [
     find: "else if (handle.phase === 'syncing') this.#newLeader(handle);",
     replace: "if (handle.phase === 'syncing') this.#newLeader(handle);",
     seeds: 30,
+    plan: 'random',
   },
 ];

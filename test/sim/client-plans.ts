@@ -67,3 +67,12 @@ export const busyCleaner: Plan = narrow({
   workload: { ...only({ container: 10, ttl: 1 }), keys: 1, pause: [0, 30] },
   ticks: 30,
 });
+
+/** Clients compete for very little room at the port, and one is cut off for much longer than its sessions last. */
+export const waitingClients: Plan = narrow({
+  ...OVER_THE_WIRE,
+  ensemble: { globalOutstandingLimit: 2 },
+  workload: { pipelined: 0.3, pipeline: 5, timeout: [4, 8], sessionCalls: [100, 1000] },
+  ticks: 50,
+  faults: () => [{ at: 3 * TICK, kind: 'isolate', servers: [CLIENTS[0]], ms: 45 * TICK }],
+});

@@ -1,13 +1,16 @@
 import type { RunOptions } from '../../src/testing/explore/run.ts';
 import { Chance } from '../../src/testing/time/chance.ts';
 import { divergedDisk, emptyDisk, flippedBit, foreignDisk, reusedAddress } from './accidents.ts';
-import { busyCleaner, flappingClients, movingSessions, strandedServers } from './client-plans.ts';
+import { busyCleaner, flappingClients, movingSessions, strandedServers, waitingClients } from './client-plans.ts';
+import { dense, memberChurn } from './dense-plans.ts';
 import { drawChanges, drawDepositions, drawLonely, drawReconnections } from './fault-plans.ts';
 import { type Plan, proof } from './proof.ts';
 import {
   earlyCommits,
   emptyEpoch,
   handOvers,
+  isolatedLeaders,
+  laggingVoters,
   longerHistory,
   lostPromises,
   truncations,
@@ -26,6 +29,8 @@ export const PLANS = {
   'foreign-disk': foreignDisk,
   'diverged-disk': divergedDisk,
   'reused-address': reusedAddress,
+  dense,
+  'member-churn': memberChurn,
   'tiny-sizes': tinySizes,
   'longer-history': longerHistory,
   'lost-promises': lostPromises,
@@ -34,6 +39,8 @@ export const PLANS = {
   'withdrawn-acks': withdrawnAcks,
   'hand-overs': handOvers,
   'weighted-groups': weightedGroups,
+  'isolated-leaders': isolatedLeaders,
+  'lagging-voters': laggingVoters,
   truncations,
   'fuzzy-snapshots': fuzzySnapshots,
   'snapshot-syncs': snapshotSyncs,
@@ -44,6 +51,7 @@ export const PLANS = {
   'flapping-clients': flappingClients,
   'stranded-servers': strandedServers,
   'moving-sessions': movingSessions,
+  'waiting-clients': waitingClients,
   'busy-cleaner': busyCleaner,
   members: (seed) => proof(seed, { ensemble: { reconfigEnabled: true }, faults: drawChanges }),
   depositions: (seed) => proof(seed, { faults: drawDepositions }),

@@ -1,5 +1,6 @@
 import { Op } from '../../src/model/codes.ts';
 import { ZabError } from '../../src/model/errors.ts';
+import { compareZxid, followsInHistory, formatZxid, type Zxid } from '../../src/model/zxid.ts';
 import { txnOf } from '../../src/replica/replica-state.ts';
 import type { Storage } from '../../src/seams/storage.ts';
 import type { ServerSpec } from '../../src/session/api.ts';
@@ -9,11 +10,12 @@ import { Workload, type WorkloadStatistics } from '../../src/testing/clients/wor
 import { together } from '../../src/testing/explore/finale.ts';
 import type { RunControl, RunOptions } from '../../src/testing/explore/run.ts';
 import { drawOptions } from '../../src/testing/explore/vary.ts';
-import { Blind, type Deed, Violation } from '../../src/testing/probes/probe.ts';
+import { Blind, type Deed, type Probe, Violation } from '../../src/testing/probes/probe.ts';
 import type { ProcessParts, SharedOptions, Simulation, SimulationOptions } from '../../src/testing/simulation.ts';
 import { specsOf } from '../../src/testing/simulation-options.ts';
 import { Chance } from '../../src/testing/time/chance.ts';
 import { serversIn } from '../../src/zab/ensemble-config.ts';
+import { Packet } from '../../src/zab/messages.ts';
 import { QuorumRules } from '../../src/zab/quorum.ts';
 import { drawMix, type Stage } from './fault-plans.ts';
 
@@ -100,6 +102,7 @@ async function run(sim: Simulation, control: RunControl, variation: Variation, p
   });
   sim.addProbe(workload.probe);
   sim.addProbe(new CleanLinks(sim));
+  sim.addProbe(noGapAfterTrunc(sim));
   // A system without durable writes takes a write and a sync.
   if (new Chance(sim.seed, 'disks').chance(0.3)) for (const id of sim.servers) sim.disk(id).durableWrites = false;
   for (const id of (variation.places ?? drawPlaces)(sim)) sim.spawn(id, (program) => workload.boot(program));
@@ -134,6 +137,23 @@ class CleanLinks extends Blind {
   override did(server: number, what: Deed): void {
     if (what === 'badInput') this.#sim.kernel.fail(new Violation('NoBadInput', `server ${server} can't read what another has sent`));
   }
+}
+
+/** NoGapAfterTrunc: proposals continue where a TRUNC has cut. A follower hides a gap by reconnecting, so no other check sees it. */
+function noGapAfterTrunc(sim: Simulation): Partial<Probe> {
+  const cuts = new Map<number, { link: number; zxid: Zxid }>();
+  return {
+    booted: (server) => cuts.delete(server),
+    received: (_from, to, link, message) => {
+      if (message.type === Packet.TRUNC) cuts.set(to, { link, zxid: message.zxid });
+      const cut = cuts.get(to);
+      if (message.type !== Packet.PROPOSAL || cut?.link !== link) return;
+      cuts.delete(to);
+      const { zxid } = message.entry;
+      if (compareZxid(zxid, cut.zxid) > 0 && !followsInHistory(cut.zxid, zxid))
+        sim.kernel.fail(new Violation('NoGapAfterTrunc', `server ${to} gets ${formatZxid(zxid)} after a TRUNC to ${formatZxid(cut.zxid)}`));
+    },
+  };
 }
 
 /** Whether a server's tree has no container that had children and has none. */

@@ -4,6 +4,7 @@ import { Packet, type QuorumMessage } from '../../src/zab/messages.ts';
 import { drawMix } from './fault-plans.ts';
 import { every, narrow, only, reboot, rounds, TICK } from './plan-kit.ts';
 import type { Plan } from './proof.ts';
+import { withThresholds } from './tiny-sizes.ts';
 
 /**
  * A server that has missed commits is elected, and meets voters with a longer history. Outdated votes can cause that. Here its votes
@@ -20,7 +21,7 @@ export const longerHistory: Plan = narrow({
     let truth: Long | undefined;
     sim.filterVotes((from, to, vote, send) => {
       if (vote.kind !== 'notification') return true;
-      if (vote.leader !== behind) return to !== behind;
+      if (vote.leader !== behind) return false;
       if (from === behind) truth = vote.zxid;
       send({ ...vote, zxid: to === behind ? (truth ?? vote.zxid) : makeZxid(epochOf(vote.zxid), 0x7fffffff) });
       return false;
@@ -51,22 +52,23 @@ export const lostPromises: Plan = narrow({
 });
 
 /** A deposed leader has the highest zxid, and the only server that it can reach has a later epoch without a transaction. */
-export const emptyEpoch: Plan = narrow({
-  ensemble: { election: 'basic' },
-  ticks: 40,
-  script: rounds(async (sim, _chance, leader, others) => {
-    sim.partition([leader], others);
-    sim.filterSends((from, _to, { type }) => from === leader || type !== Packet.PROPOSAL);
-    await sim.until(() => others.includes(sim.leader!), 100 * TICK);
-    const next = sim.leader!;
-    sim.heal();
-    sim.isolate(next);
-    reboot(sim, next);
-    sim.filterSends(null);
-    await sim.until(() => sim.leader !== undefined && sim.leader !== next, 100 * TICK);
-    sim.heal();
-  }),
-});
+export const emptyEpoch: Plan = (seed) =>
+  narrow({
+    ensemble: { election: seed % 2 === 0 ? 'basic' : 'fast' },
+    ticks: 40,
+    script: rounds(async (sim, _chance, leader, others) => {
+      sim.partition([leader], others);
+      sim.filterSends((from, _to, { type }) => from === leader || type !== Packet.PROPOSAL);
+      await sim.until(() => others.includes(sim.leader!), 100 * TICK);
+      const next = sim.leader!;
+      sim.heal();
+      sim.isolate(next);
+      reboot(sim, next);
+      sim.filterSends(null);
+      await sim.until(() => sim.leader !== undefined && sim.leader !== next, 100 * TICK);
+      sim.heal();
+    }),
+  })(seed);
 
 /** ACKs of proposals are lost for a while, and then a follower reconnects or restarts. At times it hears nothing after a TRUNC, and loses power. */
 const returnWithTails = rounds(async (sim, chance, leader, [follower, other]) => {
@@ -145,7 +147,11 @@ export const truncations: Plan = narrow({
   simulation: { logSizeLimit: 1024 },
   ensemble: { snapCount: 1000, earlyCommit: false, syncLimit: 8 },
   workload: { ...only({ register: 1, sequential: 1 }), size: 1000, clientsPerServer: 3 },
-  script: returnWithTails,
+  script: (sim, chance, control) => {
+    // No disk fails here, so no node may. A restart would hide it.
+    sim.addProbe({ stopped: (_id, error) => error !== null && sim.kernel.fail(error) });
+    return returnWithTails(sim, chance, control);
+  },
 });
 
 /** Five voters in two groups with unequal weights, where a majority is often no quorum. */
@@ -154,3 +160,36 @@ export const weightedGroups: Plan = narrow({
   workload: { clientsPerServer: 1 },
   faults: drawMix,
 });
+
+/** A leader that is cut off must resign in time. It returns with a tail when the next one has committed something. */
+export const isolatedLeaders: Plan = narrow({
+  ensemble: { commitLogCount: 500, snapCount: 1000 },
+  ticks: 50,
+  script: rounds(async (sim, _chance, leader, others) => {
+    sim.partition([leader], others);
+    await sim.until(() => !sim.node(leader).serving, 6 * TICK);
+    await sim.advance(4 * TICK);
+    sim.heal();
+  }),
+});
+
+const withLaggingVoter: Plan = narrow({
+  ensemble: { commitLogCount: 1, earlyCommit: false, election: 'fast' },
+  ticks: 50,
+  script: rounds(async (sim, _chance, leader, [behind]) => {
+    sim.isolate(behind);
+    await sim.advance(2 * TICK);
+    sim.filterSends((_from, to) => to !== leader);
+    await sim.advance(TICK);
+    sim.crash(leader, { power: true });
+    sim.filterSends(null);
+    reboot(sim, behind);
+    sim.heal();
+    sim.isolate(leader);
+    await sim.until(() => sim.leader !== undefined, 100 * TICK);
+    sim.heal();
+  }),
+});
+
+/** The leader dies with proposals in flight, and its successor needs the vote of a server that only a snapshot brings up to date. */
+export const laggingVoters: Plan = (seed) => withThresholds({ logSyncBytes: 1 }, withLaggingVoter(seed));

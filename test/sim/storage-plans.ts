@@ -59,7 +59,7 @@ const bySnapshot: Plan = narrow({
 /** Every server that has missed something gets a snapshot in many slices, and some die while they install it. */
 export const snapshotSyncs: Plan = (seed) => withThresholds({ logSyncBytes: 1, syncSliceZnodes: 1 }, bySnapshot(seed));
 
-/** A process dies between a write and its sync, and the next one loses power soon after its start. */
+/** A process dies between a write and its sync, and the next one loses power soon after its start or after it has stored an epoch. */
 export const doubleCrashes: Plan = narrow({
   simulation: { diskLatency: [0.02, 10] },
   script: async (sim, chance, control) => {
@@ -67,25 +67,27 @@ export const doubleCrashes: Plan = narrow({
     for (const id of sim.servers) sim.disk(id).durableWrites = false;
     sim.addProbe({
       appending: (id) => chance.chance(0.05) && after(1, () => reboot(sim, id)),
+      epoch: (id) => chance.chance(0.1) && after(0, () => reboot(sim, id, true)),
       recovered: (id) => chance.chance(0.5) && after(chance.below(3), () => reboot(sim, id, true)),
     });
   },
 });
 
-/** Disks fail or lose power at any step of writing logs and frequent snapshots. */
-export const diskFailures: Plan = narrow({
-  simulation: { diskLatency: [0.02, 10] },
-  ensemble: { snapCount: 20 },
-  workload: { size: 1000 },
-  faults: every(3, (at, chance, { servers }) => {
-    const step = { at, servers: [chance.pick(servers)], amount: chance.between(1, 10), ms: 10 };
-    return [
-      chance.chance(0.2)
-        ? { ...step, kind: 'diskError' }
-        : { ...step, kind: 'crashAtStep', how: chance.pick(['torn power', 'torn process', 'after power']) },
-    ];
-  }),
-});
+/** Disks fail or lose power at any step of writing. Half of the runs have no snapshots, which would hide a bad log. */
+export const diskFailures: Plan = (seed) =>
+  narrow({
+    simulation: { diskLatency: [0.02, 10] },
+    ensemble: { snapCount: seed % 2 === 0 ? 1000 : 20 },
+    workload: { size: 1000 },
+    faults: every(3, (at, chance, { servers }) => {
+      const step = { at, servers: [chance.pick(servers)], amount: chance.between(1, 10), ms: 10 };
+      return [
+        chance.chance(0.3)
+          ? { ...step, kind: 'diskError' }
+          : { ...step, kind: 'crashAtStep', how: chance.pick(['torn power', 'torn process', 'after power']) },
+      ];
+    }),
+  })(seed);
 
 /** Bits flip in long logs whose values span sectors. */
 export const bitRot: Plan = narrow({
