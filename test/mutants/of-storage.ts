@@ -173,8 +173,8 @@ export const storageMutants: readonly Mutant[] = [
     file: 'src/storage/quarantine.ts',
     find: 'of [listSnapshots, listLogs]',
     replace: 'of [listSnapshots]',
-    seeds: 30,
-    plan: 'lonely-leader',
+    seeds: 20,
+    plan: 'diverged-disk',
   },
   {
     name: 'an installation is not finished at the start',
