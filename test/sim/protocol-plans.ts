@@ -58,7 +58,8 @@ export const emptyEpoch: Plan = (seed) =>
     ticks: 40,
     script: rounds(async (sim, _chance, leader, others) => {
       sim.partition([leader], others);
-      sim.filterSends((from, _to, { type }) => from === leader || type !== Packet.PROPOSAL);
+      const { epoch } = sim.node(leader);
+      sim.filterSends((_from, _to, message) => message.type !== Packet.PROPOSAL || epochOf(message.entry.zxid) <= epoch);
       await sim.until(() => others.includes(sim.leader!), 100 * TICK);
       const next = sim.leader!;
       sim.heal();
