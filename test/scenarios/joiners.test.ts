@@ -138,8 +138,7 @@ test.each([1, 4, 6, 7, 8, 9])('the only participant gets other ports and goes on
   // Server 2 follows without a vote, and has to find it again.
   await level(sim, 1, 2);
   // It stores the members after it has applied the change, and knows nobody else to ask.
-  // With seed 8 it has stored them by now.
-  if (seed !== 8) await sim.advance(1000);
+  await sim.until(() => new TextDecoder().decode(sim.disk(2).get('/data/zab-ensemble.config')).includes(':2900:'));
   sim.crash(2);
   sim.restart(2);
   await finale(sim);
