@@ -300,7 +300,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     const request: Request = { sessionId: ZXID_NONE, cxid, op: Op.sync, auth: [], record, body: null };
     if (!this.#engine.submit(request)) {
       this.#sessions.release();
-      return Promise.reject(notServing());
+      return this.#sessions.refuse(undefined, signal);
     }
     this.#lastCxid = cxid;
     return new Promise<Long>((resolve, reject) => {

@@ -81,6 +81,8 @@ export interface SessionHost {
   /** Counts one more call under way; false if there are too many. */
   take(): boolean;
   release(): void;
+  /** Rejects a call that `control` has not accepted. */
+  refuse(path: string, signal: AbortSignal | undefined): Promise<never>;
   /** Null until the node has stopped. */
   readonly stopped: { readonly cause: Error | null } | null;
   stateChanged(session: LocalSession, state: SessionState): void;
@@ -271,7 +273,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
     };
     if (!host.control.submit(request)) {
       host.release();
-      return Promise.reject(notServing(path));
+      return host.refuse(path, signal);
     }
     host.audit?.sent(request);
     this.#lastCxid = cxid;

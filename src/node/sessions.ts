@@ -12,6 +12,7 @@ import type { Audit } from '../session/audit.ts';
 import type { Authentication } from '../session/authentication.ts';
 import { abortError, notServing, stoppedError } from '../session/calls.ts';
 import type { ListenerErrors } from '../session/listeners.ts';
+import { ReadyCalls } from '../session/ready.ts';
 import { checkedSession } from '../session/saved-session.ts';
 import { isSessionPassword } from '../session/session-id.ts';
 import { fail } from '../session/settling.ts';
@@ -75,6 +76,8 @@ export class Sessions implements SessionHost, SessionHolder {
   readonly #sessions = new LongMap<LocalSession>();
   readonly #creating = new LongMap<Opening>();
   readonly #resuming = new LongMap<Opening[]>();
+  /** Refused calls that wait until the replica has reported why. */
+  readonly #refused = new ReadyCalls();
   #underWay = 0;
 
   /** `listenerFailed` takes the errors of listeners that no session handles. */
@@ -116,6 +119,15 @@ export class Sessions implements SessionHost, SessionHolder {
     this.#underWay--;
   }
 
+  /**
+   * Rejects a call that the replica has not accepted, but not before the node shows that it does not
+   * serve. Until then `ready()` resolves at once, so a retry loop would never yield to the event loop.
+   */
+  async refuse(path: string | undefined, signal: AbortSignal | undefined): Promise<never> {
+    if (this.control.isWithdrawing) await this.#refused.ask({ signal }, () => notServing(path));
+    throw notServing(path);
+  }
+
   stateChanged(session: LocalSession, state: SessionState): void {
     if (session.isFinal) {
       this.#sessions.delete(session.id);
@@ -143,7 +155,7 @@ export class Sessions implements SessionHost, SessionHolder {
     const id = this.#host.ids.next((candidate) => sessions.has(candidate) || this.isLocal(candidate));
     const record = { op: Op.createSession, timeout } as const;
     const request: Request = { sessionId: id, cxid: OPENING_CXID, op: Op.createSession, auth: [], record, body: null };
-    if (!this.control.submit(request)) return Promise.reject(notServing());
+    if (!this.control.submit(request)) return this.refuse(undefined, signal);
     return new Promise((resolve, reject) => this.#creating.set(id, new Opening(id, timeout, signal, resolve, reject)));
   }
 
@@ -153,7 +165,7 @@ export class Sessions implements SessionHost, SessionHolder {
     // A deposed leader knows neither whether the session lives nor what it has seen elsewhere. So a
     // sync follows the question: it is answered only when a quorum has confirmed the leader.
     const sync: Request = { sessionId: id, cxid: OPENING_CXID, op: Op.sync, auth: [], record: { op: Op.sync, path: '/' }, body: null };
-    if (!this.control.revalidate(id, timeout) || !this.control.submit(sync)) return Promise.reject(notServing());
+    if (!this.control.revalidate(id, timeout) || !this.control.submit(sync)) return this.refuse(undefined, signal);
     return new Promise((resolve, reject) => {
       const waiting = this.#resuming.get(id) ?? [];
       waiting.push(new Opening(id, timeout, signal, resolve, reject));
@@ -214,6 +226,7 @@ export class Sessions implements SessionHost, SessionHolder {
     for (const session of [...this.#sessions.values()]) session.suspend();
     const message = 'the replica lost its ensemble before the session was open; if it was created it will expire';
     this.#failOpenings(new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: ${message}`, 'unknown'));
+    this.#refused.succeed();
   }
 
   #failOpenings(error: ZabError): void {
@@ -276,6 +289,7 @@ export class Sessions implements SessionHost, SessionHolder {
     this.stopped = { cause };
     for (const session of [...this.#sessions.values()]) session.stop(cause);
     this.#failOpenings(stoppedError('unknown', cause));
+    this.#refused.fail(() => stoppedError('not-done', cause));
   }
 }
 

@@ -117,6 +117,8 @@ export interface ReplicaControl {
   readonly leaderId: number | undefined;
   readonly epoch: number;
   readonly serving: boolean;
+  /** Whether it already refuses requests, and `servingChanged` or `fatal` has yet to report that. */
+  readonly isWithdrawing?: boolean;
   /** Whether `tree` is still the empty one of the start, although the ensemble has data. */
   readonly awaitsTree?: boolean;
   /** The current tree; another object after `treeReplaced`. */

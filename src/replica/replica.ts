@@ -118,6 +118,9 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   get serving(): boolean {
     return this.#serving;
   }
+  get isWithdrawing(): boolean {
+    return this.#failed || (this.#serving && !this.#peer.serving);
+  }
   get tree(): ZnodeTree {
     return this.#state.tree;
   }
