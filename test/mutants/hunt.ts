@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
+import { RUN_TIMEOUT } from '../sim/run-timeout.ts';
 import { buildWith, type Change } from './build.ts';
 import type { Mutant } from './mutant.ts';
 
@@ -18,9 +19,6 @@ export interface Hunt {
   /** What was found; null: nothing. */
   readonly failure: string | null;
 }
-
-/** A run that never ends is a fault that was found, too: no run of good code comes near this, s. */
-const PATIENCE = 120;
 
 type Judge = Pick<Mutant, 'rule' | 'plan'>;
 
@@ -46,7 +44,7 @@ async function* reports(change: Change | null, seeds: readonly number[], { rule,
   const { file, dispose } = await buildWith(entry, change === null ? [] : [change]);
   const child = spawn(process.execPath, [file, rule ?? plan, ...seeds.map(String)], { stdio: ['ignore', 'pipe', 'pipe'] });
   const closed = new Promise<number | null>((resolve) => child.on('close', resolve));
-  const timer = setTimeout(() => child.kill('SIGKILL'), PATIENCE * 1000);
+  const timer = setTimeout(() => child.kill('SIGKILL'), RUN_TIMEOUT * 1000);
   let done = 0;
   let complaint = '';
   child.stderr.on('data', (text) => {
@@ -60,7 +58,7 @@ async function* reports(change: Change | null, seeds: readonly number[], { rule,
     }
     if ((await closed) === 0) return;
     const cause = /^\w*Error.*/m.exec(complaint)?.[0] ?? complaint.trim().split('\n').at(-1);
-    yield { seed: seeds[done], failure: child.killed ? `a run did not end within ${PATIENCE} s` : `the process ended: ${cause}` };
+    yield { seed: seeds[done], failure: child.killed ? `a run did not end within ${RUN_TIMEOUT} s` : `the process ended: ${cause}` };
   } finally {
     clearTimeout(timer);
     child.kill('SIGKILL');

@@ -9,6 +9,7 @@ import { playerOf } from '../../src/testing/player/record.ts';
 import { formatLine } from '../../src/testing/time/trace.ts';
 import { PLANS, planNamed, planOf, runOf } from './plans.ts';
 import { regressions } from './regressions.ts';
+import { RUN_TIMEOUT } from './run-timeout.ts';
 import { addTo, emptyTotals, printTotals, type Totals } from './totals.ts';
 
 const USAGE = `Explores seeded runs of whole ensembles.
@@ -80,10 +81,14 @@ async function one(seed: number): Promise<void> {
   console.log(result.digest);
 }
 
-async function work({ first, from, step, seeds, until }: Share): Promise<void> {
-  const all = [...first, ...Array.from({ length: Math.min(seeds, 1e6) }, (_, i) => from + i * step)];
-  for (const seed of all) {
-    if (Date.now() > until) break;
+/** The seed of a worker's run number `index`. */
+function seedAt({ first, from, step }: Share, index: number): number {
+  return first[index] ?? from + (index - first.length) * step;
+}
+
+async function work(share: Share): Promise<void> {
+  for (let index = 0; index < share.first.length + share.seeds && Date.now() <= share.until; index++) {
+    const seed = seedAt(share, index);
     const result = await runSeed(seed, runOf(seed, plan));
     const told: Told = { totals: totalsOf(result), failure: result.failure === null ? null : [...report(result, 40), pageHint(seed)] };
     await new Promise<void>((resolve) => void process.send?.(told, () => resolve()));
@@ -129,11 +134,24 @@ async function many(): Promise<void> {
 function worker(share: Share, totals: Totals): Promise<void> {
   return new Promise((resolve, reject) => {
     const child = fork(fileURLToPath(import.meta.url), [...process.argv.slice(2), '--worker', JSON.stringify(share)]);
+    let finished = 0;
+    const watchdog = setTimeout(() => {
+      const seed = seedAt(share, finished);
+      console.log(`seed ${seed}, plan ${plan ?? planOf(seed)}: the run did not end within ${RUN_TIMEOUT} s`);
+      addTo(totals, { ...emptyTotals(), runs: 1, failed: [seed] });
+      child.kill('SIGKILL');
+    }, RUN_TIMEOUT * 1000);
     child.on('message', ({ totals: more, failure }: Told) => {
+      finished++;
+      watchdog.refresh();
       addTo(totals, more);
       for (const line of failure ?? []) console.log(line);
     });
     child.on('error', reject);
-    child.on('exit', (code) => (code === 0 ? resolve() : reject(new Error(`a worker ended with ${code}`))));
+    child.on('exit', (code) => {
+      clearTimeout(watchdog);
+      if (code === 0 || child.killed) resolve();
+      else reject(new Error(`a worker ended with ${code} in seed ${seedAt(share, finished)}`));
+    });
   });
 }
