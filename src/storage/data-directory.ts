@@ -23,7 +23,7 @@ import {
 import { readRange } from './log-files.ts';
 import { type LogOptions, LogWriter } from './log-writer.ts';
 import type { Store } from './openable-storage.ts';
-import { foldersOf, openHomes, placeFiles } from './placement.ts';
+import { claimLog, foldersOf, type Homes, openHomes, placeFiles } from './placement.ts';
 import { beginQuarantine, endQuarantine, pendingQuarantines, placeOf } from './quarantine.ts';
 import { planTruncation, purgeHistory, readHistory, settleHistory, truncateHistory } from './recovery.ts';
 import { findWhenEmpty, initializePath, reset, waitPath } from './reset.ts';
@@ -48,6 +48,7 @@ export class DataDirectory implements Store {
   readonly #settings: FileStoreSettings;
   readonly #options: StorageOptions;
   readonly #disk: Disk;
+  #homes: Homes;
   #folders: Folders;
   readonly #log: LogWriter;
   readonly #watermark: WatermarkWriter;
@@ -66,6 +67,7 @@ export class DataDirectory implements Store {
     this.#settings = settings;
     this.#options = options;
     this.#disk = new Disk(settings.fs, settings.fsync, settings.gunzip);
+    this.#homes = settings;
     this.#folders = foldersOf(settings);
     this.#watermark = new WatermarkWriter(this.#disk, options.clock, (error) => this.#fatal(error));
     this.#log = new LogWriter(this.#disk, () => this.#folders, options.clock, settings, {
@@ -92,7 +94,7 @@ export class DataDirectory implements Store {
     this.#broken = true;
     this.#watermark.fail(error);
     const { dataDir } = this.#settings;
-    this.#options.logger('error', 'writing to the data directory failed: nothing more is written until a restart', {
+    this.#options.logger('error', 'an operation on the data directory failed: nothing more is written until a restart', {
       dataDir,
       error: error.message,
     });
@@ -124,13 +126,14 @@ export class DataDirectory implements Store {
     try {
       const homes = yield* openHomes(disk, this.#settings, (folder) => this.#lock(folder));
       const { dataDir, dataLogDir } = homes;
+      this.#homes = homes;
       this.#folders = foldersOf(homes);
       const { snapshots, logs } = this.#folders;
       for (const folder of new Set([dataDir, dataLogDir])) yield* disk.syncDir(folder);
       for (const folder of new Set([snapshots, logs])) yield* removeLeftovers(disk, folder);
       for (const folder of new Set([dataDir, dataLogDir])) yield* this.#checkId(folder);
-      const { serverId, clock, logger } = this.#options;
-      yield* placeFiles(disk, homes, `${serverId}-${clock.wall()}`, logger);
+      const { logger } = this.#options;
+      yield* placeFiles(disk, homes, this.#newLogId(), logger);
       if ((yield* this.#watermark.load(snapshots)) === 'unreadable') {
         logger('warn', 'the watermark is unreadable: this start cannot detect missing files', { dataDir });
       }
@@ -141,6 +144,10 @@ export class DataDirectory implements Store {
       yield* this.#release();
       throw error;
     }
+  }
+
+  #newLogId(): string {
+    return `${this.#options.serverId}-${this.#options.clock.wall()}`;
   }
 
   *#finishQuarantines(): Steps<void> {
@@ -196,6 +203,7 @@ export class DataDirectory implements Store {
   *recover(sink: RecoverySink): Steps<Recovered> {
     yield* this.#log.closeFile(true);
     const [disk, folders, { marks }, { logger }] = [this.#disk, this.#folders, this.#watermark, this.#options];
+    yield* claimLog(disk, this.#homes, this.#newLogId());
     const identity = yield* readIdentity(disk, folders.snapshots, marks);
     const config = yield* readConfig(disk, this.#settings.dataDir, marks);
     const { found, base = ZXID_NONE, fresh } = yield* readHistory(disk, folders, marks, sink, logger);

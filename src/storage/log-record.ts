@@ -19,6 +19,7 @@ export interface LogRecord {
 }
 
 export const recordPath = (snapshots: string): string => `${snapshots}/${RECORD}`;
+export const logIdPath = (dataLogDir: string): string => `${dataLogDir}/${ID}`;
 
 /**
  * The folder of the log at the last start; undefined if that was the data directory itself or is
@@ -34,7 +35,7 @@ export function* readRecord(disk: Disk, snapshots: string): Steps<LogRecord | un
 }
 
 /** The id of a log's folder; undefined if the folder has none or does not exist. */
-export const readLogId = (disk: Disk, dataLogDir: string): Steps<string | undefined> => disk.readText(`${dataLogDir}/${ID}`);
+export const readLogId = (disk: Disk, dataLogDir: string): Steps<string | undefined> => disk.readText(logIdPath(dataLogDir));
 
 /**
  * Remembers the folder of the log; undefined stands for the data directory itself. The id is

@@ -4,7 +4,7 @@ import { compareZxid, formatZxid } from '../model/zxid.ts';
 import type { Logger } from '../seams/logger.ts';
 import { allocBytes } from '../util/bytes.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
-import { bytesOf } from './checksums.ts';
+import { bytesOf, corrupt } from './checksums.ts';
 import type { Disk } from './disk.ts';
 import { markOfConfig } from './ensemble-files.ts';
 import { EPOCH_NAMES, readEpoch } from './epochs.ts';
@@ -22,7 +22,7 @@ import {
   WATERMARK_FILE,
 } from './layout.ts';
 import { holdsRecord, lastRecord } from './log-files.ts';
-import { type LogRecord, readLogId, readRecord, recordPath, writeRecord } from './log-record.ts';
+import { type LogRecord, logIdPath, readLogId, readRecord, recordPath, writeRecord } from './log-record.ts';
 import { isMarker } from './quarantine.ts';
 import { finishInstall } from './snapshots.ts';
 import type { Steps } from './steps.ts';
@@ -87,6 +87,8 @@ export function* placeFiles(disk: Disk, homes: Homes, newId: string, logger: Log
   const own = [...new Set([snapshots, logs])];
   // A killed process may have left file names only in the system's cache.
   for (const folder of own) yield* disk.syncDir(folder);
+  // The recovery reports that, so that the store is open for a quarantine.
+  if (yield* isLogOrphaned(disk, homes)) return;
   const record = yield* readRecord(disk, snapshots);
   const installs: unknown[] = [];
   for (const folder of own) installs.push(...(yield* listInstalls(disk, folder)));
@@ -114,6 +116,29 @@ export function* placeFiles(disk: Disk, homes: Homes, newId: string, logger: Log
   yield* remember(disk, homes, record, newId);
   for (const path of misplaced) yield* disk.unlink(path);
   for (const folder of new Set(misplaced.map(folderOf))) yield* disk.syncDir(folder);
+}
+
+/** Whether `dataLogDir` holds the log of a data directory, and `dataDir` is not that one but an empty one. */
+function* isLogOrphaned(disk: Disk, homes: Homes): Steps<boolean> {
+  const { snapshots, logs } = foldersOf(homes);
+  if (logs === snapshots || (yield* readRecord(disk, snapshots)) !== undefined) return false;
+  for (const folder of [snapshots, logs]) if ((yield* listSnapshots(disk, folder)).length > 0) return false;
+  if ((yield* listLogs(disk, snapshots)).length > 0) return false;
+  return (yield* readLogId(disk, homes.dataLogDir)) !== undefined && (yield* listLogs(disk, logs)).length > 0;
+}
+
+/**
+ * Binds `dataLogDir` to `dataDir`, where {@link placeFiles} could not. Throws if its log has lost its data
+ * directory: nothing shows that such a log is this server's, or that it is complete.
+ */
+export function* claimLog(disk: Disk, homes: Homes, newId: string): Steps<void> {
+  const { dataDir, dataLogDir } = homes;
+  if (dataLogDir === dataDir) return;
+  if (yield* isLogOrphaned(disk, homes)) {
+    const problem = `${dataDir} is empty, but ${dataLogDir} holds the log of a data directory. Mount the right volumes`;
+    throw corrupt(`${problem}. ${REFILL_ADVICE} delete ${logIdPath(dataLogDir)} to start from this log`);
+  }
+  yield* remember(disk, homes, yield* readRecord(disk, versionOf(dataDir)), newId);
 }
 
 function* remember(disk: Disk, { dataDir, dataLogDir }: Homes, record: LogRecord | undefined, newId: string): Steps<void> {

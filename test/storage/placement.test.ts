@@ -335,3 +335,34 @@ it('refuses the log volume of another server', async () => {
   disk.put('/l/zab-ensemble.log-id', new TextEncoder().encode('2-77'));
   await expect(visit(disk, TWO)).rejects.toMatchObject({ code: 'FOREIGN', message: expect.stringContaining('mount the right volume') });
 });
+
+describe('a log whose data directory is lost', () => {
+  async function orphaned() {
+    const disk = new LabDisk();
+    await lived(disk, TWO);
+    disk.remove('/d');
+    return disk;
+  }
+
+  it('is refused at every start, until the operator accepts it', async () => {
+    const disk = await orphaned();
+    const files = disk.list('/l');
+    const refusal = { code: 'CORRUPT', message: expect.stringMatching(/^\/d is empty, but \/l holds.*delete \/l\/zab-ensemble.log-id/) };
+    for (let i = 0; i < 2; i++) await expect(visit(disk, TWO)).rejects.toMatchObject(refusal);
+    expect(disk.list('/l')).toEqual(files);
+    disk.remove('/l/zab-ensemble.log-id');
+    expect((await visit(disk, TWO)).entries).toEqual(shown(FIRST));
+  });
+
+  it('can be quarantined, and the log after it belongs to the new directory', async () => {
+    const disk = await orphaned();
+    const calls = storageOn(disk, TWO);
+    await calls.open();
+    await expect(calls.recover()).rejects.toMatchObject({ code: 'CORRUPT' });
+    await calls.quarantine('corrupt');
+    expect(await calls.recover()).toMatchObject({ entries: [], acceptedEpoch: 2, whenEmpty: 'wait' });
+    await calls.append(...FIRST);
+    await calls.close();
+    expect((await visit(disk, TWO)).entries).toEqual(shown(FIRST));
+  });
+});
