@@ -7,7 +7,7 @@ import { badArgument } from '../session/arguments.ts';
 import { corrupt } from '../storage/checksums.ts';
 import { Disk } from '../storage/disk.ts';
 import { type Folders, folderOf, type LogFile, listLogs, listSnapshots, type SnapshotFile, WAIT_FILE } from '../storage/layout.ts';
-import { readLogId, readRecord } from '../storage/log-record.ts';
+import { ownsRecordedLog, readLogId, readRecord } from '../storage/log-record.ts';
 import { isMarker } from '../storage/quarantine.ts';
 import type { Steps } from '../storage/steps.ts';
 import { readWatermark, type Watermark } from '../storage/watermark.ts';
@@ -43,19 +43,18 @@ export interface DataFiles {
  */
 export function* locateLog(disk: Disk, dataDir: string, given: string | undefined): Steps<string> {
   const record = yield* readRecord(disk, `${dataDir}/version-2`);
-  const isRecorded = record !== undefined && (yield* readLogId(disk, record.dataLogDir)) === record.id;
-  for (const folder of [given, dataDir, isRecorded ? record.dataLogDir : undefined]) {
-    if (folder !== undefined && (yield* logsIn(disk, `${folder}/version-2`)).length > 0) return folder;
-  }
-  return given ?? record?.dataLogDir ?? dataDir;
+  const hasLogs = function* (folder: string): Steps<boolean> {
+    return (yield* disk.size(`${folder}/version-2`)) >= 0 && (yield* listLogs(disk, `${folder}/version-2`)).length > 0;
+  };
+  for (const folder of [given, dataDir]) if (folder !== undefined && (yield* hasLogs(folder))) return folder;
+  if (record === undefined) return given ?? dataDir;
+  const isRecorded = (yield* readLogId(disk, record.dataLogDir)) === record.id && (yield* hasLogs(record.dataLogDir));
+  if (isRecorded && (yield* ownsRecordedLog(disk, dataDir, given ?? dataDir, record))) return record.dataLogDir;
+  return given ?? record.dataLogDir;
 }
 
 /** Whether a file beside the snapshots shows that the history there no longer counts. */
 export const marksReplacement = (name: string): boolean => name === WAIT_FILE || isMarker(name) || name.startsWith('install.');
-
-function* logsIn(disk: Disk, folder: string): Steps<LogFile[]> {
-  return (yield* disk.size(folder)) < 0 ? [] : yield* listLogs(disk, folder);
-}
 
 /**
  * Finds the files. `snapshots` is the `version-2` of the data directory, or a copy of it under any name.

@@ -17,7 +17,7 @@ const INSTALL = /^install\.([0-9a-f]{1,16})$/;
 const LEFTOVER =
   /^tmp\.(?:folder|(?:log\.|snapshot\.)?[0-9a-f]{1,16}(?:\.gz|\.snappy)?|(?:accepted|current)Epoch|zab-ensemble\..+)$|^(?:(?:accepted|current)Epoch|zab-ensemble\.(?:log-dir|identity))\.tmp$/;
 /** The same in the directory above, which the application may use too. */
-const LEFTOVER_ABOVE = /^(?:myid|zab-ensemble\.(?:config|log-id))\.tmp$/;
+const LEFTOVER_ABOVE = /^(?:myid|zab-ensemble\.(?:config|log-id|log-owner))\.tmp$/;
 
 /** In `dataDir`: the configuration text that the ensemble has agreed on. */
 export const CONFIG_FILE = 'zab-ensemble.config';

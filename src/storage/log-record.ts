@@ -1,15 +1,19 @@
+import { compareZxid, ZXID_NONE } from '../model/zxid.ts';
 import { bytesOf } from './checksums.ts';
 import type { Disk } from './disk.ts';
 import type { Steps } from './steps.ts';
+import { readWatermark } from './watermark.ts';
 
 /*
  * If the log is in another folder than the snapshots, the data directory remembers that folder,
  * because `dataLogDir` can change between two starts. `zab-ensemble.log-dir` beside the snapshots
  * holds an id and the path. `zab-ensemble.log-id` in the log's folder holds the same id, which
- * identifies the folder under another path. ZooKeeper ignores both files.
+ * identifies the folder under another path. `zab-ensemble.log-owner` beside it names the data directory,
+ * which tells that one from its copies. ZooKeeper ignores these files.
  */
 
 const ID = 'zab-ensemble.log-id';
+const OWNER = 'zab-ensemble.log-owner';
 const RECORD = 'zab-ensemble.log-dir';
 
 export interface LogRecord {
@@ -50,4 +54,25 @@ export function* writeRecord(disk: Disk, snapshots: string, record: LogRecord | 
   const { id, dataLogDir } = record;
   if ((yield* readLogId(disk, dataLogDir)) !== id) yield* disk.replace(dataLogDir, ID, bytesOf(id));
   yield* disk.replace(snapshots, RECORD, bytesOf(`${id} ${dataLogDir}`));
+}
+
+/** Records which data directory writes to the log in `dataLogDir`. */
+export function* writeOwner(disk: Disk, dataLogDir: string, dataDir: string): Steps<void> {
+  if ((yield* disk.readText(`${dataLogDir}/${OWNER}`)) !== dataDir) yield* disk.replace(dataLogDir, OWNER, bytesOf(dataDir));
+}
+
+/**
+ * Whether the remembered log continues the history of `dataDir`. It does not if `dataDir` is a copy and
+ * the original has written since. The copy then needs its own copy of the log in `dataLogDir`, or this throws.
+ */
+export function* ownsRecordedLog(disk: Disk, dataDir: string, dataLogDir: string, record: LogRecord): Steps<boolean> {
+  const owner = yield* disk.readText(`${record.dataLogDir}/${OWNER}`);
+  if (owner === undefined || owner === dataDir || (yield* readRecord(disk, `${owner}/version-2`))?.id !== record.id) return true;
+  // The owner first: it may be this directory under another name, with a running server.
+  const [original, own] = [yield* readWatermark(disk, `${owner}/version-2`), yield* readWatermark(disk, `${dataDir}/version-2`)];
+  if (compareZxid(original.marks.ends.at(-1) ?? ZXID_NONE, own.marks.ends.at(-1) ?? ZXID_NONE) <= 0) return true;
+  if ((yield* readLogId(disk, dataLogDir)) === record.id) return false;
+  throw new Error(
+    `${dataDir} is a copy of ${owner}, which has written to ${record.dataLogDir} since. Name the copy of that directory as dataLogDir`,
+  );
 }

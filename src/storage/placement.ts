@@ -22,7 +22,7 @@ import {
   WATERMARK_FILE,
 } from './layout.ts';
 import { holdsRecord, lastRecord } from './log-files.ts';
-import { type LogRecord, logIdPath, readLogId, readRecord, recordPath, writeRecord } from './log-record.ts';
+import { type LogRecord, logIdPath, ownsRecordedLog, readLogId, readRecord, recordPath, writeOwner, writeRecord } from './log-record.ts';
 import { isMarker } from './quarantine.ts';
 import { finishInstall } from './snapshots.ts';
 import type { Steps } from './steps.ts';
@@ -149,6 +149,7 @@ function* remember(disk: Disk, { dataDir, dataLogDir }: Homes, record: LogRecord
   }
   const id = (yield* readLogId(disk, dataLogDir)) ?? (record?.dataLogDir === dataLogDir ? record.id : newId);
   if (record?.id !== id || record.dataLogDir !== dataLogDir) yield* writeRecord(disk, snapshots, { id, dataLogDir });
+  yield* writeOwner(disk, dataLogDir, dataDir);
 }
 
 /**
@@ -160,6 +161,7 @@ function* formerLogs(disk: Disk, homes: Homes, record: LogRecord): Steps<string 
   const folders = foldersOf(homes);
   const former = versionOf(record.dataLogDir);
   if (former !== folders.logs && (yield* readLogId(disk, record.dataLogDir)) === record.id) {
+    if (!(yield* ownsRecordedLog(disk, homes.dataDir, homes.dataLogDir, record))) return undefined;
     if (!(yield* isSameFolder(disk, folders.logs, former))) return former === folders.snapshots ? undefined : former;
   }
   const id = yield* readLogId(disk, homes.dataLogDir);

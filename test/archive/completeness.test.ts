@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { checkData } from '../../src/cli/inspect.ts';
@@ -52,6 +52,26 @@ it('finds a log that is not in a new dataLogDir yet, and refuses that of another
   await check(at('data'), at('new'));
   await createEach({ dataDir: at('other'), dataLogDir: at('new') }, '/b');
   await expect(backup(at('data'), at('backups'), { dataLogDir: at('new') })).rejects.toThrow('another log');
+});
+
+it('keeps a copy apart from the log that its original has continued', async () => {
+  const at = scratch();
+  const live = { dataDir: at('data'), dataLogDir: at('log') };
+  const copy = { dataDir: at('data-copy'), dataLogDir: at('log-copy') };
+  await createEach(live, '/a');
+  cpSync(live.dataDir, copy.dataDir, { recursive: true });
+  cpSync(live.dataLogDir, copy.dataLogDir, { recursive: true });
+  await createEach(live, '/later');
+  await expectRefused(copy.dataDir, /data-copy is a copy of \S+data, which has written to \S+log since/);
+  await expect(createEach({ dataDir: copy.dataDir }, '/b')).rejects.toThrow('is a copy of');
+  const names = (options) => withServer(options, (node) => node.tree.getChildren('/').sort());
+  expect(await names(copy)).toEqual(['a', 'zookeeper']);
+  // The original is no copy, under whatever name, and a stale copy of its log is completed.
+  symlinkSync(live.dataDir, at('link'));
+  expect(await backup(at('link'), at('backups'))).toMatchObject({ znodes: 6 });
+  cpSync(live.dataLogDir, at('moved'), { recursive: true });
+  await createEach(live, '/last');
+  expect(await names({ dataDir: at('link'), dataLogDir: at('moved') })).toEqual(['a', 'last', 'later', 'zookeeper']);
 });
 
 it('reads past snappy snapshots only if the log replaces them', async () => {
