@@ -254,7 +254,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
 
   #load(done: Done): void {
     const { history, identity } = this.#peer;
-    recoverStore(this.#options, { history, identity, state: this.#state, schedule: this.#schedule, measures: this.#measures }, done);
+    const parts = { ensemble: this.#ensemble, history, identity, state: this.#state, schedule: this.#schedule, measures: this.#measures };
+    recoverStore(this.#options, parts, done);
   }
 
   /** Goes on without history. Such a server has no vote until a healthy quorum has synchronised it. */

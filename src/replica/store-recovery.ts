@@ -1,6 +1,7 @@
 import { DataError } from '../model/errors.ts';
 import { epochOf, formatZxid, ZXID_NONE } from '../model/zxid.ts';
 import type { Done, Recovered } from '../seams/storage.ts';
+import type { EnsembleConfig } from '../zab/ensemble-config.ts';
 import type { History } from '../zab/history.ts';
 import { type Identity, parseIdentity } from '../zab/identity.ts';
 import type { Measures } from './measures.ts';
@@ -12,6 +13,7 @@ import { TreeRecovery } from './tree-recovery.ts';
 
 /** The parts of a replica that start from what its store holds. */
 export interface RecoveredParts {
+  readonly ensemble: EnsembleConfig;
   readonly history: History;
   readonly identity: Identity;
   readonly state: ReplicaState;
@@ -52,7 +54,7 @@ export function recoverStore(options: ResolvedOptions, parts: RecoveredParts, do
     if (endsInRestore(sink.tree)) history.heardEpoch = clockEpoch(options.clock.wall());
     logger('info', `recovered to ${formatZxid(found.lastZxid)}, epochs ${found.acceptedEpoch}/${found.currentEpoch}`, { server: id });
     const hasFiles = sink.hasSnapshot || !found.lastZxid.isZero();
-    const fault = faultOf(found, hasFiles, identity);
+    const fault = faultOf(found, hasFiles, parts);
     if (fault !== null || hasFiles) return done(fault);
     // ZooKeeper refuses a directory that has a log but no snapshot. So an empty store gets a
     // snapshot of the empty tree first, as ZooKeeper's own servers write one.
@@ -60,10 +62,15 @@ export function recoverStore(options: ResolvedOptions, parts: RecoveredParts, do
   });
 }
 
-function faultOf({ currentEpoch }: Recovered, hasFiles: boolean, { committed, expected, isExpected }: Identity): DataError | null {
+function faultOf({ currentEpoch }: Recovered, hasFiles: boolean, { identity, ensemble }: RecoveredParts): DataError | null {
+  const { committed, expected, isExpected } = identity;
   if (!isExpected) {
     const advice = 'Nothing was changed: check the options dataDir, ensembleId and join';
     return new DataError('FOREIGN', `the data directory belongs to ensemble ${committed}, not to ensemble ${expected}. ${advice}`);
+  }
+  if (expected !== undefined && ensemble.isAlone && identity.hasPeers) {
+    const advice = 'Nothing was changed: name them in the option servers, or remove ensembleId to leave them';
+    return new DataError('FOREIGN', `ensemble ${expected} has other members, and the options name none. ${advice}`);
   }
   if (hasFiles || currentEpoch === 0) return null;
   // Its epoch could win it an election, and the others would then drop their data too.

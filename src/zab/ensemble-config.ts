@@ -235,6 +235,11 @@ export class EnsembleConfig {
     return counterOf(this.version) !== 0;
   }
 
+  /** Whether the options name a single server, and no change of members has confirmed that. */
+  get isAlone(): boolean {
+    return this.ids.size === 1 && !this.isAgreed;
+  }
+
   /**
    * Makes this the configuration. It must be newer or changed. Known servers keep their known
    * addresses unless the ensemble had reported others before. With the same members the quorum

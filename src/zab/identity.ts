@@ -7,11 +7,14 @@ export interface IdentityRecord {
   readonly proposedEpoch?: number;
   /** The identity that forced members have left, and the current epoch at that time. */
   readonly forced?: { readonly from: string; readonly epoch: number };
+  /** Set while no other server shares the identity, because the options name none. */
+  readonly isAlone?: boolean;
 }
 
 export const isEnsembleId = (value: unknown): value is string => typeof value === 'string' && /^[0-9a-f]{16}$/.test(value);
 
-export function formatIdentity({ id, proposedEpoch, forced }: IdentityRecord): string {
+export function formatIdentity({ id, proposedEpoch, forced, isAlone }: IdentityRecord): string {
+  if (isAlone) return `${id} alone`;
   if (forced !== undefined) return `${id} forced ${forced.epoch} ${forced.from}`;
   return proposedEpoch === undefined ? id : `${id} proposed ${proposedEpoch}`;
 }
@@ -20,6 +23,7 @@ export function formatIdentity({ id, proposedEpoch, forced }: IdentityRecord): s
 export function parseIdentity(text = ''): IdentityRecord | undefined {
   const [id, state, epoch, from] = text.split(' ');
   if (!isEnsembleId(id)) return undefined;
+  if (state === 'alone') return { id, isAlone: true };
   if (state === 'forced') return { id, forced: { from, epoch: Number(epoch) } };
   return state === 'proposed' ? { id, proposedEpoch: Number(epoch) } : { id };
 }
@@ -33,6 +37,7 @@ export function parseIdentity(text = ''): IdentityRecord | undefined {
  */
 export class Identity {
   #record: IdentityRecord | undefined;
+  #isAlone = false;
 
   /**
    * @param draw makes a new identity. Null if the storage cannot keep one: this server then takes no
@@ -82,6 +87,25 @@ export class Identity {
     return this.committed !== undefined && other?.ensemble === this.committed;
   }
 
+  /** Whether other servers may have the stored identity. */
+  get hasPeers(): boolean {
+    return this.#stored !== undefined && this.#record?.isAlone !== true;
+  }
+
+  /**
+   * An epoch begins. A server that leads it without its former peers starts a history of its own, which
+   * needs another identity: otherwise it could return and replace what they have committed meanwhile.
+   */
+  beginEpoch(isAlone: boolean): void {
+    const former = this.#stored;
+    this.#isAlone = isAlone;
+    if (this.draw === null || former === undefined || isAlone !== this.hasPeers) return;
+    if (!isAlone) return this.#store({ id: former });
+    const consequence = 'It gets a new identity, and can return to them only with an empty data directory';
+    this.out.log('warn', `this server runs without the other members of ensemble ${former}. ${consequence}`);
+    this.#commit(this.draw());
+  }
+
   /** Leader: proposes the identity that a quorum with these followers may have agreed on, or a new one. */
   propose(followers: readonly Extension[], epoch: number): void {
     if (this.draw === null || this.committed !== undefined) return;
@@ -98,10 +122,13 @@ export class Identity {
   /** Takes over what a server with the same history announces. A committed identity never changes. */
   learn({ ensemble, proposed, proposedEpoch = 0 }: Extension): void {
     if (!this.isStorable || this.#stored !== undefined) return;
-    if (ensemble !== undefined) {
-      this.#store({ id: ensemble });
-      this.out.act({ kind: 'identified', ensembleId: ensemble });
-    } else if (proposed !== undefined) this.#store({ id: proposed, proposedEpoch });
+    if (ensemble !== undefined) this.#commit(ensemble);
+    else if (proposed !== undefined) this.#store({ id: proposed, proposedEpoch });
+  }
+
+  #commit(id: string): void {
+    this.#store({ id, isAlone: this.#isAlone });
+    this.out.act({ kind: 'identified', ensembleId: id });
   }
 
   #store(record: IdentityRecord): void {

@@ -487,6 +487,7 @@ export class Leader {
     if (!config.quorum.isQuorum(this.#promised)) return;
     if (!config.quorum.intersectsEveryQuorum(this.#vouching)) return;
     this.#phase = 'synchronisation';
+    identity.beginEpoch(config.ensemble.isAlone);
     identity.propose([...this.#identities.values()], this.#epoch);
     this.#newLeaderSeq = out.setCurrentEpoch(this.#epoch);
     this.#admitWaiting();

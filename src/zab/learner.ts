@@ -456,6 +456,7 @@ export abstract class Learner {
     if (this.#received !== null) this.#adopt(this.#received);
     this.#received = null;
     out.setCurrentEpoch(this.#epoch);
+    this.ctx.identity.beginEpoch(false);
     this.ctx.identity.learn(this.#extension ?? {});
     out.sendDurable(this.link, { type: Packet.ACK, zxid });
     for (const entry of history.entriesAfter(maxZxid(this.#commitLine, history.lastCommitted), history.lastLogged)) this.logged(entry);

@@ -146,3 +146,55 @@ test.each([
   await write([restored, lagging, intact.start()]);
   for (const server of servers) expect(server.names).toEqual(['early', 'late']);
 });
+
+const aloneIn = ({ options }) => ({ servers: options.servers.filter(({ id }) => id === options.id) });
+
+test('a member that has run alone does not replace what the others have committed meanwhile', async () => {
+  const sim = createSimulation({ seed: 20 });
+  const servers = outsiders(sim, 10, [1, 2, 3], { ...TIMES, snapCount: 4, commitLogCount: 1 });
+  const [stray, ...others] = servers;
+  await runEpoch(servers, '/common');
+  const { ensembleId } = stray.node;
+  const ownIds = [];
+  for (const epoch of [1, 2, 3]) {
+    stray.kill();
+    await write([stray.start(aloneIn(stray))], ...Array.from({ length: 20 }, (_, i) => `/stray-${epoch}-${i}`));
+    ownIds.push(stray.node.ensembleId);
+  }
+  await runEpoch(others, '/production');
+  for (const server of servers) server.kill();
+  for (const server of servers) server.start();
+  await write(others);
+  expect([others[0].names, idsOf(others)]).toEqual([['common', 'production'], [ensembleId]]);
+  await sim.until(() => stray.errors.length > 0);
+  expect([stray.errors[0], stray.node.serving]).toEqual([expect.stringMatching(/^FOREIGN/), false]);
+  expect([...new Set(ownIds)]).toEqual(ONE_ID);
+  expect(stray.lines.filter((line) => line.startsWith('this server runs without the other members'))).toHaveLength(1);
+});
+
+test('a single server keeps its identity, also when it gets peers, until it runs without them', async () => {
+  const sim = createSimulation({ seed: 21 });
+  const [first, second] = outsiders(sim, 10, [1, 2], TIMES);
+  await write([first.start(aloneIn(first))], '/a');
+  const { ensembleId } = first.node;
+  first.kill();
+  await write([first.start({ ...aloneIn(first), ensembleId })]);
+  await runEpoch([first, second]);
+  expect(idsOf([first, second])).toEqual([ensembleId]);
+  first.kill();
+  first.start({ ...aloneIn(first), ensembleId });
+  await sim.until(() => first.fatal !== undefined || first.node.serving);
+  expect(first.fatal).toMatchObject({ code: 'FOREIGN', message: expect.stringContaining('has other members, and the options name none') });
+});
+
+test('the last member keeps the identity after the others have been removed', async () => {
+  const servers = outsiders(createSimulation({ seed: 22 }), 10, [1, 2], { ...TIMES, reconfigEnabled: true });
+  const [last] = servers;
+  await runEpoch(servers);
+  const { ensembleId } = last.node;
+  await last.sim.run(last.node.reconfigure({ remove: [2] }));
+  await write([last]);
+  for (const server of servers) server.kill();
+  await write([last.start(aloneIn(last))]);
+  expect(last.node.ensembleId).toBe(ensembleId);
+});
