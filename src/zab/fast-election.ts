@@ -67,7 +67,7 @@ export class FastElection implements Election {
     const vote = voteOf(message);
     if (message.state === PeerState.LOOKING && !this.#mayLead(from)) {
       this.#answer(from);
-      return undefined;
+      return this.#ctx.screen.mayFound ? this.#tally() : undefined;
     }
     if (vote === undefined && this.#votes.delete(from)) return this.#tally();
     if (vote === undefined || !this.#mayLead(from) || !this.#mayLead(vote.leader)) return undefined;
@@ -217,24 +217,30 @@ export class FastElection implements Election {
   }
 
   #tally(): Decision | undefined {
-    const { quorum, finalizeWait, id } = this.#ctx.config;
+    const { quorum, finalizeWait } = this.#ctx.config;
     const maySupport = this.#maySupport(this.proposal);
     if (maySupport && this.#hasWithheld) this.#broadcast();
     if (!maySupport || !quorum.isQuorum(this.#supporters(this.#votes, this.proposal, sameVote))) {
       this.#finalizeAt = Number.POSITIVE_INFINITY;
       return undefined;
     }
-    const open = quorum.ids.some((v) => v !== id && !this.#votes.has(v) && this.#ctx.electionLinkUp(v));
+    const hasAnswered = (peer: number): boolean => (quorum.isVoter(peer) ? this.#votes.has(peer) : this.#ctx.screen.hasHeard(peer));
+    const open = this.#asked.some((peer) => !hasAnswered(peer) && this.#ctx.electionLinkUp(peer));
     if (!open) return { vote: this.proposal, round: this.round };
     if (this.#finalizeAt === Number.POSITIVE_INFINITY) this.#finalizeAt = this.#ctx.now + finalizeWait;
     return undefined;
   }
 
+  /** The other voters. Before an ensemble is founded also the observers, because one may have a history. */
+  get #asked(): readonly number[] {
+    const { config, screen } = this.#ctx;
+    return (screen.mayFound ? [...config.serverIds] : config.quorum.ids).filter((peer) => peer !== config.id);
+  }
+
   #broadcast(): void {
-    const { config, now } = this.#ctx;
-    this.#resendAt = now + this.#resendWait;
+    this.#resendAt = this.#ctx.now + this.#resendWait;
     this.#hasWithheld = false;
-    for (const voter of config.quorum.ids) if (voter !== config.id) this.#sendTo(voter);
+    for (const peer of this.#asked) this.#sendTo(peer);
   }
 
   /**

@@ -496,7 +496,7 @@ export class Leader {
   #explainWait(): void {
     const { config, screen } = this.#ctx;
     const empty = config.quorum.ids.filter((id) => (config.quorum.bit(id) & this.#promised & ~this.#vouching) !== 0);
-    if (empty.length > 0) screen.warn(`waiting for more voters: those without history (${empty.join(', ')}) do not complete a quorum`);
+    if (empty.length > 0) screen.warnOfEmptyVoters(empty);
   }
 
   // ---- admission ----

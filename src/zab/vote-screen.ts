@@ -119,6 +119,10 @@ export class VoteScreen {
     this.#excluded.delete(server);
   }
 
+  hasHeard(server: number): boolean {
+    return this.#heard.has(server);
+  }
+
   /** The member's last vote. While it looks for a leader, its own history is not longer than that. */
   lastVoteOf(server: number): Vote | undefined {
     const heard = this.#heard.get(server);
@@ -155,6 +159,12 @@ export class VoteScreen {
     return !this.canVouch(history.empty) && config.ensemble.quorum.isVoter(config.id);
   }
 
+  /** Whether this server is a voter without history that would help to found an ensemble. */
+  get mayFound(): boolean {
+    const { history, config } = this.#host;
+    return history.empty !== undefined && this.canVouch(history.empty) && config.ensemble.quorum.isVoter(config.id);
+  }
+
   /** Whether this server may support the candidate of these voters. */
   maySupport(candidate: Vote, supporters: VoterSet): boolean {
     if (candidate.peerEpoch === 0 && candidate.zxid.isZero() && this.#survivor !== undefined) return false;
@@ -181,7 +191,14 @@ export class VoteScreen {
     } else if (this.abstains) {
       const advice = 'If the ensemble is new, or their data is lost for good, create the file "initialize" in dataDir and restart';
       this.warn(`this server has no history, ${waiting}. ${advice}`);
+    } else {
+      const empty = quorum.ids.filter((id) => !this.canVouch(this.#heard.get(id)?.extension?.empty));
+      if (empty.length > 0) this.warnOfEmptyVoters(empty);
     }
+  }
+
+  warnOfEmptyVoters(ids: readonly number[]): void {
+    this.warn(`waiting for more voters: those without history (${ids.join(', ')}) do not complete a quorum`);
   }
 
   /** Logs a lasting condition, at most once a minute. */

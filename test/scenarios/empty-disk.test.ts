@@ -64,7 +64,7 @@ test.each([2, 4])('half of %i voters have every write, so they refill an empty o
 });
 
 test.each([1, 2, 3])('two empty servers wait beside survivor %i until the operator gives one a vote', async (survivor) => {
-  const sim = createSimulation({ seed: survivor, ensemble: { tickTime } });
+  const sim = createSimulation({ seed: survivor, ensemble: { tickTime }, story: 100_000 });
   await sim.start();
   await create(await sim.openSession(survivor), '/a');
   const lost = sim.servers.filter((id) => id !== survivor);
@@ -72,6 +72,7 @@ test.each([1, 2, 3])('two empty servers wait beside survivor %i until the operat
   for (const id of lost) sim.restart(id);
   await sim.advance(20_000);
   expect(sim.leader).toBeUndefined();
+  expect(sim.story(100_000)).toMatch(new RegExp(`server ${survivor} .*those without history \\(${lost.join(', ')}\\)`));
   sim.crash(lost[0]);
   initialize(sim, lost[0]);
   await bring(sim, 1, 2, 3);
@@ -131,4 +132,17 @@ test('initialize founds no empty ensemble beside an observer that has the data',
   }
   expect(sim.leader).toBeUndefined();
   expect(sim.story(100_000)).toContain('not founding an ensemble, because server 4 has a history');
+});
+
+test.each([1, 2, 3])('empty voters that start together ask an observer before they found an ensemble (seed %i)', async (seed) => {
+  const sim = createSimulation({ seed, observers: 1, ensemble: { tickTime }, story: 100_000 });
+  await sim.start();
+  await create(await sim.openSession(4), '/a');
+  for (const id of sim.participants) wipe(sim, id);
+  // By now the observer retries only rarely.
+  await sim.advance(10_000);
+  for (const id of sim.participants) sim.restart(id);
+  await sim.advance(10_000);
+  expect(sim.leader).toBeUndefined();
+  expect(sim.story(100_000)).toContain('this server has no history, so it does not vote');
 });
