@@ -27,42 +27,46 @@ const NOTHING: RecoverySink = { begin() {}, nodes() {}, end() {}, entry() {} };
  */
 export async function forceMembers(server: StoppedServer, ids: readonly number[], force: boolean): Promise<string> {
   const { id, storage, clock, logger } = server;
-  if (server.standalone) throw new Error(`server ${id} is standalone: it waits for no others`);
   const call = <T>(start: (done: (error: Error | null, value?: T) => void) => void): Promise<T | undefined> =>
     new Promise((resolve, reject) => start((error, value) => (error === null ? resolve(value) : reject(error))));
 
   const kept = await call<string>((done) => storage.open({ serverId: id, clock, logger }, done));
   try {
-    const found = await call<Recovered>((done) => storage.recover(NOTHING, done));
-    const { lastZxid } = found!;
     const ensemble = new EnsembleConfig(id, server.servers, longOf(server.configVersion));
-    if (kept !== undefined) ensemble.restore(kept);
+    const hasStoredMembers = kept !== undefined && ensemble.restore(kept);
+    if (server.standalone && !hasStoredMembers) throw new Error(`server ${id} is standalone: it waits for no others`);
+    const found = (await call<Recovered>((done) => storage.recover(NOTHING, done)))!;
+    const { lastZxid } = found;
     const state = `Server ${id} ${server.mayRun ? 'is running or was killed' : 'is stopped'}. Its last transaction is ${formatZxid(lastZxid)}, and its members are:\n${linesOf(ensemble.text)}`;
     if (ids.length === 0) return state;
-    if (lastZxid.isZero()) throw new Error(`server ${id} has no data: begin with a server that has some`);
+    const others = ids.filter((other) => other !== id);
+    if (lastZxid.isZero() && others.length === 0) throw new Error(`server ${id} has no data: name a server that has some too`);
 
-    const known = ensemble.servers.map((member) => member.id);
+    // A correction may name a server again that the earlier command has left out.
+    const leftOut = pendingForce(found) === undefined ? [] : server.servers.filter((member) => !ensemble.ids.has(member.id));
+    const members = [...ensemble.servers, ...leftOut].sort((a, b) => a.id - b.id);
+    const known = members.map((member) => member.id);
     const stranger = ids.find((other) => !known.includes(other));
     if (stranger !== undefined) throw new Error(`server ${stranger} is not a member: the members are ${known.join(', ')}`);
     if (!ids.includes(id)) throw new Error(`server ${id} itself must be among the members that are left`);
-    const left = ensemble.servers.filter((member) => ids.includes(member.id));
+    const left = members.filter((member) => ids.includes(member.id));
     // Groups and roles were made for an ensemble that is gone.
     const voters = left.map(({ group, weight, ...member }) => ({ ...member, role: 'participant' as const }));
     // Later than all that this server knows, so that it counts at the next start and for the others.
     const text = configText(voters, nextZxid(maxZxid(lastZxid, ensemble.version)));
     const lost = known.filter((other) => !ids.includes(other));
-    const identity = lost.length === 0 ? undefined : successorOf(found!, voters);
+    const identity = successorOf(found, voters);
     if (force) {
-      await call((done) => storage.setAcceptedEpoch(found!.acceptedEpoch + SKIPPED_EPOCHS, done));
+      await call((done) => storage.setAcceptedEpoch(found.acceptedEpoch + SKIPPED_EPOCHS, done));
       if (identity !== undefined) await call((done) => storage.keepIdentity!(formatIdentity(identity), done));
       await call((done) => storage.keepConfig!(text, done));
     }
 
-    const others = ids.filter((other) => other !== id);
     return [
       state,
       `${force ? 'From its next start on it has' : 'With --force it begins again with'} these members alone:`,
       linesOf(text),
+      ...(lastZxid.isZero() ? [`It has no data, and must get it from ${serversOf(others)}.`] : []),
       ...(identity === undefined ? [] : [`Their ensemble has the new identity ${identity.id}, which must be the same at each of them.`]),
       ...(lost.length === 0 ? [] : [`Acknowledged writes that only ${serversOf(lost)} had are lost.`]),
       ...(lost.length === 0 ? [] : [`Never start ${serversOf(lost)} with the old data again: a second ensemble could form.`]),
@@ -77,13 +81,18 @@ export async function forceMembers(server: StoppedServer, ids: readonly number[]
 /** The lost servers may have gone through epochs that the survivors never saw. Their zxids must not be reused. */
 const SKIPPED_EPOCHS = 1000;
 
+/** An earlier command that no leader has followed yet. The next command corrects and replaces it. */
+function pendingForce({ identity, currentEpoch }: Recovered): IdentityRecord['forced'] {
+  const forced = parseIdentity(identity)?.forced;
+  return forced?.epoch === currentEpoch ? forced : undefined;
+}
+
 /** The identity that keeps the lost servers out. Each survivor derives the same one on its own. */
 function successorOf(found: Recovered, survivors: readonly { readonly id: number }[]): IdentityRecord | undefined {
   const former = parseIdentity(found.identity);
   const ids = survivors.map(({ id }) => id).sort((a, b) => a - b);
   if (former === undefined) return undefined;
-  // A command that corrects an earlier one, with no leader in between, replaces it.
-  const forced = former.forced?.epoch === found.currentEpoch ? former.forced : { from: former.id, epoch: found.currentEpoch };
+  const forced = pendingForce(found) ?? { from: former.id, epoch: found.currentEpoch };
   return { id: toHex(sha1(`${forced.from} ${ids.join()}`).subarray(0, 8)), forced };
 }
 

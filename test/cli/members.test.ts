@@ -1,4 +1,4 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -91,6 +91,54 @@ test('the old majority is refused when it returns, and its epochs are not reused
   await expect.poll(() => survivor.metrics().foreignRefusals, { timeout: LIMIT }).toBeGreaterThan(0);
   expect([survivor.members.servers.length, old.members.servers.length, survivor.tree.exists('/old')]).toEqual([1, 3, undefined]);
   expect(survivor.epoch).toBeGreaterThan(1000);
+});
+
+const force = async (id: number, ids: string): Promise<void> =>
+  expect(await run('members', fileOf(id), ids, '--force')).toMatchObject({ code: 0 });
+
+async function expectOneEnsemble(ids: readonly number[]): Promise<void> {
+  await Promise.all(running.map((node) => node.sync()));
+  const seen = running.map((node) => [node.members.servers.map(({ id }) => id), node.tree.getData('/before')?.text(), node.ensembleId]);
+  expect(seen).toEqual(ids.map(() => [ids, 'kept', running[0].ensembleId]));
+}
+
+test.each(['emptied', 'quarantined'])('a survivor that is %s gets the data from the other', { timeout: LIMIT }, async (how) => {
+  const servers = await ensemble(5);
+  await Promise.all(running.map((node) => node.stop()));
+  if (how === 'emptied') {
+    await rm(dataDirOf(4), { recursive: true });
+    await mkdir(dataDirOf(4));
+    await writeFile(join(dataDirOf(4), 'myid'), '4');
+  } else {
+    await rm(join(dataDirOf(4), 'version-2', 'log.100000001'));
+    await using repairing = createEnsembleNode({ id: 4, servers, dataDir: dataDirOf(4), selfRepair: true });
+    repairing.start().catch(() => {});
+    await expect.poll(() => repairing.metrics().repairs).toBe(1);
+  }
+  expect(await run('members', fileOf(4), '4', '--force')).toMatchObject({ code: 2, stderr: expect.stringContaining('has no data') });
+  for (const id of [1, 4]) await force(id, '1,4');
+  await start(servers, [1, 4]);
+  await expectOneEnsemble([1, 4]);
+});
+
+test('a list that has missed a survivor is corrected', { timeout: LIMIT }, async () => {
+  const servers = await ensemble(3);
+  await Promise.all(running.map((node) => node.stop()));
+  await force(1, '1');
+  for (const id of [1, 2]) await force(id, '1,2');
+  await start(servers, [1, 2]);
+  await expectOneEnsemble([1, 2]);
+});
+
+test('stored members count, also if the file names no other server', { timeout: LIMIT }, async () => {
+  const servers = await ensemble(3);
+  await Promise.all(running.map((node) => node.stop()));
+  await force(1, '1,2');
+  for (const id of [1, 3]) await writeFile(fileOf(id), `dataDir=${dataDirOf(id)}\nclientPort=2181\n`);
+  expect(await run('members', fileOf(3), '3')).toMatchObject({ code: 2, stderr: expect.stringContaining('is standalone') });
+  await force(1, '1');
+  await start(servers, [1]);
+  await expectOneEnsemble([1]);
 });
 
 test('what it refuses changes nothing', { timeout: LIMIT }, async () => {
