@@ -76,6 +76,7 @@ const faults: readonly Mutant[] = [
     find: "    if (membersOf(servers) !== membersOf(this.servers)) return 'changed';\n",
     replace: '',
     seeds: 10,
+    plan: 'overtaken-followers',
   },
   {
     name: 'members: an observer that gets a vote is no change',
@@ -118,6 +119,7 @@ const faults: readonly Mutant[] = [
     find: 'if (!quorum.isQuorum(terms.present.reduce(',
     replace: 'if (voters.length === 0 && !quorum.isQuorum(terms.present.reduce(',
     seeds: 10,
+    plan: 'absent-voters',
   },
   {
     name: 'members: a learner keeps its own at the end of its synchronisation',
@@ -176,6 +178,7 @@ const faults: readonly Mutant[] = [
     this.#countAnew();`,
     replace: '    config.ensemble.pend(text);',
     seeds: 10,
+    plan: 'demotions',
   },
   {
     name: 'members: a learner is not told of a change in the log of a new leader',
@@ -183,7 +186,7 @@ const faults: readonly Mutant[] = [
     file: leader,
     find: 'makeZxid(this.#epoch, 0), config: this.#configText(),',
     replace: 'makeZxid(this.#epoch, 0), config: this.#ctx.config.ensemble.text,',
-    seeds: 10,
+    seeds: 60,
   },
   {
     name: 'members: an observer that gets a vote goes on observing',
@@ -191,7 +194,7 @@ const faults: readonly Mutant[] = [
     file: peer,
     find: "if (isSameLeader && (this.#role.kind === 'observing') === ensemble.isObserver) return;",
     replace: 'if (isSameLeader) return;',
-    seeds: 10,
+    seeds: 20,
   },
   {
     name: 'members: a vote changes them during a role',
@@ -200,6 +203,7 @@ const faults: readonly Mutant[] = [
     find: "this.#role.kind !== 'looking' || ",
     replace: '',
     seeds: 10,
+    plan: 'overtaken-followers',
   },
   {
     name: 'members: a start does not read those that the disk has',
@@ -215,7 +219,8 @@ const faults: readonly Mutant[] = [
     file: leader,
     find: 'quorum.isVoter(server.id) && ',
     replace: '',
-    seeds: 30,
+    seeds: 10,
+    plan: 'demotions',
   },
 ];
 

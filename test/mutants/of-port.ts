@@ -48,7 +48,8 @@ const inPort: readonly Mutant[] = [
     file: requests,
     find: '    for (; index > 0 && queue.length > 0; index--) this.#answerFirst();\n',
     replace: '',
-    seeds: 10,
+    seeds: 15,
+    plan: 'moving-sessions',
   },
   {
     name: 'port: what a client has seen is ignored',

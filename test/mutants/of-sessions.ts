@@ -88,7 +88,8 @@ export const sessionMutants: readonly Mutant[] = [
     find: `    if (!this.#sessionOk()) return this.#fail(Err.sessionExpired);
     if (record.op === Op.reconfig)`,
     replace: '    if (record.op === Op.reconfig)',
-    seeds: 45,
+    seeds: 10,
+    plan: 'late-requests',
   },
   {
     name: 'the end of a session forgets new ephemerals',

@@ -1,7 +1,7 @@
 import type { Fault } from '../../src/testing/explore/faults.ts';
 import type { Chance } from '../../src/testing/time/chance.ts';
 import type { Stage } from './fault-plans.ts';
-import { every, narrow, only, TICK } from './plan-kit.ts';
+import { every, narrow, only, rounds, TICK } from './plan-kit.ts';
 import type { Plan } from './proof.ts';
 
 const CLIENTS = [-1, -2, -3];
@@ -75,4 +75,16 @@ export const waitingClients: Plan = narrow({
   workload: { pipelined: 0.3, pipeline: 5, timeout: [4, 8], sessionCalls: [100, 1000] },
   ticks: 50,
   faults: () => [{ at: 3 * TICK, kind: 'isolate', servers: [CLIENTS[0]], ms: 45 * TICK }],
+});
+
+/** A follower is unheard for longer than its sessions last, and stays connected. Their requests arrive after the expiry. */
+export const lateRequests: Plan = narrow({
+  ensemble: { syncLimit: 15 },
+  workload: { ...only({ register: 2, ephemeral: 1 }), timeout: [2, 4], sessionCalls: [100, 1000] },
+  ticks: 50,
+  script: rounds(async (sim, _chance, leader, [follower]) => {
+    sim.partition([follower], [leader], { oneWay: true });
+    await sim.advance(8 * TICK);
+    sim.heal();
+  }),
 });

@@ -1,9 +1,10 @@
 import type { RunOptions } from '../../src/testing/explore/run.ts';
 import { Chance } from '../../src/testing/time/chance.ts';
 import { divergedDisk, emptyDisk, flippedBit, foreignDisk, reusedAddress } from './accidents.ts';
-import { busyCleaner, flappingClients, movingSessions, strandedServers, waitingClients } from './client-plans.ts';
+import { busyCleaner, flappingClients, lateRequests, movingSessions, strandedServers, waitingClients } from './client-plans.ts';
 import { dense, memberChurn } from './dense-plans.ts';
 import { drawChanges, drawDepositions, drawLonely, drawReconnections } from './fault-plans.ts';
+import { absentVoters, demotions, overtakenFollowers } from './member-plans.ts';
 import { type Plan, proof } from './proof.ts';
 import {
   earlyCommits,
@@ -31,6 +32,9 @@ export const PLANS = {
   'reused-address': reusedAddress,
   dense,
   'member-churn': memberChurn,
+  'overtaken-followers': overtakenFollowers,
+  demotions,
+  'absent-voters': absentVoters,
   'tiny-sizes': tinySizes,
   'longer-history': longerHistory,
   'lost-promises': lostPromises,
@@ -51,6 +55,7 @@ export const PLANS = {
   'flapping-clients': flappingClients,
   'stranded-servers': strandedServers,
   'moving-sessions': movingSessions,
+  'late-requests': lateRequests,
   'waiting-clients': waitingClients,
   'busy-cleaner': busyCleaner,
   members: (seed) => proof(seed, { ensemble: { reconfigEnabled: true }, faults: drawChanges }),

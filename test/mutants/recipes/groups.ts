@@ -32,7 +32,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     file: kept,
     find: "      if (this.#state === 'registered') this.#become('doubtful', doubt);\n      this.#wake.abort();\n",
     replace: "      if (this.#state === 'registered') this.#become('doubtful', doubt);\n",
-    seeds: 10,
+    seeds: 20,
   },
   {
     name: 'registration: every entry of another session is replaced',
@@ -68,7 +68,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     file: view,
     find: '[...(answer?.children ?? []), ...this.#reader.known()]',
     replace: '[...(answer?.children ?? [])]',
-    seeds: 20,
+    seeds: 40,
   },
   {
     name: 'service: a sticky choice outlives its instance',

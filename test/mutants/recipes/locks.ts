@@ -150,7 +150,7 @@ const inSemaphores: readonly LockMutant[] = [
     file: semaphore,
     find: '      exchanged.then(() => remove(session, path)).catch(() => {});\n',
     replace: '',
-    seeds: 10,
+    seeds: 120,
   },
 ];
 

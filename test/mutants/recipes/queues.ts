@@ -38,7 +38,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     file: 'src/recipes/queues/taker.ts',
     find: "{ type: 'check', path },",
     replace: "{ type: 'check', path: folders.entries },",
-    seeds: 10,
+    seeds: 30,
   },
   {
     name: 'queue: a call that was given up keeps its elements',

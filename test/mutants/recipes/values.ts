@@ -9,7 +9,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     file: 'src/recipes/exactly-once.ts',
     find: 'data: null, version: mark.version }',
     replace: 'data: null }',
-    seeds: 20,
+    seeds: 40,
   },
   {
     name: 'exactly once: a lost answer stands for done',

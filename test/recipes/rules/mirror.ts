@@ -106,7 +106,9 @@ export const mirror: Rule = (options) => {
       copy.on('listenerError', (error) => void broken.push(error));
       for (;;) {
         try {
-          const zxid = await write(await source.ready(), chance);
+          const session = await source.ready();
+          // No event tells the next session what has changed in between.
+          const zxid = chance.chance(0.02) ? await session.close() : await write(session, chance);
           if (zxid !== undefined) {
             await copy.reached(zxid);
             turn();

@@ -1,0 +1,82 @@
+import type { EnsembleNode, ServerSpec } from '../../src/session/api.ts';
+import type { Simulation } from '../../src/testing/simulation.ts';
+import { narrow, only, reboot, rounds, TICK } from './plan-kit.ts';
+import type { Plan, Variation } from './proof.ts';
+
+/* Changes of the members at moments that drawn faults seldom meet. */
+
+type Round = Parameters<typeof rounds>[0];
+
+const votersOf = ({ members }: EnsembleNode): number[] => members.servers.filter(({ role }) => role !== 'observer').map(({ id }) => id);
+
+/** Asks the leader for these members, and waits for its answer, which may be a refusal. */
+async function change(sim: Simulation, voters: readonly number[], observers: readonly number[] = []): Promise<void> {
+  await sim.until(() => sim.leader !== undefined, 100 * TICK);
+  const roleOf = (id: number): ServerSpec['role'] => (observers.includes(id) ? 'observer' : 'participant');
+  const servers = sim.specs.filter(({ id }) => [...voters, ...observers].includes(id)).map((spec) => ({ ...spec, role: roleOf(spec.id) }));
+  let isAnswered = false;
+  const answered = (): void => {
+    isAnswered = true;
+  };
+  sim.node(sim.leader!).reconfigure({ servers }).then(answered, answered);
+  await sim.until(() => isAnswered, 100 * TICK);
+}
+
+/** Repeats `round`, and makes all servers voters again after each. */
+const changes = (round: Round, { simulation, ensemble }: Variation = {}): Plan =>
+  narrow({
+    simulation,
+    ensemble: { reconfigEnabled: true, ...ensemble },
+    workload: { ...only({ register: 1 }), clientsPerServer: 1 },
+    ticks: 50,
+    script: rounds(async (sim, chance, leader, others) => {
+      await round(sim, chance, leader, others);
+      await sim.advance(2 * TICK);
+      await sim.settled(100 * TICK);
+      // A server gets its vote back only after it has been removed, unless the others suffice.
+      await change(sim, votersOf(sim.node(sim.leader!)));
+      await sim.advance(2 * TICK);
+      await sim.settled(100 * TICK);
+      const node = sim.node(sim.leader!);
+      const release = sim.always('GrowthKeepsTheLeader', () => node.role === 'leading');
+      await change(sim, sim.servers);
+      release();
+    }),
+  });
+
+/** A follower hears of a change in the vote of a restarted server, before its leader has told it. */
+export const overtakenFollowers: Plan = changes(
+  async (sim, chance, leader, [late, restarted, ...rest]) => {
+    const node = sim.node(late);
+    const before = votersOf(node).join();
+    // The round is shorter than syncLimit.
+    const release = sim.always('RoleKeepsItsVoters', () => node.serving && votersOf(node).join() === before);
+    sim.partition([leader], [late], { oneWay: true });
+    const demoted = chance.pick([late, late, rest[0]]);
+    const voters = sim.servers.filter((id) => id !== demoted);
+    await change(sim, voters, [demoted]);
+    await sim.advance(TICK);
+    reboot(sim, restarted);
+    await sim.advance(3 * TICK);
+    release();
+    sim.heal();
+  },
+  { simulation: { servers: 5 }, ensemble: { syncLimit: 10 } },
+);
+
+/** The leader leaves in the change that makes another voter an observer. */
+export const demotions: Plan = changes(async (sim, _chance, _leader, [voter, observer]) => {
+  const release = sim.always('NoObserverLeads', () => sim.node(observer).role !== 'leading');
+  await change(sim, [voter], [observer]);
+  await sim.advance(2 * TICK);
+  release();
+});
+
+/** A change is asked for whose quorum needs a server that is down. The others must go on without it. */
+export const absentVoters: Plan = changes(async (sim, chance, leader, [absent, other]) => {
+  sim.partition([absent], [leader, other]);
+  await sim.until(() => !sim.node(absent).serving, 100 * TICK);
+  await sim.advance(2 * TICK);
+  await change(sim, chance.pick([[absent], [absent, leader], [absent, other]]));
+  sim.heal();
+});
