@@ -256,7 +256,7 @@ export class Simulation implements Disposable {
    * Starts every server that is down and waits until all serve. Rejects if that takes longer than
    * `within` simulated ms.
    */
-  async start(within = 30 * this.tickTime): Promise<void> {
+  async start(within = this.#settleTimeout): Promise<void> {
     for (const server of this.#servers.values()) this.restart(server.id);
     await this.settled(within);
   }
@@ -265,12 +265,17 @@ export class Simulation implements Disposable {
    * Resolves when all servers that are up serve with the same leader. Rejects if that takes longer
    * than `within` simulated ms after the last pause.
    */
-  async settled(within = 30 * this.tickTime): Promise<void> {
+  async settled(within = this.#settleTimeout): Promise<void> {
     const isSettled = (): boolean => {
       const { leader } = this;
       return [...this.#servers.values()].every(({ id, node }) => node === null || (leader !== undefined && this.serves(id, leader)));
     };
     await this.kernel.until(isSettled, this.#paused() + within, () => `one leader for all that are up; ${this.states()}`);
+  }
+
+  /** The time for an election, and for the round trips in which an application in another thread gets its tree. */
+  get #settleTimeout(): number {
+    return 30 * this.tickTime + 20 * (this.#options.threadLatency?.[1] ?? 0);
   }
 
   /** Lets simulated time pass. */

@@ -53,7 +53,6 @@ export const regressions: readonly Regression[] = [
     seed: 1798038277325,
     found: 'a server did not connect back to one that had moved by a change that it had missed, so no leader was found',
   },
-  { seed: 1798038278046, found: 'the same, after longer' },
   { seed: 1798040126253, found: 'a damaged record that began just before the end of a sector passed for an interrupted write' },
   { seed: 1798049590009, found: 'a disk lost data while the error that was planned for another server’s disk was still to come' },
   { seed: 1798050627332, found: 'a session that a replaced leader gave to another client was expected to be lost to its own' },
@@ -74,4 +73,6 @@ export const regressions: readonly Regression[] = [
   { seed: 1798103407248, found: 'a server that joined with outdated options never saw a quorum, and the leader lacked just its support' },
   { seed: 990000033, found: 'a client was expected to stay connected, though a server that it had given up had got its session' },
   { seed: 8800265, found: 'an observer that still caught up was judged by the members in its old tree' },
+  { seed: 1798038278046, found: 'a retry loop never yielded, because ready() resolved while the replica refused requests' },
+  { seed: 975645083211, found: 'the timeout of a start left no time for the latency between threads' },
 ];
