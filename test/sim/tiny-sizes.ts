@@ -57,8 +57,11 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
   clientKeptBytes: [0],
 };
 
-/** Reaching these ends an epoch or a connection by design, so their tiny values end with the faults. */
-const DISRUPTIVE = ['lastCounter', 'portBacklog', 'portTotalBacklog'] as const;
+/**
+ * Tiny values of these rule out timely progress by design, so they end with the faults. They end an epoch or a
+ * connection, or make each slice of a tree wait for a round trip between threads.
+ */
+const DISRUPTIVE = ['lastCounter', 'portBacklog', 'portTotalBacklog', 'feedHighWater'] as const;
 
 /** Tiny values for some of the thresholds: one that is always tiny could hide another. */
 export function drawThresholds(chance: Chance): Partial<Thresholds> {
