@@ -43,6 +43,11 @@ export function eventsApart(text: string): string {
   return [text.replaceAll(EVENT, '').replaceAll(/^(?:WATCHER::)?\n/gm, ''), ...events].join('\n');
 }
 
+const OF_MAIN_THREAD = /(?:Creating \[\S+\] node \(mode: \d+\)|Error -\d+ for \S+)\n/g;
+
+/** cli_mt's main thread prints beside the one for completions, so only each by itself has an order. */
+const mainThreadApart = (text: string): string => [text.replaceAll(OF_MAIN_THREAD, ''), ...(text.match(OF_MAIN_THREAD) ?? [])].join('');
+
 /** Without times, session ids and ports, zxids told from the first, and lists of children in order. */
 export function comparable(text: string): string[] {
   let base: bigint | undefined;
@@ -52,7 +57,7 @@ export function comparable(text: string): string[] {
     return `${label}${value === 0n ? 'none' : value - base}`;
   };
   return (
-    eventsApart(text)
+    eventsApart(mainThreadApart(text))
       // What the C client says when it was kept waiting for a processor.
       .replaceAll(/^.*Exceeded deadline by \d+ms\n/gm, '')
       .replaceAll(/([cmp]Zxid = )0x([0-9a-f]+)/g, zxid)
