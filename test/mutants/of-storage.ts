@@ -191,7 +191,8 @@ export const storageMutants: readonly Mutant[] = [
     file: recovery,
     find: 'for (const file of logs.slice(0, firstLogFor(logs, oldest.zxid))) {',
     replace: 'for (const file of logs.slice(0, firstLogFor(logs, oldest.zxid) + 1)) {',
-    seeds: 10,
+    seeds: 40,
+    plan: 'double-crashes',
   },
   {
     name: 'a log file is lost at roll-over',
