@@ -1,3 +1,4 @@
+import { DataError } from '../model/errors.ts';
 import { compareZxid, ZXID_NONE } from '../model/zxid.ts';
 import { bytesOf } from './checksums.ts';
 import type { Disk } from './disk.ts';
@@ -72,7 +73,8 @@ export function* ownsRecordedLog(disk: Disk, dataDir: string, dataLogDir: string
   const [original, own] = [yield* readWatermark(disk, `${owner}/version-2`), yield* readWatermark(disk, `${dataDir}/version-2`)];
   if (compareZxid(original.marks.ends.at(-1) ?? ZXID_NONE, own.marks.ends.at(-1) ?? ZXID_NONE) <= 0) return true;
   if ((yield* readLogId(disk, dataLogDir)) === record.id) return false;
-  throw new Error(
+  throw new DataError(
+    'FOREIGN',
     `${dataDir} is a copy of ${owner}, which has written to ${record.dataLogDir} since. Name the copy of that directory as dataLogDir`,
   );
 }

@@ -63,7 +63,9 @@ it('keeps a copy apart from the log that its original has continued', async () =
   cpSync(live.dataLogDir, copy.dataLogDir, { recursive: true });
   await createEach(live, '/later');
   await expectRefused(copy.dataDir, /data-copy is a copy of \S+data, which has written to \S+log since/);
-  await expect(createEach({ dataDir: copy.dataDir }, '/b')).rejects.toThrow('is a copy of');
+  const refusal = { name: 'DataError', code: 'FOREIGN', message: expect.stringContaining('is a copy of') };
+  await expect(backup(copy.dataDir, at('none'))).rejects.toMatchObject(refusal);
+  await expect(createEach({ dataDir: copy.dataDir }, '/b')).rejects.toMatchObject(refusal);
   const names = (options) => withServer(options, (node) => node.tree.getChildren('/').sort());
   expect(await names(copy)).toEqual(['a', 'zookeeper']);
   // The original is no copy, under whatever name, and a stale copy of its log is completed.
