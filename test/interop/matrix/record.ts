@@ -18,6 +18,8 @@ export interface Step {
   readonly answer: string;
 }
 
+/** The verbs that wait for the effect of earlier steps. */
+const BARRIERS = ['events', 'sync', 'await', 'close'];
 const POLL_MS = 50;
 const LIMIT_MS = 60_000;
 /** What is told as a time lies in the last hour: servers have times of their own start too. */
@@ -56,7 +58,9 @@ class Recorder {
     this.#sessions.clear();
     await this.#makeRoot(root);
     const step = async (verb: string, ...args: string[]): Promise<Answer> => {
-      const answer = await this.#driver.call(verb, ...args);
+      const answer = await this.#driver.call(verb, ...args.filter((arg) => arg !== ANY_ORDER));
+      // It would be equal at both kinds of servers, and the steps after it would race with what it was to wait for.
+      if (BARRIERS.includes(verb) && answer.refused !== undefined) throw new Error(`${name}: ${verb} was refused: ${answer.refused}`);
       this.#write(name, root, [verb, ...args], answer);
       return answer;
     };

@@ -23,7 +23,7 @@ export interface Chapter {
 }
 
 export const OPEN = '31:world:anyone';
-/** A last field of `events`: the ephemerals of a session are deleted in no promised order. */
+/** A last field of `events`, not passed to the driver: the ephemerals of a session are deleted in no promised order. */
 export const ANY_ORDER = 'in any order';
 /** Long enough that no pause of the machine ends a session, and what the servers of the matrix grant at most, ms. */
 export const LONG = '10000';

@@ -102,9 +102,8 @@ async function errors({ root: r, step, hosts }: Run): Promise<void> {
   await step('delete', 'a', '/', '-1');
   await step('delete', 'a', '/zookeeper', '-1');
   await step('delete', 'a', '/zookeeper/quota', '-1');
-  for (const verb of ['exists', 'getData', 'getChildren', 'getChildren2', 'getAcl', 'getAllChildrenNumber']) {
-    await step(verb, 'a', `${r}/none`, '');
-  }
+  for (const verb of ['exists', 'getData', 'getChildren', 'getChildren2']) await step(verb, 'a', `${r}/none`, '');
+  for (const verb of ['getAcl', 'getAllChildrenNumber']) await step(verb, 'a', `${r}/none`);
   await step('setData', 'a', `${r}/none`, data('x'), '-1');
   await step('setData', 'a', `${r}/e`, data('x'), '7');
   await step('setAcl', 'a', `${r}/none`, OPEN, '-1');

@@ -1,5 +1,6 @@
 """kazoo as a driver of the matrix (README.md)."""
 
+import inspect
 import json
 import logging
 import os
@@ -93,6 +94,8 @@ class Driver:
         method = getattr(self, "do_" + verb, None)
         if method is None:
             return {"unsupported": verb}
+        # A command with the wrong fields is a fault of the script: it ends the driver and is no refusal of kazoo's.
+        inspect.signature(method).bind(*args)
         try:
             return method(*args)
         except KazooTimeoutError:
