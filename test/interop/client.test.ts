@@ -7,6 +7,7 @@ import { connect, type Session, type WatchEvent } from '../../src/index.ts';
 import { sessionSuite } from '../client/session-suite.ts';
 import { eventually, failureOf, within } from '../ensemble/client.ts';
 import { type ApacheServer, apacheServer, modeOf } from './apache.ts';
+import { catchUp } from './catch-up.ts';
 
 /* Our client at Apache ZooKeeper's servers. */
 
@@ -139,7 +140,7 @@ async function changesWhileAway(): Promise<void> {
     async () => (await written(other.create('/away/later'))) || (await written(other.getData('/away/later'))),
   );
   await eventually('the session goes on', () => session.state === 'connected', 60_000);
-  await session.sync();
+  await catchUp(session);
   home.signal('SIGCONT');
   expect(seen).toContain('dataChanged /away');
   expect(seen).toContain('created /away/later');
@@ -180,7 +181,7 @@ describe('an ensemble of Apache ZooKeeper', () => {
     await within('a write', other.setData('/move', 'y'));
     await other.create('/move/later');
     await other.create('/move/stays');
-    await session.sync();
+    await catchUp(session);
     expect(seen.filter((event) => !event.startsWith('overflow'))).toEqual([
       'dataChanged /move',
       'created /move/later',

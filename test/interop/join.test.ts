@@ -6,6 +6,7 @@ import { freePorts, loopbackServers } from '../../examples/support/ports.ts';
 import { connect, createEnsembleNode, type EnsembleNode } from '../../src/index.ts';
 import { eventually, within } from '../ensemble/client.ts';
 import { type ApacheServer, apacheServer, modeOf } from './apache.ts';
+import { catchUp } from './catch-up.ts';
 
 /* A replica joins an ensemble of Apache's servers, which knows nothing of it, and leaves again. */
 
@@ -49,9 +50,9 @@ test('through the election port of any member', async () => {
   const { id } = node;
   expect(node.members.servers.map((server) => server.id).sort((a, b) => a - b)).toEqual([1, 2, 3, id]);
   await using client = await connect(`127.0.0.1:${clientPorts[1]}`);
-  await client.sync();
+  await catchUp(client);
   expect((await client.getConfig()).servers.find((server) => server.id === id)).toMatchObject({ quorumPort, client: { port: ownPort } });
   await within('it leaves', node.leave());
-  await client.sync();
+  await catchUp(client);
   expect((await client.getConfig()).servers.map((server) => server.id)).toEqual([1, 2, 3]);
 });

@@ -7,6 +7,7 @@ import { configFromZooCfg, connect, digestId } from '../../src/index.ts';
 import { ServerProcess } from '../cli/server-process.ts';
 import { eventually } from '../ensemble/client.ts';
 import { type ApacheMember, type ApacheServer, apacheServer, ask, modeOf } from './apache.ts';
+import { catchUp } from './catch-up.ts';
 import { python } from './trees.ts';
 
 /* A server of ours observes an ensemble of Apache's that runs: what its servers must know of it, and what not. */
@@ -95,8 +96,9 @@ afterEach(async () => {
 async function carries(from: number, to: number, path: string): Promise<void> {
   await using writer = await connect(`127.0.0.1:${from}`);
   await using reader = await connect(`127.0.0.1:${to}`);
+  const isLeader = (await modeOf({ fourLetter: (word) => ask(to, word) })) === 'leader';
   await writer.create(path, path);
-  await reader.sync();
+  await (isLeader ? catchUp(reader) : reader.sync());
   expect((await reader.getData(path)).text()).toBe(path);
 }
 
