@@ -1,7 +1,7 @@
 import { appendFileSync } from 'node:fs';
 import Long from 'long';
+import { createEnsembleNode, type EnsembleNode, type EnsembleNodeOptions } from 'zab-ensemble';
 import { answerCalls, tellParent } from '../../examples/support/processes.ts';
-import { createEnsembleNode, type EnsembleNode, type EnsembleNodeOptions } from '../../src/index.ts';
 import { Load } from './load.ts';
 
 /* One of our replicas in a process of its own, steered by the test (see `answerCalls`), with clients in this process beside those of its client port. */

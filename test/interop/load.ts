@@ -1,4 +1,4 @@
-import { CREATOR_ALL_ACL, digestId, type Session, ZabError } from '../../src/index.ts';
+import { CREATOR_ALL_ACL, digestId, type Session, ZabError } from 'zab-ensemble';
 
 /* What clients do while the servers under them are killed, and what they were told. */
 

@@ -11,7 +11,7 @@ import { digestMismatches } from './digests.ts';
 import { type DumpedZnode, Ledger } from './ledger.ts';
 import { LOAD_PARENTS } from './load.ts';
 import { CLIENT_KINDS, type ClientKind, Crowd, type Gap, monotonicNow } from './move/crowd.ts';
-import { COMMAND, PROGRAMS, Seat, type ServerKind } from './move/seat.ts';
+import { PROGRAMS, Seat, type ServerKind } from './move/seat.ts';
 import { equalTrees } from './trees.ts';
 
 /*
@@ -30,8 +30,6 @@ export interface MoveOptions {
   readonly config?: Readonly<Record<string, string | number>>;
   /** The clients stand still (SIGSTOP) while a server goes, and must find out later what they have missed. The gaps then say nothing. @default false */
   readonly asleep?: boolean;
-  /** Arguments for Node that run zab-ensemble. @default the sources */
-  readonly command?: readonly string[];
   /** Hears what happens, a line each time. */
   readonly say?: (line: string) => void;
 }
@@ -83,10 +81,7 @@ class RollingMove {
   readonly #steps: MoveStep[] = [];
   #control: Session | undefined;
 
-  constructor(
-    { order, clients = 3, config = {}, asleep = false, command = COMMAND, say = () => {} }: MoveOptions,
-    ports: readonly number[],
-  ) {
+  constructor({ order, clients = 3, config = {}, asleep = false, say = () => {} }: MoveOptions, ports: readonly number[]) {
     this.#order = order;
     this.#asleep = asleep;
     this.#say = say;
@@ -94,7 +89,7 @@ class RollingMove {
     // All that the servers must agree on stands in the file: zab-ensemble sees no properties of a Java machine.
     const shared = { extendedTypesEnabled: 'true', 'DigestAuthenticationProvider.superDigest': digestId(SUPER), ...config };
     this.#seats = servers.map(
-      ({ id }) => new Seat({ id, dir: join(this.#folder, `${id}`), clientPort: ports[id + 5], servers, config: shared, command }),
+      ({ id }) => new Seat({ id, dir: join(this.#folder, `${id}`), clientPort: ports[id + 5], servers, config: shared }),
     );
     this.#crowd = new Crowd(clients, this.#ledger.take);
   }

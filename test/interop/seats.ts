@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { freePorts } from '../../examples/support/ports.ts';
 import { digestId } from '../../src/index.ts';
 import { eventually } from '../ensemble/client.ts';
-import { COMMAND, Seat, type ServerKind } from './move/seat.ts';
+import { Seat, type ServerKind } from './move/seat.ts';
 
 /** The user that passes every ACL. */
 export const SUPER = 'super:secret';
@@ -24,7 +24,7 @@ export class Seats {
     const properties = { 'java.security.auth.login.config': this.#jaasFile };
     this.seats = servers.map(({ id }) => {
       const dir = join(this.folder, `${id}`);
-      return new Seat({ id, dir, clientPort: ports[id + 5], servers, config: {}, properties, command: COMMAND });
+      return new Seat({ id, dir, clientPort: ports[id + 5], servers, config: {}, properties });
     });
   }
 

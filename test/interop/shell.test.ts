@@ -2,9 +2,9 @@ import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { apacheClassPath, requirePackages } from './apache.ts';
+import { COMMAND } from './build.ts';
 import { apacheAlone, type RunningEnsemble } from './matrix/servers.ts';
 import { comparable, play } from './matrix/shell.ts';
 import { JAVA_FLAGS } from './matrix/tools.ts';
@@ -93,8 +93,6 @@ async function played(server: RunningEnsemble, command: string, args: readonly s
   return printed.map((text) => comparable(text.replaceAll(TALK, '')));
 }
 
-const ours = fileURLToPath(new URL('../../src/cli.ts', import.meta.url));
-
 test('a script of zkCli prints the same', async () => {
   const log = join(dir, 'log4j.properties');
   writeFileSync(log, 'log4j.rootLogger=OFF\n');
@@ -107,5 +105,5 @@ test('a script of zkCli prints the same', async () => {
     '-server',
   ];
   const theirs = await played(servers[0], 'java', zkCli);
-  expect(await played(servers[1], process.execPath, ['--import', 'tsx', ours, 'shell'])).toEqual(theirs);
+  expect(await played(servers[1], process.execPath, [COMMAND, 'shell'])).toEqual(theirs);
 });

@@ -3,7 +3,7 @@ import { defineConfig } from 'vitest/config';
 
 const fromRoot = (path: string) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 
-/** What needs Debian's packages of Apache ZooKeeper and its clients. Two files at a time: most of the time they wait, but each starts several servers, and Java is large. */
+/** What needs Debian's packages of Apache ZooKeeper and its clients. Three files at a time keep two cores busy: each starts several servers, but often waits. */
 export default defineConfig({
   root: fromRoot('.'),
   resolve: {
@@ -12,5 +12,12 @@ export default defineConfig({
       { find: /^zab-ensemble\/(\w+)$/, replacement: fromRoot('src/$1/index.ts') },
     ],
   },
-  test: { include: ['test/interop/**/*.test.ts'], testTimeout: 400_000, hookTimeout: 400_000, pool: 'forks', maxWorkers: 2 },
+  test: {
+    include: ['test/interop/**/*.test.ts'],
+    globalSetup: 'test/interop/build.ts',
+    testTimeout: 400_000,
+    hookTimeout: 400_000,
+    pool: 'forks',
+    maxWorkers: 3,
+  },
 });

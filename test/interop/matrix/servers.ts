@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../../examples/support/ports.ts';
 import { type ApacheServer, apacheServer, ask, modeOf } from '../apache.ts';
+import { COMMAND } from '../build.ts';
 import type { Ensemble } from './record.ts';
 
 /* The servers that the matrix compares: Apache's and ours, each alone and as an ensemble of three, all configured alike by a zoo.cfg. */
@@ -45,8 +45,6 @@ interface Member {
   readonly electionPort: number;
 }
 
-const source = (path: string): string => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
-
 /** Our server, run by the command from a zoo.cfg. */
 export class OurServer implements TestServer {
   readonly id: number;
@@ -75,9 +73,9 @@ export class OurServer implements TestServer {
     const config = join(this.#dir, 'zoo.cfg');
     this.#configure(config);
     const output = openSync(join(this.#dir, 'log'), 'a');
-    const command = [process.execPath, '--import', 'tsx', source('src/cli.ts'), config];
+    const command = [process.execPath, COMMAND, config];
     // The kernel ends the server with this process, whatever ends this process.
-    this.#child = spawn('setpriv', ['--pdeathsig', 'KILL', ...command], { stdio: ['ignore', output, output], cwd: source('.') });
+    this.#child = spawn('setpriv', ['--pdeathsig', 'KILL', ...command], { stdio: ['ignore', output, output] });
     closeSync(output);
     while (
       !(await this.fourLetter('ruok').then(

@@ -1,4 +1,3 @@
-import { fileURLToPath } from 'node:url';
 import { bold, dim, say } from '../../../examples/support/print.ts';
 import { type MoveReport, type MoveStep, type Order, rollingMove } from '../rolling-move.ts';
 import { CLIENT_KINDS } from './crowd.ts';
@@ -6,7 +5,6 @@ import { PROGRAMS } from './seat.ts';
 
 /* Moves an ensemble over and back, and prints what each step took. */
 
-const command = [fileURLToPath(new URL('../../../dist/cli.js', import.meta.url))];
 const ORDERS: readonly Order[] = ['leader last', 'leader first'];
 
 const ms = (time: number): string => time.toFixed(0);
@@ -29,7 +27,7 @@ function table({ steps }: MoveReport): string {
 
 for (const order of ORDERS) {
   console.log(`${bold(`Three servers of Apache ZooKeeper move to zab-ensemble and back, ${order}`)}\n`);
-  const report = await rollingMove({ order, command, say });
+  const report = await rollingMove({ order, say });
   console.log(`\n${table(report)}\n`);
   console.log(
     dim(

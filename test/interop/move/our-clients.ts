@@ -1,5 +1,5 @@
+import { connect, type Session, type WatchEvent, ZabError } from 'zab-ensemble';
 import { answerCalls, tellParent } from '../../../examples/support/processes.ts';
-import { connect, type Session, type WatchEvent, ZabError } from '../../../src/index.ts';
 import { Load } from '../load.ts';
 import { type ClientHandlers, type MoveNote, monotonicNow } from './crowd.ts';
 

@@ -2,11 +2,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { type ApacheMember, type ApacheServer, apacheServer, ask, modeOf } from '../apache.ts';
-
-/** The sources as they stand; for a measurement the built command starts quicker. */
-export const COMMAND: readonly string[] = ['--import', 'tsx', fileURLToPath(new URL('../../../src/cli.ts', import.meta.url))];
+import { COMMAND } from '../build.ts';
 
 export type ServerKind = 'apache' | 'ours';
 export const PROGRAMS: Readonly<Record<ServerKind, string>> = { apache: 'Apache ZooKeeper', ours: 'zab-ensemble' };
@@ -15,7 +12,6 @@ export const PROGRAMS: Readonly<Record<ServerKind, string>> = { apache: 'Apache 
 export class Seat {
   readonly id: number;
   readonly clientPort: number;
-  readonly #command: readonly string[];
   readonly #apache: ApacheServer;
   #ours: ChildProcess | undefined;
   #kind: ServerKind = 'apache';
@@ -28,12 +24,9 @@ export class Seat {
     readonly config: Readonly<Record<string, string | number>>;
     /** Of Apache's virtual machine. */
     readonly properties?: Readonly<Record<string, string>>;
-    /** Arguments for Node that run zab-ensemble. */
-    readonly command: readonly string[];
   }) {
     this.id = options.id;
     this.clientPort = options.clientPort;
-    this.#command = options.command;
     this.#apache = apacheServer(options);
   }
 
@@ -47,7 +40,7 @@ export class Seat {
     this.#kind = kind;
     if (kind === 'apache') return this.#apache.start();
     const output = openSync(this.#logFile, 'a');
-    const node = [process.execPath, ...this.#command, join(this.#apache.dir, 'zoo.cfg')];
+    const node = [process.execPath, COMMAND, join(this.#apache.dir, 'zoo.cfg')];
     // The kernel ends the server with this process, whatever ends this process.
     this.#ours = spawn('setpriv', ['--pdeathsig', 'KILL', ...node], { stdio: ['ignore', output, output] });
     closeSync(output);
