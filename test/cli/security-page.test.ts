@@ -26,7 +26,7 @@ beforeAll(() => {
   chmodSync(join(bin, 'zab-ensemble'), 0o755);
 });
 afterAll(async () => {
-  if (servers?.pid !== undefined) {
+  if (servers?.pid !== undefined && servers.exitCode === null) {
     const gone = once(servers, 'close');
     // The shell and the servers that it has started.
     process.kill(-servers.pid, 'SIGKILL');
@@ -58,9 +58,9 @@ async function run(command: string): Promise<string> {
 
 test('certificates, three servers and a client', async () => {
   const [clients, quorum, election] = await freeTens(3);
-  const [certificates, serve, connect] = commands.map((command) =>
-    command.replaceAll('228', clients).replaceAll('288', quorum).replaceAll('388', election),
-  );
+  const tens = { 228: clients, 288: quorum, 388: election };
+  // In one pass: a free port may contain the digits of another port of the page.
+  const [certificates, serve, connect] = commands.map((command) => command.replace(/228|288|388/g, (digits) => tens[digits]));
   expect(commands).toHaveLength(3);
   await run(certificates);
   const started = start(`${serve}\nwait`);
