@@ -1,4 +1,4 @@
-import { adminService, prometheusService } from './admin/node-admin.ts';
+import { adminService, prometheusService, type Surroundings } from './admin/node-admin.ts';
 import type { PageArchive } from './admin/page-archive.ts';
 import { history } from './archive/changes.ts';
 import type { ArchiveOptions as PortableArchiveOptions } from './archive/data-files.ts';
@@ -80,11 +80,25 @@ export interface EnsembleNodeOptions
 }
 
 /** The ports for administrators and for Prometheus, as far as they are wanted. */
-export function servicesOf({ admin, prometheus, dataDir, dataLogDir }: Partial<EnsembleNodeOptions>): Service[] {
+export function servicesOf(options: Partial<EnsembleNodeOptions>): Service[] {
+  const { admin, prometheus, dataDir, dataLogDir } = options;
+  const archive = dataDir === undefined ? undefined : pageArchive(dataDir, dataLogDir);
+  const surroundings: Surroundings = { archive, needsCertificate: () => needsCertificate(options) };
   const services: Service[] = [];
-  if (admin !== undefined) services.push(adminService(admin, dataDir === undefined ? undefined : pageArchive(dataDir, dataLogDir)));
-  if (prometheus !== undefined) services.push(prometheusService(prometheus));
+  if (admin !== undefined) services.push(adminService(admin, surroundings));
+  if (prometheus !== undefined) services.push(prometheusService(prometheus, surroundings));
   return services;
+}
+
+/** Whether the only client port is one that requires a client certificate. */
+function needsCertificate({ clientPort, clientTls }: Partial<EnsembleNodeOptions>): boolean {
+  if (clientPort !== undefined || clientTls === undefined) return false;
+  try {
+    return ((typeof clientTls === 'function' ? clientTls() : clientTls).clientAuth ?? 'need') === 'need';
+  } catch {
+    // The certificates are being replaced.
+    return true;
+  }
 }
 
 /** Fills in the parts that Node has. */
@@ -145,7 +159,7 @@ export const hostParts = (): Pick<PortableArchiveOptions, HostParts> => ({
 /** The past of a server, from its own files. */
 const pageArchive = (dataDir: string, dataLogDir: string | undefined): PageArchive => ({
   openAt: (moment) => openAt(dataDir, moment, { dataLogDir, ...hostParts() }),
-  history: (path, signal) => history(dataDir, path, { dataLogDir, signal, ...hostParts() }),
+  history: (path, { onFirstAcl, ...query }) => history(dataDir, path, { dataLogDir, ...query, ...hostParts() }, onFirstAcl),
   beginning: () => beginningOf(dataDir, { dataLogDir, ...hostParts() }),
 });
 

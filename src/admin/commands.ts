@@ -6,58 +6,73 @@ import { fullVersion } from '../port/four-letter.ts';
 import type { ConnectionView, PortView } from '../port/port-view.ts';
 import type { DiskUsage } from '../seams/storage.ts';
 import type { ServerSpec } from '../session/api.ts';
+import type { Caller } from './caller.ts';
 import type { Json } from './json.ts';
+import { visibleEphemerals, visibleWatches } from './visible-paths.ts';
 
 /* The commands of ZooKeeper's admin server (docs/protocol/configuration.md#admin-server). */
 
 type Fields = Readonly<Record<string, Json>>;
 
-interface Command {
+export interface Command {
   /** The name in the answer, then others under which it can be asked for. */
   readonly names: readonly string[];
+  /** The four-letter word that reports the same, or the closest to it. Null if the command tells no more than `/readyz`. */
+  readonly word: string | null;
+  /** Set for a command that names no znode and no session, and changes nothing. */
+  readonly isMonitoring?: boolean;
   /** Whether it is answered while the server does not serve too. */
   readonly always?: boolean;
-  answer(host: ServiceHost): Fields | Promise<Fields>;
+  answer(host: ServiceHost, caller: Caller): Fields | Promise<Fields>;
 }
 
 export const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests';
 
-const COMMANDS: readonly Command[] = [
-  { names: ['configuration', 'conf', 'config'], answer: configuration },
-  { names: ['connection_stat_reset', 'crst'], answer: reset(({ report }) => report.resetConnections()) },
-  { names: ['connections', 'cons'], answer: ({ report }) => connections(report, described) },
-  { names: ['dirs'], answer: async ({ report }) => sizes(await usageOf(report), 'datadir_size', 'logdir_size') },
-  { names: ['dump'], answer: ({ report }) => dump(report) },
-  { names: ['environment', 'env', 'envi'], always: true, answer: environment },
-  { names: ['hash'], answer: ({ report }) => ({ digests: digests(report) }) },
-  { names: ['initial_configuration', 'icfg'], answer: () => ({ initial_configuration: null }) },
-  { names: ['is_read_only', 'isro'], answer: ({ report }) => ({ read_only: report.mode === 'read-only' }) },
-  { names: ['last_snapshot', 'lsnp'], answer: ({ report }) => lastSnapshot(report) },
-  { names: ['leader', 'lead'], answer: leader },
-  { names: ['monitor', 'mntr'], answer: ({ report }) => monitor(report) },
-  { names: ['observers', 'obsr'], answer: ({ report }) => observers(report) },
-  { names: ['ruok'], answer: () => ({}) },
-  { names: ['server_stats', 'srvr'], answer: ({ report }) => serverStats(report) },
-  { names: ['stats', 'stat'], answer: async ({ report }) => ({ ...(await serverStats(report)), ...connections(report, counted) }) },
-  { names: ['stat_reset', 'srst'], answer: reset(({ report }) => report.resetServer()) },
-  { names: ['voting_view'], answer: votingView },
-  { names: ['watch_summary', 'wchs'], answer: ({ report }) => watchSummary(report) },
-  { names: ['watches', 'wchc'], answer: ({ report }) => ({ session_id_to_watched_paths: watchedPaths(report) }) },
-  { names: ['watches_by_path', 'wchp'], answer: ({ report }) => ({ path_to_session_ids: Object.fromEntries(report.watches()) }) },
-  { names: ['zabstate'], always: true, answer: zabState },
+const MONITORING: readonly Command[] = [
+  { names: ['configuration', 'conf', 'config'], word: 'conf', answer: configuration },
+  { names: ['dirs'], word: 'dirs', answer: async ({ report }) => sizes(await usageOf(report), 'datadir_size', 'logdir_size') },
+  { names: ['environment', 'env', 'envi'], word: 'envi', always: true, answer: environment },
+  { names: ['hash'], word: 'hash', answer: ({ report }) => ({ digests: digests(report) }) },
+  { names: ['initial_configuration', 'icfg'], word: 'conf', answer: () => ({ initial_configuration: null }) },
+  { names: ['is_read_only', 'isro'], word: 'srvr', answer: ({ report }) => ({ read_only: report.mode === 'read-only' }) },
+  { names: ['last_snapshot', 'lsnp'], word: 'mntr', answer: ({ report }) => lastSnapshot(report) },
+  { names: ['leader', 'lead'], word: 'mntr', answer: leader },
+  { names: ['monitor', 'mntr'], word: 'mntr', answer: ({ report }, caller) => monitor(report, caller) },
+  { names: ['observers', 'obsr'], word: 'mntr', answer: ({ report }) => observers(report) },
+  { names: ['ruok'], word: null, answer: () => ({}) },
+  { names: ['server_stats', 'srvr'], word: 'srvr', answer: ({ report }) => serverStats(report) },
+  {
+    names: ['stats', 'stat'],
+    word: 'stat',
+    answer: async ({ report }) => ({ ...(await serverStats(report)), ...connections(report, counted) }),
+  },
+  { names: ['voting_view'], word: 'conf', answer: votingView },
+  { names: ['watch_summary', 'wchs'], word: 'wchs', answer: ({ report }) => watchSummary(report) },
+  { names: ['zabstate'], word: 'mntr', always: true, answer: zabState },
 ];
 
-const BY_NAME: ReadonlyMap<string, Command> = new Map(COMMANDS.flatMap((command) => command.names.map((name) => [name, command])));
+export const COMMANDS: readonly Command[] = [
+  ...MONITORING.map((command) => ({ ...command, isMonitoring: true })),
+  { names: ['connection_stat_reset', 'crst'], word: 'crst', answer: reset(({ report }) => report.resetConnections()) },
+  { names: ['connections', 'cons'], word: 'cons', answer: ({ report }) => connections(report, described) },
+  { names: ['dump'], word: 'dump', answer: ({ report }, caller) => dump(report, caller) },
+  { names: ['stat_reset', 'srst'], word: 'srst', answer: reset(({ report }) => report.resetServer()) },
+  {
+    names: ['watches', 'wchc'],
+    word: 'wchc',
+    answer: ({ report }, caller) => ({ session_id_to_watched_paths: bySession(visibleWatches(report, caller, 'wchc')) }),
+  },
+  {
+    names: ['watches_by_path', 'wchp'],
+    word: 'wchp',
+    answer: ({ report }, caller) => ({ path_to_session_ids: Object.fromEntries(visibleWatches(report, caller, 'wchp')) }),
+  },
+];
 
-export const COMMAND_NAMES: readonly string[] = COMMANDS.map(({ names }) => names[0]);
-
-/** The answer to a command. A wrong name is an answer too, as with ZooKeeper. */
-export async function answerCommand(name: string, host: ServiceHost): Promise<Fields> {
-  const command = BY_NAME.get(name);
-  if (command === undefined) return { command: name, error: `Unknown command: ${name}` };
+export async function answerCommand(command: Command, host: ServiceHost, caller: Caller): Promise<Fields> {
   const [shown] = command.names;
   if (command.always !== true && host.report.mode === null) return { command: shown, error: NOT_SERVING };
-  return { ...(await command.answer(host)), command: shown, error: null };
+  return { ...(await command.answer(host, caller)), command: shown, error: null };
 }
 
 function reset(act: (host: ServiceHost) => void): Command['answer'] {
@@ -107,8 +122,9 @@ function lastSnapshot(report: PortView): Fields {
 }
 
 /** As in `mntr`, but as numbers. */
-function monitor(report: PortView): Fields {
-  return { version: fullVersion(report), server_state: report.mode, ...Object.fromEntries(monitored(report.families())) };
+function monitor(report: PortView, caller: Caller): Fields {
+  const measures = monitored(caller.visibleMetrics(report.families()));
+  return { version: fullVersion(report), server_state: report.mode, ...Object.fromEntries(measures) };
 }
 
 async function serverStats(report: PortView): Promise<Fields> {
@@ -258,23 +274,23 @@ function connections(report: PortView, form: (connection: ConnectionView) => Fie
 
 const decimal = (id: Long): string => id.toSigned().toString();
 
-function dump(report: PortView): Fields {
+function dump(report: PortView, caller: Caller): Fields {
   const sessions = report.sessions();
   const buckets = sessions.kind === 'expiring' ? sessions.buckets : [];
   return {
     expiry_time_to_session_ids: Object.fromEntries(buckets.map(({ at, ids }) => [at, ids])),
-    session_id_to_ephemeral_paths: Object.fromEntries(report.ephemerals().map(([id, paths]) => [decimal(id), paths])),
+    session_id_to_ephemeral_paths: Object.fromEntries(visibleEphemerals(report, caller).map(([id, paths]) => [decimal(id), paths])),
   };
 }
 
-function watchedPaths(report: PortView): Record<string, string[]> {
-  const bySession: Record<string, string[]> = {};
-  for (const [path, sessions] of report.watches()) for (const id of sessions) (bySession[decimal(id)] ??= []).push(path);
-  return bySession;
+function bySession(watches: ReturnType<PortView['watches']>): Record<string, string[]> {
+  const paths: Record<string, string[]> = {};
+  for (const [path, sessions] of watches) for (const id of sessions) (paths[decimal(id)] ??= []).push(path);
+  return paths;
 }
 
 function watchSummary(report: PortView): Fields {
   const watches = report.watches();
   const total = watches.reduce((sum, [, sessions]) => sum + sessions.length, 0);
-  return { num_connections: Object.keys(watchedPaths(report)).length, num_paths: watches.length, num_total_watches: total };
+  return { num_connections: Object.keys(bySession(watches)).length, num_paths: watches.length, num_total_watches: total };
 }

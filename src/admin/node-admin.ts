@@ -1,32 +1,46 @@
-import type { IncomingMessage } from 'node:http';
 import { prometheusText } from '../metrics/prometheus.ts';
-import { formatZxid } from '../model/zxid.ts';
-import type { ServiceHost } from '../node/service.ts';
+import type { Service, ServiceHost } from '../node/service.ts';
 import type { AdminOptions, PrometheusOptions } from '../seams/http.ts';
-import { answerCommand, COMMAND_NAMES } from './commands.ts';
-import { jsonText } from './json.ts';
-import { addressOf, type HttpAnswer, type HttpHandler, HttpService, notAllowed, READING } from './node-http.ts';
-import { Page } from './node-page.ts';
-import { RestoreCommand } from './node-restore.ts';
+import { commandRoutes, unknownCommand } from './node-commands.ts';
+import { type HttpAnswer, HttpService } from './node-http.ts';
+import { pageRoutes } from './node-page.ts';
+import { type Route, router } from './node-router.ts';
 import type { PageArchive } from './page-archive.ts';
-import { refusal, snapshotFile } from './snapshot-command.ts';
+import { everybody } from './policy.ts';
 
-/** `archive` reads the past of this server, if it has files. */
-export function adminService(options: AdminOptions, archive: PageArchive | undefined): HttpService {
-  const { commandUrl = '/commands', pageChanges = false } = options;
-  const page = new Page(archive, pageChanges);
-  const restores = new RestoreCommand(options);
-  const answer: HttpHandler = (url, request, host) => {
-    const { pathname } = url;
-    if (pathname === `${commandUrl}/restore` || pathname === `${commandUrl}/rest`) return restores.answer(request, host);
-    if (request.method === 'POST' && !pathname.startsWith('/api/')) return notAllowed(READING);
-    if (pathname === '/livez' || pathname === '/readyz') return health(pathname === '/readyz', host);
-    if (pathname === commandUrl || pathname === `${commandUrl}/`) return { type: 'text/html; charset=utf-8', body: linksTo(commandUrl) };
-    if (pathname.startsWith(`${commandUrl}/`)) return command(pathname.slice(commandUrl.length + 1), request, host);
-    return page.answer(url, request, host);
-  };
-  return new HttpService('admin', 'admin server', options, answer, [...READING, 'POST']);
+/** What the HTTP ports must know of the options of the server. */
+export interface Surroundings {
+  /** Reads the past of this server, if it has files. */
+  readonly archive: PageArchive | undefined;
+  /** Whether no client port accepts a connection without a client certificate. */
+  needsCertificate(): boolean;
 }
+
+/** Everything that the admin port serves. */
+export const adminRoutes = (options: AdminOptions, archive: PageArchive | undefined): Route[] => [
+  { paths: ['/livez'], policy: everybody, isCrossSite: true, answer: ({ host }) => health(false, host) },
+  { paths: ['/readyz'], policy: everybody, isCrossSite: true, answer: ({ host }) => health(true, host) },
+  ...commandRoutes(options),
+  ...pageRoutes(archive, options.pageChanges ?? false),
+];
+
+export function adminService(options: AdminOptions, { archive, needsCertificate }: Surroundings): Service {
+  const { host: listenHost = '127.0.0.1', allowedHosts = [], tls, portUnification } = options;
+  const missing = (path: string): HttpAnswer | undefined => unknownCommand(path, options);
+  const handler = router(adminRoutes(options, archive), { hosts: [listenHost, ...allowedHosts], needsCertificate, missing });
+  const http = new HttpService('admin', 'admin server', options, handler);
+  const isExposed = !LOOPBACK.test(listenHost) && (tls === undefined || portUnification === true);
+  return {
+    open: (host) => {
+      const warning = `admin server accepts plain HTTP on ${listenHost}: credentials and data are not encrypted (admin.forceHttps, option admin.tls)`;
+      if (isExposed) host.logger('warn', warning, { server: host.node.id });
+      http.open(host);
+    },
+    close: () => http.close(),
+  };
+}
+
+const LOOPBACK = /^(?:localhost|127\.[\d.]+|::1)$/;
 
 /** An orchestrator restarts a server that does not live, and sends no clients to one that is not ready. */
 function health(wantsReady: boolean, { node, report }: ServiceHost): HttpAnswer {
@@ -35,39 +49,20 @@ function health(wantsReady: boolean, { node, report }: ServiceHost): HttpAnswer 
   return { status: isReady || !wantsReady ? 200 : 503, body };
 }
 
-const linksTo = (commandUrl: string): string =>
-  [...COMMAND_NAMES]
-    .sort()
-    .map((name) => `<a href="${commandUrl}/${name}">${name}</a>\n<br/>\n`)
-    .join('');
+/** Everything that the port for Prometheus serves. */
+export const prometheusRoutes = ({ processMetrics = true }: PrometheusOptions): Route[] => [
+  {
+    paths: ['/metrics'],
+    policy: everybody,
+    isCrossSite: true,
+    answer: ({ url, caller, host: { report } }) => {
+      const wanted = new Set(url.searchParams.getAll('name[]'));
+      const all = [...caller.visibleMetrics(report.families()), ...(processMetrics ? report.processFamilies() : [])];
+      const families = wanted.size === 0 ? all : all.filter(({ name }) => wanted.has(name));
+      return { type: 'text/plain; version=0.0.4; charset=utf-8', body: prometheusText(families) };
+    },
+  },
+];
 
-async function command(encoded: string, request: IncomingMessage, host: ServiceHost): Promise<HttpAnswer> {
-  let name: string;
-  try {
-    name = decodeURIComponent(encoded);
-  } catch {
-    return { status: 400, body: 'The name of the command cannot be read.\n' };
-  }
-  if ((name === 'snapshot' || name === 'snap') && host.report.mode !== null) return snapshot(request, host);
-  return { type: 'application/json', body: jsonText(await answerCommand(name, host)) };
-}
-
-function snapshot({ headers, socket }: IncomingMessage, host: ServiceHost): HttpAnswer {
-  const refused = refusal(headers.authorization, addressOf(socket), host);
-  if (refused !== undefined) {
-    const { status, error } = refused;
-    return { status, type: 'application/json', body: jsonText({ command: 'snapshot', error }) };
-  }
-  const source = host.report.openSnapshot();
-  return { type: 'application/octet-stream', headers: { last_zxid: formatZxid(source.zxid) }, body: snapshotFile(source) };
-}
-
-export function prometheusService({ processMetrics = true, ...address }: PrometheusOptions): HttpService {
-  return new HttpService('prometheus', 'metrics for Prometheus', address, ({ pathname, searchParams }, _request, { report }) => {
-    if (pathname !== '/metrics') return undefined;
-    const wanted = new Set(searchParams.getAll('name[]'));
-    const all = [...report.families(), ...(processMetrics ? report.processFamilies() : [])];
-    const families = wanted.size === 0 ? all : all.filter(({ name }) => wanted.has(name));
-    return { type: 'text/plain; version=0.0.4; charset=utf-8', body: prometheusText(families) };
-  });
-}
+export const prometheusService = (options: PrometheusOptions, { needsCertificate }: Surroundings): Service =>
+  new HttpService('prometheus', 'metrics for Prometheus', options, router(prometheusRoutes(options), { hosts: [], needsCertificate }));

@@ -1,8 +1,14 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
 import { pipeline, Readable } from 'node:stream';
+import { ZabError } from '../model/errors.ts';
 import type { Service, ServiceHost } from '../node/service.ts';
 import type { HttpAddress } from '../seams/http.ts';
+import type { Renewable, TlsServerOptions } from '../seams/tls.ts';
 import { badOption, wholeOption } from '../session/options.ts';
+import { type Door, Handshakes } from '../transport/node-handshakes.ts';
+import { monotonicNow, setImmediate } from '../util/host-timers.ts';
+import { LogThrottle } from '../util/log-throttle.ts';
 
 /** What a request is answered with. A string is text of the type given. */
 export interface HttpAnswer {
@@ -12,36 +18,30 @@ export interface HttpAnswer {
   readonly body: string | Uint8Array | AsyncIterable<Uint8Array>;
 }
 
-/** Answers a request; undefined if there is nothing at its address. */
-export type HttpHandler = (
-  url: URL,
-  request: IncomingMessage,
-  host: ServiceHost,
-) => Promise<HttpAnswer | undefined> | HttpAnswer | undefined;
-
-export const READING: readonly string[] = ['GET', 'HEAD'];
+export type HttpHandler = (url: URL, request: IncomingMessage, host: ServiceHost) => Promise<HttpAnswer>;
 
 /** The longest address and the longest headers, bytes, as with ZooKeeper. */
 const MAX_HEADERS = 8192;
+/** Requests of one connection that may wait for an earlier response. One more closes the connection. */
+const MAX_PIPELINED = 100;
 
-/**
- * Serves HTTP beside a replica. Only reading methods are taken, unless `handler` looks at others. A
- * port that cannot be opened is logged, and the replica goes on.
- */
+/** Serves HTTP or HTTPS beside a replica. A port that cannot be opened is logged, and the replica goes on. */
 export class HttpService implements Service {
   readonly #name: string;
   readonly #address: HttpAddress;
   readonly #handler: HttpHandler;
-  readonly #methods: ReadonlySet<string>;
+  /** Null without TLS. */
+  readonly #handshakes: Handshakes | null;
+  readonly #pipelined = new WeakMap<Socket, number>();
   #server: Server | null = null;
 
   /** `option` is where the address was given. Throws BAD_OPTIONS. */
-  constructor(option: string, name: string, address: HttpAddress, handler: HttpHandler, methods: readonly string[] = READING) {
+  constructor(option: string, name: string, address: HttpAddress, handler: HttpHandler) {
     checkAddress(option, address);
     this.#name = name;
     this.#address = address;
     this.#handler = handler;
-    this.#methods = new Set(methods);
+    this.#handshakes = handshakesOf(option, address);
   }
 
   open(host: ServiceHost): void {
@@ -50,33 +50,65 @@ export class HttpService implements Service {
     const server = createServer(
       // A long body may take its time, as long as it comes.
       { maxHeaderSize: MAX_HEADERS, requestTimeout: 0, headersTimeout: idleTimeout },
-      (request, response) => {
-        this.#answer(request, host).then(
-          (answer) => send(response, answer),
-          (error) => {
-            host.logger('error', `${this.#name}: ${request.method} ${request.url} failed: ${error?.message}`, fields);
-            send(response, { status: 500, body: 'The request has failed; the log says why.\n' });
-          },
-        );
-      },
+      (request, response) => this.#enqueue(request, response, host),
     );
     server.keepAliveTimeout = idleTimeout;
     server.timeout = idleTimeout;
+    if (this.#handshakes !== null) this.#secure(server, this.#handshakes, host);
+    const url = `${this.#handshakes === null ? 'http' : 'https'}://${listenHost.includes(':') ? `[${listenHost}]` : listenHost}:${port}`;
     server.on('error', (error) => host.logger('error', `${this.#name} cannot listen on ${listenHost}:${port}: ${error.message}`, fields));
-    server.listen({ port, host: listenHost }, () => host.logger('info', `${this.#name} on http://${shown(listenHost)}:${port}`, fields));
-    // The application may end while it is open.
+    server.listen({ port, host: listenHost }, () => host.logger('info', `${this.#name} on ${url}`, fields));
     this.#server = server;
   }
 
-  async #answer(request: IncomingMessage, host: ServiceHost): Promise<HttpAnswer> {
-    if (!this.#methods.has(request.method ?? '')) return notAllowed([...this.#methods]);
-    let url: URL;
+  /** Puts the TLS handshake of the client port, with its limits and its trust, before the HTTP parser. */
+  #secure(server: Server, handshakes: Handshakes, { logger, node }: ServiceHost): void {
+    const [parse] = server.listeners('connection');
+    const refusals = new LogThrottle();
+    const door: Door = {
+      accept: (socket) => {
+        parse.call(server, socket);
+        socket.resume();
+      },
+      refused: (reason) => {
+        if (refusals.admits(reason, monotonicNow()))
+          logger('warn', `${this.#name} could not accept a connection`, { server: node.id, reason });
+      },
+    };
+    server.removeAllListeners('connection');
+    server.on('connection', (socket) => handshakes.begin(socket, door));
+    this.#endHandshakes = () => handshakes.end(door);
+  }
+
+  #endHandshakes = (): void => {};
+
+  /** Answers the requests of a connection one by one, so a client that reads no responses causes no work. */
+  #enqueue(request: IncomingMessage, response: ServerResponse, host: ServiceHost): void {
+    const { socket } = request;
+    // Node gives the response its socket when the earlier responses have been written.
+    if (response.socket !== null) return void this.#answer(request, response, host);
+    if (this.#countPipelined(socket, 1) > MAX_PIPELINED) return void socket.destroy();
+    response.once('socket', () => {
+      this.#countPipelined(socket, -1);
+      setImmediate(() => socket.destroyed || this.#answer(request, response, host));
+    });
+  }
+
+  #countPipelined(socket: Socket, change: number): number {
+    const count = (this.#pipelined.get(socket) ?? 0) + change;
+    this.#pipelined.set(socket, count);
+    return count;
+  }
+
+  async #answer(request: IncomingMessage, response: ServerResponse, host: ServiceHost): Promise<void> {
+    const { method, url = '/' } = request;
+    if (!URL.canParse(url, BASE)) return send(response, { status: 400, body: 'The address cannot be read.\n' });
     try {
-      url = new URL(request.url ?? '/', 'http://localhost');
-    } catch {
-      return { status: 400, body: 'The address cannot be read.\n' };
+      send(response, await this.#handler(new URL(url, BASE), request, host));
+    } catch (error) {
+      host.logger('error', `${this.#name}: ${method} ${url} failed: ${(error as Error)?.message}`, { server: host.node.id });
+      send(response, { status: 500, body: 'The request has failed; the log says why.\n' });
     }
-    return (await this.#handler(url, request, host)) ?? { status: 404, body: `There is nothing at ${url.pathname}.\n` };
   }
 
   close(): Promise<void> {
@@ -86,9 +118,12 @@ export class HttpService implements Service {
       if (server === null) return resolve();
       server.close(() => resolve());
       server.closeAllConnections();
+      this.#endHandshakes();
     });
   }
 }
+
+const BASE = 'http://localhost';
 
 /**
  * The body of a request. If it is refused before its end, the rest is read and dropped: a connection
@@ -102,23 +137,35 @@ export async function* bodyOf(request: IncomingMessage): AsyncGenerator<Uint8Arr
   }
 }
 
-/** The answer to a method that is none of these. */
-export const notAllowed = (methods: readonly string[]): HttpAnswer => ({
-  status: 405,
-  headers: { Allow: methods.join(', ') },
-  body: `The methods are ${methods.join(', ')}.\n`,
-});
-
 function checkAddress(option: string, { port, host = '127.0.0.1', idleTimeout = 1 }: HttpAddress): void {
   wholeOption(`${option}.port`, port, 1, 65535);
   wholeOption(`${option}.idleTimeout`, idleTimeout, 1);
   if (typeof host !== 'string' || host === '') throw badOption(`${option}.host`, 'must be a name or an IP address', host);
 }
 
-/** Without the port. */
-export const addressOf = ({ remoteAddress = '' }: { readonly remoteAddress?: string }): string => remoteAddress.replace(/^::ffff:/, '');
+function handshakesOf(option: string, { tls, portUnification = false }: HttpAddress): Handshakes | null {
+  if (tls === undefined) {
+    if (portUnification) throw new ZabError('BAD_OPTIONS', `option ${option}.portUnification: needs ${option}.tls`);
+    return null;
+  }
+  try {
+    return new Handshakes(withDefaultClientAuth(tls), portUnification);
+  } catch (error) {
+    throw new ZabError('BAD_OPTIONS', `option ${option}.tls: ${(error as Error).message}`, undefined, undefined, { cause: error });
+  }
+}
 
-const shown = (host: string): string => (host.includes(':') ? `[${host}]` : host);
+/** Browsers rarely have a certificate, so none is asked for without `ca`. */
+function withDefaultClientAuth(tls: Renewable<TlsServerOptions>): Renewable<TlsServerOptions> {
+  let given: TlsServerOptions | undefined;
+  let filled: TlsServerOptions;
+  return () => {
+    const options = typeof tls === 'function' ? tls() : tls;
+    if (options !== given) filled = { ...options, clientAuth: options.clientAuth ?? (options.ca === undefined ? 'none' : 'need') };
+    given = options;
+    return filled;
+  };
+}
 
 function send(response: ServerResponse, { status = 200, type = 'text/plain; charset=utf-8', headers = {}, body }: HttpAnswer): void {
   const bytes = typeof body === 'string' ? Buffer.from(body) : body;

@@ -1,84 +1,75 @@
 import { readFile } from 'node:fs/promises';
-import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
-import { isIP } from 'node:net';
-import { hostname } from 'node:os';
+import type { IncomingMessage } from 'node:http';
 import { ZabError } from '../model/errors.ts';
-import type { ServiceHost } from '../node/service.ts';
-import { addressOf, bodyOf, type HttpAnswer, notAllowed, READING } from './node-http.ts';
+import { bodyOf, type HttpAnswer } from './node-http.ts';
 import { askMember } from './node-members.ts';
-import { PageApi } from './page-api.ts';
+import type { Exchange, Route } from './node-router.ts';
 import type { PageArchive } from './page-archive.ts';
 import { PageError } from './page-error.ts';
+import { overview, sessions, watches } from './page-server.ts';
+import { PageTree } from './page-tree.ts';
+import { clients, everybody, operators, type Policy } from './policy.ts';
 
-/** The page's files, by address. */
-const FILES: ReadonlyMap<string, readonly [name: string, type: string]> = new Map([
-  ['/', ['index.html', 'text/html; charset=utf-8']],
-  ['/app.js', ['app.js', 'text/javascript; charset=utf-8']],
-  ['/style.css', ['style.css', 'text/css; charset=utf-8']],
-]);
+/** The page's files. */
+const FILES: readonly (readonly [path: string, name: string, type: string])[] = [
+  ['/', 'index.html', 'text/html; charset=utf-8'],
+  ['/app.js', 'app.js', 'text/javascript; charset=utf-8'],
+  ['/style.css', 'style.css', 'text/css; charset=utf-8'],
+];
 
 /** Where the build puts them, seen from there and from the source. */
 const FOLDER = new URL(import.meta.url.endsWith('.ts') ? '../../dist/page/' : './page/', import.meta.url);
 
 /** Nothing from elsewhere is loaded, and no other page may show this one. */
-const POLICY = "default-src 'self'; img-src 'self' data:; style-src 'self' 'unsafe-inline'; frame-ancestors 'none'";
+const CONTENT_POLICY = "default-src 'self'; img-src 'self' data:; style-src 'self' 'unsafe-inline'; frame-ancestors 'none'";
 
-/** Where the page asks for changes. */
-const CHANGES = '/api/change';
 /** The longest request for a change, bytes: the largest data that the page shows, in base64, and an ACL. */
 const MAX_CHANGE = 2 << 20;
 
+const READ_ONLY = 'This page only reads: admin.page.changes.enabled (option admin.pageChanges) lets it write.';
+
 /** The page for a browser, and what it asks for. */
-export class Page {
-  readonly #archive: PageArchive | undefined;
-  readonly #takesChanges: boolean;
-  #api: PageApi | undefined;
+export function pageRoutes(archive: PageArchive | undefined, takesChanges: boolean): Route[] {
+  const tree = new PageTree(archive, takesChanges);
+  return [
+    ...FILES.map(fileRoute),
+    apiRoute('overview', clients, ({ host, caller }) => overview(host, caller, archive !== undefined, askMember)),
+    apiRoute('sessions', operators('dump'), ({ host, caller }) => sessions(host, caller)),
+    apiRoute('watches', operators('wchp'), ({ host, caller }) => watches(host, caller)),
+    apiRoute('znode', clients, (exchange) => tree.znode(exchange)),
+    apiRoute('search', clients, (exchange) => tree.search(exchange)),
+    apiRoute('history', clients, (exchange) => tree.history(exchange)),
+    apiRoute('beginning', clients, async () => ({ time: (await archive?.beginning()) ?? null })),
+    {
+      ...apiRoute('change', clients, async (exchange) => tree.change(await readJson(exchange.request), exchange)),
+      method: 'POST',
+      disabled: takesChanges ? undefined : { status: 403, error: READ_ONLY },
+    },
+  ];
+}
 
-  constructor(archive: PageArchive | undefined, takesChanges: boolean) {
-    this.#archive = archive;
-    this.#takesChanges = takesChanges;
-  }
+const fileRoute = ([path, name, type]: (typeof FILES)[number]): Route => ({
+  paths: [path],
+  policy: everybody,
+  isCrossSite: true,
+  answer: async () => ({ type, headers: { 'Content-Security-Policy': CONTENT_POLICY }, body: await readFile(new URL(name, FOLDER)) }),
+});
 
-  async answer({ pathname, searchParams }: URL, request: IncomingMessage, host: ServiceHost): Promise<HttpAnswer | undefined> {
-    const methods = pathname === CHANGES ? ['POST'] : READING;
-    if (!methods.includes(request.method ?? '')) return notAllowed(methods);
-    const file = FILES.get(pathname);
-    if (file !== undefined) {
-      const [name, type] = file;
-      return { type, headers: { 'Content-Security-Policy': POLICY }, body: await readFile(new URL(name, FOLDER)) };
-    }
-    if (!pathname.startsWith('/api/')) return undefined;
-    this.#api ??= new PageApi(host, this.#archive, askMember, this.#takesChanges);
-    const api = this.#api;
-    // A page that is left closes its connection, and reading the whole log for it would go on.
-    const leaving = new AbortController();
-    const leave = (): void => leaving.abort();
-    request.socket.once('close', leave);
+const apiRoute = (name: string, policy: Policy, answer: (exchange: Exchange) => unknown): Route => ({
+  paths: [`/api/${name}`],
+  policy,
+  answer: async (exchange) => {
     try {
-      refuseStrangers(request.headers, host);
-      const ids = api.identities(addressOf(request.socket), request.headers.authorization);
-      const answer =
-        pathname === CHANGES
-          ? await api.change(await readJson(request), ids, leaving.signal)
-          : await api.answer(pathname.slice('/api/'.length), searchParams, ids, leaving.signal);
-      return answer === undefined ? undefined : { type: 'application/json', body: JSON.stringify(answer) };
+      return json(200, await answer(exchange));
     } catch (error) {
-      if (error instanceof PageError) return failed(error);
-      if (error instanceof ZabError) return failed(new PageError(400, error.message));
+      if (error instanceof PageError) return json(error.status, { error: error.message, znode: error.znode });
+      if (error instanceof ZabError) return json(400, { error: error.message });
       throw error;
-    } finally {
-      request.socket.off('close', leave);
     }
-  }
-}
+  },
+});
 
-/** Refuses pages of other sites, which a browser lets send requests here too. */
-function refuseStrangers({ host: name = '', origin }: IncomingHttpHeaders, host: ServiceHost): void {
-  if (!isOwnName(name, host)) throw new PageError(403, 'The page must be opened by an address or a name of this server.');
-  if (origin !== undefined && hostOf(origin) !== name) throw new PageError(403, 'Only the page of this server may ask.');
-}
-
-const hostOf = (origin: string): string | undefined => (URL.canParse(origin) ? new URL(origin).host : undefined);
+const json = (status: number, value: unknown): HttpAnswer => ({ status, type: 'application/json', body: JSON.stringify(value) });
 
 /** A form of another site cannot send this type, and a script of one would have to ask first. */
 async function readJson(request: IncomingMessage): Promise<unknown> {
@@ -96,19 +87,4 @@ async function readJson(request: IncomingMessage): Promise<unknown> {
   } catch {
     throw new PageError(400, 'This is no JSON.');
   }
-}
-
-const failed = ({ status, message, znode }: PageError): HttpAnswer => ({
-  status,
-  type: 'application/json',
-  body: JSON.stringify({ error: message, znode }),
-});
-
-/**
- * A site on the internet can give its own name this server's address, and then ask as if it were
- * this page. So the name must be one of this server's.
- */
-function isOwnName(header: string, { node }: ServiceHost): boolean {
-  const name = header.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
-  return isIP(name) !== 0 || name === 'localhost' || name === hostname() || node.members.servers.some(({ host }) => host === name);
 }

@@ -1,10 +1,18 @@
 import type { Moment, PastTree } from '../archive/past-tree.ts';
 import type { ZnodeChange } from '../archive/path-search.ts';
+import type { Acl } from '../model/records.ts';
+
+export interface HistoryQuery {
+  readonly signal: AbortSignal;
+  readonly recursive?: boolean;
+  /** Gets the ACL that the oldest snapshot has for a znode that is older than the log. */
+  readonly onFirstAcl?: (acl: readonly Acl[]) => void;
+}
 
 /** The past of this server, read from its files. */
 export interface PageArchive {
   openAt(moment: Moment): Promise<PastTree>;
-  history(path: string, signal: AbortSignal): AsyncIterable<ZnodeChange>;
+  history(path: string, query: HistoryQuery): AsyncIterable<ZnodeChange>;
   /** The first time that can be shown, ms; undefined if there is none yet. */
   beginning(): Promise<number | undefined>;
 }

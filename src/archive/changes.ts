@@ -1,11 +1,14 @@
 import Long from 'long';
-import type { ZnodeRecord } from '../model/records.ts';
+import type { Acl, SnapshotHead, ZnodeRecord } from '../model/records.ts';
 import { compareZxid, counterOf, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import { badArgument, checkedPath } from '../session/arguments.ts';
 import { corrupt } from '../storage/checksums.ts';
 import type { SnapshotFile } from '../storage/layout.ts';
 import { describeFault, findFault, loadSnapshot } from '../storage/snapshots.ts';
 import type { Steps } from '../storage/steps.ts';
+import { OPEN_ACL } from '../tree/acl.ts';
+import { OPEN_KEY } from '../tree/acl-table.ts';
+import { inner } from '../tree/paths.ts';
 import { decodeTxn } from '../wire/txn.ts';
 import { replayComplete } from './completeness.ts';
 import { type ArchiveOptions, before, type DataFiles, findFiles } from './data-files.ts';
@@ -22,25 +25,44 @@ export interface HistoryOptions extends ArchiveOptions {
  * other, so a server may be using them, and the history may be longer than the memory.
  *
  * Throws BAD_ARGUMENTS for a path that no znode can have and for files of no server. Where the log is
- * damaged it throws after the last change before that.
+ * damaged it throws after the last change before that. If the znode is older than the log,
+ * `onFirstAcl` gets the ACL that it has in the oldest snapshot.
  */
-export async function* history(dataDir: string, path: string, options: HistoryOptions): AsyncGenerator<ZnodeChange, void, undefined> {
+export async function* history(
+  dataDir: string,
+  path: string,
+  options: HistoryOptions,
+  onFirstAcl?: (acl: readonly Acl[]) => void,
+): AsyncGenerator<ZnodeChange, void, undefined> {
   const found: ZnodeChange[] = [];
   const search = new PathSearch(checkedPath(path), options.recursive ?? false, (change) => void found.push(change));
-  yield* streamed(read(dataDir, search, options), found, options.signal);
+  yield* streamed(read(dataDir, search, options, inner(path), onFirstAcl), found, options.signal);
 }
 
-function* read(dataDir: string, search: PathSearch, options: ArchiveOptions): Steps<void> {
+function* read(
+  dataDir: string,
+  search: PathSearch,
+  options: ArchiveOptions,
+  path: string,
+  onFirstAcl?: (acl: readonly Acl[]) => void,
+): Steps<void> {
   const files = yield* findFiles(dataDir, options);
   const { disk, logs } = files;
   let base = logs.length === 0 ? undefined : before(logs[0].zxid);
   if (base === undefined || !zxidEquals(base, ZXID_NONE)) {
     const snapshot = yield* firstSnapshot(files, base);
+    const isBeforeLog = (zxid: Long): boolean => base === undefined || compareZxid(zxid, base) <= 0;
+    let acls: SnapshotHead['acls'] = [];
     const nodes = (batch: readonly ZnodeRecord[]): void => {
-      // The log tells of all later changes.
-      for (const record of batch) if (base === undefined || compareZxid(record.mzxid, base) <= 0) search.record(record);
+      for (const record of batch) {
+        // The log tells of all later changes.
+        if (isBeforeLog(record.mzxid)) search.record(record);
+        if (record.path !== path || !isBeforeLog(record.czxid)) continue;
+        const acl = record.aclKey === OPEN_KEY ? OPEN_ACL : acls.find(({ key }) => key === record.aclKey)?.acl;
+        if (acl !== undefined) onFirstAcl?.(acl);
+      }
     };
-    yield* loadSnapshot(disk, snapshot, { begin() {}, nodes, end() {} });
+    yield* loadSnapshot(disk, snapshot, { begin: (_zxid, head) => void (acls = head.acls), nodes, end() {} });
     if (base === undefined || compareZxid(snapshot.zxid, base) < 0) base = snapshot.zxid;
   }
   yield* replayComplete(files, base, Long.MAX_UNSIGNED_VALUE, (payload) => {

@@ -6,6 +6,8 @@ import { filled, trueOrFalse } from './values.ts';
 export const newAdminSettings = (): AdminSettings => ({
   isOn: false,
   forceHttps: false,
+  portUnification: false,
+  needClientAuth: false,
   admin: { port: 8080 },
   isMeasured: false,
   // As with ZooKeeper all addresses, because Prometheus is on another machine.
@@ -39,18 +41,31 @@ export const ADMIN_SETTINGS: ReadonlyMap<string, Setting> = new Map([
   ['admin.idleTimeout', set(({ admin }, value) => void (admin.idleTimeout = whole(value, 1)))],
   ['admin.commandURL', set(({ admin }, value) => void (admin.commandUrl = filled(value)))],
   ['admin.page.changes.enabled', set(({ admin }, value) => void (admin.pageChanges = trueOrFalse(value)))],
+  ['admin.allowedHosts', set(({ admin }, value) => void (admin.allowedHosts = filled(value).split(/\s*,\s*/)))],
+  ['admin.snapshot.enabled', set(({ admin }, value) => void (admin.snapshot = trueOrFalse(value)))],
   ['admin.restore.enabled', set(({ admin }, value) => void (admin.restore = trueOrFalse(value)))],
   ['admin.rateLimiterIntervalInMS', set(({ admin }, value) => void (admin.restoreInterval = whole(value, 0)))],
   ['admin.forceHttps', set((settings, value) => void (settings.forceHttps = trueOrFalse(value)))],
+  ['admin.portUnification', set((settings, value) => void (settings.portUnification = trueOrFalse(value)))],
+  ['admin.needClientAuth', set((settings, value) => void (settings.needClientAuth = trueOrFalse(value)))],
   ['metricsProvider.className', metricsProvider],
   ['metricsProvider.httpHost', set(({ prometheus }, value) => void (prometheus.host = hostOf(value)))],
   ['metricsProvider.httpPort', set(({ prometheus }, value) => void (prometheus.port = whole(value, 1, 65535)))],
   ['metricsProvider.exportJvmInfo', set(({ prometheus }, value) => void (prometheus.processMetrics = trueOrFalse(value)))],
 ]);
 
-/** Takes over what is on. Returns an error if the file wants more protection than there is. */
-export function finishAdmin({ options, admin }: Draft): string | undefined {
-  if (admin.isOn) options.admin = admin.admin as AdminOptions;
+const NO_KEY_STORE = 'needs ssl.quorum.keyStore.location or ssl.keyStore.location';
+
+/** Takes over what is on. Returns an error if the port would have less protection than the file asks for. */
+export function finishAdmin({ options, admin, tls }: Draft, warn: (text: string) => void): string | undefined {
   if (admin.isMeasured) options.prometheus = admin.prometheus as PrometheusOptions;
-  return admin.isOn && admin.forceHttps ? 'admin.forceHttps=true: the admin server has no TLS' : undefined;
+  if (!admin.isOn) return undefined;
+  options.admin = admin.admin as AdminOptions;
+  const hasKeyStore = (tls.quorum.keyStore.location ?? tls.client.keyStore.location) !== undefined;
+  if (admin.portUnification && !hasKeyStore) {
+    admin.portUnification = false;
+    warn(`admin.portUnification=true has no effect: it ${NO_KEY_STORE}`);
+  }
+  if (admin.needClientAuth && !admin.forceHttps) warn('admin.needClientAuth=true does not apply to plain HTTP: set admin.forceHttps=true');
+  return admin.forceHttps && !hasKeyStore ? `admin.forceHttps=true: ${NO_KEY_STORE}` : undefined;
 }

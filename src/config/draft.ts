@@ -79,6 +79,8 @@ export type TlsVersion = NonNullable<TlsOptions['minVersion']>;
 export interface AdminSettings {
   isOn: boolean;
   forceHttps: boolean;
+  portUnification: boolean;
+  needClientAuth: boolean;
   readonly admin: Partial<Mutable<AdminOptions>>;
   isMeasured: boolean;
   readonly prometheus: Partial<Mutable<PrometheusOptions>>;

@@ -26,8 +26,6 @@ const KEYS_BY_REASON: Readonly<Record<string, string>> = {
   'snapshots have the format of ZooKeeper 3.8': 'serializeLastProcessedZxid.enabled',
   'a new log file begins at each snapshot and after 64 MiB': 'snapSizeLimitInKb txnLogSizeLimitInKb',
   'there are no such statistics': 'pathStats.* leader.ackLoggingFrequency',
-  'the admin server speaks HTTP': 'admin.portUnification admin.needClientAuth',
-  'the command snapshot is always there, for those with every permission on the root': 'admin.snapshot.enabled',
   'metrics are written when they are asked for, over HTTP': 'metricsProvider.*',
   'the audit log goes where --audit-log or the option audit says': 'audit.*',
   'there is no JMX': 'jmx.*',

@@ -3,6 +3,7 @@ import { ZabError } from '../model/errors.ts';
 import { readTextFile, type TextFile } from '../util/text-file.ts';
 import { clientUsersFrom } from './client-auth.ts';
 import type { ClientAuthSettings, SaslSettings, ZooCfgOptions } from './draft.ts';
+import { adminTlsFromFiles } from './node-admin-tls.ts';
 import { loadAuthProviders } from './node-auth-modules.ts';
 import { fromJaasFile } from './node-jaas-file.ts';
 import { tlsFromFiles } from './node-tls-files.ts';
@@ -36,18 +37,19 @@ export async function configFromZooCfg(path: string): Promise<ZooCfgFile> {
   const dynamic = dynamicFile === undefined ? undefined : await contentOf(dynamicFile);
   const forms = [formWarning('this file', file), formWarning('myid', myid), formWarning('the dynamic file', dynamic)];
   try {
-    const { options, warnings, autocreate, tls, sasl, auth } = parseZooCfg(text, { myid: myid?.text, dynamicText: dynamic?.text });
+    const { options, warnings, autocreate, tls, sasl, auth, admin } = parseZooCfg(text, { myid: myid?.text, dynamicText: dynamic?.text });
     if (!autocreate) await mustExist(options);
     const usesTls = !options.standalone && (options.sslQuorum || options.portUnification);
     const quorumTls = usesTls ? tlsFromFiles(tls.quorum, 'ssl.quorum') : undefined;
     const usesClientTls = options.secureClientPort !== undefined || options.clientPortUnification;
     const clientTls = usesClientTls ? tlsFromFiles(tls.client, 'ssl') : undefined;
+    const https = options.admin && { admin: { ...options.admin, ...adminTlsFromFiles(admin, tls, clientTls !== undefined) } };
     const logins = sasl.jaasFile === undefined ? {} : await loginsFrom(sasl.jaasFile, sasl, auth, options);
     if (sasl.jaasFile !== undefined && logins.saslUsers === undefined && !sasl.quorum.enableSasl) {
       warnings.push(`java.security.auth.login.config: there is no section ${auth.section} in the file, so clients cannot log in`);
     }
     const authProviders = await loadAuthProviders(auth.providers);
-    return { options: { ...options, quorumTls, clientTls, ...logins, authProviders }, warnings: [...forms.flat(), ...warnings] };
+    return { options: { ...options, quorumTls, clientTls, ...https, ...logins, authProviders }, warnings: [...forms.flat(), ...warnings] };
   } catch (error) {
     if (!(error instanceof ZabError)) throw error;
     const lines = error.message.split('\n').map((line) => `${path}: ${line}`);

@@ -35,6 +35,8 @@ export interface ZooCfg {
   readonly sasl: Draft['sasl'];
   /** What it says about the identities of clients. */
   readonly auth: Draft['auth'];
+  /** What the keys `admin.*` say. */
+  readonly admin: Draft['admin'];
 }
 
 /** A setting and its place in a file, for messages. */
@@ -120,8 +122,8 @@ export function parseZooCfg(text: string, { myid, dynamicText }: ZooCfgContext =
   if (isDynamic) takeDynamic(dynamicText, members, found);
   finish(draft, members, myid, found);
   if (found.errors.length > 0) throw new ZabError('BAD_OPTIONS', found.errors.join('\n'));
-  const { options, autocreate, tls, sasl, auth } = draft;
-  return { options: options as ZooCfgOptions, warnings: found.warnings, autocreate, tls, sasl, auth };
+  const { options, autocreate, tls, sasl, auth, admin } = draft;
+  return { options: options as ZooCfgOptions, warnings: found.warnings, autocreate, tls, sasl, auth, admin };
 }
 
 function refuse(rule: string): never {
@@ -176,7 +178,8 @@ function finish(draft: Draft, members: MemberLines, myid: string | undefined, fo
     options.snapRetainCount = Number.POSITIVE_INFINITY;
     found.warnings.push('autopurge.purgeInterval is 0: old snapshots and logs are never deleted');
   }
-  found.errors.push(...[finishAdmin(draft), finishClientAuth(draft)].filter((error) => error !== undefined));
+  const adminError = finishAdmin(draft, (text) => found.warnings.push(text));
+  found.errors.push(...[adminError, finishClientAuth(draft)].filter((error) => error !== undefined));
   found.errors.push(...quorumSaslProblems(draft.sasl));
   takeServers(draft, members, myid, found);
   takeClientPorts(draft, members, found);

@@ -140,6 +140,8 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       report: this.#port.report,
       access,
       authentication,
+      fourLetterWords: options.port.fourLetterWords,
+      audit: options.audit,
       logger: options.logger,
       openSession: (ids, call) => this.#openSessionAs(ids, call),
       restore,

@@ -5,6 +5,7 @@ import type { SavedState } from '../replica/restore.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { Access } from '../session/access.ts';
 import type { CallOptions, EnsembleNode, Session } from '../session/api.ts';
+import type { Audit } from '../session/audit.ts';
 import type { Authentication } from '../session/authentication.ts';
 
 /** What a {@link Service} may use of the node beside which it runs. */
@@ -13,6 +14,10 @@ export interface ServiceHost {
   readonly report: PortView;
   readonly access: Access;
   readonly authentication: Authentication;
+  /** The allow-list of the client port. */
+  readonly fourLetterWords: ReadonlySet<string>;
+  /** Null: there is no audit log. */
+  readonly audit: Audit | null;
   readonly logger: Logger;
   /** Opens a session of this process whose requests have the rights of `ids`. */
   openSession(ids: readonly Id[], options?: CallOptions): Promise<Session>;

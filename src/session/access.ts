@@ -1,8 +1,8 @@
 import { Perms } from '../model/codes.ts';
 import type { Acl, Id } from '../model/records.ts';
-import { checkAcl, hideDigests } from '../tree/acl.ts';
+import { checkAcl, hideDigests, worldPerms } from '../tree/acl.ts';
 import type { AclRules } from '../tree/acl-schemes.ts';
-import { inner } from '../tree/paths.ts';
+import { CONFIG_PATH, inner } from '../tree/paths.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import { ACL_KEY } from '../tree/znode-table.ts';
 
@@ -41,6 +41,15 @@ export class Access {
   /** The same for an ACL. */
   permitsBy(acl: readonly Acl[], perm: number, ids: readonly Id[]): boolean {
     return this.#skipAcl || checkAcl(acl, perm, ids, this.#rules);
+  }
+
+  /** Whether the ACL of every znode passes `test`. The built-in ACL of /zookeeper/config, which lets nobody write, is left out. */
+  everyAcl(test: (acl: readonly Acl[]) => boolean): boolean {
+    const { acls, table } = this.#tree();
+    const configKey = table.get(table.find(CONFIG_PATH), ACL_KEY);
+    const isConfigOnly = (key: number, acl: readonly Acl[]): boolean =>
+      key === configKey && acls.uses(key) === 1 && (worldPerms(acl) & Perms.READ) !== 0 && acl.length === 1;
+    return acls.entries().every(({ key, acl }) => isConfigOnly(key, acl) || test(acl));
   }
 
   /**

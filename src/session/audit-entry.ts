@@ -18,6 +18,8 @@ export interface AuditEntry {
     | 'setAcl'
     | 'multiOperation'
     | 'reconfig'
+    | 'snapshot'
+    | 'restore'
     | 'ephemeralZNodeDeletionOnSessionCloseOrExpire';
   readonly znode?: string;
   readonly znode_type?: string;

@@ -1,5 +1,5 @@
 import { Err, Op } from '../model/codes.ts';
-import type { LeaderRequest, Request, SyncRequest, Txn, TxnHeader } from '../model/records.ts';
+import type { Id, LeaderRequest, Request, SyncRequest, Txn, TxnHeader } from '../model/records.ts';
 import { formatZxid } from '../model/zxid.ts';
 import type { OpResult, TxnResult } from '../tree/tree.ts';
 import { Fifo } from '../util/fifo.ts';
@@ -30,6 +30,11 @@ export class Audit {
   /** The server itself has done something. */
   server(operation: 'serverStart' | 'serverStop', result: AuditEntry['result']): void {
     this.#add({ user: this.#server, operation, result });
+  }
+
+  /** Somebody has asked the admin port for a snapshot or a restore. */
+  command(operation: 'snapshot' | 'restore', ids: readonly Id[], result: AuditEntry['result']): void {
+    this.#add({ user: usersIn(ids), ip: ids.find(isAddress)?.id, operation, result });
   }
 
   /** A session has sent a write to the leader. */

@@ -66,6 +66,17 @@ export class Authentication {
   }
 
   /**
+   * The same for `user:password` of a user in `saslUsers`, for HTTP, which has no SASL exchange. The
+   * user's name ends at the first colon.
+   */
+  proveSaslPassword(credential: Octets, known: readonly Id[]): readonly Id[] | null {
+    const [, user = '', password = ''] = /^([^:]*):(.*)$/s.exec(octetsToText(credential)) ?? [];
+    const expected = this.#options.saslUsers.get(user);
+    // An unknown user costs the same time as a wrong password.
+    return isSameSecret(password, expected ?? '') && expected !== undefined ? this.with(known, { scheme: 'sasl', id: user }) : null;
+  }
+
+  /**
    * `known` and `id`; the same list if it has the identity. Null beyond the limits: the identities
    * travel to the leader with every write, and every check goes through them all.
    */

@@ -98,6 +98,11 @@ export class AclTable {
     return this.#byKey.get(key)?.worldPerms ?? 0;
   }
 
+  /** The number of znodes that have the list behind a key. */
+  uses(key: number): number {
+    return this.#byKey.get(key)?.refs ?? 0;
+  }
+
   /** Whether every client may do everything. */
   isOpen(key: number): boolean {
     return (this.worldPerms(key) & Perms.ALL) === Perms.ALL;

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
 import { connect, createEnsembleNode, digestId, type EnsembleNode, type Session } from '../../src/index.ts';
 import { hasBrowser, openBrowser, reason } from '../browser.ts';
+import { startServer, stopServers } from './http.ts';
 
 /* The page of the admin port in a real browser. It is the built one: `npm run build`. */
 
@@ -58,6 +59,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await browser?.close();
   await session?.close();
+  await stopServers();
   await Promise.all(nodes.map((node) => node.stop()));
   if (folder !== undefined) rmSync(folder, { recursive: true, force: true });
 });
@@ -111,6 +113,7 @@ describe.skipIf(!hasBrowser)(`in a browser${reason}`, () => {
     await page.goto(`${origin}#/tree/app/secret`);
     await shows('p', 'The ACL does not let everybody read');
     expect(await page.content()).not.toContain('for ann only');
+    expect(await page.content()).not.toContain('czxid');
     await page.getByLabel('user:password').fill('ann:pass');
     await page.getByRole('button', { name: 'Use these credentials' }).click();
     await shows('pre', 'for ann only');
@@ -128,6 +131,25 @@ describe.skipIf(!hasBrowser)(`in a browser${reason}`, () => {
     expect(await page.getByRole('group', { name: 'Changes' }).count()).toBe(0);
     const change = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{}' };
     expect((await fetch(`${origin}api/change`, change)).status).toBe(403);
+  });
+});
+
+describe.skipIf(!hasBrowser)(`with credentials${reason}`, () => {
+  it('asks for a login where clients need one, and takes that of a SASL user', async () => {
+    const { node, port } = await startServer({ saslUsers: { zoë: 'pass €' }, enforceAuthSchemes: ['sasl'] });
+    await (await node.openSession()).create('/private', 'for zoë', { acl: [{ perms: 31, scheme: 'sasl', id: 'zoë' }] });
+    const tab = await browser.newPage();
+    tab.on('pageerror', (error) => errors.push(error.message));
+    await tab.goto(`http://127.0.0.1:${port}/#/tree/private`);
+    await tab.getByText('this server requires a login').waitFor();
+    await tab.getByLabel('Scheme').selectOption('sasl');
+    await tab.getByLabel('user:password').fill('zoë:pass €');
+    await tab.getByRole('button', { name: 'Use these credentials' }).click();
+    await tab.locator('pre', { hasText: 'for zoë' }).waitFor();
+    await tab.getByRole('link', { name: 'Ensemble', exact: true }).click();
+    await tab.getByText('The metrics of this server are for super users').waitFor();
+    await tab.getByRole('button', { name: 'Log out zoë' }).click();
+    await tab.getByText('this server requires a login').waitFor();
   });
 
   it('has made no error, and has asked nobody else', () => {

@@ -11,6 +11,7 @@ import { digestId } from '../../src/index.ts';
 const TAKEN = `admin.enableServer=true admin.serverAddress=127.0.0.1 admin.serverPort=8081
   admin.idleTimeout=100 admin.commandURL=/c metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
   metricsProvider.httpHost=0.0.0.0 metricsProvider.httpPort=7000 metricsProvider.exportJvmInfo=true
+  admin.portUnification=true admin.needClientAuth=true admin.snapshot.enabled=false admin.allowedHosts=a,b
   admin.forceHttps=false admin.restore.enabled=true admin.page.changes.enabled=true admin.rateLimiterIntervalInMS=1000
   fsync.warningthresholdms=20 electionPortBindRetry=9 clientPort=2182 dataDir=/e tickTime=1000 dataLogDir=/f globalOutstandingLimit=500 preAllocSize=1024 snapCount=500
   commitLogCount=600 maxClientCnxns=10 maxCnxns=100 clientPortAddress=127.0.0.1 minSessionTimeout=100 maxSessionTimeout=900000
@@ -61,12 +62,12 @@ const WARNED = `observerMasterPort=2191 snapSizeLimitInKb=1000 txnLogSizeLimitIn
   follower.skipLearnerRequestToNextProcessor=true forceSync=no jute.maxbuffer.extrasize=2000000 nio.numSelectorThreads=2
   nio.numWorkerThreads=2 commitProcessor.numWorkerThreads=2 commitProcessor.maxReadBatchSize=2
   commitProcessor.maxCommitBatchSize=2 znode.container.maxPerMinute=100 znode.container.maxNeverUsedIntervalMs=100
-  messageTracker.BufferSize=20 messageTracker.Enabled=true admin.portUnification=true
+  messageTracker.BufferSize=20 messageTracker.Enabled=true
       metricsProvider.numWorkerThreads=2
   metricsProvider.maxQueueSize=10 metricsProvider.workerShutdownTimeoutMs=10 quorum.cnxn.threads.size=20
   quorum.auth.kerberos.servicePrincipal=x jvm.pause.warn-threshold.ms=100 peerType=observer
   fips-mode=true ssl.authProvider=x ssl.handshakeDetectionTimeoutMillis=5000 ssl.quorum.enabledProtocols=TLSv1.1,TLSv1.2 IPAuthenticationProvider.usexforwardedfor=true
-  serializeLastProcessedZxid.enabled=true admin.needClientAuth=true admin.snapshot.enabled=true
+  serializeLastProcessedZxid.enabled=true
   metricsProvider.httpsPort=7001 kerberos.minReLoginTimeMs=60000 snapshotSizeFactor=0.5
   pathStats.enabled=true`;
 

@@ -1,4 +1,4 @@
-/* What the server answers at api/ (src/admin/page-api.ts). */
+/* What the server answers at api/ (src/admin/page-server.ts, src/admin/page-tree.ts). */
 
 export interface Member {
   readonly id: number;
@@ -22,15 +22,14 @@ export interface Overview {
   readonly hasPast: boolean;
   readonly members: readonly Member[];
   readonly learners: readonly { readonly id: number | null; readonly isActive: boolean; readonly zxid: string; readonly waiting: number }[];
-  readonly metrics: Readonly<Record<string, number>>;
+  /** Null if these credentials may not monitor the server. */
+  readonly metrics: Readonly<Record<string, number>> | null;
 }
 
-export interface ChildView {
-  readonly name: string;
-  readonly children: number;
-  readonly bytes: number;
-  readonly isEphemeral: boolean;
-}
+/** Only the name of a child that these credentials may not read. */
+export type ChildView =
+  | { readonly name: string; readonly isHidden: true }
+  | { readonly name: string; readonly isHidden?: false; readonly children: number; readonly bytes: number; readonly isEphemeral: boolean };
 
 export interface AclEntry {
   readonly perms: number;
@@ -72,8 +71,14 @@ export interface Change {
   readonly time: number;
   readonly zxid: string;
   readonly session: string | null;
-  readonly isHidden: boolean;
   readonly data: string | null;
+}
+
+export interface History {
+  readonly total: number;
+  readonly changes: readonly Change[];
+  /** Whether an ACL hides earlier changes, or all. */
+  readonly isHidden: boolean;
 }
 
 export interface SessionView {
@@ -87,8 +92,8 @@ export interface SessionView {
   };
 }
 
-/** `digest user:password`, for znodes that not everybody may read. Gone with the tab. */
-const CREDENTIALS = 'credentials';
+/** `digest user:password` or `sasl user:password`. Gone with the tab. */
+const CREDENTIALS = 'authorization';
 
 export const credentials = {
   get: (): string => sessionStorage.getItem(CREDENTIALS) ?? '',
@@ -97,14 +102,19 @@ export const credentials = {
 
 const proof = (): Record<string, string> => {
   const text = credentials.get();
-  return text === '' ? {} : { Authorization: `digest ${text}` };
+  // A header takes one character for each byte.
+  return text === '' ? {} : { Authorization: String.fromCharCode(...new TextEncoder().encode(text)) };
 };
+
+/** The server wants credentials, or other ones. */
+export class Denied extends Error {}
 
 async function answerOf<T>(asking: Promise<Response>): Promise<T> {
   const response = await asking;
   const answer = await response.json();
-  if (!response.ok && answer.znode === undefined) throw new Error(answer.error ?? `status ${response.status}`);
-  return answer;
+  if (response.ok || answer.znode !== undefined) return answer;
+  const Failure = response.status === 401 || response.status === 403 ? Denied : Error;
+  throw new Failure(answer.error ?? `status ${response.status}`);
 }
 
 export function ask<T>(name: string, parameters: Readonly<Record<string, string | number | undefined>>, signal: AbortSignal): Promise<T> {

@@ -1,6 +1,7 @@
-import { ask, type Overview } from './api.ts';
+import { ask, Denied, type Overview } from './api.ts';
 import { showSessions, showWatches } from './clients.ts';
 import { fill, h } from './dom.ts';
+import { credentialsForm, logoutButton } from './login.ts';
 import { showOverview } from './overview.ts';
 import { showTree } from './tree.ts';
 
@@ -27,7 +28,7 @@ async function show(): Promise<void> {
   const [address, query] = location.hash.replace(/^#\/?/, '').split('?');
   const [page, ...rest] = address.split('/');
   const links = PAGES.map(([name, title]) => h('a', { href: `#/${name}`, 'aria-current': name === page && 'page' }, title));
-  fill(nav, ...links);
+  fill(nav, ...links, logoutButton());
   document.title = `${PAGES.find(([name]) => name === page)?.[1] ?? 'zab-ensemble'} · zab-ensemble`;
   try {
     if (page === 'tree') {
@@ -39,24 +40,32 @@ async function show(): Promise<void> {
   } catch (error) {
     if (signal.aborted) return;
     const again = h('button', { type: 'button', onclick: () => void show() }, 'Try again');
-    fill(main, h('p', { class: 'error', role: 'alert' }, (error as Error).message), again);
+    fill(main, h('p', { class: 'error', role: 'alert' }, (error as Error).message), error instanceof Denied ? credentialsForm() : again);
   }
 }
 
 /** Tells at the top, on every page, whether the server serves. */
+async function showServer(): Promise<void> {
+  try {
+    const { id, mode, epoch } = await ask<Overview>('overview', {}, new AbortController().signal);
+    fill(server, h('span', { class: mode === null ? 'bad' : 'good' }, '● '), `server ${id}, ${mode ?? 'no quorum'}, epoch ${epoch}`);
+  } catch (error) {
+    const [state, text] = error instanceof Denied ? ['warn', 'access denied'] : ['bad', 'the server does not answer'];
+    fill(server, h('span', { class: state }, '● '), text);
+  }
+}
+
 async function watchServer(): Promise<never> {
-  const forever = new AbortController().signal;
   for (;;) {
-    try {
-      const { id, mode, epoch } = await ask<Overview>('overview', {}, forever);
-      fill(server, h('span', { class: mode === null ? 'bad' : 'good' }, '● '), `server ${id}, ${mode ?? 'no quorum'}, epoch ${epoch}`);
-    } catch {
-      fill(server, h('span', { class: 'bad' }, '● '), 'the server does not answer');
-    }
+    await showServer();
     await new Promise((resolve) => setTimeout(resolve, 5000));
   }
 }
 
-addEventListener('hashchange', () => void show());
+addEventListener('hashchange', (event) => {
+  void show();
+  // The page itself sends an event without an address when the credentials have changed.
+  if (event.newURL === '') void showServer();
+});
 void show();
 void watchServer();

@@ -26,7 +26,7 @@ export function changeButtons(znode: Znode, signal: AbortSignal): HTMLElement[] 
   if (may === undefined) return [];
   const isWhole = !isHidden && (znode.data == null ? 0 : bytesOf(znode.data).length) === stat.dataLength;
   const editings: [boolean, string, () => Editing][] = [
-    [may.create && stat.ephemeralOwner === null, 'New child', () => creating(znode)],
+    [may.create && stat.ephemeralOwner == null, 'New child', () => creating(znode)],
     [may.setData && isWhole, 'Edit data', () => writing(znode)],
     [may.setAcl, 'Edit ACL', () => protecting(znode)],
     [may.delete, 'Delete', () => deleting(znode)],
@@ -61,7 +61,7 @@ const dataOf = ({ data }: Znode): Uint8Array => (data == null ? new Uint8Array()
 function dataNow(znode: Znode): readonly [HTMLElement, number] {
   const data = dataOf(znode);
   const text = znode.isHidden ? '(hidden by its ACL)' : shown(data, bestForm(data));
-  return [h('pre', { tabindex: 0, 'aria-label': 'Data now' }, text), Number(znode.stat?.version)];
+  return [h('pre', { tabindex: 0, 'aria-label': 'Data now' }, text), Number(znode.stat?.version ?? -1)];
 }
 
 function writing(znode: Znode): Editing {
@@ -94,7 +94,8 @@ function deleting({ path, stat }: Znode): Editing {
     title: `Delete ${path}?`,
     action: 'Delete',
     fields: [],
-    version: Number(stat?.version),
+    // Without READ the version is not known, and any is deleted.
+    version: Number(stat?.version ?? -1),
     change: (version) => ({ kind: 'delete', path, version }),
     conflict: dataNow,
     next: () => path.slice(0, path.lastIndexOf('/')) || '/',

@@ -13,23 +13,23 @@ export async function showOverview(main: HTMLElement, signal: AbortSignal): Prom
   const rates = new Chart('Requests of clients per second', ['writes', 'reads']);
   const latency = new Chart('Latency of writes, ms', ['median', 'p99']);
   const disk = new Chart('Durable write to the log, average in ms', ['fsync']);
-  fill(
-    main,
-    h('h1', {}, 'Ensemble'),
-    h('div', { class: 'grid' }, card('Members', members), card('This server', facts)),
-    h('div', { class: 'grid' }, rates.element, latency.element, disk.element),
-  );
+  const charts = h('div', { class: 'grid' }, rates.element, latency.element, disk.element);
+  fill(main, h('h1', {}, 'Ensemble'), h('div', { class: 'grid' }, card('Members', members), card('This server', facts)), charts);
   let before: Overview | undefined;
   while (!signal.aborted) {
     const now = await ask<Overview>('overview', {}, signal);
     fill(members, memberTable(now));
     fill(facts, ...factsOf(now));
-    const seconds = before === undefined ? 0 : (now.time - before.time) / 1000;
-    const rate = (name: string): number | null =>
-      before === undefined || seconds <= 0 ? null : Math.max(0, (now.metrics[name] - before.metrics[name]) / seconds);
-    rates.add(now.time, [rate('cnt_updatelatency'), rate('cnt_readlatency')]);
-    latency.add(now.time, [now.metrics.p50_updatelatency, now.metrics.p99_updatelatency]);
-    disk.add(now.time, [now.metrics.avg_fsynctime]);
+    const { time, metrics } = now;
+    if (metrics === null) charts.replaceWith(h('p', { class: 'soft' }, 'The metrics of this server are for super users.'));
+    else {
+      const seconds = before === undefined ? 0 : (time - before.time) / 1000;
+      const rate = (name: string): number | null =>
+        before?.metrics == null || seconds <= 0 ? null : Math.max(0, (metrics[name] - before.metrics[name]) / seconds);
+      rates.add(time, [rate('cnt_updatelatency'), rate('cnt_readlatency')]);
+      latency.add(time, [metrics.p50_updatelatency, metrics.p99_updatelatency]);
+      disk.add(time, [metrics.avg_fsynctime]);
+    }
     before = now;
     await pause(PERIOD, signal);
   }
@@ -58,7 +58,7 @@ function roleOf({ id, role, isAsked, state }: Member, now: Overview): HTMLElemen
   if (state !== null) return h('span', { class: 'good' }, state.mode);
   if (id === now.leader && !isAsked) return h('span', { class: 'good' }, 'leader');
   if (learner !== undefined) return h('span', { class: learner.isActive ? 'good' : 'warn' }, learner.isActive ? 'in step' : 'synchronises');
-  if (isAsked || now.role === 'leading') return h('span', { class: 'bad' }, 'no answer');
+  if (isAsked || (now.role === 'leading' && now.metrics !== null)) return h('span', { class: 'bad' }, 'no answer');
   return h('span', { class: 'soft' }, role);
 }
 
@@ -77,13 +77,17 @@ function factsOf({ id, epoch, zxid, version, metrics }: Overview): HTMLElement[]
     ['server', `${id}`],
     ['epoch', `${epoch}`],
     ['last transaction', zxid],
-    ['serves for', duration(metrics.uptime)],
-    ['znodes', count(metrics.znode_count)],
-    ['paths and data', bytes(metrics.approximate_data_size)],
-    ['sessions', count(metrics.global_sessions)],
-    ['clients here', count(metrics.num_alive_connections)],
-    ['watches here', count(metrics.watch_count)],
+    ...(metrics === null ? [] : measuredFacts(metrics)),
     ['version', version.split(',')[0].replace('zab-ensemble-', '')],
   ];
   return facts.map(([name, value]) => h('div', {}, h('dt', {}, name), h('dd', {}, value)));
 }
+
+const measuredFacts = (metrics: NonNullable<Overview['metrics']>): [string, string][] => [
+  ['serves for', duration(metrics.uptime)],
+  ['znodes', count(metrics.znode_count)],
+  ['paths and data', bytes(metrics.approximate_data_size)],
+  ['sessions', count(metrics.global_sessions)],
+  ['clients here', count(metrics.num_alive_connections)],
+  ['watches here', count(metrics.watch_count)],
+];

@@ -1,9 +1,10 @@
 import { aclTable } from './acl.ts';
-import { ask, type Change, credentials, type Znode } from './api.ts';
+import { ask, type Change, type ChildView, credentials, type History, type Znode } from './api.ts';
 import { changeButtons } from './changes.ts';
 import { card, fill, h, table } from './dom.ts';
 import { bestForm, bytes, bytesOf, count, type Form, shown, time } from './format.ts';
 import { linkTo } from './links.ts';
+import { credentialsForm } from './login.ts';
 
 /** A znode with its children, its data and its past. */
 export async function showTree(main: HTMLElement, signal: AbortSignal, path: string, at: number | undefined): Promise<void> {
@@ -60,7 +61,7 @@ async function fillSlider(row: HTMLElement, path: string, at: number | undefined
 async function fillHistory(element: HTMLElement, path: string, signal: AbortSignal): Promise<void> {
   fill(element, h('p', { class: 'soft' }, 'reading the log …'));
   try {
-    const { total, changes } = await ask<{ total: number; changes: Change[] }>('history', { path }, signal);
+    const { total, changes, isHidden } = await ask<History>('history', { path }, signal);
     const rows = changes.map((change) => [
       h('a', { href: linkTo(path, change.time) }, time(change.time)),
       change.type,
@@ -69,14 +70,14 @@ async function fillHistory(element: HTMLElement, path: string, signal: AbortSign
       dataText(change),
     ]);
     const more = total > changes.length ? `The last ${changes.length} of ${count(total)} changes.` : '';
-    fill(element, rows.length === 0 ? 'no change since the oldest log' : table(['time', 'change', 'zxid', 'session', 'data'], rows), more);
+    if (rows.length === 0) return fill(element, isHidden ? 'hidden by its ACL' : 'no change since the oldest log');
+    fill(element, table(['time', 'change', 'zxid', 'session', 'data'], rows), more, isHidden && ' An earlier ACL hides older changes.');
   } catch (error) {
     if (!signal.aborted) fill(element, (error as Error).message);
   }
 }
 
-function dataText({ isHidden, data }: Change): string {
-  if (isHidden) return '(hidden by its ACL)';
+function dataText({ data }: Change): string {
   if (data === null) return '';
   const raw = bytesOf(data);
   const text = bestForm(raw) === 'hex' ? `${raw.length} bytes` : new TextDecoder().decode(raw);
@@ -85,15 +86,20 @@ function dataText({ isHidden, data }: Change): string {
 
 // ---- the children ----
 
-function fillChildren(element: HTMLElement, { path, children = [] }: Znode, at: number | undefined, signal: AbortSignal): void {
+function aboutChild(child: ChildView): string {
+  if (child.isHidden) return 'protected';
+  if (child.children > 0) return `${count(child.children)} ›`;
+  return child.isEphemeral ? 'ephemeral' : bytes(child.bytes);
+}
+
+function fillChildren(element: HTMLElement, { path, children = [], isHidden }: Znode, at: number | undefined, signal: AbortSignal): void {
   const list = h('ul', { class: 'list' });
   const showAll = (): void => {
     const prefix = path === '/' ? '/' : `${path}/`;
-    const links = children.map((child) => {
-      const about = child.children > 0 ? `${count(child.children)} ›` : child.isEphemeral ? 'ephemeral' : bytes(child.bytes);
-      return h('li', {}, h('a', { href: linkTo(prefix + child.name, at) }, child.name, h('span', { class: 'soft' }, about)));
-    });
-    fill(list, ...(links.length > 0 ? links : [h('li', { class: 'soft' }, 'no children')]));
+    const links = children.map((child) =>
+      h('li', {}, h('a', { href: linkTo(prefix + child.name, at) }, child.name, h('span', { class: 'soft' }, aboutChild(child)))),
+    );
+    fill(list, ...(links.length > 0 ? links : [h('li', { class: 'soft' }, isHidden ? 'hidden by its ACL' : 'no children')]));
   };
   let searching = new AbortController();
   const search = async (text: string): Promise<void> => {
@@ -119,7 +125,8 @@ function fillChildren(element: HTMLElement, { path, children = [] }: Znode, at: 
 
 function detailsOf(znode: Znode): HTMLElement[] {
   if (!znode.exists) return [h('p', { class: 'error' }, 'This znode does not exist at that time.')];
-  const stat = Object.entries(znode.stat ?? {}).map(([name, value]) => [
+  if (znode.stat === undefined) return [hiddenCard()];
+  const stat = Object.entries(znode.stat).map(([name, value]) => [
     name,
     /^[cm]time$/.test(name) && value !== 0 ? time(Number(value)) : String(value ?? ''),
   ]);
@@ -153,20 +160,4 @@ function changesOf(znode: Znode, signal: AbortSignal): HTMLElement[] {
 /** Asks for what proves that one may read it. */
 function hiddenCard(): HTMLElement {
   return card('Data', h('p', {}, 'The ACL does not let everybody read this znode.'), credentialsForm());
-}
-
-function credentialsForm(): HTMLElement {
-  const input = h('input', {
-    type: 'password',
-    name: 'proof',
-    'aria-label': 'user:password',
-    placeholder: 'user:password',
-    autocomplete: 'off',
-  });
-  const submit = (event: Event): void => {
-    event.preventDefault();
-    credentials.set(input.value);
-    dispatchEvent(new HashChangeEvent('hashchange'));
-  };
-  return h('form', { class: 'row', onsubmit: submit }, input, h('button', {}, 'Use these credentials'));
 }

@@ -1,0 +1,117 @@
+import type { Family } from '../metrics/families.ts';
+import { Perms } from '../model/codes.ts';
+import type { Acl, Id } from '../model/records.ts';
+import type { ServiceHost } from '../node/service.ts';
+import { isAllowed } from '../port/four-letter.ts';
+import type { ConnectedClient } from '../session/auth-provider.ts';
+import type { Authentication } from '../session/authentication.ts';
+import { outer, parentOf } from '../tree/paths.ts';
+import type { Octets } from '../util/bytes.ts';
+
+/** The content of one `Authorization` header. */
+export interface Credential {
+  readonly scheme: string;
+  readonly secret: Octets | null;
+}
+
+/** What an HTTP request shows of its sender. */
+export interface Evidence {
+  readonly client: ConnectedClient;
+  readonly credentials: readonly Credential[];
+}
+
+/**
+ * The sender of an HTTP request, with the rights that the client port gives to the same identities.
+ * It decides through the client port's own `Authentication` and `Access`.
+ */
+export class Caller {
+  readonly address: string;
+  readonly ids: readonly Id[];
+  /** Whether a credential was refused. The caller then has the identities of its connection only. */
+  readonly isRejected: boolean;
+  /** Whether it has presented a credential or a certificate. */
+  readonly hasCredentials: boolean;
+  readonly #host: ServiceHost;
+  readonly #needsCertificate: boolean;
+
+  /** `needsCertificate`: no client port accepts a connection without a client certificate. */
+  constructor({ client, credentials }: Evidence, host: ServiceHost, needsCertificate: boolean) {
+    const own = host.authentication.identitiesOf(client);
+    const proven = credentials.reduce<readonly Id[] | null>((ids, one) => ids && prove(host.authentication, one, ids, client), own);
+    this.address = client.address;
+    this.ids = proven ?? own;
+    this.isRejected = proven === null;
+    this.hasCredentials = credentials.length > 0 || hasScheme(own, 'x509');
+    this.#host = host;
+    this.#needsCertificate = needsCertificate;
+  }
+
+  get isSuper(): boolean {
+    return hasScheme(this.ids, 'super');
+  }
+
+  /** Whether the server serves clients that prove nothing. */
+  get isServerOpen(): boolean {
+    return !this.#needsCertificate && this.#host.authentication.admits([]);
+  }
+
+  /** Whether it lacks the certificate that the client ports require. A super user needs none. */
+  get lacksCertificate(): boolean {
+    return this.#needsCertificate && !this.isSuper && !hasScheme(this.ids, 'x509');
+  }
+
+  /** Whether the client port would take its requests. */
+  get isAdmitted(): boolean {
+    return !this.lacksCertificate && this.#host.authentication.admits(this.ids);
+  }
+
+  /** Whether the client port would answer this four-letter word, which takes no login. */
+  mayAsk(word: string): boolean {
+    return !this.lacksCertificate && isAllowed(word, this.#host.fourLetterWords, false);
+  }
+
+  /** Whether `acl` gives it a permission of the mask `perm`. */
+  permits(acl: readonly Acl[], perm: number): boolean {
+    return this.isAdmitted && this.#host.access.permitsBy(acl, perm, this.ids);
+  }
+
+  /** The same for the current ACL of a znode; undefined if the znode does not exist. */
+  permitsAt(path: string, perm: number): boolean | undefined {
+    return this.isAdmitted && this.#host.access.permits(path, perm, this.ids);
+  }
+
+  /** Whether it passes every ACL, even one that is not known. */
+  get bypassesAcls(): boolean {
+    return this.permits(NOBODY, Perms.ALL);
+  }
+
+  /** Whether it may read the znode, if there is one, and list every ancestor: a name can be a secret too. */
+  maySee(path: string): boolean {
+    // The path of a watch is not validated.
+    for (let at = path; at.lastIndexOf('/') >= 0; at = parentOf(at)) if (this.permitsAt(outer(at), Perms.READ) === false) return false;
+    return this.permitsAt('/', Perms.READ) === true;
+  }
+
+  /** The metrics without those that name top-level znodes, unless it may list these. */
+  *visibleMetrics(families: Iterable<Family>): Generator<Family> {
+    const seesNames = this.mayAsk('mntr') || this.maySee('/');
+    for (const family of families) if (seesNames || !family.name.endsWith('_per_namespace')) yield family;
+  }
+}
+
+const NOBODY: readonly Acl[] = [{ perms: 0, scheme: 'world', id: 'anyone' }];
+
+const hasScheme = (ids: readonly Id[], wanted: string): boolean => ids.some(({ scheme }) => scheme === wanted);
+
+/** `known` and the identity that a credential proves; null if it proves none. */
+function prove(
+  authentication: Authentication,
+  { scheme, secret }: Credential,
+  known: readonly Id[],
+  client: ConnectedClient,
+): readonly Id[] | null {
+  // As in ZooKeeper, this header only points to the certificate of the connection.
+  if (scheme === 'x509') return hasScheme(known, scheme) ? known : null;
+  if (scheme === 'sasl') return secret === null ? null : authentication.proveSaslPassword(secret, known);
+  return authentication.prove(scheme, secret, known, client);
+}

@@ -1,0 +1,52 @@
+import type { ZnodeChange } from '../archive/path-search.ts';
+import { Perms } from '../model/codes.ts';
+import type { Acl } from '../model/records.ts';
+import type { Caller } from './caller.ts';
+import type { PageArchive } from './page-archive.ts';
+
+/** The most changes in one answer. */
+const MAX_CHANGES = 200;
+/** How much of the data of each change is kept, bytes. */
+const MAX_DATA = 4096;
+
+export interface VisibleHistory {
+  readonly total: number;
+  /** The last ones, in order. */
+  readonly changes: readonly ZnodeChange[];
+  /** Whether an ACL hides the znode, or earlier changes of it. */
+  readonly isHidden: boolean;
+}
+
+const HIDDEN: VisibleHistory = { total: 0, changes: [], isHidden: true };
+
+/** The changes of a znode since the last time that its ACL denied the caller READ. */
+export async function visibleHistory(path: string, archive: PageArchive, caller: Caller, signal: AbortSignal): Promise<VisibleHistory> {
+  const isDeniedNow = (): boolean => caller.permitsAt(path, Perms.READ) === false;
+  if (isDeniedNow()) return HIDDEN;
+  let changes: ZnodeChange[] = [];
+  let total = 0;
+  let isHidden = false;
+  /** Undefined until the log names one: the znode is older than the log. */
+  let acl: readonly Acl[] | undefined;
+  let aclInSnapshot: readonly Acl[] | undefined;
+  const denies = (one: readonly Acl[] | undefined): boolean =>
+    one === undefined ? !caller.bypassesAcls : !caller.permits(one, Perms.READ);
+  const hideEarlier = (): void => {
+    isHidden ||= total > 0;
+    changes = [];
+    total = 0;
+  };
+  for await (const change of archive.history(path, { signal, onFirstAcl: (found) => void (aclInSnapshot = found) })) {
+    // The snapshot may be later than a change of the ACL, so it does not tell the ACL before that.
+    if (acl === undefined && change.type === 'aclChanged' && denies(undefined)) hideEarlier();
+    acl = change.acl ?? acl;
+    total++;
+    changes.push({ ...change, data: change.data && new Uint8Array(change.data.subarray(0, MAX_DATA)) });
+    if (changes.length > MAX_CHANGES) changes.shift();
+    // Without a change of the ACL, a znode that still exists has had the current one.
+    if ((acl !== undefined || change.type === 'deleted') && denies(acl ?? aclInSnapshot)) hideEarlier();
+  }
+  const isUnchecked = acl === undefined && changes.at(-1)?.type !== 'deleted' && caller.permitsAt(path, Perms.READ) === undefined;
+  if (isUnchecked && denies(aclInSnapshot)) hideEarlier();
+  return isDeniedNow() ? HIDDEN : { total, changes, isHidden };
+}

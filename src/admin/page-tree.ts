@@ -1,0 +1,197 @@
+import type Long from 'long';
+import { Perms } from '../model/codes.ts';
+import type { Stat } from '../model/records.ts';
+import { formatZxid } from '../model/zxid.ts';
+import type { ServiceHost } from '../node/service.ts';
+import { hideDigests } from '../tree/acl.ts';
+import { outer, parentOf } from '../tree/paths.ts';
+import { afterTurn, monotonicNow } from '../util/host-timers.ts';
+import type { Caller } from './caller.ts';
+import { type PageArchive, PastTrees } from './page-archive.ts';
+import { makeChange } from './page-changes.ts';
+import { PageError } from './page-error.ts';
+import { visibleHistory } from './page-history.ts';
+import { currentRights, pastRights, type ReadRights, type Tree } from './read-rights.ts';
+
+/** The most of each kind that one answer has. */
+const MOST = { children: 1000, found: 200, bytes: 1 << 20 } as const;
+
+/** How long a search goes on in one piece, ms. The application and the replica share the thread. */
+const SLICE = 5;
+
+/** A request of the page that has passed the policy of its route. */
+export interface PageRequest {
+  readonly url: URL;
+  readonly host: ServiceHost;
+  readonly caller: Caller;
+  /** Aborted when nobody waits for the answer any more. */
+  readonly signal: AbortSignal;
+}
+
+/** The current tree or a past one, with what the caller may read of it. */
+interface View {
+  readonly tree: Tree;
+  readonly rights: ReadRights;
+}
+
+/** What the page shows of the tree. The caller sees what the client port would answer to the same identities. */
+export class PageTree {
+  readonly #files: { readonly archive: PageArchive; readonly trees: PastTrees } | undefined;
+  readonly #takesChanges: boolean;
+
+  constructor(archive: PageArchive | undefined, takesChanges: boolean) {
+    this.#files = archive && { archive, trees: new PastTrees(archive) };
+    this.#takesChanges = takesChanges;
+  }
+
+  async znode(request: PageRequest): Promise<unknown> {
+    const path = pathOf(request);
+    return this.#znode(path, await this.#viewOf(request, path), request);
+  }
+
+  /** Paths that contain the text, in slices between which the replica works on. */
+  async search(request: PageRequest): Promise<unknown> {
+    const wanted = (request.url.searchParams.get('text') ?? '').toLowerCase();
+    const view = await this.#viewOf(request, '/');
+    const found: string[] = [];
+    if (wanted === '') return { found, isAll: true };
+    const pause = new Pause();
+    for (const [path] of view.tree.walk('/')) {
+      if (path.toLowerCase().includes(wanted) && (await isListed(path, view))) found.push(path);
+      if (found.length === MOST.found) return { found, isAll: false };
+      if (pause.isDue) await pause.take();
+      if (request.signal.aborted) return { found, isAll: false };
+    }
+    return { found, isAll: true };
+  }
+
+  /** The last changes of a znode, the newest first. */
+  async history(request: PageRequest): Promise<unknown> {
+    const { total, changes, isHidden } = await visibleHistory(pathOf(request), this.#past().archive, request.caller, request.signal);
+    const shown = changes.map(({ type, time, zxid, session, data }) => ({
+      type,
+      time,
+      zxid: formatZxid(zxid),
+      session: session === undefined ? null : formatZxid(session),
+      isHidden: false,
+      data: data ? base64(data) : null,
+    }));
+    return { total, changes: shown.reverse(), isHidden };
+  }
+
+  /**
+   * Makes a change and answers with the path. If the znode is no longer the one that the page shows,
+   * the error has it as it is now.
+   */
+  async change(change: unknown, request: PageRequest): Promise<unknown> {
+    const { host, caller, signal } = request;
+    try {
+      return { path: await makeChange(change, caller.ids, host, signal) };
+    } catch (error) {
+      if (!(error instanceof PageError && error.code === 'BAD_VERSION')) throw error;
+      const { path } = change as { path: string };
+      // The leader knew the new version. This server may hear of it a little later.
+      await host.node.sync({ signal }).catch(() => {});
+      throw new PageError(error.status, error.message, error.code, await this.#znode(path, currentView(request), request));
+    }
+  }
+
+  #past(): { readonly archive: PageArchive; readonly trees: PastTrees } {
+    if (this.#files === undefined) throw new PageError(404, 'This server keeps no files, so it has no past.');
+    return this.#files;
+  }
+
+  /** The tree at the time that the request names, for reads at `root` and below. */
+  async #viewOf(request: PageRequest, root: string): Promise<View> {
+    const { url, host, caller, signal } = request;
+    const at = url.searchParams.get('at');
+    if (at === null) return currentView(request);
+    const { archive, trees } = this.#past();
+    if (!/^\d{1,15}$/.test(at)) throw new PageError(400, 'The time must be in ms since 1970.');
+    const past = await trees.at(Number(at));
+    return { tree: past, rights: pastRights(caller, { past, current: host.node.tree, archive, root, signal }) };
+  }
+
+  /** What getAcl, getData, getChildren and exists would answer. */
+  async #znode(path: string, { tree, rights }: View, { host, caller }: PageRequest): Promise<unknown> {
+    const found = tree.getAcl(path);
+    if (found === undefined) return { path, exists: false };
+    const may = this.#takesChanges && tree === host.node.tree ? changeRights(path, caller) : undefined;
+    // All reads come before the first await, so they belong to the ACL that is checked.
+    const data = tree.getData(path)?.data ?? null;
+    const names = (tree.getChildren(path) ?? []).sort().slice(0, MOST.children);
+    const children = names.map((name) => ({ name, znode: tree.getAcl(childOf(path, name))! }));
+    const own = await rights(path, found);
+    if (own === 0) return { path, exists: true, may, isHidden: true };
+    const shown = { path, exists: true, stat: statView(found.stat), acl: own & Perms.ADMIN ? found.acl : hideDigests(found.acl), may };
+    if ((own & Perms.READ) === 0) return { ...shown, isHidden: true };
+    const views = children.map(async ({ name, znode }) =>
+      (await rights(childOf(path, name), znode)) === 0 ? { name, isHidden: true } : childView(name, znode.stat),
+    );
+    return { ...shown, data: data === null ? null : base64(data.subarray(0, MOST.bytes)), children: await Promise.all(views) };
+  }
+}
+
+const pathOf = ({ url }: PageRequest): string => url.searchParams.get('path') ?? '/';
+
+const childOf = (path: string, name: string): string => (path === '/' ? `/${name}` : `${path}/${name}`);
+
+const currentView = ({ host, caller }: PageRequest): View => ({ tree: host.node.tree, rights: currentRights(caller) });
+
+/** Whether getChildren leads the caller from the root to this znode. */
+async function isListed(path: string, { tree, rights }: View): Promise<boolean> {
+  let ancestor = path;
+  do {
+    ancestor = outer(parentOf(ancestor));
+    const znode = tree.getAcl(ancestor);
+    if (znode === undefined || ((await rights(ancestor, znode)) & Perms.READ) === 0) return false;
+  } while (ancestor !== '/');
+  return true;
+}
+
+/** What the page may offer. The leader decides when it is done. */
+const changeRights = (path: string, caller: Caller): unknown => ({
+  create: caller.permitsAt(path, Perms.CREATE),
+  setData: caller.permitsAt(path, Perms.WRITE),
+  delete: path !== '/' && caller.permitsAt(outer(parentOf(path)), Perms.DELETE),
+  setAcl: caller.permitsAt(path, Perms.ADMIN),
+});
+
+/** Gives way to other work now and then. */
+class Pause {
+  #until = monotonicNow() + SLICE;
+
+  get isDue(): boolean {
+    return monotonicNow() > this.#until;
+  }
+
+  async take(): Promise<void> {
+    await new Promise<void>((resolve) => afterTurn(resolve)());
+    this.#until = monotonicNow() + SLICE;
+  }
+}
+
+const sessionText = (id: Long): string | null => (id.isZero() ? null : formatZxid(id));
+
+function statView({ czxid, mzxid, pzxid, ephemeralOwner, ...numbers }: Stat): unknown {
+  return {
+    ...numbers,
+    czxid: formatZxid(czxid),
+    mzxid: formatZxid(mzxid),
+    pzxid: formatZxid(pzxid),
+    ephemeralOwner: sessionText(ephemeralOwner),
+  };
+}
+
+const childView = (name: string, stat: Stat): unknown => ({
+  name,
+  children: stat.numChildren,
+  bytes: stat.dataLength,
+  isEphemeral: !stat.ephemeralOwner.isZero(),
+});
+
+function base64(bytes: Uint8Array): string {
+  let text = '';
+  for (let at = 0; at < bytes.length; at += 0x2000) text += String.fromCharCode(...bytes.subarray(at, at + 0x2000));
+  return btoa(text);
+}

@@ -1,0 +1,37 @@
+import { credentials } from './api.ts';
+import { h } from './dom.ts';
+
+const reload = (): void => void dispatchEvent(new HashChangeEvent('hashchange'));
+
+/** Asks for credentials. A SASL password never travels unencrypted at the client port, so it does not here. */
+export function credentialsForm(): HTMLElement {
+  const scheme = h(
+    'select',
+    { 'aria-label': 'Scheme' },
+    h('option', { value: 'digest' }, 'digest'),
+    h('option', { value: 'sasl', disabled: !isSecureContext }, isSecureContext ? 'SASL' : 'SASL (needs HTTPS or localhost)'),
+  );
+  const input = h('input', {
+    type: 'password',
+    name: 'proof',
+    'aria-label': 'user:password',
+    placeholder: 'user:password',
+    autocomplete: 'off',
+  });
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    credentials.set(input.value === '' ? '' : `${scheme.value} ${input.value}`);
+    reload();
+  };
+  return h('form', { class: 'row', onsubmit: submit }, scheme, input, h('button', {}, 'Use these credentials'));
+}
+
+/** Forgets the credentials; false without any. */
+export function logoutButton(): HTMLElement | false {
+  const [, user] = /^\w+ ([^:]*):/.exec(credentials.get()) ?? [];
+  const logOut = (): void => {
+    credentials.set('');
+    reload();
+  };
+  return credentials.get() !== '' && h('button', { type: 'button', onclick: logOut }, `Log out ${user ?? ''}`.trim());
+}

@@ -1,0 +1,67 @@
+import { Perms } from '../model/codes.ts';
+import type { Acl } from '../model/records.ts';
+import type { ServiceHost } from '../node/service.ts';
+import type { Caller } from './caller.ts';
+
+/* Who may use a route of an HTTP port (docs/security.md#the-admin-port). */
+
+/** Why a request is not answered. */
+export interface Refusal {
+  readonly status: number;
+  readonly error: string;
+}
+
+/** Returns why a caller may not use a route, or undefined if it may. */
+export type Policy = (caller: Caller, host: ServiceHost) => Refusal | undefined;
+
+// Clients of ZooKeeper's admin server know how these three begin.
+const MISSING = 'Auth info is missing for the command';
+const REJECTED: Refusal = { status: 401, error: 'Not authenticated' };
+const forbidden = (why: string): Refusal => ({ status: 403, error: `Not authorized: ${why}` });
+
+/** For what tells nothing about the tree and its clients. */
+export const everybody: Policy = () => undefined;
+
+/** For those whose requests the client port takes. The route must still check the ACL of each znode. */
+export const clients: Policy = (caller) => {
+  if (caller.isRejected) return REJECTED;
+  if (caller.lacksCertificate) return { status: 401, error: 'Not authenticated: this server requires a client certificate' };
+  return caller.isAdmitted ? undefined : { status: 401, error: 'Not authenticated: this server requires a login (enforceAuthSchemes)' };
+};
+
+/**
+ * For the state of the server, which the client port reports by the four-letter word `word`. Where
+ * clients must authenticate, that word has to be allowed, or the caller has to be a super user.
+ */
+export const operators =
+  (word: string): Policy =>
+  (caller, host) => {
+    if (caller.isServerOpen || caller.mayAsk(word)) return undefined;
+    const refusal = clients(caller, host);
+    if (refusal !== undefined || caller.isSuper) return refusal;
+    return forbidden(`this takes a super user, unless ${word} is in 4lw.commands.whitelist (option fourLetterWords)`);
+  };
+
+/** For a route that reads or replaces all znodes. As in ZooKeeper 3.9 it takes every permission on the root. */
+const wholeTree =
+  (suffices: (caller: Caller, acl: readonly Acl[]) => boolean, need: string): Policy =>
+  (caller, host) => {
+    if (!caller.hasCredentials) return { status: 401, error: MISSING };
+    const refusal = clients(caller, host);
+    if (refusal !== undefined) return refusal;
+    if (!PERMISSIONS.every((perm) => caller.permitsAt('/', perm))) return forbidden('this takes every permission on /');
+    return host.access.everyAcl((acl) => suffices(caller, acl)) ? undefined : forbidden(`this takes a super user, or ${need}`);
+  };
+
+const PERMISSIONS: readonly number[] = [Perms.READ, Perms.WRITE, Perms.CREATE, Perms.DELETE, Perms.ADMIN];
+
+/** A snapshot has the hashes of digest ids, which getAcl shows only with ADMIN. */
+export const readersOfAll: Policy = wholeTree(
+  (caller, acl) => caller.permits(acl, Perms.READ) && (caller.permits(acl, Perms.ADMIN) || acl.every(({ scheme }) => scheme !== 'digest')),
+  'the permission to read every znode and its ACL',
+);
+
+export const ownersOfAll: Policy = wholeTree(
+  (caller, acl) => PERMISSIONS.every((perm) => caller.permits(acl, perm)),
+  'every permission on every znode',
+);
