@@ -1,4 +1,5 @@
 import type { Logger, LogLevel } from '../seams/logger.ts';
+import { printable } from '../util/printable.ts';
 
 const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error'];
 const SHOWN: Readonly<Record<LogLevel, string>> = { debug: 'DEBUG', info: 'INFO ', warn: 'WARN ', error: 'ERROR' };
@@ -15,7 +16,7 @@ export interface LineLoggerOptions {
   readonly write?: (line: string, level: LogLevel) => void;
 }
 
-/** A {@link Logger} that writes lines with time, level, message and fields. */
+/** A {@link Logger} that writes lines with time, level, message and fields. Control characters are escaped. */
 export function lineLogger({ level: lowest = 'info', format = 'text', write = toConsole }: LineLoggerOptions = {}): Logger {
   const least = LEVELS.indexOf(lowest);
   const lineOf = format === 'json' ? jsonLine : textLine;
@@ -28,7 +29,9 @@ type LineOf = (time: string, level: LogLevel, message: string, fields: Readonly<
 
 const textLine: LineOf = (time, level, message, fields) => {
   const rest = Object.entries(fields).map(([name, value]) => ` ${name}=${plain(value)}`);
-  return `${time} ${SHOWN[level]} ${`${message}${rest.join('')}`.replaceAll(/\s*\n\s*/g, ' ')}`;
+  const text = `${message}${rest.join('')}`.replaceAll(/\s*\n\s*/g, ' ');
+  // Tabs separate the fields of an audit line.
+  return `${time} ${SHOWN[level]} ${printable(text, '\t')}`;
 };
 
 const jsonLine: LineOf = (time, level, message, fields) => {
@@ -37,7 +40,7 @@ const jsonLine: LineOf = (time, level, message, fields) => {
     line[name] = plain(value);
     if (value instanceof Error) line.stack = value.stack;
   }
-  return JSON.stringify(line);
+  return printable(JSON.stringify(line));
 };
 
 /** Values that JSON can't express become text, so that no field can make the logger throw. */

@@ -1,6 +1,7 @@
 import { CreateFlag, Perms } from '../model/codes.ts';
 import type { Acl, Id } from '../model/records.ts';
 import { hideDigests } from '../tree/acl.ts';
+import { printable } from '../util/printable.ts';
 import { namesOf } from './authentication.ts';
 
 /** A change, or an attempt at one, and who made it. The names and values are ZooKeeper's. */
@@ -30,11 +31,11 @@ export interface AuditEntry {
 /** Takes each entry, also as the line that ZooKeeper writes. Must not throw and must not block. */
 export type AuditLog = (line: string, entry: AuditEntry) => void;
 
-/** Pairs of name and value, separated by tabs, which no value can have. */
+/** Pairs of name and value, separated by tabs. Control characters in values are escaped. */
 export const auditLine = (entry: AuditEntry): string =>
   Object.entries(entry)
     .filter(([, value]) => value !== undefined)
-    .map(([name, value]) => `${name}=${value.replaceAll(/[\t\n\r]/g, '')}`)
+    .map(([name, value]) => `${name}=${printable(value)}`)
     .join('\t');
 
 /** The names of a session's identities. */

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { type Backup, backup, formatZxid, restore } from '../../index.ts';
 import { jsonText } from '../shell/text.ts';
-import { EXIT, type FileCommand, findHomes } from './command.ts';
+import { EXIT, type FileCommand, findHomes, type Output } from './command.ts';
 
 const EXITS = 'Exit codes: 0 done, 1 failed or refused for the reason that is named, 2 a wrong command line or file.\n';
 
@@ -33,7 +33,7 @@ export const backupCommand: FileCommand = {
   words: 2,
   async run({ words: [place, target], to }, output) {
     const { dataDir, dataLogDir } = await findHomes(place);
-    output.line(told(await backup(dataDir, resolve(target), { dataLogDir, moment: to }), output.isJson));
+    print(await backup(dataDir, resolve(target), { dataLogDir, moment: to }), output);
     await output.flush();
     return EXIT.ok;
   },
@@ -45,14 +45,15 @@ export const restoreCommand: FileCommand = {
   words: 2,
   async run({ words: [source, place] }, output) {
     const { dataDir, dataLogDir } = await findHomes(place);
-    output.line(told(await restore(resolve(source), dataDir, { dataLogDir }), output.isJson));
+    print(await restore(resolve(source), dataDir, { dataLogDir }), output);
     await output.flush();
     return EXIT.ok;
   },
 };
 
-function told(done: Backup, isJson: boolean): string {
+function print(done: Backup, output: Output): void {
   const { file, zxid, digest, znodes, sessions } = done;
-  if (isJson) return jsonText(done);
-  return `${file}\nzxid ${formatZxid(zxid)}, digest ${formatZxid(digest)}, ${znodes} znodes, ${sessions} sessions`;
+  if (output.isJson) return output.line(jsonText(done));
+  output.line(file);
+  output.line(`zxid ${formatZxid(zxid)}, digest ${formatZxid(digest)}, ${znodes} znodes, ${sessions} sessions`);
 }

@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { readProperties } from '../../config/properties.ts';
 import { type Moment, parseZxidHex, ZabError } from '../../index.ts';
+import { printable, printableLines } from '../../util/printable.ts';
 import { readTextFile } from '../../util/text-file.ts';
 import { jsonText } from '../shell/text.ts';
 
@@ -131,11 +132,12 @@ export class Output {
 
   /** Tells on the standard error what went wrong. */
   report(code: string, message: string): void {
-    this.#stderr.write(this.isJson ? `${jsonText({ error: code, message })}\n` : `zab-ensemble: ${message}\n`);
+    this.#stderr.write(this.isJson ? `${jsonText({ error: code, message })}\n` : `zab-ensemble: ${printableLines(message)}\n`);
   }
 
+  /** Adds one line, whatever characters the text has. */
   line(text: string): void {
-    this.#text += `${text}\n`;
+    this.#text += `${printable(text)}\n`;
   }
 
   /** Resolves to false when nobody reads any more. */

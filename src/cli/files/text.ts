@@ -1,4 +1,5 @@
 import { type Acl, formatZxid, Long, Perms } from '../../index.ts';
+import { printable } from '../../util/printable.ts';
 
 /* Values of logs and snapshots on one line. */
 
@@ -9,13 +10,11 @@ export function dataText(data: Uint8Array | null): string {
   if (data === null) return 'null';
   try {
     const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(data);
-    return `"${text.replaceAll(/["\\\p{Cc}\u2028\u2029]/gu, (c) => ESCAPES[c] ?? `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`)}"`;
+    return printable(JSON.stringify(text));
   } catch {
     return `base64:${Buffer.from(data).toString('base64')}`;
   }
 }
-
-const ESCAPES: Readonly<Record<string, string>> = { '"': '\\"', '\\': '\\\\', '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 
 const LETTERS = [
   [Perms.CREATE, 'c'],

@@ -9,6 +9,7 @@ import {
   ZabError,
 } from '../../index.ts';
 import { readServerLine } from '../../replica/server-line.ts';
+import { printable } from '../../util/printable.ts';
 import { deleteQuota, type Limits, limitsText, quotaOf, setQuota } from './quotas.ts';
 import { aclLines, dataText, listText, readAcl, statLines } from './text.ts';
 import { type Arguments, type Form, UsageError } from './words.ts';
@@ -312,7 +313,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
     usage: '',
     run: async ({ session }) => {
       const ids = await session.whoAmI();
-      return { lines: ['Auth scheme: User', ...ids.map(({ scheme, id }) => `${scheme}: ${id}`)], value: ids };
+      return { lines: ['Auth scheme: User', ...ids.map(({ scheme, id }) => printable(`${scheme}: ${id}`))], value: ids };
     },
   },
 };

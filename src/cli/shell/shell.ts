@@ -1,7 +1,9 @@
 import { createInterface, type Interface } from 'node:readline';
 import { parseArgs } from 'node:util';
 import { type ConnectOptions, connect, type Session, TlsError, type WatchEvent, ZabError } from '../../index.ts';
+import { printableLines } from '../../util/printable.ts';
 import { type Answer, COMMANDS, type Place } from './commands.ts';
+import { loginOf } from './node-login.ts';
 import { TLS_OPTIONS, tlsOf } from './node-tls.ts';
 import { errorText, jsonText } from './text.ts';
 import { Arguments, UsageError, wordsOf } from './words.ts';
@@ -14,7 +16,9 @@ reads one command a line. Without an address it connects to localhost:2181. "hel
   --json              print results and errors as JSON, one line each
   --timeout MS        the session's timeout (default 30000)
   --read-only         accept a server without a quorum
-  --auth SCHEME:DATA  an identity, such as digest:user:password; may be given more than once
+  --auth SCHEME:DATA  an identity, such as digest:user:password or sasl:user:password; may be
+                      given more than once
+  --jaas FILE         log in by SASL as the section Client of this JAAS file says
 
 For a port with TLS (files are PEM, PKCS12 or JKS):
   --tls               connect over TLS; the other options below mean it too
@@ -85,6 +89,7 @@ const OPTIONS = {
   timeout: { type: 'string', default: '30000' },
   'read-only': { type: 'boolean', default: false },
   auth: { type: 'string', multiple: true, default: [] as string[] },
+  jaas: { type: 'string' },
   help: { type: 'boolean', short: 'h', default: false },
   ...TLS_OPTIONS,
 } as const;
@@ -107,14 +112,9 @@ function readBeginning(given: readonly string[]): Beginning {
   const { values, positionals } = parseArgs({ args: given.slice(0, at), allowPositionals: true, options: OPTIONS });
   const timeout = Number(values.timeout);
   if (!Number.isSafeInteger(timeout) || timeout <= 0) throw new Error(`--timeout must be a number of ms, not ${values.timeout}`);
-  const auth = values.auth.map((text) => {
-    const [, scheme, credential] = /^([^:]+):(.*)$/s.exec(text) ?? [];
-    if (scheme === undefined) throw new Error('--auth must have the form scheme:data, such as digest:user:password');
-    return { scheme, credential };
-  });
   return {
     servers: positionals[0] ?? 'localhost:2181',
-    options: { timeout, auth, readOnly: values['read-only'], openTimeout: timeout, tls: tlsOf(values) },
+    options: { timeout, ...loginOf(values.auth, values.jaas), readOnly: values['read-only'], openTimeout: timeout, tls: tlsOf(values) },
     isJson: values.json,
     isHelp: values.help,
     command: given.slice(at),
@@ -247,20 +247,20 @@ class Shell {
   readonly #watcher = ({ type, path }: WatchEvent): void => {
     if (!this.#printsWatches) return;
     if (this.#begin.isJson) process.stdout.write(`${jsonText({ event: type, path })}\n`);
-    else process.stdout.write(`\nWATCHER::\n\nWatchedEvent state:SyncConnected type:${EVENTS[type]} path:${path}\n`);
+    else write(process.stdout, `\nWATCHER::\n\nWatchedEvent state:SyncConnected type:${EVENTS[type]} path:${path}`);
     this.#input?.prompt(true);
   };
 
   #print({ lines = [], note, value }: Answer): void {
     if (this.#begin.isJson) process.stdout.write(`${jsonText(value)}\n`);
-    else if (lines.length > 0) process.stdout.write(`${lines.join('\n')}\n`);
-    if (note !== undefined && !this.#begin.isJson) process.stderr.write(`${note}\n`);
+    else if (lines.length > 0) write(process.stdout, lines.join('\n'));
+    if (note !== undefined && !this.#begin.isJson) write(process.stderr, note);
   }
 
   #fail(error: unknown): void {
     const code = error instanceof TlsError ? error.fault : error instanceof ZabError ? error.code : 'USAGE';
     const text = errorText(error);
-    process.stderr.write(this.#begin.isJson ? `${jsonText({ error: code, message: text })}\n` : `${text}\n`);
+    write(process.stderr, this.#begin.isJson ? jsonText({ error: code, message: text }) : text);
   }
 
   async close(): Promise<void> {
@@ -268,6 +268,11 @@ class Shell {
     this.#place = undefined;
     await session?.close().catch(() => {});
   }
+}
+
+/** A terminal would take control characters for commands. A pipe gets the data as it is. */
+function write(stream: NodeJS.WriteStream, text: string): void {
+  stream.write(`${stream.isTTY ? printableLines(text) : text}\n`);
 }
 
 function helpLines(): string[] {

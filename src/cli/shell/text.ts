@@ -1,4 +1,5 @@
 import { type Acl, formatZxid, Long, type Stat, ZabError, type ZnodeData } from '../../index.ts';
+import { printable } from '../../util/printable.ts';
 import { UsageError } from './words.ts';
 
 /* How zkCli prints things and reads them. */
@@ -45,7 +46,7 @@ export const listText = (names: readonly string[]): string => `[${names.join(', 
 const PERMISSIONS = 'rwcda';
 
 export const aclLines = (acl: readonly Acl[]): string[] =>
-  acl.flatMap(({ scheme, id, perms }) => [`'${scheme},'${id}`, `: ${[...'cdrwa'].filter((c) => perms & bitOf(c)).join('')}`]);
+  acl.flatMap(({ scheme, id, perms }) => [printable(`'${scheme},'${id}`), `: ${[...'cdrwa'].filter((c) => perms & bitOf(c)).join('')}`]);
 
 const bitOf = (letter: string): number => 1 << PERMISSIONS.indexOf(letter);
 
@@ -80,12 +81,13 @@ export function errorText(error: unknown): string {
 
 /** A value for `--json`: zxids and ids as hex, data as text where it is text. */
 export function jsonText(value: unknown): string {
-  return JSON.stringify(value, function (this: Record<string, unknown>, key, converted: unknown) {
+  const json = JSON.stringify(value, function (this: Record<string, unknown>, key, converted: unknown) {
     // A Buffer has already been converted by itself.
     const original = this[key];
     if (Long.isLong(original)) return formatZxid(original);
     return original instanceof Uint8Array ? jsonData(original) : converted;
   });
+  return printable(json);
 }
 
 function jsonData(bytes: Uint8Array): unknown {

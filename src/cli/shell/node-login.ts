@@ -1,0 +1,36 @@
+import { readFileSync } from 'node:fs';
+import { JaasFile } from '../../config/jaas.ts';
+import type { ConnectOptions, Credential, SaslLogin } from '../../index.ts';
+import { readTextFile } from '../../util/text-file.ts';
+
+/** The identities that `--auth` and `--jaas` ask for. Errors repeat no password. */
+export function loginOf(given: readonly string[], jaasFile: string | undefined): Pick<ConnectOptions, 'auth' | 'sasl'> {
+  const auth: Credential[] = [];
+  const logins: SaslLogin[] = jaasFile === undefined ? [] : [loginIn(jaasFile)];
+  for (const text of given) {
+    const [scheme, credential] = split(text, 'scheme:data, such as digest:user:password');
+    if (scheme !== 'sasl') auth.push({ scheme, credential });
+    else {
+      const [username, password] = split(credential, 'sasl:user:password');
+      logins.push({ username, password });
+    }
+  }
+  if (logins.length > 1) throw new Error('a session logs in by SASL once: give --jaas or one --auth sasl:user:password');
+  return { auth, sasl: logins[0] };
+}
+
+function split(text: string, form: string): [string, string] {
+  const [, head, rest] = /^([^:]+):(.*)$/s.exec(text) ?? [];
+  if (head === undefined) throw new Error(`--auth must have the form ${form}`);
+  return [head, rest];
+}
+
+function loginIn(path: string): SaslLogin {
+  try {
+    const login = new JaasFile(readTextFile(readFileSync(path)).text).login('Client');
+    if (login === undefined) throw new Error('there is no section Client');
+    return login;
+  } catch (error) {
+    throw new Error(`--jaas ${path}: ${(error as Error).message}`, { cause: error });
+  }
+}

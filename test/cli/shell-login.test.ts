@@ -1,0 +1,34 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { loginOf } from '../../src/cli/shell/node-login.ts';
+import { startServer, stopServers } from '../admin/http.ts';
+import { run } from './server-process.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'zab-login-'));
+const jaas = join(directory, 'jaas.conf');
+writeFileSync(jaas, 'Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="alice" password="se:cret"; };');
+
+afterAll(async () => {
+  await stopServers();
+  rmSync(directory, { recursive: true });
+});
+
+test('the shell logs in by SASL', async () => {
+  const { clients } = await startServer({ saslUsers: { alice: 'se:cret' }, enforceAuthSchemes: ['sasl'] });
+  const [byFile, wrong] = await Promise.all([
+    run('shell', clients, '--jaas', jaas, '--auth', 'digest:ann:pass', 'whoami'),
+    run('shell', clients, '--auth', 'sasl:alice:WRONG', 'whoami'),
+  ]);
+  expect(byFile.stdout.split('\n')).toEqual(expect.arrayContaining(['sasl: alice', 'digest: ann']));
+  expect(wrong).toMatchObject({ code: 1, stdout: '', stderr: expect.stringMatching(/AUTH/) });
+  expect(wrong.stderr).not.toContain('WRONG');
+}, 60_000);
+
+test('a login is read from the command line or refused with the reason', () => {
+  expect(loginOf(['sasl:alice:se:cret'], undefined)).toEqual(loginOf([], jaas));
+  expect(() => loginOf(['sasl:alice'], undefined)).toThrow('sasl:user:password');
+  expect(() => loginOf(['sasl:alice:x'], jaas)).toThrow('once');
+  expect(() => loginOf([], join(directory, 'none'))).toThrow(/--jaas .*ENOENT/);
+});
