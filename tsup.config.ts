@@ -1,9 +1,10 @@
-import { cpSync, rmSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { defineConfig, type Options } from 'tsup';
 
 // Both builds write there at the same time, so neither may clean it.
 rmSync('dist', { recursive: true, force: true });
 cpSync('src/admin/page/index.html', 'dist/page/index.html');
+cpSync('src/transport/node-load-forge.cjs', 'dist/node-load-forge.cjs');
 
 /**
  * Gives every file of types the names that not every project has: `Disposable` comes with a `lib`, `AbortSignal` with the DOM or with Node's types. Where
@@ -14,6 +15,9 @@ declare global {
   interface AbortSignal {}
 }`;
 
+/** The BSD license, one of the two that node-forge offers. */
+const [FORGE_LICENSE] = /New BSD License \(3-clause\).*?SUCH DAMAGE\.\n/s.exec(readFileSync('node_modules/node-forge/LICENSE', 'utf8'))!;
+
 /** What programs import. */
 const PUBLISHED = {
   index: 'src/index.ts',
@@ -22,7 +26,18 @@ const PUBLISHED = {
   'wire/index': 'src/wire/index.ts',
 };
 
-const common: Options = { target: 'node20', platform: 'node', removeNodeProtocol: false };
+type Plugin = NonNullable<Options['esbuildPlugins']>[number];
+
+/** Leaves the imports that match to a file of the build. */
+const external = (filter: RegExp, path: string): Plugin => ({
+  name: path,
+  setup: (build) => build.onResolve({ filter }, () => ({ path, external: true })),
+});
+
+/** It stays a CommonJS file, so that node-forge is read only when a PKCS12 store is. */
+const forgeLoader = external(/\/node-load-forge\.cjs$/, './node-load-forge.cjs');
+
+const common: Options = { target: 'node20', platform: 'node', removeNodeProtocol: false, esbuildPlugins: [forgeLoader] };
 
 const library: Options = {
   ...common,
@@ -49,12 +64,18 @@ export default defineConfig([
     entry: { cli: 'src/cli.ts' },
     format: ['esm'],
     // The command runs on the library beside it.
-    esbuildPlugins: [
-      {
-        name: 'library',
-        setup: (build) => build.onResolve({ filter: /^(?:\.\.?\/)+index\.ts$/ }, () => ({ path: './index.js', external: true })),
-      },
-    ],
+    esbuildPlugins: [forgeLoader, external(/^(?:\.\.?\/)+index\.ts$/, './index.js')],
+  },
+  {
+    entry: { 'node-forge': 'src/transport/node-forge.cjs' },
+    target: 'node20',
+    // Leaves out its `require('crypto')`, which fails in an application that is bundled as an ES module.
+    platform: 'browser',
+    esbuildOptions: (options) => void (options.platform = 'browser'),
+    format: ['cjs'],
+    noExternal: ['node-forge'],
+    minifyWhitespace: true,
+    banner: { js: `/*! node-forge\n${FORGE_LICENSE}*/` },
   },
   {
     // The page of the admin port, for browsers.

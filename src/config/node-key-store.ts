@@ -1,8 +1,9 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import type { TlsOptions } from '../seams/tls.ts';
+import { readPkcs12Key, readPkcs12Trusted } from '../transport/node-pkcs12.ts';
+import { certificateBlocks, normalizePem } from '../util/pem.ts';
 import { isJavaKeyStore, readJavaKeyStore } from './node-jks.ts';
-import { OUTDATED, readTrustedCertificates } from './node-pkcs12.ts';
 
 /*
  * Key and trust stores in the formats of ZooKeeper's servers: PEM, PKCS12 and JKS. The content tells
@@ -10,9 +11,7 @@ import { OUTDATED, readTrustedCertificates } from './node-pkcs12.ts';
  */
 
 /** The own private key with its certificates. */
-type OwnKey = Pick<TlsOptions, 'key' | 'cert' | 'pfx' | 'passphrase'>;
-
-const CERTIFICATE = /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]+-----END (?:TRUSTED |X509 )?CERTIFICATE-----/g;
+type OwnKey = Pick<TlsOptions, 'key' | 'cert' | 'passphrase'>;
 
 /**
  * The private key of a store, with its certificates, as `tls` takes them. Throws an error with the
@@ -30,12 +29,12 @@ export function readKeyStore(bytes: Buffer, password: string): OwnKey {
 
 function keyOptions(bytes: Buffer, password: string): OwnKey {
   if (isPem(bytes)) {
-    const text = bytes.toString('latin1');
+    const text = normalizePem(bytes);
     if (!text.includes('PRIVATE KEY-----')) throw new Error('it has no private key; a PEM file needs the key and its certificates');
-    if (text.match(CERTIFICATE) === null) throw new Error('it has no certificate; a PEM file needs the key and its certificates');
+    if (certificateBlocks(text).length === 0) throw new Error('it has no certificate; a PEM file needs the key and its certificates');
     return { key: text, cert: text, passphrase: password };
   }
-  if (!isJavaKeyStore(bytes)) return { pfx: bytes, passphrase: password };
+  if (!isJavaKeyStore(bytes)) return readPkcs12Key(bytes, password);
   const [entry] = readJavaKeyStore(bytes, password).keys;
   if (entry === undefined) throw new Error('it has no private key');
   const key = createPrivateKey({ key: Buffer.from(entry.key), format: 'der', type: 'pkcs8' });
@@ -49,21 +48,26 @@ function keyOptions(bytes: Buffer, password: string): OwnKey {
 export function readTrustStore(bytes: Buffer, password: string): string[] {
   const trusted = trustedIn(bytes, password);
   if (trusted.length === 0) throw new Error('it has no trusted certificate; keytool -importcert adds one');
-  return trusted.map(pemOf);
+  return trusted;
 }
 
-function trustedIn(bytes: Buffer, password: string): readonly (string | Uint8Array)[] {
-  if (isPem(bytes)) return bytes.toString('latin1').match(CERTIFICATE) ?? [];
-  return isJavaKeyStore(bytes) ? readJavaKeyStore(bytes, password).trusted : readTrustedCertificates(bytes, password);
+function trustedIn(bytes: Buffer, password: string): string[] {
+  if (isPem(bytes)) return certificateBlocks(bytes).map(checked);
+  return isJavaKeyStore(bytes) ? readJavaKeyStore(bytes, password).trusted.map(pemOf) : readPkcs12Trusted(bytes, password);
 }
 
-const isPem = (bytes: Buffer): boolean => bytes.includes('-----BEGIN ');
+const isPem = (bytes: Buffer): boolean => normalizePem(bytes).includes('-----BEGIN ');
 
-const pemOf = (certificate: string | Uint8Array): string => new X509Certificate(certificate).toString();
+const pemOf = (certificate: Uint8Array): string => new X509Certificate(certificate).toString();
+
+/** Throws if the certificate is corrupt. The block itself is returned, because it may have trust settings. */
+function checked(block: string): string {
+  new X509Certificate(block);
+  return block;
+}
 
 /** What OpenSSL says to a store that it cannot open. */
 function reasonOf({ message }: Error): string {
-  if (/unsupported/.test(message)) return OUTDATED;
-  if (/mac verify failure|bad decrypt|interrupted or cancelled/.test(message)) return 'the password is wrong';
+  if (/bad decrypt|interrupted or cancelled/.test(message)) return 'the password is wrong';
   return `it cannot be read: ${message}`;
 }

@@ -9,6 +9,9 @@ import { readKeyStore, readTrustStore } from './node-key-store.ts';
 /** The beginning of the keys: for clients, or for TLS between servers. */
 type Prefix = 'ssl' | 'ssl.quorum';
 
+/** How long unchanged stores that could not be used are not read again, in ms. Deriving their keys is too slow for every connection. */
+const RETRY_DELAY = 10_000;
+
 function readTlsFiles(settings: TlsSettings, prefix: Prefix): QuorumTlsOptions {
   const { keyStore, trustStore, clientAuth, protocol, enabledProtocols = protocol, ciphers } = settings;
   const errors: string[] = [];
@@ -21,8 +24,9 @@ function readTlsFiles(settings: TlsSettings, prefix: Prefix): QuorumTlsOptions {
     }
   };
   const own = open('keyStore', keyStore, readKeyStore);
-  // Only a server that asks for no certificates can work without a trust store.
-  const needsTrust = trustStore.location !== undefined || clientAuth !== 'none';
+  // Without a trust store a server dials with the public CAs, and only the check of names keeps out everybody with such a certificate.
+  const dialsAnyName = prefix === 'ssl.quorum' && settings.hostnameVerification === false;
+  const needsTrust = trustStore.location !== undefined || clientAuth !== 'none' || dialsAnyName;
   const ca = needsTrust ? open('trustStore', trustStore, readTrustStore) : undefined;
   if (errors.length > 0) throw new ZabError('BAD_OPTIONS', errors.join('\n'));
   const versions = { minVersion: enabledProtocols?.at(0), maxVersion: enabledProtocols?.at(-1) };
@@ -74,9 +78,17 @@ export function tlsFromFiles(settings: TlsSettings, prefix: Prefix): Renewable<Q
   let last = settings.reload ? state() : '';
   let options = readTlsFiles(settings, prefix);
   if (!settings.reload) return options;
+  let failure: { readonly state: string; readonly retryAt: number; readonly error: unknown } | undefined;
   return () => {
     const now = state();
-    if (now !== last) options = readTlsFiles(settings, prefix);
+    if (now === last) return options;
+    if (now === failure?.state && Date.now() < failure.retryAt) throw failure.error;
+    try {
+      options = readTlsFiles(settings, prefix);
+    } catch (error) {
+      failure = { state: now, retryAt: Date.now() + RETRY_DELAY, error };
+      throw error;
+    }
     last = now;
     return options;
   };

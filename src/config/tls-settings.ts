@@ -15,8 +15,10 @@ const listOf = (value: string): string[] =>
 const versions =
   (key: 'protocol' | 'enabledProtocols'): Take =>
   (value, settings, warn) => {
-    const names = listOf(value);
-    const offered = VERSIONS.filter((version) => names.includes(version));
+    const names = listOf(value.toUpperCase());
+    // Java's name for a context with every version that is enabled by default.
+    const isAny = key === 'protocol' && names.join() === 'TLS';
+    const offered = VERSIONS.filter((version) => isAny || names.includes(version.toUpperCase()));
     if (offered.length === 0) throw new RangeError(`must have ${VERSIONS.join(' or ')}`);
     if (offered.length < names.length) warn(`counts as ${offered.join(',')}: other versions are not offered`);
     settings[key] = offered;

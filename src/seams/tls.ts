@@ -14,13 +14,16 @@ export interface TlsOptions {
   readonly cert?: Pem;
   /** The private key of `cert`: PEM. */
   readonly key?: Pem;
-  /** Key and certificates in one PKCS12 file, in place of `cert` and `key`. */
+  /** Key and certificates in one PKCS12 file, in place of `cert` and `key`. The CAs in it are not trusted: see `ca`. */
   readonly pfx?: Uint8Array;
   /** Of `key` or `pfx`. */
   readonly passphrase?: string;
-  /** Certificates of the authorities that are trusted: PEM. */
+  /**
+   * The only certificates that are trusted, in PEM: root CAs, intermediate CAs, or those of single
+   * peers. Without it, the side that connects trusts the public CAs.
+   */
   readonly ca?: Pem | readonly Pem[];
-  /** Lists of revoked certificates: PEM. */
+  /** Lists of revoked certificates, in PEM: one of each CA up to the root, which must be in `ca`. */
   readonly crl?: Pem | readonly Pem[];
   /** In OpenSSL's names, separated by colons. */
   readonly ciphers?: string;

@@ -5,6 +5,7 @@ import type { Renewable, TlsServerOptions } from '../seams/tls.ts';
 import { Fifo } from '../util/fifo.ts';
 import { clearTimeout, setImmediate, setTimeout } from '../util/host-timers.ts';
 import { contextOptions, Renewed } from './node-tls-context.ts';
+import type { Trust } from './node-trust.ts';
 import { certificateFault, type NodeError } from './tls-faults.ts';
 
 /** How long a handshake may take, ms. */
@@ -15,6 +16,7 @@ const MOST = 1000;
 const TLS_HANDSHAKE = 0x16;
 
 const LEFT = 'it left during the TLS handshake';
+const NO_CERTIFICATE = 'it shows no certificate';
 
 /** The port that a connection has come to. */
 export interface Door {
@@ -44,20 +46,21 @@ export class Handshakes {
   /** Throws BAD_OPTIONS. */
   constructor(source: Renewable<TlsServerOptions>, takesPlain: boolean) {
     // A new server knows no sessions that an earlier one could resume.
-    this.#server = new Renewed(source, (options) => this.#makeServer(options));
+    this.#server = new Renewed(source, (options, trust) => this.#makeServer(options, trust));
     this.#takesPlain = takesPlain;
   }
 
-  #makeServer(options: TlsServerOptions): Server {
+  #makeServer(options: TlsServerOptions, trust: Trust): Server {
     const { clientAuth = 'need' } = options;
-    checkServerOptions(options, clientAuth);
+    checkServerOptions(options, clientAuth, trust);
     const server = createServer({
-      ...contextOptions(options),
+      ...contextOptions(options, trust),
       requestCert: clientAuth !== 'none',
       // Node then tells a client without a certificate by an alert that it needs one.
       rejectUnauthorized: clientAuth === 'need',
     });
-    server.on('secureConnection', (socket) => this.#done(socket, options));
+    if (clientAuth === 'need' && trust.overridesOpenssl) keepUnauthorized(server);
+    server.on('secureConnection', (socket) => this.#done(socket, options, trust));
     server.on('tlsClientError', (error, socket) => {
       const { authorizationError } = socket;
       this.#refuse(rawSocketOf(socket), authorizationError ? badCertificate(authorizationError) : handshakeFault(error));
@@ -122,13 +125,15 @@ export class Handshakes {
     }
   }
 
-  /** Node has done the handshake and has checked the certificate. */
-  #done(socket: TLSSocket, { clientAuth = 'need', checkClientIdentity }: TlsServerOptions): void {
+  /** Node has done the handshake. */
+  #done(socket: TLSSocket, { clientAuth = 'need', checkClientIdentity }: TlsServerOptions, trust: Trust): void {
     const raw = rawSocketOf(socket);
     socket.allowHalfOpen = true;
     const certificate = clientAuth === 'none' ? undefined : socket.getPeerX509Certificate();
+    if (certificate === undefined && clientAuth === 'need') return this.#refuse(raw, NO_CERTIFICATE);
     if (certificate !== undefined) {
-      if (!socket.authorized) return this.#refuse(raw, badCertificate(socket.authorizationError));
+      const fault = trust.verify(socket, 'clientAuth');
+      if (fault !== undefined) return this.#refuse(raw, badCertificate(fault));
       const error = checkClientIdentity?.(addressOf(socket), socket.getPeerCertificate());
       if (error !== undefined) return this.#refuse(raw, `its certificate is refused: ${error.message}`);
     }
@@ -174,12 +179,24 @@ function destroyAtOnce(socket: Partial<Socket>): void {
   delete socket.destroy;
 }
 
-function checkServerOptions({ ca, key, pfx }: TlsServerOptions, clientAuth: string): void {
+/**
+ * Node's `rejectUnauthorized` both sends the alert to a client without a certificate and closes the
+ * connection of one that OpenSSL refuses. This turns off only the latter. No other event gives the
+ * socket before its handshake ends; the key material is ignored.
+ */
+function keepUnauthorized(server: Server): void {
+  server.on('keylog', (_line, socket) => Object.assign(socket, { _rejectUnauthorized: false }));
+}
+
+function checkServerOptions({ ca, key, pfx }: TlsServerOptions, clientAuth: string, trust: Trust): void {
   const bad = (what: string): ZabError => new ZabError('BAD_OPTIONS', `TLS options: ${what}`);
   if (!['need', 'want', 'none'].includes(clientAuth)) throw bad("clientAuth must be 'need', 'want' or 'none'");
   if (key === undefined && pfx === undefined) throw bad('a server must have cert and key, or pfx');
+  if (clientAuth === 'none') return;
   // Without it, a certificate of any public authority would do.
-  if (clientAuth !== 'none' && ca === undefined) throw bad("ca must be given to check clients, or clientAuth must be 'none'");
+  if (trust.ca === undefined) throw bad("ca must be given to check clients, or clientAuth must be 'none'");
+  // An empty list trusts nobody on purpose.
+  if (trust.ca.length === 0 && [ca].flat().length > 0) throw bad('ca has no certificate in PEM');
 }
 
 /** An address of IPv4 has a prefix on a port of both families, which no certificate has. */
@@ -192,6 +209,6 @@ const badCertificate = (code: unknown): string => `its certificate ${certificate
 
 function handshakeFault({ code = '', reason, message }: NodeError): string {
   if (code === 'ECONNRESET') return LEFT;
-  if (code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE') return 'it shows no certificate';
+  if (code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE') return NO_CERTIFICATE;
   return `the TLS handshake failed: ${reason ?? message}`;
 }

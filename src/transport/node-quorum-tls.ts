@@ -29,13 +29,29 @@ export function quorumSockets(
   return {
     sockets: nodeSockets({
       ...options,
-      connectTls: sslQuorum ? quorumTls : undefined,
+      connectTls: sslQuorum && quorumTls ? withWarning(quorumTls) : undefined,
       listenTls: quorumTls && withCheck(quorumTls, checkClientIdentity),
       portUnification,
     }),
     setMembers(members) {
       hosts = members.map(({ host }) => host);
     },
+  };
+}
+
+/** Warns once about options that accept servers of every public CA. Only those with `clientAuth: 'none'` may lack `ca`. */
+function withWarning(source: Renewable<QuorumTlsOptions>): () => QuorumTlsOptions {
+  let hasWarned = false;
+  return () => {
+    const options = typeof source === 'function' ? source() : source;
+    if (!hasWarned && !options.ca && options.clientAuth === 'none') {
+      hasWarned = true;
+      process.emitWarning(
+        "quorumTls has no ca (ssl.quorum.trustStore.location), so the other servers are verified against Node's public CAs",
+        { code: 'ZAB_QUORUM_PUBLIC_CAS' },
+      );
+    }
+    return options;
   };
 }
 

@@ -45,6 +45,8 @@ export class NodeSocket implements ByteSocket {
     const socket = this.#socket;
     this.#handler = handler;
     socket.on(this.isSecure ? 'secureConnect' : 'connect', () => {
+      // An earlier listener has refused the server's certificate.
+      if (socket.destroyed) return;
       this.#isOpen = true;
       if (!this.#destroyed) handler.opened();
     });

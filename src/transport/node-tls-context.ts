@@ -2,6 +2,9 @@ import { constants, getFips } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import { ZabError } from '../model/errors.ts';
 import type { Renewable, TlsOptions } from '../seams/tls.ts';
+import { normalizePem, pemBlocks } from '../util/pem.ts';
+import { readPkcs12Key } from './node-pkcs12.ts';
+import { Trust } from './node-trust.ts';
 
 /**
  * Handshakes in which OpenSSL 3.0 offers its other groups as well, those of finite fields, cost both
@@ -9,15 +12,46 @@ import type { Renewable, TlsOptions } from '../seams/tls.ts';
  */
 const GROUPS = /^3\.0\./.test(process.versions.openssl) && getFips() === 0 ? 'X25519:prime256v1:secp384r1:secp521r1' : 'auto';
 
-/** The options as Node takes them, with the defaults filled in. */
-export const contextOptions = (options: TlsOptions): SecureContextOptions =>
+/** The options as Node takes them, with the defaults filled in. Throws if `pfx` or `ca` cannot be used. */
+export const contextOptions = (options: TlsOptions, trust: Trust = new Trust(options)): SecureContextOptions =>
   ({
     ecdhCurve: GROUPS,
     ...options,
+    ...ownKey(options),
+    // Node would trust the CAs in it.
+    pfx: undefined,
+    ca: trust.ca,
+    crl: options.crl && [options.crl].flat().flatMap(revocationLists),
     minVersion: options.minVersion ?? 'TLSv1.2',
     // No client of ZooKeeper renegotiates, and it could show another certificate then.
     secureOptions: constants.SSL_OP_NO_RENEGOTIATION,
   }) as SecureContextOptions;
+
+function ownKey({ key, cert, pfx, passphrase }: TlsOptions): Pick<TlsOptions, 'key' | 'cert' | 'passphrase'> {
+  if (pfx === undefined || pfx === null) return { key: normalized(key), cert: normalized(cert) };
+  try {
+    // Node takes the passphrase of a `pfx` as a Buffer too.
+    return { ...readPkcs12Key(pfx, String(passphrase ?? '')), passphrase: undefined };
+  } catch (error) {
+    throw new ZabError('BAD_OPTIONS', `TLS options: pfx cannot be used: ${(error as Error).message}`);
+  }
+}
+
+/** Node judges values of other types. */
+const normalized = (pem: TlsOptions['key']): TlsOptions['key'] =>
+  typeof pem === 'string' || pem instanceof Uint8Array ? normalizePem(pem) : pem;
+
+/** Node reads only the first list of a text. It also reports a text that has none. */
+function revocationLists(pem: string | Uint8Array): (string | Uint8Array)[] {
+  const lists = pemBlocks(pem, /^X509 CRL$/);
+  return lists.length > 0 ? lists : [pem];
+}
+
+interface InForce<Options, Made> {
+  readonly options: Options;
+  readonly made: Made;
+  readonly staleAt: number;
+}
 
 /**
  * What is made from TLS options, made again when they have changed. Options that cannot be used
@@ -26,37 +60,40 @@ export const contextOptions = (options: TlsOptions): SecureContextOptions =>
  */
 export class Renewed<Options extends TlsOptions, Made> {
   readonly #source: Renewable<Options>;
-  readonly #make: (options: Options) => Made;
+  readonly #make: (options: Options, trust: Trust) => Made;
+  /** The latest options, usable or not. */
   #options: Options;
-  #made: Made;
+  #current: InForce<Options, Made>;
 
-  constructor(source: Renewable<Options>, make: (options: Options) => Made) {
+  constructor(source: Renewable<Options>, make: (options: Options, trust: Trust) => Made) {
     this.#source = source;
     this.#make = make;
     this.#options = this.#ask();
-    this.#made = this.#makeFrom(this.#options);
+    this.#current = this.#makeFrom(this.#options);
   }
 
   /** `failed` gets the reason why new options are not used. */
   get(failed?: (reason: string) => void): Made {
     try {
+      if (Date.now() >= this.#current.staleAt) this.#current = this.#makeFrom(this.#current.options);
       const options = this.#ask();
-      if (options === this.#options) return this.#made;
+      if (options === this.#options) return this.#current.made;
       this.#options = options;
-      this.#made = this.#makeFrom(options);
+      this.#current = this.#makeFrom(options);
     } catch (error) {
       failed?.(`the new certificates cannot be used, so the earlier ones stay: ${(error as Error).message}`);
     }
-    return this.#made;
+    return this.#current.made;
   }
 
   #ask(): Options {
     return typeof this.#source === 'function' ? this.#source() : this.#source;
   }
 
-  #makeFrom(options: Options): Made {
+  #makeFrom(options: Options): InForce<Options, Made> {
     try {
-      return this.#make(options);
+      const trust = new Trust(options);
+      return { options, made: this.#make(options, trust), staleAt: trust.staleAt };
     } catch (error) {
       throw error instanceof ZabError ? error : new ZabError('BAD_OPTIONS', `TLS options: ${whatIsWrong(options, error as Error)}`);
     }
@@ -68,7 +105,7 @@ function whatIsWrong(options: TlsOptions, error: Error): string {
   const { passphrase } = options;
   for (const [name, value] of Object.entries(options)) {
     try {
-      createSecureContext({ [name]: value, passphrase });
+      createSecureContext(contextOptions({ [name]: value, passphrase }));
     } catch (own) {
       return `${name} cannot be used: ${(own as Error).message}`;
     }

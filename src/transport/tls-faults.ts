@@ -18,8 +18,9 @@ type Rule = readonly [pattern: RegExp, code: TlsFault, text: string];
 const CERTIFICATE_RULES: readonly Rule[] = [
   [/^CERT_(?:HAS_EXPIRED|NOT_YET_VALID)$/, 'TLS_CERTIFICATE_EXPIRED', 'is out of date'],
   [/^ERR_TLS_CERT_ALTNAME/, 'TLS_WRONG_NAME', 'is for another name'],
+  [/^UNABLE_TO_GET_CRL$/, 'TLS_UNKNOWN_AUTHORITY', 'needs a revocation list of each CA up to a trusted root (options crl and ca)'],
   [/^UNABLE_TO_|SELF_SIGNED/, 'TLS_UNKNOWN_AUTHORITY', 'is not from an authority that is trusted (option ca)'],
-  [/^CERT_|^INVALID_|^PATH_LENGTH/, 'TLS_FAILED', 'cannot be used'],
+  [/^CERT_|^INVALID_|^PATH_LENGTH|^UNSPECIFIED$/, 'TLS_FAILED', 'cannot be used'],
 ];
 
 const NO_CERTIFICATE: Rule = [

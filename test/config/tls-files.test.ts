@@ -2,7 +2,7 @@ import { copyFile, mkdtemp, rm, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { configFromZooCfg, type QuorumTlsOptions, type ZooCfgOptions } from '../../src/index.ts';
 
 /* Keys for TLS in a configuration file, with the stores that test/vectors/stores/make.sh makes. */
@@ -51,6 +51,21 @@ test('the stores between servers', async () => {
     ciphers: 'ECDHE-ECDSA-AES128-GCM-SHA256:ECDHE-RSA-AES256-SHA384',
   });
   expect(quorumTls).not.toHaveProperty('checkServerIdentity');
+});
+
+test.each([
+  ['TLS', 'TLSv1.2', 'TLSv1.3'],
+  ['tlsv1.3', 'TLSv1.3', 'TLSv1.3'],
+])('the protocol %s', async (protocol, minVersion, maxVersion) => {
+  const keys = { ...STORES, 'ssl.quorum.protocol': protocol };
+  expect((await optionsOf(keys)).quorumTls).toMatchObject({ minVersion, maxVersion });
+  expect((await optionsOf({ ...keys, 'ssl.quorum.enabledProtocols': 'TLSv1.2' })).quorumTls).toMatchObject({ maxVersion: 'TLSv1.2' });
+});
+
+test('servers that check no names need a trust store, even if they ask for no certificates', async () => {
+  const keys = { 'ssl.quorum.keyStore.location': store('server.pem'), 'ssl.quorum.clientAuth': 'none' };
+  await expect(optionsOf(keys)).resolves.toHaveProperty('quorumTls');
+  await expect(optionsOf({ ...keys, 'ssl.quorum.hostnameVerification': 'false' })).rejects.toThrow('trustStore.location: must be set');
 });
 
 test('a password in a file counts before the other, without the line break at its end', async () => {
@@ -102,8 +117,21 @@ test('with sslQuorumReloadCertFiles a changed file is read again, once it is who
   const first = quorumTls();
   expect(quorumTls()).toBe(first);
   await put('ca.pem', 2);
-  expect(quorumTls).toThrow('it has no private key');
-  expect(quorumTls).toThrow('it has no private key');
+  const failure = (): unknown => {
+    try {
+      return quorumTls();
+    } catch (error) {
+      return error;
+    }
+  };
+  vi.setSystemTime(0);
+  const error = failure();
+  expect(error).toMatchObject({ message: expect.stringContaining('it has no private key') });
+  // The same file is not read for every connection, but again after a while.
+  expect(failure()).toBe(error);
+  vi.setSystemTime(60_000);
+  expect(failure()).not.toBe(error);
+  vi.useRealTimers();
   await put('server-encrypted.pem', 3);
   const second = quorumTls();
   expect(second.key).not.toBe(first.key);

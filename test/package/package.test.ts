@@ -97,6 +97,33 @@ test('p-queue is inside the build, the dependencies are not', () => {
   expect([...new Set(outside)].sort()).toEqual(['eventemitter3', 'long']);
 });
 
+const READ_STORES = `
+const FORGE = /node-forge\\.cjs$/;
+const isLoaded = () => Object.keys(cache).some((file) => FORGE.test(file));
+const before = isLoaded();
+nodeSockets({ connectTls: { pfx: readFileSync(process.argv[2]), passphrase: 'secret' } });
+console.log(before, isLoaded());
+`;
+
+test.each([
+  [
+    'stores.mjs',
+    'esm',
+    `import { readFileSync } from 'node:fs'; import Module from 'node:module'; import { nodeSockets } from 'zab-ensemble'; const cache = Module._cache;`,
+  ],
+  [
+    'stores.cjs',
+    'cjs',
+    `const { readFileSync } = require('node:fs'); const { nodeSockets } = require('zab-ensemble'); const cache = require('node:module')._cache;`,
+  ],
+])('%s loads the PKCS12 reader on demand, and finds it in a bundle', (file, format, load) => {
+  const store = join(root, 'test/vectors/stores/server.p12');
+  writeFileSync(join(project, file), load + READ_STORES);
+  expect(node(file, store)).toBe('false true\n');
+  tool('esbuild', file, '--bundle', '--platform=node', `--format=${format}`, `--outfile=bundle/${file}`);
+  expect(node(`bundle/${file}`, store)).toBe('false false\n');
+});
+
 test('the command runs, from where npm puts it', () => {
   const { version } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8')) as { version: string };
   const command = join(project, 'node_modules', '.bin', 'zab-ensemble');

@@ -18,6 +18,10 @@ export interface CertificateOptions {
   readonly days?: readonly [from: number, to: number];
   /** Such as `clientAuth`; all uses without it. */
   readonly use?: string;
+  /** More lines for OpenSSL, such as `keyUsage=nonRepudiation`. */
+  readonly extensions?: readonly string[];
+  /** The hash of the signature. @default 'sha256' */
+  readonly hash?: string;
 }
 
 /** An authority that signs certificates for tests. */
@@ -25,21 +29,25 @@ export class Authority {
   readonly cert: string;
   readonly #key: string;
 
-  constructor(name: string) {
-    const made = openssl((folder) => {
-      const subject = ['-subj', `/CN=${name}`, '-days', '30'];
-      run(['req', '-x509', ...NEW_KEY, '-keyout', join(folder, 'key'), '-out', join(folder, 'cert'), ...subject]);
-      return { cert: text(folder, 'cert'), key: text(folder, 'key') };
-    });
-    this.cert = made.cert;
-    this.#key = made.key;
+  /** A new root with this name, or whoever has this identity, be it a CA or not. */
+  constructor(own: string | Identity) {
+    const { cert, key } = typeof own === 'string' ? selfSigned(own, 'basicConstraints=critical,CA:TRUE') : own;
+    this.cert = cert;
+    this.#key = key;
   }
 
-  sign({ subject = '/CN=test', names = 'DNS:localhost,IP:127.0.0.1', days = [-1, 30], use }: CertificateOptions = {}): Identity {
-    return this.#ca([`subjectAltName=${names}`, use === undefined ? '' : `extendedKeyUsage=${use}`], (at, ca) => {
+  intermediate(name: string, { extensions = [], ...options }: CertificateOptions = {}): Authority {
+    return new Authority(
+      this.sign({ ...options, subject: `/CN=${name}`, extensions: ['basicConstraints=critical,CA:TRUE', ...extensions] }),
+    );
+  }
+
+  sign(options: CertificateOptions = {}): Identity {
+    const { subject = '/CN=test', names = LOOPBACK, days = [-1, 30], use, extensions = [], hash = 'sha256' } = options;
+    return this.#ca([`subjectAltName=${names}`, use === undefined ? '' : `extendedKeyUsage=${use}`, ...extensions], (at, ca) => {
       run(['req', '-new', ...NEW_KEY, '-keyout', at('key'), '-out', at('request'), '-subj', subject]);
       const [from, to] = days.map(utc);
-      run([...ca, '-notext', '-rand_serial', '-startdate', from, '-enddate', to, '-in', at('request'), '-out', at('cert')]);
+      run([...ca, '-notext', '-md', hash, '-rand_serial', '-startdate', from, '-enddate', to, '-in', at('request'), '-out', at('cert')]);
       return { cert: readFileSync(at('cert'), 'utf8'), key: readFileSync(at('key'), 'utf8') };
     });
   }
@@ -77,6 +85,26 @@ export class Authority {
   }
 }
 
+/** A self-signed certificate for the loopback address with these extensions. As those of keytool, it has no authority key identifier. */
+export function selfSigned(name: string, ...extensions: readonly string[]): Identity {
+  return openssl((folder) => {
+    const added = [`subjectAltName=${LOOPBACK}`, 'authorityKeyIdentifier=none', ...extensions].flatMap((line) => ['-addext', line]);
+    const subject = ['-subj', `/CN=${name}`, '-days', '30', '-config', '/dev/null'];
+    run(['req', '-x509', ...NEW_KEY, '-keyout', join(folder, 'key'), '-out', join(folder, 'cert'), ...subject, ...added]);
+    return { cert: text(folder, 'cert'), key: text(folder, 'key') };
+  });
+}
+
+/** A PKCS12 key store with the key and all certificates in `cert`. `options` are those of `openssl pkcs12`. */
+export function pkcs12({ key, cert }: Identity, password: string, ...options: readonly string[]): Buffer {
+  return openssl((folder) => {
+    writeFileSync(join(folder, 'pem'), key + cert);
+    run(['pkcs12', '-export', '-in', join(folder, 'pem'), '-out', join(folder, 'p12'), '-passout', `pass:${password}`, ...options]);
+    return readFileSync(join(folder, 'p12'));
+  });
+}
+
+const LOOPBACK = 'DNS:localhost,IP:127.0.0.1';
 const NEW_KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
 const SIGNING = ['default_md=sha256', 'policy=any', 'unique_subject=no', '[any]', 'commonName=optional', 'organizationName=optional'];
 

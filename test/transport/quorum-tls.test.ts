@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import { type QuorumSecurity, type QuorumTlsOptions, tcpTransport } from '../../src/index.ts';
 import type { LinkLog, Station } from '../../src/testing/conformance/transport-kit.ts';
 import { ack, vote } from '../../src/testing/conformance/transport-samples.ts';
-import { Authority, type CertificateOptions } from '../tls/certificates.ts';
+import { Authority, type CertificateOptions, pkcs12 } from '../tls/certificates.ts';
 import { addresses, start, until } from './rig.ts';
 
 const authority = new Authority('authority');
@@ -77,6 +77,34 @@ const bad: [what: string, certificate: QuorumTlsOptions, reason: RegExp][] = [
   ['that is out of date', identity({ days: [-2, -1] }), /certificate is out of date/],
   ['of an unknown authority', { ...stranger.sign(), ca: authority.cert }, /certificate is not from an authority that is trusted/],
 ];
+
+test('a CA in the key store admits no server, in either direction', async () => {
+  const own = stranger.sign();
+  const quorumTls = { pfx: pkcs12({ ...own, cert: own.cert + stranger.cert }, 'secret'), passphrase: 'secret', ca: authority.cert };
+  const ca = [authority.cert, stranger.cert];
+  const [trusted, sibling] = [good, stranger.sign()].map((other) => ({ quorumTls: { ...other, ca } }));
+  expect(await reaches(await pair(trusted, { quorumTls }))).toBe(true);
+  expect(await reaches(await pair(sibling, { quorumTls }))).toBe(false);
+  expect(await reaches(await pair({ quorumTls }, sibling))).toBe(false);
+});
+
+test('servers may trust an intermediate CA or single certificates, and names are still checked', async () => {
+  const issuing = stranger.intermediate('issuing');
+  const misnamed = stranger.sign({ names: 'DNS:other.example' });
+  const identities = [issuing.sign(), stranger.sign(), misnamed];
+  const ca = [issuing.cert, identities[1].cert, misnamed.cert];
+  const [issued, pinned, other] = identities.map((own) => ({ quorumTls: { ...own, ca } }));
+  expect([await reaches(await pair(issued, pinned)), await reaches(await pair(pinned, issued))]).toEqual([true, true]);
+  expect([await reaches(await pair(other, pinned)), await reaches(await pair(pinned, other))]).toEqual([false, false]);
+});
+
+test('a server that would dial with the public CAs warns', () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  tcpTransport({ quorumTls: { ...good, clientAuth: 'none' } });
+  tcpTransport({ quorumTls: { ...good, clientAuth: 'none', ca: undefined } });
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('public CAs'), { code: 'ZAB_QUORUM_PUBLIC_CAS' }]]);
+  warn.mockRestore();
+});
 
 test('a server may dial with a certificate for the host of any member', async () => {
   expect(await reaches(await pair({ quorumTls: identity({ names: 'IP:127.0.0.1' }) }, secure))).toBe(true);

@@ -22,9 +22,14 @@ cat "$work/server.crt" ca.pem "$work/encrypted.key" > server-encrypted.pem
 openssl pkcs12 -export -inkey "$work/server.key" -in "$work/server.crt" -certfile ca.pem -name server -passout pass:secret -out server.p12
 store() { keytool -noprompt -storepass secret -J-Duser.language=en "$@" 2>/dev/null; }
 store -importkeystore -srckeystore server.p12 -srcstorepass secret -destkeystore server.jks -deststoretype JKS -deststorepass secret
+store -J-Dkeystore.pkcs12.legacy -importkeystore -srckeystore server.p12 -srcstorepass secret -destkeystore server-legacy.p12 -deststorepass secret
+# An RSA key among entries of other kinds.
+store -genseckey -alias aes -keyalg AES -keysize 128 -keystore mixed.p12
+store -importcert -alias ca -file ca.pem -keystore mixed.p12
+store -genkeypair -alias rsa -keyalg RSA -sigalg RSASSA-PSS -dname CN=rsa -validity $days -keystore mixed.p12
 
 # Trust stores.
 store -importcert -alias ca -file ca.pem -keystore trust.jks -storetype JKS
 store -importcert -alias ca -file ca.pem -keystore trust.p12 -storetype PKCS12
-store -J-Dkeystore.pkcs12.legacy -importcert -alias ca -file ca.pem -keystore trust-outdated.p12 -storetype PKCS12
+store -J-Dkeystore.pkcs12.legacy -importcert -alias ca -file ca.pem -keystore trust-legacy.p12 -storetype PKCS12
 openssl pkcs12 -export -nokeys -in ca.pem -passout pass:secret -out trust-unmarked.p12

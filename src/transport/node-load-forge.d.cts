@@ -1,0 +1,2 @@
+/** Loads node-forge on the first call. */
+export function loadForge(): typeof import('node-forge');
