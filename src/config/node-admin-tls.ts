@@ -15,7 +15,9 @@ export function adminTlsFromFiles(
 ): Pick<AdminOptions, 'tls' | 'portUnification'> {
   if (!admin.forceHttps && !admin.portUnification) return {};
   const portUnification = !admin.forceHttps;
-  const [own, prefix] = tls.quorum.keyStore.location === undefined ? ([tls.client, 'ssl'] as const) : ([tls.quorum, 'ssl.quorum'] as const);
+  const prefix = tls.quorum.keyStore.location === undefined ? 'ssl' : 'ssl.quorum';
+  // The rules for the names of peers do not concern this port.
+  const own = prefix === 'ssl' ? tls.client : { ...tls.quorum, hostnameVerification: true };
   if (admin.needClientAuth) return { tls: tlsFromFiles({ ...own, clientAuth: 'need' }, prefix), portUnification };
   const anonymous = tlsFromFiles({ ...own, trustStore: {}, clientAuth: 'none' }, prefix);
   if (!hasClientTls || tls.client.clientAuth === 'none') return { tls: anonymous, portUnification };

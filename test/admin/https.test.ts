@@ -80,6 +80,7 @@ describe('in zoo.cfg', () => {
     return join(directory, name);
   };
   const QUORUM = [
+    'ssl.quorum.hostnameVerification=false',
     `ssl.quorum.keyStore.location=${file('quorum.pem', stranger.key + stranger.cert)}`,
     `ssl.quorum.trustStore.location=${file('servers.crt', other.cert)}`,
   ];
