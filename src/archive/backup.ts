@@ -10,7 +10,7 @@ import type { ZnodeTree } from '../tree/tree.ts';
 import { octetsFromText } from '../util/bytes.ts';
 import { SnapshotError } from '../wire/snapshot.ts';
 import { type ArchiveOptions, type DataFiles, findFiles } from './data-files.ts';
-import { type Moment, readPast } from './past-tree.ts';
+import { copyOfMoment, type Moment, readPast } from './past-tree.ts';
 import { finished, READ_ATTEMPTS } from './reading.ts';
 import { StateSink } from './state-sink.ts';
 
@@ -43,8 +43,9 @@ export interface BackupOptions extends ArchiveOptions {
  *
  * Rejects with BAD_ARGUMENTS for files of no server, and with an error that names what is damaged.
  */
-export function backup(dataDir: string, target: string, options: BackupOptions): Promise<Backup> {
-  return finished(options.clock, save(dataDir, target, options), options.signal);
+export async function backup(dataDir: string, target: string, options: BackupOptions): Promise<Backup> {
+  const moment = options.moment && copyOfMoment(options.moment);
+  return finished(options.clock, save(dataDir, target, { ...options, moment }), options.signal);
 }
 
 const OF_SERVER = /^(?:log\.[\da-f]+|(?:accepted|current)Epoch|zab-ensemble\.(?:log-dir|watermark))$/;

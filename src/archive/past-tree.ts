@@ -44,8 +44,12 @@ export class PastTree extends TreeView {
  * Rejects with BAD_ARGUMENTS if the files begin later, or are those of no server.
  */
 export async function openAt(dataDir: string, moment: Moment, options: ArchiveOptions): Promise<PastTree> {
-  return finished(options.clock, read(dataDir, moment, options), options.signal);
+  return finished(options.clock, read(dataDir, copyOfMoment(moment), options), options.signal);
 }
+
+/** A checked copy, because the moment is needed only after the files were listed. */
+export const copyOfMoment = (moment: Moment): Moment =>
+  'zxid' in moment ? { zxid: checkedLong('the zxid', moment.zxid) } : { time: checkedTime(moment.time) };
 
 function* read(dataDir: string, moment: Moment, options: ArchiveOptions): Steps<PastTree> {
   const { tree, damage } = yield* readPast(yield* findFiles(dataDir, options), moment, false);

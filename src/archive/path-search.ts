@@ -1,6 +1,8 @@
 import type Long from 'long';
 import { Op } from '../model/codes.ts';
 import type { Acl, Txn, TxnBody, TxnHeader, ZnodeRecord } from '../model/records.ts';
+import { copyOfLong } from '../model/zxid.ts';
+import { copyOfAcl } from '../tree/acl.ts';
 import { inner, outer } from '../tree/paths.ts';
 import { type Octets, octetsFromText, octetsToBytes } from '../util/bytes.ts';
 import { LongMap } from '../util/long-map.ts';
@@ -45,7 +47,8 @@ export class PathSearch {
     this.#path = inner(path);
     this.#isRecursive = isRecursive;
     this.#bytes = octetsToBytes(octetsFromText(path));
-    this.#tell = tell;
+    // The changes of one transaction have its header in common.
+    this.#tell = (change) => tell({ ...change, zxid: copyOfLong(change.zxid), session: change.session && copyOfLong(change.session) });
   }
 
   /** Takes a znode of a snapshot. */
@@ -98,7 +101,7 @@ export class PathSearch {
       case Op.createContainer:
       case Op.createTtl:
         if (body.ephemeral) this.#own(session, body.path);
-        return this.#tell({ type: 'created', ...change, data: bytesOf(body.data), acl: body.acl });
+        return this.#tell({ type: 'created', ...change, data: bytesOf(body.data), acl: copyOfAcl(body.acl) });
       case Op.delete:
       case Op.deleteContainer:
         for (const owned of this.#ephemerals.values()) owned.delete(body.path);
@@ -107,7 +110,7 @@ export class PathSearch {
       case Op.reconfig:
         return this.#tell({ type: 'dataChanged', ...change, data: bytesOf(body.data) });
       case Op.setAcl:
-        return this.#tell({ type: 'aclChanged', ...change, acl: body.acl });
+        return this.#tell({ type: 'aclChanged', ...change, acl: copyOfAcl(body.acl) });
     }
   }
 

@@ -194,7 +194,6 @@ export class SessionKeeper implements ConnectionOwner {
     this.#connectedAt = this.#options.clock.now();
     if (!this.#isReal || !this.#isGuest) {
       this.id = response.sessionId;
-      // A plain byte array: its `slice()` makes a copy, unlike a Buffer's.
       this.password = new Uint8Array(response.password);
     }
     this.timeout = response.timeout;

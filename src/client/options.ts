@@ -7,6 +7,7 @@ import type { Random } from '../seams/random.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import type { SessionOptions } from '../session/api.ts';
 import { badArgument, checkedTimeout } from '../session/arguments.ts';
+import { copyOfData } from '../session/copies.ts';
 import { silent } from '../session/listeners.ts';
 import { MAX_INT, wholeOption } from '../session/options.ts';
 import { checkedSession } from '../session/saved-session.ts';
@@ -125,8 +126,8 @@ export function resolveConnectOptions(servers: string, options: ConnectOptions):
 
 /** A checked copy, so that later changes by the caller have no effect. */
 export function checkedCredential({ scheme, credential }: Credential): Credential {
-  if (typeof scheme === 'string' && typeof credential === 'string') return { scheme, credential };
-  if (typeof scheme === 'string' && credential instanceof Uint8Array) return { scheme, credential: copyOf(credential) };
+  const isSecret = typeof credential === 'string' || credential instanceof Uint8Array;
+  if (typeof scheme === 'string' && isSecret) return { scheme, credential: copyOfData(credential) };
   throw badArgument('an identity must have a string scheme and a credential of a string or bytes');
 }
 
@@ -136,6 +137,3 @@ function checkedLogin(login: SaslLogin): SaslLogin {
   if (typeof username === 'string' && username !== '' && typeof password === 'string') return { username, password };
   throw new ZabError('BAD_OPTIONS', 'option sasl: must have a username and a password');
 }
-
-/** `slice()` copies a plain byte array, but a Buffer's `slice()` shares its memory. */
-const copyOf = (bytes: Uint8Array): Uint8Array => new Uint8Array(bytes);

@@ -2,6 +2,7 @@ import type Long from 'long';
 import { Err, Op } from '../model/codes.ts';
 import { TlsError, type TlsFault, ZabError } from '../model/errors.ts';
 import type { Acl, Id, LeaderRequest, Stat, SyncRequest } from '../model/records.ts';
+import { frozenLong } from '../model/zxid.ts';
 import type { Logger } from '../seams/logger.ts';
 import type {
   CallOptions,
@@ -105,11 +106,11 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
   }
 
   get id(): Long {
-    return this.#keeper.id;
+    return frozenLong(this.#keeper.id);
   }
 
   get password(): Uint8Array {
-    return this.#keeper.password;
+    return new Uint8Array(this.#keeper.password);
   }
 
   get timeout(): number {
@@ -125,7 +126,7 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
   }
 
   get lastZxid(): Long {
-    return this.#keeper.lastZxid;
+    return frozenLong(this.#keeper.lastZxid);
   }
 
   /** Starts to look for a server. */
@@ -206,8 +207,8 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
   }
 
   reconfigure(change: MembersChange, options?: ReconfigureOptions): Promise<Members> {
-    return reconfigure(this, change, options, (request) =>
-      this.#submit(CallKind.reconfig, CONFIG_PATH, () => request, replies.data, options, null),
+    return reconfigure(this, change, options, (request, call) =>
+      this.#submit(CallKind.reconfig, CONFIG_PATH, () => request, replies.data, call, null),
     );
   }
 

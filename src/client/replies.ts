@@ -4,6 +4,7 @@ import type { MultiOp } from '../model/records.ts';
 import { multiError, multiResults } from '../session/answers.ts';
 import type { ReadOperation, ReadResult } from '../session/api.ts';
 import { procedureResult } from '../session/procedures.ts';
+import { copyOfAcl } from '../tree/acl.ts';
 import { ZnodeData } from '../tree/znode-data.ts';
 import {
   type MultiReadResult,
@@ -23,8 +24,13 @@ import type { ReadReply } from './remote-calls.ts';
 
 export const nothing: ReadReply = () => undefined;
 export const number: ReadReply = (body) => body.int();
-export const acl: ReadReply = readAclAndStat;
 export const identities: ReadReply = (body) => [...readClientInfos(body)];
+
+/** The decoder returns the frozen `OPEN_ACL` for an equal list. */
+export const acl: ReadReply = (body) => {
+  const read = readAclAndStat(body);
+  return { acl: copyOfAcl(read.acl), stat: read.stat };
+};
 
 export const data: ReadReply = (body: JuteReader): ZnodeData => {
   const { data: octets, stat } = readDataAndStat(body);

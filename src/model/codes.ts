@@ -1,5 +1,5 @@
 /** Operation codes of requests and types of transactions. */
-export const Op = {
+export const Op = Object.freeze({
   notification: 0,
   create: 1,
   delete: 2,
@@ -33,10 +33,10 @@ export const Op = {
   createSession: -10,
   closeSession: -11,
   error: -1,
-} as const;
+} as const);
 
 /** ZooKeeper's error numbers. */
-export const Err = {
+export const Err = Object.freeze({
   ok: 0,
   systemError: -1,
   runtimeInconsistency: -2,
@@ -65,13 +65,13 @@ export const Err = {
   sessionClosedRequireSaslAuth: -124,
   quotaExceeded: -125,
   throttledOp: -127,
-} as const;
+} as const);
 
 /** ACL permission bits. */
-export const Perms = { READ: 1, WRITE: 2, CREATE: 4, DELETE: 8, ADMIN: 16, ALL: 31 } as const;
+export const Perms = Object.freeze({ READ: 1, WRITE: 2, CREATE: 4, DELETE: 8, ADMIN: 16, ALL: 31 } as const);
 
 /** Flags of a create request. */
-export const CreateFlag = {
+export const CreateFlag = Object.freeze({
   persistent: 0,
   ephemeral: 1,
   persistentSequential: 2,
@@ -79,12 +79,12 @@ export const CreateFlag = {
   container: 4,
   persistentTtl: 5,
   persistentSequentialTtl: 6,
-} as const;
+} as const);
 
 /** Whether the server puts a number behind the name of the new znode. */
 export const isSequential = (flags: number): boolean =>
   flags === CreateFlag.persistentSequential || flags === CreateFlag.ephemeralSequential || flags === CreateFlag.persistentSequentialTtl;
 
 /** Types of watch events. */
-export const EventType = { nodeCreated: 1, nodeDeleted: 2, nodeDataChanged: 3, nodeChildrenChanged: 4 } as const;
+export const EventType = Object.freeze({ nodeCreated: 1, nodeDeleted: 2, nodeDataChanged: 3, nodeChildrenChanged: 4 } as const);
 export type EventTypeCode = (typeof EventType)[keyof typeof EventType];

@@ -31,8 +31,13 @@ export function longOf(value: unknown): Long | undefined {
 /** 32 bits, signed or not. */
 const isWord = (word: unknown): word is number => typeof word === 'number' && ((word | 0) === word || word >>> 0 === word);
 
-/** The zxid of an empty history. */
-export const ZXID_NONE: Long = Long.UZERO;
+/** The zxid of an empty history. It is not `Long.UZERO`, which other users of that package share. */
+export const ZXID_NONE: Long = Object.freeze(new Long(0, 0, true));
+
+export const copyOfLong = ({ low, high, unsigned }: Long): Long => new Long(low, high, unsigned);
+
+/** Freezes a zxid or a session id that stays in use here while the application has it too. */
+export const frozenLong = (long: Long): Long => (long.isZero() ? ZXID_NONE : Object.freeze(long));
 
 /** The zxid of `epoch` and `counter`, each 0 .. 2^32-1. */
 export function makeZxid(epoch: number, counter: number): Long {

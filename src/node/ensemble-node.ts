@@ -2,7 +2,7 @@ import type Long from 'long';
 import { Op } from '../model/codes.ts';
 import type { ZabError } from '../model/errors.ts';
 import type { Id, Request, Txn } from '../model/records.ts';
-import { ZXID_NONE } from '../model/zxid.ts';
+import { frozenLong, ZXID_NONE } from '../model/zxid.ts';
 import { ClientPort } from '../port/client-port.ts';
 import type { HolderHost, ReplicaControl, ReplicaHooks, SessionHolder } from '../replica/hooks.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
@@ -24,7 +24,9 @@ import type {
 } from '../session/api.ts';
 import { Authentication } from '../session/authentication.ts';
 import { abortError, Call, CallKind, lostError, nextCxid, notServing, overloaded, stoppedError } from '../session/calls.ts';
+import { copyOfServers } from '../session/copies.ts';
 import { GuardedEmitter, logListenerErrors } from '../session/listeners.ts';
+import { copyOfChange, copyOfOptions } from '../session/members.ts';
 import { ReadyCalls } from '../session/ready.ts';
 import { SessionIds } from '../session/session-id.ts';
 import { Answers } from '../session/settling.ts';
@@ -179,7 +181,8 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   get members(): Members {
-    return this.#members;
+    const { version, servers } = this.#members;
+    return { version: frozenLong(version), servers: copyOfServers(servers) };
   }
 
   // ---- life ----
@@ -317,7 +320,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     if (call === undefined) return;
     this.#syncs.delete(cxid);
     this.#sessions.release();
-    call.succeed(this.#engine.tree.lastZxid);
+    call.succeed(this.#tree.lastZxid);
   }
 
   #failSyncs(errorOf: (call: Call) => ZabError): void {
@@ -347,7 +350,11 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
 
   reconfigure(change: MembersChange, options?: ReconfigureOptions): Promise<Members> {
     const openOwnSession = (call: CallOptions | undefined): Promise<Session> => this.#openSessionAs([SUPER], call);
-    return changeMembers({ ready: (call) => this.ready(call), openOwnSession }, change, options);
+    try {
+      return changeMembers({ ready: (call) => this.ready(call), openOwnSession }, copyOfChange(change), copyOfOptions(options));
+    } catch (error) {
+      return Promise.reject(error);
+    }
   }
 
   async #openSessionAs(ids: readonly Id[], options: CallOptions | undefined): Promise<Session> {
@@ -431,7 +438,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
         const own = servers.find(({ id }) => id === this.id);
         this.#port.follow(own?.client);
         this.#port.isLeaving = this.#isLeaving && own === undefined;
-        this.emit('config', version, servers);
+        this.emit('config', frozenLong(version), copyOfServers(servers));
       },
       located: () => {
         if (this.#ended === null) this.#port.open((error) => this.#fail(error));

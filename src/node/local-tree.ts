@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { compareZxid, type LongInput } from '../model/zxid.ts';
+import { compareZxid, frozenLong, type LongInput } from '../model/zxid.ts';
 import { type Abortable, forgetAbort, listenToAbort } from '../session/abort.ts';
 import type { TreeReader } from '../session/api.ts';
 import { checkedLong, checkedPath } from '../session/arguments.ts';
@@ -50,7 +50,7 @@ export class TreeView implements Omit<TreeReader, 'reached'> {
   }
 
   get lastZxid(): Long {
-    return this.#source.tree.lastZxid;
+    return frozenLong(this.#source.tree.lastZxid);
   }
 
   get nodeCount(): number {

@@ -2,6 +2,7 @@ import type Long from 'long';
 import { Err, Op, Perms } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Acl, Id, LeaderRequest, Request, Stat, SyncRequest, Txn } from '../model/records.ts';
+import { frozenLong } from '../model/zxid.ts';
 import type { ReplicaControl } from '../replica/hooks.ts';
 import type { Access } from '../session/access.ts';
 import type {
@@ -22,6 +23,7 @@ import type {
   SessionState,
   VersionOptions,
   WatchEvent,
+  Watcher,
   WatchKind,
   WatchOptions,
 } from '../session/api.ts';
@@ -61,6 +63,7 @@ import { createPath, deleteTree } from '../session/subtrees.ts';
 import { INSPECT, sessionSummary } from '../session/summary.ts';
 import { WatchOwner, watchOf } from '../session/watch-owner.ts';
 import type { Watches } from '../session/watches.ts';
+import { copyOfAcl } from '../tree/acl.ts';
 import { CONFIG_PATH, inner } from '../tree/paths.ts';
 import type { TxnResult } from '../tree/tree.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
@@ -117,7 +120,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   constructor(host: SessionHost, id: Long, timeout: number, lastCxid: number) {
     super(host.listenerFailed);
     this.#host = host;
-    this.id = id;
+    this.id = frozenLong(id);
     this.timeout = timeout;
     this.password = sessionPassword(id);
     this.#lastCxid = lastCxid;
@@ -130,7 +133,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   }
 
   get lastZxid(): Long {
-    return this.#host.control.tree.lastZxid;
+    return frozenLong(this.#host.control.tree.lastZxid);
   }
 
   get isFinal(): boolean {
@@ -191,7 +194,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   }
 
   reconfigure(change: MembersChange, options?: ReconfigureOptions): Promise<Members> {
-    return reconfigure(this, change, options, (request) => this.#write(CallKind.reconfig, CONFIG_PATH, options, () => request));
+    return reconfigure(this, change, options, (request, call) => this.#write(CallKind.reconfig, CONFIG_PATH, call, () => request));
   }
 
   sync(path = '/', options?: CallOptions): Promise<void> {
@@ -307,30 +310,33 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   // ---- reads ----
 
   exists(path: string, options?: ReadOptions): Promise<Stat | null> {
+    const watch = options?.watch;
     return this.#read('exists', path, options, () => {
       const { access, control } = this.#host;
       if (access.permits(path, Perms.READ, this.#auth) === false) throw ZabError.fromNumber(Err.noAuth, path);
       const stat = control.tree.exists(path);
       if (stat === undefined) checkedPath(path);
-      this.#watch('data', path, options);
+      this.#watch('data', path, watch);
       return stat ?? null;
     });
   }
 
   getData(path: string, options?: ReadOptions): Promise<ZnodeData> {
+    const watch = options?.watch;
     return this.#read('getData', path, options, () => {
       const data = this.#dataOf(path);
-      this.#watch('data', path, options);
+      this.#watch('data', path, watch);
       return data;
     });
   }
 
   getChildren(path: string, options?: ReadOptions): Promise<{ children: string[]; stat: Stat }> {
+    const watch = options?.watch;
     return this.#read('getChildren', path, options, () => {
       this.#demand(path, Perms.READ);
       const { tree } = this.#host.control;
       const result = { children: tree.getChildren(path)!, stat: tree.exists(path)! };
-      this.#watch('child', path, options);
+      this.#watch('child', path, watch);
       return result;
     });
   }
@@ -351,7 +357,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
       this.#demand(path, Perms.READ | Perms.ADMIN);
       const { tree } = this.#host.control;
       const slot = tree.table.find(inner(path));
-      return { acl: this.#host.access.shownAcl(slot, this.#auth), stat: tree.stat(slot) };
+      return { acl: copyOfAcl(this.#host.access.shownAcl(slot, this.#auth)), stat: tree.stat(slot) };
     });
   }
 
@@ -381,8 +387,8 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   }
 
   /** Registers the one-shot watch of a read, if it has one. */
-  #watch(table: 'data' | 'child', path: string, options: ReadOptions | undefined): void {
-    if (options?.watch) this.#watches.once(table, path, options.watch);
+  #watch(table: 'data' | 'child', path: string, watch: Watcher | undefined): void {
+    if (watch) this.#watches.once(table, path, watch);
   }
 
   /** Throws unless the znode exists and the session has a permission of `perm` on it. */
@@ -438,7 +444,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   }
 
   whoAmI(): Promise<Id[]> {
-    return this.#read('whoAmI', '', undefined, () => namesOf(this.#auth));
+    return this.#read('whoAmI', '', undefined, () => namesOf(this.#auth).map((id) => ({ ...id })));
   }
 
   // ---- watches ----

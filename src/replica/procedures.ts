@@ -1,5 +1,6 @@
 import { Err, Op } from '../model/codes.ts';
 import type { MultiOp } from '../model/records.ts';
+import { copyOfLong } from '../model/zxid.ts';
 import type { MultiOperation, ProcedureCaller } from '../session/api.ts';
 import { show } from '../session/arguments.ts';
 import { checkSize, multiOps } from '../session/operations.ts';
@@ -60,7 +61,8 @@ export class Procedures implements ProcedureRunner {
     const tree = new BoundedTree(pending, clock, begun + MAX_TIME);
     let value: unknown;
     try {
-      value = procedure(tree, args, { ...caller, identities: caller.identities.map((one) => ({ ...one })) });
+      const identities = caller.identities.map((one) => ({ ...one }));
+      value = procedure(tree, args, { session: copyOfLong(caller.session), identities, time: caller.time });
     } finally {
       tree.end();
       this.#warn(call.name, clock.now() - begun);

@@ -3,8 +3,9 @@ import { ZabError } from '../model/errors.ts';
 import type { ReconfigRequest } from '../model/records.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
 import { configText, serversIn, versionOf } from '../zab/ensemble-config.ts';
-import type { Members, MembersChange, ReconfigureOptions, ServerSpec, Session } from './api.ts';
+import type { CallOptions, Members, MembersChange, ReconfigureOptions, ServerSpec, Session } from './api.ts';
 import { badArgument, checkedLong, checkOptions } from './arguments.ts';
+import { copyOfServers } from './copies.ts';
 
 /** The members that the text of /zookeeper/config names. */
 export function membersIn(data: ZnodeData): Members {
@@ -36,6 +37,19 @@ export function membersAfter(
 export const isDone = ({ servers }: Members, change: MembersChange): boolean =>
   configText(membersAfter(servers, change)) === configText(membersAfter(servers, {}));
 
+/** A checked copy, because a change takes several requests. */
+export function copyOfChange({ add, remove, servers }: MembersChange): MembersChange {
+  if (![add ?? [], remove ?? [], servers ?? []].every(Array.isArray)) throw badArgument('the members to add and remove must be lists');
+  return { add: add && copyOfServers(add), remove: remove && [...remove], servers: servers && copyOfServers(servers) };
+}
+
+/** The same for its options. The copy has no `version` field unless one is given. */
+export function copyOfOptions(options: ReconfigureOptions | undefined): ReconfigureOptions {
+  checkOptions('reconfigure', options);
+  const { signal, version } = options ?? {};
+  return version === undefined ? { signal } : { signal, version: checkedLong('the version', version) };
+}
+
 /**
  * See {@link Session.reconfigure}. Sends the list of all members, because the lists of servers that
  * join and leave know neither groups nor servers without a client port. The version makes sure that
@@ -43,21 +57,20 @@ export const isDone = ({ servers }: Members, change: MembersChange): boolean =>
  */
 export async function reconfigure(
   session: Session,
-  change: MembersChange,
-  options: ReconfigureOptions | undefined,
-  send: (request: ReconfigRequest) => Promise<ZnodeData>,
+  wanted: MembersChange,
+  given: ReconfigureOptions | undefined,
+  send: (request: ReconfigRequest, options: CallOptions) => Promise<ZnodeData>,
 ): Promise<Members> {
-  checkOptions('reconfigure', options);
-  const { add, remove, servers } = change;
-  if (![add ?? [], remove ?? [], servers ?? []].every(Array.isArray)) throw badArgument('the members to add and remove must be lists');
+  const options = copyOfOptions(given);
+  const change = copyOfChange(wanted);
   for (;;) {
     const before = await session.getConfig(options);
-    const version = options?.version === undefined ? before.version : checkedLong('the version', options.version);
+    const version = options.version === undefined ? before.version : checkedLong('the version', options.version);
     const newMembers = configText(membersAfter(before.servers, change));
     try {
-      return membersIn(await send({ op: Op.reconfig, joining: null, leaving: null, newMembers, version }));
+      return membersIn(await send({ op: Op.reconfig, joining: null, leaving: null, newMembers, version }, options));
     } catch (error) {
-      if (options?.version !== undefined || !(error instanceof ZabError && error.code === 'BAD_VERSION')) throw error;
+      if (options.version !== undefined || !(error instanceof ZabError && error.code === 'BAD_VERSION')) throw error;
       // Another change came first, and this server may not have it yet.
       await session.sync('/', options);
     }

@@ -51,7 +51,8 @@ function checkedData(data: DataInput | undefined, path: string): Octets | null {
 function checkedAcl(acl: readonly Acl[], path: string): readonly Acl[] {
   if (acl === OPEN_ACL) return acl;
   if (!Array.isArray(acl)) throw badArgument('the ACL must be a list', path);
-  return acl.map((entry) => {
+  // `map` would skip the holes of a sparse list.
+  return Array.from(acl, (entry: Acl) => {
     if (typeof entry !== 'object' || entry === null) throw badArgument('an ACL entry must be an object', path);
     const { perms, scheme, id } = entry;
     if ((perms | 0) !== perms || typeof scheme !== 'string' || typeof id !== 'string') {

@@ -1,7 +1,8 @@
 import { ZabError } from '../model/errors.ts';
 import { parentOf } from '../tree/paths.ts';
 import type { CallOptions, CreateOptions, DataInput, MultiOperation, Session } from './api.ts';
-import { badArgument, checkedTarget } from './arguments.ts';
+import { badArgument, checkedTarget, checkOptions } from './arguments.ts';
+import { copyOfOperation } from './copies.ts';
 
 /*
  * Calls of a session that take several requests. They use the session's other calls, so they work
@@ -26,16 +27,18 @@ export async function createPath(
   data: DataInput | undefined,
   options: (CreateOptions & CallOptions) | undefined,
 ): Promise<{ path: string }> {
+  const { mode, ttl, acl, signal } = options ?? {};
+  const create = copyOfOperation({ type: 'create', path, data, mode, ttl, acl });
   try {
     return { path: (await session.create(path, data, options)).path };
   } catch (error) {
     if (codeOf(error) !== 'NO_NODE') throw error;
   }
   for (;;) {
-    const missing = await missingParents(session, path, options);
+    const missing = await missingParents(session, path, signal);
     const parts = missing.map((parent): MultiOperation => ({ type: 'create', path: parent }));
     try {
-      const results = await session.multi([...parts, { ...options, type: 'create', path, data }], options);
+      const results = await session.multi([...parts, create], { signal });
       return { path: (results.at(-1) as { path: string }).path };
     } catch (error) {
       const isOfParent = error instanceof ZabError && error.path !== path;
@@ -49,10 +52,9 @@ export async function createPath(
  * The parents of `path` that do not exist, from the top. Rejects with NO_NODE if the session's root
  * does not exist.
  */
-async function missingParents(session: Session, path: string, options: CallOptions | undefined): Promise<string[]> {
+async function missingParents(session: Session, path: string, signal: AbortSignal | undefined): Promise<string[]> {
   const parents: string[] = [];
   for (let at = parentOf(path); at !== ''; at = parentOf(at)) parents.unshift(at);
-  const signal = options?.signal;
   const found = await Promise.all(['/', ...parents].map((parent) => exists(session, parent, signal)));
   // Only a session whose chroot does not exist has no root. This read rejects with the right error.
   if (!found[0]) await session.getChildren('/', { signal });
@@ -72,15 +74,17 @@ async function exists(session: Session, path: string, signal: AbortSignal | unde
 /** See {@link Session.deleteTree}. `maxBytes` is the size of the largest request. */
 export async function deleteTree(session: Session, path: string, options: CallOptions | undefined, maxBytes: number): Promise<void> {
   if (checkedTarget(path) === '/') throw badArgument('the root cannot be deleted', path);
+  checkOptions('deleteTree', options, path);
+  const signal = options?.signal;
   let deleted = 0;
   try {
     for (;;) {
-      const paths = await subtree(session, path, options);
+      const paths = await subtree(session, path, signal);
       if (paths.length === 0) return;
       try {
         while (paths.length > 0) {
           const batch = takeBatch(paths, maxBytes);
-          await session.multi(batch, options);
+          await session.multi(batch, { signal });
           deleted += batch.length;
         }
         return;
@@ -97,8 +101,7 @@ export async function deleteTree(session: Session, path: string, options: CallOp
 }
 
 /** `top` and all paths below it, parents before children. */
-async function subtree(session: Session, top: string, options: CallOptions | undefined): Promise<string[]> {
-  const signal = options?.signal;
+async function subtree(session: Session, top: string, signal: AbortSignal | undefined): Promise<string[]> {
   if (!(await exists(session, top, signal))) return [];
   const paths = [top];
   for (let next = 0; next < paths.length; ) {

@@ -1,4 +1,5 @@
 import type { WatchEvent } from './api.ts';
+import { copyOfEvent } from './copies.ts';
 import type { EventSink } from './watches.ts';
 
 /** How many events an iterator keeps for a slow consumer by default. */
@@ -36,7 +37,7 @@ export class WatchStream implements AsyncIterableIterator<WatchEvent, undefined>
   deliver(event: WatchEvent): void {
     if (this.#ended) return;
     const waiting = this.#waiting.shift();
-    if (waiting !== undefined) return waiting({ done: false, value: event });
+    if (waiting !== undefined) return waiting({ done: false, value: copyOfEvent(event) });
     if (this.#events.length - this.#taken < this.#capacity) {
       this.#events.push(event);
       return;
@@ -61,7 +62,7 @@ export class WatchStream implements AsyncIterableIterator<WatchEvent, undefined>
       this.#events.splice(0, this.#taken);
       this.#taken = 0;
     }
-    return event;
+    return copyOfEvent(event);
   }
 
   /** Ends the watch. The consumer can still read the remaining events. */

@@ -6,11 +6,13 @@ import { TreeComparison } from '../tree/tree-comparison.ts';
 import { diffZnode } from '../tree/tree-diff.ts';
 import { WatchKind, WatchTable } from '../tree/watches.ts';
 import type { WatchEvent, Watcher } from './api.ts';
+import { copyOfEvent } from './copies.ts';
 import { callListener, type ListenerErrors } from './listeners.ts';
 import type { TreeEvents, TreeWatcher } from './tree-events.ts';
 
 /** The receiver of an event: a callback of the application, or an iterator. */
 export interface EventSink {
+  /** Other sinks get the same object, so the application must get a copy. */
   deliver(event: WatchEvent): void;
   /** Whether it takes no more events. */
   readonly ended: boolean;
@@ -108,7 +110,7 @@ export class ListenerSink implements EventSink {
   deliver(event: WatchEvent): void {
     const listener = this.#listener;
     callListener(
-      () => listener(event),
+      () => listener(copyOfEvent(event)),
       (error) => this.#failed(error, `watch ${event.path}`),
     );
   }

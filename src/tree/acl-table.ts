@@ -1,6 +1,6 @@
 import { Perms } from '../model/codes.ts';
 import type { Acl, SnapshotHead } from '../model/records.ts';
-import { isOpenList, OPEN_ACL, worldPerms } from './acl.ts';
+import { copyOfAcl, isOpenList, OPEN_ACL, worldPerms } from './acl.ts';
 
 /**
  * The key for world:anyone with all permissions, which has no table entry
@@ -27,6 +27,9 @@ function spell(acl: readonly Acl[]): string {
   return text;
 }
 
+/** Storages and transports get the table's lists with a snapshot, and may keep those that they load. */
+const frozenCopy = (acl: readonly Acl[]): readonly Acl[] => Object.freeze(copyOfAcl(acl).map((entry) => Object.freeze(entry)));
+
 /**
  * Gives each distinct ACL a small number and counts the znodes that use it. Numbers are never
  * reused, because a fuzzy snapshot may hold znodes whose list is newer than its table.
@@ -43,7 +46,7 @@ export class AclTable {
     return this.#byKey.size;
   }
 
-  /** The key of `acl`, counting one use more. The list must not be changed afterwards. */
+  /** The key of `acl`, counting one use more. */
   acquire(acl: readonly Acl[]): number {
     const open = isOpenList(acl);
     let entry = open ? this.#open : null;
@@ -116,7 +119,7 @@ export class AclTable {
   }
 
   #insert(key: number, acl: readonly Acl[] | null, text: string): Entry {
-    const entry: Entry = { key, acl, text, worldPerms: acl === null ? 0 : worldPerms(acl), refs: 0 };
+    const entry: Entry = { key, acl: acl && frozenCopy(acl), text, worldPerms: acl === null ? 0 : worldPerms(acl), refs: 0 };
     this.#byKey.set(key, entry);
     if (acl !== null && !this.#byText.has(text)) this.#byText.set(text, entry);
     if (key >= this.#next) this.#next = key + 1;

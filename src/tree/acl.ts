@@ -7,6 +7,11 @@ import { type AclRules, isDistinguishedName, isSaslName, PLAIN_RULES } from './a
 export const OPEN_ACL: readonly Acl[] = Object.freeze([Object.freeze({ perms: Perms.ALL, scheme: 'world', id: 'anyone' })]);
 /** world:anyone may read: the ACL of /zookeeper/config. */
 export const READ_ACL: readonly Acl[] = Object.freeze([Object.freeze({ perms: Perms.READ, scheme: 'world', id: 'anyone' })]);
+/** Stands for a list that is not known: it permits nothing. */
+export const CLOSED_ACL: readonly Acl[] = Object.freeze([Object.freeze({ perms: 0, scheme: 'world', id: 'anyone' })]);
+
+/** A list that shares nothing with `acl`, which all znodes with an equal list have in common. */
+export const copyOfAcl = (acl: readonly Acl[]): Acl[] => acl.map(({ perms, scheme, id }) => ({ perms, scheme, id }));
 
 const isWorld = (id: Id): boolean => id.scheme === 'world' && id.id === 'anyone';
 

@@ -3,7 +3,7 @@ import type { Acl } from '../model/records.ts';
 import { compareZxid } from '../model/zxid.ts';
 import type { Octets } from '../util/bytes.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
-import { isOpenList, worldPerms } from './acl.ts';
+import { CLOSED_ACL, isOpenList, worldPerms } from './acl.ts';
 import { isDigested, NodeDigester, Sum64 } from './digest.ts';
 import { parentOf } from './paths.ts';
 import { OWNER, STAT_WORDS } from './row.ts';
@@ -163,9 +163,9 @@ export class Outstanding {
     return isOpenList(change.acl) ? 31 : worldPerms(change.acl);
   }
 
-  /** The znode's ACL, or undefined if it is unknown. */
-  acl(change: Change): readonly Acl[] | undefined {
-    return change.acl ?? this.#tree.acls.get(change.aclKey);
+  /** The znode's ACL. If the list is unknown, clients have no rights. */
+  acl(change: Change): readonly Acl[] {
+    return change.acl ?? this.#tree.acls.get(change.aclKey) ?? CLOSED_ACL;
   }
 
   /**

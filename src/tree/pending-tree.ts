@@ -1,4 +1,5 @@
 import type { Acl, Stat } from '../model/records.ts';
+import { copyOfAcl } from './acl.ts';
 import type { Change, Outstanding } from './outstanding.ts';
 import { inner } from './paths.ts';
 import { statOf } from './row.ts';
@@ -33,7 +34,7 @@ export class PendingTree {
   getAcl(path: string): { acl: readonly Acl[]; stat: Stat } | undefined {
     const change = this.#out.changeOf(inner(path));
     if (change === undefined) return this.#tree.getAcl(path);
-    return change.exists ? { acl: this.#out.acl(change) ?? [], stat: statIn(change) } : undefined;
+    return change.exists ? { acl: copyOfAcl(this.#out.acl(change)), stat: statIn(change) } : undefined;
   }
 
   /** Names of the children: those that the tree has, oldest first, and then the new ones. */

@@ -259,9 +259,7 @@ export class Preparer {
 
   #allowed(change: Change, perm: number): boolean {
     if (this.#skipAcl || (this.#out.worldPerms(change) & perm) !== 0) return true;
-    const acl = this.#out.acl(change);
-    if (acl === undefined) return checkAcl([{ perms: 0, scheme: 'world', id: 'anyone' }], perm, this.#auth, this.#aclRules);
-    return checkAcl(acl, perm, this.#auth, this.#aclRules);
+    return checkAcl(this.#out.acl(change), perm, this.#auth, this.#aclRules);
   }
 
   /** The znode of a valid path on which the requester has `perm`; null with the reason noted. */

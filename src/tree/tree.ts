@@ -18,7 +18,7 @@ import type {
 import { compareZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import type { Octets } from '../util/bytes.ts';
 import { LongMap } from '../util/long-map.ts';
-import { READ_ACL } from './acl.ts';
+import { CLOSED_ACL, copyOfAcl, READ_ACL } from './acl.ts';
 import { AclTable, OPEN_KEY } from './acl-table.ts';
 import { DIGEST_VERSION, isDigested, NodeDigester, Sum64 } from './digest.ts';
 import { Owners } from './owners.ts';
@@ -202,12 +202,12 @@ export class ZnodeTree {
 
   getAcl(path: string): { acl: readonly Acl[]; stat: Stat } | undefined {
     const slot = this.table.find(inner(path));
-    return slot === 0 ? undefined : { acl: this.aclOf(slot), stat: this.stat(slot) };
+    return slot === 0 ? undefined : { acl: copyOfAcl(this.aclOf(slot)), stat: this.stat(slot) };
   }
 
-  /** The ACL of a row. If the list is unknown, clients have no rights. */
+  /** The ACL of a row, shared with other rows. If the list is unknown, clients have no rights. */
   aclOf(slot: number): readonly Acl[] {
-    return this.acls.get(this.table.get(slot, ACL_KEY)) ?? [{ perms: 0, scheme: 'world', id: 'anyone' }];
+    return this.acls.get(this.table.get(slot, ACL_KEY)) ?? CLOSED_ACL;
   }
 
   /**

@@ -1,6 +1,7 @@
 import type Long from 'long';
 import type { DataInput, Session } from '../../session/api.ts';
 import { badArgument, checkedPath, show } from '../../session/arguments.ts';
+import { copyOfData } from '../../session/copies.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { ZnodeHold } from '../locks/hold.ts';
 import { type OwnZnode, remove } from '../own-znode.ts';
@@ -41,7 +42,7 @@ export class DoubleBarrier {
     this.#path = checkedPath(path);
     if (!Number.isInteger(size) || size < 1) throw badArgument(`the size must be a whole number from 1, not ${show(size)}`, path);
     this.#size = size;
-    this.#label = label ?? '';
+    this.#label = copyOfData(label ?? '');
   }
 
   /** Resolves when `size` members are there. During a round this waits for the next one. */

@@ -2,6 +2,7 @@ import { ZabError } from '../../model/errors.ts';
 import type { Stat } from '../../model/records.ts';
 import type { DataInput, Session } from '../../session/api.ts';
 import { badArgument, show } from '../../session/arguments.ts';
+import { copyOfData } from '../../session/copies.ts';
 import { isOver, steadily } from '../waits.ts';
 import { isEnding } from './each-session.ts';
 
@@ -126,9 +127,7 @@ export const isOf = (session: Session, stat: Stat | null): boolean => stat?.ephe
 
 /** A copy, which the caller cannot change. */
 function contentOf(data: DataInput): Content {
-  // `slice` of a Buffer would not copy.
-  if (data instanceof Uint8Array) return { data: new Uint8Array(data) };
-  if (typeof data === 'string' || data === null) return { data };
+  if (data instanceof Uint8Array || typeof data === 'string' || data === null) return { data: copyOfData(data) };
   throw badArgument(`data must be a Uint8Array, a string or null, not ${show(data)}`);
 }
 

@@ -27,7 +27,7 @@ export class Group extends LiveList<Member> {
     const layout = memberLayoutOf(options.layout);
     super(source, path, options.clock);
     this.#source = source;
-    this.#options = options;
+    this.#options = { layout: options.layout, clock: options.clock };
     this.#layout = layout;
   }
 

@@ -23,7 +23,7 @@ export class ServiceDiscovery<Payload = unknown> {
     if (typeof source?.on !== 'function') throw badArgument('the first argument must be a session');
     this.#source = source;
     this.#basePath = checkedPath(basePath);
-    this.#options = options;
+    this.#options = { clock: options.clock, random: options.random };
   }
 
   /** Lets others find this process, until the result is closed. */

@@ -31,12 +31,12 @@ export class ServiceRegistration<Payload = unknown> extends KeptZnode {
     const registered = { name, id, registrationTimeUTC: clock.wall(), serviceType: 'DYNAMIC' } as const;
     const instance = { ...registered, ...changed(NO_DETAILS, service) };
     super(source, () => path, encodeInstance(instance), clock);
-    this.#instance = instance;
+    this.#instance = copyOf(instance);
   }
 
   /** What others find, or will find when `update()` has resolved. */
   get instance(): ServiceInstance<Payload> {
-    return this.#instance;
+    return copyOf(this.#instance);
   }
 
   /**
@@ -45,8 +45,9 @@ export class ServiceRegistration<Payload = unknown> extends KeptZnode {
    */
   async update(changes: ServiceDetails<Payload>, options?: WaitOptions): Promise<void> {
     const before = this.#instance;
-    const instance = { ...before, ...changed(before, changes) };
-    const data = encodeInstance(instance);
+    const wanted = { ...before, ...changed(before, changes) };
+    const data = encodeInstance(wanted);
+    const instance = copyOf(wanted);
     this.#instance = instance;
     try {
       await this.write(data, options);
@@ -57,6 +58,9 @@ export class ServiceRegistration<Payload = unknown> extends KeptZnode {
     }
   }
 }
+
+/** A deep copy of an instance that was encoded without an error. The next update stores it again. */
+const copyOf = <Payload>(instance: ServiceInstance<Payload>): ServiceInstance<Payload> => JSON.parse(JSON.stringify(instance));
 
 const NO_DETAILS = { address: null, port: null, sslPort: null, payload: null, uriSpec: null, enabled: true };
 

@@ -3,6 +3,7 @@ import { systemClock } from '../../node/system-clock.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { DataInput, Session } from '../../session/api.ts';
 import { checkedPath } from '../../session/arguments.ts';
+import { copyOfData } from '../../session/copies.ts';
 import { uniqueId } from '../own-znode.ts';
 import { type Contender, contendersIn } from './contenders.ts';
 import type { EntryKind } from './entries.ts';
@@ -40,7 +41,7 @@ export class LockLine {
   constructor(path: string, { label, layout, clock }: LockOptions, kind: EntryKind, kinds: readonly EntryKind[] = [kind]) {
     this.path = checkedPath(path);
     // Curator fails to list contenders when one of them has null for its data.
-    this.#label = label ?? '';
+    this.#label = copyOfData(label ?? '');
     this.#clock = clock ?? systemClock();
     this.#layout = layoutOf(layout);
     this.#kind = kind;

@@ -1,5 +1,6 @@
 import { ZabError } from '../../model/errors.ts';
-import type { Session } from '../../session/api.ts';
+import type { DataInput, Session } from '../../session/api.ts';
+import { copyOfData } from '../../session/copies.ts';
 import { childrenWhen } from '../changes.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { inFolder, remove, uniqueId } from '../own-znode.ts';
@@ -17,7 +18,7 @@ import { LockLine, type LockOptions, layoutOf } from './lock-line.ts';
 export class Semaphore extends Acquirable {
   readonly #path: string;
   readonly #limit: number;
-  readonly #options: LockOptions;
+  readonly #label: DataInput;
   readonly #line: LockLine;
   readonly #leases: string;
   readonly #isKazoo: boolean;
@@ -29,7 +30,7 @@ export class Semaphore extends Acquirable {
     }
     this.#path = path;
     this.#limit = limit;
-    this.#options = options;
+    this.#label = copyOfData(options.label ?? '');
     this.#isKazoo = options.layout === 'kazoo';
     this.#line = new LockLine(this.#isKazoo ? `${path}-__lock__` : inFolder(path, 'locks'), options, layoutOf(options.layout).lock);
     this.#leases = this.#isKazoo ? path : inFolder(path, 'leases');
@@ -88,10 +89,9 @@ export class Semaphore extends Acquirable {
   async #takeLease(session: Session, place: Place, signal: AbortSignal): Promise<Hold> {
     const id = uniqueId(session, this.clock.wall());
     const path = inFolder(this.#leases, this.#isKazoo ? id : `_c_${id}-lease-`);
-    const { label } = this.#options;
     const exchange = async (): Promise<void> => {
       try {
-        await session.multi([{ type: 'create', path, data: label ?? '', mode: 'ephemeral' }, ...place.passing()]);
+        await session.multi([{ type: 'create', path, data: this.#label, mode: 'ephemeral' }, ...place.passing()]);
       } catch (error) {
         if (!(error instanceof ZabError)) throw error;
         // An earlier try whose answer was lost has done it.

@@ -1,6 +1,7 @@
 import { ZabError } from '../../model/errors.ts';
 import type { MultiOperation } from '../../session/api.ts';
 import { badArgument, show } from '../../session/arguments.ts';
+import { copyOfOperation } from '../../session/copies.ts';
 import { type Held, type Hold, ZnodeHold } from '../locks/hold.ts';
 import { isOver } from '../waits.ts';
 import type { Claim } from './claim.ts';
@@ -66,7 +67,7 @@ export class ElementDelivery<T> implements Delivery<T> {
 
   async done(operations: readonly MultiOperation[] = []): Promise<void> {
     if (!Array.isArray(operations)) throw badArgument(`done takes a list of operations, not ${show(operations)}`);
-    await this.#end(() => this.#claim.remove(operations));
+    await this.#end(() => this.#claim.remove(operations.map(copyOfOperation)));
   }
 
   async release({ delay }: { readonly delay?: number } = {}): Promise<void> {

@@ -3,6 +3,7 @@ import { systemClock } from '../../node/system-clock.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { DataInput, Session } from '../../session/api.ts';
 import { badArgument, checkedPath, show } from '../../session/arguments.ts';
+import { copyOfData } from '../../session/copies.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
 import { inSession } from '../in-session.ts';
 import type { KeptSession } from '../kept-session.ts';
@@ -96,7 +97,7 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
     this.#consumer = new Consumer(
       { folders: this.#folders, clock },
       {
-        label,
+        label: copyOfData(label),
         decode: (data, where) => decoded(this.#codec, data ?? new Uint8Array(), where),
         unreadable: (error) => this.emit('unreadable', error),
       },

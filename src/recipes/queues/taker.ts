@@ -1,5 +1,6 @@
 import { ZabError } from '../../model/errors.ts';
 import type { DataInput, MultiResult } from '../../session/api.ts';
+import { copyOfData } from '../../session/copies.ts';
 import type { Hold } from '../locks/hold.ts';
 import { makeFolder } from '../locks/line.ts';
 import { endOf, isOver, steadily } from '../waits.ts';
@@ -62,7 +63,8 @@ function deliver<T>(
   { decode, unreadable }: TakerParts<T>,
 ): ElementDelivery<T> | Refusal {
   try {
-    return new ElementDelivery(claim, data, decode(data, claim.path), token);
+    // The value may be these very bytes, and the delivery may have to store them again.
+    return new ElementDelivery(claim, copyOfData(data), decode(data, claim.path), token);
   } catch (error) {
     const reason = error as ZabError;
     claim.setAside(data).then(() => unreadable(reason), unreadable);

@@ -1,5 +1,6 @@
 import { ZabError } from '../../model/errors.ts';
 import { badArgument, show } from '../../session/arguments.ts';
+import { copyOfData } from '../../session/copies.ts';
 
 /** Turns values into the data of a znode and back. */
 export interface Codec<T> {
@@ -12,16 +13,16 @@ export interface Codec<T> {
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** Bytes as they are. */
-export const bytes: Codec<Uint8Array> = { encode: checkedBytes, decode: (data) => data };
+export const bytes: Codec<Uint8Array> = Object.freeze<Codec<Uint8Array>>({ encode: checkedBytes, decode: (data) => data });
 
 /** Text in UTF-8. */
-export const text: Codec<string> = {
+export const text: Codec<string> = Object.freeze<Codec<string>>({
   encode: (value) => {
     if (typeof value !== 'string') throw new TypeError(`${show(value)} is not a text`);
     return value;
   },
   decode: (data) => strict.decode(data),
-};
+});
 
 /**
  * JSON. `check` gets what was parsed, and returns it as a `T` or throws. Without it the data is
@@ -39,29 +40,29 @@ export function json<T>(check: (value: unknown) => T = (value) => value as T): C
 }
 
 /** A number in decimal digits, as kazoo's `Counter` keeps it. */
-export const decimal: Codec<number> = {
+export const decimal: Codec<number> = Object.freeze<Codec<number>>({
   encode: (value) => String(checkedNumber(value)),
   decode: (data) => {
     const digits = strict.decode(data).trim();
     if (!/^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(digits)) throw new TypeError('it is not a decimal number');
     return checkedNumber(Number(digits));
   },
-};
+});
 
 /** A whole number in 4 bytes, as Curator's `SharedCount` keeps it. */
-export const int: Codec<number> = {
+export const int: Codec<number> = Object.freeze<Codec<number>>({
   encode: (value) => {
     if (typeof value !== 'number' || (value | 0) !== value) throw new RangeError(`${show(value)} is not a whole number of 32 bits`);
     return filled(4, (view) => view.setInt32(0, value));
   },
   decode: (data) => viewOf(data, 4).getInt32(0),
-};
+});
 
 /**
  * A whole number in 8 bytes, as Curator's `DistributedAtomicLong` keeps it. It takes numbers up to
  * 2^53 - 1, because JavaScript's numbers are exact up to there.
  */
-export const long: Codec<number> = {
+export const long: Codec<number> = Object.freeze<Codec<number>>({
   encode: (value) => {
     if (!Number.isSafeInteger(value)) throw new RangeError(`${show(value)} is not a whole number up to 2^53 - 1`);
     return filled(8, (view) => view.setBigInt64(0, BigInt(value)));
@@ -71,7 +72,7 @@ export const long: Codec<number> = {
     if (!Number.isSafeInteger(Number(value))) throw new RangeError(`${value} is above 2^53 - 1`);
     return Number(value);
   },
-};
+});
 
 function checkedBytes(value: Uint8Array): Uint8Array {
   if (!(value instanceof Uint8Array)) throw new TypeError(`${show(value)} is not a Uint8Array`);
@@ -101,10 +102,10 @@ export function checkedCodec<T>(codec: Codec<T>): Codec<T> {
   throw badArgument(`option codec must be json(), text or another object with encode and decode, not ${show(codec)}`);
 }
 
-/** The data of a value. Throws BAD_ARGUMENTS for a value that the codec refuses. */
+/** The data of a value, which later changes of the value do not affect. Throws BAD_ARGUMENTS for a value that the codec refuses. */
 export function encoded<T>(codec: Codec<T>, value: T, path: string): Uint8Array | string {
   try {
-    return codec.encode(value);
+    return copyOfData(codec.encode(value));
   } catch (cause) {
     throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS ${path}: the value cannot be stored: ${reasonOf(cause)}`, 'not-done', path, {
       cause,
