@@ -1,6 +1,7 @@
 import type Long from 'long';
 import type { SaslLogin } from '../auth/sasl-client.ts';
 import { ZabError } from '../model/errors.ts';
+import type { Acl } from '../model/records.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { Random } from '../seams/random.ts';
@@ -8,6 +9,7 @@ import type { Sockets } from '../seams/sockets.ts';
 import type { SessionOptions } from '../session/api.ts';
 import { badArgument, checkedTimeout } from '../session/arguments.ts';
 import { copyOfData } from '../session/copies.ts';
+import { checkedDefaultAcl } from '../session/default-acl.ts';
 import { silent } from '../session/listeners.ts';
 import { MAX_INT, wholeOption } from '../session/options.ts';
 import { checkedSession } from '../session/saved-session.ts';
@@ -83,6 +85,7 @@ export interface ResolvedConnectOptions extends ConnectString {
   readonly readOnly: boolean;
   readonly followMembers: boolean;
   readonly timeout: number;
+  readonly defaultAcl: readonly Acl[];
   readonly resume: { readonly id: Long; readonly password: Uint8Array } | null;
   readonly openTimeout: number;
   /** Null: computed from the session's timeout. */
@@ -113,6 +116,7 @@ export function resolveConnectOptions(servers: string, options: ConnectOptions):
     readOnly: options.readOnly ?? false,
     followMembers: options.followMembers ?? false,
     timeout: checkedTimeout(options.timeout ?? 10_000, MAX_INT),
+    defaultAcl: checkedDefaultAcl(options.defaultAcl, null),
     resume: options.resume === undefined ? null : checkedSession(options.resume),
     openTimeout,
     connectTimeout: connectTimeout === undefined ? null : wholeOption('connectTimeout', connectTimeout, 1),

@@ -162,7 +162,13 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
   // ---- writes ----
 
   create(path: string, data?: DataInput, options?: CreateOptions & CallOptions): Promise<{ path: string; stat: Stat }> {
-    return this.#write(CallKind.create, path, options, () => createRequest(path, data, options, Op.create2), replies.created(this.chroot));
+    return this.#write(
+      CallKind.create,
+      path,
+      options,
+      () => createRequest(path, data, options, Op.create2, this.#options.defaultAcl),
+      replies.created(this.chroot),
+    );
   }
 
   createPath(path: string, data?: DataInput, options?: CreateOptions & CallOptions): Promise<{ path: string }> {
@@ -187,7 +193,7 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
 
   multi(operations: readonly MultiOperation[], options?: CallOptions): Promise<MultiResult[]> {
     try {
-      const ops = multiOps(operations, options);
+      const ops = multiOps(operations, options, this.#options.defaultAcl);
       if (ops.length === 0) return this.#local('', () => [], options);
       return this.#write(CallKind.multi, ops[0].path, options, () => ({ op: Op.multi, ops }), replies.multi(this.chroot, ops));
     } catch (error) {
@@ -196,7 +202,7 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
   }
 
   call<Result = unknown>(procedure: string, args?: unknown, options?: CallOptions): Promise<ProcedureResult<Result>> {
-    const request = (): LeaderRequest => procedureRequest(procedure, args, options, false);
+    const request = (): LeaderRequest => procedureRequest(procedure, args, options, false, this.#options.defaultAcl);
     return this.#submit(CallKind.procedure, procedure, request, replies.procedure(procedure), options, null);
   }
 

@@ -91,6 +91,12 @@ export interface SessionHost {
   stateChanged(session: LocalSession, state: SessionState): void;
 }
 
+/** The checked options that a session keeps. */
+export interface SessionSettings {
+  readonly timeout: number;
+  readonly defaultAcl: readonly Acl[];
+}
+
 /** The identity of every session in this process: the loopback address. */
 const IN_PROCESS: Id = Object.freeze({ scheme: 'ip', id: '127.0.0.1' });
 
@@ -104,6 +110,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   readonly password: Uint8Array;
   readonly readOnly = false;
   readonly #host: SessionHost;
+  readonly #defaultAcl: readonly Acl[];
   readonly #watches: WatchOwner;
   readonly #calls: CallQueue;
   readonly #answers = new Answers();
@@ -117,11 +124,12 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   #movedWhy = '';
 
   /** `lastCxid` is the number before that of the first request. */
-  constructor(host: SessionHost, id: Long, timeout: number, lastCxid: number) {
+  constructor(host: SessionHost, id: Long, { timeout, defaultAcl }: SessionSettings, lastCxid: number) {
     super(host.listenerFailed);
     this.#host = host;
     this.id = frozenLong(id);
     this.timeout = timeout;
+    this.#defaultAcl = defaultAcl;
     this.password = sessionPassword(id);
     this.#lastCxid = lastCxid;
     this.#watches = new WatchOwner(host.watches, this.listenerFailed);
@@ -152,7 +160,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   // ---- writes ----
 
   create(path: string, data?: DataInput, options?: CreateOptions & CallOptions): Promise<{ path: string; stat: Stat }> {
-    return this.#write(CallKind.create, path, options, () => createRequest(path, data, options, Op.create2));
+    return this.#write(CallKind.create, path, options, () => createRequest(path, data, options, Op.create2, this.#defaultAcl));
   }
 
   createPath(path: string, data?: DataInput, options?: CreateOptions & CallOptions): Promise<{ path: string }> {
@@ -177,7 +185,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
 
   multi(operations: readonly MultiOperation[], options?: CallOptions): Promise<MultiResult[]> {
     try {
-      const ops = multiOps(operations, options);
+      const ops = multiOps(operations, options, this.#defaultAcl);
       if (ops.length === 0) return this.#read('multi', '', options, () => []);
       return this.#submit(CallKind.multi, ops[0].path, { op: Op.multi, ops }, signalOf(options));
     } catch (error) {
@@ -186,7 +194,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   }
 
   call<Result = unknown>(procedure: string, args?: unknown, options?: CallOptions): Promise<ProcedureResult<Result>> {
-    return this.#write(CallKind.procedure, procedure, options, () => procedureRequest(procedure, args, options, true));
+    return this.#write(CallKind.procedure, procedure, options, () => procedureRequest(procedure, args, options, true, this.#defaultAcl));
   }
 
   async getConfig(options?: CallOptions): Promise<Members> {

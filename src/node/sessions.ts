@@ -11,6 +11,7 @@ import { checkedTimeout, checkOptions } from '../session/arguments.ts';
 import type { Audit } from '../session/audit.ts';
 import type { Authentication } from '../session/authentication.ts';
 import { abortError, notServing, stoppedError } from '../session/calls.ts';
+import { checkedDefaultAcl } from '../session/default-acl.ts';
 import type { ListenerErrors } from '../session/listeners.ts';
 import { ReadyCalls } from '../session/ready.ts';
 import { checkedSession } from '../session/saved-session.ts';
@@ -20,7 +21,7 @@ import type { Watches } from '../session/watches.ts';
 import type { TxnResult } from '../tree/tree.ts';
 import { LongMap } from '../util/long-map.ts';
 import type { SessionTouch } from '../zab/messages.ts';
-import { LocalSession, type SessionHost } from './session.ts';
+import { LocalSession, type SessionHost, type SessionSettings } from './session.ts';
 
 /**
  * An `openSession` under way. It waits for its createSession transaction, or for the leader's
@@ -33,7 +34,7 @@ class Opening implements Abortable {
 
   constructor(
     readonly id: Long,
-    readonly timeout: number,
+    readonly settings: SessionSettings,
     readonly signal: AbortSignal | undefined,
     readonly resolve: (session: LocalSession) => void,
     readonly reject: (error: unknown) => void,
@@ -147,34 +148,35 @@ export class Sessions implements SessionHost, SessionHolder {
     const { tickTime, minSessionTimeout, maxSessionTimeout } = this.#options;
     const wanted = checkedTimeout(options?.timeout ?? 10 * tickTime);
     const timeout = Math.min(Math.max(wanted, minSessionTimeout), maxSessionTimeout);
-    return options?.resume === undefined ? this.#create(timeout, signal) : this.#resume(options.resume, timeout, signal);
+    const settings = { timeout, defaultAcl: checkedDefaultAcl(options?.defaultAcl, this.#options.auth) };
+    return options?.resume === undefined ? this.#create(settings, signal) : this.#resume(options.resume, settings, signal);
   }
 
-  #create(timeout: number, signal: AbortSignal | undefined): Promise<LocalSession> {
+  #create(settings: SessionSettings, signal: AbortSignal | undefined): Promise<LocalSession> {
     const { sessions } = this.control.tree;
     const id = this.#host.ids.next((candidate) => sessions.has(candidate) || this.isLocal(candidate));
-    const record = { op: Op.createSession, timeout } as const;
+    const record = { op: Op.createSession, timeout: settings.timeout } as const;
     const request: Request = { sessionId: id, cxid: OPENING_CXID, op: Op.createSession, auth: [], record, body: null };
     if (!this.control.submit(request)) return this.refuse(undefined, signal);
-    return new Promise((resolve, reject) => this.#creating.set(id, new Opening(id, timeout, signal, resolve, reject)));
+    return new Promise((resolve, reject) => this.#creating.set(id, new Opening(id, settings, signal, resolve, reject)));
   }
 
-  #resume(resume: SavedSession, timeout: number, signal: AbortSignal | undefined): Promise<LocalSession> {
+  #resume(resume: SavedSession, settings: SessionSettings, signal: AbortSignal | undefined): Promise<LocalSession> {
     const { id, password } = checkedSession(resume);
     if (!isSessionPassword(id, password)) return Promise.reject(unknownSession('wrong password, or no such session'));
     // A deposed leader knows neither whether the session lives nor what it has seen elsewhere. So a
     // sync follows the question: it is answered only when a quorum has confirmed the leader.
     const sync: Request = { sessionId: id, cxid: OPENING_CXID, op: Op.sync, auth: [], record: { op: Op.sync, path: '/' }, body: null };
-    if (!this.control.revalidate(id, timeout) || !this.control.submit(sync)) return this.refuse(undefined, signal);
+    if (!this.control.revalidate(id, settings.timeout) || !this.control.submit(sync)) return this.refuse(undefined, signal);
     return new Promise((resolve, reject) => {
       const waiting = this.#resuming.get(id) ?? [];
-      waiting.push(new Opening(id, timeout, signal, resolve, reject));
+      waiting.push(new Opening(id, settings, signal, resolve, reject));
       this.#resuming.set(id, waiting);
     });
   }
 
   #add(opening: Opening, lastCxid: number): void {
-    const session = new LocalSession(this, opening.id, opening.timeout, lastCxid);
+    const session = new LocalSession(this, opening.id, opening.settings, lastCxid);
     this.#sessions.set(session.id, session);
     this.control.holds?.(session.id, session.timeout);
     opening.succeed(session);

@@ -1,7 +1,11 @@
-import type { Acl, Stat } from '../model/records.ts';
+import { Err, Perms } from '../model/codes.ts';
+import { ZabError } from '../model/errors.ts';
+import type { Acl, Id, Stat } from '../model/records.ts';
 import type { Clock } from '../seams/clock.ts';
+import type { Access } from '../session/access.ts';
 import type { ProcedureTree } from '../session/api.ts';
 import { checkedPath } from '../session/arguments.ts';
+import { hideDigests } from '../tree/acl.ts';
 import { inner } from '../tree/paths.ts';
 import type { PendingTree } from '../tree/pending-tree.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
@@ -9,19 +13,32 @@ import type { ZnodeData } from '../tree/znode-data.ts';
 /** Znodes that a procedure may look at; each name in a list of children counts. */
 const MAX_READS = 100_000;
 
-/** What a procedure reads: the tree with everything proposed, for as long and as much as it may. */
+/** Whom a procedure reads for. */
+export interface Reader {
+  readonly access: Access;
+  readonly identities: readonly Id[];
+}
+
+/**
+ * What a procedure reads: the tree with everything proposed, with its caller's permissions, for as
+ * long and as much as it may.
+ */
 export class BoundedTree implements ProcedureTree {
   /** Why it can't be read any more. A procedure that goes on all the same has failed. */
   problem: string | null = null;
   readonly #tree: PendingTree;
+  readonly #reader: Reader;
+  /** The path of each NO_AUTH error that a read has thrown. */
+  readonly #refusals = new Map<unknown, string>();
   readonly #clock: Clock;
   readonly #until: number;
   #reads = 0;
   #isOver = false;
 
   /** `until` is on the monotonic clock, ms. */
-  constructor(tree: PendingTree, clock: Clock, until: number) {
+  constructor(tree: PendingTree, reader: Reader, clock: Clock, until: number) {
     this.#tree = tree;
+    this.#reader = reader;
     this.#clock = clock;
     this.#until = until;
   }
@@ -31,30 +48,32 @@ export class BoundedTree implements ProcedureTree {
     this.#isOver = true;
   }
 
+  /** The path that the caller may not read, if `error` is the refusal of a read. */
+  refusedBy(error: unknown): string | undefined {
+    return this.#refusals.get(error);
+  }
+
   getData(path: string): ZnodeData | undefined {
-    this.#look(1);
-    return this.#tree.getData(path) ?? nothingAt(path);
+    return this.#finds(path, Perms.READ) ? this.#tree.getData(path) : undefined;
   }
 
   exists(path: string): Stat | undefined {
-    this.#look(1);
-    return this.#tree.exists(path) ?? nothingAt(path);
+    return this.#finds(path, Perms.READ) ? this.#tree.exists(path) : undefined;
   }
 
   getAcl(path: string): { acl: readonly Acl[]; stat: Stat } | undefined {
-    this.#look(1);
-    return this.#tree.getAcl(path) ?? nothingAt(path);
+    if (!this.#finds(path, Perms.READ | Perms.ADMIN)) return undefined;
+    const { acl, stat } = this.#tree.getAcl(path)!;
+    return { acl: this.#permits(acl, Perms.ADMIN) ? acl : hideDigests(acl), stat };
   }
 
   getChildren(path: string): string[] | undefined {
-    this.#look(1);
-    const names = this.#tree.getChildren(path) ?? nothingAt(path);
-    this.#look(names?.length ?? 0);
-    return names;
+    return this.#finds(path, Perms.READ) ? this.#namesIn(path) : undefined;
   }
 
+  /** As at the client port, only the znode at `path` must be readable. */
   getAllChildrenNumber(path: string): number | undefined {
-    if (this.exists(path) === undefined) return undefined;
+    if (!this.#finds(path, Perms.READ)) return undefined;
     let count = -1;
     for (const _ of this.#paths(path)) count++;
     return count;
@@ -64,6 +83,7 @@ export class BoundedTree implements ProcedureTree {
     return this.exists(path) === undefined ? [] : this.#nodes(path);
   }
 
+  /** `getData` refuses a znode before its children are listed. */
   *#nodes(top: string): Generator<[path: string, node: ZnodeData]> {
     for (const path of this.#paths(top)) yield [path, this.getData(path)!];
   }
@@ -73,8 +93,36 @@ export class BoundedTree implements ProcedureTree {
     const left = [top === '' ? '/' : top];
     for (let path = left.pop(); path !== undefined; path = left.pop()) {
       yield path;
-      for (const name of this.getChildren(path) ?? []) left.push(`${inner(path)}/${name}`);
+      this.#look(1);
+      for (const name of this.#namesIn(path)) left.push(`${inner(path)}/${name}`);
     }
+  }
+
+  #namesIn(path: string): string[] {
+    const names = this.#tree.getChildren(path) ?? [];
+    this.#look(names.length);
+    return names;
+  }
+
+  /**
+   * Whether the znode exists. Throws NO_AUTH if the caller has no permission of `perm` on it, and
+   * BAD_ARGUMENTS for a path that no znode can have.
+   */
+  #finds(path: string, perm: number): boolean {
+    this.#look(1);
+    const acl = this.#tree.aclOf(path);
+    if (acl === undefined) {
+      checkedPath(path);
+      return false;
+    }
+    if (this.#permits(acl, perm)) return true;
+    const error = ZabError.fromNumber(Err.noAuth, path);
+    this.#refusals.set(error, path);
+    throw error;
+  }
+
+  #permits(acl: readonly Acl[], perm: number): boolean {
+    return this.#reader.access.permitsBy(acl, perm, this.#reader.identities);
   }
 
   #look(count: number): void {
@@ -84,9 +132,4 @@ export class BoundedTree implements ProcedureTree {
     else if (this.#clock.now() > this.#until) this.problem ??= 'it took too long';
     if (this.problem !== null) throw new Error(this.problem);
   }
-}
-
-/** Throws BAD_ARGUMENTS when there can't be a znode at `path`. */
-function nothingAt(path: string): undefined {
-  checkedPath(path);
 }

@@ -1,6 +1,7 @@
 import { Err, Op } from '../model/codes.ts';
 import type { MultiOp } from '../model/records.ts';
 import { copyOfLong } from '../model/zxid.ts';
+import { Access } from '../session/access.ts';
 import type { MultiOperation, ProcedureCaller } from '../session/api.ts';
 import { show } from '../session/arguments.ts';
 import { checkSize, multiOps } from '../session/operations.ts';
@@ -46,23 +47,29 @@ export class Procedures implements ProcedureRunner {
     } catch (error) {
       const problem = `has failed: ${reasonOf(error)}`;
       this.#options.logger('debug', `procedure ${call.name} ${problem}`, { server: this.#options.id, error });
-      return { err: Err.systemError, problem };
+      return { err: Err.systemError, failure: { problem } };
     } finally {
       this.#isRunning = false;
     }
   }
 
   #attempt(call: ProcedureCall, caller: ProcedureCaller, pending: PendingTree): ProcedureOutcome {
-    const { id, procedures, clock, maxRequestBytes } = this.#options;
+    const { id, procedures, clock, maxRequestBytes, skipAcl, auth } = this.#options;
     const procedure = procedures.get(call.name);
-    if (procedure === undefined) return { err: Err.unimplemented, problem: `is not among the procedures of server ${id}, which leads` };
+    if (procedure === undefined)
+      return { err: Err.unimplemented, failure: { problem: `is not among the procedures of server ${id}, which leads` } };
     const args: unknown = call.args === null ? undefined : JSON.parse(octetsToText(call.args));
     const begun = clock.now();
-    const tree = new BoundedTree(pending, clock, begun + MAX_TIME);
+    const reader = { access: new Access(() => pending.applied, skipAcl, auth), identities: caller.identities };
+    const tree = new BoundedTree(pending, reader, clock, begun + MAX_TIME);
     let value: unknown;
     try {
       const identities = caller.identities.map((one) => ({ ...one }));
       value = procedure(tree, args, { session: copyOfLong(caller.session), identities, time: caller.time });
+    } catch (error) {
+      const path = tree.refusedBy(error);
+      if (path === undefined) throw error;
+      return { err: Err.noAuth, failure: { refused: { path, isCreate: false, isRead: true } } };
     } finally {
       tree.end();
       this.#warn(call.name, clock.now() - begun);
@@ -70,7 +77,7 @@ export class Procedures implements ProcedureRunner {
     if (clock.now() - begun > MAX_TIME) throw new Error(`it took longer than ${MAX_TIME} ms`);
     if (tree.problem !== null) throw new Error(tree.problem);
     const { operations, result } = returned(value);
-    const ops = multiOps(operations, undefined);
+    const ops = multiOps(operations, undefined, call.defaultAcl);
     const answer = answerOf(result);
     const parts: readonly MultiOp[] = [answerPart(answer), ...ops];
     checkSize({ op: Op.multi, ops: parts }, '', maxRequestBytes);

@@ -442,6 +442,13 @@ export interface SessionOptions {
   readonly timeout?: number;
   /** Resumes an existing session. Rejects with SESSION_EXPIRED if it does not exist. */
   readonly resume?: SavedSession;
+  /**
+   * The ACL of every znode that the session creates without naming one: also of parents, in recipes
+   * and in procedures. Servers do not store it, so give it again with `resume`.
+   *
+   * @default world:anyone, all permissions
+   */
+  readonly defaultAcl?: readonly Acl[];
   readonly signal?: AbortSignal;
 }
 
@@ -472,7 +479,7 @@ export type CreateMode =
 export interface CreateOptions {
   /** @default 'persistent' */
   readonly mode?: CreateMode;
-  /** @default world:anyone, all permissions */
+  /** @default the session's {@link SessionOptions.defaultAcl} */
   readonly acl?: readonly Acl[];
   /** ms, 1..2^40-1, only with a TTL mode. */
   readonly ttl?: number;
@@ -515,7 +522,8 @@ export type MultiResult =
 
 /**
  * Reads for a procedure: the tree with everything applied that the leader has proposed before. They
- * are those of {@link TreeReader}, and see every znode, whatever its ACL.
+ * are those of {@link TreeReader}, with the caller's permissions: they throw NO_AUTH where the
+ * caller's own request would be refused.
  */
 export type ProcedureTree = Pick<TreeReader, 'getData' | 'exists' | 'getChildren' | 'getAcl' | 'getAllChildrenNumber' | 'walk'>;
 
@@ -523,7 +531,7 @@ export type ProcedureTree = Pick<TreeReader, 'getData' | 'exists' | 'getChildren
 export interface ProcedureCaller {
   /** The session's id. */
   readonly session: Long;
-  /** What the session has proved to be. The operations are checked with these. */
+  /** What the session has proved to be. Reads and operations are checked with these. */
   readonly identities: readonly Id[];
   /** The leader's wall clock, ms since 1970: the `ctime` or `mtime` of what the procedure writes. */
   readonly time: number;
@@ -633,9 +641,9 @@ export interface Session extends EventEmitter<SessionEvents>, AsyncDisposable {
   setAcl(path: string, acl: readonly Acl[], options?: VersionOptions): Promise<Stat>;
   /**
    * Creates a znode and its missing parents in one transaction. The parents are persistent, without
-   * data and open to all. Several clients may do this at once: each succeeds, except that only one
-   * can create the same znode and the others get NODE_EXISTS. Otherwise it resolves and rejects
-   * like `create`, without the Stat.
+   * data, and have the session's default ACL. Several clients may do this at once: each succeeds,
+   * except that only one can create the same znode and the others get NODE_EXISTS. Otherwise it
+   * resolves and rejects like `create`, without the Stat.
    */
   createPath(path: string, data?: DataInput, options?: CreateOptions & CallOptions): Promise<{ path: string }>;
   /**
@@ -655,8 +663,8 @@ export interface Session extends EventEmitter<SessionEvents>, AsyncDisposable {
   /**
    * Runs a procedure at the leader (see {@link PortableNodeOptions.procedures}) and the operations
    * that it returns, as one write. `args` travels as JSON. Rejects with a `ProcedureError` when the
-   * procedure fails or the leader does not have it, and like `multi` when an operation is refused.
-   * Paths are those of the whole tree, also in a session with a chroot.
+   * procedure fails or the leader does not have it, like `multi` when an operation is refused, and
+   * with NO_AUTH when a read is. Paths are those of the whole tree, also in a session with a chroot.
    */
   call<Result = unknown>(procedure: string, args?: unknown, options?: CallOptions): Promise<ProcedureResult<Result>>;
 

@@ -47,16 +47,16 @@ function checkedData(data: DataInput | undefined, path: string): Octets | null {
   throw badArgument(`data must be a Uint8Array, a string or null, not ${typeof data}`, path);
 }
 
-/** A checked copy, so that later changes by the caller have no effect. */
-function checkedAcl(acl: readonly Acl[], path: string): readonly Acl[] {
+/** A checked copy, so that later changes by the caller have no effect. `about` begins an error's text. */
+export function checkedAcl(acl: readonly Acl[], path: string | undefined, about = ''): readonly Acl[] {
   if (acl === OPEN_ACL) return acl;
-  if (!Array.isArray(acl)) throw badArgument('the ACL must be a list', path);
+  if (!Array.isArray(acl)) throw badArgument(`${about}the ACL must be a list`, path);
   // `map` would skip the holes of a sparse list.
   return Array.from(acl, (entry: Acl) => {
-    if (typeof entry !== 'object' || entry === null) throw badArgument('an ACL entry must be an object', path);
+    if (typeof entry !== 'object' || entry === null) throw badArgument(`${about}an ACL entry must be an object`, path);
     const { perms, scheme, id } = entry;
     if ((perms | 0) !== perms || typeof scheme !== 'string' || typeof id !== 'string') {
-      throw badArgument('an ACL entry must have a number perms and strings scheme and id', path);
+      throw badArgument(`${about}an ACL entry must have a number perms and strings scheme and id`, path);
     }
     return { perms, scheme, id };
   });
@@ -75,6 +75,7 @@ export function createRequest(
   data: DataInput | undefined,
   options: CreateOptions | undefined,
   plainOp: 1 | 15,
+  defaultAcl: readonly Acl[],
 ): CreateRequest {
   checkOptions('create', options, path);
   if (options) refuseForeign('create', options, 'mode', FOREIGN_MODES, path);
@@ -92,7 +93,7 @@ export function createRequest(
     op: isTtl ? Op.createTtl : flags === CreateFlag.container ? Op.createContainer : plainOp,
     path,
     data: checkedData(data, path),
-    acl: options?.acl === undefined ? OPEN_ACL : checkedAcl(options.acl, path),
+    acl: options?.acl === undefined ? defaultAcl : checkedAcl(options.acl, path),
     flags,
     ttl: ttl ?? 0,
   };
@@ -113,16 +114,20 @@ export function setAclRequest(path: string, acl: readonly Acl[], options: Versio
   return { op: Op.setAcl, path: checkedTarget(path), acl: checkedAcl(acl, path), version: checkedVersion(options, path) };
 }
 
-export function multiOps(operations: readonly MultiOperation[], options: CallOptions | undefined): readonly MultiOp[] {
+export function multiOps(
+  operations: readonly MultiOperation[],
+  options: CallOptions | undefined,
+  defaultAcl: readonly Acl[],
+): readonly MultiOp[] {
   checkOptions('multi', options);
-  return checkedList('multi', operations).map(multiOp);
+  return checkedList('multi', operations).map((operation) => multiOp(operation, defaultAcl));
 }
 
-function multiOp(operation: MultiOperation): MultiOp {
+function multiOp(operation: MultiOperation, defaultAcl: readonly Acl[]): MultiOp {
   const { type, path } = operation;
   switch (type) {
     case 'create':
-      return createRequest(path, operation.data, operation, Op.create);
+      return createRequest(path, operation.data, operation, Op.create, defaultAcl);
     case 'delete':
       return deleteRequest(path, operation);
     case 'setData':

@@ -1,8 +1,7 @@
 import type { Logger } from '../seams/logger.ts';
 import type { AclScheme } from '../tree/acl-schemes.ts';
-import { type Octets, octetsToBytes } from '../util/bytes.ts';
+import { type Octets, octetsFromBytes, octetsToBytes } from '../util/bytes.ts';
 import type { AuthProvider, ConnectedClient } from './auth-provider.ts';
-import { copyOfData } from './copies.ts';
 
 /**
  * A scheme of the application. A provider that throws, or returns what it should not, has proven
@@ -21,8 +20,7 @@ export class OwnScheme implements AclScheme {
 
   /** The identity that a credential proves; null if it proves none. */
   authenticate(credential: Octets, client: ConnectedClient): string | null {
-    const copy = client.peerCertificate === undefined ? { ...client } : { ...client, peerCertificate: copyOfData(client.peerCertificate) };
-    const id = this.#ask('authenticate', () => this.#provider.authenticate(octetsToBytes(credential), copy));
+    const id = this.#ask('authenticate', () => this.#provider.authenticate(octetsToBytes(credential), copyOf(client)));
     return typeof id === 'string' && id !== '' ? id : null;
   }
 
@@ -45,4 +43,9 @@ export class OwnScheme implements AclScheme {
       return undefined;
     }
   }
+}
+
+function copyOf(client: ConnectedClient): ConnectedClient {
+  const { peerCertificate } = client;
+  return peerCertificate === undefined ? { ...client } : { ...client, peerCertificate: octetsToBytes(octetsFromBytes(peerCertificate)) };
 }

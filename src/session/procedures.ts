@@ -1,6 +1,7 @@
 import { Err } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
-import type { MultiRequest } from '../model/records.ts';
+import type { Acl, MultiRequest } from '../model/records.ts';
+import { OPEN_ACL } from '../tree/acl.ts';
 import { answerIn, callRequest, isAnswer } from '../tree/procedure-call.ts';
 import type { OpResult } from '../tree/tree.ts';
 import { octetsFromText } from '../util/bytes.ts';
@@ -28,10 +29,16 @@ export class ProcedureError extends ZabError {
 export const isProcedureName = (name: unknown): name is string => typeof name === 'string' && /^[\w.-]{1,100}$/.test(name);
 
 /** `isShown`: the server that the session is connected to shows the procedure's own result. */
-export function procedureRequest(name: string, args: unknown, options: CallOptions | undefined, isShown: boolean): MultiRequest {
+export function procedureRequest(
+  name: string,
+  args: unknown,
+  options: CallOptions | undefined,
+  isShown: boolean,
+  defaultAcl: readonly Acl[] = OPEN_ACL,
+): MultiRequest {
   if (!isProcedureName(name)) throw badArgument(`a procedure's name has 1 to 100 letters, digits, _, - or ., not ${show(name)}`);
   checkOptions('call', options);
-  return callRequest({ name, args: args === undefined ? null : octetsFromText(jsonOf(name, args)) }, isShown);
+  return callRequest({ name, args: args === undefined ? null : octetsFromText(jsonOf(name, args)), defaultAcl }, isShown);
 }
 
 function jsonOf(name: string, args: unknown): string {
@@ -59,6 +66,7 @@ export function procedureResult(name: string, results: readonly OpResult[]): Pro
   if (problem !== undefined) {
     return new ProcedureError(parts[at].err === Err.unimplemented ? 'UNIMPLEMENTED' : 'SYSTEM_ERROR', name, problem);
   }
+  if (refused?.isRead) return ZabError.fromNumber(parts[at].err, refused.path, '', `the caller of procedure ${name} may not read it`);
   const errors = parts.map(({ err }, part) => {
     if (err === Err.ok) return null;
     return part === at ? refusal(err, refused?.path, refused?.isCreate === true) : refusal(err, undefined, false);
@@ -69,6 +77,7 @@ export function procedureResult(name: string, results: readonly OpResult[]): Pro
 /** The leader has taken the request for a multi, and refused it. */
 function notRun(name: string, err: number): ZabError {
   if (err !== Err.badArguments) return refusal(err, undefined, false);
-  const why = "the leader, or the server of the session, is Apache ZooKeeper's or a replica without procedures";
+  const why =
+    "the leader, or the server of the session, is Apache ZooKeeper's or a replica without procedures, or the leader is too old for a defaultAcl";
   return new ProcedureError('UNIMPLEMENTED', name, `can't be called: ${why}`);
 }

@@ -111,7 +111,11 @@ export function fixAcl(
 const provesIdentity = (scheme: string, { schemes }: AclRules): boolean =>
   scheme === 'digest' || scheme === 'x509' || scheme === 'sasl' || schemes.has(scheme);
 
-function isValidId(scheme: string, id: string, { schemes }: AclRules): boolean {
+/** The schemes that need no provider, besides `auth`. */
+export const BUILT_IN_SCHEMES: readonly string[] = ['world', 'digest', 'ip', 'x509', 'sasl'];
+
+/** Whether an ACL may have this id. */
+export function isValidId(scheme: string, id: string, { schemes }: AclRules): boolean {
   switch (scheme) {
     case 'world':
       return id === 'anyone';

@@ -19,6 +19,19 @@ export class PendingTree {
     this.#out = out;
   }
 
+  /** The tree without what is proposed. */
+  get applied(): ZnodeTree {
+    return this.#tree;
+  }
+
+  /** A znode's ACL, shared with other znodes: for permission checks. */
+  aclOf(path: string): readonly Acl[] | undefined {
+    const change = this.#out.changeOf(inner(path));
+    if (change !== undefined) return change.exists ? this.#out.acl(change) : undefined;
+    const slot = this.#tree.table.find(inner(path));
+    return slot === 0 ? undefined : this.#tree.aclOf(slot);
+  }
+
   getData(path: string): ZnodeData | undefined {
     const change = this.#out.changeOf(inner(path));
     if (change === undefined) return this.#tree.getData(path);

@@ -30,6 +30,7 @@ import { CONFIG_PATH, inner, isSpecial, parentOf, pathProblem, sequenceSuffix } 
 import { PendingTree } from './pending-tree.ts';
 import { answerTxn, callIn, type ProcedureCall } from './procedure-call.ts';
 import type { ProcedureRunner } from './procedure-runner.ts';
+import { ProposedUse } from './proposed-use.ts';
 import {
   AVERSION,
   CVERSION,
@@ -101,7 +102,8 @@ export class Preparer {
   readonly #tree: ZnodeTree;
   readonly #out: Outstanding;
   readonly #extendedTypes: boolean;
-  readonly #enforceQuota: boolean;
+  /** Null unless quotas are enforced. */
+  readonly #use: ProposedUse | null;
   readonly #skipAcl: boolean;
   readonly #aclRules: AclRules;
   readonly #digest: boolean;
@@ -133,7 +135,7 @@ export class Preparer {
   constructor(tree: ZnodeTree, options: PrepareOptions = {}) {
     this.#tree = tree;
     this.#extendedTypes = options.extendedTypes ?? true;
-    this.#enforceQuota = options.enforceQuota ?? false;
+    this.#use = options.enforceQuota ? new ProposedUse(tree) : null;
     this.#skipAcl = options.skipAcl ?? false;
     this.#aclRules = options.aclRules ?? PLAIN_RULES;
     this.#digest = options.digest ?? tree.digestOn;
@@ -178,6 +180,7 @@ export class Preparer {
   /** Call it after the tree has applied everything up to `zxid`. */
   applied(zxid: Long): void {
     this.#out.applied(zxid);
+    this.#use?.applied();
     const queue = this.#sessionQueue;
     let done = 0;
     for (; done < queue.length && compareZxid(queue[done].zxid, zxid) <= 0; done++) {
@@ -190,6 +193,7 @@ export class Preparer {
   /** Forgets everything outstanding, so only the tree counts. */
   reset(): void {
     this.#out.reset();
+    this.#use?.reset();
     this.#sessions.clear();
     this.#sessionQueue = [];
   }
@@ -282,11 +286,10 @@ export class Preparer {
     const { path, data } = record;
     const change = this.#findValid(path, Perms.WRITE);
     if (change === null) return null;
-    if (this.#enforceQuota) {
-      const more = (data?.length ?? 0) - (change.data?.length ?? 0);
-      if (this.#tree.quotas.exceeded(change.path, more, 0)) return this.#fail(Err.quotaExceeded);
-    }
+    const more = (data?.length ?? 0) - (change.data?.length ?? 0);
+    if (this.#use?.exceeded(change.path, more, 0)) return this.#fail(Err.quotaExceeded);
     if (!this.#versionOk(change.words[VERSION], record.version)) return null;
+    this.#use?.add(this.#zxid, change.path, more, 0);
     const version = (change.words[VERSION] + 1) | 0;
     this.#out.touch(change, this.#zxid);
     dataSet(change.words, 0, version, this.#zxid, this.#time);
@@ -312,7 +315,8 @@ export class Preparer {
     if (pathProblem(path) !== null) return this.#fail(Err.badArguments);
     if (this.#out.has(inner(path))) return this.#fail(Err.nodeExists);
     if (ownerKind(parent.words[OWNER], parent.words[OWNER + 1]) === OwnerKind.session) return this.#fail(Err.noChildrenForEphemerals);
-    if (this.#enforceQuota && this.#tree.quotas.exceeded(path, data?.length ?? 0, 1)) return this.#fail(Err.quotaExceeded);
+    if (this.#use?.exceeded(path, data?.length ?? 0, 1)) return this.#fail(Err.quotaExceeded);
+    this.#use?.add(this.#zxid, path, data?.length ?? 0, 1);
 
     const ephemeral =
       (type === Op.create || type === Op.create2) && (flags === CreateFlag.ephemeral || flags === CreateFlag.ephemeralSequential);
@@ -375,6 +379,7 @@ export class Preparer {
       this.#out.redigest(parent);
     }
     this.#out.touch(change, this.#zxid);
+    this.#use?.add(this.#zxid, change.path, -(change.data?.length ?? 0), -1);
     change.exists = false;
     change.acl = null;
     change.data = null;
@@ -482,6 +487,7 @@ export class Preparer {
       if (body === null && !failed) {
         failed = true;
         this.#out.rollBack();
+        this.#use?.rollBack(this.#zxid);
       }
       txns.push(body ?? { type: Op.error, err: this.#err });
     }
@@ -494,10 +500,7 @@ export class Preparer {
     if (!this.#sessionOk()) return [{ type: Op.error, err: Err.sessionExpired }];
     const requester = { session: this.#session, identities: this.#auth, time: this.#time };
     const outcome = procedures.run(call, requester, this.#pending);
-    if ('err' in outcome) {
-      const { err, problem } = outcome;
-      return [answerTxn(JSON.stringify({ problem })), { type: Op.error, err }];
-    }
+    if ('err' in outcome) return [answerTxn(JSON.stringify(outcome.failure)), { type: Op.error, err: outcome.err }];
     const txns = this.#parts(outcome.ops);
     const at = txns.findIndex(({ type }) => type === Op.error);
     if (at === -1) return [answerTxn(outcome.answer), ...txns];

@@ -1,6 +1,7 @@
-import { Op } from '../model/codes.ts';
-import type { CheckRequest, CheckTxn, MultiOp, MultiRequest } from '../model/records.ts';
+import { CreateFlag, Op } from '../model/codes.ts';
+import type { Acl, CheckRequest, CheckTxn, MultiOp, MultiRequest } from '../model/records.ts';
 import type { Octets } from '../util/bytes.ts';
+import { OPEN_ACL } from './acl.ts';
 
 /*
  * How a call of a procedure travels (docs/recipes/procedures.md#on-the-wire): in requests and
@@ -18,33 +19,40 @@ export interface ProcedureCall {
   readonly name: string;
   /** The arguments as JSON; null for none. */
   readonly args: Octets | null;
+  /** The caller's ACL for creates that name none. */
+  readonly defaultAcl: readonly Acl[];
 }
 
 /** What the caller is told beside the results of the operations. */
 export interface ProcedureAnswer {
   readonly result?: unknown;
-  /** Why the procedure was not run, or has failed. */
+  /** Why the procedure was not run, or has failed: a clause about it. */
   readonly problem?: string;
-  /** The operation that was refused. */
-  readonly refused?: { readonly path: string; readonly isCreate: boolean };
+  /** The operation or the read that was refused. */
+  readonly refused?: { readonly path: string; readonly isCreate: boolean; readonly isRead?: boolean };
 }
 
 /** `isShown`: the session's server knows {@link answerIn}. */
-export function callRequest({ name, args }: ProcedureCall, isShown: boolean): MultiRequest {
+export function callRequest({ name, args, defaultAcl }: ProcedureCall, isShown: boolean): MultiRequest {
   const path = MARK + name;
   const ops: MultiOp[] = [
     { op: Op.check, path, version: isShown ? SHOWN : HIDDEN },
     { op: Op.setData, path, data: args, version: -1 },
   ];
+  // A leader that does not know this part refuses the call, so it creates no znode open to all.
+  if (defaultAcl !== OPEN_ACL) ops.unshift({ op: Op.create, path, data: null, acl: defaultAcl, flags: CreateFlag.persistent, ttl: 0 });
   return { op: Op.multi, ops };
 }
 
 /** The call that a multi stands for; null for any other multi. */
 export function callIn({ ops }: MultiRequest): ProcedureCall | null {
-  const head = ops[0];
-  if (ops.length !== 2 || head.op !== Op.check || head.version !== SHOWN || !head.path.startsWith(MARK)) return null;
-  const body = ops[1];
-  return { name: head.path.slice(MARK.length), args: body.op === Op.setData ? body.data : null };
+  const first = ops[0];
+  const hasAcl = first.op === Op.create && first.path.startsWith(MARK);
+  if (ops.length !== (hasAcl ? 3 : 2)) return null;
+  const [head, body] = ops.slice(-2);
+  if (head.op !== Op.check || head.version !== SHOWN || !head.path.startsWith(MARK)) return null;
+  const defaultAcl = hasAcl ? (first.acl ?? []) : OPEN_ACL;
+  return { name: head.path.slice(MARK.length), args: body.op === Op.setData ? body.data : null, defaultAcl };
 }
 
 /** A part of a client's call as its server hands it on: from now on the answer is shown. */

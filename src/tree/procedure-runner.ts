@@ -1,7 +1,7 @@
 import type Long from 'long';
 import type { Id, MultiOp } from '../model/records.ts';
 import type { PendingTree } from './pending-tree.ts';
-import type { ProcedureCall } from './procedure-call.ts';
+import type { ProcedureAnswer, ProcedureCall } from './procedure-call.ts';
 
 /** Who asks for a transaction, and when. */
 export interface Requester {
@@ -13,11 +13,11 @@ export interface Requester {
 
 /**
  * What a procedure wants done, with the {@link ProcedureAnswer} as JSON. Or the error number of its
- * failure, with the reason as a clause about the procedure.
+ * failure, with the answer that tells the reason.
  */
 export type ProcedureOutcome =
   | { readonly ops: readonly MultiOp[]; readonly answer: string }
-  | { readonly err: number; readonly problem: string };
+  | { readonly err: number; readonly failure: ProcedureAnswer };
 
 /** The procedures of a leader. */
 export interface ProcedureRunner {

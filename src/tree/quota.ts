@@ -38,11 +38,15 @@ function formatFields(fields: Fields): Octets {
   return octetsFromText(text);
 }
 
-/** A quota and what is used of it: znodes, and bytes of data. A limit of -1 is none. */
-export interface QuotaUse {
-  readonly path: string;
+/** Znodes, and bytes of data. */
+export interface Use {
   readonly count: number;
   readonly bytes: number;
+}
+
+/** A quota and what is used of it. A limit of -1 is none. */
+export interface QuotaUse extends Use {
+  readonly path: string;
   readonly countLimit: number;
   readonly bytesLimit: number;
 }
@@ -51,6 +55,8 @@ export interface QuotaUse {
 export class Quotas {
   /** Paths with a quota. */
   readonly #paths = new Set<string>();
+  /** Grows when a path gets or loses its quota. */
+  revision = 0;
 
   constructor(readonly table: ZnodeTable) {}
 
@@ -70,6 +76,7 @@ export class Quotas {
       const on = path.slice(QUOTA_ROOT.length, -LIMITS.length);
       if (on === '') return;
       this.#paths.add(on);
+      this.revision++;
       this.#recount(on);
     } else if (path.endsWith(STATS)) {
       this.#recount(path.slice(QUOTA_ROOT.length, -STATS.length));
@@ -79,13 +86,16 @@ export class Quotas {
   /** The znode at `path` with `bytes` of data has been deleted. */
   deleted(path: string, bytes: number): void {
     if (!this.any) return;
-    if (path.startsWith(QUOTA_ROOT) && path.endsWith(LIMITS)) this.#paths.delete(path.slice(QUOTA_ROOT.length, -LIMITS.length));
+    if (path.startsWith(QUOTA_ROOT) && path.endsWith(LIMITS)) {
+      this.#paths.delete(path.slice(QUOTA_ROOT.length, -LIMITS.length));
+      this.revision++;
+    }
     this.adjust(path, -bytes, -1);
   }
 
   /** Adds to the stats of the quota that covers `path`, if one does. */
   adjust(path: string, bytes: number, count: number): void {
-    const on = this.#covering(path);
+    const on = this.covering(path);
     if (on === null) return;
     const slot = this.table.find(QUOTA_ROOT + on + STATS);
     if (slot === 0) return;
@@ -98,6 +108,7 @@ export class Quotas {
   /** Finds all quotas and counts anew: after a snapshot was loaded. */
   rebuild(): void {
     this.#paths.clear();
+    this.revision++;
     const top = this.table.find(QUOTA_ROOT);
     for (let slot = top; slot !== 0; slot = this.table.following(slot, top)) {
       const path = this.table.path(slot);
@@ -107,17 +118,16 @@ export class Quotas {
 
   /**
    * Whether `bytes` and `count` more under `path` would break a hard limit (-125). Soft limits
-   * never refuse. As in ZooKeeper only applied changes count, so requests that are under way
-   * together can exceed a limit.
+   * never refuse. `proposed` is what the quota's stats do not show yet.
    */
-  exceeded(path: string, bytes: number, count: number): boolean {
-    const on = this.any ? this.#covering(path) : null;
+  exceeded(path: string, bytes: number, count: number, proposed?: Use): boolean {
+    const on = this.covering(path);
     if (on === null) return false;
     const limits = parseFields(this.table.data(this.table.find(QUOTA_ROOT + on + LIMITS)));
     const used = parseFields(this.table.data(this.table.find(QUOTA_ROOT + on + STATS)));
-    const breaks = (limit: string, name: string, more: number): boolean => {
+    const breaks = (limit: string, name: keyof Use, more: number): boolean => {
       const most = limits.get(limit) ?? -1;
-      return more !== 0 && most > -1 && used.size > 0 && (used.get(name) ?? -1) + more > most;
+      return more !== 0 && most > -1 && used.size > 0 && (used.get(name) ?? -1) + (proposed?.[name] ?? 0) + more > most;
     };
     return breaks('countHardLimit', 'count', count) || breaks('byteHardLimit', 'bytes', bytes);
   }
@@ -140,7 +150,8 @@ export class Quotas {
   }
 
   /** The deepest path with a quota among `path` and what is above it. */
-  #covering(path: string): string | null {
+  covering(path: string): string | null {
+    if (!this.any) return null;
     for (let at = path; at !== ''; at = at.slice(0, at.lastIndexOf('/'))) if (this.#paths.has(at)) return at;
     return null;
   }

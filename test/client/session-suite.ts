@@ -78,6 +78,45 @@ const WRITES: Record<string, Case> = {
     const data = await Promise.all(['s-0000000000', 'e', 'es-0000000002'].map((name) => session.getData(`${base}/${name}`)));
     expect(data.map((d) => (d.data === null ? null : [...d.data]))).toEqual([null, [], [0, 255]]);
   },
+  'the default ACL is that of every znode without its own': async ({ other, base, open }) => {
+    const defaultAcl = [{ perms: 15, scheme: 'world', id: 'anyone' }];
+    const first = await open({ defaultAcl });
+    await first.create(`${base}/a`);
+    await first.multi([
+      { type: 'create', path: `${base}/b`, mode: 'container' },
+      { type: 'create', path: `${base}/own`, acl: OPEN_ACL },
+    ]);
+    await first.createPath(`${base}/c/d/own`, null, { acl: READ_ACL });
+    await first.detach();
+    const resumed = await open({ resume: first, defaultAcl });
+    await resumed.createPath(`${base}/e/f`);
+    await other.sync();
+    await other.create(`${base}/other`);
+    const aclOf = async (name: string) => (await other.getAcl(`${base}/${name}`)).acl;
+    for (const name of ['a', 'b', 'c', 'c/d', 'e', 'e/f']) expect(await aclOf(name), name).toEqual(defaultAcl);
+    expect(await Promise.all(['own', 'c/d/own', 'other'].map(aclOf))).toEqual([OPEN_ACL, READ_ACL, OPEN_ACL]);
+    await resumed.close();
+  },
+  'a default ACL that no server would accept is refused at once': async ({ open }) => {
+    const anyone = { perms: 31, scheme: 'world', id: 'anyone' };
+    const entries = [
+      null,
+      { ...anyone, perms: '31' },
+      { ...anyone, perms: 32 },
+      { ...anyone, id: 'all' },
+      { ...anyone, scheme: '' },
+      { ...anyone, scheme: 'ip' },
+      { ...anyone, scheme: 'digest', id: 'secret' },
+    ];
+    for (const defaultAcl of [null, 'auth', anyone, [], new Array(1), ...entries.map((entry) => [anyone, entry])]) {
+      const told = await refusal(() => open({ defaultAcl: defaultAcl as never }));
+      expect(told).toMatch(/^BAD_ARGUMENTS not-done .*option defaultAcl/);
+      expect(told).not.toContain('secret');
+    }
+  },
+  'an ACL with a hole is refused': async ({ session, base }) => {
+    expect(await refusal(() => session.create(`${base}/a`, null, { acl: new Array(1) }))).toMatch(/^BAD_ARGUMENTS .*must be an object/);
+  },
   'setData, setAcl and delete': async ({ session, base }) => {
     await session.create(`${base}/a`);
     const stat = await session.setData(`${base}/a`, 'héllo', { version: 0 });

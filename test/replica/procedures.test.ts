@@ -1,5 +1,5 @@
 import { expect, it, test } from 'vitest';
-import { memoryStorage, type Procedure, systemClock, type ZabError } from '../../src/index.ts';
+import { memoryStorage, type Procedure, READ_ACL, systemClock, type ZabError } from '../../src/index.ts';
 import { resolveOptions } from '../../src/replica/options.ts';
 import { Procedures } from '../../src/replica/procedures.ts';
 import { procedureRequest, procedureResult } from '../../src/session/procedures.ts';
@@ -169,6 +169,11 @@ it('is called by nobody whose leader or server knows no procedures', () => {
     expect(result.map(({ err }) => err)).toEqual([-8, -2]);
     expect(procedureResult('test', result)).toMatchObject({ code: 'UNIMPLEMENTED', outcome: 'not-done' });
   }
+});
+
+it('is not run without its default ACL by a leader that does not know it', () => {
+  const results = new Rig().run(procedureRequest('test', 1, undefined, true, READ_ACL)).results!;
+  expect(procedureResult('test', results)).toMatchObject({ code: 'UNIMPLEMENTED', outcome: 'not-done' });
 });
 
 it.each(['', 'x', 'null', '5'])('an answer of %j is none', (json) => {

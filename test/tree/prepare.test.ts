@@ -362,18 +362,18 @@ describe('cleaning', () => {
   });
 });
 
-describe('quotas', () => {
-  const withQuota = (limits: string, enforceQuota = true): Rig => {
-    const rig = new Rig({ enforceQuota });
-    rig.run(create('/q', { data: text('12345') }));
-    rig.run(create('/q/one', { data: null }));
-    rig.run(create('/zookeeper/quota/q', { data: null }));
-    rig.run(create('/zookeeper/quota/q/zookeeper_limits', { data: text(limits) }));
-    rig.run(create('/zookeeper/quota/q/zookeeper_stats', { data: text('count=0,bytes=0') }));
-    return rig;
-  };
-  const stats = (tree: ZnodeTree) => tree.getData('/zookeeper/quota/q/zookeeper_stats')?.text();
+const withQuota = (limits: string, enforceQuota = true): Rig => {
+  const rig = new Rig({ enforceQuota });
+  rig.run(create('/q', { data: text('12345') }));
+  rig.run(create('/q/one', { data: null }));
+  rig.run(create('/zookeeper/quota/q', { data: null }));
+  rig.run(create('/zookeeper/quota/q/zookeeper_limits', { data: text(limits) }));
+  rig.run(create('/zookeeper/quota/q/zookeeper_stats', { data: text('count=0,bytes=0') }));
+  return rig;
+};
+const stats = (tree: ZnodeTree) => tree.getData('/zookeeper/quota/q/zookeeper_stats')?.text();
 
+describe('quotas', () => {
   it('keeps the stats without transactions', () => {
     const rig = withQuota('count=1000,bytes=-1=;byteHardLimit=-1;countHardLimit=-1');
     expect(stats(rig.tree)).toBe('count=2,bytes=5');
@@ -408,5 +408,43 @@ describe('quotas', () => {
     for (const limits of ['', 'nonsense', 'count=', 'countHardLimit=x;;=,,', '=;byteHardLimit=3;count=1,count=2']) {
       expect(withQuota(limits).err(create('/q/c', { data: null })), limits).toBe(0);
     }
+  });
+});
+
+describe('hard quotas and proposed changes', () => {
+  const HARD = 'count=-1,bytes=-1=;byteHardLimit=10;countHardLimit=4';
+  const empty = (path: string) => create(path, { data: null });
+  const errors = (rig: Rig) => rig.commit().map(({ err }) => err);
+
+  it('adds up the parts of a multi, and forgets those of one that fails', () => {
+    const rig = withQuota(HARD);
+    rig.propose({ op: 14, ops: [empty('/q/a'), empty('/q/b'), empty('/q/c')] });
+    rig.propose({ op: 14, ops: [set('/q', '12345678'), set('/q/one', '123')] });
+    rig.propose({ op: 14, ops: [empty('/q/a'), empty('/q/b'), del('/q/one'), create('/q/c', { data: text('12345') })] });
+    expect(errors(rig)).toEqual([Err.quotaExceeded, Err.quotaExceeded, 0]);
+    expect(stats(rig.tree)).toBe('count=4,bytes=10');
+  });
+
+  it('counts each request in flight once', () => {
+    const rig = withQuota(HARD);
+    const owner = rig.open(1);
+    rig.propose(create('/q/a', { flags: 1 }), owner);
+    rig.propose(empty('/elsewhere'));
+    expect(rig.commit(1)[0].err).toBe(0);
+    for (const request of [empty('/q/b'), empty('/q/c'), set('/q/b', '1234'), set('/q/one', '1')]) rig.propose(request);
+    rig.propose({ op: -11 }, owner);
+    rig.propose(create('/q/c'));
+    expect(errors(rig)).toEqual([0, 0, Err.quotaExceeded, 0, Err.quotaExceeded, 0, 0]);
+    expect(stats(rig.tree)).toBe('count=4,bytes=10');
+  });
+
+  it('counts what was proposed before the quota was applied', () => {
+    const rig = withQuota(HARD);
+    rig.run(del('/zookeeper/quota/q/zookeeper_limits'));
+    rig.propose(create('/zookeeper/quota/q/zookeeper_limits', { data: text(HARD) }));
+    for (const path of ['/q/a', '/q/b']) rig.propose(empty(path));
+    rig.commit(1);
+    rig.propose(empty('/q/c'));
+    expect(errors(rig)).toEqual([0, 0, Err.quotaExceeded]);
   });
 });

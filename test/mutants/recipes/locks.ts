@@ -139,8 +139,8 @@ const inSemaphores: readonly LockMutant[] = [
     why: 'the lease and the place in the line change in one transaction',
     rule: 'semaphore',
     file: semaphore,
-    find: "await session.multi([{ type: 'create', path, data: label ?? '', mode: 'ephemeral' }, ...place.passing()]);",
-    replace: "await place.pass();\n        await session.create(path, label ?? '', { mode: 'ephemeral' });",
+    find: "await session.multi([{ type: 'create', path, data: this.#label, mode: 'ephemeral' }, ...place.passing()]);",
+    replace: "await place.pass();\n        await session.create(path, this.#label, { mode: 'ephemeral' });",
     seeds: 10,
   },
   {

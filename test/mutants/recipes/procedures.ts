@@ -46,7 +46,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'it fails alone',
     rule: 'transfers',
     file: 'src/replica/procedures.ts',
-    find: 'return { err: Err.systemError, problem };',
+    find: 'return { err: Err.systemError, failure: { problem } };',
     replace: 'throw error;',
     seeds: 5,
   },
