@@ -57,6 +57,8 @@ const procedures: Record<string, Procedure> = {
   },
 };
 
+const authProviders = { badge: { authenticate: (): string => 'guest' } };
+
 let rig: PortRig;
 
 interface Seat {
@@ -73,7 +75,7 @@ const SEATS: readonly Seat[] = [
 
 async function start({ threads, open }: Seat): Promise<{ node: EnsembleNode; session: Session; other: Session }> {
   making.threads = threads;
-  rig = await PortRig.start({ voters: 3, procedures, reconfigEnabled: true, superDigest: digestId('super:pw') });
+  rig = await PortRig.start({ voters: 3, procedures, authProviders, reconfigEnabled: true, superDigest: digestId('super:pw') });
   onTestFinished(async () => {
     making.threads = false;
     await rig.end();
@@ -146,6 +148,7 @@ test.each(SEATS)('a session $name shares nothing through its results', async (se
 
   const guest = await seat.open(node);
   expect(await failureOf(guest.getData('/secret'))).toMatchObject({ code: 'NO_AUTH' });
+  await guest.addAuth('badge', '');
   scramble(await guest.whoAmI());
   expect(await failureOf(guest.setData('/secret', ''))).toMatchObject({ code: 'NO_AUTH' });
   await Promise.all([session, other, guest].map((one) => one.close()));
