@@ -5,7 +5,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { asOtherClients, CLIENT_DIFFERENCES, compare, type Difference, SERVER_DIFFERENCES } from './differences.ts';
 import { type BuiltDriver, buildDrivers, type Play, playAll, playKey } from './play.ts';
 import { printMatrix } from './print.ts';
-import { apacheAlone, apacheThree, ourAlone, ourThree, withLeaderLast } from './servers.ts';
+import { apacheReference } from './reference.ts';
+import { apacheAlone, ourAlone, ourThree } from './servers.ts';
 import { cDriver, javaDriver, kazooDriver, nodeZookeeperClientDriver, oursDriver, zookeeperDriver } from './tools.ts';
 
 /*
@@ -28,7 +29,7 @@ beforeAll(async () => {
   // Most of the time is waiting: for sessions to expire, for libraries to try again.
   const apaches = async (): Promise<void> => {
     await run('apache1', apacheAlone);
-    await run('apache3', (dir) => apacheThree(dir).then(withLeaderLast));
+    await run('apache3', apacheReference);
   };
   const ours = async (): Promise<void> => {
     await run('ours1', ourAlone);

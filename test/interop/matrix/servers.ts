@@ -199,13 +199,3 @@ export async function ourThree(dir: string, { config = OUR_SETTINGS, readOnly = 
     [1, 2, 3].map((id) => new OurServer(join(dir, String(id)), ports[id - 1], id, servers, settings)),
   );
 }
-
-/**
- * The same ensemble with its leader as the last server. The script counts on `sync` at servers 0 and 1, and only Apache's followers keep that promise
- * (../catch-up.ts). Ours are taken as they come.
- */
-export async function withLeaderLast(ensemble: RunningEnsemble): Promise<RunningEnsemble> {
-  const leads = (await Promise.all(ensemble.servers.map(modeOf))).map((mode) => mode === 'leader');
-  const servers = [...ensemble.servers.filter((_, k) => !leads[k]), ...ensemble.servers.filter((_, k) => leads[k])];
-  return { ...ensemble, servers, ports: servers.map((server) => server.clientPort) };
-}
