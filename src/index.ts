@@ -11,6 +11,7 @@ import { type EnsembleNodeOptions, type HostParts, hostParts, servicesOf, withDe
 import { createServedNode } from './node/create.ts';
 import { LocalNode } from './node/ensemble-node.ts';
 import { type JoinPlace, joinEnsemble, type LearntOptions } from './node/join.ts';
+import { type FoundEnsemble, MemberSearch, type SearchTarget } from './node/member-search.ts';
 import { systemClock, systemRandom } from './node/system-clock.ts';
 import { resolveOptions } from './replica/options.ts';
 import type { Sockets } from './seams/sockets.ts';
@@ -18,6 +19,7 @@ import type { Renewable, TlsClientOptions } from './seams/tls.ts';
 import type { EnsembleNode, PortableNodeOptions, Session } from './session/api.ts';
 import { checkOptions } from './session/arguments.ts';
 import { applicationOptions } from './thread/application-options.ts';
+import { searchInThread } from './thread/node-search-thread.ts';
 import { startThread, threadStart } from './thread/node-thread.ts';
 import { RemoteReplica } from './thread/remote-replica.ts';
 import { nodeSockets } from './transport/node-sockets.ts';
@@ -38,7 +40,8 @@ export function createEnsembleNode(options: EnsembleNodeOptions): EnsembleNode;
  * with the same options, it starts the member that it is. While no member answers it waits, and
  * never begins an ensemble of its own. Every server needs `reconfigEnabled`.
  *
- * Rejects with BAD_OPTIONS, with ABORTED when the signal aborts, with RECONFIG_DISABLED, and with a
+ * Rejects with BAD_OPTIONS, with ABORTED when the signal aborts, with RECONFIG_DISABLED, with
+ * AUTH_FAILED or a {@link TlsError} if the login or TLS fails at every member that it asks, and with a
  * {@link DataError} if the data directory belongs to another ensemble.
  */
 export function createEnsembleNode(options: JoinOptions): Promise<EnsembleNode>;
@@ -53,21 +56,23 @@ function threadedNode(options: EnsembleNodeOptions): EnsembleNode {
   const start = threadStart(options);
   const { id, standalone, audit } = options;
   const own = applicationOptions(resolveOptions(withDefaults(options, standalone === true)));
-  const parts = { open: () => startThread(id, start), audit: typeof audit === 'function' ? audit : undefined };
+  const parts = { open: () => startThread(`replica ${id}`, start), audit: typeof audit === 'function' ? audit : undefined };
   return new LocalNode(own, (hooks) => new RemoteReplica(own, hooks, parts));
 }
 
 async function join(options: JoinOptions): Promise<EnsembleNode> {
   const { join: _join, self: _self, signal: _signal, ...own } = options;
   const { dataDir, thread = false } = own;
-  // Reports a wrong option before the search.
-  if (thread !== false) threadStart(own);
+  const start = thread === false ? null : threadStart(own);
+  const parts = withDefaults(options, false);
+  const search = (target: SearchTarget): Promise<FoundEnsemble> =>
+    start?.module ? searchInThread(start, target, parts) : new MemberSearch(target, parts).found;
   const create = (learnt: PortableNodeOptions): EnsembleNode => {
     const { id, servers, configVersion, reconfigEnabled, ensembleId } = learnt;
     if (thread === false) return createServedNode(learnt, servicesOf(options));
     return threadedNode({ ...own, id, servers, configVersion, reconfigEnabled, ensembleId });
   };
-  return joinEnsemble(withDefaults(options, false), dataDir === undefined ? null : keptMembers(dataDir), create);
+  return joinEnsemble(parts, { memory: dataDir === undefined ? null : keptMembers(dataDir), search, create });
 }
 
 /** Options of {@link connect}. */

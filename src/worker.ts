@@ -1,6 +1,7 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { type EnsembleNodeOptions, servicesOf, withDefaults } from './defaults.ts';
 import { ZabError } from './model/errors.ts';
+import { MemberSearch, type SearchParts, type SearchTarget } from './node/member-search.ts';
 import { resolveOptions } from './replica/options.ts';
 import { Replica } from './replica/replica.ts';
 import { errorRecord } from './thread/error-record.ts';
@@ -25,11 +26,18 @@ async function optionsOf({ options, module, exported }: ThreadStart): Promise<En
   return { ...options, ...own } as unknown as EnsembleNodeOptions;
 }
 
+async function search(target: SearchTarget, parts: SearchParts): Promise<void> {
+  const { version, servers, ensembleId } = await new MemberSearch(target, parts).found;
+  if (ensembleId !== undefined) post({ kind: 'identified', ensembleId });
+  post({ kind: 'config', version, servers });
+}
+
 async function run(start: ThreadStart): Promise<void> {
   const lines = new PostedLines(post);
   const logger = start.logs ? lines.logger : undefined;
   const audit = start.audit === 'application' ? lines.audit : start.audit === 'log';
   const options = { ...(await optionsOf(start)), logger, audit };
+  if (start.search !== undefined) return search(start.search, withDefaults(options, false));
   const resolved = resolveOptions(withDefaults(options, options.standalone === true));
   new ReplicaHost(resolved, { link, engine: (hooks) => new Replica(resolved, hooks), services: servicesOf(options), lines });
 }

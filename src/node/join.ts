@@ -2,12 +2,12 @@ import { parseConnectString } from '../client/address.ts';
 import { Timer } from '../client/timer.ts';
 import { ZabError } from '../model/errors.ts';
 import { resolveOptions } from '../replica/options.ts';
-import type { Sockets } from '../seams/sockets.ts';
 import type { EnsembleNode, Members, MembersChange, PortableNodeOptions, ServerSpec } from '../session/api.ts';
 import { silent } from '../session/listeners.ts';
 import { isDone } from '../session/members.ts';
 import { badOption } from '../session/options.ts';
-import { type FoundEnsemble, MemberSearch, SEARCH_IDS, type SearchOptions } from './member-search.ts';
+import { SEARCH_IDS } from './member-query.ts';
+import type { FoundEnsemble, SearchTarget } from './member-search.ts';
 
 /** The first id that is drawn for a server. Smaller ones are left to people. */
 const FIRST_ID = 1000;
@@ -51,32 +51,32 @@ export interface JoinPlace {
   readonly signal?: AbortSignal;
 }
 
-export interface JoiningNodeOptions extends Omit<PortableNodeOptions, LearntOptions | 'sockets'>, JoinPlace {
-  readonly sockets: Sockets;
+export interface JoiningNodeOptions extends Omit<PortableNodeOptions, LearntOptions>, JoinPlace {}
+
+/** What joining needs of the host. */
+export interface JoinHost {
+  readonly memory: JoinMemory | null;
+  search(target: SearchTarget): Promise<FoundEnsemble>;
+  create(options: PortableNodeOptions): EnsembleNode;
 }
 
 /**
  * Starts a server that joins an ensemble, and resolves when it is a member. Until then it follows
  * without a vote, so it never leads an ensemble of its own, and has the whole tree when it begins to
- * count. `create` makes its node.
+ * count.
  */
-export async function joinEnsemble(
-  options: JoiningNodeOptions,
-  memory: JoinMemory | null,
-  create: (options: PortableNodeOptions) => EnsembleNode,
-): Promise<EnsembleNode> {
+export async function joinEnsemble(options: JoiningNodeOptions, { memory, search, create }: JoinHost): Promise<EnsembleNode> {
   const { join, self, id, signal, ...rest } = options;
-  const { sockets, clock, random, logger = silent } = rest;
+  const logger = rest.logger ?? silent;
   const { servers, chroot } = parseConnectString(join);
   if (chroot !== '') throw badOption('join', 'must be a list of host:electionPort', join);
   // Reports a wrong option before the search.
   resolveOptions({ ...rest, id: id ?? FIRST_ID, servers: [{ ...self, role: 'participant', id: id ?? FIRST_ID }] });
-  const search: SearchOptions = { servers, self, sockets, clock, random, logger, signal };
 
   const kept = (await memory?.read()) ?? {};
   const ownIds = id === undefined ? [kept.id, kept.proposedId] : [id];
   const isMember = kept.members?.servers.some((server) => ownIds.includes(server.id));
-  const members: FoundEnsemble = isMember ? (kept.members as Members) : await new MemberSearch(search).found;
+  const members: FoundEnsemble = isMember ? (kept.members as Members) : await search({ servers, self });
   const ownId = chooseId(options, kept, members);
   // The first id is stored by the storage itself.
   const isProposed = kept.id !== undefined && (ownId !== kept.id || kept.proposedId !== undefined);

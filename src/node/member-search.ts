@@ -1,42 +1,46 @@
 import type { ClientAddress } from '../client/address.ts';
 import { type Server, ServerList } from '../client/server-list.ts';
 import { Timer } from '../client/timer.ts';
-import type { ZabError } from '../model/errors.ts';
+import { TlsError, ZabError } from '../model/errors.ts';
 import { ZXID_NONE } from '../model/zxid.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { Random } from '../seams/random.ts';
-import type { ByteSocket, SocketHandler, Sockets } from '../seams/sockets.ts';
+import type { Sockets } from '../seams/sockets.ts';
+import type { Transport } from '../seams/transport.ts';
 import { type Abortable, forgetAbort, listenToAbort } from '../session/abort.ts';
 import type { Members, ServerSpec } from '../session/api.ts';
 import { abortError } from '../session/calls.ts';
+import { dialerOf } from '../transport/tcp.ts';
+import { emitHostWarning } from '../util/host-warning.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
-import { ElectionDecoder, encodeElectionHeader, encodeElectionMessage } from '../wire/election.ts';
-import { JuteWriter } from '../wire/jute.ts';
-import { configText, serversIn, versionOf } from '../zab/ensemble-config.ts';
-import { type ElectionMessage, type Notification, PeerState } from '../zab/messages.ts';
-import { NO_VOTE } from '../zab/vote.ts';
+import { serversIn, versionOf } from '../zab/ensemble-config.ts';
+import type { Notification } from '../zab/messages.ts';
+import { MemberQuery, type QueryFailure, type QueryParts } from './member-query.ts';
 
 /** How long a server may take to answer, ms. One that takes part in an election answers after it. */
 const PATIENCE = 2000;
 /** Pause between two rounds through the servers, ms. */
 const PAUSE = 500;
-/**
- * The search has an id above this one. A server connects back to servers with a smaller id than its
- * own, and nothing listens here.
- */
-export const SEARCH_IDS = 0x80000000;
 
-export interface SearchOptions {
+/** Where to search, and for whom. */
+export interface SearchTarget {
   /** The election ports to ask. */
   readonly servers: readonly ClientAddress[];
   /** The addresses of this server. */
   readonly self: Omit<ServerSpec, 'id'>;
+}
+
+/** The options of a node that the search uses. */
+export interface SearchParts {
+  /** The search connects as this transport does, with its TLS and its login. */
+  readonly transport: Transport;
+  /** Resolve names, and connect if the transport is not that of `tcpTransport`. */
   readonly sockets: Sockets;
   readonly clock: Clock;
   readonly random: Random;
-  readonly logger: Logger;
-  readonly signal: AbortSignal | undefined;
+  readonly logger?: Logger;
+  readonly signal?: AbortSignal;
 }
 
 /** The members of an ensemble, and its identity if it has one. */
@@ -44,130 +48,104 @@ export interface FoundEnsemble extends Members {
   readonly ensembleId?: string;
 }
 
-/** Asks one server for its configuration, as a server does that looks for a leader. */
-class Question implements SocketHandler {
-  readonly #socket: ByteSocket;
-  readonly #decoder = new ElectionDecoder({ header: false, algorithm: 'fast' });
-  readonly #answered: (answer: Notification | null, trouble: string) => void;
-  #over = false;
-
-  constructor(options: SearchOptions, { address, port }: Server, answered: (answer: Notification | null, trouble: string) => void) {
-    this.#answered = answered;
-    this.#socket = options.sockets.connect(address, port, this);
-    const self = { ...options.self, id: SEARCH_IDS + options.random.below(0x7fffffff) };
-    const w = new JuteWriter(1024);
-    const config = configText([self]);
-    encodeElectionMessage(w, { kind: 'notification', state: PeerState.LOOKING, ...NO_VOTE, electionEpoch: 1, version: 2, config });
-    const host = self.host.includes(':') ? `[${self.host}]` : self.host;
-    this.#socket.write(encodeElectionHeader({ sid: self.id, addresses: [`${host}:${self.electionPort}`] }));
-    this.#socket.write(w.copy());
-  }
-
-  end(): void {
-    this.#over = true;
-    this.#socket.destroy();
-  }
-
-  opened(): void {}
-
-  data(chunk: Uint8Array): void {
-    if (this.#over) return;
-    const messages: ElectionMessage[] = [];
-    try {
-      this.#decoder.push(chunk, messages);
-    } catch (error) {
-      return this.#answer(null, (error as Error).message);
-    }
-    for (const message of messages) {
-      if (message.kind === 'notification' && message.config) return this.#answer(message, '');
-    }
-  }
-
-  ended(): void {
-    this.#answer(null, 'it does not answer servers that are no members, as without reconfigEnabled');
-  }
-
-  closed(reason: string): void {
-    this.#answer(null, reason);
-  }
-
-  #answer(answer: Notification | null, trouble: string): void {
-    if (this.#over) return;
-    this.end();
-    this.#answered(answer, trouble);
-  }
-}
-
 /**
- * Asks the servers in turn who the members of their ensemble are, until one answers or the
- * signal aborts.
+ * Asks the servers in turn who the members of their ensemble are, until one answers or the signal
+ * aborts. Rejects with AUTH_FAILED or a TlsError if the login or TLS fails at every server.
  */
 export class MemberSearch implements Abortable {
   readonly found: Promise<FoundEnsemble>;
-  readonly #options: SearchOptions;
+  readonly #parts: SearchParts;
+  readonly #queryParts: QueryParts;
   readonly #servers: ServerList;
   readonly #timer: Timer;
   readonly #lines = new LogThrottle();
-  #question: Question | null = null;
+  /** Those of the current round. */
+  #failures: QueryFailure[] = [];
+  #query: MemberQuery | null = null;
   #resolve!: (found: FoundEnsemble) => void;
   #reject!: (error: ZabError) => void;
 
-  constructor(options: SearchOptions) {
-    this.#options = options;
-    this.#servers = new ServerList(options);
-    this.#timer = new Timer(options.clock);
+  constructor({ servers, self }: SearchTarget, parts: SearchParts) {
+    const { transport, sockets, clock, random, signal } = parts;
+    this.#parts = parts;
+    this.#queryParts = { self, random, dialer: dialerOf(transport) ?? { sockets, logins: null } };
+    this.#servers = new ServerList({ servers, sockets, clock, random });
+    this.#timer = new Timer(clock);
     this.found = new Promise((resolve, reject) => {
       this.#resolve = resolve;
       this.#reject = reject;
     });
-    if (options.signal?.aborted) this.aborted();
+    if (signal?.aborted) this.aborted();
     else {
-      listenToAbort(options.signal, this);
+      listenToAbort(signal, this);
       this.#ask();
     }
   }
 
   aborted(): void {
+    this.#fail(abortError(this.#parts.signal as AbortSignal, undefined, 'not-done'));
+  }
+
+  #fail(error: ZabError): void {
     this.#end();
-    this.#reject(abortError(this.#options.signal as AbortSignal, undefined, 'not-done'));
+    this.#reject(error);
   }
 
   #end(): void {
-    forgetAbort(this.#options.signal, this);
+    forgetAbort(this.#parts.signal, this);
     this.#servers.stop();
-    this.#endQuestion();
-  }
-
-  #endQuestion(): void {
     this.#timer.clear();
-    this.#question?.end();
-    this.#question = null;
+    this.#query?.end();
   }
 
   #ask(): void {
     this.#servers.next(PATIENCE, (server) => {
-      if (server === null) return this.#pause();
-      this.#question = new Question(this.#options, server, (answer, trouble) => this.#answered(server, answer, trouble));
-      this.#timer.set(PATIENCE, () => this.#answered(server, null, 'no answer'));
+      if (server === null) return this.#endRound();
+      const query = new MemberQuery(this.#queryParts, server, (result) => {
+        this.#timer.clear();
+        if ('reason' in result) this.#failed(server, result);
+        else this.#answered(server, result);
+      });
+      this.#query = query;
+      this.#timer.set(PATIENCE, () => query.timeOut());
     });
   }
 
-  #answered(server: Server, answer: Notification | null, trouble: string): void {
-    this.#endQuestion();
-    const config = answer?.config ?? '';
-    const servers = serversIn(config);
-    if (servers !== null) {
-      this.#end();
-      return this.#resolve({ version: versionOf(config) ?? ZXID_NONE, servers, ensembleId: answer?.extension?.ensemble });
-    }
-    server.trouble = trouble;
-    if (this.#servers.isRoundOver) this.#pause();
+  #answered(server: Server, { config, extension }: Notification): void {
+    const servers = serversIn(config ?? '');
+    if (servers === null) return this.#failed(server, { reason: 'its configuration cannot be read' });
+    this.#end();
+    this.#resolve({ version: versionOf(config ?? '') ?? ZXID_NONE, servers, ensembleId: extension?.ensemble });
+  }
+
+  #failed(server: Server, failure: QueryFailure): void {
+    server.trouble = failure.reason;
+    server.fault = failure.fault;
+    this.#failures.push(failure);
+    if (this.#servers.isRoundOver) this.#endRound();
     else this.#ask();
   }
 
-  #pause(): void {
-    const { clock, logger } = this.#options;
-    if (this.#lines.admits('none', clock.now())) logger('warn', `no member of the ensemble has answered: ${this.#servers.trouble}`);
+  #endRound(): void {
+    const failures = this.#failures;
+    this.#failures = [];
+    const { fault, trouble } = this.#servers;
+    // A server that is starting or stopping looks like a port without TLS.
+    if (fault !== undefined && fault !== 'TLS_PLAIN_PORT') return this.#fail(new TlsError(fault, `cannot join the ensemble: ${trouble}`));
+    if (failures.length > 0 && failures.every(({ rejected }) => rejected === 'login')) {
+      return this.#fail(new ZabError('AUTH_FAILED', `AUTH_FAILED: cannot join the ensemble: ${trouble}`));
+    }
+    // Before the report, because a logger may abort the search.
     this.#timer.set(PAUSE, () => this.#ask());
+    const isRejected = failures.some(({ rejected }) => rejected !== undefined);
+    this.#report(`no member of the ensemble has answered: ${trouble}`, isRejected);
+  }
+
+  /** A rejection needs an operator, so neither an earlier line nor the lack of a logger hides it. */
+  #report(text: string, isRejected: boolean): void {
+    const { clock, logger } = this.#parts;
+    if (!this.#lines.admits(isRejected ? 'rejected' : 'unreachable', clock.now())) return;
+    if (logger) logger('warn', text);
+    else if (isRejected) emitHostWarning(text);
   }
 }

@@ -2,6 +2,7 @@ import { isAbsolute } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { ZabError } from '../model/errors.ts';
+import type { SearchTarget } from '../node/member-search.ts';
 import { badOption } from '../session/options.ts';
 import type { ReplicaLink, ToApplication, ToReplica } from './link.ts';
 import { type SendableOptions, sendableOptions, type ThreadOptions } from './sendable-options.ts';
@@ -22,6 +23,8 @@ export interface ThreadStart extends SendableOptions {
   readonly logs: boolean;
   /** Where entries of the audit log go. */
   readonly audit: 'nowhere' | 'log' | 'application';
+  /** If set, the thread runs no replica: it searches for the members of an ensemble, and reports them as `config`. */
+  readonly search?: SearchTarget;
 }
 
 interface ThreadedOptions {
@@ -56,8 +59,8 @@ function moduleOf(thread: unknown): string | null {
 }
 
 /** Starts the thread of a replica. */
-export function startThread(id: number, start: ThreadStart): ReplicaLink {
-  return new WorkerLink(new Worker(SOURCE ?? FILE, { workerData: start, name: `replica ${id}`, eval: SOURCE !== null }));
+export function startThread(name: string, start: ThreadStart): ReplicaLink {
+  return new WorkerLink(new Worker(SOURCE ?? FILE, { workerData: start, name, eval: SOURCE !== null }));
 }
 
 class WorkerLink implements ReplicaLink {

@@ -64,7 +64,7 @@ export class QuorumLogin {
   readonly #socket: ByteSocket;
   readonly #take: (packet: AuthPacket | null) => boolean;
   readonly #done: Done;
-  #hasFailed = false;
+  #failure: string | null = null;
 
   /** `take` returns whether the login is done with this packet, and throws if it has failed. */
   private constructor(socket: ByteSocket, take: (packet: AuthPacket | null) => boolean, done: Done) {
@@ -101,8 +101,13 @@ export class QuorumLogin {
     return new QuorumLogin(socket, take, done);
   }
 
+  /** Why it has failed. The connection may end before `done` reports that. */
+  get failure(): string | null {
+    return this.#failure;
+  }
+
   data(chunk: Uint8Array): void {
-    if (this.#hasFailed) return;
+    if (this.#failure !== null) return;
     const input = this.#input;
     input.push(chunk);
     const r = new JuteReader(input.buf, input.pos, input.end, MAX_TOKEN);
@@ -110,9 +115,9 @@ export class QuorumLogin {
       while (!this.#take(readAuthPacket(r))) input.pos = r.pos;
     } catch (error) {
       if (error instanceof JuteUnderflow) return input.keep();
-      this.#hasFailed = true;
+      this.#failure = (error as Error).message;
       // The other server is to learn the reason before the connection ends.
-      return this.#socket.write(encodeAuthPacket(AuthStatus.error), () => this.#done((error as Error).message, NOTHING));
+      return this.#socket.write(encodeAuthPacket(AuthStatus.error), () => this.#done(this.#failure, NOTHING));
     }
     this.#done(null, input.buf.subarray(r.pos, input.end));
   }

@@ -48,14 +48,20 @@ export interface ElectionManagerOptions {
   readonly gone: (socket: ByteSocket) => void;
 }
 
+/** Where a server is dialled. */
+interface Place extends ServerAddress {
+  /** The name that its certificate must have, if `host` is the address that it has connected from. */
+  readonly name?: string;
+}
+
 /** The state of the connection to another server. */
 interface Peer {
-  address: ServerAddress;
+  address: Place;
   /**
    * Where its last knock says that it is, until that is tried. It may have moved by a change of
    * members that this server has missed.
    */
-  knockedFrom: ServerAddress | null;
+  knockedFrom: Place | null;
   /**
    * Whether it belongs to the ensemble. Any other server is forgotten when its link breaks, and has
    * to connect again.
@@ -147,7 +153,7 @@ export class ElectionManager {
     for (const address of options.servers) if (address.id !== options.self.id) this.#add(address, true);
   }
 
-  #add(address: ServerAddress, isMember: boolean): Peer {
+  #add(address: Place, isMember: boolean): Peer {
     const peer: Peer = {
       address,
       knockedFrom: null,
@@ -242,7 +248,7 @@ export class ElectionManager {
     this.#stopRetry(peer);
     if (this.#closed || peer.attempt !== null || peer.link !== null) return;
     const { clock, sockets, connectTimeout, gone, logins } = this.#options;
-    const { id, host, electionPort } = peer.knockedFrom ?? peer.address;
+    const { id, host, electionPort, name } = peer.knockedFrom ?? peer.address;
     peer.knockedFrom = null;
     const connection = new ElectionConnection(gone);
     let trouble = '';
@@ -267,7 +273,7 @@ export class ElectionManager {
         trouble = NO_ANSWER;
         const login = QuorumLogin.dial(connection.socket, logins.login, logins.random, done);
         connection.phase.data = (chunk) => login.data(chunk);
-        connection.phase.ended = () => giveUp(trouble);
+        connection.phase.ended = () => giveUp(login.failure ?? trouble);
       },
       closed: (reason) => {
         clock.clearTimer(timer);
@@ -275,7 +281,7 @@ export class ElectionManager {
       },
     };
     peer.attempt = connection;
-    this.#carry(connection, sockets.connect(host, electionPort, connection));
+    this.#carry(connection, sockets.connect(host, electionPort, connection, name));
   }
 
   #carry(connection: ElectionConnection, socket: ByteSocket): void {
@@ -454,10 +460,13 @@ export class ElectionManager {
    * Where a server is that has connected, if members may change: at the machine that it comes from
    * and the port that it names, so it cannot make this server connect to a third one.
    */
-  #placeOf({ sid, addresses }: ElectionHeader, remote: string): ServerAddress | null {
-    const port = Number(/:(\d{1,5})$/.exec(addresses[0] ?? '')?.[1]);
+  #placeOf({ sid, addresses }: ElectionHeader, remote: string): Place | null {
+    const [, host, digits] = /^\[?(.*?)\]?:(\d{1,5})$/.exec(addresses[0] ?? '') ?? [];
+    const port = Number(digits);
     if (!this.#acceptsOthers || !(port > 0 && port < 65536)) return null;
-    return { id: sid, host: remote.slice(0, remote.lastIndexOf(':')), quorumPort: 0, electionPort: port };
+    // A wildcard address, such as 0.0.0.0, is in no certificate.
+    const name = /^[0.:]*$/.test(host) ? undefined : host;
+    return { id: sid, host: remote.slice(0, remote.lastIndexOf(':')), quorumPort: 0, electionPort: port, name };
   }
 
   /** A server outside the ensemble. */
@@ -549,7 +558,8 @@ export class ElectionManager {
   }
 }
 
-function headerOf({ id, host, electionPort }: ServerAddress): Uint8Array {
+/** What a server sends first on an election connection. */
+export function headerOf({ id, host, electionPort }: ServerAddress): Uint8Array {
   const name = host.includes(':') ? `[${host}]` : host;
   return encodeElectionHeader({ sid: id, addresses: [`${name}:${electionPort}`] });
 }

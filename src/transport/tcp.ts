@@ -36,9 +36,28 @@ export interface TcpTransportOptions {
   readonly setMembers?: (members: readonly ServerAddress[]) => void;
 }
 
+/** How a transport connects to other servers. */
+export interface Dialer {
+  readonly sockets: Sockets;
+  readonly logins: QuorumLogins | null;
+}
+
+/** A property, so that a wrapper such as `{ ...transport, open }` keeps it. */
+const DIALER = Symbol('dialer');
+
+interface DialingTransport extends Transport {
+  readonly [DIALER]?: () => Dialer;
+}
+
+/** Undefined for a transport that {@link tcpTransport} has not made. */
+export const dialerOf = (transport: DialingTransport): Dialer | undefined => transport[DIALER]?.();
+
 /** The transport over TCP (see `tcpTransport` in `index`), over any implementation of sockets. */
-export function tcpTransport(options: TcpTransportOptions): Transport {
+export function tcpTransport(options: TcpTransportOptions): DialingTransport {
+  const { sockets, logins = null } = options;
   return {
+    // A function, so that printing the transport shows no password.
+    [DIALER]: () => ({ sockets, logins }),
     open(openOptions, handler, done) {
       const transport = new TcpTransport(options, openOptions, handler);
       transport.listen((error) => (error === null ? done(null, transport) : done(error)));

@@ -1,0 +1,124 @@
+import type { Server } from '../client/server-list.ts';
+import type { TlsFault } from '../model/errors.ts';
+import type { Random } from '../seams/random.ts';
+import type { ByteSocket, SocketHandler } from '../seams/sockets.ts';
+import type { ServerSpec } from '../session/api.ts';
+import { NO_ANSWER, QuorumLogin } from '../transport/quorum-login.ts';
+import type { Dialer } from '../transport/tcp.ts';
+import { headerOf } from '../transport/tcp-election.ts';
+import { ElectionDecoder, encodeElectionMessage } from '../wire/election.ts';
+import { JuteWriter } from '../wire/jute.ts';
+import { startsLogin } from '../wire/quorum-auth.ts';
+import { configText } from '../zab/ensemble-config.ts';
+import { type ElectionMessage, type Notification, PeerState } from '../zab/messages.ts';
+import { NO_VOTE } from '../zab/vote.ts';
+
+/**
+ * A query has an id above this one. A server connects back to servers with a smaller id than its
+ * own, and nothing listens here.
+ */
+export const SEARCH_IDS = 0x80000000;
+
+/** Why a server has not answered. */
+export interface QueryFailure {
+  readonly reason: string;
+  /** Set if the server is running and has rejected the query: `login` if SASL is the certain cause. */
+  readonly rejected?: 'login' | 'unexplained';
+  readonly fault?: TlsFault;
+}
+
+export interface QueryParts {
+  /** The addresses of this server. */
+  readonly self: Omit<ServerSpec, 'id'>;
+  readonly dialer: Dialer;
+  readonly random: Random;
+}
+
+/** Asks one server for its configuration, as a server does that looks for a leader. */
+export class MemberQuery implements SocketHandler {
+  readonly #self: ServerSpec;
+  readonly #dialer: Dialer;
+  readonly #socket: ByteSocket;
+  readonly #decoder = new ElectionDecoder({ header: false, algorithm: 'fast' });
+  readonly #done: (result: Notification | QueryFailure) => void;
+  /** The login in progress. */
+  #login: QuorumLogin | null = null;
+  #isOpen = false;
+  #isOver = false;
+
+  constructor({ self, dialer, random }: QueryParts, server: Server, done: (result: Notification | QueryFailure) => void) {
+    this.#self = { ...self, id: SEARCH_IDS + random.below(0x7fffffff) };
+    this.#dialer = dialer;
+    this.#done = done;
+    this.#socket = dialer.sockets.connect(server.address, server.port, this, server.host);
+  }
+
+  /** Closes the connection without a result. */
+  end(): void {
+    this.#isOver = true;
+    this.#socket.destroy();
+  }
+
+  timeOut(): void {
+    this.#finish({ reason: this.#login === null ? 'no answer' : NO_ANSWER });
+  }
+
+  opened(): void {
+    this.#isOpen = true;
+    this.#socket.write(headerOf(this.#self));
+    const { logins } = this.#dialer;
+    if (logins === null || logins.login === null) return this.#ask();
+    this.#login = QuorumLogin.dial(this.#socket, logins.login, logins.random, (error, rest) => {
+      if (error !== null) return this.#finish({ reason: error, rejected: 'login' });
+      this.#login = null;
+      this.#ask();
+      this.data(rest);
+    });
+  }
+
+  #ask(): void {
+    const w = new JuteWriter(1024);
+    const config = configText([this.#self]);
+    encodeElectionMessage(w, { kind: 'notification', state: PeerState.LOOKING, ...NO_VOTE, electionEpoch: 1, version: 2, config });
+    this.#socket.write(w.copy());
+  }
+
+  data(chunk: Uint8Array): void {
+    if (this.#isOver) return;
+    if (this.#login !== null) return this.#login.data(chunk);
+    const messages: ElectionMessage[] = [];
+    try {
+      this.#decoder.push(chunk, messages);
+    } catch (error) {
+      if (startsLogin(chunk)) return this.#finish({ reason: 'it requires a SASL login (option quorumSasl)', rejected: 'login' });
+      return this.#finish({ reason: (error as Error).message });
+    }
+    for (const message of messages) {
+      if (message.kind === 'notification' && message.config) return this.#finish(message);
+    }
+  }
+
+  ended(): void {
+    this.#finish(this.#rejection());
+  }
+
+  closed(reason: string, fault?: TlsFault): void {
+    if (fault !== undefined) this.#finish({ reason, fault, rejected: 'unexplained' });
+    else this.#finish(this.#isOpen ? this.#rejection() : { reason });
+  }
+
+  /** A server that closes the connection does not say why, so this lists the causes that are possible. */
+  #rejection(): QueryFailure {
+    const failure = this.#login?.failure ?? null;
+    if (failure !== null) return { reason: failure, rejected: 'login' };
+    const tls = this.#socket.isSecure ? "does not accept this server's certificate" : 'requires TLS (option quorumTls)';
+    const other = this.#login === null ? 'runs without reconfigEnabled' : 'runs without quorumSasl';
+    return { reason: `it closed the connection: it ${tls}, or ${other}; its log has the cause`, rejected: 'unexplained' };
+  }
+
+  #finish(result: Notification | QueryFailure): void {
+    if (this.#isOver) return;
+    this.end();
+    this.#done(result);
+  }
+}
