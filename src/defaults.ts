@@ -7,7 +7,8 @@ import { beginningOf } from './archive/span.ts';
 import { nodeEnvironment } from './config/node-environment.ts';
 import { nodeProcessMeter } from './config/node-process-meter.ts';
 import { ZabError } from './model/errors.ts';
-import type { LearntOptions } from './node/join.ts';
+import type { JoinPlace, LearntOptions } from './node/join.ts';
+import { ENSEMBLE_NODE_RULES, FILE_STORAGE_RULES, NODE_SOCKETS_RULES, TCP_TRANSPORT_RULES } from './node/option-tables.ts';
 import type { Service } from './node/service.ts';
 import { systemClock, systemRandom } from './node/system-clock.ts';
 import type { AdminOptions, PrometheusOptions } from './seams/http.ts';
@@ -17,12 +18,14 @@ import type { Storage } from './seams/storage.ts';
 import type { ClientSecurity } from './seams/tls.ts';
 import type { Transport } from './seams/transport.ts';
 import type { PortableNodeOptions } from './session/api.ts';
+import { checkedOptions, type Warn, warnerOf, warnIneffective } from './session/option-rules.ts';
 import { type FileStorageOptions as PortableFileOptions, fileStorage as portableFileStorage } from './storage/file-storage.ts';
+import { memoryStorage } from './storage/memory-storage.ts';
 import { nodeFileSystem } from './storage/node-file-system.ts';
 import { nodeGunzip } from './storage/node-gunzip.ts';
 import type { ThreadOptions } from './thread/sendable-options.ts';
 import { quorumSockets } from './transport/node-quorum-tls.ts';
-import { type NodeSocketsOptions, nodeSockets } from './transport/node-sockets.ts';
+import { type NodeSocketsOptions, nodeSockets as uncheckedSockets } from './transport/node-sockets.ts';
 import { quorumLogins } from './transport/quorum-login.ts';
 import { soloTransport } from './transport/solo.ts';
 import { type TcpTransportOptions as PortableTcpOptions, tcpTransport as portableTcpTransport } from './transport/tcp.ts';
@@ -55,7 +58,8 @@ export interface EnsembleNodeOptions
    */
   readonly listenHost?: string;
   /**
-   * With another one the options for TLS between servers have no effect.
+   * With another one `listenHost` and the options for TLS and SASL between servers have no effect,
+   * and cause a warning.
    *
    * @default `tcpTransport`; for a standalone server one that opens no port
    */
@@ -77,6 +81,23 @@ export interface EnsembleNodeOptions
   readonly admin?: AdminOptions;
   /** Opens a port for Prometheus. @default none */
   readonly prometheus?: PrometheusOptions;
+}
+
+const QUORUM_TLS = ['quorumTls', 'sslQuorum', 'portUnification'] as const;
+
+/**
+ * A checked copy of the options of `createEnsembleNode`. Throws BAD_OPTIONS for a value of a wrong type,
+ * and warns of options that are unknown or have no effect.
+ */
+export function checkedNodeOptions<T extends Partial<EnsembleNodeOptions & JoinPlace>>(given: T, warn: Warn): T {
+  const required = given?.join === undefined ? [] : (['self'] as const);
+  const options = checkedOptions<Partial<EnsembleNodeOptions & JoinPlace>>(given, ENSEMBLE_NODE_RULES, warn, required);
+  const { transport, standalone, join, reconfigEnabled } = options;
+  const security = [...QUORUM_TLS, 'quorumSasl'] as const;
+  if (transport) warnIneffective(options, [...security, 'listenHost'], 'with the option transport: pass it to tcpTransport', warn);
+  else if (standalone === true) warnIneffective(options, security, 'on a standalone server, which has no port for other servers', warn);
+  if (join !== undefined && reconfigEnabled === false) warn('option reconfigEnabled has no effect with join, which switches it on');
+  return options as T;
 }
 
 /** The ports for administrators and for Prometheus, as far as they are wanted. */
@@ -101,7 +122,7 @@ function needsCertificate({ clientPort, clientTls }: Partial<EnsembleNodeOptions
   }
 }
 
-/** Fills in the parts that Node has. */
+/** Fills in the parts that Node has, for options that were checked. */
 export function withDefaults<T extends Omit<EnsembleNodeOptions, LearntOptions>>(options: T, isStandalone: boolean) {
   const {
     dataDir,
@@ -123,14 +144,28 @@ export function withDefaults<T extends Omit<EnsembleNodeOptions, LearntOptions>>
     ...rest,
     transport:
       options.transport ??
-      (isStandalone ? soloTransport() : tcpTransport({ listenHost, quorumTls, sslQuorum, portUnification, quorumSasl })),
+      (isStandalone ? soloTransport() : uncheckedTransport({ listenHost, quorumTls, sslQuorum, portUnification, quorumSasl })),
     storage: options.storage ?? dataStorage(dataDir, dataLogDir),
     clock: options.clock ?? systemClock(),
     random: options.random ?? systemRandom(),
-    sockets: options.sockets ?? nodeSockets(clientPortUnification ? { listenTls: clientTls, portUnification: true } : {}),
-    secureSockets: clientTls && nodeSockets({ listenTls: clientTls }),
+    sockets: options.sockets ?? uncheckedSockets(clientPortUnification ? { listenTls: clientTls, portUnification: true } : {}),
+    secureSockets: clientTls && uncheckedSockets({ listenTls: clientTls }),
     environment: options.environment ?? nodeEnvironment,
     processMeter: options.processMeter ?? nodeProcessMeter(),
+  };
+}
+
+/**
+ * The options for the application's side of a node whose thread has a module. The module may export
+ * what these options lack, so only the thread can tell whether it is missing. This side uses none of it.
+ */
+export function withoutModuleParts<T extends Partial<EnsembleNodeOptions>>(options: T): T {
+  const { storage, dataDir, quorumTls, clientTls } = options;
+  return {
+    ...options,
+    ...(storage === undefined && dataDir === undefined && { storage: memoryStorage(), selfRepair: undefined }),
+    ...(quorumTls === undefined && { sslQuorum: undefined, portUnification: undefined }),
+    ...(clientTls === undefined && { secureClientPort: undefined, clientPortUnification: undefined }),
   };
 }
 
@@ -186,14 +221,15 @@ export interface FileStorageOptions extends Omit<PortableFileOptions, 'fs' | 'gu
  * Storage in a ZooKeeper data directory, which Apache ZooKeeper can open too. Only one server at a
  * time may have it open.
  */
-export function fileStorage({ fs = nodeFileSystem(), ...rest }: FileStorageOptions): Storage {
+export function fileStorage(options: FileStorageOptions): Storage {
+  const { fs = nodeFileSystem(), ...rest } = checkedOptions(options, FILE_STORAGE_RULES, warnerOf(), ['dataDir']);
   return portableFileStorage({ ...rest, fs, gunzip: nodeGunzip });
 }
 
 /** Options of {@link tcpTransport}. */
 export interface TcpTransportOptions extends Pick<PortableTcpOptions, 'listenHost'>, Pick<NodeSocketsOptions, 'lookup'>, QuorumSecurity {
   /**
-   * Network sockets to use. `lookup` and the options for TLS have no effect then.
+   * Network sockets to use. `lookup` and the options for TLS have no effect then, and cause a warning.
    *
    * @default `nodeSockets({ lookup })`
    */
@@ -208,7 +244,24 @@ export interface TcpTransportOptions extends Pick<PortableTcpOptions, 'listenHos
  * times.
  */
 export function tcpTransport(options: TcpTransportOptions = {}): Transport {
+  const warn = warnerOf();
+  const checked = checkedOptions(options, TCP_TRANSPORT_RULES, warn);
+  if (checked.sockets) warnIneffective(checked, [...QUORUM_TLS, 'lookup'], 'with the option sockets', warn);
+  return uncheckedTransport(checked);
+}
+
+function uncheckedTransport(options: TcpTransportOptions): Transport {
   const { listenHost, sockets, lookup, quorumSasl } = options;
   const logins = quorumSasl === undefined ? null : quorumLogins(quorumSasl, systemRandom());
   return portableTcpTransport({ listenHost, logins, ...(sockets === undefined ? quorumSockets(options, { lookup }) : { sockets }) });
+}
+
+/**
+ * TCP connections of Node, with TLS or without. Throws BAD_OPTIONS for options that cannot be used.
+ */
+export function nodeSockets(options: NodeSocketsOptions = {}): Sockets {
+  const warn = warnerOf();
+  const checked = checkedOptions(options, NODE_SOCKETS_RULES, warn);
+  if (checked.listenTls === undefined) warnIneffective(checked, ['portUnification'], 'without listenTls', warn);
+  return uncheckedSockets(checked);
 }

@@ -4,20 +4,30 @@ import type { ArchiveOptions as PortableArchiveOptions } from './archive/data-fi
 import { type Moment, type PastTree, openAt as portableOpenAt } from './archive/past-tree.ts';
 import type { ZnodeChange } from './archive/path-search.ts';
 import { restore as portableRestore } from './archive/restore.ts';
-import { connectSession } from './client/connect.ts';
+import { connectSession as uncheckedConnect } from './client/connect.ts';
 import type { ConnectOptions as PortableConnectOptions } from './client/options.ts';
 import { keptMembers } from './config/node-kept-members.ts';
-import { type EnsembleNodeOptions, type HostParts, hostParts, servicesOf, withDefaults } from './defaults.ts';
+import {
+  checkedNodeOptions,
+  type EnsembleNodeOptions,
+  type HostParts,
+  hostParts,
+  servicesOf,
+  withDefaults,
+  withoutModuleParts,
+} from './defaults.ts';
 import { createServedNode } from './node/create.ts';
 import { LocalNode } from './node/ensemble-node.ts';
 import { type JoinPlace, joinEnsemble, type LearntOptions } from './node/join.ts';
 import { type FoundEnsemble, MemberSearch, type SearchTarget } from './node/member-search.ts';
+import { CONNECT_RULES, CONNECT_SESSION_RULES } from './node/option-tables.ts';
 import { systemClock, systemRandom } from './node/system-clock.ts';
 import { resolveOptions } from './replica/options.ts';
 import type { Sockets } from './seams/sockets.ts';
 import type { Renewable, TlsClientOptions } from './seams/tls.ts';
 import type { EnsembleNode, PortableNodeOptions, Session } from './session/api.ts';
 import { checkOptions } from './session/arguments.ts';
+import { checkedOptions, type Warn, warnerOf, warnIneffective } from './session/option-rules.ts';
 import { applicationOptions } from './thread/application-options.ts';
 import { searchInThread } from './thread/node-search-thread.ts';
 import { startThread, threadStart } from './thread/node-thread.ts';
@@ -32,7 +42,7 @@ export interface JoinOptions extends Omit<EnsembleNodeOptions, LearntOptions>, J
 
 /**
  * Creates a replica of an ensemble in this process. It does nothing before its `start()`. Throws a
- * ZabError with code BAD_OPTIONS if an option is not valid.
+ * ZabError with code BAD_OPTIONS if an option is not valid, and warns of one that is unknown.
  */
 export function createEnsembleNode(options: EnsembleNodeOptions): EnsembleNode;
 /**
@@ -46,31 +56,40 @@ export function createEnsembleNode(options: EnsembleNodeOptions): EnsembleNode;
  */
 export function createEnsembleNode(options: JoinOptions): Promise<EnsembleNode>;
 export function createEnsembleNode(options: JoinOptions | EnsembleNodeOptions): Promise<EnsembleNode> | EnsembleNode {
-  if ('join' in options) return join(options);
-  const { standalone, thread = false } = options;
-  return thread === false ? createServedNode(withDefaults(options, standalone === true), servicesOf(options)) : threadedNode(options);
+  const warn = warnerOf(options);
+  if (isJoining(options)) return join(options, warn);
+  const checked = checkedNodeOptions(options, warn);
+  const { standalone, thread = false } = checked;
+  return thread === false ? createServedNode(withDefaults(checked, standalone === true), servicesOf(checked)) : threadedNode(checked, warn);
 }
 
+const isJoining = (options: JoinOptions | EnsembleNodeOptions): options is JoinOptions => (options as JoinOptions)?.join !== undefined;
+
 /** A node whose replica gets a thread of its own when it starts. */
-function threadedNode(options: EnsembleNodeOptions): EnsembleNode {
+function threadedNode(options: EnsembleNodeOptions, warn: Warn): EnsembleNode {
   const start = threadStart(options);
   const { id, standalone, audit } = options;
-  const own = applicationOptions(resolveOptions(withDefaults(options, standalone === true)));
-  const parts = { open: () => startThread(`replica ${id}`, start), audit: typeof audit === 'function' ? audit : undefined };
+  const local = start.module === null ? options : withoutModuleParts(options);
+  const own = applicationOptions(resolveOptions(withDefaults(local, standalone === true)));
+  // Reports a wrong option of the HTTP ports now, and not at the start.
+  servicesOf(options);
+  const parts = { open: () => startThread(`replica ${id}`, start, warn), audit: typeof audit === 'function' ? audit : undefined };
   return new LocalNode(own, (hooks) => new RemoteReplica(own, hooks, parts));
 }
 
-async function join(options: JoinOptions): Promise<EnsembleNode> {
+async function join(given: JoinOptions, warn: Warn): Promise<EnsembleNode> {
+  const options = checkedNodeOptions(given, warn);
   const { join: _join, self: _self, signal: _signal, ...own } = options;
   const { dataDir, thread = false } = own;
   const start = thread === false ? null : threadStart(own);
-  const parts = withDefaults(options, false);
+  const services = servicesOf(options);
+  const parts = withDefaults(start?.module ? withoutModuleParts(options) : options, false);
   const search = (target: SearchTarget): Promise<FoundEnsemble> =>
-    start?.module ? searchInThread(start, target, parts) : new MemberSearch(target, parts).found;
+    start?.module ? searchInThread(start, target, parts, warn) : new MemberSearch(target, parts).found;
   const create = (learnt: PortableNodeOptions): EnsembleNode => {
     const { id, servers, configVersion, reconfigEnabled, ensembleId } = learnt;
-    if (thread === false) return createServedNode(learnt, servicesOf(options));
-    return threadedNode({ ...own, id, servers, configVersion, reconfigEnabled, ensembleId });
+    if (thread === false) return createServedNode(learnt, services);
+    return threadedNode({ ...own, id, servers, configVersion, reconfigEnabled, ensembleId }, warn);
   };
   return joinEnsemble(parts, { memory: dataDir === undefined ? null : keptMembers(dataDir), search, create });
 }
@@ -100,13 +119,17 @@ export interface ConnectOptions extends Omit<PortableConnectOptions, 'sockets' |
  */
 export async function connect(servers: string, options: ConnectOptions = {}): Promise<Session> {
   checkOptions('connect', options);
-  const { tls, sockets = nodeSockets({ connectTls: tls }), ...rest } = options;
-  return connectSession(servers, {
-    ...rest,
-    sockets,
-    clock: options.clock ?? systemClock(),
-    random: options.random ?? systemRandom(),
-  });
+  const warn = warnerOf(options);
+  const checked = checkedOptions(options ?? {}, CONNECT_RULES, warn);
+  if (checked.sockets) warnIneffective(checked, ['tls'], 'with the option sockets: pass it to nodeSockets as connectTls', warn);
+  const { tls, sockets = nodeSockets({ connectTls: tls }), clock = systemClock(), random = systemRandom(), ...rest } = checked;
+  return uncheckedConnect(servers, { ...rest, sockets, clock, random });
+}
+
+/** {@link connect} with given sockets, clock and random numbers, for hosts other than Node and for tests. */
+export async function connectSession(servers: string, options: PortableConnectOptions): Promise<Session> {
+  checkOptions('connect', options);
+  return uncheckedConnect(servers, checkedOptions(options, CONNECT_SESSION_RULES, warnerOf(options), ['sockets', 'clock', 'random']));
 }
 
 /** Options of {@link openAt}. */
@@ -170,13 +193,19 @@ export type { Backup } from './archive/backup.ts';
 export { type Moment, PastTree } from './archive/past-tree.ts';
 export type { ZnodeChange } from './archive/path-search.ts';
 export type { SaslLogin } from './auth/sasl-client.ts';
-export { connectSession } from './client/connect.ts';
 export type { Credential } from './client/options.ts';
 export type { ZooCfgOptions } from './config/draft.ts';
 export { keepMembers } from './config/node-dynamic-file.ts';
 // A server from a configuration file.
 export { configFromZooCfg, type ZooCfgFile } from './config/node-zoo-cfg-file.ts';
-export { type EnsembleNodeOptions, type FileStorageOptions, fileStorage, type TcpTransportOptions, tcpTransport } from './defaults.ts';
+export {
+  type EnsembleNodeOptions,
+  type FileStorageOptions,
+  fileStorage,
+  nodeSockets,
+  type TcpTransportOptions,
+  tcpTransport,
+} from './defaults.ts';
 // Errors, values and their helpers.
 export { DataError, type ErrorCode, type Outcome, TlsError, type TlsFault, ZabError } from './model/errors.ts';
 export type {
@@ -279,7 +308,7 @@ export { ProcedureError } from './session/procedures.ts';
 export { memoryStorage } from './storage/memory-storage.ts';
 export type { ThreadOptions } from './thread/sendable-options.ts';
 export { type CutOptions, type DelayRule, MemoryNetwork } from './transport/memory.ts';
-export { type NodeSocketsOptions, nodeSockets } from './transport/node-sockets.ts';
+export type { NodeSocketsOptions } from './transport/node-sockets.ts';
 export { OPEN_ACL, READ_ACL } from './tree/acl.ts';
 export { digestId } from './tree/sha1.ts';
 export { ZnodeData } from './tree/znode-data.ts';

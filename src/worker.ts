@@ -1,14 +1,15 @@
 import { parentPort, workerData } from 'node:worker_threads';
-import { type EnsembleNodeOptions, servicesOf, withDefaults } from './defaults.ts';
+import { checkedNodeOptions, type EnsembleNodeOptions, servicesOf, withDefaults } from './defaults.ts';
 import { ZabError } from './model/errors.ts';
 import { MemberSearch, type SearchParts, type SearchTarget } from './node/member-search.ts';
 import { resolveOptions } from './replica/options.ts';
 import { Replica } from './replica/replica.ts';
 import { errorRecord } from './thread/error-record.ts';
 import type { ApplicationLink, ToApplication } from './thread/link.ts';
-import type { ThreadStart } from './thread/node-thread.ts';
+import type { OptionWarning, ThreadStart } from './thread/node-thread.ts';
 import { PostedLines } from './thread/posted-lines.ts';
 import { ReplicaHost } from './thread/replica-host.ts';
+import { exportedOptions } from './thread/sendable-options.ts';
 import { transferred } from './thread/transferred.ts';
 import { asError } from './util/assert.ts';
 
@@ -17,13 +18,16 @@ import { asError } from './util/assert.ts';
 const port = parentPort!;
 const post = (message: ToApplication): void => port.postMessage(message, transferred(message));
 
+/** The application emits it, unless it has done so for its own options. */
+const warn = (text: string): void => port.postMessage({ kind: 'optionWarning', text } satisfies OptionWarning);
+
 const link: ApplicationLink = { post, listen: (received) => void port.on('message', received) };
 
 async function optionsOf({ options, module, exported }: ThreadStart): Promise<EnsembleNodeOptions> {
-  const own = module === null ? {} : ((await import(module)) as Record<string, unknown>);
+  const own = module === null ? {} : exportedOptions(await import(module), warn);
   const missing = exported.find((name) => own[name] === undefined);
   if (missing !== undefined) throw new ZabError('BAD_OPTIONS', `option ${missing}: the module ${module} must export it for the replica`);
-  return { ...options, ...own } as unknown as EnsembleNodeOptions;
+  return checkedNodeOptions({ ...options, ...own } as unknown as EnsembleNodeOptions, warn);
 }
 
 async function search(target: SearchTarget, parts: SearchParts): Promise<void> {

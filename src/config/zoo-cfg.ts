@@ -182,6 +182,7 @@ function finish(draft: Draft, members: MemberLines, myid: string | undefined, fo
   found.errors.push(...[adminError, finishClientAuth(draft)].filter((error) => error !== undefined));
   found.errors.push(...quorumSaslProblems(draft.sasl));
   takeServers(draft, members, myid, found);
+  if (options.standalone) dropQuorumTls(options, found);
   takeClientPorts(draft, members, found);
   if (options.extendedTypes && (options.id ?? 0) > MAX_ID_WITH_TTLS) {
     found.warnings.push(`extendedTypesEnabled: with it ZooKeeper starts no server with an id above ${MAX_ID_WITH_TTLS}`);
@@ -220,6 +221,14 @@ function takeServers(draft: Draft, members: MemberLines, myid: string | undefine
   if (self === undefined) found.errors.push(`myid: there is no line server.${options.id}`);
   else if (peerType !== undefined && peerType !== self.role) {
     found.warnings.push(`peerType=${peerType} has no effect: the line server.${self.id} says ${self.role}`);
+  }
+}
+
+function dropQuorumTls(options: Draft['options'], found: Findings): void {
+  for (const key of ['sslQuorum', 'portUnification'] as const) {
+    if (!options[key]) continue;
+    options[key] = false;
+    found.warnings.push(`${key} has no effect: a standalone server has no port for other servers`);
   }
 }
 

@@ -1,7 +1,7 @@
 import { parseConnectString } from '../client/address.ts';
 import { Timer } from '../client/timer.ts';
 import { ZabError } from '../model/errors.ts';
-import { resolveOptions } from '../replica/options.ts';
+import { resolveOptions, resolveServer } from '../replica/options.ts';
 import type { EnsembleNode, Members, MembersChange, PortableNodeOptions, ServerSpec } from '../session/api.ts';
 import { silent } from '../session/listeners.ts';
 import { isDone } from '../session/members.ts';
@@ -70,8 +70,15 @@ export async function joinEnsemble(options: JoiningNodeOptions, { memory, search
   const logger = rest.logger ?? silent;
   const { servers, chroot } = parseConnectString(join);
   if (chroot !== '') throw badOption('join', 'must be a list of host:electionPort', join);
+  if ('standalone' in rest && rest.standalone === true) throw badOption('standalone', 'must be false with join', true);
   // Reports a wrong option before the search.
-  resolveOptions({ ...rest, id: id ?? FIRST_ID, servers: [{ ...self, role: 'participant', id: id ?? FIRST_ID }] });
+  const alone: ServerSpec = {
+    ...resolveServer({ ...self, id: FIRST_ID }, 'self'),
+    role: 'participant',
+    weight: undefined,
+    id: id ?? FIRST_ID,
+  };
+  resolveOptions({ ...rest, id: alone.id, servers: [alone] });
 
   const kept = (await memory?.read()) ?? {};
   const ownIds = id === undefined ? [kept.id, kept.proposedId] : [id];

@@ -36,7 +36,7 @@ export async function changeMembers(host: MembersHost, change: MembersChange, op
         throw unanswered.error;
       }
       sentFor = before.version;
-      return await session.reconfigure(change, { version: before.version, ...options });
+      return await session.reconfigure(change, { ...options, version: options?.version ?? before.version });
     } catch (error) {
       if (error === unanswered?.error || !(error instanceof ZabError && mayRepeat(error, options))) throw error;
       if (error.outcome === 'unknown' && sentFor !== null) unanswered = { version: sentFor, error };

@@ -57,8 +57,11 @@ function resolveProviders(providers: unknown, logger: Logger): ReadonlyMap<strin
   return new Map(
     Object.entries(providers).map(([scheme, provider]) => {
       if (scheme === '' || TAKEN.includes(scheme)) throw badOption('authProviders', `must not have ZooKeeper's own scheme`, scheme);
-      if (typeof provider?.authenticate === 'function') return [scheme, new OwnScheme(scheme, provider, logger)] as const;
-      throw new ZabError('BAD_OPTIONS', `option authProviders.${scheme}: must have the method authenticate`);
+      const bad = (rule: string): ZabError => new ZabError('BAD_OPTIONS', `option authProviders.${scheme}: ${rule}`);
+      if (typeof provider?.authenticate !== 'function') throw bad('must have the method authenticate');
+      const wrong = ['isValid', 'matches'].find((name) => provider[name] !== undefined && typeof provider[name] !== 'function');
+      if (wrong !== undefined) throw bad(`${wrong} must be a function`);
+      return [scheme, new OwnScheme(scheme, provider, logger)] as const;
     }),
   );
 }

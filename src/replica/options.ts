@@ -127,7 +127,6 @@ function seam<T extends object>(option: string, value: T | undefined, methods: r
  * the option, the rule and the value.
  */
 export function resolveOptions(options: PortableNodeOptions): ResolvedOptions {
-  if (typeof options !== 'object' || options === null) throw badOption('(all)', 'must be an object', options);
   const id = wholeOption('id', options.id, 0, MAX_SERVER_ID);
   const servers = resolveServers(options.servers);
   const self = servers.find((server) => server.id === id);
@@ -156,9 +155,10 @@ export function resolveOptions(options: PortableNodeOptions): ResolvedOptions {
     ...resolveRules(options),
     ...resolveIntegrity(options),
     auth: resolveAuth(options, options.logger ?? silent),
-    audit: resolveAudit(options),
     procedures: resolveProcedures(options.procedures ?? {}),
+    // It checks `environment`, which the audit log calls.
     port: resolvePort(options),
+    audit: resolveAudit(options),
   };
 }
 
@@ -292,7 +292,7 @@ function resolveStandalone(value: unknown, servers: readonly ServerSpec[]): bool
 /** Checks the members of an ensemble, and sorts them by their ids. */
 export function resolveServers(servers: readonly ServerSpec[]): readonly ResolvedServer[] {
   if (!Array.isArray(servers) || servers.length === 0) throw badOption('servers', 'must be a list of at least one server', servers);
-  const resolved = servers.map(resolveServer);
+  const resolved = servers.map((server, index) => resolveServer(server, `servers[${index}]`));
   const ids = new Set<number>();
   const ports = new Map<string, string>();
   resolved.forEach((server, index) => {
@@ -309,8 +309,8 @@ export function resolveServers(servers: readonly ServerSpec[]): readonly Resolve
   return resolved.sort((a, b) => a.id - b.id);
 }
 
-function resolveServer(server: ServerSpec, index: number): ResolvedServer {
-  const at = `servers[${index}]`;
+/** Checks one server. `at` is the name of its option. */
+export function resolveServer(server: ServerSpec, at: string): ResolvedServer {
   if (typeof server !== 'object' || server === null) throw badOption(at, 'must be an object', server);
   if (typeof server.host !== 'string' || server.host === '') throw badOption(`${at}.host`, 'must be a name or an IP address', server.host);
   const role = server.role ?? 'participant';

@@ -1,8 +1,10 @@
 import { connectSession } from '../client/connect.ts';
 import type { ConnectOptions } from '../client/options.ts';
+import { CONNECT_SESSION_RULES } from '../node/option-tables.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import type { Session } from '../session/api.ts';
 import { LISTENER_FAILED } from '../session/listeners.ts';
+import { checkedOptions, warnerOf } from '../session/option-rules.ts';
 import { awaitable } from './awaitable.ts';
 import type { CrashKind } from './network/network.ts';
 import type { Deed } from './probes/probe.ts';
@@ -141,7 +143,7 @@ export class SimClient {
     const { machine, sockets, chance, addresses, serverAt, did } = this.#setup;
     const deeds = new WireDeeds(did);
     const session = await connectSession(addresses(servers) + chroot, {
-      ...options,
+      ...checkedOptions(options, CONNECT_SESSION_RULES, warnerOf(options)),
       clock: machine.clock,
       random: chance.fork(`session ${++this.#sessions}`),
       sockets: tapSockets(sockets, serverAt, wire === undefined ? [deeds] : [deeds, wire]),

@@ -1,16 +1,18 @@
 import type Long from 'long';
+import { NODE_RULES } from '../node/option-tables.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { FileSystem } from '../seams/file-system.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import type { Storage } from '../seams/storage.ts';
 import type { Transport } from '../seams/transport.ts';
 import type { PortableNodeOptions, ServerSpec } from '../session/api.ts';
+import { checkedOptions, warnerOf } from '../session/option-rules.ts';
 import type { Chance } from './time/chance.ts';
 
 const QUORUM_PORT = 2888;
 const ELECTION_PORT = 3888;
 /** The default client port of the servers. */
-export const CLIENT_PORT = 2181;
+const CLIENT_PORT = 2181;
 /** A name with the addresses of all servers. */
 export const ENSEMBLE_NAME = 'ensemble';
 
@@ -101,6 +103,11 @@ export interface ProcessParts {
 export interface PartitionOptions {
   /** Holds up only what the first group sends to the second. @default false */
   readonly oneWay?: boolean;
+}
+
+/** The checked options of every node, with the defaults of a simulation. */
+export function sharedOptionsOf({ ensemble }: SimulationOptions): SharedOptions {
+  return { digest: true, ...checkedOptions<SharedOptions>({ clientPort: CLIENT_PORT, ...ensemble }, NODE_RULES, warnerOf()) };
 }
 
 /** The servers of the options, each on a host of its own. */

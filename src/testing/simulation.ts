@@ -19,12 +19,12 @@ import { tapPortSockets } from './probes/wire-deeds.ts';
 import type { Program } from './program.ts';
 import { SimServer } from './server.ts';
 import {
-  CLIENT_PORT,
   ENSEMBLE_NAME,
   type PartitionOptions,
   type SharedOptions,
   type SimulatedServer,
   type SimulationOptions,
+  sharedOptionsOf,
   specOf,
   specsOf,
 } from './simulation-options.ts';
@@ -86,7 +86,7 @@ export class Simulation implements Disposable {
     this.kernel = new Kernel(new Trace(options.story ?? 1000), options.maxEvents ?? 20_000_000);
     const root = new Chance(seed, 'simulation');
     this.#root = root;
-    this.#ensemble = { digest: true, clientPort: CLIENT_PORT, ...options.ensemble };
+    this.#ensemble = sharedOptionsOf(options);
     this.chance = root.fork('caller');
     const specs = specsOf(options);
     this.specs = specs;

@@ -3,6 +3,7 @@ import { TlsError, type TlsFault } from '../model/errors.ts';
 import type { FoundEnsemble, SearchParts, SearchTarget } from '../node/member-search.ts';
 import { type Abortable, forgetAbort, listenToAbort } from '../session/abort.ts';
 import { abortError } from '../session/calls.ts';
+import type { Warn } from '../session/option-rules.ts';
 import { type ErrorRecord, errorOf, shownFields } from './error-record.ts';
 import { startThread, type ThreadStart } from './node-thread.ts';
 
@@ -14,10 +15,11 @@ export function searchInThread(
   start: ThreadStart,
   search: SearchTarget,
   { logger, signal }: Pick<SearchParts, 'logger' | 'signal'>,
+  warn: Warn,
 ): Promise<FoundEnsemble> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted) throw abortError(signal, undefined, 'not-done');
-    const link = startThread('member search', { ...start, search });
+    const link = startThread('member search', { ...start, search }, warn);
     const finish = (settle: () => void): void => {
       forgetAbort(signal, abort);
       link.close(settle);

@@ -3,6 +3,7 @@ import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { ZabError } from '../model/errors.ts';
 import type { SearchTarget } from '../node/member-search.ts';
+import type { Warn } from '../session/option-rules.ts';
 import { badOption } from '../session/options.ts';
 import type { ReplicaLink, ToApplication, ToReplica } from './link.ts';
 import { type SendableOptions, sendableOptions, type ThreadOptions } from './sendable-options.ts';
@@ -25,6 +26,12 @@ export interface ThreadStart extends SendableOptions {
   readonly audit: 'nowhere' | 'log' | 'application';
   /** If set, the thread runs no replica: it searches for the members of an ensemble, and reports them as `config`. */
   readonly search?: SearchTarget;
+}
+
+/** A warning about the options as the thread has them, with the exports of the module. */
+export interface OptionWarning {
+  readonly kind: 'optionWarning';
+  readonly text: string;
 }
 
 interface ThreadedOptions {
@@ -59,15 +66,17 @@ function moduleOf(thread: unknown): string | null {
 }
 
 /** Starts the thread of a replica. */
-export function startThread(name: string, start: ThreadStart): ReplicaLink {
-  return new WorkerLink(new Worker(SOURCE ?? FILE, { workerData: start, name, eval: SOURCE !== null }));
+export function startThread(name: string, start: ThreadStart, warn: Warn): ReplicaLink {
+  return new WorkerLink(new Worker(SOURCE ?? FILE, { workerData: start, name, eval: SOURCE !== null }), warn);
 }
 
 class WorkerLink implements ReplicaLink {
   readonly #worker: Worker;
+  readonly #warn: Warn;
 
-  constructor(worker: Worker) {
+  constructor(worker: Worker, warn: Warn) {
     this.#worker = worker;
+    this.#warn = warn;
   }
 
   post(message: ToReplica): void {
@@ -76,7 +85,10 @@ class WorkerLink implements ReplicaLink {
 
   listen(received: (message: ToApplication) => void, died: (error: Error) => void): void {
     const worker = this.#worker;
-    worker.on('message', received);
+    worker.on('message', (message: ToApplication | OptionWarning) => {
+      if (message.kind === 'optionWarning') this.#warn(message.text);
+      else received(message);
+    });
     worker.on('messageerror', (error) => died(endOf(error.message, error)));
     worker.on('error', (error) => died(endOf(error.message, error)));
     worker.on('exit', (code) => died(endOf(`exit code ${code}`)));

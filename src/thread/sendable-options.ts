@@ -1,4 +1,5 @@
 import { ZabError } from '../model/errors.ts';
+import { type Warn, warnIneffective } from '../session/option-rules.ts';
 
 /** Where a replica in a thread of its own finds what can't be sent there. */
 export interface ThreadOptions {
@@ -44,6 +45,19 @@ export function sendableOptions(options: object, hasModule: boolean): SendableOp
     else throw notSendable(name);
   }
   return { options: sent, exported };
+}
+
+/** What Node and compilers add to the exports of a CommonJS module. */
+const INTEROP_EXPORTS: ReadonlySet<string> = new Set(['default', 'module.exports', '__esModule']);
+
+/** The options among the exports of a thread's module. */
+export function exportedOptions(exports: object, warn: Warn): Record<string, unknown> {
+  const given = Object.entries(exports).filter(([, value]) => value !== undefined);
+  const named = given.filter(([name]) => !INTEROP_EXPORTS.has(name));
+  if (named.length === 0 && given.length > 0) warn('the default export of thread.module has no effect: export each option by its name');
+  const staying = named.map(([name]) => name).filter((name) => STAYING.has(name));
+  warnIneffective(Object.fromEntries(named), staying, 'as an export of thread.module: pass it to createEnsembleNode', warn);
+  return Object.fromEntries(named.filter(([name]) => !STAYING.has(name)));
 }
 
 function notSendable(name: string): ZabError {

@@ -44,9 +44,6 @@ export function quorumLogins(options: QuorumSaslOptions, random: Random): Quorum
   for (const [name, value] of Object.entries({ username, password })) {
     if (typeof value !== 'string' || value === '') throw bad(name, 'must be a text that is not empty');
   }
-  for (const [name, value] of Object.entries({ learnerRequireSasl, serverRequireSasl })) {
-    if (typeof value !== 'boolean') throw bad(name, 'must be true or false');
-  }
   if (serverRequireSasl && !learnerRequireSasl) throw bad('serverRequireSasl', 'needs learnerRequireSasl');
   const passwords = new Map(Object.entries(users));
   if (![...passwords.values()].every((text) => typeof text === 'string')) throw bad('users', 'must be an object of passwords by user name');

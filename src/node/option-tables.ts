@@ -1,0 +1,254 @@
+import type { SaslLogin } from '../auth/sasl-client.ts';
+import type { ConnectOptions, Credential } from '../client/options.ts';
+import type { Id } from '../model/records.ts';
+import type { AdminOptions, HttpAddress, PrometheusOptions } from '../seams/http.ts';
+import type { QuorumSaslOptions, QuorumSecurity, QuorumTlsOptions } from '../seams/quorum-security.ts';
+import type { TlsClientOptions, TlsOptions, TlsServerOptions } from '../seams/tls.ts';
+import type { PortableNodeOptions, ServerSpec, SessionOptions } from '../session/api.ts';
+import {
+  boolean,
+  callback,
+  checkedOnUse,
+  fields,
+  listOf,
+  number,
+  orNull,
+  type Rule,
+  type Rules,
+  record,
+  renewable,
+  string,
+  typed,
+  withMethods,
+} from '../session/option-rules.ts';
+
+/*
+ * Every option of the public functions, with the rule for its type. A table without `satisfies` belongs
+ * to a type of a higher layer, and the compiler compares the two where `checkedOptions` is called.
+ */
+
+// ---- TLS and SASL ----
+
+const isPem = (value: unknown): boolean => typeof value === 'string' || ArrayBuffer.isView(value);
+const isPems = (value: unknown): boolean => (Array.isArray(value) ? value.every(isPem) : isPem(value));
+/** Node also takes lists of keys, each with its passphrase. */
+const keyMaterial: Rule = orNull(typed('a string or bytes', (value) => isPem(value) || Array.isArray(value)));
+
+const TLS = {
+  cert: keyMaterial,
+  key: keyMaterial,
+  pfx: keyMaterial,
+  passphrase: orNull(string),
+  // For null or an empty string Node would trust the public authorities.
+  ca: typed('certificates as a string, bytes or a list of these', (value) => value !== '' && isPems(value)),
+  crl: orNull(typed('a string, bytes or a list of these', isPems)),
+  ciphers: orNull(string),
+  minVersion: orNull(string),
+  maxVersion: orNull(string),
+} satisfies Rules<TlsOptions>;
+
+/** Options of Node's `tls` that are passed on to it. */
+const NODE_TLS = {
+  allowPartialTrustChain: boolean,
+  dhparam: checkedOnUse,
+  ecdhCurve: checkedOnUse,
+  honorCipherOrder: boolean,
+  sessionIdContext: checkedOnUse,
+  sessionTimeout: checkedOnUse,
+  sigalgs: checkedOnUse,
+  ticketKeys: checkedOnUse,
+};
+
+const TLS_CLIENT = {
+  ...TLS,
+  servername: string,
+  checkServerIdentity: callback,
+  rejectUnauthorized: orNull(boolean),
+} satisfies Rules<TlsClientOptions>;
+
+const TLS_SERVER = { ...TLS, clientAuth: checkedOnUse, checkClientIdentity: orNull(callback) } satisfies Rules<TlsServerOptions>;
+
+const tlsFields = <Options>(rules: Rules<Options>): Rule => renewable(fields({ ...NODE_TLS, ...rules }, { keepsUnknown: true }));
+const clientSideTls: Rule = tlsFields<TlsClientOptions>(TLS_CLIENT);
+const serverSideTls: Rule = tlsFields<TlsServerOptions>(TLS_SERVER);
+
+const QUORUM_SECURITY = {
+  quorumTls: tlsFields<QuorumTlsOptions>({ ...TLS_CLIENT, ...TLS_SERVER }),
+  sslQuorum: boolean,
+  portUnification: boolean,
+  quorumSasl: fields<QuorumSaslOptions>({
+    username: checkedOnUse,
+    password: checkedOnUse,
+    users: record,
+    learnerRequireSasl: boolean,
+    serverRequireSasl: boolean,
+  }),
+} satisfies Rules<QuorumSecurity>;
+
+// ---- nodes ----
+
+const SERVER = {
+  host: checkedOnUse,
+  quorumPort: checkedOnUse,
+  electionPort: checkedOnUse,
+  role: checkedOnUse,
+  weight: checkedOnUse,
+  group: checkedOnUse,
+  client: fields<NonNullable<ServerSpec['client']>>({ host: checkedOnUse, port: checkedOnUse }),
+} satisfies Rules<Omit<ServerSpec, 'id'>>;
+
+const sockets: Rule = withMethods('connect', 'listen', 'lookup');
+
+/** Of `createNode`. */
+export const NODE_RULES = {
+  id: checkedOnUse,
+  servers: listOf(fields<ServerSpec>({ id: checkedOnUse, ...SERVER })),
+  configVersion: checkedOnUse,
+  reconfigEnabled: orNull(boolean),
+  standalone: checkedOnUse,
+  standaloneEnabled: checkedOnUse,
+  transport: checkedOnUse,
+  storage: checkedOnUse,
+  clock: checkedOnUse,
+  random: checkedOnUse,
+  logger: checkedOnUse,
+  tickTime: checkedOnUse,
+  initLimit: checkedOnUse,
+  syncLimit: checkedOnUse,
+  election: checkedOnUse,
+  finalizeWait: checkedOnUse,
+  minSessionTimeout: checkedOnUse,
+  maxSessionTimeout: checkedOnUse,
+  snapCount: checkedOnUse,
+  snapRetainCount: checkedOnUse,
+  commitLogCount: checkedOnUse,
+  maxRequestBytes: checkedOnUse,
+  maxOutstanding: checkedOnUse,
+  maxLearnerBacklog: checkedOnUse,
+  fsyncWarningThreshold: checkedOnUse,
+  snapshotConcurrency: checkedOnUse,
+  earlyCommit: checkedOnUse,
+  selfRepair: checkedOnUse,
+  autocreate: checkedOnUse,
+  ensembleId: checkedOnUse,
+  superDigest: checkedOnUse,
+  skipAcl: checkedOnUse,
+  saslUsers: orNull(record),
+  allowSaslFailedClients: checkedOnUse,
+  superUsers: orNull(listOf(fields<Id>({ scheme: checkedOnUse, id: checkedOnUse }))),
+  enforceAuthSchemes: orNull(listOf(checkedOnUse)),
+  authProviders: orNull(record),
+  audit: checkedOnUse,
+  extendedTypes: checkedOnUse,
+  enforceQuota: checkedOnUse,
+  digest: checkedOnUse,
+  containerCheckInterval: checkedOnUse,
+  procedures: orNull(record),
+  clientPort: checkedOnUse,
+  clientHost: checkedOnUse,
+  electionPortBindRetry: checkedOnUse,
+  sockets: orNull(sockets),
+  secureClientPort: checkedOnUse,
+  secureClientHost: checkedOnUse,
+  secureSockets: orNull(sockets),
+  maxClientCnxns: checkedOnUse,
+  maxCnxns: checkedOnUse,
+  globalOutstandingLimit: checkedOnUse,
+  fourLetterWords: checkedOnUse,
+  environment: checkedOnUse,
+  processMeter: checkedOnUse,
+  readOnlyMode: checkedOnUse,
+} satisfies Rules<PortableNodeOptions>;
+
+const HTTP = {
+  port: checkedOnUse,
+  host: checkedOnUse,
+  idleTimeout: checkedOnUse,
+  tls: serverSideTls,
+  portUnification: boolean,
+} satisfies Rules<HttpAddress>;
+
+const threadFields: Rule = fields({ module: checkedOnUse });
+const { secureSockets: _, ...HOSTED_NODE } = NODE_RULES;
+
+/** Of `createEnsembleNode`, with `join` or without. */
+export const ENSEMBLE_NODE_RULES = {
+  ...HOSTED_NODE,
+  ...QUORUM_SECURITY,
+  dataDir: string,
+  dataLogDir: string,
+  listenHost: string,
+  clientTls: serverSideTls,
+  clientPortUnification: orNull(boolean),
+  thread: (value, name, warn) => (typeof value === 'object' ? threadFields : checkedOnUse)(value, name, warn),
+  admin: fields<AdminOptions>({
+    ...HTTP,
+    commandUrl: string,
+    allowedHosts: listOf(string),
+    snapshot: boolean,
+    pageChanges: orNull(boolean),
+    restore: orNull(boolean),
+    restoreInterval: checkedOnUse,
+  }),
+  prometheus: fields<PrometheusOptions>({ ...HTTP, processMetrics: boolean }),
+  join: string,
+  self: fields(SERVER),
+  signal: orNull(withMethods('addEventListener')),
+} satisfies Record<string, Rule>;
+
+// ---- sessions ----
+
+/** Of `openSession`. Their errors have the code BAD_ARGUMENTS, as those of a session's calls. */
+export const SESSION_RULES = {
+  timeout: checkedOnUse,
+  resume: checkedOnUse,
+  defaultAcl: checkedOnUse,
+  signal: checkedOnUse,
+} satisfies Rules<SessionOptions>;
+
+/** Of `connectSession`. */
+export const CONNECT_SESSION_RULES = {
+  ...SESSION_RULES,
+  sockets: withMethods('connect'),
+  clock: withMethods('now', 'setTimer', 'clearTimer'),
+  random: withMethods('below'),
+  logger: orNull(callback),
+  auth: orNull(listOf(fields<Credential>({ scheme: checkedOnUse, credential: checkedOnUse }))),
+  sasl: fields<SaslLogin>({ username: checkedOnUse, password: checkedOnUse }),
+  readOnly: orNull(boolean),
+  followMembers: orNull(boolean),
+  openTimeout: checkedOnUse,
+  connectTimeout: checkedOnUse,
+  backoff: orNull(fields<NonNullable<ConnectOptions['backoff']>>({ min: checkedOnUse, max: checkedOnUse })),
+  maxRequestBytes: checkedOnUse,
+  maxReplyBytes: checkedOnUse,
+  maxOutstanding: checkedOnUse,
+} satisfies Rules<ConnectOptions>;
+
+/** Of `connect`. */
+export const CONNECT_RULES = {
+  ...CONNECT_SESSION_RULES,
+  clock: orNull(CONNECT_SESSION_RULES.clock),
+  random: orNull(CONNECT_SESSION_RULES.random),
+  tls: clientSideTls,
+};
+
+// ---- implementations of seams ----
+
+export const TCP_TRANSPORT_RULES = { ...QUORUM_SECURITY, listenHost: string, lookup: callback, sockets };
+
+export const NODE_SOCKETS_RULES = {
+  lookup: callback,
+  connectTls: clientSideTls,
+  listenTls: serverSideTls,
+  portUnification: orNull(boolean),
+};
+
+export const FILE_STORAGE_RULES = {
+  dataDir: string,
+  dataLogDir: string,
+  preAllocSize: number,
+  logSizeLimit: number,
+  fsync: boolean,
+  fs: withMethods('open', 'readdir'),
+};
