@@ -111,9 +111,11 @@ export class MemberQuery implements SocketHandler {
   #rejection(): QueryFailure {
     const failure = this.#login?.failure ?? null;
     if (failure !== null) return { reason: failure, rejected: 'login' };
-    const tls = this.#socket.isSecure ? "does not accept this server's certificate" : 'requires TLS (option quorumTls)';
-    const other = this.#login === null ? 'runs without reconfigEnabled' : 'runs without quorumSasl';
-    return { reason: `it closed the connection: it ${tls}, or ${other}; its log has the cause`, rejected: 'unexplained' };
+    const causes = [this.#socket.isSecure ? "does not accept this server's certificate" : 'requires TLS (option quorumTls)'];
+    // Apache ZooKeeper does not say that it requires a login.
+    if (!this.#dialer.logins?.login) causes.push('requires a SASL login (option quorumSasl)');
+    causes.push(this.#login === null ? 'runs without reconfigEnabled' : 'runs without quorumSasl');
+    return { reason: `it closed the connection: it ${causes.join(', or ')}; its log has the cause`, rejected: 'unexplained' };
   }
 
   #finish(result: Notification | QueryFailure): void {

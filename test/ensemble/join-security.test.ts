@@ -133,7 +133,7 @@ test('a search in a thread fails with the same class of error, and obeys the sig
 });
 
 test.each<[string, member: Security, joiner: Security, cause: RegExp]>([
-  ['no TLS', { quorumTls }, {}, /requires TLS \(option quorumTls\)/],
+  ['no TLS', { quorumTls }, {}, /requires TLS \(option quorumTls\), or requires a SASL login/],
   ['TLS that the member lacks', {}, { quorumTls }, /without TLS/],
   ['a login that the member lacks', {}, { quorumSasl }, /runs without quorumSasl/],
   [
