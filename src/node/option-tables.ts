@@ -38,7 +38,7 @@ const TLS = {
   cert: keyMaterial,
   key: keyMaterial,
   pfx: keyMaterial,
-  passphrase: orNull(string),
+  passphrase: orNull(typed('a string or bytes', isPem)),
   // For null or an empty string Node would trust the public authorities.
   ca: typed('certificates as a string, bytes or a list of these', (value) => value !== '' && isPems(value)),
   crl: orNull(typed('a string, bytes or a list of these', isPems)),
