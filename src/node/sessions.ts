@@ -13,6 +13,7 @@ import type { Authentication } from '../session/authentication.ts';
 import { abortError, notServing, stoppedError } from '../session/calls.ts';
 import { checkedDefaultAcl } from '../session/default-acl.ts';
 import type { ListenerErrors } from '../session/listeners.ts';
+import { checkedOptions, type Warn, warnerOf } from '../session/option-rules.ts';
 import { ReadyCalls } from '../session/ready.ts';
 import { checkedSession } from '../session/saved-session.ts';
 import { isSessionPassword } from '../session/session-id.ts';
@@ -21,6 +22,7 @@ import type { Watches } from '../session/watches.ts';
 import type { TxnResult } from '../tree/tree.ts';
 import { LongMap } from '../util/long-map.ts';
 import type { SessionTouch } from '../zab/messages.ts';
+import { SESSION_RULES } from './option-tables.ts';
 import { LocalSession, type SessionHost, type SessionSettings } from './session.ts';
 
 /**
@@ -72,6 +74,7 @@ export class Sessions implements SessionHost, SessionHolder {
   readonly audit: Audit | null;
   stopped: { readonly cause: Error | null } | null = null;
   readonly #options: ResolvedOptions;
+  readonly #warn: Warn;
   readonly #host: HolderHost;
   readonly #onState: (sessionId: Long, state: SessionState) => void;
   readonly #sessions = new LongMap<LocalSession>();
@@ -90,6 +93,7 @@ export class Sessions implements SessionHost, SessionHolder {
     onState: (sessionId: Long, state: SessionState) => void,
   ) {
     this.#options = options;
+    this.#warn = warnerOf(options);
     this.#host = host;
     this.control = host.control;
     this.watches = watches;
@@ -142,6 +146,7 @@ export class Sessions implements SessionHost, SessionHolder {
 
   open(options: SessionOptions | undefined): Promise<LocalSession> {
     checkOptions('openSession', options);
+    checkedOptions(options ?? {}, SESSION_RULES, this.#warn);
     const signal = options?.signal;
     if (this.stopped !== null) return Promise.reject(stoppedError('not-done', this.stopped.cause));
     if (signal?.aborted) return Promise.reject(abortError(signal, undefined, 'not-done'));

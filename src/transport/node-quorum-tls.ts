@@ -4,6 +4,7 @@ import type { QuorumSecurity, QuorumTlsOptions } from '../seams/quorum-security.
 import type { Sockets } from '../seams/sockets.ts';
 import type { Renewable, ShownCertificate, TlsServerOptions } from '../seams/tls.ts';
 import type { ServerAddress } from '../seams/transport.ts';
+import { emitHostWarning } from '../util/host-warning.ts';
 import { type NodeSocketsOptions, nodeSockets } from './node-sockets.ts';
 
 /**
@@ -16,7 +17,6 @@ export function quorumSockets(
   options: NodeSocketsOptions,
 ): { readonly sockets: Sockets; setMembers(members: readonly ServerAddress[]): void } {
   for (const [name, value] of Object.entries({ sslQuorum, portUnification })) {
-    if (typeof value !== 'boolean') throw new ZabError('BAD_OPTIONS', `option ${name}: must be true or false`);
     if (value && quorumTls === undefined) throw new ZabError('BAD_OPTIONS', `option ${name}: needs quorumTls`);
   }
   let hosts: readonly string[] = [];
@@ -46,10 +46,7 @@ function withWarning(source: Renewable<QuorumTlsOptions>): () => QuorumTlsOption
     const options = typeof source === 'function' ? source() : source;
     if (!hasWarned && !options.ca && options.clientAuth === 'none') {
       hasWarned = true;
-      process.emitWarning(
-        "quorumTls has no ca (ssl.quorum.trustStore.location), so the other servers are verified against Node's public CAs",
-        { code: 'ZAB_QUORUM_PUBLIC_CAS' },
-      );
+      emitHostWarning("quorumTls has no ca (ssl.quorum.trustStore.location), so the other servers are verified against Node's public CAs");
     }
     return options;
   };

@@ -139,6 +139,13 @@ describe('an unknown option', () => {
     expect(warnings).toEqual([expect.stringMatching(/^option toString is unknown/)]);
   });
 
+  test('of openSession is reported once for each node', async () => {
+    nodes.push(createEnsembleNode({ id: 1, servers: [server], standalone: true, storage: memoryStorage() }));
+    await nodes[0].start();
+    for (let k = 0; k < 2; k++) await nodes[0].openSession({ timeOut: 5000 } as never);
+    expect(warnings).toEqual([unknown('timeOut', 'timeout')]);
+  });
+
   test('is reported before the error that it causes', async () => {
     await expect(call('createEnsembleNode', { dataDir: undefined, datadir: folder })).rejects.toThrow('option dataDir');
     expect(warnings).toEqual([unknown('datadir', 'dataDir')]);
