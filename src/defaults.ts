@@ -4,6 +4,7 @@ import { history } from './archive/changes.ts';
 import type { ArchiveOptions as PortableArchiveOptions } from './archive/data-files.ts';
 import { openAt } from './archive/past-tree.ts';
 import { beginningOf } from './archive/span.ts';
+import { hashOf } from './config/node-digest.ts';
 import { nodeEnvironment } from './config/node-environment.ts';
 import { nodeProcessMeter } from './config/node-process-meter.ts';
 import { ZabError } from './model/errors.ts';
@@ -37,7 +38,7 @@ import { type TcpTransportOptions as PortableTcpOptions, tcpTransport as portabl
  * transport, storage, clock and random numbers.
  */
 export interface EnsembleNodeOptions
-  extends Omit<PortableNodeOptions, 'transport' | 'storage' | 'clock' | 'random' | 'sockets' | 'secureSockets'>,
+  extends Omit<PortableNodeOptions, 'transport' | 'storage' | 'clock' | 'random' | 'sockets' | 'secureSockets' | 'digestAlg'>,
     QuorumSecurity,
     ClientSecurity {
   /**
@@ -77,6 +78,8 @@ export interface EnsembleNodeOptions
    * blocks its event loop. See docs/threads.md. @default false
    */
   readonly thread?: boolean | ThreadOptions;
+  /** The hash for ids of scheme `digest`, by its name in Java, such as `SHA-256`. Every server needs the same one. @default 'SHA1' */
+  readonly digestAlg?: string | PortableNodeOptions['digestAlg'];
   /** Opens a port for administrators. @default none */
   readonly admin?: AdminOptions;
   /** Opens a port for Prometheus. @default none */
@@ -133,6 +136,7 @@ export function withDefaults<T extends Omit<EnsembleNodeOptions, LearntOptions>>
     portUnification,
     quorumSasl,
     clientTls,
+    digestAlg,
     clientPortUnification = false,
     admin: _admin,
     prometheus: _prometheus,
@@ -142,6 +146,7 @@ export function withDefaults<T extends Omit<EnsembleNodeOptions, LearntOptions>>
   checkClientTls(options);
   return {
     ...rest,
+    digestAlg: hashOf(digestAlg),
     transport:
       options.transport ??
       (isStandalone ? soloTransport() : uncheckedTransport({ listenHost, quorumTls, sslQuorum, portUnification, quorumSasl })),

@@ -195,6 +195,7 @@ export type { ZnodeChange } from './archive/path-search.ts';
 export type { SaslLogin } from './auth/sasl-client.ts';
 export type { Credential } from './client/options.ts';
 export type { ZooCfgOptions } from './config/draft.ts';
+export { digestId } from './config/node-digest.ts';
 export { keepMembers } from './config/node-dynamic-file.ts';
 // A server from a configuration file.
 export { configFromZooCfg, type ZooCfgFile } from './config/node-zoo-cfg-file.ts';
@@ -310,7 +311,6 @@ export type { ThreadOptions } from './thread/sendable-options.ts';
 export { type CutOptions, type DelayRule, MemoryNetwork } from './transport/memory.ts';
 export type { NodeSocketsOptions } from './transport/node-sockets.ts';
 export { OPEN_ACL, READ_ACL } from './tree/acl.ts';
-export { digestId } from './tree/sha1.ts';
 export { ZnodeData } from './tree/znode-data.ts';
 export { InvariantError } from './util/assert.ts';
 

@@ -1,4 +1,5 @@
 import type { Id } from '../model/records.ts';
+import { algorithmOf, hashLengthOf } from '../tree/digest-id.ts';
 import type { ClientAuthSettings, Draft, Setting } from './draft.ts';
 import { sets, systemFlag } from './flags.ts';
 import type { JaasFile } from './jaas.ts';
@@ -57,7 +58,12 @@ export function clientAuthSetting(key: string): Setting | undefined {
 }
 
 /** Takes over whom the server keeps out. Returns an error if the keys contradict each other. */
-export function finishClientAuth({ options, auth, sasl }: Draft): string | undefined {
+export function finishClientAuth({ options, auth, sasl }: Draft, warn: (text: string) => void): string | undefined {
+  const { superDigest, digestAlg = 'SHA1' } = options;
+  if (superDigest !== undefined && hashLengthOf(superDigest) !== algorithmOf(digestAlg)?.length) {
+    delete options.superDigest;
+    warn(`superDigest matches no password: it is not a hash by ${digestAlg} (DigestAuthenticationProvider.digestAlg)`);
+  }
   const { requiresSasl, isEnforced, schemes } = auth;
   if (requiresSasl) options.enforceAuthSchemes = ['sasl'];
   else if (isEnforced) options.enforceAuthSchemes = schemes;

@@ -8,11 +8,12 @@ import type { PortableNodeOptions } from '../session/api.ts';
 export interface ZooCfgOptions
   extends Omit<
       PortableNodeOptions,
-      'transport' | 'storage' | 'clock' | 'random' | 'sockets' | 'secureSockets' | 'logger' | 'configVersion'
+      'transport' | 'storage' | 'clock' | 'random' | 'sockets' | 'secureSockets' | 'logger' | 'configVersion' | 'digestAlg'
     >,
     QuorumSecurity,
     ClientSecurity {
   readonly configVersion?: Long;
+  readonly digestAlg?: string;
   readonly dataDir: string;
   readonly dataLogDir?: string;
   readonly listenHost?: string;

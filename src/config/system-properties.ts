@@ -1,4 +1,5 @@
 import { parseWord } from '../port/four-letter.ts';
+import { ALGORITHM_RULE, algorithmOf, hashLengthOf } from '../tree/digest-id.ts';
 import type { KeysOf, Setting } from './draft.ts';
 import { systemFlag as flag, onlyIf, refusedIf, sets } from './flags.ts';
 import { filled, systemNumber } from './values.ts';
@@ -44,8 +45,13 @@ const skipAcl: Setting = (value, { options }, warn) => {
 };
 
 const superDigest: Setting = (value, { options }, warn) => {
-  if (/^[^:]+:[A-Za-z0-9+/]{27}=$/.test(value)) options.superDigest = value;
+  if (hashLengthOf(value) !== undefined) options.superDigest = value;
   else warn('matches no password: it must be user:base64(sha1(user:password))');
+};
+
+const digestAlg: Setting = (value, { options }) => {
+  if (algorithmOf(value) === undefined) throw new RangeError(ALGORITHM_RULE);
+  options.digestAlg = value;
 };
 
 const isOffered = (word: string): boolean =>
@@ -101,12 +107,7 @@ export const SYSTEM_PROPERTIES: ReadonlyMap<string, Setting> = new Map<string, S
   ['client.certReload', flag((on, { tls }) => void (tls.client.reload = on))],
   // ZooKeeper takes this too only from the command line of its JVM.
   ['java.security.auth.login.config', (value, { sasl }) => void (sasl.jaasFile = filled(value))],
-  [
-    'DigestAuthenticationProvider.digestAlg',
-    (value) => {
-      if (!/^sha-?1$/i.test(value)) throw new RangeError('must be SHA1: ids in ACLs with another digest would match no client');
-    },
-  ],
+  ['DigestAuthenticationProvider.digestAlg', digestAlg],
   // Warnings: the server behaves differently, but gives no weaker guarantee.
   ['forceSync', unlessNo('a change is always on disk before it is acknowledged')],
   ['leaderServes', unlessNo('the leader serves clients too')],

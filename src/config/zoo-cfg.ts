@@ -178,8 +178,8 @@ function finish(draft: Draft, members: MemberLines, myid: string | undefined, fo
     options.snapRetainCount = Number.POSITIVE_INFINITY;
     found.warnings.push('autopurge.purgeInterval is 0: old snapshots and logs are never deleted');
   }
-  const adminError = finishAdmin(draft, (text) => found.warnings.push(text));
-  found.errors.push(...[adminError, finishClientAuth(draft)].filter((error) => error !== undefined));
+  const warn = (text: string): void => void found.warnings.push(text);
+  found.errors.push(...[finishAdmin(draft, warn), finishClientAuth(draft, warn)].filter((error) => error !== undefined));
   found.errors.push(...quorumSaslProblems(draft.sasl));
   takeServers(draft, members, myid, found);
   if (options.standalone) dropQuorumTls(options, found);

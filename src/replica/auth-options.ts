@@ -7,6 +7,7 @@ import type { AuthenticationOptions } from '../session/authentication.ts';
 import { badOption, flag } from '../session/options.ts';
 import { OwnScheme } from '../session/own-scheme.ts';
 import type { AclRules } from '../tree/acl-schemes.ts';
+import { type Hash, hashLengthOf, SHA1_LENGTH } from '../tree/digest-id.ts';
 
 /** Who may connect and what they may do. */
 export interface ResolvedAuth extends AclRules, AuthenticationOptions {
@@ -19,11 +20,13 @@ const TAKEN: readonly string[] = ['world', 'auth', 'ip', 'super', 'digest', 'sas
 
 /** Errors repeat no value that is a secret. */
 export function resolveAuth(options: PortableNodeOptions, logger: Logger): ResolvedAuth {
-  const superDigest = resolveDigest(options.superDigest);
+  const { digestAlg: digestHash } = options;
+  const superDigest = resolveDigest(options.superDigest, lengthOf(digestHash));
   const schemes = resolveProviders(options.authProviders ?? {}, logger);
   const superUsers = resolveSuperUsers(options.superUsers ?? []);
   return {
     superDigest,
+    digestHash,
     superUsers: superDigest === null ? superUsers : [...superUsers, { scheme: 'digest', id: superDigest }],
     saslUsers: resolveUsers(options.saslUsers ?? {}),
     schemes,
@@ -32,10 +35,19 @@ export function resolveAuth(options: PortableNodeOptions, logger: Logger): Resol
   };
 }
 
-function resolveDigest(digest: unknown): string | null {
+/** The length of a hash, bytes. */
+function lengthOf(hash: Hash | undefined): number {
+  if (hash === undefined) return SHA1_LENGTH;
+  const sample: unknown = typeof hash === 'function' ? hash(new Uint8Array(0)) : undefined;
+  if (sample instanceof Uint8Array && sample.length > 0) return sample.length;
+  throw badOption('digestAlg', 'must be a function that returns bytes, or for createEnsembleNode the name of an algorithm', hash);
+}
+
+function resolveDigest(digest: unknown, hashLength: number): string | null {
   if (digest === undefined) return null;
-  if (typeof digest === 'string' && /^[^:]+:[A-Za-z0-9+/]{27}=$/.test(digest)) return digest;
-  throw new ZabError('BAD_OPTIONS', 'option superDigest: must be user:base64(sha1(user:password)), as digestId gives it');
+  if (typeof digest === 'string' && hashLengthOf(digest) === hashLength) return digest;
+  const hash = hashLength === SHA1_LENGTH ? 'sha1' : 'digestAlg';
+  throw new ZabError('BAD_OPTIONS', `option superDigest: must be user:base64(${hash}(user:password)), as digestId gives it`);
 }
 
 function resolveUsers(users: unknown): SaslUsers {

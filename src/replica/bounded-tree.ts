@@ -20,7 +20,7 @@ export interface Reader {
 }
 
 /**
- * What a procedure reads: the tree with everything proposed, with its caller's permissions, for as
+ * What a procedure reads: the tree with everything proposed, with the reader's permissions, for as
  * long and as much as it may.
  */
 export class BoundedTree implements ProcedureTree {

@@ -89,6 +89,7 @@ export interface ResolvedOptions {
   readonly containerCheckInterval: number;
   /** By name. */
   readonly procedures: ReadonlyMap<string, Procedure>;
+  readonly procedureReads: 'all' | 'caller';
   readonly port: ResolvedPort;
 }
 
@@ -263,8 +264,12 @@ function resolveLimits(options: PortableNodeOptions) {
 function resolveRules(options: PortableNodeOptions) {
   const election = options.election ?? 'fast';
   if (election !== 'fast' && election !== 'basic') throw badOption('election', "must be 'fast' or 'basic'", election);
+  const procedureReads = options.procedureReads ?? 'all';
+  if (procedureReads !== 'all' && procedureReads !== 'caller')
+    throw badOption('procedureReads', "must be 'all' or 'caller'", procedureReads);
   return {
     election,
+    procedureReads,
     earlyCommit: flag('earlyCommit', options.earlyCommit ?? false),
     skipAcl: flag('skipAcl', options.skipAcl ?? false),
     extendedTypes: flag('extendedTypes', options.extendedTypes ?? true),

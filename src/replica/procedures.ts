@@ -54,14 +54,14 @@ export class Procedures implements ProcedureRunner {
   }
 
   #attempt(call: ProcedureCall, caller: ProcedureCaller, pending: PendingTree): ProcedureOutcome {
-    const { id, procedures, clock, maxRequestBytes, skipAcl, auth } = this.#options;
+    const { id, procedures, clock, maxRequestBytes, skipAcl, auth, procedureReads } = this.#options;
     const procedure = procedures.get(call.name);
     if (procedure === undefined)
       return { err: Err.unimplemented, failure: { problem: `is not among the procedures of server ${id}, which leads` } };
     const args: unknown = call.args === null ? undefined : JSON.parse(octetsToText(call.args));
     const begun = clock.now();
-    const reader = { access: new Access(() => pending.applied, skipAcl, auth), identities: caller.identities };
-    const tree = new BoundedTree(pending, reader, clock, begun + MAX_TIME);
+    const access = new Access(() => pending.applied, skipAcl || procedureReads === 'all', auth);
+    const tree = new BoundedTree(pending, { access, identities: caller.identities }, clock, begun + MAX_TIME);
     let value: unknown;
     try {
       const identities = caller.identities.map((one) => ({ ...one }));

@@ -135,8 +135,10 @@ export interface PortableNodeOptions {
    * with an empty disk. @default the one in its storage, or that of its first leader
    */
   readonly ensembleId?: string;
-  /** `user:base64(sha1(user:password))` of the identity that passes every ACL (see `digestId`). */
+  /** `user:base64(hash(user:password))` of the identity that passes every ACL (see `digestId`). */
   readonly superDigest?: string;
+  /** The hash function for ids of scheme `digest`. Every server needs the same one. @default SHA-1 */
+  readonly digestAlg?: (bytes: Uint8Array) => Uint8Array;
   /** @default false */
   readonly skipAcl?: boolean;
   /**
@@ -179,6 +181,11 @@ export interface PortableNodeOptions {
    * same ones. @default none
    */
   readonly procedures?: Readonly<Record<string, Procedure>>;
+  /**
+   * What procedures may read: every znode, or only what their caller may. Every participant needs the
+   * same value. @default 'all'
+   */
+  readonly procedureReads?: 'all' | 'caller';
   /**
    * Serves ZooKeeper's client protocol on this port, to clients in any language. @default no port
    */
@@ -522,8 +529,8 @@ export type MultiResult =
 
 /**
  * Reads for a procedure: the tree with everything applied that the leader has proposed before. They
- * are those of {@link TreeReader}, with the caller's permissions: they throw NO_AUTH where the
- * caller's own request would be refused.
+ * are those of {@link TreeReader}, and see every znode. With `procedureReads: 'caller'` they throw
+ * NO_AUTH where the caller's own request would be refused.
  */
 export type ProcedureTree = Pick<TreeReader, 'getData' | 'exists' | 'getChildren' | 'getAcl' | 'getAllChildrenNumber' | 'walk'>;
 
@@ -531,7 +538,7 @@ export type ProcedureTree = Pick<TreeReader, 'getData' | 'exists' | 'getChildren
 export interface ProcedureCaller {
   /** The session's id. */
   readonly session: Long;
-  /** What the session has proved to be. Reads and operations are checked with these. */
+  /** What the session has proved to be. The operations are checked with these. */
   readonly identities: readonly Id[];
   /** The leader's wall clock, ms since 1970: the `ctime` or `mtime` of what the procedure writes. */
   readonly time: number;

@@ -3,7 +3,7 @@ import { SaslServer, type SaslUsers } from '../auth/sasl-server.ts';
 import { subjectOf } from '../auth/x509-subject.ts';
 import type { Id } from '../model/records.ts';
 import type { Random } from '../seams/random.ts';
-import { digestId } from '../tree/sha1.ts';
+import { digestIdBy, type Hash } from '../tree/digest-id.ts';
 import { type Octets, octetsToText } from '../util/bytes.ts';
 import { isSameSecret } from '../util/same-secret.ts';
 import type { ConnectedClient } from './auth-provider.ts';
@@ -17,6 +17,8 @@ const MAX_IDENTITY_CHARS = 10_000;
 export interface AuthenticationOptions {
   /** Empty: the server offers no SASL. */
   readonly saslUsers: SaslUsers;
+  /** Of the scheme `digest`; undefined for SHA-1. */
+  readonly digestHash?: Hash;
   /** Identities that pass every ACL. */
   readonly superUsers: readonly Id[];
   /** Schemes of the application. */
@@ -60,8 +62,9 @@ export class Authentication {
     // A requester has the identity of its address from the start.
     if (scheme === 'ip') return known;
     if (credential === null) return null;
+    const { digestHash, schemes } = this.#options;
     const id =
-      scheme === 'digest' ? digestId(octetsToText(credential)) : this.#options.schemes.get(scheme)?.authenticate(credential, client);
+      scheme === 'digest' ? digestIdBy(digestHash, octetsToText(credential)) : schemes.get(scheme)?.authenticate(credential, client);
     return id === undefined || id === null ? null : this.with(known, { scheme, id });
   }
 

@@ -70,13 +70,3 @@ export function base64(bytes: Uint8Array): string {
   }
   return out;
 }
-
-/**
- * The id under scheme `digest` of `user:password` (docs/protocol/access.md): `user:` and the base64
- * of the SHA-1 of the whole text. Without a colon the whole text is the user.
- */
-export function digestId(userPassword: string): string {
-  const colon = userPassword.indexOf(':');
-  const user = colon === -1 ? userPassword : userPassword.slice(0, colon);
-  return `${user}:${base64(sha1(userPassword))}`;
-}

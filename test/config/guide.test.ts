@@ -18,7 +18,8 @@ const TAKEN = `admin.enableServer=true admin.serverAddress=127.0.0.1 admin.serve
   autopurge.snapRetainCount=5 autopurge.purgeInterval=2 syncEnabled=true extendedTypesEnabled=true enforceQuota=true
   maxConcurrentSnapSyncs=3 leader.maxConcurrentSnapSyncs=3 digest.enabled=false electionAlg=3 initLimit=20 leaderServes=yes
   syncLimit=9 standaloneEnabled=true reconfigEnabled=true 4lw.commands.whitelist=ruok DigestAuthenticationProvider.enabled=true
-  DigestAuthenticationProvider.superDigest=${digestId('super:x')} DigestAuthenticationProvider.digestAlg=SHA1 sslQuorum=false
+  DigestAuthenticationProvider.superDigest=${digestId('super:x')} DigestAuthenticationProvider.digestAlg=SHA3-256
+  sslQuorum=false
   readonlymode.enabled=true forceSync=yes jute.maxbuffer=2000000 skipACL=yes quorumListenOnAllIPs=true datadir.autocreate=true
   db.autocreate=true znode.container.checkIntervalMs=500 admin.enableServer=false multiAddress.enabled=false
   peerType=participant ssl.keyStore.location=/x ssl.quorum.keyStore.location=/x ssl.keyStore.passwordPath=/x ssl.keyStore.type=JKS
@@ -76,7 +77,7 @@ const SECRET = `metricsProvider.ssl.keyStore.password=x`;
 
 /** The server would be weaker than the file says. */
 const REFUSED = `secureClientPortAddress=127.0.0.1 emulate353TTLNodes=true electionAlg=1 electionAlg=2
-  DigestAuthenticationProvider.digestAlg=SHA3-256 sessionRequireClientSASLAuth=true enforce.auth.enabled=true
+  DigestAuthenticationProvider.digestAlg=CRC32 sessionRequireClientSASLAuth=true enforce.auth.enabled=true
   ssl.ciphersuites=x ssl.context.supplier.class=x ssl.crl=true ssl.ocsp=true ssl.clientAuth=yes
   ssl.keyStore.type=BCFKS ssl.trustStore.type=crt ssl.protocol=TLSv1.1 oraclePath=/x quorum.auth.enableSasl=true
   quorum.auth.learnerRequireSasl=true quorum.auth.serverRequireSasl=true dynamicConfigFile=/x`;

@@ -315,7 +315,7 @@ describe('values out of rule', () => {
     ['peerType=leader', 'the role must be participant or observer'],
     ['standaloneEnabled=yes', 'must be true or false'],
     ['autopurge.purgeInterval=daily', 'must be a whole number of hours, or one with the unit ms, s, m, h or d'],
-    ['DigestAuthenticationProvider.digestAlg=SHA-256', 'must be SHA1: ids in ACLs with another digest would match no client'],
+    ['DigestAuthenticationProvider.digestAlg=CRC32', 'must be SHA1, SHA-224'],
   ])('%s: %s', (line, rule) => {
     expect(errorsOf(BASE + line)).toEqual([`line 4: ${line}: ${rule}`]);
   });

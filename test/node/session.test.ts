@@ -1,12 +1,12 @@
 import Long from 'long';
 import { expect, test, vi } from 'vitest';
+import { digestId } from '../../src/config/node-digest.ts';
 import { Op } from '../../src/model/codes.ts';
 import { makeZxid } from '../../src/model/zxid.ts';
 import { CREATOR_ALL_ACL } from '../../src/session/acl.ts';
 import type { Session } from '../../src/session/api.ts';
 import { sessionPassword } from '../../src/session/session-id.ts';
 import { OPEN_ACL, READ_ACL } from '../../src/tree/acl.ts';
-import { digestId } from '../../src/tree/sha1.ts';
 import { octetsFromText } from '../../src/util/bytes.ts';
 import { failure, isSettled, openRig as open, startRig } from './fake-replica.ts';
 

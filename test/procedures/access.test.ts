@@ -14,7 +14,7 @@ import {
 import { failureOf } from '../ensemble/client.ts';
 import { PortRig } from '../port/rig.ts';
 
-/* A procedure may do what its caller may do at the client port, and no more. */
+/* With `procedureReads: 'caller'` a procedure may do what its caller may do at the client port, and no more. */
 
 const READS = ['getData', 'exists', 'getChildren', 'getAcl', 'getAllChildrenNumber'] as const;
 type Read = (typeof READS)[number];
@@ -51,7 +51,7 @@ async function open(name: string | null, defaultAcl?: readonly Acl[]): Promise<S
 }
 
 beforeAll(async () => {
-  rig = await PortRig.start({ voters: 3, procedures, superDigest: digestId('super:pw'), enforceQuota: true });
+  rig = await PortRig.start({ voters: 3, procedures, procedureReads: 'caller', superDigest: digestId('super:pw'), enforceQuota: true });
   root = await open('super');
   for (const perms of PERMS) {
     await root.create(`/p${perms}`, 'data', { acl: [user('alice', perms), user('owner', Perms.ALL)] });

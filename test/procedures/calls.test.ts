@@ -125,8 +125,8 @@ describe.each(SEATS)('a session %s', (seat) => {
 
   test('it can look at all that node.tree shows', async () => {
     const at = `${base}/look`;
-    await session.call('run', [{ type: 'create', path: at, data: 'top', acl: [{ perms: 1, scheme: 'world', id: 'anyone' }] }]);
-    expect((await session.call('inspect', { at })).result).toEqual({ nodes: [`${at} top 0`], count: 0, none: [], perms: [1] });
+    await session.call('run', [{ type: 'create', path: at, data: 'top', acl: [{ perms: 31, scheme: 'digest', id: 'nobody:x' }] }]);
+    expect((await session.call('inspect', { at })).result).toEqual({ nodes: [`${at} top 0`], count: 0, none: [], perms: [31] });
     const { result } = await session.call<{ nodes: string[]; count: number }>('inspect', { at: '/' });
     expect(result.nodes).toContain(`${at} top 0`);
     expect(result.count).toBe(result.nodes.length - 1);

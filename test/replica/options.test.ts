@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
+import { digestId } from '../../src/config/node-digest.ts';
 import { ZabError } from '../../src/model/errors.ts';
 import { ZXID_NONE } from '../../src/model/zxid.ts';
 import { resolveOptions } from '../../src/replica/options.ts';
 import type { PortableNodeOptions, ServerSpec } from '../../src/session/api.ts';
 import { nodeSockets } from '../../src/transport/node-sockets.ts';
-import { digestId } from '../../src/tree/sha1.ts';
 import { nodeOptions } from '../node/fake-replica.ts';
 
 const server = (id: number, more: Partial<ServerSpec> = {}): ServerSpec => ({

@@ -102,7 +102,7 @@ test('a server that would dial with the public CAs warns', () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   tcpTransport({ quorumTls: { ...good, clientAuth: 'none' } });
   tcpTransport({ quorumTls: { ...good, clientAuth: 'none', ca: undefined } });
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('public CAs'), { code: 'ZAB_QUORUM_PUBLIC_CAS' }]]);
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('public CAs'), 'ZabWarning']]);
   warn.mockRestore();
 });
 

@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
+import { digestId } from '../../src/config/node-digest.ts';
 import type { Acl, Id } from '../../src/model/records.ts';
 import { checkAcl, fixAcl, hideDigests, ipMatches, OPEN_ACL, parseAddress } from '../../src/tree/acl.ts';
 import { AclTable, OPEN_KEY } from '../../src/tree/acl-table.ts';
-import { base64, digestId, sha1 } from '../../src/tree/sha1.ts';
+import { base64, sha1 } from '../../src/tree/sha1.ts';
 
 const acl = (scheme: string, id: string, perms = 31): Acl => ({ perms, scheme, id });
 

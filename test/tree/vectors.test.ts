@@ -1,9 +1,9 @@
 import type Long from 'long';
 import { describe, expect, it } from 'vitest';
+import { digestId } from '../../src/config/node-digest.ts';
 import type { Id, Txn, TxnBody, WriteRequest } from '../../src/model/records.ts';
 import { checkAcl, hideDigests } from '../../src/tree/acl.ts';
 import { Preparer } from '../../src/tree/prepare.ts';
-import { digestId } from '../../src/tree/sha1.ts';
 import { type OpResult, type TxnResult, ZnodeTree } from '../../src/tree/tree.ts';
 import { TreeLoader } from '../../src/tree/tree-loader.ts';
 import { octetsToBytes } from '../../src/util/bytes.ts';

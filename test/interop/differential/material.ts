@@ -1,7 +1,7 @@
+import { digestId } from '../../../src/config/node-digest.ts';
 import { Perms } from '../../../src/model/codes.ts';
 import type { Acl, Id } from '../../../src/model/records.ts';
 import { OPEN_ACL } from '../../../src/tree/acl.ts';
-import { digestId } from '../../../src/tree/sha1.ts';
 import { type Octets, octetsFromText } from '../../../src/util/bytes.ts';
 
 /* What the requests of a differential run are made of. */
