@@ -43,6 +43,7 @@ works on their files. Each has a --help of its own.
 
   --check             report errors in the file, settings without effect, folders that this
                       user can't write and data that is corrupt or missing, and exit
+  --strict            treat every warning about the file, such as an unknown key, as an error
   --log-level LEVEL   the lowest level that is logged: debug, info (the default), warn or error
   --log-format FORM   text (the default), or json with one object per line
   --audit-log FILE    tell in this file who changes what; with audit.enable=true and without this
@@ -67,6 +68,7 @@ interface Command {
   readonly level: LogLevel;
   readonly isJson: boolean;
   readonly auditFile?: string;
+  readonly isStrict?: boolean;
 }
 
 /** Reports a wrong file or command line, without a stack. */
@@ -88,6 +90,7 @@ function readCommand(): Command | undefined {
       allowPositionals: true,
       options: {
         check: { type: 'boolean' },
+        strict: { type: 'boolean' },
         force: { type: 'boolean', default: false },
         'log-level': { type: 'string', default: 'info' },
         'log-format': { type: 'string', default: 'text' },
@@ -96,7 +99,7 @@ function readCommand(): Command | undefined {
         version: { type: 'boolean', short: 'v' },
       },
     });
-    const form = { ...readLogForm(values['log-level'], values['log-format']), auditFile: values['audit-log'] };
+    const form = { ...readLogForm(values['log-level'], values['log-format']), auditFile: values['audit-log'], isStrict: values.strict };
     if (values.help) process.stdout.write(USAGE);
     else if (values.version) process.stdout.write(`${version()}\n`);
     else if (positionals[0] === 'members' && positionals.length > 1) return { ...readMembers(positionals, values.force), ...form };
@@ -132,6 +135,7 @@ function readLogForm(level: string, format: string): Pick<Command, 'level' | 'is
 async function nodeOf(file: string): Promise<{ node: EnsembleNode; options: EnsembleNodeOptions } | undefined> {
   try {
     const { options, warnings } = await configFromZooCfg(file);
+    if (command?.isStrict && warnings.length > 0) throw new ZabError('BAD_OPTIONS', warnings.map((text) => `${file}: ${text}`).join('\n'));
     for (const warning of warnings) log('warn', `${file}: ${warning}`);
     const auditFile = command?.check || command?.members !== undefined ? undefined : command?.auditFile;
     const audit = auditFile === undefined ? options.audit : auditTo(auditFile);

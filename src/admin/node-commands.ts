@@ -5,6 +5,7 @@ import { commandAnswer, commandRefusal } from './node-command-answer.ts';
 import type { HttpAnswer } from './node-http.ts';
 import { restoreRoute } from './node-restore.ts';
 import type { Exchange, Route } from './node-router.ts';
+import { Turns } from './pacing.ts';
 import { everybody, operators, readersOfAll } from './policy.ts';
 import { snapshotFile } from './snapshot-command.ts';
 
@@ -17,7 +18,7 @@ export function commandRoutes(options: AdminOptions): Route[] {
     .sort()
     .map((name) => `<a href="${base}/${name}">${name}</a>\n<br/>\n`)
     .join('');
-  const commands = [...COMMANDS.map(reportRoute), snapshotRoute(options), restoreRoute(options)];
+  const commands = [...COMMANDS.map(reportRoute), snapshotRoute(options, new Turns()), restoreRoute(options)];
   return [
     { paths: [base, `${base}/`], policy: everybody, isCrossSite: true, answer: () => ({ type: 'text/html; charset=utf-8', body: links }) },
     ...commands.map((route) => ({ ...route, paths: route.paths.map((name) => `${base}/${name}`), format: commandRefusal(route.paths[0]) })),
@@ -41,18 +42,18 @@ const reportRoute = (command: Command): Route => ({
 
 const SNAPSHOT_OFF = 'The command snapshot is switched off: admin.snapshot.enabled (option admin.snapshot) switches it on';
 
-const snapshotRoute = ({ snapshot = true }: AdminOptions): Route => ({
+const snapshotRoute = ({ snapshot = true }: AdminOptions, turns: Turns): Route => ({
   paths: ['snapshot', 'snap'],
   policy: readersOfAll,
   disabled: snapshot ? undefined : { status: 503, error: SNAPSHOT_OFF },
   refused: ({ host, caller }) => host.audit?.command('snapshot', caller.ids, 'failure'),
-  answer: download,
+  answer: (exchange) => download(exchange, turns),
 });
 
 /** Runs in the same turn as the policy, so the snapshot has the ACLs that were checked. */
-function download({ host: { report, audit }, caller }: Exchange): HttpAnswer {
+function download({ host: { report, audit }, caller }: Exchange, turns: Turns): HttpAnswer {
   if (report.mode === null) return commandAnswer({ command: 'snapshot', error: NOT_SERVING }, 503);
   const source = report.openSnapshot();
   audit?.command('snapshot', caller.ids, 'success');
-  return { type: 'application/octet-stream', headers: { last_zxid: formatZxid(source.zxid) }, body: snapshotFile(source) };
+  return { type: 'application/octet-stream', headers: { last_zxid: formatZxid(source.zxid) }, body: snapshotFile(source, turns) };
 }

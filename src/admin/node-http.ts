@@ -20,10 +20,13 @@ export interface HttpAnswer {
 
 export type HttpHandler = (url: URL, request: IncomingMessage, host: ServiceHost) => Promise<HttpAnswer>;
 
+const IDLE_TIMEOUT = 30_000;
 /** The longest address and the longest headers, bytes, as with ZooKeeper. */
 const MAX_HEADERS = 8192;
 /** Requests of one connection that may wait for an earlier response. One more closes the connection. */
 const MAX_PIPELINED = 100;
+/** Further connections are closed at once, so that this port cannot use up the file descriptors of the replica. */
+const MAX_CONNECTIONS = 1000;
 
 /** Serves HTTP or HTTPS beside a replica. A port that cannot be opened is logged, and the replica goes on. */
 export class HttpService implements Service {
@@ -45,7 +48,7 @@ export class HttpService implements Service {
   }
 
   open(host: ServiceHost): void {
-    const { port, host: listenHost = '127.0.0.1', idleTimeout = 30_000 } = this.#address;
+    const { port, host: listenHost = '127.0.0.1', idleTimeout = IDLE_TIMEOUT } = this.#address;
     const fields = { server: host.node.id };
     const server = createServer(
       // A long body may take its time, as long as it comes.
@@ -54,6 +57,7 @@ export class HttpService implements Service {
     );
     server.keepAliveTimeout = idleTimeout;
     server.timeout = idleTimeout;
+    server.maxConnections = MAX_CONNECTIONS;
     if (this.#handshakes !== null) this.#secure(server, this.#handshakes, host);
     const url = `${this.#handshakes === null ? 'http' : 'https'}://${listenHost.includes(':') ? `[${listenHost}]` : listenHost}:${port}`;
     server.on('error', (error) => host.logger('error', `${this.#name} cannot listen on ${listenHost}:${port}: ${error.message}`, fields));
@@ -71,8 +75,7 @@ export class HttpService implements Service {
         socket.resume();
       },
       refused: (reason) => {
-        if (refusals.admits(reason, monotonicNow()))
-          logger('warn', `${this.#name} could not accept a connection`, { server: node.id, reason });
+        if (refusals.admits(reason, monotonicNow())) logger('warn', `${this.#name}, TLS: ${reason}`, { server: node.id });
       },
     };
     server.removeAllListeners('connection');
@@ -103,12 +106,14 @@ export class HttpService implements Service {
   async #answer(request: IncomingMessage, response: ServerResponse, host: ServiceHost): Promise<void> {
     const { method, url = '/' } = request;
     if (!URL.canParse(url, BASE)) return send(response, { status: 400, body: 'The address cannot be read.\n' });
-    try {
-      send(response, await this.#handler(new URL(url, BASE), request, host));
-    } catch (error) {
-      host.logger('error', `${this.#name}: ${method} ${url} failed: ${(error as Error)?.message}`, { server: host.node.id });
-      send(response, { status: 500, body: 'The request has failed; the log says why.\n' });
-    }
+    // A client that waits for the response is not idle. One that sends a body may be.
+    if (method !== 'POST') request.socket.setTimeout(0);
+    const answer = await this.#handler(new URL(url, BASE), request, host).catch((error: Error): HttpAnswer => {
+      host.logger('error', `${this.#name}: ${method} ${url} failed: ${error?.message}`, { server: host.node.id });
+      return { status: 500, body: 'The request has failed; the log says why.\n' };
+    });
+    request.socket.setTimeout(this.#address.idleTimeout ?? IDLE_TIMEOUT);
+    send(response, answer);
   }
 
   close(): Promise<void> {

@@ -4,6 +4,7 @@ import { ZabError } from '../model/errors.ts';
 import { bodyOf, type HttpAnswer } from './node-http.ts';
 import { askMember } from './node-members.ts';
 import type { Exchange, Route } from './node-router.ts';
+import { LongRequests } from './pacing.ts';
 import type { PageArchive } from './page-archive.ts';
 import { PageError } from './page-error.ts';
 import { overview, sessions, watches } from './page-server.ts';
@@ -31,21 +32,34 @@ const READ_ONLY = 'This page only reads: admin.page.changes.enabled (option admi
 /** The page for a browser, and what it asks for. */
 export function pageRoutes(archive: PageArchive | undefined, takesChanges: boolean): Route[] {
   const tree = new PageTree(archive, takesChanges);
+  const queue = new LongRequests();
+  const queued = (exchange: Exchange, work: () => Promise<unknown>): Promise<unknown> => {
+    if (queue.isFull) throw new PageError(429, 'Too many requests for the past and searches are waiting. Try again later.');
+    return queue.run(work, exchange.signal).catch((error: unknown) => Promise.reject(withoutFileNames(error, exchange)));
+  };
+  const znode = (exchange: Exchange): Promise<unknown> =>
+    exchange.url.searchParams.has('at') ? queued(exchange, () => tree.znode(exchange)) : tree.znode(exchange);
   return [
     ...FILES.map(fileRoute),
     apiRoute('overview', clients, ({ host, caller }) => overview(host, caller, archive !== undefined, askMember)),
     apiRoute('sessions', operators('dump'), ({ host, caller }) => sessions(host, caller)),
     apiRoute('watches', operators('wchp'), ({ host, caller }) => watches(host, caller)),
-    apiRoute('znode', clients, (exchange) => tree.znode(exchange)),
-    apiRoute('search', clients, (exchange) => tree.search(exchange)),
-    apiRoute('history', clients, (exchange) => tree.history(exchange)),
-    apiRoute('beginning', clients, async () => ({ time: (await archive?.beginning()) ?? null })),
+    apiRoute('znode', clients, znode),
+    apiRoute('search', clients, (exchange) => queued(exchange, () => tree.search(exchange))),
+    apiRoute('history', clients, (exchange) => queued(exchange, () => tree.history(exchange))),
+    apiRoute('beginning', clients, (exchange) => queued(exchange, async () => ({ time: (await archive?.beginning()) ?? null }))),
     {
       ...apiRoute('change', clients, async (exchange) => tree.change(await readJson(exchange.request), exchange)),
       method: 'POST',
       disabled: takesChanges ? undefined : { status: 403, error: READ_ONLY },
     },
   ];
+}
+
+/** Errors of the archive name the data directory, which is a part of the configuration. */
+function withoutFileNames(error: unknown, { caller, host }: Exchange): unknown {
+  if (!(error instanceof ZabError) || operators('conf')(caller, host) === undefined) return error;
+  return new PageError(400, `The files of this server cannot show this path or time (${error.code}).`);
 }
 
 const fileRoute = ([path, name, type]: (typeof FILES)[number]): Route => ({
@@ -69,7 +83,7 @@ const apiRoute = (name: string, policy: Policy, answer: (exchange: Exchange) => 
   },
 });
 
-const json = (status: number, value: unknown): HttpAnswer => ({ status, type: 'application/json', body: JSON.stringify(value) });
+const json = (status: number, value: unknown): HttpAnswer => ({ status, type: 'application/json', body: JSON.stringify(value ?? null) });
 
 /** A form of another site cannot send this type, and a script of one would have to ask first. */
 async function readJson(request: IncomingMessage): Promise<unknown> {

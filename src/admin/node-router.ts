@@ -5,7 +5,8 @@ import { LogThrottle } from '../util/log-throttle.ts';
 import { Caller } from './caller.ts';
 import type { HttpAnswer, HttpHandler } from './node-http.ts';
 import { crossSiteRefusal, evidenceOf } from './node-request.ts';
-import type { Policy, Refusal } from './policy.ts';
+import { Turns } from './pacing.ts';
+import { everybody, type Policy, type Refusal } from './policy.ts';
 
 /** A request that has passed the checks of its route. */
 export interface Exchange {
@@ -47,6 +48,7 @@ export interface RouterOptions {
 export function router(routes: readonly Route[], options: RouterOptions): HttpHandler {
   const byPath = new Map(routes.flatMap((route) => route.paths.map((path) => [path, route] as const)));
   const failedLogins = new LogThrottle();
+  const turns = new Turns();
   return async (url, request, host) => {
     const path = decoded(url.pathname);
     if (path === undefined) return { status: 400, body: 'The path cannot be decoded.\n' };
@@ -55,6 +57,9 @@ export function router(routes: readonly Route[], options: RouterOptions): HttpHa
     if (!methods.includes(request.method ?? '')) return notAllowed(methods);
     if (route === undefined) return options.missing?.(path) ?? { status: 404, body: `There is nothing at ${url.pathname}.\n` };
 
+    // Probes do not wait behind other requests.
+    if (route.policy !== everybody) await turns.take();
+    if (request.socket.destroyed) return { status: 503, body: '' };
     const caller = new Caller(evidenceOf(request), host, options.needsCertificate());
     const closed = new AbortController();
     const exchange: Exchange = { url, request, host, caller, signal: closed.signal };

@@ -5,12 +5,14 @@ import { formatZxid } from '../model/zxid.ts';
 import type { ServiceHost } from '../node/service.ts';
 import { hideDigests } from '../tree/acl.ts';
 import { outer, parentOf } from '../tree/paths.ts';
-import { afterTurn, monotonicNow } from '../util/host-timers.ts';
+import { monotonicNow } from '../util/host-timers.ts';
 import type { Caller } from './caller.ts';
+import { nextTurn } from './pacing.ts';
 import { type PageArchive, PastTrees } from './page-archive.ts';
 import { makeChange } from './page-changes.ts';
 import { PageError } from './page-error.ts';
 import { visibleHistory } from './page-history.ts';
+import { operators } from './policy.ts';
 import { currentRights, pastRights, type ReadRights, type Tree } from './read-rights.ts';
 
 /** The most of each kind that one answer has. */
@@ -67,12 +69,15 @@ export class PageTree {
 
   /** The last changes of a znode, the newest first. */
   async history(request: PageRequest): Promise<unknown> {
-    const { total, changes, isHidden } = await visibleHistory(pathOf(request), this.#past().archive, request.caller, request.signal);
+    const { host, caller, signal } = request;
+    const { total, changes, isHidden } = await visibleHistory(pathOf(request), this.#past().archive, caller, signal);
+    // The id of a session is enough to close it.
+    const seesSessions = operators('dump')(caller, host) === undefined;
     const shown = changes.map(({ type, time, zxid, session, data }) => ({
       type,
       time,
       zxid: formatZxid(zxid),
-      session: session === undefined ? null : formatZxid(session),
+      session: session === undefined || !seesSessions ? null : formatZxid(session),
       isHidden: false,
       data: data ? base64(data) : null,
     }));
@@ -166,7 +171,7 @@ class Pause {
   }
 
   async take(): Promise<void> {
-    await new Promise<void>((resolve) => afterTurn(resolve)());
+    await nextTurn();
     this.#until = monotonicNow() + SLICE;
   }
 }

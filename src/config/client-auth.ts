@@ -50,6 +50,8 @@ const SETTINGS: ReadonlyMap<string, Setting> = new Map([
   ],
 ] satisfies [string, Setting][]);
 
+export const CLIENT_AUTH_KEYS: readonly string[] = [...SETTINGS.keys()];
+
 /** The setting of a key about the identities of clients; undefined for any other key. */
 export function clientAuthSetting(key: string): Setting | undefined {
   const [, family, end] = /^(authProvider|superUser)\.(.+)$/.exec(key) ?? [];

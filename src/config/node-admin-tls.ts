@@ -4,9 +4,9 @@ import { tlsFromFiles } from './node-tls-files.ts';
 
 /**
  * The options for HTTPS on the admin port. As in ZooKeeper its certificate is that of the quorum
- * ports, and `admin.needClientAuth` requires one that the servers trust; without such a key store
- * the stores for clients count. Otherwise a client may show the certificate that it shows to the
- * client port. Throws BAD_OPTIONS.
+ * ports; without such a key store it is that of the client port. A caller's certificate is an
+ * identity, so the client port's trust store checks it wherever the client port checks certificates.
+ * Throws BAD_OPTIONS.
  */
 export function adminTlsFromFiles(
   admin: AdminSettings,
@@ -15,12 +15,15 @@ export function adminTlsFromFiles(
 ): Pick<AdminOptions, 'tls' | 'portUnification'> {
   if (!admin.forceHttps && !admin.portUnification) return {};
   const portUnification = !admin.forceHttps;
+  const reload = tls.quorum.reload || tls.client.reload;
   const prefix = tls.quorum.keyStore.location === undefined ? 'ssl' : 'ssl.quorum';
   // The rules for the names of peers do not concern this port.
-  const own = prefix === 'ssl' ? tls.client : { ...tls.quorum, hostnameVerification: true };
-  if (admin.needClientAuth) return { tls: tlsFromFiles({ ...own, clientAuth: 'need' }, prefix), portUnification };
+  const own = prefix === 'ssl' ? { ...tls.client, reload } : { ...tls.quorum, reload, hostnameVerification: true };
+  // Read first in any case, so that an error names the right key.
   const anonymous = tlsFromFiles({ ...own, trustStore: {}, clientAuth: 'none' }, prefix);
-  if (!hasClientTls || tls.client.clientAuth === 'none') return { tls: anonymous, portUnification };
-  const reload = own.reload || tls.client.reload;
-  return { tls: tlsFromFiles({ ...tls.client, keyStore: own.keyStore, clientAuth: 'want', reload }, 'ssl'), portUnification };
+  if (hasClientTls && tls.client.clientAuth !== 'none') {
+    const clientAuth = admin.needClientAuth ? 'need' : 'want';
+    return { tls: tlsFromFiles({ ...tls.client, keyStore: own.keyStore, clientAuth, reload }, 'ssl'), portUnification };
+  }
+  return { tls: admin.needClientAuth ? tlsFromFiles({ ...own, clientAuth: 'need' }, prefix) : anonymous, portUnification };
 }

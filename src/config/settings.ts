@@ -1,13 +1,14 @@
 import { parseZxidHex } from '../model/zxid.ts';
 import { readRole } from '../replica/server-line.ts';
+import { closest } from '../util/closest.ts';
 import { MAX_INT, whole } from '../util/whole.ts';
 import { ADMIN_SETTINGS } from './admin-settings.ts';
-import { clientAuthSetting } from './client-auth.ts';
+import { CLIENT_AUTH_KEYS, clientAuthSetting } from './client-auth.ts';
 import type { KeysOf, Setting } from './draft.ts';
 import { type Flag, onlyIf, sets } from './flags.ts';
 import { reasonWithoutEffect } from './no-effect.ts';
 import { SYSTEM_PROPERTIES } from './system-properties.ts';
-import { tlsSetting } from './tls-settings.ts';
+import { TLS_KEYS, tlsSetting } from './tls-settings.ts';
 import { filled, hours, trueOrFalse } from './values.ts';
 
 const number =
@@ -124,6 +125,10 @@ export function settingOf(key: string): Setting | undefined {
     (reason === undefined ? undefined : withoutEffect(reason))
   );
 }
+
+/** The known key that is most like `key`. */
+export const closestKey = (key: string): string =>
+  closest(key, [...FILE_KEYS.keys(), ...SYSTEM_PROPERTIES.keys(), ...ADMIN_SETTINGS.keys(), ...TLS_KEYS, ...CLIENT_AUTH_KEYS]);
 
 /** A value that turns the feature off needs no warning, because the feature does not exist here. */
 const withoutEffect =

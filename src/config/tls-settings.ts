@@ -83,3 +83,5 @@ export function tlsSetting(key: string): Setting | undefined {
   const take = KEYS.get(name);
   return take && ((value, { tls }, warn) => take(value, quorum === undefined ? tls.client : tls.quorum, warn));
 }
+
+export const TLS_KEYS: readonly string[] = [...KEYS.keys()].flatMap((key) => [`ssl.${key}`, `ssl.quorum.${key}`]);

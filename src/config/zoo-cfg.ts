@@ -8,7 +8,7 @@ import { finishClientAuth, newClientAuth } from './client-auth.ts';
 import type { Draft, ZooCfgOptions } from './draft.ts';
 import { type Property, readProperties } from './properties.ts';
 import { NO_QUORUM_SASL, quorumSaslProblems } from './quorum-sasl.ts';
-import { settingOf } from './settings.ts';
+import { closestKey, settingOf } from './settings.ts';
 
 /** The content of other files that belong to a configuration file. */
 export interface ZooCfgContext {
@@ -154,7 +154,11 @@ function takeSetting(property: Located, draft: Draft, found: Findings): void {
   if (setting === undefined && meant !== property.key && settingOf(meant) !== undefined) {
     return found.warn(property, `has no effect: ZooKeeper adds the prefix ${PREFIX} to the keys of this file itself, so write ${meant}`);
   }
-  if (setting === undefined) return found.warn(property, 'is unknown and has no effect');
+  if (setting === undefined) {
+    // A line without a value may be the rest of a secret, and its key is not shown.
+    const match = property.value === '' ? '' : `; the closest match is ${closestKey(property.key)}`;
+    return found.warn(property, `is unknown and has no effect${match}`);
+  }
   found.check(property, () => setting(property.value, draft, (text) => found.warn(property, text)));
 }
 

@@ -97,6 +97,14 @@ const SERVER = {
   client: fields<NonNullable<ServerSpec['client']>>({ host: checkedOnUse, port: checkedOnUse }),
 } satisfies Rules<Omit<ServerSpec, 'id'>>;
 
+/** An empty password is most often an empty file or an unset variable. */
+const passwords: Rule = (value, name, warn) => {
+  for (const [user, password] of Object.entries(record(value, name, warn) as object)) {
+    if (password === '') warn(`option ${name}: the password of ${JSON.stringify(user)} is empty, so anybody can log in as this user`);
+  }
+  return value;
+};
+
 const sockets: Rule = withMethods('connect', 'listen', 'lookup');
 
 /** Of `createNode`. */
@@ -134,7 +142,7 @@ export const NODE_RULES = {
   superDigest: checkedOnUse,
   digestAlg: checkedOnUse,
   skipAcl: checkedOnUse,
-  saslUsers: orNull(record),
+  saslUsers: orNull(passwords),
   allowSaslFailedClients: checkedOnUse,
   superUsers: orNull(listOf(fields<Id>({ scheme: checkedOnUse, id: checkedOnUse }))),
   enforceAuthSchemes: orNull(listOf(checkedOnUse)),
@@ -170,6 +178,8 @@ const HTTP = {
   portUnification: boolean,
 } satisfies Rules<HttpAddress>;
 
+const isHostName = (value: unknown): boolean => typeof value === 'string' && /^[\w.:-]+$/.test(value) && value.split(':').length !== 2;
+
 const threadFields: Rule = fields({ module: checkedOnUse });
 const { secureSockets: _, ...HOSTED_NODE } = NODE_RULES;
 
@@ -186,7 +196,7 @@ export const ENSEMBLE_NODE_RULES = {
   admin: fields<AdminOptions>({
     ...HTTP,
     commandUrl: string,
-    allowedHosts: listOf(string),
+    allowedHosts: listOf(typed('a host name without a scheme, port or wildcard', isHostName)),
     snapshot: boolean,
     pageChanges: orNull(boolean),
     restore: orNull(boolean),

@@ -61,7 +61,12 @@ function resolveUsers(users: unknown): SaslUsers {
 function resolveSuperUsers(users: unknown): readonly Id[] {
   const isUser = (user: Partial<Id> | null): boolean => typeof user?.id === 'string' && (user.scheme === 'sasl' || user.scheme === 'x509');
   if (Array.isArray(users) && users.every(isUser)) return users.map(({ scheme, id }: Id) => ({ scheme, id }));
-  throw badOption('superUsers', "must be a list of ids of scheme 'sasl' or 'x509'", users);
+  const wrong = Array.isArray(users) ? users.find((user) => !isUser(user)) : users;
+  throw badOption(
+    'superUsers',
+    "must be a list of { scheme, id } with the scheme 'sasl' or 'x509'",
+    wrong?.id === undefined ? wrong : wrong.scheme,
+  );
 }
 
 function resolveProviders(providers: unknown, logger: Logger): ReadonlyMap<string, OwnScheme> {
@@ -81,5 +86,6 @@ function resolveProviders(providers: unknown, logger: Logger): ReadonlyMap<strin
 function resolveEnforced(schemes: unknown, own: ReadonlyMap<string, OwnScheme>): readonly string[] {
   const known = ['sasl', 'x509', 'digest', ...own.keys()];
   if (Array.isArray(schemes) && schemes.every((scheme) => known.includes(scheme))) return [...schemes];
-  throw badOption('enforceAuthSchemes', `must be a list of schemes (${known.join(', ')})`, schemes);
+  const wrong = Array.isArray(schemes) ? schemes.find((scheme) => !known.includes(scheme)) : schemes;
+  throw badOption('enforceAuthSchemes', `must be a list of schemes (${known.join(', ')})`, wrong);
 }

@@ -11,6 +11,7 @@ import type {
 } from '../model/records.ts';
 import { OPEN_ACL } from '../tree/acl.ts';
 import { type Octets, octetsFromBytes, octetsFromText } from '../util/bytes.ts';
+import { emitHostWarning } from '../util/host-warning.ts';
 import { requestBody } from '../wire/requests.ts';
 import type { CallOptions, CreateMode, CreateOptions, DataInput, MultiOperation, VersionOptions } from './api.ts';
 import { badArgument, checkedList, checkedTarget, checkedText, checkOptions, refuseForeign, show } from './arguments.ts';
@@ -32,6 +33,16 @@ const FLAGS: Readonly<Record<CreateMode, number>> = {
   persistentTtl: CreateFlag.persistentTtl,
   persistentSequentialTtl: CreateFlag.persistentSequentialTtl,
 };
+
+let hasWarnedOfAcl = false;
+
+/** Calls ignore unknown options, but this one would leave a znode open. Warns once per process. */
+function warnOfMisspeltAcl(options: object): void {
+  const { ACL, Acl, acls, ACLs } = options as Readonly<Record<string, unknown>>;
+  if (hasWarnedOfAcl || (ACL ?? Acl ?? acls ?? ACLs) === undefined) return;
+  hasWarnedOfAcl = true;
+  emitHostWarning('a create has a misspelt option acl, so the znode gets the default ACL');
+}
 
 function checkedVersion(options: VersionOptions | undefined, path: string): number {
   const version = options?.version;
@@ -79,6 +90,7 @@ export function createRequest(
 ): CreateRequest {
   checkOptions('create', options, path);
   if (options) refuseForeign('create', options, 'mode', FOREIGN_MODES, path);
+  if (options && options.acl === undefined) warnOfMisspeltAcl(options);
   const mode = options?.mode ?? 'persistent';
   const flags = FLAGS[mode];
   if (flags === undefined) throw badArgument(`the mode must be one of ${Object.keys(FLAGS).join(', ')}, not ${show(mode)}`, path);

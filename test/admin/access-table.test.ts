@@ -175,10 +175,12 @@ const search = served(async (oracle) => {
 });
 
 const history = served(async (oracle, session) => {
+  const seesSessions = (await get(oracle, '/api/sessions')).status === 200;
   for (const path of PATHS) {
     const data = await orDenied(session.getData(path));
     const { changes } = await json(oracle, `/api/history?path=${path}`);
     expect([path, changes.at(-1)?.data]).toEqual([path, data && btoa(data.text())]);
+    if (data !== undefined) expect(changes[0].session !== null).toBe(seesSessions);
   }
 });
 

@@ -104,10 +104,23 @@ describe('in zoo.cfg', () => {
     await refused(ask(port, '/readyz'));
   });
 
-  it('admin.needClientAuth admits only those whom the servers trust', async () => {
-    const port = await serve('admin.forceHttps=true', 'admin.needClientAuth=true', ...QUORUM, ...CLIENT);
-    expect(await ask(port, '/api/znode', { tls: { ...stranger, ca: other.cert } })).toMatchObject({ status: 200 });
-    for (const identity of [{}, alice]) await refused(ask(port, '/readyz', { tls: { ...identity, ca: other.cert } }));
+  it('admin.needClientAuth admits those whom the client port trusts, and else those whom the servers trust', async () => {
+    for (const [more, trusted, untrusted] of [
+      [CLIENT, alice, stranger],
+      [[], stranger, alice],
+    ] as const) {
+      const port = await serve('admin.forceHttps=true', 'admin.needClientAuth=true', ...QUORUM, ...more);
+      expect(await ask(port, '/api/znode', { tls: { ...trusted, ca: other.cert } })).toMatchObject({ status: 200 });
+      for (const identity of [{}, untrusted]) await refused(ask(port, '/readyz', { tls: { ...identity, ca: other.cert } }));
+    }
+  });
+
+  it('a CA that is removed from the trust store is no longer trusted', async () => {
+    const store = `ssl.trustStore.location=${file('reloaded.crt', ca)}`;
+    const port = await serve('admin.forceHttps=true', 'admin.needClientAuth=true', 'client.certReload=true', ...QUORUM, ...CLIENT, store);
+    await ask(port, '/readyz', { tls: { ...alice, ca: other.cert } });
+    file('reloaded.crt', `${other.cert}\n\n`);
+    await refused(ask(port, '/readyz', { tls: { ...alice, ca: other.cert } }));
   });
 
   it('admin.portUnification serves both, with the stores for clients if there are no others', async () => {

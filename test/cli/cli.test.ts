@@ -289,6 +289,12 @@ describe('the command line', () => {
     expect(await readdir(folder)).toEqual([`${clientPort}.cfg`]);
   });
 
+  test('--strict refuses a file with a misspelt key', async () => {
+    const { file } = await standalone({ sessionRequireClientSaslAuth: true });
+    const { code, stdout, stderr } = await run('--strict', file);
+    expect([code, stdout, stderr]).toEqual([2, '', expect.stringContaining('the closest match is sessionRequireClientSASLAuth')]);
+  });
+
   test('--check finds folders that this user cannot write, and leaves nothing', async () => {
     const { file, dataDir } = await standalone({ dataLogDir: join(folder, 'file', 'log') });
     const [files, log] = [join(dataDir, 'version-2'), join(dataDir, 'version-2', 'log.1')];

@@ -315,7 +315,10 @@ describe('values out of rule', () => {
     ['peerType=leader', 'the role must be participant or observer'],
     ['standaloneEnabled=yes', 'must be true or false'],
     ['autopurge.purgeInterval=daily', 'must be a whole number of hours, or one with the unit ms, s, m, h or d'],
-    ['DigestAuthenticationProvider.digestAlg=CRC32', 'must be SHA1, SHA-224'],
+    [
+      'DigestAuthenticationProvider.digestAlg=CRC32',
+      'must be SHA1, SHA-224, SHA-256, SHA-384, SHA-512, SHA-512/224, SHA-512/256, SHA3-224 to SHA3-512, or MD5',
+    ],
   ])('%s: %s', (line, rule) => {
     expect(errorsOf(BASE + line)).toEqual([`line 4: ${line}: ${rule}`]);
   });
@@ -340,8 +343,9 @@ describe('values out of rule', () => {
 
 describe('warnings', () => {
   test.each([
-    ['tickTIme=2000', 'line 4: tickTIme is unknown and has no effect'],
-    ['toString=1', 'line 4: toString is unknown and has no effect'],
+    ['tickTIme=2000', 'line 4: tickTIme is unknown and has no effect; the closest match is tickTime'],
+    ['enforce.auth.enable=true', 'line 4: enforce.auth.enable is unknown and has no effect; the closest match is enforce.auth.enabled'],
+    ['toString=1', 'line 4: toString is unknown and has no effect; the closest match is electionAlg'],
     ['dataLogDir="/log"', 'line 4: dataLogDir="/log" is the whole path: quotation marks and comments after a value belong to it'],
     [
       'dataLogDir=/log # fast disk',

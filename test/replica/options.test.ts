@@ -57,6 +57,7 @@ test('defaults are filled in', () => {
     fsyncWarningThreshold: 1000,
     auth: {
       superDigest: null,
+      digestHash: undefined,
       superUsers: [],
       saslUsers: new Map(),
       allowSaslFailedClients: false,
@@ -70,6 +71,7 @@ test('defaults are filled in', () => {
     digest: false,
     containerCheckInterval: 60_000,
     procedures: new Map(),
+    procedureReads: 'all',
     sessionIds: 'all',
   });
 });

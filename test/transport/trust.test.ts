@@ -214,8 +214,8 @@ test('an intermediate CA that expires while the server runs is no longer trusted
 
 test.each<[what: string, options: TlsOptions, reason: string]>([
   ['no ca', keyStore, 'ca must be given'],
-  ['an empty ca, which Node takes for the public CAs', { ca: '' }, 'ca must be given'],
-  ['a ca of null', { ca: null as never }, 'ca must be given'],
+  ['an empty ca, which Node takes for the public CAs', { ca: '' }, 'listenTls.ca: must be certificates'],
+  ['a ca of null', { ca: null as never }, 'listenTls.ca: must be certificates'],
   ['a file name as ca', { ca: '/etc/ca.pem' }, 'ca has no certificate'],
   ['a corrupt ca', { ca: root.cert.replace('MII', 'AAA') }, 'ca has a corrupt certificate'],
   ['crl without a root', { ca: issuing.cert, crl: revocation.crl }, 'crl needs the root CA'],

@@ -1,0 +1,35 @@
+import PQueue from 'p-queue';
+import { afterTurn } from '../util/host-timers.ts';
+
+/* Keeps HTTP requests from starving the replica, which shares their thread. */
+
+/** Resolves after this turn of the event loop, so that the replica's I/O comes first. */
+export const nextTurn = (): Promise<void> => new Promise((resolve) => afterTurn(resolve)());
+
+/** Gives each of its callers a turn of the event loop of its own, in order. */
+export class Turns {
+  #last: Promise<void> = Promise.resolve();
+
+  take(): Promise<void> {
+    this.#last = this.#last.then(nextTurn);
+    return this.#last;
+  }
+}
+
+/** Requests that read files or walk the tree: how many run at once, and how many may wait. */
+const MAX_RUNNING = 2;
+const MAX_WAITING = 100;
+
+/** Limits the long requests in flight, each of which may build a tree of its own. */
+export class LongRequests {
+  readonly #queue = new PQueue({ concurrency: MAX_RUNNING });
+
+  get isFull(): boolean {
+    return this.#queue.size >= MAX_WAITING;
+  }
+
+  /** Undefined, without running `work`, if the signal aborts while it waits. */
+  run<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T | undefined> {
+    return this.#queue.add(async () => (signal.aborted ? undefined : work()));
+  }
+}

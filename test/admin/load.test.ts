@@ -1,0 +1,76 @@
+import type { IncomingMessage } from 'node:http';
+import { Socket } from 'node:net';
+import { expect, it } from 'vitest';
+import { freePorts } from '../../examples/support/ports.ts';
+import { HttpService } from '../../src/admin/node-http.ts';
+import { pageRoutes } from '../../src/admin/node-page.ts';
+import { type Exchange, router } from '../../src/admin/node-router.ts';
+import { Turns } from '../../src/admin/pacing.ts';
+import { snapshotFile } from '../../src/admin/snapshot-command.ts';
+import { ZabError } from '../../src/index.ts';
+import type { ServiceHost } from '../../src/node/service.ts';
+import { ZnodeTree } from '../../src/tree/tree.ts';
+import { ask } from './http.ts';
+
+/* HTTP shares its thread with the replica. */
+
+/** Counts the turns of the event loop while `work` runs. */
+async function inTurns(work: (turn: () => number) => Promise<unknown>): Promise<void> {
+  let turn = 0;
+  const count = (): void => {
+    turn++;
+    timer = setImmediate(count);
+  };
+  let timer = setImmediate(count);
+  await work(() => turn);
+  clearImmediate(timer);
+}
+
+it('requests that arrive together are answered in different turns', async () => {
+  const host = { authentication: { identitiesOf: () => [] } } as unknown as ServiceHost;
+  const request = { method: 'GET', socket: new Socket(), headersDistinct: {} } as IncomingMessage;
+  await inTurns(async (turn) => {
+    const route = { paths: ['/'], policy: () => undefined, isCrossSite: true, answer: () => ({ body: `${turn()}` }) };
+    const handle = router([route], { hosts: [], needsCertificate: () => false });
+    const answers = await Promise.all(Array.from({ length: 9 }, () => handle(new URL('http://localhost/'), request, host)));
+    expect(new Set(answers.map(({ body }) => body)).size).toBe(9);
+  });
+});
+
+it('a download gives way after each piece', async () => {
+  await inTurns(async (turn) => {
+    const seen: number[] = [];
+    for await (const _ of snapshotFile(new ZnodeTree({ digest: false }).openSnapshot(), new Turns())) seen.push(turn());
+    expect(new Set([...seen, turn()]).size).toBe(seen.length + 1);
+  });
+});
+
+it('two reads of the past run at once, 100 wait, and abandoned ones never run', async () => {
+  const running: ((error: Error) => void)[] = [];
+  const archive = { beginning: () => new Promise<number>((_, fail) => running.push(fail)) };
+  const route = pageRoutes(archive as never, false).find(({ paths }) => paths[0] === '/api/beginning')!;
+  const leaving = new AbortController();
+  const caller = { isAdmitted: true, mayAsk: () => false };
+  const answers = Array.from({ length: 103 }, () => route.answer({ caller, signal: leaving.signal } as unknown as Exchange));
+  expect(await answers[102]).toMatchObject({ status: 429 });
+  leaving.abort();
+  for (const fail of running) fail(new ZabError('BAD_ARGUMENTS', '/var/lib/zookeeper holds no data yet'));
+  const [first] = await Promise.all(answers);
+  expect(running).toHaveLength(2);
+  expect(first).toMatchObject({ status: 400, body: expect.not.stringContaining('/var/lib') });
+});
+
+it('a client that waits for its response is not idle', async () => {
+  const [port] = await freePorts(1);
+  let timeout: number | undefined;
+  const service = new HttpService('admin', 'test', { port }, async (_url, { socket }) => {
+    timeout = socket.timeout;
+    return { body: '' };
+  });
+  await new Promise((listening) => service.open({ node: { id: 1 }, logger: listening } as unknown as ServiceHost));
+  await ask(port, '/');
+  expect(timeout).toBe(0);
+  await ask(port, '/', { body: 'x' });
+  expect(timeout).toBe(30_000);
+  await service.close();
+});
