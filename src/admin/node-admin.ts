@@ -16,12 +16,12 @@ export interface Surroundings {
   needsCertificate(): boolean;
 }
 
-/** Everything that the admin port serves. */
+/** Everything that the admin port serves. Of two routes with one path, which `commandUrl` can cause, the later counts. */
 export const adminRoutes = (options: AdminOptions, archive: PageArchive | undefined): Route[] => [
   { paths: ['/livez'], policy: everybody, isCrossSite: true, answer: ({ host }) => health(false, host) },
   { paths: ['/readyz'], policy: everybody, isCrossSite: true, answer: ({ host }) => health(true, host) },
-  ...commandRoutes(options),
   ...pageRoutes(archive, options.pageChanges ?? false),
+  ...commandRoutes(options),
 ];
 
 export function adminService(options: AdminOptions, { archive, needsCertificate }: Surroundings): Service {

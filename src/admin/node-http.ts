@@ -20,6 +20,8 @@ export interface HttpAnswer {
 
 export type HttpHandler = (url: URL, request: IncomingMessage, host: ServiceHost) => Promise<HttpAnswer>;
 
+/** Completes the path of a request to a URL. */
+const BASE = 'http://localhost';
 const IDLE_TIMEOUT = 30_000;
 /** The longest address and the longest headers, bytes, as with ZooKeeper. */
 const MAX_HEADERS = 8192;
@@ -37,6 +39,7 @@ export class HttpService implements Service {
   readonly #handshakes: Handshakes | null;
   readonly #pipelined = new WeakMap<Socket, number>();
   #server: Server | null = null;
+  #endHandshakes = (): void => {};
 
   /** `option` is where the address was given. Throws BAD_OPTIONS. */
   constructor(option: string, name: string, address: HttpAddress, handler: HttpHandler) {
@@ -83,8 +86,6 @@ export class HttpService implements Service {
     this.#endHandshakes = () => handshakes.end(door);
   }
 
-  #endHandshakes = (): void => {};
-
   /** Answers the requests of a connection one by one, so a client that reads no responses causes no work. */
   #enqueue(request: IncomingMessage, response: ServerResponse, host: ServiceHost): void {
     const { socket } = request;
@@ -127,8 +128,6 @@ export class HttpService implements Service {
     });
   }
 }
-
-const BASE = 'http://localhost';
 
 /**
  * The body of a request. If it is refused before its end, the rest is read and dropped: a connection
