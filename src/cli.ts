@@ -153,7 +153,7 @@ function auditTo(path: string): AuditLog {
   try {
     const file = new LineFile(path, (error) => log('error', `lines for the audit log are lost: ${error.message}`));
     const write = lineLogger({ format: command?.isJson ? 'json' : 'text', write: (line) => file.add(line) });
-    return (line, entry) => (command?.isJson ? write('info', entry.operation, { ...entry }) : write('info', line));
+    return (line, entry) => (command?.isJson ? write('info', entry.command ?? entry.operation, { ...entry }) : write('info', line));
   } catch (error) {
     throw new ZabError('BAD_OPTIONS', `--audit-log: ${(error as Error).message}`);
   }

@@ -19,9 +19,9 @@ export interface AuditEntry {
     | 'setAcl'
     | 'multiOperation'
     | 'reconfig'
-    | 'snapshot'
-    | 'restore'
     | 'ephemeralZNodeDeletionOnSessionCloseOrExpire';
+  /** An admin command on the whole tree. `operation` is `multiOperation` then, and the line has this name in its place. */
+  readonly command?: 'snapshot' | 'restore';
   readonly znode?: string;
   readonly znode_type?: string;
   readonly acl?: string;
@@ -32,8 +32,8 @@ export interface AuditEntry {
 export type AuditLog = (line: string, entry: AuditEntry) => void;
 
 /** Pairs of name and value, separated by tabs. Control characters in values are escaped. */
-export const auditLine = (entry: AuditEntry): string =>
-  Object.entries(entry)
+export const auditLine = ({ command, ...entry }: AuditEntry): string =>
+  Object.entries({ ...entry, operation: command ?? entry.operation })
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}=${printable(value)}`)
     .join('\t');

@@ -33,8 +33,8 @@ export class Audit {
   }
 
   /** Somebody has asked the admin port for a snapshot or a restore. */
-  command(operation: 'snapshot' | 'restore', ids: readonly Id[], result: AuditEntry['result']): void {
-    this.#add({ user: usersIn(ids), ip: ids.find(isAddress)?.id, operation, result });
+  command(command: NonNullable<AuditEntry['command']>, ids: readonly Id[], result: AuditEntry['result']): void {
+    this.#add({ user: usersIn(ids), ip: ids.find(isAddress)?.id, operation: 'multiOperation', command, result });
   }
 
   /** A session has sent a write to the leader. */

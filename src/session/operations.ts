@@ -34,14 +34,10 @@ const FLAGS: Readonly<Record<CreateMode, number>> = {
   persistentSequentialTtl: CreateFlag.persistentSequentialTtl,
 };
 
-let hasWarnedOfAcl = false;
-
-/** Calls ignore unknown options, but this one would leave a znode open. Warns once per process. */
+/** Calls ignore unknown options, but this one would leave a znode open. */
 function warnOfMisspeltAcl(options: object): void {
   const { ACL, Acl, acls, ACLs } = options as Readonly<Record<string, unknown>>;
-  if (hasWarnedOfAcl || (ACL ?? Acl ?? acls ?? ACLs) === undefined) return;
-  hasWarnedOfAcl = true;
-  emitHostWarning('a create has a misspelt option acl, so the znode gets the default ACL');
+  if ((ACL ?? Acl ?? acls ?? ACLs) !== undefined) emitHostWarning('a create has a misspelt option acl, so the znode gets the default ACL');
 }
 
 function checkedVersion(options: VersionOptions | undefined, path: string): number {

@@ -11,7 +11,8 @@ test('an empty password and a misspelt acl cause a warning', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   const { node } = await startServer({ saslUsers: { alice: '', bob: 'secret' } });
   const session = await node.openSession();
-  for (const path of ['/a', '/b']) await session.create(path, '', { acls: READ_ACL } as never);
+  await session.create('/a', '', { acl: READ_ACL });
+  await session.create('/b', '', { acls: READ_ACL } as never);
   expect(warn.mock.calls.map(([text]) => text)).toEqual([
     expect.stringContaining('"alice" is empty'),
     expect.stringContaining('option acl'),
