@@ -5,6 +5,7 @@ import type { ServiceHost } from '../node/service.ts';
 import { isAllowed } from '../port/four-letter.ts';
 import type { ConnectedClient } from '../session/auth-provider.ts';
 import type { Authentication } from '../session/authentication.ts';
+import { CLOSED_ACL } from '../tree/acl.ts';
 import { outer, parentOf } from '../tree/paths.ts';
 import type { Octets } from '../util/bytes.ts';
 
@@ -82,7 +83,7 @@ export class Caller {
 
   /** Whether it passes every ACL, even one that is not known. */
   get bypassesAcls(): boolean {
-    return this.permits(NOBODY, Perms.ALL);
+    return this.permits(CLOSED_ACL, Perms.ALL);
   }
 
   /** Whether it may read the znode, if there is one, and list every ancestor: a name can be a secret too. */
@@ -98,8 +99,6 @@ export class Caller {
     for (const family of families) if (seesNames || !family.name.endsWith('_per_namespace')) yield family;
   }
 }
-
-const NOBODY: readonly Acl[] = [{ perms: 0, scheme: 'world', id: 'anyone' }];
 
 const hasScheme = (ids: readonly Id[], wanted: string): boolean => ids.some(({ scheme }) => scheme === wanted);
 
