@@ -7,7 +7,7 @@ import type { Extension } from './extension.ts';
  * Packet types of the quorum port (docs/protocol/quorum-port.md#packets). The negative ones are the
  * parts of the snapshot stream that follows SNAP.
  */
-export const Packet = {
+export const Packet = Object.freeze({
   REQUEST: 1,
   PROPOSAL: 2,
   ACK: 3,
@@ -30,7 +30,7 @@ export const Packet = {
   SNAPSHOT_HEAD: -1,
   SNAPSHOT_NODES: -2,
   SNAPSHOT_END: -3,
-} as const;
+} as const);
 
 /**
  * The version of the quorum protocol that introduced LEADERINFO and ACKEPOCH. No other is spoken.
@@ -155,7 +155,7 @@ export type QuorumMessage =
   | SnapshotEndMessage;
 
 /** The states that a server reports in an election (docs/protocol/election.md#notifications). */
-export const PeerState = { LOOKING: 0, FOLLOWING: 1, LEADING: 2, OBSERVING: 3 } as const;
+export const PeerState = Object.freeze({ LOOKING: 0, FOLLOWING: 1, LEADING: 2, OBSERVING: 3 } as const);
 export type PeerStateCode = (typeof PeerState)[keyof typeof PeerState];
 
 /**

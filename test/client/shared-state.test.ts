@@ -228,10 +228,10 @@ test('a client continues its session after the program has wiped the password', 
 });
 
 test('the exported constants cannot be changed', () => {
-  const { OPEN_ACL, READ_ACL, CREATOR_ALL_ACL, ZXID_NONE, Perms, Op, Err, CreateFlag, EventType } = library;
-  const codecs = [recipes.bytes, recipes.text, recipes.decimal, recipes.int, recipes.long];
-  const constants = [OPEN_ACL, READ_ACL, CREATOR_ALL_ACL, ZXID_NONE, Perms, Op, Err, CreateFlag, EventType, ...codecs];
-  expect([...constants, ...OPEN_ACL, ...READ_ACL, ...CREATOR_ALL_ACL].filter((one) => !Object.isFrozen(one))).toEqual([]);
+  const constants = Object.entries({ ...library, ...recipes }).filter(([, value]) => typeof value === 'object');
+  const isFrozen = (value: unknown): boolean => Object.isFrozen(value) && (!Array.isArray(value) || value.every(Object.isFrozen));
+  expect(constants.map(([name]) => name)).toEqual(expect.arrayContaining(['OPEN_ACL', 'ZXID_NONE', 'Op', 'text']));
+  expect(constants.filter(([, value]) => !isFrozen(value)).map(([name]) => name)).toEqual([]);
   // It belongs to every user of the package `long`.
   expect(Object.isFrozen(library.Long.UZERO)).toBe(false);
 });
