@@ -156,7 +156,10 @@ test('replicas go along when the ensemble gets other members, vote by them, and 
 test('a replica that the old leader names leads at once, and the others go straight to it', async () => {
   ensemble = await MixedEnsemble.make({ servers: 'oaa', apache: { config: { reconfigEnabled: 'true' } } });
   const [first, second, third] = ensemble.members;
-  await ensemble.startAll();
+  // Started together, the first two could elect a leader before the third has its JVM running.
+  await Promise.all([second.start(), third.start()]);
+  await ensemble.settled([second, third]);
+  await first.start();
   expect(await ensemble.settled()).toBe(third);
   const elections = () => second.log().match(/New election/g)?.length;
   const before = elections();
