@@ -36,6 +36,7 @@ import {
   signalOf,
 } from '../session/arguments.ts';
 import { abortError, Call, CallKind, type CallKindCode, LEFT, nextCxid, overloaded } from '../session/calls.ts';
+import { INTERNALS, type SessionInternals } from '../session/internals.ts';
 import { GuardedEmitter, logListenerErrors } from '../session/listeners.ts';
 import { clientAddresses, membersIn, reconfigure } from '../session/members.ts';
 import { createRequest, deleteRequest, multiOps, setAclRequest, setDataRequest, syncRequest } from '../session/operations.ts';
@@ -72,6 +73,7 @@ const ENDINGS = {
 export class RemoteSession extends GuardedEmitter<SessionEvents> implements Session, KeeperHost, WatchHost {
   readonly chroot: Chroot;
   readonly logger: Logger;
+  readonly [INTERNALS]: SessionInternals;
   readonly #options: ResolvedConnectOptions;
   readonly #keeper: SessionKeeper;
   readonly #identities: Identities;
@@ -80,6 +82,7 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
   readonly #calls = new RemoteCalls();
   readonly #answers = new Answers();
   readonly #ready = new ReadyCalls();
+  readonly #closeCalled = new AbortController();
   /** Called once, when the session is open or has failed to open. */
   #opened: ((error: ZabError | null) => void) | null;
   #connection: ServerConnection | null = null;
@@ -103,6 +106,8 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
     this.#identities = new Identities(options.auth);
     this.#remoteWatches = new RemoteWatches(this);
     this.#watches = new WatchOwner(this.#remoteWatches, this.listenerFailed);
+    const trouble = (): string | undefined => (this.#state === 'suspended' ? `no server can be reached (${this.trouble})` : undefined);
+    this[INTERNALS] = { clock: options.clock, closing: this.#closeCalled.signal, trouble };
   }
 
   get id(): Long {
@@ -243,7 +248,9 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
       return Promise.resolve();
     }
     this.#closing = this.#submit<void>(CallKind.close, '', () => ({ op: Op.closeSession }), replies.nothing, undefined, null);
-    return this.#closing;
+    const closing = this.#closing;
+    this.#closeCalled.abort(null);
+    return closing;
   }
 
   [Symbol.asyncDispose](): Promise<void> {

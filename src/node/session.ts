@@ -4,6 +4,7 @@ import { ZabError } from '../model/errors.ts';
 import type { Acl, Id, LeaderRequest, Request, Stat, SyncRequest, Txn } from '../model/records.ts';
 import { frozenLong } from '../model/zxid.ts';
 import type { ReplicaControl } from '../replica/hooks.ts';
+import type { Clock } from '../seams/clock.ts';
 import type { Access } from '../session/access.ts';
 import type {
   CallOptions,
@@ -52,6 +53,7 @@ import {
   overloaded,
   stoppedError,
 } from '../session/calls.ts';
+import { INTERNALS, type SessionInternals } from '../session/internals.ts';
 import { GuardedEmitter, type ListenerErrors } from '../session/listeners.ts';
 import { membersIn, reconfigure } from '../session/members.ts';
 import { checkSize, createRequest, deleteRequest, multiOps, setAclRequest, setDataRequest, syncRequest } from '../session/operations.ts';
@@ -74,6 +76,7 @@ import { CallQueue } from './call-queue.ts';
 /** The parts of this process that a session uses. */
 export interface SessionHost {
   readonly control: ReplicaControl;
+  readonly clock: Clock;
   readonly watches: Watches;
   /** Takes errors of listeners if the session has no `listenerError` listener. */
   readonly listenerFailed: ListenerErrors;
@@ -109,12 +112,14 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   readonly timeout: number;
   readonly password: Uint8Array;
   readonly readOnly = false;
+  readonly [INTERNALS]: SessionInternals;
   readonly #host: SessionHost;
   readonly #defaultAcl: readonly Acl[];
   readonly #watches: WatchOwner;
   readonly #calls: CallQueue;
   readonly #answers = new Answers();
   readonly #ready = new ReadyCalls();
+  readonly #closeCalled = new AbortController();
   #state: SessionState = 'connected';
   #auth: readonly Id[] = [IN_PROCESS];
   #lastCxid: number;
@@ -134,6 +139,8 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
     this.#lastCxid = lastCxid;
     this.#watches = new WatchOwner(host.watches, this.listenerFailed);
     this.#calls = new CallQueue(() => host.release());
+    const trouble = (): string | undefined => (this.#state === 'suspended' ? 'the replica has no quorum' : undefined);
+    this[INTERNALS] = { clock: host.clock, closing: this.#closeCalled.signal, trouble };
   }
 
   get state(): SessionState {
@@ -215,6 +222,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
     const before = this.#lastCxid;
     const closing = this.#submit<void>(CallKind.close, '', { op: Op.closeSession }, undefined);
     if (this.#lastCxid !== before) this.#closing = closing;
+    this.#closeCalled.abort(null);
     return closing;
   }
 

@@ -4,6 +4,7 @@ import { ZabError } from '../model/errors.ts';
 import type { Request, Txn, TxnHeader } from '../model/records.ts';
 import type { HolderHost, ReplicaControl, SessionHolder } from '../replica/hooks.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
+import type { Clock } from '../seams/clock.ts';
 import { type Abortable, forgetAbort, listenToAbort } from '../session/abort.ts';
 import type { Access } from '../session/access.ts';
 import type { SavedSession, SessionOptions, SessionState } from '../session/api.ts';
@@ -66,6 +67,7 @@ const OPENING_CXID = 0;
 /** All sessions that the application has opened in this process. */
 export class Sessions implements SessionHost, SessionHolder {
   readonly control: ReplicaControl;
+  readonly clock: Clock;
   readonly watches: Watches;
   readonly listenerFailed: ListenerErrors;
   readonly maxRequestBytes: number;
@@ -96,6 +98,7 @@ export class Sessions implements SessionHost, SessionHolder {
     this.#warn = warnerOf(options);
     this.#host = host;
     this.control = host.control;
+    this.clock = options.clock;
     this.watches = watches;
     this.listenerFailed = listenerFailed;
     this.maxRequestBytes = options.maxRequestBytes;

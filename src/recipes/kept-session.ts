@@ -4,6 +4,7 @@ import { systemClock } from '../node/system-clock.ts';
 import type { Clock } from '../seams/clock.ts';
 import { forgetAbort, listenToAbort } from '../session/abort.ts';
 import type { Session } from '../session/api.ts';
+import { INTERNALS, internalsOf } from '../session/internals.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../session/listeners.ts';
 import { abortable, isOver, sleep, type WaitOptions, within } from './waits.ts';
 
@@ -64,6 +65,11 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
   readonly #max: number;
   readonly #closing = new AbortController();
   readonly #done: Promise<void>;
+  /** Why the last attempt to open a session failed. */
+  #failure: unknown;
+  readonly [INTERNALS] = {
+    trouble: (): unknown => (this.current ? internalsOf(this.current).trouble?.() : (this.#failure ?? 'no session is open yet')),
+  };
 
   constructor(open: (signal: AbortSignal) => Promise<Session>, { backoff = {}, clock = systemClock() }: KeepOptions) {
     super(logListenerErrors(silent));
@@ -77,7 +83,7 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
   }
 
   ready(options?: WaitOptions): Promise<Session> {
-    return within(this.#clock, options, ({ signal }) =>
+    return within({ clock: this.#clock, source: this }, options, ({ signal }) =>
       abortable<Session>(signal, (resolve, reject) => {
         const closed = { aborted: () => reject(new ZabError('SESSION_EXPIRED', 'SESSION_EXPIRED: the kept session was closed')) };
         this.on('session', resolve);
@@ -107,6 +113,7 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
       try {
         const session = await this.#open(signal);
         this.current = session;
+        this.#failure = undefined;
         if (!signal.aborted) this.emit('session', session);
         pause = this.#min;
         await ended(session, signal);
@@ -115,6 +122,7 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
         if (!signal.aborted) this.emit('lost', session);
       } catch (error) {
         if (signal.aborted) return;
+        this.#failure = error;
         this.emit('failed', error);
         await sleep(this.#clock, pause, signal).catch(() => {});
         pause = Math.min(2 * pause, this.#max);

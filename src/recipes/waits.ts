@@ -1,8 +1,10 @@
 import { ZabError } from '../model/errors.ts';
+import { systemClock } from '../node/system-clock.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import { type Abortable, forgetAbort, listenToAbort } from '../session/abort.ts';
 import type { Session } from '../session/api.ts';
-import { badArgument, show } from '../session/arguments.ts';
+import { badArgument, isSignal, show } from '../session/arguments.ts';
+import { internalsOf } from '../session/internals.ts';
 
 /** Limits of a recipe's wait. When a wait is given up, everything that it had begun is undone. */
 export interface WaitOptions {
@@ -12,6 +14,43 @@ export interface WaitOptions {
   readonly timeout?: number;
 }
 
+/** What a wait is for. Its timeout error names the path and, if one is known, the cause. */
+export interface Subject {
+  readonly clock: Clock;
+  /** The session or kept session. */
+  readonly source?: object;
+  readonly path?: string;
+  /** What the recipe is waiting for, as text, or its last error. A failure of `source` takes precedence. */
+  readonly cause?: () => unknown;
+}
+
+/** Names under which other libraries take the limits of a wait. */
+const LOOKALIKES = Object.freeze({ timeoutMs: 'timeout', timeoutMillis: 'timeout', abortSignal: 'signal' } as const);
+
+/** Throws BAD_ARGUMENTS for limits that would be ignored, so that the call would wait for ever. */
+export function checkedWait<O extends WaitOptions>(options: O | undefined, path?: string): Partial<O> {
+  if (options === undefined || options === null) return {};
+  if (typeof options !== 'object' || Array.isArray(options) || isSignal(options)) {
+    throw badArgument(`the options must be an object such as { timeout: 500, signal }, not ${show(options)}`, path);
+  }
+  const { signal, timeout } = options;
+  if (signal && !isSignal(signal)) throw badArgument(`the signal must be an AbortSignal, not ${show(signal)}`, path);
+  if (timeout !== undefined && !(typeof timeout === 'number' && timeout >= 0)) {
+    throw badArgument(`the timeout must be a number of ms from 0, not ${show(timeout)}`, path);
+  }
+  for (const [name, own] of Object.entries(LOOKALIKES)) {
+    if (name in options && !(own in options)) throw badArgument(`the option is called ${own}, not ${name}`, path);
+  }
+  return options;
+}
+
+function timeoutError({ source, path, cause: causeOf }: Subject, timeout: number): ZabError {
+  const cause = (source && internalsOf(source).trouble?.()) ?? causeOf?.();
+  const why = cause === undefined ? '' : `: ${cause instanceof Error ? cause.message : String(cause)}`;
+  const message = `OPERATION_TIMEOUT${path === undefined ? '' : ` ${path}`}: not done within ${timeout} ms${why}`;
+  return new ZabError('OPERATION_TIMEOUT', message, 'not-done', path, cause instanceof Error ? { cause } : undefined);
+}
+
 /** Combines the limits of one wait into one signal. `end` must be called when the wait is over. */
 export class Wait implements Abortable {
   readonly #limits = new AbortController();
@@ -19,17 +58,15 @@ export class Wait implements Abortable {
   readonly #caller: AbortSignal | undefined;
   #timer: TimerHandle | null = null;
 
-  constructor(clock: Clock, { signal, timeout }: WaitOptions = {}) {
-    if (timeout !== undefined && !(typeof timeout === 'number' && timeout >= 0)) {
-      throw badArgument(`the timeout must be a number of ms from 0, not ${show(timeout)}`);
-    }
-    this.#clock = clock;
+  constructor(of: Subject | Clock, options?: WaitOptions) {
+    const subject = 'setTimer' in of ? { clock: of } : of;
+    const { signal, timeout } = checkedWait(options, subject.path);
+    this.#clock = subject.clock;
     this.#caller = signal;
     if (signal?.aborted) this.aborted();
     else listenToAbort(signal, this);
     if (timeout !== undefined && timeout !== Number.POSITIVE_INFINITY) {
-      const over = () => this.#limits.abort(new ZabError('OPERATION_TIMEOUT', `OPERATION_TIMEOUT: not done within ${timeout} ms`));
-      this.#timer = clock.setTimer(timeout, over);
+      this.#timer = this.#clock.setTimer(timeout, () => this.#limits.abort(timeoutError(subject, timeout)));
     }
   }
 
@@ -49,9 +86,15 @@ export class Wait implements Abortable {
     const { reason, aborted } = this.signal;
     if (!aborted || !(error instanceof ZabError) || error.code !== 'ABORTED' || !(reason instanceof ZabError)) return error;
     if (error.outcome === 'not-done') return reason;
-    return new ZabError(reason.code, `${reason.message}; a request that was sent may still be carried out`, 'unknown', error.path, {
-      cause: error,
-    });
+    return new ZabError(
+      reason.code,
+      `${reason.message}; a request that was sent may still be carried out`,
+      'unknown',
+      reason.path ?? error.path,
+      {
+        cause: error,
+      },
+    );
   }
 
   end(): void {
@@ -62,8 +105,8 @@ export class Wait implements Abortable {
 }
 
 /** Runs `work` within the limits of a wait. */
-export async function within<T>(clock: Clock, options: WaitOptions | undefined, work: (wait: Wait) => Promise<T>): Promise<T> {
-  const wait = new Wait(clock, options);
+export async function within<T>(subject: Subject | Clock, options: WaitOptions | undefined, work: (wait: Wait) => Promise<T>): Promise<T> {
+  const wait = new Wait(subject, options);
   try {
     return await work(wait);
   } catch (error) {
@@ -135,32 +178,50 @@ export function sleep(clock: Clock, ms: number, signal?: AbortSignal): Promise<v
   });
 }
 
-/** The error for a session that can't be used again. */
-export const endOf = (session: Session): ZabError =>
-  new ZabError('SESSION_EXPIRED', `SESSION_EXPIRED: the session is ${session.state}, and its ephemeral znodes and watches are gone`);
+/** The clock that the timeout of a session runs on. */
+export const clockOf = (session: Session): Clock => internalsOf(session).clock ?? systemClock();
 
 export const isOver = (session: Session): boolean => session.state === 'expired' || session.state === 'closed';
 
-/** The listeners for the end of each session. */
-const ends = new WeakMap<Session, Set<() => void>>();
+/** Whether `close()` was called. The state changes only with its answer. */
+export const isClosing = (session: Session): boolean => internalsOf(session).closing?.aborted === true;
+
+/** The error for a session that can't be used again. */
+export function endOf(session: Session): ZabError {
+  const state = isOver(session) ? session.state : 'being closed';
+  return new ZabError('SESSION_EXPIRED', `SESSION_EXPIRED: the session is ${state}, and its ephemeral znodes and watches are gone`);
+}
+
+const stateListeners = new WeakMap<Session, Set<() => void>>();
 
 /**
- * Calls `listener` when the session can't be used again. Returns the function that removes the
- * listener. All of them share one listener on the session, because removing one of thousands there
- * would take long.
+ * Calls `listener` when the state of the session changes, and when `close()` is called. Returns the
+ * function that removes the listener. All of them share one listener on the session, because
+ * removing one of thousands there would take long.
  */
-export function onEnd(session: Session, listener: () => void): () => void {
-  let listeners = ends.get(session);
+export function onState(session: Session, listener: () => void): () => void {
+  let listeners = stateListeners.get(session);
   if (listeners === undefined) {
     const all = new Set<() => void>();
-    session.on('state', () => {
-      if (isOver(session)) for (const tell of [...all]) tell();
-    });
-    ends.set(session, (listeners = all));
+    const changed = (): void => {
+      for (const tell of [...all]) if (all.has(tell)) tell();
+    };
+    session.on('state', changed);
+    listenToAbort(internalsOf(session).closing, { aborted: changed });
+    stateListeners.set(session, (listeners = all));
   }
   listeners.add(listener);
-  if (isOver(session)) listener();
   return () => listeners.delete(listener);
+}
+
+/** Calls `listener` when the session can't be used again. Returns the function that removes the listener. */
+export function onEnd(session: Session, listener: () => void): () => void {
+  const check = (): void => {
+    if (isOver(session)) listener();
+  };
+  const stop = onState(session, check);
+  check();
+  return stop;
 }
 
 /**

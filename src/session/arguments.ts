@@ -128,7 +128,7 @@ function checkWatch(call: CallName, options: ReadOptions, path: string | undefin
 /** The signal in options that were checked. */
 export const signalOf = (options: CallOptions | undefined): AbortSignal | undefined => options?.signal || undefined;
 
-const isSignal = (value: object): boolean => typeof (value as Partial<AbortSignal>).aborted === 'boolean';
+export const isSignal = (value: object): boolean => typeof (value as Partial<AbortSignal>).aborted === 'boolean';
 
 /**
  * Refuses an option by which another client sets what `own` sets here. This only applies if `own`

@@ -1,0 +1,16 @@
+import type { Clock } from '../seams/clock.ts';
+
+/** The key under which sessions offer the recipes what is not part of the public `Session`. */
+export const INTERNALS: unique symbol = Symbol.for('zab-ensemble.session-internals');
+
+export interface SessionInternals {
+  readonly clock: Clock;
+  /** Aborted when `close()` is called, which is before any other client can see its effect. */
+  readonly closing: AbortSignal;
+  /** Why calls cannot be served now; undefined if no reason is known. */
+  trouble(): unknown;
+}
+
+/** Empty for a session that this library has not made. */
+export const internalsOf = (session: object): Partial<SessionInternals> =>
+  (session as { readonly [INTERNALS]?: Partial<SessionInternals> })[INTERNALS] ?? {};
