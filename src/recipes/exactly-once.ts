@@ -4,6 +4,7 @@ import { MultiError } from '../session/answers.ts';
 import type { DataInput, MultiOperation, MultiResult, Session } from '../session/api.ts';
 import { Fifo } from '../util/fifo.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
+import { confirming } from './lease.ts';
 import { makeFolder } from './locks/line.ts';
 import { inFolder, remove, uniqueId } from './own-znode.ts';
 import { abortable, connected } from './waits.ts';
@@ -85,7 +86,7 @@ export class ExactlyOnce {
         // Sent together with the transaction, so that the first one takes no longer than the next.
         if (!mark.exists) making = this.#make(mark);
         const count: MultiOperation = { type: 'setData', path: mark.path, data: null, version: mark.version };
-        const [, ...results] = await this.#session.multi([count, ...operations], { signal });
+        const [, ...results] = await confirming(this.#session, this.#session.multi([count, ...operations], { signal }));
         used(mark);
         return results;
       } catch (error) {

@@ -1,6 +1,7 @@
 import type Long from 'long';
 import { ZabError } from '../model/errors.ts';
 import type { CreateOptions, DataInput, Session } from '../session/api.ts';
+import { confirming } from './lease.ts';
 import { connected, isOver, steadily } from './waits.ts';
 
 /** A znode that a recipe has created. */
@@ -46,7 +47,7 @@ export async function createOnce(
   for (;;) {
     try {
       await connected(session, signal);
-      const creating = session.create(path, data, { ...options, signal });
+      const creating = confirming(session, session.create(path, data, { ...options, signal }));
       sent?.();
       const { path: made, stat } = await creating;
       return { path: made, czxid: stat.czxid };

@@ -2,8 +2,11 @@ import type Long from 'long';
 import { ZabError } from '../../model/errors.ts';
 import type { Session } from '../../session/api.ts';
 import { gone } from '../changes.ts';
+import { awaitCleanup } from '../cleanup.ts';
+import { fencingToken } from '../fencing-token.ts';
+import { onDoubt } from '../lease.ts';
 import { type OwnZnode, remove } from '../own-znode.ts';
-import { endOf, isOver } from '../waits.ts';
+import { endOf, onEnd } from '../waits.ts';
 
 /**
  * Something that one session has for a time. It ends by `release()`, with the session, or when its
@@ -38,21 +41,16 @@ export class ZnodeHold implements Hold {
   readonly #session: Session;
   readonly #path: string;
   readonly #leave: () => Promise<void>;
-  readonly #look = (): void => {
-    if (isOver(this.#session)) this.#end(endOf(this.#session));
-    else if (this.#session.state === 'suspended') {
-      this.#doubt.abort(new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: ${this.#path} may be lost: the session is suspended`));
-    }
-  };
+  readonly #stops: (() => void)[] = [];
 
-  /** `leave` deletes the znode. */
+  /** The session must just have been `confirmed`. `leave` deletes the znode. */
   constructor(session: Session, { path, czxid }: OwnZnode, leave: () => Promise<void> = () => remove(session, path)) {
-    this.token = czxid;
+    this.token = fencingToken(czxid);
     this.#session = session;
     this.#path = path;
     this.#leave = leave;
-    session.on('state', this.#look);
-    this.#look();
+    this.#stops.push(onDoubt(session, path, (reason) => this.#doubt.abort(reason)));
+    this.#stops.push(onEnd(session, () => this.#end(endOf(session))));
     gone(session, path, this.lost).then(
       () => this.#end(new ZabError('NO_NODE', `NO_NODE: ${path} was deleted`, 'not-done', path)),
       () => {},
@@ -69,7 +67,7 @@ export class ZnodeHold implements Hold {
 
   async release(): Promise<void> {
     this.#end(new ZabError('NO_NODE', `NO_NODE: ${this.#path} was released`, 'not-done', this.#path));
-    await this.#leave();
+    await awaitCleanup(this.#session, this.#leave());
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -77,7 +75,7 @@ export class ZnodeHold implements Hold {
   }
 
   #end(reason: ZabError): void {
-    this.#session.off('state', this.#look);
+    for (const stop of this.#stops.splice(0)) stop();
     this.#doubt.abort(reason);
     this.#loss.abort(reason);
   }

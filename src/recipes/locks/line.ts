@@ -1,8 +1,9 @@
 import { ZabError } from '../../model/errors.ts';
 import type { DataInput, MultiOperation, Session } from '../../session/api.ts';
 import { gone } from '../changes.ts';
+import { confirmed } from '../lease.ts';
 import { createOnce, inFolder, type OwnZnode, remove } from '../own-znode.ts';
-import { connected, steadily, until } from '../waits.ts';
+import { steadily, until } from '../waits.ts';
 import { type EntryKind, hasMark, type LineEntry, mustGoFirst, type Predecessor, positionOf, predecessorOf, readLine } from './entries.ts';
 import { handedOver, handingOver, handOver, tellOwn } from './hand-over.ts';
 
@@ -58,7 +59,7 @@ export class Place implements OwnZnode {
     try {
       for (;;) {
         const predecessor = await this.#predecessor(kind, family, signal);
-        if (predecessor === undefined) return true;
+        if (predecessor === undefined) break;
         if (!isPatient) {
           await this.leave();
           return false;
@@ -68,12 +69,10 @@ export class Place implements OwnZnode {
         const path = inFolder(this.#folder, predecessor.name);
         // No new entry can come before this place.
         const isNext = predecessor.isOnly ? gone(this.#session, path, signal).then(() => true) : handedOver(this.#session, path, signal);
-        if (await isNext) {
-          // The end of another task's hold may be known without a connection.
-          await connected(this.#session, signal);
-          return true;
-        }
+        if (await isNext) break;
       }
+      await confirmed(this.#session, signal);
+      return true;
     } catch (error) {
       this.leave().catch(() => {});
       throw error;

@@ -3,6 +3,7 @@ import type { DataInput, Session } from '../../session/api.ts';
 import { copyOfData } from '../../session/copies.ts';
 import { childrenWhen } from '../changes.ts';
 import type { KeptSession } from '../kept-session.ts';
+import { confirmed, confirming } from '../lease.ts';
 import { inFolder, remove, uniqueId } from '../own-znode.ts';
 import { steadily, until, within } from '../waits.ts';
 import { Acquirable } from './acquirable.ts';
@@ -91,7 +92,7 @@ export class Semaphore extends Acquirable {
     const path = inFolder(this.#leases, this.#isKazoo ? id : `_c_${id}-lease-`);
     const exchange = async (): Promise<void> => {
       try {
-        await session.multi([{ type: 'create', path, data: this.#label, mode: 'ephemeral' }, ...place.passing()]);
+        await confirming(session, session.multi([{ type: 'create', path, data: this.#label, mode: 'ephemeral' }, ...place.passing()]));
       } catch (error) {
         if (!(error instanceof ZabError)) throw error;
         // An earlier try whose answer was lost has done it.
@@ -105,6 +106,7 @@ export class Semaphore extends Acquirable {
     const exchanged = steadily(session, undefined, exchange);
     try {
       await until(signal, exchanged);
+      await confirmed(session, signal);
     } catch (error) {
       exchanged.then(() => remove(session, path)).catch(() => {});
       throw error;

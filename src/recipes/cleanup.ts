@@ -1,0 +1,58 @@
+import type { Clock, TimerHandle } from '../seams/clock.ts';
+import { forgetAbort, listenToAbort } from '../session/abort.ts';
+import type { Session } from '../session/api.ts';
+import { abortable, clockOf, onState } from './waits.ts';
+
+/*
+ * Giving something up takes a write, and without a quorum there is none. A shutdown must finish all
+ * the same. So the caller waits for a limited time, and the cleanup continues in the background: it
+ * ends when the ensemble is back, or with the session.
+ */
+
+/** How long a caller whose signal is aborted still waits for its cleanup, ms. */
+const AFTER_ABORT = 1000;
+
+/**
+ * Settles as `cleanup` does. Resolves without it when the session has been suspended for as long as
+ * its timeout: an ensemble that works has expired the session by then.
+ */
+export function awaitCleanup(session: Session, cleanup: Promise<unknown>): Promise<void> {
+  return abortable<void>(undefined, (resolve, reject) => {
+    const clock = clockOf(session);
+    let timer: TimerHandle | null = null;
+    const clear = (): void => {
+      if (timer !== null) clock.clearTimer(timer);
+      timer = null;
+    };
+    const check = (): void => {
+      if (session.state !== 'suspended') clear();
+      else timer ??= clock.setTimer(session.timeout, () => resolve());
+    };
+    const stop = onState(session, check);
+    check();
+    cleanup.then(() => resolve(), reject);
+    return () => {
+      stop();
+      clear();
+    };
+  });
+}
+
+/** Settles as `cleanup` does. Resolves without it one second after `signal` is aborted. */
+export function awaitCleanupBriefly(clock: Clock, signal: AbortSignal | undefined, cleanup: Promise<unknown>): Promise<void> {
+  return abortable<void>(undefined, (resolve, reject) => {
+    let timer: TimerHandle | null = null;
+    const listener = {
+      aborted: (): void => {
+        timer = clock.setTimer(AFTER_ABORT, () => resolve());
+      },
+    };
+    if (signal?.aborted) listener.aborted();
+    else listenToAbort(signal, listener);
+    cleanup.then(() => resolve(), reject);
+    return () => {
+      forgetAbort(signal, listener);
+      if (timer !== null) clock.clearTimer(timer);
+    };
+  });
+}
