@@ -25,6 +25,8 @@ export interface KeeperHost {
    * A reply or an event has come on that connection. An exception thrown here ends the connection.
    */
   received(header: ReplyHeader, body: JuteReader): void;
+  /** A reply of this many bytes is over the limit, and its body is dropped. An exception thrown here ends the connection. */
+  dropped(header: ReplyHeader, bytes: number): void;
   /** The connection reported by `connected` has ended. The keeper looks for another server. */
   lost(connection: ServerConnection, reason: string): void;
   /** Every server has failed the checks of TLS, or has refused this client's certificate. */
@@ -234,6 +236,11 @@ export class SessionKeeper implements ConnectionOwner {
     if (header.xid !== Xid.ping) this.#host.received(header, body);
     // The zxid of an event does not count: more events of its transaction may follow.
     if (header.xid !== Xid.notification) this.#seen(header.zxid);
+  }
+
+  dropped(header: ReplyHeader, bytes: number): void {
+    this.#host.dropped(header, bytes);
+    this.#seen(header.zxid);
   }
 
   #seen(zxid: Long): void {

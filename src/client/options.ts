@@ -69,7 +69,7 @@ export interface ConnectOptions extends SessionOptions {
   readonly backoff?: { readonly min?: number; readonly max?: number };
   /** Largest request, bytes. It must not exceed the servers' jute.maxbuffer. @default 1048575 */
   readonly maxRequestBytes?: number;
-  /** Largest reply that is accepted, bytes. A longer one ends the connection. @default 16777216 */
+  /** Largest reply that is accepted, bytes. A longer one fails its call. @default 16777216 */
   readonly maxReplyBytes?: number;
   /** Calls that may be under way at once. Further calls fail with OVERLOADED. @default 100000 */
   readonly maxOutstanding?: number;

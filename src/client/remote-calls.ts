@@ -126,3 +126,9 @@ export function lostCall(call: Call, connection: ServerConnection, reason: strin
 export function notSent(path: string, why: string): ZabError {
   return new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS ${path}: ${why}; nothing was sent, try again once connected`, 'not-done', path);
 }
+
+/** The error of a call whose reply was dropped. A write may have been carried out: only the reply would tell. */
+export function replyTooLong({ kind, path }: Call, bytes: number, limit: number): ZabError {
+  const what = `MARSHALLING_ERROR ${path}: the reply has ${bytes} bytes, which is over the limit of ${limit} (maxReplyBytes)`;
+  return new ZabError('MARSHALLING_ERROR', what, kind === CallKind.read ? 'not-done' : 'unknown', path);
+}

@@ -55,7 +55,7 @@ import { Chroot, type ClientRequest } from './chroot.ts';
 import { Identities } from './identities.ts';
 import { type KeeperHost, SessionKeeper } from './keeper.ts';
 import type { ResolvedConnectOptions } from './options.ts';
-import { lostCall, notSent, type ReadReply, RemoteCall, RemoteCalls, resultOf, type WantedWatch } from './remote-calls.ts';
+import { lostCall, notSent, type ReadReply, RemoteCall, RemoteCalls, replyTooLong, resultOf, type WantedWatch } from './remote-calls.ts';
 import { RemoteWatches, type WatchHost } from './remote-watches.ts';
 import * as replies from './replies.ts';
 import type { ServerConnection } from './server-connection.ts';
@@ -493,6 +493,14 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
     this.#remoteWatches.noEvent();
     if (header.xid === Xid.auth) this.#authAnswered(header.err);
     else this.#answered(header, body);
+  }
+
+  dropped(header: ReplyHeader, bytes: number): void {
+    const call = this.#calls.answered(header);
+    this.#remoteWatches.noEvent();
+    // The server has set the watch, but a failed call leaves none.
+    if (call.watch !== null) this.#remoteWatches.hasRead(outer(call.watch.path), false);
+    this.#calls.settle(replyTooLong(call, bytes, this.#options.maxReplyBytes));
   }
 
   #authAnswered(err: number): void {

@@ -24,6 +24,8 @@ export interface ConnectionOwner {
   loginFailed(reason: string): void;
   /** A reply or an event has come. An exception thrown here ends the connection. */
   received(header: ReplyHeader, body: JuteReader): void;
+  /** A reply of this many bytes is over the limit, and its body is dropped. An exception thrown here ends the connection. */
+  dropped(header: ReplyHeader, bytes: number): void;
   /**
    * The connection has ended, from either side. This is the last event and comes exactly once.
    * `fault` tells which part of TLS has failed.
@@ -43,6 +45,9 @@ export interface ConnectionParts {
   readonly maxRequestBytes: number;
   readonly maxReplyBytes: number;
 }
+
+/** xid, zxid and error code. */
+const REPLY_HEADER_BYTES = 16;
 
 const isRead = (record: ClientRequest): record is ReadRequest => isReadOp(record.op);
 
@@ -163,28 +168,27 @@ export class ServerConnection implements SocketHandler {
     input.push(chunk);
     while (!this.#over && input.length >= 4) {
       const length = input.peekInt(0);
-      if (length <= 0 || length > this.#parts.maxReplyBytes) return this.end(this.#badLength(length));
-      if (input.length < 4 + length) break;
+      const isTooLong = length > this.#parts.maxReplyBytes;
+      if (length <= 0 || (isTooLong && !this.#accepted)) return this.end(`a frame of ${length} bytes: this is not a ZooKeeper server`);
+      // Of a reply over the limit only the header is read. The rest is dropped as it arrives.
+      const used = isTooLong ? REPLY_HEADER_BYTES : length;
+      if (input.length < 4 + used) break;
       const start = input.pos + 4;
-      input.pos = start + length;
-      this.#frame(start, start + length);
+      input.skip(4 + length);
+      this.#frame(start, start + used, isTooLong ? length : 0);
     }
     input.keep();
   }
 
-  #badLength(length: number): string {
-    return length <= 0
-      ? `a frame of ${length} bytes: this is not a ZooKeeper server`
-      : `a reply of ${length} bytes is over the limit of ${this.#parts.maxReplyBytes} (maxReplyBytes), or this is not a ZooKeeper server`;
-  }
-
-  #frame(start: number, end: number): void {
+  /** `tooLong` is the length of a reply over the limit, otherwise 0. */
+  #frame(start: number, end: number, tooLong: number): void {
     const reader = this.#reader;
     reader.buf = this.#input.buf;
     reader.pos = start;
     reader.end = end;
     try {
-      if (this.#accepted) this.#owner.received(readReplyHeader(reader), reader);
+      if (tooLong > 0) this.#owner.dropped(readReplyHeader(reader), tooLong);
+      else if (this.#accepted) this.#owner.received(readReplyHeader(reader), reader);
       else if (this.#login === null) this.#answered(decodeConnectResponse(reader));
       else if (this.#login.answered(readReplyHeader(reader), reader)) this.#accept(this.#response!);
     } catch (error) {

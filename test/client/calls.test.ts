@@ -146,7 +146,7 @@ test('limits: calls under way, and the size of a request', async () => {
 test.each<[what: string, garbage: (lab: Lab) => void]>([
   ['a frame of a negative length', (lab) => lab.server.raw(new Uint8Array([0xff, 0xff, 0xff, 0xff]))],
   ['an HTTP answer', (lab) => lab.server.raw(new TextEncoder().encode('HTTP/1.1 400 Bad Request\r\n\r\n'))],
-  ['a reply over the limit', (lab) => lab.server.raw(new Uint8Array([0, 0x20, 0, 0]))],
+  ['a reply over the limit to no request', (lab) => lab.server.raw(new Uint8Array([0, 0x20, 0, 0, ...new Uint8Array(16).fill(9)]))],
   ['an answer to another request', (lab) => lab.server.reply(99, 1, 0, statBody())],
   [
     'an answer to a request that was not made',
@@ -171,6 +171,28 @@ test.each<[what: string, garbage: (lab: Lab) => void]>([
   await Promise.all([first, second]);
   await lab.reconnect();
   expect(session.state).toBe('connected');
+});
+
+test('a reply over the limit fails its call, and the connection goes on', async () => {
+  const lab = new Lab();
+  const { session, server, states } = await lab.session({ maxReplyBytes: 1024 });
+  const calls = Promise.allSettled([session.getChildren('/a', { watch: () => {} }), session.setData('/b', 'x'), session.exists('/c')]);
+  await lab.clock.turn();
+  for (const xid of [1, 2]) {
+    const frame = new DataView(new ArrayBuffer(4 + 3000));
+    frame.setInt32(0, 3000);
+    frame.setInt32(4, xid);
+    for (let at = 0; at < frame.byteLength; at += 7) server.raw(new Uint8Array(frame.buffer.slice(at, at + 7)));
+  }
+  server.reply(3, 5, 0, statBody());
+  await lab.clock.turn();
+  const message = expect.stringMatching(/3000 bytes.* 1024 \(maxReplyBytes\)/);
+  expect(await calls).toMatchObject([
+    { reason: { code: 'MARSHALLING_ERROR', outcome: 'not-done', path: '/a', message } },
+    { reason: { code: 'MARSHALLING_ERROR', outcome: 'unknown', path: '/b' } },
+    { status: 'fulfilled' },
+  ]);
+  expect([server.isGone, states]).toEqual([false, []]);
 });
 
 test('garbage before the handshake is answered: the next server is tried', async () => {
