@@ -1,6 +1,7 @@
 import { compareZxid, type Session } from 'zab-ensemble';
 import { type KeptSession, keepSession } from 'zab-ensemble/recipes';
 import { type Chance, type ExploreOptions, explore, type Simulation } from 'zab-ensemble/testing';
+import { Operator, type OperatorOptions } from './operator.ts';
 
 /*
  * Clients that contend for something in the simulator, some in the process of a replica and some over
@@ -71,15 +72,27 @@ export class Departed {
   }
 }
 
-/** What one client does for ever. `turn()` is called each time it has had what it waited for. */
-export type Contender = (context: {
+type Machine = ReturnType<Simulation['machine']>;
+
+/** One process of a contest. */
+export interface Client {
   readonly source: KeptSession;
-  readonly clock: Parameters<Simulation['machine']>[0] extends number ? ReturnType<Simulation['machine']>['clock'] : never;
+  /** Of its sessions, ms. */
+  readonly timeout: number;
+  readonly machine: Machine;
+  readonly clock: Machine['clock'];
   readonly sleep: (ms: number) => Promise<void>;
   readonly chance: Chance;
   readonly label: string;
+  /** To be called each time it has had what it waited for. */
   readonly turn: () => void;
-}) => Promise<void>;
+}
+
+/** What one client does for ever. */
+export type Contender = (client: Client) => Promise<void>;
+
+/** Lets an operator delete znodes at or below `roots` for as long as the other faults last. */
+export type Operate = (roots: readonly string[], options?: OperatorOptions) => Operator;
 
 /**
  * A rule that a recipe keeps, as a function that runs seeds: the tests call it, and the hunt for
@@ -113,7 +126,7 @@ export type Eventually = (rule: string, condition: () => boolean) => void;
  * must get a turn after the faults.
  */
 export async function contest(
-  begin: (sim: Simulation, eventually: Eventually) => Contender,
+  begin: (sim: Simulation, eventually: Eventually, operate: Operate) => Contender,
   options: Partial<ExploreOptions> = {},
 ): Promise<number> {
   let turns = 0;
@@ -131,7 +144,10 @@ export async function contest(
       // The shortest that there is, so that sessions expire now and then.
       const timeout = 2 * sim.tickTime;
       const demands: Parameters<Eventually>[] = [];
-      const contender = begin(sim, (...demand) => void demands.push(demand));
+      const clients = sim.clients;
+      const operators: Operator[] = [];
+      const operate: Operate = (...terms) => operators[operators.push(new Operator(sim, ...terms)) - 1];
+      const contender = begin(sim, (...demand) => void demands.push(demand), operate);
       const had = new Map<string, number>();
       const turn = (label: string) => () => {
         turns++;
@@ -142,20 +158,21 @@ export async function contest(
         sim.spawn(id, async ({ node, clock, sleep, chance }) => {
           await node.start();
           const source = keepSession((signal) => node.openSession({ signal, timeout }), { clock });
-          await contender({ source, clock, sleep, chance, label, turn: turn(label) });
+          await contender({ source, timeout, machine: sim.machine(id), clock, sleep, chance, label, turn: turn(label) });
         });
       }
-      for (const client of sim.clients) {
+      for (const client of clients) {
         client.spawn(async ({ connect, clock, sleep, chance, name }) => {
           const source = keepSession((signal) => connect({ signal, timeout }), { clock });
-          await contender({ source, clock, sleep, chance, label: name, turn: turn(name) });
+          await contender({ source, timeout, machine: client.machine, clock, sleep, chance, label: name, turn: turn(name) });
         });
       }
       await sim.advance(duration);
       calm();
       await sim.settled();
+      for (const operator of operators) await operator.stop();
       had.clear();
-      await sim.until(() => had.size === sim.servers.length + sim.clients.length, PATIENCE);
+      await sim.until(() => had.size === sim.servers.length + clients.length, PATIENCE);
       for (const [rule, condition] of demands) {
         await sim.until(condition, PATIENCE).catch((cause: Error) => {
           throw new Error(`${rule}: ${cause.message}`, { cause });
