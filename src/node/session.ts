@@ -84,8 +84,8 @@ export interface SessionHost {
   readonly access: Access;
   readonly authentication: Authentication;
   readonly audit: Audit | null;
-  /** Counts one more call under way; false if there are too many. */
-  take(): boolean;
+  /** Counts one more call in flight; false if there are too many and it is not `isExempt`. */
+  take(isExempt?: boolean): boolean;
   release(): void;
   /** Rejects a call that `control` has not accepted. */
   refuse(path: string, signal: AbortSignal | undefined): Promise<never>;
@@ -226,8 +226,11 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
     return closing;
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.close();
+  /** A lost connection is no error here, because the session is closed when the ensemble is back. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close().catch((error: unknown) => {
+      if (!(error instanceof ZabError) || error.code !== 'CONNECTION_LOSS') throw error;
+    });
   }
 
   detach(): Promise<void> {
@@ -279,7 +282,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
     if (refusal !== null) return Promise.reject(refusal);
     const host = this.#host;
     if (record.op !== Op.sync) checkSize(record, path, host.maxRequestBytes);
-    if (!host.take()) return Promise.reject(overloaded(path));
+    if (!host.take(kind === CallKind.close)) return Promise.reject(overloaded(path));
     const cxid = nextCxid(this.#lastCxid);
     const isReconfig = record.op === Op.reconfig;
     const request: Request = {
@@ -525,6 +528,8 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   resume(): void {
     if (this.#state !== 'suspended') return;
     this.#state = 'connected';
+    // Otherwise the node would keep a session alive for ever whose `close()` was lost.
+    if (this.#closeCalled.signal.aborted) this.close().catch(() => {});
     this.#watches.release();
     this.#host.stateChanged(this, 'connected');
     this.#ready.succeed();

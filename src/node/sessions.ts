@@ -117,8 +117,8 @@ export class Sessions implements SessionHost, SessionHolder {
     return this.#underWay;
   }
 
-  take(): boolean {
-    if (this.#underWay >= this.#options.maxOutstanding) return false;
+  take(isExempt = false): boolean {
+    if (!isExempt && this.#underWay >= this.#options.maxOutstanding) return false;
     this.#underWay++;
     return true;
   }

@@ -181,14 +181,17 @@ export function sleep(clock: Clock, ms: number, signal?: AbortSignal): Promise<v
 /** The clock that the timeout of a session runs on. */
 export const clockOf = (session: Session): Clock => internalsOf(session).clock ?? systemClock();
 
-export const isOver = (session: Session): boolean => session.state === 'expired' || session.state === 'closed';
-
 /** Whether `close()` was called. The state changes only with its answer. */
 export const isClosing = (session: Session): boolean => internalsOf(session).closing?.aborted === true;
 
+const isFinal = ({ state }: Session): boolean => state === 'expired' || state === 'closed';
+
+/** Whether the session can't be used again. In process, one that is closed without a quorum stays suspended. */
+export const isOver = (session: Session): boolean => isFinal(session) || (session.state === 'suspended' && isClosing(session));
+
 /** The error for a session that can't be used again. */
 export function endOf(session: Session): ZabError {
-  const state = isOver(session) ? session.state : 'being closed';
+  const state = isFinal(session) ? session.state : 'being closed';
   return new ZabError('SESSION_EXPIRED', `SESSION_EXPIRED: the session is ${state}, and its ephemeral znodes and watches are gone`);
 }
 
@@ -230,10 +233,13 @@ export function onEnd(session: Session, listener: () => void): () => void {
  */
 export async function connected(session: Session, signal?: AbortSignal): Promise<void> {
   if (session.state === 'connected' && !signal?.aborted) return;
+  const either = firstOf([signal, internalsOf(session).closing]);
   try {
-    await session.ready({ signal });
+    await session.ready({ signal: either.signal });
   } catch (error) {
     throw isOver(session) ? endOf(session) : error;
+  } finally {
+    either.forget();
   }
 }
 

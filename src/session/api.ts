@@ -723,7 +723,8 @@ export interface Session extends EventEmitter<SessionEvents>, AsyncDisposable {
   /**
    * Closes the session, which deletes its ephemeral znodes in the same transaction. Over the
    * network it never rejects: if there is no connection, or it ends before the answer, the session
-   * is left to expire at the servers.
+   * is left to expire at the servers. In process it rejects with CONNECTION_LOSS then, and the node
+   * closes the session as soon as it has a quorum again.
    */
   close(): Promise<void>;
   /**

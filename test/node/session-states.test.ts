@@ -19,7 +19,7 @@ test('states: losing the ensemble fails what is under way, and it goes on when t
   expect(await failure(write)).toEqual({ code: 'CONNECTION_LOSS', outcome: 'unknown', path: '/a' });
   expect(await failure(sync)).toEqual({ code: 'CONNECTION_LOSS', outcome: 'unknown', path: '/' });
   expect(await failure(read)).toEqual({ code: 'CONNECTION_LOSS', outcome: 'not-done', path: '/a' });
-  for (const call of [() => session.getData('/a'), () => session.create('/b'), () => session.sync('/a'), () => session.close()]) {
+  for (const call of [() => session.getData('/a'), () => session.create('/b'), () => session.sync('/a')]) {
     expect(await failure(call())).toMatchObject({ code: 'CONNECTION_LOSS', outcome: 'not-done' });
   }
   replica.serve(true);
@@ -146,8 +146,33 @@ test('states: a close that was lost can be asked for again', async () => {
   expect(await failure(lost)).toMatchObject({ code: 'CONNECTION_LOSS', outcome: 'unknown' });
   replica.auto = true;
   replica.serve(true);
-  await expect.poll(() => session.state).toBe('connected');
+  await session.ready();
   await session.close();
+  expect(session.state).toBe('closed');
+});
+
+test('states: a session that is closed without an ensemble ends when that is back', async () => {
+  const { session, replica } = await open();
+  await session.create('/mine', '', { mode: 'ephemeral' });
+  replica.manual();
+  replica.serve(false);
+  expect(await failure(session.close())).toMatchObject({ code: 'CONNECTION_LOSS', outcome: 'not-done' });
+  await session[Symbol.asyncDispose]();
+  // The first attempt is lost too.
+  replica.serve(true);
+  replica.step();
+  replica.serve(false);
+  replica.serve(true);
+  replica.step(2);
+  expect([session.state, replica.tree.exists('/mine')]).toEqual(['closed', undefined]);
+});
+
+test('states: a close is not refused when too many calls are in flight', async () => {
+  const { session, replica } = await open({ maxOutstanding: 1 });
+  replica.manual();
+  const calls = [session.create('/a'), session.close()];
+  replica.stepAll();
+  await Promise.all(calls);
   expect(session.state).toBe('closed');
 });
 
