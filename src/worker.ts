@@ -43,7 +43,8 @@ async function run(start: ThreadStart): Promise<void> {
   const options = { ...(await optionsOf(start)), logger, audit };
   if (start.search !== undefined) return search(start.search, withDefaults(options, false));
   const resolved = resolveOptions(withDefaults(options, options.standalone === true));
-  new ReplicaHost(resolved, { link, engine: (hooks) => new Replica(resolved, hooks), services: servicesOf(options), lines });
+  const { hangTimeout } = start;
+  new ReplicaHost(resolved, { link, engine: (hooks) => new Replica(resolved, hooks), services: servicesOf(options), hangTimeout, lines });
 }
 
 run(workerData as ThreadStart).catch((error: unknown) => post({ kind: 'ended', error: errorRecord(asError(error)) }));

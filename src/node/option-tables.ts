@@ -180,7 +180,7 @@ const HTTP = {
 
 const isHostName = (value: unknown): boolean => typeof value === 'string' && /^[\w.:-]+$/.test(value) && value.split(':').length !== 2;
 
-const threadFields: Rule = fields({ module: checkedOnUse });
+const threadFields: Rule = fields({ module: checkedOnUse, hangTimeout: checkedOnUse });
 const { secureSockets: _, ...HOSTED_NODE } = NODE_RULES;
 
 /** Of `createEnsembleNode`, with `join` or without. */

@@ -14,6 +14,7 @@ export interface TwoThreads {
   readonly delay: Delay;
   /** See {@link ReplicaHost}. */
   readonly maxUnread?: number;
+  readonly hangTimeout?: number;
 }
 
 /** One end of a way between two threads that are one. What is sent is copied as between real ones. */
@@ -52,13 +53,13 @@ class LinkEnd<Out, In> implements ThreadLink<Out, In> {
  * Makes the engine of an application's node: a replica behind a link between threads, but in this
  * thread. The node needs {@link applicationOptions}.
  */
-export function inTwoThreads(options: ResolvedOptions, { engine, delay, maxUnread }: TwoThreads): (hooks: ReplicaHooks) => Engine {
+export function inTwoThreads(options: ResolvedOptions, { delay, ...parts }: TwoThreads): (hooks: ReplicaHooks) => Engine {
   const open = () => {
     const here = new LinkEnd<ToReplica, ToApplication>(delay, 'replica');
     const there = new LinkEnd<ToApplication, ToReplica>(delay, 'application');
     here.other = there;
     there.other = here;
-    new ReplicaHost(options, { link: there, engine, maxUnread });
+    new ReplicaHost(options, { ...parts, link: there });
     return here;
   };
   return (hooks) => new RemoteReplica(options, hooks, { open });

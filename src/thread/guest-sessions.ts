@@ -9,9 +9,11 @@ import type { StateFeed } from './state-feed.ts';
 
 /**
  * Stands for the sessions of an application in another thread. It keeps them alive, also while that
- * thread is blocked.
+ * thread is blocked, unless it {@link isHung}.
  */
 export class GuestSessions implements SessionHolder {
+  /** The application has not responded for longer than it may. */
+  isHung = false;
   readonly #host: HolderHost;
   readonly #feed: StateFeed;
   readonly #held = new LongMap<SessionTouch>();
@@ -127,7 +129,7 @@ export class GuestSessions implements SessionHolder {
   }
 
   live(touches: SessionTouch[]): void {
-    touches.push(...this.#held.values(), ...this.#opening.values());
+    if (!this.isHung) touches.push(...this.#held.values(), ...this.#opening.values());
   }
 
   resume(): void {}

@@ -65,6 +65,8 @@ export type ToReplica =
   | { readonly kind: 'read'; readonly bytes: number }
   /** A line of the log or the audit log has been read. */
   | { readonly kind: 'lineRead' }
+  /** The metrics have been read, so the event loop of the application runs. */
+  | { readonly kind: 'metricsRead' }
   /** The application holds the session and wants it kept alive; with null it does no more. */
   | { readonly kind: 'holds'; readonly sessionId: Long; readonly timeout: number | null };
 

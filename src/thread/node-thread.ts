@@ -20,6 +20,7 @@ const SOURCE = import.meta.url.endsWith('.ts')
 export interface ThreadStart extends SendableOptions {
   /** The URL of the module with the options that can't be sent. */
   readonly module: string | null;
+  readonly hangTimeout: number | undefined;
   /** Whether the application wants log lines. */
   readonly logs: boolean;
   /** Where entries of the audit log go. */
@@ -47,9 +48,16 @@ export function threadStart(options: ThreadedOptions): ThreadStart {
   return {
     ...sendableOptions(options, module !== null),
     module,
+    hangTimeout: hangTimeoutOf(thread),
     logs: logger !== undefined,
     audit: audit === false ? 'nowhere' : audit === true ? 'log' : 'application',
   };
+}
+
+function hangTimeoutOf(thread: ThreadedOptions['thread']): number | undefined {
+  const ms = typeof thread === 'object' ? thread.hangTimeout : undefined;
+  if (ms === undefined || (typeof ms === 'number' && ms > 0)) return ms;
+  throw badOption('thread.hangTimeout', 'must be a number of ms above 0', ms);
 }
 
 function moduleOf(thread: unknown): string | null {

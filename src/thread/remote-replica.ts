@@ -171,7 +171,7 @@ export class RemoteReplica implements Engine {
         return this.#hooks.taken(Long.fromValue(message.sessionId));
       case 'metrics':
         this.#metrics = message.metrics;
-        return;
+        return this.#link?.post({ kind: 'metricsRead' });
       case 'log':
         this.#link?.post({ kind: 'lineRead' });
         return this.#options.logger(message.level, message.text, shownFields(message.fields));

@@ -24,6 +24,8 @@ export interface ReplicaHostParts {
   readonly engine: (hooks: ReplicaHooks) => Engine;
   readonly services?: readonly Service[];
   readonly maxUnread?: number;
+  /** How long the sessions of an application that does not respond are kept alive, ms. @default for ever */
+  readonly hangTimeout?: number;
   /** Is told which lines have been read. */
   readonly lines?: { read(): void };
 }
@@ -38,9 +40,15 @@ export class ReplicaHost {
   #engine!: Engine;
   #guests!: GuestSessions;
   readonly #decoder = new QuorumDecoder('leader', ANY_LENGTH);
+  readonly #hangTimeout: number;
   #metricsTimer: TimerHandle = null;
+  #areMetricsUnread = false;
+  /** How long the application has owed an answer, ms. Counted in periods, so that a pause of the whole process does not count. */
+  #silence = 0;
 
-  constructor(options: ResolvedOptions, { link, engine, services, maxUnread = MAX_UNREAD, lines }: ReplicaHostParts) {
+  constructor(options: ResolvedOptions, parts: ReplicaHostParts) {
+    const { link, engine, services, maxUnread = MAX_UNREAD, hangTimeout = Number.POSITIVE_INFINITY, lines } = parts;
+    this.#hangTimeout = hangTimeout;
     this.#link = link;
     this.#lines = lines;
     this.#options = options;
@@ -63,6 +71,8 @@ export class ReplicaHost {
   }
 
   #received(message: ToReplica): void {
+    this.#silence = 0;
+    this.#guests.isHung = false;
     switch (message.kind) {
       case 'start':
         return this.#start();
@@ -74,6 +84,9 @@ export class ReplicaHost {
       case 'read':
         this.#feed.read(message.bytes);
         this.#guests.hasRead();
+        return;
+      case 'metricsRead':
+        this.#areMetricsUnread = false;
         return;
       case 'lineRead':
         return this.#lines?.read();
@@ -110,7 +123,21 @@ export class ReplicaHost {
 
   /** A blocked application gets none, so that they do not pile up. */
   #tellMetrics(): void {
-    if (this.#feed.isRead) this.#feed.tell({ kind: 'metrics', metrics: this.#node.metrics() });
+    this.#checkForHang();
+    if (this.#feed.isRead && !this.#areMetricsUnread) {
+      this.#areMetricsUnread = true;
+      this.#feed.tell({ kind: 'metrics', metrics: this.#node.metrics() });
+    }
     this.#metricsTimer = this.#options.clock.setTimer(METRICS_PERIOD, () => this.#tellMetrics());
+  }
+
+  /** In each period the application has packets or metrics to acknowledge. */
+  #checkForHang(): void {
+    if (this.#silence > this.#hangTimeout && !this.#guests.isHung) {
+      this.#guests.isHung = true;
+      const text = `the application has not responded for ${this.#silence} ms (thread.hangTimeout), so its sessions are left to expire`;
+      this.#options.logger('warn', text, { server: this.#options.id });
+    }
+    this.#silence += METRICS_PERIOD;
   }
 }

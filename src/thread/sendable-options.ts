@@ -1,13 +1,18 @@
 import { ZabError } from '../model/errors.ts';
 import { type Warn, warnIneffective } from '../session/option-rules.ts';
 
-/** Where a replica in a thread of its own finds what can't be sent there. */
+/** Options of a replica in a thread of its own. */
 export interface ThreadOptions {
   /**
    * A module that the thread loads, as a URL or an absolute path. What it exports is used there
    * under the names of the options: `procedures`, `authProviders` and whatever else has functions.
    */
   readonly module?: string | { readonly href: string };
+  /**
+   * When the application's event loop has been blocked for this many ms, the replica stops keeping its
+   * sessions alive. Each then expires after its own timeout, which frees its locks. @default no limit
+   */
+  readonly hangTimeout?: number;
 }
 
 /** Objects with methods, which a copy would not have. */

@@ -57,6 +57,19 @@ test('an application that blocks for longer than all limits loses neither leader
   expect(roles).toEqual([]);
 });
 
+test('an application that hangs for longer than its bound loses its sessions, and its replica goes on', async () => {
+  const lines: string[] = [];
+  const [node] = await start({ thread: { hangTimeout: 400 }, logger: (_level, text) => void lines.push(text) });
+  const session = await node.openSession({ timeout: 200 });
+  await session.create('/mine', '', { mode: 'ephemeral' });
+  for (let round = 0; round < 5 && session.state !== 'expired'; round++) {
+    block(2000);
+    await node.sync();
+  }
+  expect([session.state, node.tree.exists('/mine')]).toEqual(['expired', undefined]);
+  expect(lines).toContainEqual(expect.stringContaining('thread.hangTimeout'));
+});
+
 test('what has functions comes from a module', async () => {
   const [node] = await start({ thread: { module: PARTS }, procedures, authProviders });
   const session = await node.openSession();
@@ -88,6 +101,7 @@ test.each([
   ['clientTls', { secureClientPort: 1, clientTls: () => ({}) }, /^option clientTls: has functions/],
   ['thread', { thread: 'yes' as never }, /^option thread: must be true, false or an object, not "yes"/],
   ['module', { thread: { module: './parts.js' } }, /^option thread.module: must be a URL or an absolute path/],
+  ['hangTimeout', { thread: { hangTimeout: 0 } }, /^option thread.hangTimeout: must be a number of ms above 0/],
   ['tickTime', { tickTime: -1 }, /^option tickTime: must be a whole number/],
 ])('an option that can’t be right is refused at once: %s', (_, options, message) => {
   const servers = [{ id: 1, host: '127.0.0.1', quorumPort: 1, electionPort: 2 }];
