@@ -47,7 +47,7 @@ describe.each(Object.keys(SOURCES))('a mirror from %s', (name) => {
 
   it('shows the subtree as the node does, and every later change', async () => {
     expect(shownBy(mirror, base)).toEqual(shownBy(node.tree, base));
-    expect([mirror.nodeCount, mirror.following, told()]).toEqual([4, true, []]);
+    expect([mirror.nodeCount, mirror.isCurrent, mirror.following, told()]).toEqual([4, true, true, []]);
     await session.setData(`${base}/a/b`, 'two');
     const { path, stat } = await session.create(`${base}/a/s-`, 'x', { mode: 'ephemeralSequential' });
     await sim.run(mirror.reached(stat.czxid));
@@ -86,7 +86,7 @@ describe.each(Object.keys(SOURCES))('a mirror from %s', (name) => {
     await sim.run(mirror.close());
     await session.setData(`${base}/empty`, 'later');
     await sim.advance(100);
-    expect([mirror.following, told()]).toEqual([false, []]);
+    expect([mirror.isCurrent, told()]).toEqual([false, []]);
     await expect(sim.run(mirror.ready())).rejects.toMatchObject({ code: 'ABORTED' });
   });
 });
@@ -147,15 +147,23 @@ it('continues in the next session, and reports what has changed in between', asy
   await sim.run(mirror.ready());
   const events: string[] = [];
   mirror.on('change', ({ type, path }) => void events.push(`${type} ${path}`));
-  mirror.on('following', (isFollowing) => void events.push(`following: ${isFollowing}`));
+  for (const name of ['current', 'following'] as const) mirror.on(name, (isCurrent) => void events.push(`${name}: ${isCurrent}`));
   sim.isolate(client.id);
   await session.deleteTree('/kept/old');
   await session.create('/kept/new');
-  await sim.until(() => !mirror.following);
+  await sim.until(() => !mirror.isCurrent);
   expect(mirror.getChildren('/kept/old')).toEqual(['below']);
   sim.heal();
   await sim.run(mirror.ready());
-  expect(events).toEqual(['following: false', 'deleted /kept/old/below', 'deleted /kept/old', 'created /kept/new', 'following: true']);
+  expect(events).toEqual([
+    'current: false',
+    'following: false',
+    'deleted /kept/old/below',
+    'deleted /kept/old',
+    'created /kept/new',
+    'current: true',
+    'following: true',
+  ]);
   await sim.run(kept.close());
   await expect(sim.run(mirror.ready())).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
 });
@@ -168,7 +176,7 @@ it('ends with a plain session, and so do its waits', async () => {
   await expire(plain);
   await waiting;
   await expect(sim.run(mirror.ready())).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
-  expect([mirror.following, mirror.getChildren('/kept')]).toEqual([false, ['new']]);
+  expect([mirror.isCurrent, mirror.getChildren('/kept')]).toEqual([false, ['new']]);
 });
 
 it('shows each znode as it was last read when the subtree never comes to rest', async () => {
@@ -196,4 +204,15 @@ it('refuses bad arguments with the reason', () => {
   refused(() => mirrorTree(undefined as unknown as Session, '/x', options), 'must be a node or a session');
   refused(() => mirrorTree(session, 'x', options), 'does not begin with /');
   refused(() => mirrorTree(session, '/x', { ...options, maxDelay: 0 }), 'above 0, not 0');
+});
+
+it('ends with one clear error when a list of children is over the reply limit', async () => {
+  await session.createPath('/wide');
+  await session.multi(Array.from({ length: 200 }, (_, i) => ({ type: 'create', path: `/wide/child-${i}` })));
+  const mirror = mirrorTree(await client.connect({ maxReplyBytes: 1024 }), '/wide', options);
+  const errors: unknown[] = [];
+  mirror.on('unreadable', (error) => errors.push(error));
+  await sim.advance(5000);
+  await expect(mirror.ready()).rejects.toMatchObject({ code: 'MARSHALLING_ERROR', path: '/wide' });
+  expect([errors.length, mirror.isCurrent]).toEqual([1, false]);
 });

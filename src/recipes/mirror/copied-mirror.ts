@@ -4,7 +4,7 @@ import { LocalTree } from '../../node/local-tree.ts';
 import type { Session } from '../../session/api.ts';
 import { ReadyCalls } from '../../session/ready.ts';
 import { type KeptSession, sessionOf } from '../kept-session.ts';
-import { abortable, isOver, sleep, type WaitOptions, within } from '../waits.ts';
+import { abortable, connected, isOver, onState, sleep, type WaitOptions, within } from '../waits.ts';
 import { type FollowerHost, type FollowerOptions, SubtreeFollower } from './follower.ts';
 import { closed, MirrorView } from './mirror-view.ts';
 import { TreeCopy } from './tree-copy.ts';
@@ -23,7 +23,7 @@ export class CopiedMirror extends MirrorView implements FollowerHost {
   readonly #done: Promise<void>;
   #session: Session | null = null;
   #follower: SubtreeFollower | null = null;
-  #isFollowing = false;
+  #isCurrent = false;
   /** Why nothing is followed any more. */
   #end: ZabError | null = null;
   /** Calls of `reached` that wait. */
@@ -39,8 +39,8 @@ export class CopiedMirror extends MirrorView implements FollowerHost {
     this.#done = this.#run();
   }
 
-  get following(): boolean {
-    return this.#isFollowing;
+  get isCurrent(): boolean {
+    return this.#isCurrent;
   }
 
   override get nodeCount(): number {
@@ -50,9 +50,11 @@ export class CopiedMirror extends MirrorView implements FollowerHost {
   ready(options?: WaitOptions): Promise<void> {
     const refusal = (): ZabError | null => {
       if (this.#end !== null) return this.#end;
-      return this.#isFollowing ? null : new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: ${this.path} is not followed`);
+      return this.#isCurrent ? null : new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: ${this.path} is not followed`);
     };
-    return within(this.#options.clock, options, ({ signal }) => this.#ready.ask({ signal }, refusal));
+    return within({ clock: this.#options.clock, source: this.#source, path: this.path }, options, ({ signal }) =>
+      this.#ready.ask({ signal }, refusal),
+    );
   }
 
   override reached(zxid: LongInput, options?: { signal?: AbortSignal }): Promise<void> {
@@ -75,7 +77,7 @@ export class CopiedMirror extends MirrorView implements FollowerHost {
     const changes = this.#copy.apply(this.#session!.lastZxid);
     this.tree.advanced();
     this.#tell(changes);
-    this.#setFollowing(true);
+    this.#setCurrent(true);
   }
 
   delayed(): void {
@@ -111,24 +113,24 @@ export class CopiedMirror extends MirrorView implements FollowerHost {
     this.#follower = follower;
     try {
       for (;;) {
-        await session.ready({ signal });
+        await connected(session, signal);
         follower.resume();
         await suspended(session, signal);
-        this.#setFollowing(false);
+        this.#setCurrent(false);
       }
     } catch (error) {
       if (signal.aborted || session === this.#source || !isOver(session)) throw error;
     } finally {
       follower.stop();
-      this.#setFollowing(false);
+      this.#setCurrent(false);
     }
   }
 
-  #setFollowing(isFollowing: boolean): void {
-    if (isFollowing === this.#isFollowing) return;
-    this.#isFollowing = isFollowing;
-    if (isFollowing) this.#ready.succeed();
-    this.emit('following', isFollowing);
+  #setCurrent(isCurrent: boolean): void {
+    if (isCurrent === this.#isCurrent) return;
+    this.#isCurrent = isCurrent;
+    if (isCurrent) this.#ready.succeed();
+    this.emitCurrent(isCurrent);
   }
 
   #tell(changes: ReturnType<TreeCopy['apply']>): void {
@@ -170,8 +172,7 @@ function suspended(session: Session, signal: AbortSignal): Promise<void> {
     const look = (): void => {
       if (session.state !== 'connected') resolve();
     };
-    session.on('state', look);
     look();
-    return () => session.off('state', look);
+    return onState(session, look);
   });
 }

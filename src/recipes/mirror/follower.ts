@@ -240,6 +240,10 @@ export class SubtreeFollower {
     else if (error.code === 'NO_AUTH' || error.code === 'BAD_ARGUMENTS') {
       this.#copy.missing(path);
       this.#host.unreadable(error);
+    } else if (error.code === 'MARSHALLING_ERROR') {
+      // Leaving the znode out would mean asking for the same reply after each change below it.
+      this.#host.unreadable(error);
+      this.#host.failed(error);
     } else {
       // The session has lost its connection, has too many calls under way, or is over.
       await sleep(this.#options.clock, RETRY_PAUSE);

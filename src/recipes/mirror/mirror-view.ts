@@ -19,8 +19,13 @@ export interface MirrorEvents {
   /** A difference from what the mirror has shown before. All of the new state can be read. */
   change: [change: MirrorChange];
   /** The mirror is current from now on, or is cut off and shows its last state. */
+  current: [isCurrent: boolean];
+  /** @deprecated Listen to `current`. */
   following: [isFollowing: boolean];
-  /** The session may not read a znode. The mirror leaves it out, with all below it. */
+  /**
+   * The session may not read a znode: the mirror leaves it out, with all below it. Or a reply is over
+   * `maxReplyBytes`: the mirror ends.
+   */
   unreadable: [error: ZabError];
   /** A listener of another event has thrown, or its promise was rejected. Without a listener of this event the console tells of it. */
   listenerError: [error: unknown, listener: string];
@@ -34,6 +39,8 @@ export interface TreeMirror extends SubtreeReader, EventEmitter<MirrorEvents>, A
   /** The root of the subtree. It need not exist. */
   readonly path: string;
   /** Whether the mirror is current. While it is false the mirror shows the last state that it has read. */
+  readonly isCurrent: boolean;
+  /** @deprecated Use `isCurrent`. */
   readonly following: boolean;
   /** Resolves when the mirror is current, at once if it is. Before the first time it is empty. */
   ready(options?: WaitOptions): Promise<void>;
@@ -56,12 +63,21 @@ export abstract class MirrorView extends GuardedEmitter<MirrorEvents> implements
     this.#prefix = inFolder(this.path, '');
   }
 
-  abstract readonly following: boolean;
+  abstract readonly isCurrent: boolean;
   abstract ready(options?: WaitOptions): Promise<void>;
   abstract close(): Promise<void>;
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  get following(): boolean {
+    return this.isCurrent;
+  }
+
+  protected emitCurrent(isCurrent: boolean): void {
+    this.emit('current', isCurrent);
+    this.emit('following', isCurrent);
   }
 
   get lastZxid(): Long {

@@ -20,26 +20,27 @@ export class NodeMirror extends MirrorView {
     node.on('serving', this.#serves);
   }
 
-  get following(): boolean {
+  get isCurrent(): boolean {
     return this.#node.serving && !this.#isClosed;
   }
 
   ready(options?: WaitOptions): Promise<void> {
-    return within(this.#clock, options, async ({ signal }) => {
+    const cause = (): string => 'the replica has no quorum';
+    return within({ clock: this.#clock, path: this.path, cause }, options, async ({ signal }) => {
       if (this.#isClosed) throw closed(this.path);
       await this.#node.ready({ signal });
     });
   }
 
   async close(): Promise<void> {
-    const wasFollowing = this.following;
+    const wasCurrent = this.isCurrent;
     this.#isClosed = true;
     this.#stopWatch();
     this.#node.off('serving', this.#serves);
-    if (wasFollowing) this.emit('following', false);
+    if (wasCurrent) this.emitCurrent(false);
   }
 
-  readonly #serves = (serving: boolean): void => void this.emit('following', serving);
+  readonly #serves = (serving: boolean): void => this.emitCurrent(serving);
 
   readonly #changed = ({ type, path }: WatchEvent): void => {
     if (type !== 'childrenChanged' && type !== 'overflow') this.emit('change', { type, path });

@@ -102,7 +102,7 @@ export const mirror: Rule = (options) => {
       };
       const broken: unknown[] = [];
       copy.on('change', check);
-      copy.on('following', check);
+      copy.on('current', check);
       copy.on('listenerError', (error) => void broken.push(error));
       for (;;) {
         try {
