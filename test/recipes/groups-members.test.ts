@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Session } from 'zab-ensemble';
 import { Group, type GroupOptions, type KeptSession, keepSession, type Member, Membership } from 'zab-ensemble/recipes';
@@ -230,4 +231,40 @@ it('refuses bad arguments at once', async () => {
   refused(() => new Membership(session, '/bad', '', options), 'no znode can have this path');
   refused(() => new Membership(session, '/bad', 7 as unknown as string, options), 'must be a string');
   expect(sim.node(1).tree.exists('/bad')).toBeUndefined();
+});
+
+async function fill(path: string, count: number): Promise<void> {
+  const session = await open();
+  await session.createPath(path);
+  await session.multi(Array.from({ length: count }, (_, i) => ({ type: 'create', path: `${path}/member-${i}` })));
+  await sim.advance(100);
+}
+
+it('reads more members than the session may have calls in flight', async () => {
+  await fill('/groups/large', 1000);
+  await using group = new Group(await sim.connect({ maxOutstanding: 300 }), '/groups/large', options);
+  expect(await sim.run(group.when(() => true))).toHaveLength(1000);
+});
+
+it('gives one clear error for a list over the reply limit, and does not fetch it again and again', async () => {
+  await fill('/groups/too-large', 200);
+  await using group = new Group(await sim.connect({ maxReplyBytes: 1024 }), '/groups/too-large', options);
+  const failures: unknown[] = [];
+  group.on('failed', (error) => failures.push(error));
+  await sim.advance(30_000);
+  await expect(group.when(() => true)).rejects.toMatchObject({ code: 'MARSHALLING_ERROR', path: '/groups/too-large' });
+  expect(failures).toHaveLength(1);
+});
+
+it('awaits a condition, and calls it in the async context of its caller', async () => {
+  await using group = new Group(await open(), '/groups/context', options);
+  const tenant = new AsyncLocalStorage<string>();
+  const seen = new Set<string>();
+  const wait = (name: string) =>
+    tenant.run(name, () => group.when(async ({ length }) => seen.add(`${name} ${tenant.getStore()}`) && length > 0));
+  const waits = Promise.all([wait('a'), wait('b')]);
+  await sim.advance(100);
+  group.join('one');
+  expect((await sim.run(waits)).map(show)).toEqual(['one=', 'one=']);
+  expect([...seen]).toEqual(['a a', 'b b']);
 });

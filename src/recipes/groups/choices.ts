@@ -13,11 +13,22 @@ const randomly =
   (instances) =>
     instances[random.below(instances.length)];
 
+/** The index of the first instance whose id is above `id`. */
+function indexAfter(instances: readonly ServiceInstance[], id: string): number {
+  let [from, to] = [0, instances.length];
+  while (from < to) {
+    const middle = (from + to) >>> 1;
+    if (instances[middle].id > id) to = middle;
+    else from = middle + 1;
+  }
+  return from;
+}
+
 /** The first one is chosen at random: otherwise all clients would begin with the same. */
 function inTurn<Payload>(random: Random): Choice<Payload> {
   let last: string | undefined;
   return (instances) => {
-    const next = last === undefined ? randomly<Payload>(random)(instances) : (instances.find(({ id }) => id > last!) ?? instances[0]);
+    const next = last === undefined ? randomly<Payload>(random)(instances) : (instances[indexAfter(instances, last)] ?? instances[0]);
     last = next.id;
     return next;
   };
@@ -26,7 +37,8 @@ function inTurn<Payload>(random: Random): Choice<Payload> {
 function sticky<Payload>(random: Random): Choice<Payload> {
   let own: string | undefined;
   return (instances) => {
-    const chosen = instances.find(({ id }) => id === own) ?? randomly<Payload>(random)(instances);
+    const known = own === undefined ? undefined : instances[indexAfter(instances, own) - 1];
+    const chosen = known !== undefined && known.id === own ? known : randomly<Payload>(random)(instances);
     own = chosen.id;
     return chosen;
   };
@@ -42,7 +54,8 @@ export function choiceOf<Payload>(choice: ChoiceName | Choice<Payload>, random: 
     case 'sticky':
       return sticky(random);
     default:
-      if (typeof choice === 'function') return choice;
+      // A copy, which the function may sort.
+      if (typeof choice === 'function') return (instances) => choice([...instances]);
       throw badArgument(`the choice must be round-robin, random, sticky or a function, not ${show(choice)}`);
   }
 }

@@ -3,6 +3,7 @@ import type { Stat } from '../../model/records.ts';
 import type { DataInput, Session } from '../../session/api.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
+import { confirming } from '../lease.ts';
 import { isOver, steadily } from '../waits.ts';
 import { isEnding } from './each-session.ts';
 
@@ -78,7 +79,7 @@ export class Claim {
       if (stat !== null && isOwn) await session.setData(path, wanted.data, { version: stat.version });
       else {
         this.#makers.add(String(session.id));
-        if (stat === null) await session.createPath(path, wanted.data, { mode: 'ephemeral' });
+        if (stat === null) await confirming(session, session.createPath(path, wanted.data, { mode: 'ephemeral' }));
         else {
           await session.multi([
             { type: 'delete', path, version: stat.version },

@@ -16,6 +16,8 @@ export interface SessionWork {
 
 /** Pause after work that has failed, ms. */
 const PAUSE = 1000;
+/** The same after a list over the reply limit, which costs megabytes each time. */
+const LONG_PAUSE = 60_000;
 
 /**
  * Works in each session of a source until `signal` is aborted or no session follows. Resolves to the
@@ -34,7 +36,7 @@ export async function inEachSession(
       if (signal.aborted || hasCode(reason, 'NODE_STOPPED')) return reason;
       if (!isOver(session)) {
         if (!isEnding(reason)) failed(reason);
-        await pause(session, clock, signal);
+        await pause(session, clock, isTooLong(reason) ? LONG_PAUSE : PAUSE, signal);
       }
       if (!isOver(session)) continue;
       if (session === source) return endOf(session);
@@ -48,12 +50,15 @@ export async function inEachSession(
 /** Whether an error says that the session is ending, or goes on at another handle. */
 export const isEnding = (error: unknown): boolean => hasCode(error, 'SESSION_EXPIRED') || hasCode(error, 'SESSION_MOVED');
 
+/** Whether an error says that a reply was over `maxReplyBytes`. */
+export const isTooLong = (error: unknown): boolean => hasCode(error, 'MARSHALLING_ERROR');
+
 const hasCode = (error: unknown, code: ErrorCode): boolean => error instanceof ZabError && error.code === code;
 
 /** Also ends with the session. */
-function pause(session: Session, clock: Clock, signal: AbortSignal): Promise<void> {
+function pause(session: Session, clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
   return abortable<void>(signal, (resolve) => {
-    const timer = clock.setTimer(PAUSE, () => resolve());
+    const timer = clock.setTimer(ms, () => resolve());
     const forget = onEnd(session, () => resolve());
     return () => {
       clock.clearTimer(timer);

@@ -1,8 +1,12 @@
 import { ZabError } from '../../model/errors.ts';
+import type { Clock } from '../../seams/clock.ts';
 import type { Session, WatchEvent } from '../../session/api.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { inFolder } from '../own-znode.ts';
-import { abortable, connected, steadily } from '../waits.ts';
+import { abortable, connected, onState, steadily } from '../waits.ts';
+
+/** Reads in flight at a time. More would delay the other calls of the session, or exceed its limit. */
+const MAX_READS = 256;
 
 /** Gets what a folder has. */
 export interface FolderReader {
@@ -23,14 +27,21 @@ export interface FolderReader {
 export class FolderView {
   readonly #session: Session;
   readonly #folder: string;
+  readonly #clock: Clock;
   readonly #reader: FolderReader;
   /** Reads under way, by name. `again`: the child has changed since the read was sent. */
   readonly #reads = new Map<string, { again: boolean }>();
+  /** Children that will be read when fewer reads are in flight. */
+  readonly #waiting = new Set<string>();
+  /** Takes names out of `#waiting`. A new iterator for each would step over all deleted entries. */
+  #queue = this.#waiting.values();
+  #inFlight = 0;
   /** Children of the last list that have not been told yet. */
   #untold = new Set<string>();
   #fail: (error: unknown) => void = () => {};
 
-  constructor(session: Session, folder: string, reader: FolderReader) {
+  constructor(session: Session, folder: string, clock: Clock, reader: FolderReader) {
+    this.#clock = clock;
     this.#session = session;
     this.#folder = folder;
     this.#reader = reader;
@@ -43,15 +54,14 @@ export class FolderView {
     try {
       return await abortable<never>(signal, (_, reject) => {
         this.#fail = reject;
-        const look = (): void => void connected(session, signal).catch(reject);
-        session.on('state', look);
         this.#list();
-        return () => session.off('state', look);
+        return onState(session, () => void connected(session, signal).catch(reject));
       });
     } finally {
       stop();
       // Answers that are still to come are ignored.
       this.#reads.clear();
+      this.#waiting.clear();
       this.#untold = new Set();
     }
   }
@@ -64,6 +74,7 @@ export class FolderView {
     if (type !== 'deleted') return this.#read(name);
     // The answer to a read that is under way may still show it.
     this.#reads.delete(name);
+    this.#waiting.delete(name);
     this.#tell(name, null);
   };
 
@@ -74,7 +85,8 @@ export class FolderView {
     this.#ask(() => this.#session.getChildren(this.#folder)).then((answer) => {
       // Since then another list was asked for.
       if (untold !== this.#untold) return;
-      for (const name of [...(answer?.children ?? []), ...this.#reader.known()]) untold.add(name);
+      // In the order of the reader's list, to which each is then appended.
+      for (const name of [...(answer?.children ?? []), ...this.#reader.known()].sort()) untold.add(name);
       if (untold.size === 0) this.#reader.whole(true);
       for (const name of untold) this.#read(name);
     }, this.#fail);
@@ -82,14 +94,32 @@ export class FolderView {
 
   #read(name: string): void {
     const running = this.#reads.get(name);
-    if (running !== undefined) {
-      running.again = true;
-      return;
+    if (running === undefined) this.#waiting.add(name);
+    else running.again = true;
+    this.#readOn();
+  }
+
+  #readOn(): void {
+    while (this.#inFlight < MAX_READS && this.#waiting.size > 0) {
+      const next = this.#queue.next();
+      if (next.done) this.#queue = this.#waiting.values();
+      else this.#send(next.value).then(() => this.#clock.defer(this.#release));
     }
+  }
+
+  /** Only at the end of the turn: in process all reads are answered at once, and would hold up the event loop. */
+  readonly #release = (): void => {
+    this.#inFlight--;
+    this.#readOn();
+  };
+
+  #send(name: string): Promise<void> {
+    this.#waiting.delete(name);
+    this.#inFlight++;
     const read = { again: false };
     this.#reads.set(name, read);
     const isOutdated = (): boolean => this.#reads.get(name) !== read;
-    this.#ask(() => this.#session.getData(inFolder(this.#folder, name))).then(
+    return this.#ask(() => this.#session.getData(inFolder(this.#folder, name))).then(
       (znode) => {
         if (isOutdated()) return;
         this.#reads.delete(name);

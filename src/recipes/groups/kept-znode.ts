@@ -5,8 +5,10 @@ import type { DataInput, Session } from '../../session/api.ts';
 import { badArgument } from '../../session/arguments.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
 import { znodeWhen } from '../changes.ts';
+import { awaitCleanup } from '../cleanup.ts';
 import type { KeptSession } from '../kept-session.ts';
-import { firstOf, steadily, type WaitOptions, within } from '../waits.ts';
+import { confirmed, onDoubt } from '../lease.ts';
+import { firstOf, type Subject, steadily, type WaitOptions, within } from '../waits.ts';
 import { Claim, isOf } from './claim.ts';
 import { inEachSession } from './each-session.ts';
 import { Waiters } from './waiters.ts';
@@ -15,7 +17,7 @@ import { Waiters } from './waiters.ts';
  * - `absent`: the entry is not there, or that of another session is in its place. It is made as soon
  *   as that can be.
  * - `registered`: it is there.
- * - `doubtful`: the session is suspended. The entry may be there or not.
+ * - `doubtful`: the session is suspended, or the leader has not confirmed it lately. The entry may be there or not.
  * - `closed`: it is gone or going, and will not be made again.
  */
 export type RegistrationState = 'absent' | 'registered' | 'doubtful' | 'closed';
@@ -34,6 +36,8 @@ export interface RegistrationOptions {
   readonly clock?: Clock;
 }
 
+const codeOf = (reason: unknown): ErrorCode | undefined => (reason instanceof ZabError ? reason.code : undefined);
+
 /**
  * An ephemeral znode that is made again when its session ends or when a client deletes it, until it is
  * closed. The newest one of a path is there: it replaces that of a process that was there before, which
@@ -41,23 +45,34 @@ export interface RegistrationOptions {
  */
 export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> implements AsyncDisposable {
   readonly #clock: Clock;
+  readonly #source: Session | KeptSession;
+  /** Stands for the path in errors while there has been no session. */
+  readonly #place: string | undefined;
   readonly #pathIn: (session: Session) => string;
   readonly #closing = new AbortController();
   readonly #waiters = new Waiters();
   readonly #done: Promise<void>;
   readonly #claim: Claim;
   #state: RegistrationState = 'absent';
-  /** The code of the error that tells why. */
-  #reason: ErrorCode | undefined;
+  /** Why the entry is not there, or in doubt. */
+  #reason: unknown;
   /** Ends the wait for a change of the znode. */
   #wake = new AbortController();
 
   /** `path` is asked for in the first session, once. */
-  protected constructor(source: Session | KeptSession, path: (session: Session) => string, data: DataInput, clock: Clock = systemClock()) {
+  protected constructor(
+    source: Session | KeptSession,
+    path: (session: Session) => string,
+    data: DataInput,
+    clock: Clock = systemClock(),
+    place?: string,
+  ) {
     super(logListenerErrors(silent));
     if (typeof source?.on !== 'function') throw badArgument('the first argument must be a session');
     this.#clock = clock;
+    this.#source = source;
     this.#pathIn = path;
+    this.#place = place;
     this.#claim = new Claim(data, (error) => this.#waiters.fail(error));
     this.#done = this.#run(source);
     this.#done.catch(() => {});
@@ -67,15 +82,19 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
     return this.#state;
   }
 
+  get #subject(): Subject {
+    return { clock: this.#clock, source: this.#source, path: this.#claim.path || this.#place, cause: () => this.#reason };
+  }
+
   /**
    * Resolves when the entry is there. Rejects when the ensemble refuses it, and when it will never be
    * there: with SESSION_EXPIRED when a session has ended that no other one follows.
    */
   ready(options?: WaitOptions): Promise<void> {
-    return within(this.#clock, options, ({ signal }) => this.#waiters.when(() => this.#state === 'registered', signal));
+    return within(this.#subject, options, ({ signal }) => this.#waiters.when(() => this.#state === 'registered', signal));
   }
 
-  /** Removes the entry. Resolves when it is gone, at the latest with its session. */
+  /** Removes the entry. Resolves when it is gone, or when the session has been suspended for its timeout. */
   close(): Promise<void> {
     this.#closing.abort();
     return this.#done;
@@ -93,7 +112,7 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
   protected async write(data: DataInput, options?: WaitOptions): Promise<void> {
     let isWanted = false;
     try {
-      await within(this.#clock, options, ({ signal }) => {
+      await within(this.#subject, options, ({ signal }) => {
         if (!signal.aborted) {
           this.#claim.want(data);
           isWanted = true;
@@ -123,17 +142,16 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
     const isClosed = this.#closing.signal.aborted;
     this.#waiters.end(isClosed ? new ZabError('ABORTED', 'ABORTED: the registration was closed') : reason);
     try {
-      if (isClosed && last !== undefined) await this.#claim.remove(last);
+      if (isClosed && last !== undefined) await awaitCleanup(last, this.#claim.remove(last));
     } finally {
       this.#become('closed', isClosed ? undefined : reason);
     }
   }
 
   #become(state: RegistrationState, reason?: unknown): void {
-    const code = reason instanceof ZabError ? reason.code : undefined;
-    if (state === this.#state && code === this.#reason) return this.#waiters.changed();
+    if (state === this.#state && codeOf(reason) === codeOf(this.#reason)) return this.#waiters.changed();
     this.#state = state;
-    this.#reason = code;
+    this.#reason = reason;
     this.#waiters.changed();
     this.emit('state', state, reason);
   }
@@ -142,24 +160,31 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
   async #stand(session: Session): Promise<never> {
     const claim = this.#claim;
     claim.path ||= this.#pathIn(session);
-    const look = (): void => {
-      if (session.state !== 'suspended') return;
-      const doubt = new ZabError('CONNECTION_LOSS', 'CONNECTION_LOSS: the session is suspended', 'unknown', claim.path);
-      if (this.#state === 'registered') this.#become('doubtful', doubt);
-      this.#wake.abort();
-    };
-    session.on('state', look);
+    const { signal } = this.#closing;
+    let stopDoubt = (): void => {};
     try {
       for (;;) {
         this.#wake = new AbortController();
-        const isThere = await steadily(session, this.#closing.signal, () => claim.mend(session));
-        if (isThere) this.#become('registered');
-        else this.#become('absent', new ZabError('NODE_EXISTS', `NODE_EXISTS: another session has ${claim.path}`, 'not-done', claim.path));
+        const isThere = await steadily(session, signal, () => claim.mend(session));
+        if (isThere) await confirmed(session, signal);
+        stopDoubt();
+        if (isThere) {
+          this.#become('registered');
+          stopDoubt = onDoubt(session, claim.path, (reason) => this.#doubt(reason));
+        } else
+          this.#become('absent', new ZabError('NODE_EXISTS', `NODE_EXISTS: another session has ${claim.path}`, 'not-done', claim.path));
         await this.#change(session, isThere, this.#wake.signal);
       }
     } finally {
-      session.off('state', look);
+      stopDoubt();
     }
+  }
+
+  /** The end of the session is not doubt: it makes the entry `absent`. */
+  #doubt({ code, message, path }: ZabError): void {
+    if (code !== 'CONNECTION_LOSS') return;
+    if (this.#state === 'registered') this.#become('doubtful', new ZabError(code, message, 'unknown', path));
+    this.#wake.abort();
   }
 
   /** Resolves when the znode must be looked at again, also because of `wake`. */

@@ -7,8 +7,8 @@ import { GuardedEmitter, logListenerErrors, silent } from '../../session/listene
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { inFolder } from '../own-znode.ts';
-import { type WaitOptions, within } from '../waits.ts';
-import { inEachSession } from './each-session.ts';
+import { onState, until, type WaitOptions, within } from '../waits.ts';
+import { inEachSession, isTooLong } from './each-session.ts';
 import { FolderView } from './folder-view.ts';
 import { SortedEntries } from './sorted-entries.ts';
 import { Waiters } from './waiters.ts';
@@ -18,7 +18,7 @@ export interface LiveListEvents<Item> {
   change: [items: readonly Item[], before: readonly Item[]];
   /** A znode cannot be read and is left out. */
   unreadable: [path: string, error: unknown];
-  /** The folder cannot be read. It is tried again every second. */
+  /** The folder cannot be read. It is tried again every second, or every minute if its list is over `maxReplyBytes`. */
   failed: [error: unknown];
   /** A listener of another event has thrown, or its promise was rejected. Without a listener of this event the console tells of it. */
   listenerError: [error: unknown, listener: string];
@@ -38,6 +38,9 @@ export abstract class LiveList<Item extends { readonly id: string }>
   readonly #closing = new AbortController();
   readonly #waiters = new Waiters();
   readonly #done: Promise<void>;
+  readonly #source: Session | KeptSession;
+  /** Why the last attempt to read the list failed. */
+  #failure: unknown;
   #session: Session | undefined;
   #items: readonly Item[] = [];
   #isWhole = false;
@@ -49,6 +52,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
     if (typeof source?.on !== 'function') throw badArgument('the first argument must be a session');
     this.folder = checkedPath(folder);
     this.clock = clock;
+    this.#source = source;
     this.#done = this.#run(source);
   }
 
@@ -69,15 +73,26 @@ export abstract class LiveList<Item extends { readonly id: string }>
    * Resolves to the list as soon as it is current and `accept` takes it. Rejects when the folder may
    * not be read, and with SESSION_EXPIRED when a session has ended that no other one follows.
    */
-  async when(accept: (items: readonly Item[]) => boolean, options?: WaitOptions): Promise<readonly Item[]> {
+  async when(accept: (items: readonly Item[]) => boolean | Promise<boolean>, options?: WaitOptions): Promise<readonly Item[]> {
     if (typeof accept !== 'function') throw badArgument('the condition must be a function');
-    let accepted = this.#items;
-    const isAccepted = (): boolean => {
-      accepted = this.#items;
-      return this.isCurrent && accept(accepted);
-    };
-    await within(this.clock, options, ({ signal }) => this.#waiters.when(isAccepted, signal));
-    return accepted;
+    const cause = (): unknown => this.#failure ?? (this.isCurrent ? `the list has ${this.#items.length} entries` : undefined);
+    return within({ clock: this.clock, source: this.#source, path: this.folder, cause }, options, async ({ signal }) => {
+      // The condition is called from here, so that it runs in the async context of this call.
+      for (let items = await this.#next(null, signal); ; items = await this.#next(items, signal)) {
+        if (await until(signal, Promise.resolve(accept(items)))) return items;
+      }
+    });
+  }
+
+  /** Resolves to the current list as soon as it is not `seen`. */
+  async #next(seen: readonly Item[] | null, signal: AbortSignal): Promise<readonly Item[]> {
+    let items = this.#items;
+    await this.#waiters.when(() => {
+      if (isTooLong(this.#failure)) throw this.#failure;
+      items = this.#items;
+      return this.isCurrent && items !== seen;
+    }, signal);
+    return items;
   }
 
   /** Ends it. The list stays as it is. */
@@ -96,6 +111,8 @@ export abstract class LiveList<Item extends { readonly id: string }>
       work: (session) => this.#follow(session),
       lost: () => {},
       failed: (error) => {
+        this.#isWhole = false;
+        this.#failure = error;
         this.#waiters.fail(error);
         this.emit('failed', error);
       },
@@ -107,10 +124,9 @@ export abstract class LiveList<Item extends { readonly id: string }>
   async #follow(session: Session): Promise<never> {
     this.#session = session;
     this.#isWhole = false;
-    const look = (): void => this.#waiters.changed();
-    session.on('state', look);
+    const stop = onState(session, () => this.#waiters.changed());
     try {
-      return await new FolderView(session, this.folder, {
+      return await new FolderView(session, this.folder, this.clock, {
         known: () => this.#entries.names(),
         child: (name, znode) => this.#take(name, znode),
         refused: (name, error) => this.#leaveOut(name, error),
@@ -120,7 +136,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
         },
       }).follow(this.#closing.signal);
     } finally {
-      session.off('state', look);
+      stop();
     }
   }
 
@@ -154,6 +170,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
   #publish(): void {
     if (this.#closing.signal.aborted) return;
     this.#isWhole = true;
+    this.#failure = undefined;
     const before = this.#items;
     if (this.#isChanged) this.#items = this.#entries.items();
     this.#isChanged = false;

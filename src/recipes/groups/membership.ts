@@ -30,7 +30,7 @@ export class Membership extends KeptZnode {
     if (name.includes('/')) throw badArgument(`the id must not have a / in it: ${show(id)}`);
     checkedTarget(inFolder(path, name));
     const pathIn = (session: Session): string => inFolder(path, nameOf(id, uniqueId(session, clock.wall())));
-    super(source, pathIn, isIdData ? id : (data ?? ''), clock);
+    super(source, pathIn, isIdData ? id : (data ?? ''), clock, path);
     this.id = id;
   }
 

@@ -38,7 +38,8 @@ export class ServiceDiscovery<Payload = unknown> {
 
   /** Names of all services that have ever had an instance. */
   names(options?: WaitOptions): Promise<string[]> {
-    return within(this.#options.clock ?? systemClock(), options, async ({ signal }) => {
+    const subject = { clock: this.#options.clock ?? systemClock(), source: this.#source, path: this.#basePath };
+    return within(subject, options, async ({ signal }) => {
       const session = await sessionOf(this.#source, signal);
       try {
         const { children } = await steadily(session, signal, () => session.getChildren(this.#basePath, { signal }));

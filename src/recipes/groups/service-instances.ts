@@ -26,6 +26,8 @@ export class ServiceInstances<Payload = unknown> extends LiveList<ServiceInstanc
   readonly #choice: Choice<Payload>;
   /** Until when instances are avoided, by the clock. */
   readonly #avoided = new Map<string, number>();
+  /** Those that can be chosen, for as long as the list is `of` and the same ones are avoided. */
+  #eligible: { readonly of: readonly ServiceInstance<Payload>[]; readonly instances: readonly ServiceInstance<Payload>[] } | null = null;
 
   constructor(source: Session | KeptSession, basePath: string, name: string, options: ServiceInstancesOptions<Payload> = {}) {
     const choice = choiceOf(options.choice ?? 'round-robin', options.random ?? systemRandom());
@@ -44,18 +46,22 @@ export class ServiceInstances<Payload = unknown> extends LiveList<ServiceInstanc
    * when there is none.
    */
   choose(): ServiceInstance<Payload> | undefined {
-    const enabled = this.items.filter((instance) => instance.enabled);
     const now = this.clock.now();
-    for (const [key, until] of this.#avoided) if (until <= now) this.#avoided.delete(key);
-    const good = enabled.filter((instance) => !this.#avoided.has(keyOf(instance)));
-    const from = good.length > 0 ? good : enabled;
-    return from.length === 0 ? undefined : this.#choice(from);
+    for (const [key, until] of this.#avoided) if (until <= now && this.#avoided.delete(key)) this.#eligible = null;
+    if (this.#eligible?.of !== this.items) {
+      const enabled = this.items.filter((instance) => instance.enabled);
+      const good = enabled.filter((instance) => !this.#avoided.has(keyOf(instance)));
+      this.#eligible = { of: this.items, instances: good.length > 0 ? good : enabled };
+    }
+    const { instances } = this.#eligible;
+    return instances.length === 0 ? undefined : this.#choice(instances);
   }
 
   /** Chooses others for so many ms, because this instance has failed. One that registers anew is not avoided any more. */
   avoid(instance: ServiceInstance<Payload>, ms: number = AVOIDED): void {
     if (!(typeof ms === 'number' && ms >= 0)) throw badArgument(`the time must be a number of ms from 0, not ${show(ms)}`);
     this.#avoided.set(keyOf(instance), this.clock.now() + ms);
+    this.#eligible = null;
   }
 
   protected read(name: string, znode: ZnodeData): ServiceInstance<Payload> {

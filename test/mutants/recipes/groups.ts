@@ -30,8 +30,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'the entry stays in doubt for ever',
     rule: 'group',
     file: kept,
-    find: "      if (this.#state === 'registered') this.#become('doubtful', doubt);\n      this.#wake.abort();\n",
-    replace: "      if (this.#state === 'registered') this.#become('doubtful', doubt);\n",
+    find: "'unknown', path));\n    this.#wake.abort();\n",
+    replace: "'unknown', path));\n",
     seeds: 20,
   },
   {
@@ -48,8 +48,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a member that has left stays in the list',
     rule: 'group',
     file: view,
-    find: '    this.#reads.delete(name);\n    this.#tell(name, null);\n',
-    replace: '    this.#tell(name, null);\n',
+    find: '    this.#reads.delete(name);\n    this.#waiting.delete(name);\n',
+    replace: '    this.#waiting.delete(name);\n',
     seeds: 50,
   },
   {
@@ -75,9 +75,9 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'calls go to a process that is not there',
     rule: 'service',
     file: choices,
-    find: '  let own: string | undefined;\n  return (instances) => {\n    const chosen = instances.find(({ id }) => id === own) ?? randomly<Payload>(random)(instances);\n    own = chosen.id;\n',
+    find: '  let own: string | undefined;\n  return (instances) => {\n',
     replace:
-      '  let own: ServiceInstance<Payload> | undefined;\n  return (instances) => {\n    const chosen = own ?? randomly<Payload>(random)(instances);\n    own = chosen;\n',
+      '  let own: string | undefined;\n  let first: ServiceInstance<Payload>;\n  return (instances) => {\n    return (first ??= instances[0]);\n',
     seeds: 20,
   },
   {
@@ -85,8 +85,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'no instance is asked although one is there',
     rule: 'service',
     file: 'src/recipes/groups/service-instances.ts',
-    find: 'const from = good.length > 0 ? good : enabled;',
-    replace: 'const from = good;',
+    find: 'good.length > 0 ? good : enabled',
+    replace: 'good',
     seeds: 10,
   },
 ];

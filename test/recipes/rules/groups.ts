@@ -121,7 +121,8 @@ async function succeeds(call: Promise<unknown>): Promise<boolean> {
 const membership =
   (folder: string, textOf: (data: string) => string, begin: (source: KeptSession, clock: Simulation['clock']) => Recipe): Rule =>
   (options) =>
-    contest((sim) => {
+    contest((sim, _eventually, operate) => {
+      operate([folder]);
       const run = new Run(sim, folder, textOf);
       const { committed } = run;
       return async ({ source, clock, sleep, chance, label, turn }) => {
@@ -217,7 +218,8 @@ export const service: Rule = membership(
  * not replace each other again and again.
  */
 export const rivals: Rule = (options) =>
-  contest((sim) => {
+  contest((sim, _eventually, operate) => {
+    operate(['/rivals']);
     const end = sim.now + RESTLESS;
     const path = '/rivals/one';
     const entryNow = () => (sim.leader === undefined ? undefined : sim.treeOf(sim.leader).exists(path));
