@@ -88,6 +88,7 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
   #connection: ServerConnection | null = null;
   #state: SessionState = 'suspended';
   #lastXid: number;
+  #suspendedAt = 0;
   #closing: Promise<void> | null = null;
   #leaving: Promise<void> | null = null;
   /** Why calls are refused once the state is final. */
@@ -107,7 +108,7 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
     this.#remoteWatches = new RemoteWatches(this);
     this.#watches = new WatchOwner(this.#remoteWatches, this.listenerFailed);
     const trouble = (): string | undefined => (this.#state === 'suspended' ? `no server can be reached (${this.trouble})` : undefined);
-    this[INTERNALS] = { clock: options.clock, closing: this.#closeCalled.signal, trouble };
+    this[INTERNALS] = { clock: options.clock, closing: this.#closeCalled.signal, suspendedAt: () => this.#suspendedAt, trouble };
   }
 
   get id(): Long {
@@ -607,6 +608,7 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
 
   #become(state: SessionState): void {
     if (this.#state === state) return;
+    if (state === 'suspended') this.#suspendedAt = this.#options.clock.now();
     this.#state = state;
     this.emit('state', state);
   }

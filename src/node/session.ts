@@ -123,6 +123,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   #state: SessionState = 'connected';
   #auth: readonly Id[] = [IN_PROCESS];
   #lastCxid: number;
+  #suspendedAt = 0;
   #closing: Promise<void> | null = null;
   /** Why calls are refused once the state is final. */
   #finalCode: 'SESSION_EXPIRED' | 'SESSION_MOVED' = 'SESSION_EXPIRED';
@@ -140,7 +141,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
     this.#watches = new WatchOwner(host.watches, this.listenerFailed);
     this.#calls = new CallQueue(() => host.release());
     const trouble = (): string | undefined => (this.#state === 'suspended' ? 'the replica has no quorum' : undefined);
-    this[INTERNALS] = { clock: host.clock, closing: this.#closeCalled.signal, trouble };
+    this[INTERNALS] = { clock: host.clock, closing: this.#closeCalled.signal, suspendedAt: () => this.#suspendedAt, trouble };
   }
 
   get state(): SessionState {
@@ -586,6 +587,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   /** Changes the state and fails all calls that wait. */
   #become(state: SessionState, errorOf: (call: Call) => Error): void {
     const before = this.#state;
+    if (before === 'connected') this.#suspendedAt = this.#host.clock.now();
     this.#state = state;
     this.#closing = null;
     this.#calls.failAll(errorOf);

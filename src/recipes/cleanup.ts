@@ -1,6 +1,7 @@
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import { forgetAbort, listenToAbort } from '../session/abort.ts';
 import type { Session } from '../session/api.ts';
+import { internalsOf } from '../session/internals.ts';
 import { abortable, clockOf, onState } from './waits.ts';
 
 /*
@@ -25,8 +26,10 @@ export function awaitCleanup(session: Session, cleanup: Promise<unknown>): Promi
       timer = null;
     };
     const check = (): void => {
-      if (session.state !== 'suspended') clear();
-      else timer ??= clock.setTimer(session.timeout, () => resolve());
+      clear();
+      if (session.state !== 'suspended') return;
+      const since = internalsOf(session).suspendedAt?.() ?? clock.now();
+      timer = clock.setTimer(since + session.timeout - clock.now(), () => resolve());
     };
     const stop = onState(session, check);
     check();

@@ -6,7 +6,7 @@ import { forgetAbort, listenToAbort } from '../session/abort.ts';
 import type { Session } from '../session/api.ts';
 import { INTERNALS, internalsOf } from '../session/internals.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../session/listeners.ts';
-import { abortable, isOver, sleep, type WaitOptions, within } from './waits.ts';
+import { abortable, isOver, onEnd, sleep, until, type WaitOptions, within } from './waits.ts';
 
 export interface KeptSessionEvents {
   /** A session has begun. The ephemeral znodes and watches of an earlier one are gone. */
@@ -111,7 +111,7 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
     const { signal } = this.#closing;
     for (let pause = this.#min; !signal.aborted; ) {
       try {
-        const session = await this.#open(signal);
+        const session = await this.#openUnless(signal);
         this.current = session;
         this.#failure = undefined;
         if (!signal.aborted) this.emit('session', session);
@@ -129,16 +129,20 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
       }
     }
   }
+
+  /** The caller's function may ignore the signal. A session that it opens too late is closed. */
+  async #openUnless(signal: AbortSignal): Promise<Session> {
+    const opening = Promise.resolve(this.#open(signal));
+    try {
+      return await until(signal, opening);
+    } catch (error) {
+      opening.then((late) => late.close()).catch(() => {});
+      throw error;
+    }
+  }
 }
 
 /** Resolves when the session has ended, or when `signal` aborts. */
 function ended(session: Session, signal: AbortSignal): Promise<void> {
-  return abortable<void>(signal, (resolve) => {
-    const look = (): void => {
-      if (isOver(session)) resolve();
-    };
-    session.on('state', look);
-    look();
-    return () => session.off('state', look);
-  }).catch(() => {});
+  return abortable<void>(signal, (resolve) => onEnd(session, () => resolve())).catch(() => {});
 }

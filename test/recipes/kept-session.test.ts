@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { type EnsembleNode, type Session, ZabError } from 'zab-ensemble';
-import { keepSession } from 'zab-ensemble/recipes';
+import { keepSession, Registration } from 'zab-ensemble/recipes';
 import { createSimulation, type Simulation } from 'zab-ensemble/testing';
 
 let sim: Simulation;
@@ -80,4 +80,36 @@ it('takes many waits at a time without a warning of a leak', async () => {
   process.off('warning', warned);
   expect(results.map(({ status }) => status)).toEqual(Array(20).fill('rejected'));
   expect(warnings).toEqual([]);
+});
+
+it('names the path and why no session opens when a wait times out', async () => {
+  const { clock } = sim;
+  const refusal = new ZabError('AUTH_FAILED', 'AUTH_FAILED: wrong password');
+  await using kept = keepSession(() => Promise.reject(refusal), { clock });
+  await expect(sim.run(new Registration(kept, '/entry', '', { clock }).ready({ timeout: 1500 }))).rejects.toMatchObject({
+    code: 'OPERATION_TIMEOUT',
+    message: 'OPERATION_TIMEOUT /entry: not done within 1500 ms: AUTH_FAILED: wrong password',
+    path: '/entry',
+    cause: refusal,
+  });
+});
+
+it('closes although the function that opens ignores its signal, and closes what that opens later', async () => {
+  let opened = (_session: Session): void => {};
+  const kept = keepSession(() => new Promise((resolve) => (opened = resolve)), { clock: sim.clock });
+  await kept.close();
+  const late = await node.openSession();
+  opened(late);
+  await sim.until(() => late.state === 'closed');
+});
+
+it.each([
+  [500, /must be an object .* not 500/],
+  [AbortSignal.abort(), /not an AbortSignal/],
+  [{ signal: new AbortController() }, /must be an AbortSignal/],
+  [{ timeout: '500' }, /must be a number/],
+  [{ timeoutMs: 500 }, /is called timeout, not timeoutMs/],
+])('refuses limits of a wait that it would ignore: %o', async (options, message) => {
+  await using kept = keepSession(() => new Promise(() => {}), { clock: sim.clock });
+  await expect(kept.ready(options as never)).rejects.toMatchObject({ code: 'BAD_ARGUMENTS', message: expect.stringMatching(message) });
 });
