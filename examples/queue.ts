@@ -6,7 +6,7 @@ import { inMemoryEnsemble } from './support/in-memory.ts';
 /*
  * Orders that several processes work off. One of them dies after it has begun, so another one gets
  * its order. The invoice is written in the transaction that removes the order. So there is one for
- * each.
+ * each. Then a worker retries an order that cannot be billed, until it is a dead letter.
  */
 
 interface Order {
@@ -41,3 +41,21 @@ const { children } = await lucky.getChildren('/invoices');
 const invoices = await Promise.all(children.sort().map(async (name) => (await lucky.getData(`/invoices/${name}`)).text()));
 assert.deepEqual(invoices, ['Ada: 12', 'Grace: 7']);
 assert.deepEqual(await ordersOf(lucky).counts(), { entries: 0, taken: 0, delayed: 0, setAside: 0 });
+
+const orders = ordersOf(lucky);
+await orders.put({ customer: 'Mallory', amount: -1 });
+const stopping = new AbortController();
+orders.on('failed', (error, { attempt }) => console.log(`attempt ${attempt}: ${error}`));
+orders.on('deadLetter', () => stopping.abort());
+await orders.work(
+  ({ value }) => {
+    if (value.amount < 0) throw new RangeError('the amount is negative');
+  },
+  { signal: stopping.signal, concurrency: 4, attempts: 3, backoff: (attempt) => 10 * attempt },
+);
+for await (const { id, value, attempts, error } of orders.deadLetters()) {
+  assert.deepEqual([value?.customer, attempts, error], ['Mallory', 3, 'the amount is negative']);
+  assert.ok(await orders.discard(id));
+  console.log(`the order of ${value?.customer} was a dead letter, and is discarded`);
+}
+assert.equal((await orders.counts()).setAside, 0);

@@ -1,5 +1,6 @@
 import { compareZxid, type Session } from 'zab-ensemble';
 import type { Simulation } from 'zab-ensemble/testing';
+import type { Operator } from './operator.ts';
 
 type Zxid = Session['id'];
 type Tree = ReturnType<Simulation['treeOf']>;
@@ -25,6 +26,8 @@ export interface HistoryRules {
   readonly mostSkipped?: number;
   /** The znode that is made together with the removal of an element. */
   readonly effectOf: (value: string) => string;
+  /** Who may delete elements without their effects. */
+  readonly operator?: Operator;
 }
 
 /**
@@ -55,18 +58,27 @@ export class QueueHistory {
 
   /** An acknowledged element must have been in the queue. */
   acknowledged(value: string): void {
-    if (!this.#putAt.has(value)) this.#fail(`NoLoss: ${value} was acknowledged, and was never there`);
+    if (!this.#putAt.has(value) && !this.#wasDeleted(value)) this.#fail(`NoLoss: ${value} was acknowledged, and was never there`);
   }
 
   /** An element must not be delivered after its removal. */
   delivered(value: string): void {
-    if (this.#done.has(value)) this.#fail(`Removed: ${value} is delivered after its removal`);
+    if (this.#done.has(value) && !this.#wasDeleted(value)) this.#fail(`Removed: ${value} is delivered after its removal`);
   }
 
   /** Whether an element that consumers can use was put more than `ms` ago. */
   hasOlderThan(ms: number): boolean {
     const { now } = this.#sim;
     return [...this.#elements.values()].some(({ folder, value }) => folder !== 'set-aside' && now - this.#putAt.get(value)! > ms);
+  }
+
+  /** The elements that were set aside. */
+  get setAside(): string[] {
+    return [...this.#elements.values()].filter(({ folder }) => folder === 'set-aside').map(({ value }) => value);
+  }
+
+  #wasDeleted(value: string): boolean {
+    return this.#rules.operator?.hasDeleted(({ label }) => label === value) === true;
   }
 
   #fail(breach: string): void {
@@ -82,6 +94,7 @@ export class QueueHistory {
     const added: Element[] = [];
     for (const folder of FOLDERS) {
       for (const name of tree.getChildren(`${path}/${folder}`) ?? []) {
+        if (!/^(entry|due)-/.test(name)) continue;
         const key = `${path}/${folder}/${name}`;
         there.add(key);
         if (!this.#elements.has(key)) added.push(elementAt(tree, folder, name, key));
@@ -111,7 +124,8 @@ export class QueueHistory {
   #removed(tree: Tree, { value }: Element): void {
     this.#done.add(value);
     this.#lastRemoval = tree.lastZxid;
-    if (tree.exists(this.#rules.effectOf(value)) === undefined) this.#fail(`Effect: ${value} is gone without its effect`);
+    if (tree.exists(this.#rules.effectOf(value)) === undefined && !this.#wasDeleted(value))
+      this.#fail(`Effect: ${value} is gone without its effect`);
   }
 
   #consumed(element: Element, isTaken: boolean, zxid: Zxid): void {

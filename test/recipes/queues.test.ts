@@ -152,7 +152,6 @@ describe('many', () => {
     const values = Array.from({ length: 1200 }, (_, n) => `${n}`);
     await sim.run(queue.putAll(values));
     const reads = countReads(session, '/queues/long/entries');
-    const began = sim.now;
     const taken: string[] = [];
     for (let i = 0; i < 20; i++) {
       for (const one of [queue, second]) {
@@ -162,8 +161,8 @@ describe('many', () => {
       }
     }
     expect(taken).toEqual(values.slice(0, 40));
-    expect(reads()).toBeLessThanOrEqual(1 + (sim.now - began) / 1000);
-    // Another client leaves a gap that is longer than what is looked for at first.
+    expect(reads()).toBe(1);
+    // Another client leaves a gap.
     const gap = await sim.run(second.takeAll(100));
     await sim.run(Promise.all(gap.map((delivery) => delivery.done())));
     expect((await sim.run(queue.take())).value).toBe('140');

@@ -1,62 +1,100 @@
-import type { Clock } from '../../seams/clock.ts';
+import type { TimerHandle } from '../../seams/clock.ts';
 import type { Session } from '../../session/api.ts';
-import { namesIn } from '../locks/contenders.ts';
-import { inFolder } from '../own-znode.ts';
-import { steadily } from '../waits.ts';
-import type { Entry, QueueFolders } from './layout.ts';
+import { getOrAdd } from '../../util/get-or-add.ts';
+import { onState } from '../waits.ts';
+import { Delays } from './delays.ts';
+import { Heap } from './heap.ts';
+import { byTurn, type Entry, entryOf } from './layout.ts';
 import { Listing } from './listing.ts';
+import type { Workplace } from './workplace.ts';
 
-/**
- * How many elements more than wanted are looked for in a kept list at first. Then twice as many,
- * and so on.
- */
-const FIRST_LOOK = 16;
+/** The watches of a backlog end when it was not used for at least this long, and at most twice as long, ms. */
+const IDLE = 5 * 60_000;
 
-/** Finds the elements that can be taken. Only one call at a time may use it. */
+/** The backlogs that have watches, by the path of `entries`. All Queue objects of a session share them. */
+const watching = new WeakMap<Session, Map<string, Backlog>>();
+
+/** What one session knows of the elements that can be taken. */
 export class Backlog {
-  readonly #folders: QueueFolders;
-  readonly #listing: Listing;
+  readonly #place: Workplace;
+  readonly #free = new Heap<Entry>(byTurn);
+  readonly #entries: Listing;
+  readonly #taken: Listing;
+  readonly #delays: Delays;
+  readonly #listings: readonly Listing[];
+  /** The end of the last call of `first`. */
+  #last: Promise<unknown> = Promise.resolve();
+  #idleTimer: TimerHandle | null = null;
+  #wasUsed = false;
+  #stopListening: (() => void) | undefined;
 
-  constructor(folders: QueueFolders, clock: Clock) {
-    this.#folders = folders;
-    this.#listing = new Listing(folders.entries, clock);
+  private constructor(place: Workplace) {
+    const update = (name: string): void => {
+      const entry = this.#entries.has(name) && !this.#taken.has(name) ? entryOf(name) : undefined;
+      if (entry === undefined) this.#free.remove(name);
+      else this.#free.add(entry);
+    };
+    this.#place = place;
+    this.#entries = new Listing(place, place.folders.entries, { added: update, removed: update });
+    this.#taken = new Listing(place, place.folders.taken, { added: update, removed: update });
+    this.#delays = new Delays(place);
+    // Claims are read before the elements: one that is done in between is in neither list.
+    this.#listings = [this.#taken, this.#entries, this.#delays.listing];
   }
 
-  /** The first `count` elements that no consumer has. */
-  async first(session: Session, count: number): Promise<Entry[]> {
-    // Read before the elements: one that is done in between is in neither list.
-    const taken = namesIn(session, this.#folders.taken).then((names) => new Set(names));
-    taken.catch(() => {});
-    const found = this.#listing.isKept ? await this.#firstOfKept(session, count, taken) : [];
-    if (found.length > 0) return found;
-    await this.#listing.read(session);
-    return untaken(this.#listing.slice(0, this.#listing.length), count, await taken);
+  /** The backlog that the session is watching, or else `previous` if it is of this session, or a new one. */
+  static of(place: Workplace, previous: Backlog | undefined): Backlog {
+    const shared = watching.get(place.session)?.get(place.folders.entries);
+    return shared ?? (previous !== undefined && previous.#place.session === place.session ? previous : new Backlog(place));
   }
 
-  /** Drops what is gone from the part of the kept list that it looks at. */
-  async #firstOfKept(session: Session, count: number, taken: Promise<ReadonlySet<string>>): Promise<Entry[]> {
-    const exists = ({ name }: Entry) => session.exists(inFolder(this.#folders.entries, name));
-    const found: Entry[] = [];
-    const left: Entry[] = [];
-    let seen = 0;
-    for (let size = count + FIRST_LOOK; found.length < count && seen < this.#listing.length; size *= 2) {
-      const part = this.#listing.slice(seen, seen + size);
-      const stats = await Promise.all(part.map((entry) => steadily(session, undefined, () => exists(entry))));
-      const there = part.filter((_, i) => stats[i] !== null);
-      found.push(...untaken(there, count - found.length, await taken));
-      left.push(...there);
-      seen += part.length;
-    }
-    this.#listing.drop(seen, left);
-    return found;
+  /** How long a consumer may wait for a change before it calls `first` again, ms. */
+  get pause(): number {
+    return this.#delays.pause;
   }
-}
 
-function untaken(entries: readonly Entry[], count: number, taken: ReadonlySet<string>): Entry[] {
-  const found: Entry[] = [];
-  for (const entry of entries) {
-    if (found.length === count) break;
-    if (!taken.has(entry.name)) found.push(entry);
+  /** The first `count` elements that no consumer has, including delayed ones that are due. */
+  first(count: number, signal: AbortSignal): Promise<Entry[]> {
+    const finding = this.#last.then(async () => {
+      await this.#refresh(signal);
+      if (await this.#delays.release(signal)) await this.#refresh(signal);
+      return this.#free.first(count);
+    });
+    this.#last = finding.catch(() => {});
+    return finding;
   }
-  return found;
+
+  async #refresh(signal: AbortSignal): Promise<void> {
+    const results = await Promise.allSettled(this.#listings.map((listing) => listing.refresh(signal)));
+    if (this.#place.session.state === 'connected' && this.#listings.some(({ isWatched }) => isWatched)) this.#keep();
+    else this.#drop();
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
+  }
+
+  #keep(): void {
+    const { session, folders } = this.#place;
+    this.#wasUsed = true;
+    if (this.#stopListening !== undefined) return;
+    getOrAdd(watching, session, () => new Map()).set(folders.entries, this);
+    // Events are lost with a connection, and the timer must not outlast a session or its node.
+    this.#stopListening = onState(session, () => this.#drop());
+    this.#checkIdle();
+  }
+
+  #checkIdle(): void {
+    if (!this.#wasUsed) return this.#drop();
+    this.#wasUsed = false;
+    this.#idleTimer = this.#place.clock.setTimer(IDLE, () => this.#checkIdle());
+  }
+
+  #drop(): void {
+    const { session, folders, clock } = this.#place;
+    for (const listing of this.#listings) listing.unwatch();
+    if (this.#idleTimer !== null) clock.clearTimer(this.#idleTimer);
+    this.#idleTimer = null;
+    this.#stopListening?.();
+    this.#stopListening = undefined;
+    const shared = watching.get(session);
+    if (shared?.get(folders.entries) === this) shared.delete(folders.entries);
+  }
 }

@@ -1,98 +1,206 @@
+import type Long from 'long';
 import { ZabError } from '../../model/errors.ts';
-import type { Clock } from '../../seams/clock.ts';
 import { MultiError } from '../../session/answers.ts';
-import type { DataInput, MultiOperation, Session } from '../../session/api.ts';
-import { ExactlyOnce, refused } from '../exactly-once.ts';
-import { makeFolder } from '../locks/line.ts';
-import { inFolder } from '../own-znode.ts';
-import { delayedPrefix, type Entry, entryPrefix, type QueueFolders } from './layout.ts';
+import type { MultiOperation, Session } from '../../session/api.ts';
+import type { ZnodeData } from '../../tree/znode-data.ts';
+import { znodeWhen } from '../changes.ts';
+import { refused } from '../exactly-once.ts';
+import { inFolder, split } from '../own-znode.ts';
+import { endOf, isOver, steadily } from '../waits.ts';
+import { type Failure, failureRecord, sweepFailures } from './failures.ts';
+import { endGenerations, generationPath, makeDirectory, notDone } from './generation.ts';
+import { deadLetterName, delayedPrefix, type Entry, entryPrefix, explained, isMissing } from './layout.ts';
+import { transactions, type Workplace } from './workplace.ts';
 
-/** Where a session works on a queue. */
-export interface Workplace {
-  readonly session: Session;
-  readonly folders: QueueFolders;
-  readonly clock: Clock;
+/** What was read right after an element was claimed. */
+interface Claimed {
+  readonly entry: Entry;
+  readonly element: ZnodeData;
+  /** The czxid of the znode in `taken`. */
+  readonly token: Long;
+  /** The czxid of `entries`. */
+  readonly generation: Long;
 }
 
 /**
- * The transactions of a session on a queue. Each is carried out exactly once, also when its answer
- * is lost.
+ * Deletes a znode in `taken` if it belongs to the session and, with `token`, has that czxid. Another
+ * session can have one of the same name as soon as it is gone, so each try checks first.
  */
-export const transactions = ({ session, folders, clock }: Workplace): ExactlyOnce => ExactlyOnce.of(session, folders.marks, clock);
+export async function deleteClaim(session: Session, path: string, token?: Long): Promise<void> {
+  try {
+    await steadily(session, undefined, async () => {
+      const [, stat] = await Promise.all([session.sync(path), session.exists(path)]);
+      if (stat?.ephemeralOwner.equals(session.id) && stat.czxid.equals(token ?? stat.czxid)) await session.delete(path);
+    });
+  } catch (error) {
+    if (!isMissing(error) && !isOver(session)) throw error;
+  }
+}
 
-/**
- * An element that this session has: there is a znode for it in `taken`. Another session can have
- * one of the same name later, so it must be deleted exactly once.
- */
+/** An element that this session has: there is an ephemeral znode for it in `taken`. */
 export class Claim {
+  readonly place: Workplace;
   readonly entry: Entry;
-  readonly #place: Workplace;
+  readonly token: Long;
+  readonly data: Uint8Array | null;
+  /** The attempts before this claim: those in the name, and one for each version of the znode. */
+  readonly attempts: number;
+  readonly path: string;
+  readonly takenPath: string;
+  readonly #czxid: Long;
+  readonly #generation: string;
+  readonly #loss = new AbortController();
+  #isWriting = false;
+  /** The deletion of the znode in `taken`, once it has begun. */
+  #deletion: Promise<void> | undefined;
 
-  constructor(place: Workplace, entry: Entry) {
-    this.#place = place;
+  constructor(place: Workplace, { entry, element, token, generation }: Claimed) {
+    this.place = place;
     this.entry = entry;
+    this.token = token;
+    this.data = element.data;
+    this.attempts = entry.attempts + element.stat.version;
+    this.path = inFolder(place.folders.entries, entry.name);
+    this.takenPath = inFolder(place.folders.taken, entry.name);
+    this.#czxid = element.stat.czxid;
+    this.#generation = generationPath(place.folders, generation);
+    this.#watch(this.takenPath, token);
+    this.#watch(this.path, this.#czxid);
   }
 
-  get path(): string {
-    return inFolder(this.#place.folders.entries, this.entry.name);
+  /** Aborted when the claim is over: it was ended, its session has ended, or it or its element was deleted. */
+  get lost(): AbortSignal {
+    return this.#loss.signal;
   }
 
-  get session(): Session {
-    return this.#place.session;
+  /** Leaves the element in its place, for other consumers. Idempotent. */
+  giveBack(): Promise<void> {
+    this.#lose(this.takenPath, 'released');
+    this.#deletion ??= deleteClaim(this.place.session, this.takenPath, this.token);
+    return this.#deletion;
   }
 
-  get takenPath(): string {
-    return inFolder(this.#place.folders.taken, this.entry.name);
+  /** Gives the element back without waiting. */
+  abandon(): void {
+    this.giveBack().catch(() => {});
   }
 
-  /** Leaves the element in its place, for other consumers. */
-  async giveBack(): Promise<void> {
-    await transactions(this.#place).multi([{ type: 'delete', path: this.takenPath }]);
+  /** Counts an attempt before it begins, so that it counts also if the process dies. */
+  countAttempt(signal: AbortSignal): Promise<void> {
+    const count: MultiOperation = { type: 'setData', path: this.path, data: this.data };
+    return this.#write([{ type: 'check', path: this.takenPath }, count], [], signal);
   }
 
   /** Removes the element from the queue, together with these operations. */
-  async remove(operations: readonly MultiOperation[] = []): Promise<void> {
+  async remove(operations: readonly MultiOperation[], signal?: AbortSignal): Promise<void> {
     const own: MultiOperation[] = [
       { type: 'delete', path: this.path },
       { type: 'delete', path: this.takenPath },
     ];
-    try {
-      await transactions(this.#place).multi([...own, ...operations]);
-    } catch (error) {
-      throw error instanceof MultiError ? withoutOwn(error, own.length) : error;
-    }
+    await this.#write(own, operations, signal, () => {
+      this.#deletion = Promise.resolve();
+      this.#lose(this.takenPath, 'deleted');
+    });
   }
 
   /** Makes the element available again after `delay` ms, behind the others of its priority. */
-  delay(delay: number, data: DataInput): Promise<void> {
-    const { folders, clock } = this.#place;
-    return this.#moveTo(folders.delayed, delayedPrefix(clock.wall(), delay, this.entry.priority), data);
+  delay(delay: number, attempts: number): Promise<void> {
+    const { folders, clock } = this.place;
+    return this.#moveTo(folders.delayed, delayedPrefix(clock.wall(), delay, this.entry.priority, attempts));
   }
 
   /** Keeps the element where no consumer looks. */
-  setAside(data: DataInput): Promise<void> {
-    return this.#moveTo(this.#place.folders.setAside, entryPrefix(this.entry.priority), data);
+  setAside(signal: AbortSignal): Promise<void> {
+    return this.#moveTo(this.place.folders.setAside, entryPrefix(this.entry.priority), signal);
   }
 
-  async #moveTo(folder: string, prefix: string, data: DataInput): Promise<void> {
-    const { session, folders } = this.#place;
-    const path = inFolder(folder, prefix);
-    // Producers with a limit count the elements of two folders one after the other. This makes them
-    // count again.
-    const recount: MultiOperation = { type: 'setData', path: folders.entries, data: null };
+  /** Sets the element aside with a record of its failure. Resolves to its new name. */
+  async bury(failure: Failure): Promise<string> {
+    const { folders } = this.place;
+    const name = deadLetterName(this.entry.priority, this.token.toString());
+    await this.#move([{ type: 'create', path: inFolder(folders.setAside, name), data: this.data }, failureRecord(folders, name, failure)]);
+    sweepFailures(this.place).catch(() => {});
+    return name;
+  }
+
+  async #moveTo(directory: string, prefix: string, signal?: AbortSignal): Promise<void> {
+    const path = inFolder(directory, prefix);
+    await this.#move([{ type: 'create', path, data: this.data, mode: 'persistentSequential' }], signal).catch((error: unknown) => {
+      throw explained(error, path);
+    });
+  }
+
+  async #move(creates: readonly MultiOperation[], signal?: AbortSignal): Promise<void> {
+    // Producers with a limit count the elements of two directories one after the other. This makes
+    // them count again.
+    const recount: MultiOperation = { type: 'setData', path: this.place.folders.entries, data: null };
     for (;;) {
       try {
-        return await this.remove([{ type: 'create', path, data, mode: 'persistentSequential' }, recount]);
+        return await this.remove([...creates, recount], signal);
       } catch (error) {
-        if (!(error instanceof ZabError) || error.code !== 'NO_NODE' || error.path !== path) throw error;
-        await makeFolder(session, folder);
+        const orphan = creates.find(({ path }) => isMissing(error, path));
+        if (orphan === undefined) throw error;
+        await makeDirectory(this.place, split(orphan.path)[0], signal);
       }
     }
   }
-}
 
-/** The caller knows only its own operations. */
-function withoutOwn(error: MultiError, own: number): MultiError {
-  const isOfCaller = error.results.slice(0, own).every((result) => result === null);
-  return isOfCaller ? refused(error.results.slice(own)) : error;
+  /** One transaction, in the generation of the element. `own` has the operations on the element and the claim. */
+  async #write(own: readonly MultiOperation[], others: readonly MultiOperation[], signal?: AbortSignal, done?: () => void): Promise<void> {
+    const guarded: MultiOperation[] = [{ type: 'check', path: this.#generation }, ...own];
+    this.#isWriting = true;
+    try {
+      for (;;) {
+        this.lost.throwIfAborted();
+        try {
+          await transactions(this.place).multi([...guarded, ...others], signal);
+          return done?.();
+        } catch (error) {
+          if (!(error instanceof MultiError)) throw error;
+          const part = error.results.findIndex((result) => result !== null);
+          // The caller knows only its own operations.
+          if (part >= guarded.length) throw refused(error.results.slice(guarded.length));
+          if (error.code !== 'NO_NODE') throw error;
+          if (part === 0) await this.#createGeneration(signal).catch(notDone);
+          else this.#lose(guarded[part].path, 'deleted');
+        }
+      }
+    } finally {
+      this.#isWriting = false;
+      if (this.lost.aborted) this.abandon();
+    }
+  }
+
+  /** Creates the znode of the generation if the element still exists. Otherwise the claim is lost. */
+  async #createGeneration(signal?: AbortSignal): Promise<void> {
+    const { session, folders } = this.place;
+    await endGenerations(this.place, signal, this.#generation);
+    try {
+      await steadily(session, signal, async () => {
+        const stat = await session.exists(this.path, { signal });
+        if (!stat?.czxid.equals(this.#czxid)) return this.#lose(this.path, 'deleted');
+        const create: MultiOperation = { type: 'create', path: this.#generation };
+        await session.multi([{ type: 'check', path: this.path }, create], { signal });
+      });
+    } catch (error) {
+      if (isMissing(error, this.#generation)) await makeDirectory(this.place, folders.marks, signal);
+      else if (!isMissing(error) && !(error instanceof ZabError && error.code === 'NODE_EXISTS')) throw error;
+    }
+  }
+
+  #watch(path: string, czxid: Long): void {
+    const { session } = this.place;
+    const ended = (error?: unknown): void => {
+      if (this.lost.aborted) return;
+      if (error === undefined) this.#lose(path, 'deleted');
+      else this.#loss.abort(isOver(session) ? endOf(session) : error);
+      // A claim without its element would block a later element of the same name.
+      if (!this.#isWriting) this.abandon();
+    };
+    znodeWhen(session, path, (znode) => !znode?.stat.czxid.equals(czxid), this.lost).then(() => ended(), ended);
+  }
+
+  #lose(path: string, how: 'deleted' | 'released'): void {
+    if (!this.lost.aborted) this.#loss.abort(new ZabError('NO_NODE', `NO_NODE: ${path} was ${how}`, 'not-done', path));
+  }
 }

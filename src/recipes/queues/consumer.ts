@@ -1,11 +1,10 @@
-import type { Session } from '../../session/api.ts';
+import type { DataInput, Session } from '../../session/api.ts';
 import { abortable } from '../waits.ts';
 import { Backlog } from './backlog.ts';
-import type { Workplace } from './claim.ts';
-import type { ElementDelivery } from './delivery.ts';
+import type { Claim } from './claim.ts';
 import { lineUp } from './line-up.ts';
-import { Delays } from './moves.ts';
-import { type TakerParts, takeElement } from './taker.ts';
+import { claimElement } from './taker.ts';
+import type { Workplace } from './workplace.ts';
 
 /** How often a call goes for elements that other clients get before it waits in the line. */
 const TRIES = 5;
@@ -13,69 +12,77 @@ const TRIES = 5;
 /** How many elements a client may skip, so that not all clients go for the same ones. */
 const MOST_SKIPPED = 31;
 
-/** How long the first consumer waits at most while there are delayed elements, ms. */
-const TICK = 1000;
-
 /** What a call gets: no elements if there are none, undefined if another look may find some. */
-type Found<T> = ElementDelivery<T>[] | undefined;
+type Found = Claim[] | undefined;
 
 /** A call that wants elements. */
-interface Request<T> {
+interface Request {
   readonly place: Workplace;
   readonly count: number;
-  readonly resolve: (found: Found<T>) => void;
+  readonly resolve: (found: Found) => void;
   readonly reject: (error: unknown) => void;
 }
 
 /**
- * Takes elements for the calls of this process. All that wait at the same time are served by one
- * search, so they do not go for the same elements.
+ * Claims elements for the calls of one Queue. All that wait at the same time are served by one
+ * search, so they do not go for the same elements. A search runs no code of the application.
  */
-export class Consumer<T> {
-  readonly #parts: TakerParts<T>;
-  readonly #backlog: Backlog;
-  readonly #delays: Delays;
-  readonly #requests = new Set<Request<T>>();
+export class Consumer {
+  readonly #label: DataInput;
+  readonly #requests = new Set<Request>();
+  #backlog: Backlog | undefined;
+  /** The requests that the search in progress still serves. It stops when there are none. */
+  #search: { readonly requests: Set<Request>; readonly stop: AbortController } | undefined;
   #isRunning = false;
+  #linedUp = 0;
   /** Up to how many elements are skipped: none while no other client is faster. */
   #spread = 0;
   #dice = 0;
 
-  constructor({ folders, clock }: Omit<Workplace, 'session'>, parts: TakerParts<T>) {
-    this.#parts = parts;
-    this.#backlog = new Backlog(folders, clock);
-    this.#delays = new Delays(folders, clock);
+  /** `label` is the data of its claims. */
+  constructor(label: DataInput) {
+    this.#label = label;
   }
 
-  /** Waits until there is an element, and takes at most `count`. */
-  async take(place: Workplace, count: number, signal: AbortSignal): Promise<ElementDelivery<T>[]> {
+  /** Whether calls have found no element and wait for one. */
+  get isWaiting(): boolean {
+    return this.#linedUp > 0;
+  }
+
+  /** Waits until there is an element, and claims at most `count`. */
+  async take(place: Workplace, count: number, signal: AbortSignal): Promise<Claim[]> {
     for (let i = 0; i < TRIES; i++) {
       const found = await this.tryTake(place, count, signal);
       if (found === undefined) continue;
       if (found.length > 0) return found;
       break;
     }
-    const attempt = async (): Promise<Found<T>> => {
+    const attempt = async (): Promise<Found> => {
       const found = await this.tryTake(place, count, signal);
       return found?.length === 0 ? undefined : found;
     };
     const { consumers, entries, taken, delayed } = place.folders;
-    return lineUp(place, { line: consumers, watched: [entries, taken, delayed], attempt, pause: () => this.#pause }, signal);
+    const pause = (): number | undefined => this.#backlog?.pause;
+    this.#linedUp++;
+    try {
+      return await lineUp(place, { line: consumers, watched: [entries, taken, delayed], attempt, pause }, signal);
+    } finally {
+      this.#linedUp--;
+    }
   }
 
-  /** Takes at most `count` elements without waiting for one. */
-  tryTake(place: Workplace, count: number, signal: AbortSignal): Promise<Found<T>> {
-    return abortable<Found<T>>(signal, (resolve, reject) => {
-      const request: Request<T> = { place, count, resolve, reject };
+  /** Claims at most `count` elements without waiting for one. */
+  tryTake(place: Workplace, count: number, signal: AbortSignal): Promise<Found> {
+    return abortable<Found>(signal, (resolve, reject) => {
+      const request: Request = { place, count, resolve, reject };
       this.#requests.add(request);
       if (!this.#isRunning) this.#run();
-      return () => this.#requests.delete(request);
+      return () => {
+        this.#requests.delete(request);
+        const search = this.#search;
+        if (search?.requests.delete(request) && search.requests.size === 0 && signal.aborted) search.stop.abort(signal.reason);
+      };
     });
-  }
-
-  get #pause(): number {
-    const { pause } = this.#delays;
-    return pause === Number.POSITIVE_INFINITY ? pause : Math.min(pause, TICK);
   }
 
   async #run(): Promise<void> {
@@ -84,48 +91,31 @@ export class Consumer<T> {
     await Promise.resolve();
     while (this.#requests.size > 0) {
       const [{ place }] = this.#requests;
-      const requests = [...this.#requests].filter(({ place: { session } }) => session === place.session);
+      const requests = new Set([...this.#requests].filter(({ place: { session } }) => session === place.session));
+      const stop = new AbortController();
+      this.#search = { requests, stop };
       try {
-        const wanted = requests.reduce((sum, { count }) => sum + count, 0);
-        this.#share(requests, await this.#search(place, wanted));
+        const wanted = [...requests].reduce((sum, { count }) => sum + count, 0);
+        share(requests, await this.#claim(place, wanted, stop.signal));
       } catch (error) {
         for (const { reject } of requests) reject(error);
       }
     }
+    this.#search = undefined;
     this.#isRunning = false;
   }
 
-  /** Elements that no call waits for any more go back. */
-  #share(requests: readonly Request<T>[], found: Found<T>): void {
-    const left = found ?? [];
-    const nothing = found?.length === 0 ? [] : undefined;
-    for (const request of requests) {
-      if (!this.#requests.has(request)) continue;
-      const own = left.splice(0, request.count);
-      request.resolve(own.length === 0 ? nothing : own);
-    }
-    for (const delivery of left) delivery.release().catch(() => {});
-  }
-
-  async #search(place: Workplace, count: number): Promise<Found<T>> {
-    const { session } = place;
-    const releasing = this.#delays.release(session);
-    releasing.catch(() => {});
-    const skipped = this.#draw(session);
-    let entries = await this.#backlog.first(session, count + skipped);
-    if (await releasing) entries = await this.#backlog.first(session, count + skipped);
-    if (entries.length === 0) return [];
+  async #claim(place: Workplace, count: number, signal: AbortSignal): Promise<Found> {
+    const skipped = this.#draw(place.session);
+    this.#backlog = Backlog.of(place, this.#backlog);
+    const entries = await this.#backlog.first(count + skipped, signal);
+    if (entries.length === 0 || signal.aborted) return [];
     const from = Math.min(skipped, Math.max(0, entries.length - count));
     const chosen = entries.slice(from, from + count);
-    const results = await Promise.allSettled(chosen.map((entry) => takeElement(place, entry, this.#parts)));
-    const found: ElementDelivery<T>[] = [];
-    let wasSlower = false;
-    for (const result of results) {
-      if (result.status === 'rejected') continue;
-      if (result.value === 'taken') wasSlower = true;
-      else if (result.value !== 'unreadable') found.push(result.value);
-    }
-    this.#spread = wasSlower ? Math.min(2 * this.#spread + 1, MOST_SKIPPED) : this.#spread >> 1;
+    const results = await Promise.allSettled(chosen.map((entry) => claimElement(place, entry, this.#label)));
+    const answers = results.filter((result) => result.status === 'fulfilled');
+    const found = answers.flatMap(({ value }) => value ?? []);
+    this.#spread = found.length < answers.length ? Math.min(2 * this.#spread + 1, MOST_SKIPPED) : this.#spread >> 1;
     if (found.length > 0) return found;
     const failure = results.find((result) => result.status === 'rejected');
     if (failure !== undefined) throw failure.reason;
@@ -138,4 +128,15 @@ export class Consumer<T> {
     this.#dice = Math.imul(this.#dice ^ session.id.low, 0x9e3779b1) + 1;
     return (this.#dice >>> 8) % (this.#spread + 1);
   }
+}
+
+/** Elements that no call waits for any more go back. */
+function share(requests: ReadonlySet<Request>, found: Found): void {
+  const left = found ?? [];
+  const nothing = found?.length === 0 ? [] : undefined;
+  for (const request of requests) {
+    const own = left.splice(0, request.count);
+    request.resolve(own.length === 0 ? nothing : own);
+  }
+  for (const claim of left) claim.abandon();
 }

@@ -2,8 +2,11 @@ import { ZabError } from '../../model/errors.ts';
 import type { MultiOperation } from '../../session/api.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { copyOfOperation } from '../../session/copies.ts';
-import { type Held, type Hold, ZnodeHold } from '../locks/hold.ts';
-import { isOver } from '../waits.ts';
+import { awaitCleanup, awaitCleanupBriefly } from '../cleanup.ts';
+import { fencingToken } from '../fencing-token.ts';
+import { onDoubt } from '../lease.ts';
+import type { Hold } from '../locks/hold.ts';
+import { checkedWait, isOver } from '../waits.ts';
 import type { Claim } from './claim.ts';
 
 /**
@@ -17,7 +20,8 @@ export interface Delivery<T> extends Hold {
   /**
    * Removes the element. `operations` are carried out in the same transaction, so they happen
    * exactly once for each element, however often it is delivered. When one of them is refused this
-   * rejects with its error, and the consumer still has the element.
+   * rejects with its error, and the consumer still has the element. Without a quorum it rejects with
+   * CONNECTION_LOSS after the session's timeout, and the delivery is over.
    */
   done(operations?: readonly MultiOperation[]): Promise<void>;
   /** Gives the element back to its place. With a `delay` in ms, it comes later, behind the others. */
@@ -32,20 +36,53 @@ export function checkedDelay(delay: number): number {
   throw badArgument(`the delay must be a number of ms from 0, not ${show(delay)}`);
 }
 
+/** Settles as `cleanup` does. Without a quorum it resolves after the session's timeout, or soon after `stop`. */
+export function patiently({ place }: Claim, stop: AbortSignal | undefined, cleanup: Promise<unknown>): Promise<void> {
+  return awaitCleanupBriefly(place.clock, stop, awaitCleanup(place.session, cleanup));
+}
+
+/** Runs a write whose outcome the caller must know. It is cancelled when {@link patiently} stops waiting. */
+export async function decided(claim: Claim, stop: AbortSignal | undefined, write: (signal: AbortSignal) => Promise<void>): Promise<void> {
+  const patience = new AbortController();
+  const writing = write(patience.signal);
+  await patiently(claim, stop, writing);
+  patience.abort('the ensemble does not answer');
+  try {
+    await writing;
+  } catch (error) {
+    if (!(error instanceof ZabError) || error.code !== 'ABORTED') throw error;
+    const result = error.outcome === 'unknown' ? 'the request was sent and may have been applied' : 'the element stays in the queue';
+    throw new ZabError(
+      'CONNECTION_LOSS',
+      `CONNECTION_LOSS ${claim.path}: the ensemble does not answer; ${result}`,
+      error.outcome,
+      claim.path,
+    );
+  }
+}
+
 export class ElementDelivery<T> implements Delivery<T> {
   readonly value: T;
   readonly token: Hold['token'];
   readonly #claim: Claim;
-  readonly #data: Uint8Array | null;
-  readonly #hold: Held;
+  readonly #stop: AbortSignal | undefined;
+  readonly #doubt = new AbortController();
   #isOver = false;
 
-  constructor(claim: Claim, data: Uint8Array | null, value: T, token: Hold['token']) {
+  /** The session must just have been `confirmed`. After `stop`, ending the delivery waits only briefly. */
+  constructor(claim: Claim, value: T, stop?: AbortSignal) {
+    const { place, takenPath, lost } = claim;
     this.value = value;
-    this.token = token;
+    this.token = fencingToken(claim.token);
     this.#claim = claim;
-    this.#data = data;
-    this.#hold = new ZnodeHold(claim.session, { path: claim.takenPath, czxid: token });
+    this.#stop = stop;
+    const stopListening = onDoubt(place.session, takenPath, (reason) => this.#doubt.abort(reason));
+    const end = (): void => {
+      stopListening();
+      this.#doubt.abort(lost.reason);
+    };
+    if (lost.aborted) end();
+    else lost.addEventListener('abort', end, { once: true });
   }
 
   get id(): string {
@@ -53,11 +90,11 @@ export class ElementDelivery<T> implements Delivery<T> {
   }
 
   get signal(): AbortSignal {
-    return this.#hold.signal;
+    return this.#doubt.signal;
   }
 
   get lost(): AbortSignal {
-    return this.#hold.lost;
+    return this.#claim.lost;
   }
 
   /** Whether the consumer has ended the delivery. */
@@ -67,26 +104,48 @@ export class ElementDelivery<T> implements Delivery<T> {
 
   async done(operations: readonly MultiOperation[] = []): Promise<void> {
     if (!Array.isArray(operations)) throw badArgument(`done takes a list of operations, not ${show(operations)}`);
-    await this.#end(() => this.#claim.remove(operations.map(copyOfOperation)));
+    const copies = operations.map(copyOfOperation);
+    await this.#end(() => decided(this.#claim, this.#stop, (signal) => this.#claim.remove(copies, signal)));
   }
 
-  async release({ delay }: { readonly delay?: number } = {}): Promise<void> {
-    const pause = delay === undefined ? 0 : checkedDelay(delay);
+  async release(options?: { readonly delay?: number }): Promise<void> {
+    const claim = this.#claim;
+    const { delay = 0 } = checkedWait<{ readonly delay?: number; readonly timeout?: never }>(options, claim.path);
+    const pause = checkedDelay(delay);
     if (this.#isOver || this.lost.aborted) return;
     try {
-      await this.#end(() => (pause === 0 ? this.#claim.giveBack() : this.#claim.delay(pause, this.#data)));
+      await this.handOn(() => (pause === 0 ? claim.giveBack() : claim.delay(pause, claim.attempts)));
     } catch (error) {
-      // The element is back in the queue with the end of its session.
-      if (!isOver(this.#claim.session)) throw error;
+      // The element is back in the queue, or has been deleted.
+      if (!isOver(claim.place.session) && error !== this.lost.reason) throw error;
     }
   }
 
   setAside(): Promise<void> {
-    return this.#end(() => this.#claim.setAside(this.#data));
+    return this.#end(() => {
+      this.#giveUp();
+      return decided(this.#claim, this.#stop, (signal) => this.#claim.setAside(signal));
+    });
+  }
+
+  /** Ends the delivery by `move`, which continues in the background if there is no quorum. */
+  handOn(move: () => Promise<void>): Promise<void> {
+    return this.#end(async () => {
+      this.#giveUp();
+      const moving = move();
+      await patiently(this.#claim, this.#stop, moving);
+      moving.catch(() => this.#claim.abandon());
+    });
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.release();
+  }
+
+  /** Must precede any request that lets another consumer have the element. */
+  #giveUp(): void {
+    const { takenPath } = this.#claim;
+    this.#doubt.abort(new ZabError('NO_NODE', `NO_NODE: ${takenPath} was released`, 'not-done', takenPath));
   }
 
   async #end(how: () => Promise<void>): Promise<void> {
@@ -96,7 +155,8 @@ export class ElementDelivery<T> implements Delivery<T> {
     try {
       await how();
     } catch (error) {
-      this.#isOver = error instanceof ZabError && error.outcome === 'unknown';
+      this.#isOver = error instanceof ZabError && (error.outcome === 'unknown' || error.code === 'CONNECTION_LOSS');
+      if (this.#isOver) this.#claim.abandon();
       throw error;
     }
   }

@@ -1,2 +1,4 @@
+export type { DeadLetter } from './dead-letters.ts';
 export type { Delivery } from './delivery.ts';
 export { type PutOptions, Queue, type QueueCounts, type QueueEvents, type QueueOptions } from './queue.ts';
+export type { WorkOptions } from './worker.ts';

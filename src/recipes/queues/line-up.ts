@@ -5,7 +5,8 @@ import type { EntryKind } from '../locks/entries.ts';
 import { Place } from '../locks/line.ts';
 import { inFolder, uniqueId } from '../own-znode.ts';
 import { within } from '../waits.ts';
-import type { Workplace } from './claim.ts';
+import { isMissing } from './layout.ts';
+import type { Workplace } from './workplace.ts';
 
 /** The name of a place in the line ends in this and its number. */
 const NEXT: EntryKind = { mark: 'next-', waitsFor: ['next-'] };
@@ -17,31 +18,42 @@ const NEXT: EntryKind = { mark: 'next-', waitsFor: ['next-'] };
 const PATIENCE = 2000;
 
 export interface Chance<T> {
-  /** The folder of the line. */
+  /** The directory of the line. */
   readonly line: string;
-  /** The folders whose children decide. */
+  /** The directories whose children decide. */
   readonly watched: readonly string[];
   /** Resolves to undefined if there is nothing to get yet. */
   readonly attempt: () => Promise<T | undefined>;
   /** How long to wait for a change before the next attempt, ms. @default no limit */
-  readonly pause?: () => number;
+  readonly pause?: () => number | undefined;
 }
 
 /**
  * Tries until an attempt succeeds. Clients wait in a line, and only the first one watches the
- * folders. So one change wakes one client.
+ * directories. So one change wakes one client.
  */
-export async function lineUp<T>(
+export async function lineUp<T>(place: Workplace, chance: Chance<T>, signal: AbortSignal): Promise<T> {
+  for (;;) {
+    const result = await standInLine(place, chance, signal);
+    if (result !== undefined) return result;
+  }
+}
+
+/** Resolves to undefined if somebody has deleted the place in the line. */
+async function standInLine<T>(
   { session, clock }: Workplace,
   { line, watched, attempt, pause }: Chance<T>,
   signal: AbortSignal,
-): Promise<T> {
+): Promise<T | undefined> {
   const waited = (limit: number | undefined, wait: (signal: AbortSignal) => Promise<void>): Promise<boolean> =>
-    untilLimit(within(clock, { signal, timeout: limit }, (own) => wait(own.signal)));
+    untilLimit(within({ clock }, { signal, timeout: limit }, (own) => wait(own.signal)));
   const place = await Place.take(session, line, `${uniqueId(session, clock.wall())}-${NEXT.mark}`, null, signal);
   try {
     for (;;) {
-      const before = await place.before(NEXT, [NEXT.mark], signal);
+      const before = await place.before(NEXT, [NEXT.mark], signal).catch((error: unknown) => {
+        if (!isMissing(error)) throw error;
+      });
+      if (before === undefined) return undefined;
       const last = before.at(-1);
       if (last === undefined) break;
       if (await waited(PATIENCE * before.length, (own) => gone(session, inFolder(line, last.name), own))) continue;

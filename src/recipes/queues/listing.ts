@@ -1,55 +1,128 @@
-import type { Clock } from '../../seams/clock.ts';
-import type { Session } from '../../session/api.ts';
-import { namesIn } from '../locks/contenders.ts';
-import { type Entry, inOrder } from './layout.ts';
+import { ZabError } from '../../model/errors.ts';
+import type { WatchEvent } from '../../session/api.ts';
+import { split } from '../own-znode.ts';
+import { steadily } from '../waits.ts';
+import { isMissing } from './layout.ts';
+import type { Workplace } from './workplace.ts';
 
-/** A list with more elements than this is kept for a while instead of being read for each call. */
-const LONG = 1000;
-/** How long a long list is kept, ms. */
-const KEPT = 1000;
+/** A directory with more children is watched instead of listed, until it has half as many. */
+const LONG = 100;
+/** A watch that nobody uses ends after this many more events than there are names: listing is cheaper then. */
+const SPARE_EVENTS = 1000;
+/** How long a list that was over the reply limit is not requested again, ms. */
+const BACKOFF = 1000;
+
+/** Is told of each difference that a listing finds. */
+export interface ListingObserver {
+  added(name: string): void;
+  removed(name: string): void;
+}
 
 /**
- * The elements in a folder, in order. A short list is read for each call. A long one is read again
- * only after a second, because reading 10,000 names takes milliseconds.
+ * The children of a directory. A short list is read for each refresh. A long one is read once and
+ * then kept current by a recursive watch, whose events name the children. So the cost of a refresh
+ * does not depend on their number. Only one refresh may run at a time.
  */
 export class Listing {
-  readonly #folder: string;
-  readonly #clock: Clock;
-  readonly #order: (names: readonly string[]) => Entry[];
-  #readAt = Number.NEGATIVE_INFINITY;
-  #entries: Entry[] = [];
-  /** The elements before this one were dropped. */
-  #start = 0;
+  readonly #place: Workplace;
+  readonly #path: string;
+  readonly #observer: ListingObserver;
+  #names = new Set<string>();
+  /** Whether the directory is known to exist and to be short, so that its Stat need not be read first. */
+  #isShort = false;
+  #stopWatch: (() => void) | undefined;
+  /** The `cversion` of the last list, plus the events since. */
+  #version = 0;
+  #unusedEvents = 0;
+  /** While the list is in flight: whether each child exists, by its last event. */
+  #meanwhile: Map<string, boolean> | undefined;
+  #tooLong: { readonly error: ZabError; readonly count: number; readonly at: number } | undefined;
 
-  constructor(folder: string, clock: Clock, order: (names: readonly string[]) => Entry[] = inOrder) {
-    this.#folder = folder;
-    this.#clock = clock;
-    this.#order = order;
+  constructor(place: Workplace, path: string, observer: ListingObserver) {
+    this.#place = place;
+    this.#path = path;
+    this.#observer = observer;
   }
 
-  /** Whether the list can be used without reading the folder. */
-  get isKept(): boolean {
-    return this.length > LONG && this.#clock.now() - this.#readAt < KEPT;
+  get isWatched(): boolean {
+    return this.#stopWatch !== undefined;
   }
 
-  get length(): number {
-    return this.#entries.length - this.#start;
+  has(name: string): boolean {
+    return this.#names.has(name);
   }
 
-  async read(session: Session, signal?: AbortSignal): Promise<void> {
-    const names = await namesIn(session, this.#folder, signal);
-    this.#readAt = this.#clock.now();
-    this.#entries = this.#order(names);
-    this.#start = 0;
+  /** Makes the names as current as a read would be. Rejects with MARSHALLING_ERROR for a list over the reply limit. */
+  async refresh(signal: AbortSignal): Promise<void> {
+    const { session, clock } = this.#place;
+    this.#unusedEvents = 0;
+    if (this.#isShort) return this.#list(Number.POSITIVE_INFINITY, signal);
+    const stat = await steadily(session, signal, () => session.exists(this.#path));
+    const count = stat?.numChildren ?? 0;
+    if (count < LONG / 2) this.unwatch();
+    if (stat === null || count === 0) return this.#become(new Set());
+    // Events precede the reply. Some are missing only if the server withholds them, as for an ACL.
+    if (this.isWatched && ((this.#version - stat.cversion) | 0) >= 0) return;
+    const tooLong = this.#tooLong;
+    if (tooLong !== undefined && count > LONG && (count >= tooLong.count || clock.now() - tooLong.at < BACKOFF)) throw tooLong.error;
+    if (count > LONG) this.#stopWatch ??= session.watch(this.#path, (event) => this.#changed(event), { recursive: true });
+    await this.#list(count, signal);
   }
 
-  slice(from: number, to: number): Entry[] {
-    return this.#entries.slice(this.#start + from, this.#start + to);
+  /** The names stay, and the next refresh lists the directory. */
+  unwatch(): void {
+    this.#stopWatch?.();
+    this.#stopWatch = undefined;
+    this.#meanwhile?.clear();
   }
 
-  /** Leaves only `left` of the first `count` elements. */
-  drop(count: number, left: readonly Entry[] = []): void {
-    this.#start += count - left.length;
-    for (const [i, entry] of left.entries()) this.#entries[this.#start + i] = entry;
+  /** `count` is the expected number of children. */
+  async #list(count: number, signal: AbortSignal): Promise<void> {
+    const { session, clock } = this.#place;
+    const meanwhile = new Map<string, boolean>();
+    this.#meanwhile = meanwhile;
+    this.#isShort = false;
+    this.#version = 0;
+    try {
+      const { children, stat } = await steadily(session, signal, () => session.getChildren(this.#path));
+      const names = new Set(children);
+      for (const [name, exists] of meanwhile) exists ? names.add(name) : names.delete(name);
+      this.#version = (this.#version + stat.cversion) | 0;
+      this.#isShort = names.size <= LONG && !this.isWatched;
+      this.#tooLong = undefined;
+      this.#become(names);
+    } catch (error) {
+      this.unwatch();
+      if (isMissing(error)) return this.#become(new Set());
+      if (!(error instanceof ZabError) || error.code !== 'MARSHALLING_ERROR') throw error;
+      const what = `${error.message}. The queue has too many elements in ${this.#path} to list: raise maxReplyBytes, and give producers a limit`;
+      this.#tooLong = { error: new ZabError(error.code, what, 'not-done', this.#path, { cause: error }), count, at: clock.now() };
+      throw this.#tooLong.error;
+    } finally {
+      this.#meanwhile = undefined;
+    }
+  }
+
+  #changed({ type, path }: WatchEvent): void {
+    if (type === 'overflow' || (type === 'deleted' && path === this.#path)) return this.unwatch();
+    if (type !== 'created' && type !== 'deleted') return;
+    const [parent, name] = split(path);
+    if (parent !== this.#path) return;
+    this.#version = (this.#version + 1) | 0;
+    if (this.#meanwhile !== undefined) return void this.#meanwhile.set(name, type === 'created');
+    if (type === 'deleted') {
+      if (this.#names.delete(name)) this.#observer.removed(name);
+    } else if (!this.#names.has(name)) {
+      this.#names.add(name);
+      this.#observer.added(name);
+    }
+    if (++this.#unusedEvents > this.#names.size + SPARE_EVENTS) this.unwatch();
+  }
+
+  #become(names: Set<string>): void {
+    const before = this.#names;
+    this.#names = names;
+    for (const name of before) if (!names.has(name)) this.#observer.removed(name);
+    for (const name of names) if (!before.has(name)) this.#observer.added(name);
   }
 }

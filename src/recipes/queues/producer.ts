@@ -1,75 +1,226 @@
 import { ZabError } from '../../model/errors.ts';
-import type { DataInput, MultiOperation, Session } from '../../session/api.ts';
-import { makeFolder } from '../locks/line.ts';
+import { forgetAbort, listenToAbort } from '../../session/abort.ts';
+import type { MultiOperation, Session } from '../../session/api.ts';
+import { getOrAdd } from '../../util/get-or-add.ts';
 import { inFolder } from '../own-znode.ts';
-import { steadily } from '../waits.ts';
-import { transactions, type Workplace } from './claim.ts';
-import { delayedPrefix, entryPrefix, type QueueFolders } from './layout.ts';
+import { connected, steadily } from '../waits.ts';
+import { makeDirectory } from './generation.ts';
+import { delayedPrefix, entryPrefix, explained } from './layout.ts';
 import { lineUp } from './line-up.ts';
+import { transactions, type Workplace } from './workplace.ts';
 
-/** Elements that are put in one transaction. */
+/** The elements of one call. */
 export interface Batch {
-  readonly elements: readonly DataInput[];
+  readonly elements: readonly (Uint8Array | string)[];
   readonly priority: number;
   /** 0 for elements that can be taken at once, ms. */
   readonly delay: number;
 }
 
-/** Puts elements into a queue, which may have a limit. */
+export interface PutTerms {
+  readonly limit: number;
+  /** Whether a call waits for room. */
+  readonly waits: boolean;
+}
+
+/** Calls share a transaction up to about this many bytes. */
+const SHARED_BYTES = 64 * 1024;
+/** An estimate of what a create needs besides its directory and data, bytes. */
+const CREATE_BYTES = 100;
+
+/** A call that has not settled. */
+interface Put extends Batch {
+  readonly bytes: number;
+  readonly resolve: (isStored: boolean) => void;
+  readonly reject: (error: unknown) => void;
+  /** A shared transaction was refused, and one of its own must show whose fault that was. */
+  isAlone: boolean;
+}
+
+/** The free places of the queue at a version of `entries`. No version without a limit. */
+interface Room {
+  readonly free: number;
+  readonly version?: number;
+}
+
+/** The producers that have calls, by their terms and queue. */
+const producers = new WeakMap<Session, Map<string, Producer>>();
+
+const keyOf = ({ folders }: Workplace, { limit, waits }: PutTerms): string => `${limit} ${waits} ${folders.entries}`;
+
+/**
+ * Stores the elements of a session's calls in call order. One transaction is in flight at a time,
+ * and the calls that arrive meanwhile share the next one. So they never compete for room.
+ */
 export class Producer {
-  readonly #limit: number;
+  readonly #place: Workplace;
+  readonly #terms: PutTerms;
+  readonly #puts = new Set<Put>();
+  /** Cancels the step in progress. */
+  #step = new AbortController();
+  /** The calls whose transaction is in flight. */
+  #sent = new Set<Put>();
+  #isFull = false;
 
-  constructor(limit: number) {
-    this.#limit = limit;
+  private constructor(place: Workplace, terms: PutTerms) {
+    this.#place = place;
+    this.#terms = terms;
   }
 
-  /** Puts them all, and waits for room for them all. */
-  async put(place: Workplace, batch: Batch, signal: AbortSignal): Promise<void> {
-    const attempt = async (): Promise<true | undefined> => ((await this.tryPut(place, batch, signal)) ? true : undefined);
-    const { producers, entries, delayed } = place.folders;
-    if (await attempt()) return;
-    await lineUp(place, { line: producers, watched: [entries, delayed], attempt }, signal);
+  /** Resolves to false if there is no room for all elements and the call does not wait. */
+  static put(place: Workplace, terms: PutTerms, batch: Batch, signal: AbortSignal): Promise<boolean> {
+    const all = getOrAdd(producers, place.session, () => new Map<string, Producer>());
+    const key = keyOf(place, terms);
+    const running = all.get(key);
+    const producer = running ?? new Producer(place, terms);
+    const stored = producer.#add(batch, signal);
+    if (running === undefined) {
+      all.set(key, producer);
+      producer.#run(() => all.delete(key));
+    }
+    return stored;
   }
 
-  /** Resolves to false if there is no room for them all. */
-  async tryPut(place: Workplace, batch: Batch, signal: AbortSignal): Promise<boolean> {
-    const { session, folders } = place;
-    const folder = batch.delay === 0 ? folders.entries : folders.delayed;
-    for (;;) {
-      const operations = create(place, folder, batch);
-      if (this.#limit < Number.POSITIVE_INFINITY) {
-        const version = await this.#room(session, folders, batch.elements.length, signal);
-        if (version === undefined) return false;
-        // Each producer with a limit changes the version, so no other one has used the room.
-        operations.unshift({ type: 'setData', path: folders.entries, data: null, version });
-      }
+  /** Whether the session's calls wait for room. */
+  static isFull(place: Workplace, terms: PutTerms): boolean {
+    const producer = producers.get(place.session)?.get(keyOf(place, terms));
+    return producer === undefined ? false : producer.#isFull;
+  }
+
+  #add(batch: Batch, signal: AbortSignal): Promise<boolean> {
+    const overhead = CREATE_BYTES + this.#place.folders.entries.length;
+    const bytes = batch.elements.reduce((sum, { length }) => sum + length + overhead, 0);
+    return new Promise<boolean>((resolve, reject) => {
+      const listener = { aborted: (): void => this.#giveUp(put, signal) };
+      const settle =
+        <A>(tell: (value: A) => void) =>
+        (value: A): void => {
+          forgetAbort(signal, listener);
+          this.#puts.delete(put);
+          this.#sent.delete(put);
+          tell(value);
+        };
+      const put: Put = { ...batch, bytes, resolve: settle(resolve), reject: settle(reject), isAlone: false };
+      this.#puts.add(put);
+      if (signal.aborted) listener.aborted();
+      else listenToAbort(signal, listener);
+    });
+  }
+
+  #giveUp(put: Put, { reason }: AbortSignal): void {
+    const isSent = this.#sent.has(put);
+    // Its transaction rejects with the true outcome.
+    if (isSent && this.#sent.size === 1) return this.#step.abort(reason);
+    // The next call may need less room.
+    if (!isSent && put === this.#first) this.#step.abort(reason);
+    const what = isSent ? 'the elements were sent and may still be stored' : 'the elements were not stored';
+    put.reject(
+      new ZabError('ABORTED', `ABORTED: ${what}`, isSent ? 'unknown' : 'not-done', this.#place.folders.entries, { cause: reason }),
+    );
+  }
+
+  get #first(): Put | undefined {
+    return this.#puts.values().next().value;
+  }
+
+  async #run(ended: () => void): Promise<void> {
+    // Calls of the same moment come along.
+    await Promise.resolve();
+    while (this.#puts.size > 0) {
+      if (this.#step.signal.aborted) this.#step = new AbortController();
+      const { signal } = this.#step;
       try {
-        await transactions(place).multi(operations, signal);
-        return true;
+        await this.#store(await this.#room(signal), signal);
       } catch (error) {
-        if (!(error instanceof ZabError) || error.outcome === 'unknown') throw error;
-        if (error.code === 'NO_NODE') await makeFolder(session, folder, signal);
-        else if (error.code !== 'BAD_VERSION' || error.path !== folders.entries) throw error;
+        if (!signal.aborted) for (const put of this.#puts) put.reject(error);
       }
     }
+    ended();
   }
 
-  /** The version of `entries` if there is room for `count` more. Makes the folder. */
-  async #room(session: Session, { entries, delayed }: QueueFolders, count: number, signal: AbortSignal): Promise<number | undefined> {
+  /** If calls wait, resolves only when the first one fits. */
+  async #room(signal: AbortSignal): Promise<Room> {
+    const attempt = async (): Promise<Room | undefined> => {
+      const room = await this.#count(signal);
+      this.#isFull = this.#terms.waits && room.free < (this.#first?.elements.length ?? 0);
+      return this.#isFull ? undefined : room;
+    };
+    const { producers: line, entries, delayed } = this.#place.folders;
+    return (await attempt()) ?? lineUp(this.#place, { line, watched: [entries, delayed], attempt }, signal);
+  }
+
+  async #count(signal: AbortSignal): Promise<Room> {
+    const { session, folders } = this.#place;
+    const { limit } = this.#terms;
+    if (limit === Number.POSITIVE_INFINITY) return connected(session, signal).then(() => ({ free: limit }));
     for (;;) {
-      // An element that moves between the two folders meanwhile is counted twice, or changes the
-      // version.
+      // An element that moves between the two directories meanwhile is counted twice, or changes
+      // the version.
       const [before, later, now] = await steadily(session, signal, () =>
-        Promise.all([entries, delayed, entries].map((path) => session.exists(path, { signal }))),
+        Promise.all([folders.entries, folders.delayed, folders.entries].map((path) => session.exists(path, { signal }))),
       );
       const length = (later?.numChildren ?? 0) + (now?.numChildren ?? 0);
-      if (before !== null) return length + count <= this.#limit ? before.version : undefined;
-      await makeFolder(session, entries, signal);
+      if (before !== null) return { free: limit - length, version: before.version };
+      await makeDirectory(this.#place, folders.entries, signal);
     }
+  }
+
+  /** The first calls that fit into the room and into one transaction. */
+  #select({ free }: Room): Put[] {
+    const puts: Put[] = [];
+    let count = 0;
+    let bytes = 0;
+    for (const put of this.#puts) {
+      count += put.elements.length;
+      bytes += put.bytes;
+      if (puts.length > 0 && (count > free || bytes > SHARED_BYTES || put.isAlone || puts[0].isAlone)) break;
+      if (count <= free) puts.push(put);
+      else if (this.#terms.waits) break;
+      else {
+        put.resolve(false);
+        count = bytes = 0;
+      }
+    }
+    return puts;
+  }
+
+  /** Sends one transaction. Its calls stay in line if it must be repeated. */
+  async #store(room: Room, signal: AbortSignal): Promise<void> {
+    const { entries } = this.#place.folders;
+    const puts = signal.aborted ? [] : this.#select(room);
+    if (puts.length === 0) return;
+    const operations = puts.flatMap((put) => creates(this.#place, put));
+    // Each producer with a limit changes the version, so no other one has used the room.
+    if (room.version !== undefined) operations.unshift({ type: 'setData', path: entries, data: null, version: room.version });
+    const sent = new Set(puts);
+    this.#sent = sent;
+    try {
+      await transactions(this.#place).multi(operations, signal);
+      for (const put of sent) put.resolve(true);
+    } catch (error) {
+      const waiting = [...sent];
+      sent.clear();
+      if (!(error instanceof ZabError) || error.outcome === 'unknown') for (const put of waiting) put.reject(error);
+      else if (signal.aborted) for (const put of waiting) this.#giveUp(put, signal);
+      else await this.#refused(error, puts, signal);
+    }
+  }
+
+  /** Removes the cause of a refusal, or rejects the call that is at fault. */
+  async #refused(error: ZabError, puts: readonly Put[], signal: AbortSignal): Promise<void> {
+    const { entries, delayed } = this.#place.folders;
+    const directory = error.path?.startsWith(delayed) ? delayed : entries;
+    if (error.code === 'BAD_VERSION' && error.path === entries) return;
+    if (error.code === 'NO_NODE') await makeDirectory(this.#place, directory, signal);
+    else if (puts.length > 1) for (const put of puts) put.isAlone = true;
+    else puts[0].reject(explained(error, inFolder(directory, puts[0].delay === 0 ? 'entry-' : 'due-')));
   }
 }
 
-function create({ clock }: Workplace, folder: string, { elements, priority, delay }: Batch): MultiOperation[] {
-  const prefix = delay === 0 ? entryPrefix(priority) : delayedPrefix(clock.wall(), delay, priority);
-  return elements.map((data) => ({ type: 'create', path: inFolder(folder, prefix), data, mode: 'persistentSequential' }));
+function creates({ clock, folders }: Workplace, { elements, priority, delay }: Batch): MultiOperation[] {
+  const path =
+    delay === 0
+      ? inFolder(folders.entries, entryPrefix(priority))
+      : inFolder(folders.delayed, delayedPrefix(clock.wall(), delay, priority));
+  return elements.map((data) => ({ type: 'create', path, data, mode: 'persistentSequential' }));
 }

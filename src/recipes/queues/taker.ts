@@ -1,73 +1,45 @@
 import { ZabError } from '../../model/errors.ts';
-import type { DataInput, MultiResult } from '../../session/api.ts';
-import { copyOfData } from '../../session/copies.ts';
-import type { Hold } from '../locks/hold.ts';
-import { makeFolder } from '../locks/line.ts';
+import type { DataInput } from '../../session/api.ts';
+import { znodeWhen } from '../changes.ts';
+import { inFolder } from '../own-znode.ts';
 import { endOf, isOver, steadily } from '../waits.ts';
-import { Claim, transactions, type Workplace } from './claim.ts';
-import { ElementDelivery } from './delivery.ts';
-import type { Entry } from './layout.ts';
+import { Claim, deleteClaim } from './claim.ts';
+import { makeDirectory } from './generation.ts';
+import { type Entry, isMissing } from './layout.ts';
+import { transactions, type Workplace } from './workplace.ts';
 
-export interface TakerParts<T> {
-  /** What `taken` shows of this consumer. */
-  readonly label: DataInput;
-  /** Throws MARSHALLING_ERROR for data that cannot be read. */
-  readonly decode: (data: Uint8Array | null, path: string) => T;
-  /** An element was set aside because it cannot be read. */
-  readonly unreadable: (error: ZabError) => void;
-}
-
-/** Why there is no delivery: another client has the element, or the codec cannot read it. */
-export type Refusal = 'taken' | 'unreadable';
-
-export async function takeElement<T>(place: Workplace, entry: Entry, parts: TakerParts<T>): Promise<ElementDelivery<T> | Refusal> {
+/** Claims an element for the session. Resolves to undefined if another client has it, or if it is gone. */
+export async function claimElement(place: Workplace, entry: Entry, label: DataInput): Promise<Claim | undefined> {
   const { session, folders } = place;
-  const claim = new Claim(place, entry);
-  const { path, takenPath } = claim;
-  const reading = steadily(session, undefined, () => session.getData(path));
-  reading.catch(() => {});
+  const path = inFolder(folders.entries, entry.name);
+  const claimPath = inFolder(folders.taken, entry.name);
   let isOurs = false;
   try {
-    const results = await transactions(place).multi([
+    await transactions(place).multi([
       // One that is done meanwhile must not be taken again.
       { type: 'check', path },
-      { type: 'create', path: takenPath, data: parts.label, mode: 'ephemeral' },
+      { type: 'create', path: claimPath, data: label, mode: 'ephemeral' },
     ]);
     isOurs = true;
-    const token = await tokenOf(claim, results?.[1]);
-    const { data } = await reading;
-    return deliver(claim, data, token, parts);
+    // Read after the claim, because names repeat. The Claim continues with the watches of these reads.
+    const [directory, element, claim] = await Promise.all([
+      steadily(session, undefined, () => session.exists(folders.entries)),
+      znodeWhen(session, path, () => true),
+      znodeWhen(session, claimPath, () => true),
+    ]);
+    if (directory !== null && element !== null && claim?.stat.ephemeralOwner.equals(session.id)) {
+      return new Claim(place, { entry, element, token: claim.stat.czxid, generation: directory.czxid });
+    }
+    await deleteClaim(session, claimPath);
+    return undefined;
   } catch (error) {
     // Whatever was taken in a session that has ended is back in the queue.
     if (isOver(session)) throw endOf(session);
-    if (isOurs) claim.giveBack().catch(() => {});
-    if (isOurs || !(error instanceof ZabError) || (error.code !== 'NO_NODE' && error.code !== 'NODE_EXISTS')) throw error;
-    if (error.code === 'NODE_EXISTS' || error.path !== takenPath) return 'taken';
-    await makeFolder(session, folders.taken);
-    return takeElement(place, entry, parts);
-  }
-}
-
-/** The transaction that has created the znode in `taken`. Servers before 3.8.2 do not tell it. */
-async function tokenOf({ session, takenPath }: Claim, result: MultiResult | undefined): Promise<Hold['token']> {
-  if (result?.type === 'create' && result.stat !== null) return result.stat.czxid;
-  const stat = await steadily(session, undefined, () => session.exists(takenPath));
-  if (stat === null) throw new ZabError('NO_NODE', `NO_NODE: ${takenPath} was deleted`, 'not-done', takenPath);
-  return stat.czxid;
-}
-
-function deliver<T>(
-  claim: Claim,
-  data: Uint8Array | null,
-  token: Hold['token'],
-  { decode, unreadable }: TakerParts<T>,
-): ElementDelivery<T> | Refusal {
-  try {
-    // The value may be these very bytes, and the delivery may have to store them again.
-    return new ElementDelivery(claim, copyOfData(data), decode(data, claim.path), token);
-  } catch (error) {
-    const reason = error as ZabError;
-    claim.setAside(data).then(() => unreadable(reason), unreadable);
-    return 'unreadable';
+    if (!(error instanceof ZabError)) throw error;
+    if (isOurs || error.outcome === 'unknown') deleteClaim(session, claimPath).catch(() => {});
+    if (error.code !== 'NO_NODE' && error.code !== 'NODE_EXISTS') throw error;
+    if (!isMissing(error, claimPath)) return undefined;
+    await makeDirectory(place, folders.taken);
+    return claimElement(place, entry, label);
   }
 }

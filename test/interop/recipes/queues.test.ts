@@ -67,6 +67,29 @@ test('elements of both are taken in one order', async () => {
   expect((await queue.takeAll(10)).map(({ value }) => value)).toEqual(['a', 'b', 'c', 'd']);
 });
 
+test('kazoo finishes an element that has failed at a worker', async () => {
+  const queue = new Queue(session, '/retried', { codec: text });
+  const stop = new AbortController();
+  queue.on('failed', () => stop.abort());
+  await queue.put('flaky');
+  await queue.work(() => Promise.reject(new Error('broken')), { signal: stop.signal, backoff: () => 0 });
+  const delivery = await queue.take();
+  expect(delivery.id).toMatch(/^entry-100-\d{11}$/);
+  await delivery.release();
+  const kazoo = new KazooClient('/retried', 'work');
+  await expect.poll(() => kazoo.elements, { timeout: 20_000 }).toEqual(['flaky']);
+  await kazoo.finish();
+  expect(await queue.counts()).toEqual({ entries: 0, taken: 0, delayed: 0, setAside: 0 });
+});
+
+test('a long queue shows the urgent element of kazoo at once', async () => {
+  const queue = new Queue(session, '/long', { codec: text });
+  await queue.putAll(Array(500).fill('plain'));
+  await queue.run(() => {});
+  await new KazooClient('/long', 'put', '5=urgent').finish();
+  expect(await queue.run(({ value }) => value)).toBe('urgent');
+});
+
 test('each element is finished once, also that of a consumer that was killed', async () => {
   const queue = new Queue(session, '/shared', { codec: text, limit: 50 });
   const [dying, ...workers] = ['hold', 'work', 'work'].map((task) => new KazooClient('/shared', task));

@@ -1,7 +1,9 @@
 import { ZabError } from 'zab-ensemble';
 import { type Delivery, Queue, text } from 'zab-ensemble/recipes';
-import { contest, type Rule } from '../contest.ts';
+import { type Client, contest, type Rule } from '../contest.ts';
+import type { Operator } from '../operator.ts';
 import { QueueHistory } from '../queue-history.ts';
+import { ClearSignals } from '../signals.ts';
 
 const PATH = '/queue';
 const LIMIT = 20;
@@ -25,6 +27,20 @@ async function repeat(step: () => Promise<void>, pause: () => Promise<void>): Pr
   }
 }
 
+/** Counts a delivery as a hold on its element. */
+function hold(signals: ClearSignals, client: Client, { value, signal, token }: Delivery<string>, operator?: Operator): void {
+  signals.hold(client, value, signal, { isDeleted: () => operator?.hasDeleted(({ czxid }) => czxid.equals(token)) === true });
+}
+
+/** Adds so many other znodes to the queue's directories that consumers watch them instead of listing them. */
+async function pad({ source }: Client): Promise<void> {
+  const session = await source.ready();
+  for (const directory of ['entries', 'taken', 'delayed']) {
+    await session.createPath(`${PATH}/${directory}/padding`);
+    await session.multi(Array.from({ length: 101 }, (_, i) => ({ type: 'create', path: `${PATH}/${directory}/padding-${i}` })));
+  }
+}
+
 interface Terms {
   /**
    * Who takes elements. All clients put some, and those that take none have a turn with each.
@@ -33,15 +49,21 @@ interface Terms {
   readonly isConsumer?: (label: string) => boolean;
   readonly mostSkipped?: number;
   readonly limit?: number;
+  readonly isOperated?: boolean;
+  readonly isPadded?: boolean;
 }
 
 const contestFor =
-  ({ isConsumer = () => true, mostSkipped, limit = Number.POSITIVE_INFINITY }: Terms): Rule =>
+  ({ isConsumer = () => true, mostSkipped, limit = Number.POSITIVE_INFINITY, isOperated, isPadded }: Terms): Rule =>
   (options) =>
-    contest((sim) => {
-      const history = new QueueHistory(sim, { path: PATH, limit, mostSkipped, effectOf });
+    contest((sim, _eventually, operate) => {
+      const operator = isOperated ? operate([PATH], { pause: [50, 600] }) : undefined;
+      const signals = new ClearSignals(sim);
+      const history = new QueueHistory(sim, { path: PATH, limit, mostSkipped, effectOf, operator });
       let count = 0;
-      return async ({ source, clock, sleep, chance, label, turn }) => {
+      return async (client) => {
+        const { source, clock, sleep, chance, label, turn } = client;
+        if (isPadded && label === 'first') await pad(client).catch(() => {});
         const decode = (data: Uint8Array): string => {
           if (chance.chance(0.02)) throw new Error('unreadable');
           return text.decode(data);
@@ -57,6 +79,7 @@ const contestFor =
         };
         const consume = async (delivery: Delivery<string>): Promise<void> => {
           history.delivered(delivery.value);
+          hold(signals, client, delivery, operator);
           await sleep(chance.between(0, 50));
           if (chance.chance(0.1)) return delivery.release(chance.chance(0.5) ? { delay: chance.between(1, 300) } : {});
           await delivery.done([{ type: 'create', path: effectOf(delivery.value) }]);
@@ -94,3 +117,83 @@ export const lostAnswers: Rule = (options) =>
 
 /** A consumer that is alone takes them in order. It takes up to three at once, in any order. */
 export const order: Rule = contestFor({ isConsumer: (label) => label === 'first', mostSkipped: 2, limit: LIMIT });
+
+/** The same with directories that are so long that the consumer follows them by events. */
+export const watchedOrder: Rule = contestFor({ isConsumer: (label) => label === 'first', mostSkipped: 2, isPadded: true });
+
+/** An operator deletes elements, claims, directories and the whole queue. Only what was deleted is lost. */
+export const operated: Rule = contestFor({ isOperated: true, limit: LIMIT });
+
+const ATTEMPTS = 3;
+const CONCURRENCY = 3;
+
+/**
+ * Workers that stop and start again. An element succeeds, fails once, always fails, or ends the session
+ * of its consumer. None has an attempt twice or more attempts than allowed, none is left behind, and
+ * those that cannot succeed become dead letters.
+ */
+export const worker: Rule = (options) =>
+  contest((sim, eventually, operate) => {
+    const operator = operate([PATH]);
+    const signals = new ClearSignals(sim);
+    const history = new QueueHistory(sim, { path: PATH, limit: Number.POSITIVE_INFINITY, effectOf, operator });
+    const begun = new Set<string>();
+    const hopeless: string[] = [];
+    let breach: string | undefined;
+    let count = 0;
+    sim.always('Worker', () => {
+      if (breach !== undefined) throw new Error(`${breach} (${sim.now} ms)`);
+      return true;
+    });
+    eventually('DeadLetters', () => operator.hasDeleted() || hopeless.slice(0, 3).every((value) => history.setAside.includes(value)));
+    return async (client) => {
+      const { source, clock, sleep, chance, label, turn } = client;
+      const queue = new Queue(source, PATH, { codec: text, clock, label });
+      let running = 0;
+      let hasClosed = false;
+      const produce = async (): Promise<void> => {
+        const kind = count === 4 ? 'killer' : chance.pick(['good', 'good', 'flaky', 'poison']);
+        const value = `${kind} ${count++}`;
+        await queue.put(value);
+        history.acknowledged(value);
+        if (kind === 'killer' || kind === 'poison') hopeless.push(value);
+      };
+      const handle = async (delivery: Delivery<string>, attempt: number): Promise<void> => {
+        const { value } = delivery;
+        hold(signals, client, delivery, operator);
+        if (attempt > ATTEMPTS) breach ??= `Attempts: ${value} has attempt ${attempt}`;
+        if (begun.has(`${value}/${attempt}`) && !operator.hasDeleted()) breach ??= `Attempts: ${value} has attempt ${attempt} again`;
+        begun.add(`${value}/${attempt}`);
+        if (++running > CONCURRENCY) breach ??= `Concurrency: ${label} runs ${running} handlers`;
+        try {
+          await sleep(chance.between(0, 50));
+          if (value.startsWith('killer') && !delivery.lost.aborted) {
+            hasClosed = true;
+            await source.current?.close();
+          }
+          if (!value.startsWith('good') && !(value.startsWith('flaky') && attempt > 1)) throw new Error('failed');
+          await delivery.done([{ type: 'create', path: effectOf(value) }]);
+          if (!history.hasOlderThan(LONGEST_MS)) turn();
+        } finally {
+          running--;
+        }
+      };
+      queue.on('failed', (error) => {
+        if (error instanceof ZabError && error.code === 'NODE_EXISTS') breach ??= `EffectOnce: ${error.message}`;
+      });
+      const shift = async (): Promise<void> => {
+        const stop = new AbortController();
+        hasClosed = false;
+        void sleep(chance.between(200, 3000)).then(() => stop.abort());
+        const backoff = (): number => chance.pick([0, 100]);
+        await queue
+          .work(handle, { signal: stop.signal, concurrency: CONCURRENCY, attempts: ATTEMPTS, backoff })
+          .catch((error: ZabError) => {
+            const isExpected = error.code === 'NODE_STOPPED' || (hasClosed && error.code === 'SESSION_EXPIRED');
+            if (!isExpected) breach ??= `Worker: ${label} has stopped with ${error.message}`;
+          });
+        if (running > 0) breach ??= `GracefulStop: ${label} has stopped before ${running} handlers`;
+      };
+      await Promise.all([repeat(produce, () => sleep(chance.between(200, 800))), repeat(shift, () => sleep(10))]);
+    };
+  }, options);

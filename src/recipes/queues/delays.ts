@@ -1,0 +1,79 @@
+import { ZabError } from '../../model/errors.ts';
+import { inFolder } from '../own-znode.ts';
+import { Heap } from './heap.ts';
+import { byTurn, type Entry, entryOf } from './layout.ts';
+import { Listing } from './listing.ts';
+import { enqueue } from './moves.ts';
+import type { Workplace } from './workplace.ts';
+
+/** How many elements one call moves at most. */
+const AT_ONCE = 100;
+
+/** The longest pause while there are delayed elements, and the smallest jump of the wall clock that counts, ms. */
+const TICK = 1000;
+
+/** Times are those of the monotonic clock. */
+interface Delayed extends Entry {
+  readonly seenAt: number;
+  readonly readyAt: number;
+}
+
+/**
+ * Makes delayed elements available when their time has come: by the clock of this process, or when
+ * it has seen them for as long as their delay. So a wrong clock holds nothing up for ever.
+ */
+export class Delays {
+  readonly listing: Listing;
+  readonly #place: Workplace;
+  readonly #waiting = new Heap<Delayed>((a, b) => a.readyAt - b.readyAt || byTurn(a, b));
+  /** The monotonic clock minus the wall clock. */
+  #offset: number;
+  /** Whether `entries` has refused an element because its sequence counter is exhausted. */
+  #isBlocked = false;
+
+  constructor(place: Workplace) {
+    const { clock, folders } = place;
+    this.#place = place;
+    this.#offset = clock.now() - clock.wall();
+    this.listing = new Listing(place, folders.delayed, {
+      added: (name) => {
+        const entry = entryOf(name);
+        if (entry !== undefined) this.#schedule(entry, clock.now());
+      },
+      removed: (name) => this.#waiting.remove(name),
+    });
+  }
+
+  /** How long a consumer may wait before it calls `release` again, ms. */
+  get pause(): number {
+    const next = this.#waiting.top;
+    if (next === undefined) return Number.POSITIVE_INFINITY;
+    return this.#isBlocked ? TICK : Math.min(Math.max(0, next.readyAt - this.#place.clock.now()), TICK);
+  }
+
+  /** Moves listed elements that are due to `entries`. Resolves to whether there were any. */
+  async release(signal: AbortSignal): Promise<boolean> {
+    const { clock, folders } = this.#place;
+    const now = clock.now();
+    if (Math.abs(now - clock.wall() - this.#offset) > TICK) {
+      this.#offset = now - clock.wall();
+      for (const entry of this.#waiting.all()) this.#schedule(entry, entry.seenAt);
+    }
+    const due = this.#waiting.first(AT_ONCE, ({ readyAt }) => readyAt <= now);
+    this.#isBlocked = false;
+    const move = (entry: Entry): Promise<unknown> =>
+      enqueue(this.#place, inFolder(folders.delayed, entry.name), entry, signal).catch((error: unknown) => {
+        if (!(error instanceof ZabError)) throw error;
+        // Consumers must go on, because they make the name free.
+        if (error.code === 'NODE_EXISTS') this.#isBlocked = true;
+        // With a deleted mark the outcome is unknown. The next list shows it.
+        else if (error.code !== 'NO_NODE') throw error;
+      });
+    await Promise.all(due.map(move));
+    return due.length > 0;
+  }
+
+  #schedule(entry: Entry, seenAt: number): void {
+    this.#waiting.add({ ...entry, seenAt, readyAt: Math.min(entry.due + this.#offset, seenAt + entry.delay) });
+  }
+}

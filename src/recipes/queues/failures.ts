@@ -1,0 +1,71 @@
+import type { MultiOperation } from '../../session/api.ts';
+import { namesIn } from '../locks/contenders.ts';
+import { inFolder, remove } from '../own-znode.ts';
+import { steadily } from '../waits.ts';
+import { failuresOf, isMissing, type QueueFolders } from './layout.ts';
+import type { Workplace } from './workplace.ts';
+
+/* The record of a dead letter is a znode of its own, so that the element keeps its data. */
+
+/** Why an element is a dead letter. */
+export interface Failure {
+  /** How many attempts workers have begun. */
+  readonly attempts: number;
+  /** The message of the last error. */
+  readonly error: string;
+}
+
+/** Longer messages are truncated. */
+const MAX_MESSAGE = 1000;
+
+export function failure(attempts: number, error: unknown): Failure {
+  return { attempts, error: messageOf(error).slice(0, MAX_MESSAGE) };
+}
+
+function messageOf(error: unknown): string {
+  try {
+    const { message } = Object(error) as { readonly message?: unknown };
+    return typeof message === 'string' ? message : String(error);
+  } catch {
+    return 'an error that cannot be converted to text';
+  }
+}
+
+export const failureRecord = (folders: QueueFolders, name: string, { attempts, error }: Failure): MultiOperation => ({
+  type: 'create',
+  path: inFolder(failuresOf(folders), name),
+  data: JSON.stringify({ attempts, error }),
+});
+
+/** Undefined if the element was set aside without a record, or if the record is corrupt. */
+export async function readFailure({ session, folders }: Workplace, name: string, signal: AbortSignal): Promise<Failure | undefined> {
+  try {
+    const record = await steadily(session, signal, () => session.getData(inFolder(failuresOf(folders), name), { signal }));
+    const { attempts, error } = Object(JSON.parse(record.text())) as Partial<Failure>;
+    return typeof attempts === 'number' && typeof error === 'string' ? { attempts, error } : undefined;
+  } catch (error) {
+    if (isMissing(error) || error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+}
+
+/** Deletes a record in the background. If that fails, {@link sweepFailures} finds it. */
+export function forgetFailure({ session, folders }: Workplace, name: string): void {
+  remove(session, inFolder(failuresOf(folders), name)).catch(() => {});
+}
+
+/**
+ * Deletes the records of elements that are gone, if there are more records than elements. Operators
+ * and released clients leave them behind.
+ */
+export async function sweepFailures({ session, folders }: Workplace): Promise<void> {
+  const directory = failuresOf(folders);
+  const paths = [folders.setAside, directory, folders.setAside];
+  const stats = await steadily(session, undefined, () => Promise.all(paths.map((path) => session.exists(path))));
+  const [before, records, after] = stats.map((stat) => stat?.numChildren ?? 0);
+  if (records <= Math.max(before, after)) return;
+  // Records first: one that is created between the two lists must not look like an orphan.
+  const names = await namesIn(session, directory);
+  const elements = new Set(await namesIn(session, folders.setAside));
+  for (const name of names) if (!elements.has(name)) await remove(session, inFolder(directory, name));
+}

@@ -1,0 +1,40 @@
+import type Long from 'long';
+import { ZabError } from '../../model/errors.ts';
+import { namesIn } from '../locks/contenders.ts';
+import { makeFolder } from '../locks/line.ts';
+import { inFolder, remove } from '../own-znode.ts';
+import { until } from '../waits.ts';
+import type { QueueFolders } from './layout.ts';
+import type { Workplace } from './workplace.ts';
+
+/*
+ * When `entries` is deleted and created again, its sequence numbers start again, so a request that
+ * is in flight could hit a new element with the name of an old one. Transactions cannot check a
+ * czxid. So each transaction on a claimed element checks a znode that is named after the czxid of
+ * `entries`, and whoever creates `entries` deletes that znode first.
+ */
+
+const PREFIX = 'generation-';
+
+/** `czxid` is that of `entries`. */
+export const generationPath = ({ marks }: QueueFolders, czxid: Long): string => inFolder(marks, PREFIX + czxid.toString(16));
+
+/** Makes the transactions of earlier generations fail. Deleting the current one does no harm: consumers create it again. */
+export async function endGenerations({ session, folders }: Workplace, signal?: AbortSignal, except?: string): Promise<void> {
+  const names = (await namesIn(session, folders.marks, signal)).filter((name) => name.startsWith(PREFIX));
+  const paths = names.map((name) => inFolder(folders.marks, name)).filter((path) => path !== except);
+  await until(signal, Promise.all(paths.map((path) => remove(session, path))));
+}
+
+/** Creates one of the queue's directories, unless it exists. */
+export async function makeDirectory(place: Workplace, directory: string, signal?: AbortSignal): Promise<void> {
+  if (directory === place.folders.entries) await endGenerations(place, signal);
+  await makeFolder(place.session, directory, signal).catch(notDone);
+}
+
+/** For a write that only prepares a transaction: whatever became of it, the transaction was not applied. */
+export function notDone(error: unknown): never {
+  if (!(error instanceof ZabError) || error.outcome === 'not-done') throw error;
+  const what = `${error.code}: interrupted while the queue's own znodes were being created; no element was changed`;
+  throw new ZabError(error.code, what, 'not-done', error.path, { cause: error });
+}

@@ -1,0 +1,165 @@
+import { ZabError } from '../../model/errors.ts';
+import { badArgument, show } from '../../session/arguments.ts';
+import { confirmed } from '../lease.ts';
+import { checkedWait, firstOf, isClosing, isOver } from '../waits.ts';
+import type { Claim } from './claim.ts';
+import { checkedDelay, type Delivery, decided, ElementDelivery, patiently } from './delivery.ts';
+import { type Failure, failure } from './failures.ts';
+import { MAX_ATTEMPTS } from './layout.ts';
+
+export interface WorkOptions {
+  /** Stops the worker: it takes no more elements, and ends when its running handlers have. */
+  readonly signal?: AbortSignal;
+  /** How many handlers run at a time. @default 1 */
+  readonly concurrency?: number;
+  /** After this many attempts, from 1 to 100, an element is a dead letter. @default 5 */
+  readonly attempts?: number;
+  /**
+   * The delay after a failed attempt, ms. The first attempt is 1.
+   * @default 1 s, doubled for each attempt up to 5 minutes
+   */
+  readonly backoff?: (attempt: number, error: unknown) => number | Promise<number>;
+}
+
+export type Handler<T> = (delivery: Delivery<T>, attempt: number) => unknown;
+
+/** What a worker needs of its queue. */
+export interface WorkerHost<T> {
+  readonly path: string;
+  /** Waits for an element, and claims at most `count`. */
+  claim(count: number, signal: AbortSignal): Promise<Claim[]>;
+  /** Undefined for an element that the codec cannot read, which is then set aside. */
+  decode(claim: Claim): { readonly value: T } | undefined;
+  failed(error: unknown, id: string, attempt: number): void;
+  buried(id: string, failure: Failure): void;
+}
+
+const exponential = (attempt: number): number => Math.min(1000 * 2 ** (attempt - 1), 300_000);
+
+const NO_RESULT = 'the last attempt ended without a result: its process died, its session ended, or it released the element';
+
+/** Runs a handler for each element, and retries those for which it fails. */
+export class Worker<T> {
+  readonly #host: WorkerHost<T>;
+  readonly #handler: Handler<T>;
+  readonly #signal: AbortSignal | undefined;
+  readonly #concurrency: number;
+  readonly #attempts: number;
+  readonly #backoff: NonNullable<WorkOptions['backoff']>;
+  /** Elements that have failed and are too large to move. They stay claimed, so that they starve no others. */
+  readonly #parked = new Set<Claim>();
+
+  constructor(host: WorkerHost<T>, handler: Handler<T>, options: WorkOptions | undefined) {
+    const { path } = host;
+    const { signal, concurrency = 1, attempts = 5, backoff = exponential } = checkedWait(options, path);
+    if (typeof handler !== 'function') throw badArgument(`the handler must be a function, not ${show(handler)}`, path);
+    if (options && 'timeout' in options) throw badArgument('a worker has no timeout: stop it with a signal', path);
+    if (!Number.isSafeInteger(concurrency) || concurrency < 1) {
+      throw badArgument(`the concurrency must be a whole number from 1, not ${show(concurrency)}`, path);
+    }
+    if (!Number.isInteger(attempts) || attempts < 1 || attempts > MAX_ATTEMPTS) {
+      throw badArgument(`the attempts must be a whole number from 1 to ${MAX_ATTEMPTS}, not ${show(attempts)}`, path);
+    }
+    if (typeof backoff !== 'function') throw badArgument(`the backoff must be a function such as () => 1000, not ${show(backoff)}`, path);
+    this.#host = host;
+    this.#handler = handler;
+    this.#signal = signal;
+    this.#concurrency = concurrency;
+    this.#attempts = attempts;
+    this.#backoff = backoff;
+  }
+
+  /** Ends when the signal has aborted, or an error has stopped the worker, and no handler runs. */
+  async run(): Promise<void> {
+    const fatal = new AbortController();
+    const { signal: stop, forget } = firstOf([this.#signal, fatal.signal]);
+    const running = new Set<Promise<void>>();
+    let slotFreed = (): void => {};
+    const start = (claim: Claim): void => {
+      const task = this.#process(claim, stop)
+        .catch((error: unknown) => fatal.abort(error))
+        .finally(() => {
+          running.delete(task);
+          slotFreed();
+        });
+      running.add(task);
+    };
+    try {
+      while (!stop.aborted) {
+        const free = this.#concurrency - running.size;
+        if (free > 0) for (const claim of await this.#host.claim(free, stop)) start(claim);
+        else await new Promise<void>((resolve) => (slotFreed = resolve));
+      }
+    } catch (error) {
+      if (!stop.aborted) fatal.abort(error);
+    }
+    await Promise.all(running);
+    await Promise.allSettled([...this.#parked].map((claim) => patiently(claim, stop, claim.giveBack())));
+    forget();
+    fatal.signal.throwIfAborted();
+  }
+
+  /** Rejects only with errors that would recur for every element. */
+  async #process(claim: Claim, stop: AbortSignal): Promise<void> {
+    try {
+      if (stop.aborted) return await patiently(claim, stop, claim.giveBack());
+      if (claim.attempts >= this.#attempts) {
+        const burying = this.#bury(claim, failure(claim.attempts, NO_RESULT));
+        await patiently(claim, stop, burying);
+        return void burying.catch(() => claim.abandon());
+      }
+      const decoded = this.#host.decode(claim);
+      if (decoded === undefined) return;
+      await decided(claim, stop, async (signal) => {
+        await claim.countAttempt(signal).catch((error: unknown) => {
+          if (!isTooLarge(error)) throw error;
+        });
+        await confirmed(claim.place.session, signal);
+      });
+      claim.lost.throwIfAborted();
+      await this.#attempt(claim, new ElementDelivery(claim, decoded.value, stop));
+    } catch (error) {
+      if (isTooLarge(error)) return this.#park(claim, error);
+      const isTransient = isInterruption(error, claim);
+      claim.abandon();
+      if (!isTransient) throw error;
+    }
+  }
+
+  async #attempt(claim: Claim, delivery: ElementDelivery<T>): Promise<void> {
+    const attempt = claim.attempts + 1;
+    const [handler, backoff] = [this.#handler, this.#backoff];
+    try {
+      await handler(delivery, attempt);
+      if (!delivery.isOver) await delivery.done();
+    } catch (error) {
+      this.#host.failed(error, delivery.id, attempt);
+      if (delivery.isOver || delivery.lost.aborted) return;
+      if (attempt >= this.#attempts) return delivery.handOn(() => this.#bury(claim, failure(attempt, error)));
+      const delay = checkedDelay(await backoff(attempt, error));
+      // Also without a delay it goes behind the others, so that it cannot starve them.
+      await delivery.handOn(() => claim.delay(delay, attempt));
+    }
+  }
+
+  #park(claim: Claim, error: unknown): void {
+    if (claim.lost.aborted) return;
+    this.#parked.add(claim);
+    claim.lost.addEventListener('abort', () => this.#parked.delete(claim), { once: true });
+    this.#host.failed(error, claim.entry.name, claim.attempts + 1);
+  }
+
+  async #bury(claim: Claim, why: Failure): Promise<void> {
+    this.#host.buried(await claim.bury(why), why);
+  }
+}
+
+/** Whether a request with the data of an element is over the limit. It is a little longer than the put was. */
+const isTooLarge = (error: unknown): boolean =>
+  error instanceof ZabError && error.code === 'BAD_ARGUMENTS' && error.message.includes('maxRequestBytes');
+
+/** Whether an error means only that this consumer has lost the element or its connection. */
+function isInterruption(error: unknown, { place: { session }, lost }: Claim): boolean {
+  if (!(error instanceof ZabError)) return false;
+  return error === lost.reason || error.outcome === 'unknown' || error.code === 'CONNECTION_LOSS' || isOver(session) || isClosing(session);
+}

@@ -1,0 +1,167 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { describe, expect, it } from 'vitest';
+import { type DeadLetter, json, Queue, text } from 'zab-ensemble/recipes';
+import { numbered, PATH, QueueBed } from './queue-bed.ts';
+
+const bed = new QueueBed();
+const { run, open, queueOf, namesIn } = bed;
+
+const broken = (): never => {
+  throw new Error('broken');
+};
+
+async function lettersOf<T>(queue: Queue<T>): Promise<DeadLetter<T>[]> {
+  const letters: DeadLetter<T>[] = [];
+  for await (const letter of queue.deadLetters()) letters.push(letter);
+  return letters;
+}
+
+/** A signal that aborts at the queue's `count`th event. */
+function abortedAt(queue: Queue<string>, event: 'failed' | 'deadLetter', count = 1): AbortSignal {
+  const stop = new AbortController();
+  let seen = 0;
+  queue.on(event, () => void (++seen === count && stop.abort()));
+  return stop.signal;
+}
+
+describe('a worker whose handler fails', () => {
+  it('retries with exponential backoff, starves nothing, and leaves a dead letter', async () => {
+    const queue = queueOf(await open());
+    await run(queue.putAll(['poison', 'a', 'b']));
+    const [calls, failures, told] = [[], [], []] as unknown[][];
+    queue.on('failed', (error, { attempt }) => failures.push([(error as Error).message, attempt]));
+    queue.on('deadLetter', (letter) => told.push(letter));
+    const began = bed.sim.now;
+    const handler = ({ value }: { value: string }, attempt: number): void => {
+      calls.push(`${value} ${attempt} at ${Math.round((bed.sim.now - began) / 1000)}`);
+      if (value === 'poison') broken();
+    };
+    await run(queue.work(handler, { attempts: 4, signal: abortedAt(queue, 'deadLetter') }));
+    expect(calls).toEqual(['poison 1 at 0', 'a 1 at 0', 'b 1 at 0', 'poison 2 at 1', 'poison 3 at 3', 'poison 4 at 7']);
+    expect(failures).toEqual([1, 2, 3, 4].map((attempt) => ['broken', attempt]));
+    const [letter] = await run(lettersOf(queue));
+    expect(letter).toMatchObject({ value: 'poison', attempts: 4, error: 'broken', time: expect.any(Date) });
+    expect(told).toEqual([{ id: letter.id, attempts: 4, error: 'broken' }]);
+    expect(await run(queue.counts())).toEqual({ entries: 0, taken: 0, delayed: 0, setAside: 1 });
+  });
+
+  it('continues the count of an earlier process', async () => {
+    await run(queueOf(await open()).put('poison'));
+    const asked: unknown[] = [];
+    for (let i = 0; i < 3; i++) {
+      const queue = queueOf(await open());
+      const backoff = async (attempt: number, error: unknown): Promise<number> => asked.push([attempt, `${error}`]) * 0;
+      await run(queue.work(broken, { attempts: 3, backoff, signal: abortedAt(queue, 'failed') }));
+    }
+    expect(asked).toEqual([1, 2].map((attempt) => [attempt, 'Error: broken']));
+    expect(namesIn('set-aside')).toHaveLength(1);
+  });
+
+  it('sets an element aside that ends the session of each consumer', async () => {
+    const queue = queueOf(await open());
+    await run(queue.put('killer'));
+    for (let i = 0; i < 2; i++) {
+      const session = await open();
+      await expect(run(queueOf(session).work(() => session.close(), { attempts: 2 }))).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
+    }
+    await run(queue.work(broken, { attempts: 2, signal: abortedAt(queue, 'deadLetter') }));
+    expect(await run(lettersOf(queue))).toMatchObject([
+      { value: 'killer', attempts: 2, error: expect.stringContaining('its process died') },
+    ]);
+  });
+});
+
+describe('a worker', () => {
+  it('runs as many handlers as allowed, and lets them finish when it stops', async () => {
+    const queue = queueOf(await open());
+    await run(queue.putAll(numbered(6)));
+    const stop = new AbortController();
+    const running: { readonly finish: () => void; readonly signal: AbortSignal }[] = [];
+    let hasEnded = false;
+    const handler = ({ signal }: { signal: AbortSignal }) => new Promise<void>((finish) => running.push({ finish, signal }));
+    const working = queue.work(handler, { concurrency: 3, signal: stop.signal }).then(() => (hasEnded = true));
+    await bed.sim.advance(1000);
+    expect([running.length, namesIn('taken').length]).toEqual([3, 3]);
+    running.shift()?.finish();
+    await bed.sim.until(() => running.length === 3);
+    stop.abort();
+    await bed.sim.advance(5000);
+    expect([hasEnded, running.some(({ signal }) => signal.aborted)]).toEqual([false, false]);
+    for (const { finish } of running) finish();
+    await run(working);
+    expect(await run(queue.counts())).toMatchObject({ entries: 2, taken: 0 });
+  });
+
+  it('keeps a failing element that is too large to move, and goes on with the others', async () => {
+    const queue = queueOf(await run(bed.sim.connect({ maxRequestBytes: 2000 })));
+    for (let size = 2000; namesIn('entries').length === 0; size -= 8) await run(queue.put('x'.repeat(size)).catch(() => {}));
+    await run(queue.put('small'));
+    const [stop, errors] = [new AbortController(), [] as string[]];
+    queue.on('failed', (error) => errors.push(`${error}`));
+    await run(queue.work(({ value }) => (value === 'small' ? stop.abort() : broken()), { signal: stop.signal }));
+    expect(errors).toEqual(['Error: broken', expect.stringContaining('over the limit of 2000')]);
+    expect(await run(queue.counts())).toMatchObject({ entries: 1, taken: 0 });
+  });
+
+  it('stops with the reason if its backoff is wrong, and gives the element back', async () => {
+    const queue = queueOf(await open());
+    await run(queue.put('a'));
+    await expect(run(queue.work(broken, { backoff: () => Number.NaN }))).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
+    expect((await run(queue.take())).value).toBe('a');
+  });
+
+  it('refuses wrong arguments', async () => {
+    const queue = queueOf(await open());
+    const wrong = [5, AbortSignal.abort(), { concurrency: 0 }, { attempts: 101 }, { backoff: 1000 }, { timeout: 5 }];
+    const calls = [...wrong.map((options) => queue.work(broken, options as never)), queue.work(undefined as never)];
+    calls.push(queue.put('a', 5 as never), queue.discard('../entries').then(), queue.retry(undefined as never).then());
+    for (const result of await Promise.allSettled(calls)) expect(result).toMatchObject({ reason: { code: 'BAD_ARGUMENTS' } });
+  });
+});
+
+describe('dead letters', () => {
+  it('are retried from the first attempt or discarded, and leave no records', async () => {
+    const session = await open();
+    const queue = queueOf(session);
+    await run(queue.putAll(['a', 'b', 'c', 'd']));
+    await run(queue.work(broken, { attempts: 1, signal: abortedAt(queue, 'deadLetter', 4) }));
+    const [a, b, c] = await run(lettersOf(queue));
+    expect(await run(Promise.all([queue.retry(a.id), queue.discard(b.id)]))).toEqual([true, true]);
+    expect(await run(Promise.all([queue.retry(b.id), queue.discard(a.id)]))).toEqual([false, false]);
+    await run(session.delete(`${PATH}/set-aside/${c.id}`));
+    expect(await run(queue.restore())).toBe(1);
+    const [stop, calls] = [new AbortController(), [] as string[]];
+    await run(queue.work(({ value }, attempt) => calls.push(`${value} ${attempt}`) === 2 && stop.abort(), { signal: stop.signal }));
+    expect(calls).toEqual(['a 1', 'd 1']);
+    await bed.sim.until(() => namesIn('marks/failures').length === 0);
+  });
+
+  it('include what was set aside by hand or cannot be read', async () => {
+    const session = await open();
+    const queue = new Queue(session, PATH, { codec: json<number>(), clock: bed.sim.machine(1).clock });
+    await run(queueOf(session).putAll(['{', '1']));
+    await run(queue.run((delivery) => delivery.setAside()));
+    await bed.sim.until(() => namesIn('set-aside').length === 2);
+    expect(await run(lettersOf(queue))).toMatchObject([
+      { value: 1, attempts: 0, error: undefined },
+      {
+        value: undefined,
+        data: expect.toSatisfy((data: Uint8Array) => text.decode(data) === '{'),
+        error: expect.stringContaining('cannot be read'),
+      },
+    ]);
+  });
+});
+
+it('codecs and handlers run in the context of their own caller', async () => {
+  const storage = new AsyncLocalStorage<string>();
+  const codec = { encode: () => `${storage.getStore()}`, decode: (data: Uint8Array) => `${text.decode(data)} ${storage.getStore()}` };
+  const queue = queueOf(await open(), { codec });
+  const stop = new AbortController();
+  await run(Promise.all(['a', 'b', 'c'].map((name) => storage.run(name, () => queue.put('')))));
+  const seen: string[] = [];
+  const note = ({ value }: { value: string }) => seen.push(`${value} ${storage.getStore()}`) === 3 && stop.abort();
+  const runs = ['x', 'y'].map((name) => storage.run(name, () => queue.run(note)));
+  await run(Promise.all([...runs, storage.run('z', () => queue.work(note, { signal: stop.signal }))]));
+  expect(seen.sort()).toEqual(['a x x', 'b y y', 'c z z']);
+});
