@@ -13,6 +13,7 @@ import { commits, heap, reads } from './memory.ts';
 import { observer } from './observer.ts';
 import { pauses } from './pauses.ts';
 import { port } from './port.ts';
+import { queue } from './queue.ts';
 import { recipes } from './recipes.ts';
 import { exceeded, line, type Row, type Settings } from './report.ts';
 import { single } from './single.ts';
@@ -35,6 +36,7 @@ const ROWS: readonly Row[] = [
   pauses,
   observer,
   recipes,
+  queue,
   measuring,
 ];
 
