@@ -77,6 +77,14 @@ it('a sequence counter that gives a name in use is named in the error, and consu
   expect(await run(queue.run(({ value }) => value))).toBe('due');
 });
 
+it('a delivery is lost with its closed session, and says so', async () => {
+  const session = await open();
+  await run(queueOf(session).put('a'));
+  const delivery = await run(queueOf(session).take());
+  await run(session.close());
+  await expect(delivery.done()).rejects.toMatchObject({ code: 'SESSION_EXPIRED', outcome: 'not-done' });
+});
+
 it('a queue works with a lock below its path', async () => {
   const session = await open();
   await run(new Lock(session, `${PATH}/lock`, { clock: bed.sim.machine(1).clock }).acquire());

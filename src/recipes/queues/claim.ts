@@ -6,7 +6,7 @@ import type { ZnodeData } from '../../tree/znode-data.ts';
 import { znodeWhen } from '../changes.ts';
 import { refused } from '../exactly-once.ts';
 import { inFolder, split } from '../own-znode.ts';
-import { endOf, isOver, steadily } from '../waits.ts';
+import { endOf, isClosing, isOver, onEnd, steadily } from '../waits.ts';
 import { type Failure, failureRecord, sweepFailures } from './failures.ts';
 import { endGenerations, generationPath, makeDirectory, notDone } from './generation.ts';
 import { deadLetterName, delayedPrefix, type Entry, entryPrefix, explained, isMissing } from './layout.ts';
@@ -66,6 +66,9 @@ export class Claim {
     this.#generation = generationPath(place.folders, generation);
     this.#watch(this.takenPath, token);
     this.#watch(this.path, this.#czxid);
+    const stop = onEnd(place.session, () => this.#loss.abort(endOf(place.session)));
+    if (this.lost.aborted) stop();
+    else this.lost.addEventListener('abort', stop, { once: true });
   }
 
   /** Aborted when the claim is over: it was ended, its session has ended, or it or its element was deleted. */
@@ -192,8 +195,10 @@ export class Claim {
     const { session } = this.place;
     const ended = (error?: unknown): void => {
       if (this.lost.aborted) return;
-      if (error === undefined) this.#lose(path, 'deleted');
-      else this.#loss.abort(isOver(session) ? endOf(session) : error);
+      // A session that is being closed sees the deletion of its claims before its own end.
+      if (isClosing(session)) this.#loss.abort(endOf(session));
+      else if (error === undefined) this.#lose(path, 'deleted');
+      else this.#loss.abort(error);
       // A claim without its element would block a later element of the same name.
       if (!this.#isWriting) this.abandon();
     };
