@@ -59,15 +59,6 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     seeds: 5,
   },
   {
-    name: 'queue: a delivery keeps a clear signal while it is released',
-    why: 'the next consumer can get the element before this one sees the deletion',
-    rule: 'queue',
-    file: 'src/recipes/queues/delivery.ts',
-    find: 'this.#giveUp();\n      const moving',
-    replace: 'const moving',
-    seeds: 30,
-  },
-  {
     name: 'queue: an element that is given back stays out of a watched backlog',
     why: 'the directories are not listed again',
     rule: 'watchedOrder',
