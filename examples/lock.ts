@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { compareZxid, formatZxid, type Session } from 'zab-ensemble';
+import { formatZxid, type Session } from 'zab-ensemble';
 import { type Hold, Lock } from 'zab-ensemble/recipes';
 import { inMemoryEnsemble } from './support/in-memory.ts';
 
@@ -16,7 +16,7 @@ class GuardedResource {
   #newest: Hold['token'] | undefined;
 
   write(token: Hold['token'], what: string): void {
-    if (this.#newest !== undefined && compareZxid(token, this.#newest) < 0) {
+    if (this.#newest !== undefined && token < this.#newest) {
       throw new Error(`token ${formatZxid(token)} is older than ${formatZxid(this.#newest)}`);
     }
     this.#newest = token;
@@ -65,7 +65,7 @@ const tokenOfB = await waiting;
 // A wakes up and goes on as if nothing had happened.
 assert.throws(() => resource.write(held.token, 'A: page 2'), /is older than/);
 console.log('A wakes up and writes: refused, its token is too old');
-assert(compareZxid(held.token, tokenOfB) < 0);
+assert(held.token < tokenOfB);
 assert.deepEqual(resource.accepted, ['A: page 1', 'B: page 1']);
 await assert.rejects(slow.sync(), { name: 'ZabError' });
 assert(held.signal.aborted && held.lost.aborted);

@@ -47,6 +47,11 @@ class Known<T> {
     });
   }
 
+  /** Undefined during a read. */
+  get value(): T | null | undefined {
+    return this.#value;
+  }
+
   /** The znode does not exist. There is no watch on it then. */
   isGone(): void {
     this.#learn(null);
@@ -110,6 +115,11 @@ function shared<T>(all: Map<string, Known<T>>, session: Session, path: string, r
  */
 export async function gone(session: Session, path: string, signal?: AbortSignal): Promise<void> {
   await znodeWhen(session, path, (znode) => znode === null, signal);
+}
+
+/** A znode that the session watches, as it was last read. Undefined if it is not known to exist. */
+export function watchedZnode(session: Session, path: string): ZnodeData | undefined {
+  return knowledge.get(session)?.data.get(path)?.value ?? undefined;
 }
 
 /**

@@ -1,6 +1,7 @@
 import type Long from 'long';
 import { ZabError } from '../model/errors.ts';
-import type { CreateOptions, DataInput, Session } from '../session/api.ts';
+import type { Stat } from '../model/records.ts';
+import type { CreateMode, CreateOptions, DataInput, MultiOperation, Session } from '../session/api.ts';
 import { confirming } from './lease.ts';
 import { connected, isOver, steadily } from './waits.ts';
 
@@ -30,8 +31,13 @@ export function split(path: string): readonly [folder: string, name: string] {
 /** The path of a znode in a folder. */
 export const inFolder = (folder: string, name: string): string => (folder === '/' ? `/${name}` : `${folder}/${name}`);
 
+export interface CreateOnceOptions extends CreateOptions {
+  /** Operations that create its directories in the same transaction. */
+  readonly parents?: readonly MultiOperation[];
+}
+
 /**
- * Creates a sequential znode exactly once. `path` must end in a name that only this call uses. If
+ * Creates a znode exactly once. `path` must end in a name that only this call uses. If
  * the answer is lost, the znode is looked up by that name, so no second one is created. Otherwise a
  * lost answer could leave a znode for which the whole queue waits until the session ends. `sent`
  * is called right after each request, so that reads of the session can follow it at once.
@@ -40,54 +46,82 @@ export async function createOnce(
   session: Session,
   path: string,
   data: DataInput,
-  options: CreateOptions,
+  options: CreateOnceOptions,
   signal?: AbortSignal,
   sent?: () => void,
 ): Promise<OwnZnode> {
   for (;;) {
     try {
       await connected(session, signal);
-      const creating = confirming(session, session.create(path, data, { ...options, signal }));
+      const creating = confirming(session, create(session, path, data, options, signal));
       sent?.();
       const { path: made, stat } = await creating;
-      return { path: made, czxid: stat.czxid };
+      if (stat !== null) return { path: made, czxid: stat.czxid };
     } catch (error) {
       if (!(error instanceof ZabError)) throw error;
       const isLost = error.outcome === 'unknown';
       if (error.code === 'ABORTED') {
-        if (isLost) removeLater(session, path);
+        if (isLost) removeLater(session, path, options);
         throw error;
       }
       if (error.code !== 'CONNECTION_LOSS') throw error;
       if (!isLost) continue;
-      const found = await find(session, path, signal).catch((reason: unknown) => {
-        removeLater(session, path);
-        throw reason;
-      });
-      if (found !== undefined) return found;
     }
+    const found = await find(session, path, options, signal).catch((reason: unknown) => {
+      removeLater(session, path, options);
+      throw reason;
+    });
+    if (found !== undefined) return found;
   }
+}
+
+/** Resolves to the znode's path and to a Stat with the zxid of the transaction, if the server has sent one. */
+function create(
+  session: Session,
+  path: string,
+  data: DataInput,
+  { parents = [], ...options }: CreateOnceOptions,
+  signal: AbortSignal | undefined,
+): Promise<{ readonly path: string; readonly stat: Stat | null }> {
+  if (parents.length === 0) return session.create(path, data, { ...options, signal });
+  return session.multi([...parents, { type: 'create', path, data, ...options }], { signal }).then((results) => {
+    const created = results.filter((result) => result.type === 'create');
+    // In a multi only the creation of a container returns a Stat.
+    return { path: created[parents.length].path, stat: created[0].stat };
+  });
 }
 
 /**
  * Finds the znode that a create without an answer has made. After the sync the create can have no
  * further effect.
  */
-async function find(session: Session, path: string, signal?: AbortSignal): Promise<OwnZnode | undefined> {
-  const [folder, prefix] = split(path);
+async function find(session: Session, path: string, { mode }: CreateOptions, signal?: AbortSignal): Promise<OwnZnode | undefined> {
   return steadily(session, signal, async () => {
-    await session.sync(folder, { signal });
-    const { children } = await session.getChildren(folder, { signal });
-    const name = children.find((child) => child.startsWith(prefix));
-    if (name === undefined) return undefined;
-    const stat = await session.exists(inFolder(folder, name), { signal });
-    return stat === null ? undefined : { path: inFolder(folder, name), czxid: stat.czxid };
+    await session.sync(split(path)[0], { signal });
+    const made = mode?.includes('Sequential') ? await numbered(session, path, mode, signal) : path;
+    if (made === undefined) return undefined;
+    const stat = await session.exists(made, { signal });
+    return stat === null ? undefined : { path: made, czxid: stat.czxid };
   });
 }
 
+/** The path of the sequential znode that was created as `path`, if there is one. */
+async function numbered(session: Session, path: string, mode: CreateMode, signal: AbortSignal | undefined): Promise<string | undefined> {
+  const [folder, prefix] = split(path);
+  try {
+    const name = (await session.getChildren(folder, { signal })).children.find((child) => child.startsWith(prefix));
+    return name && inFolder(folder, name);
+  } catch (error) {
+    if (error instanceof ZabError && error.code === 'NO_NODE') return undefined;
+    if (!(error instanceof ZabError) || error.code !== 'MARSHALLING_ERROR' || mode !== 'ephemeralSequential') throw error;
+    // The list is over the reply limit. This request is not the first choice, because ZooKeeper 3.5 lacks it.
+    return (await session.getEphemerals(path, { signal }))[0];
+  }
+}
+
 /** Deletes the znode that an abandoned create may have made. */
-function removeLater(session: Session, path: string): void {
-  find(session, path)
+function removeLater(session: Session, path: string, options: CreateOptions): void {
+  find(session, path, options)
     .then((found) => (found === undefined ? undefined : remove(session, found.path)))
     .catch(() => {});
 }

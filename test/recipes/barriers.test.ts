@@ -168,7 +168,7 @@ describe('a member of a double barrier', () => {
 
   it('takes no place in the folder of another recipe', async () => {
     const session = await open();
-    await session.createPath('/double/g/_c_1-lock-0000000000');
+    await session.createPath('/double/g/_c_1-lock-', '', { mode: 'ephemeralSequential' });
     const entering = new DoubleBarrier(session, '/double/g', 1, options).enter();
     await expect(sim.run(entering)).rejects.toMatchObject({ code: 'BAD_ARGUMENTS', message: expect.stringContaining('another recipe') });
     await sim.until(() => tree().getChildren('/double/g')?.length === 1);
@@ -216,7 +216,8 @@ it('refuses arguments that make no barrier', async () => {
   }
   for (const Recipe of [Barrier, DoubleBarrier, CountdownLatch] as const) {
     expect(() => new Recipe({} as never, '/x', 1 as never)).toThrow('must be a session');
-    expect(() => new Recipe(session, 'x', 1 as never)).toThrow('path');
+    expect(() => new Recipe(session, 'x', (Recipe === Barrier ? {} : 1) as never)).toThrow('path');
+    expect(() => new Recipe(session, '/x', 1 as never, 500 as never)).toThrow('the options must be an object');
   }
   const latch = new CountdownLatch(session, '/x', 1, options);
   await expect(latch.countDown({ name: 'a/b' })).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });

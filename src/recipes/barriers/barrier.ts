@@ -5,7 +5,7 @@ import type { Session } from '../../session/api.ts';
 import { checkedTarget } from '../../session/arguments.ts';
 import { znodeWhen } from '../changes.ts';
 import type { KeptSession } from '../kept-session.ts';
-import { steadily, type WaitOptions } from '../waits.ts';
+import { checkedWait, steadily, type WaitOptions } from '../waits.ts';
 import { type BarrierOptions, Calls } from './calls.ts';
 
 export interface SetBarrierOptions extends WaitOptions {
@@ -25,13 +25,13 @@ export class Barrier {
   readonly #path: string;
 
   constructor(source: Session | KeptSession, path: string, options: BarrierOptions = {}) {
-    this.#calls = new Calls(source, options);
+    this.#calls = new Calls(source, path, options);
     this.#path = checkedTarget(path);
   }
 
   /** Sets the barrier. One that is set already stays as it is. */
-  set({ ephemeral = false, ...options }: SetBarrierOptions = {}): Promise<void> {
-    const mode = ephemeral ? 'ephemeral' : 'persistent';
+  async set(options: SetBarrierOptions = {}): Promise<void> {
+    const mode = checkedWait(options, this.#path).ephemeral ? 'ephemeral' : 'persistent';
     return this.#calls.run(options, async (session, signal) => {
       try {
         await steadily(session, signal, () => session.createPath(this.#path, null, { mode, signal }));
@@ -55,12 +55,13 @@ export class Barrier {
   /** Resolves when the barrier is not set, or was removed since this was called. */
   wait(options?: WaitOptions): Promise<void> {
     let first: Long | undefined;
-    return this.#calls.run(options, async (session, signal) => {
+    const pass = async (session: Session, signal: AbortSignal): Promise<void> => {
       // The server may be behind, and not know of the barrier yet.
       await steadily(session, signal, () => session.sync(this.#path, { signal }));
       const wasRemoved = (czxid: Long): boolean => compareZxid(czxid, (first ??= czxid)) > 0;
       // A later znode at the path is another barrier.
       await znodeWhen(session, this.#path, (znode) => znode === null || wasRemoved(znode.stat.czxid), signal);
-    });
+    };
+    return this.#calls.run(options, pass, () => first && 'the barrier is set');
   }
 }

@@ -4,6 +4,7 @@ import type { Session } from '../../session/api.ts';
 import { badArgument } from '../../session/arguments.ts';
 import { inSession } from '../in-session.ts';
 import type { KeptSession } from '../kept-session.ts';
+import { checkedOptions } from '../locks/options.ts';
 import { type WaitOptions, within } from '../waits.ts';
 
 export interface BarrierOptions {
@@ -18,14 +19,20 @@ export interface BarrierOptions {
 export class Calls {
   readonly clock: Clock;
   readonly #source: Session | KeptSession;
+  readonly #path: string;
 
-  constructor(source: Session | KeptSession, { clock = systemClock() }: BarrierOptions) {
+  constructor(source: Session | KeptSession, path: string, options: BarrierOptions) {
     if (typeof source?.on !== 'function') throw badArgument('the first argument must be a session');
     this.#source = source;
-    this.clock = clock;
+    this.#path = path;
+    this.clock = checkedOptions(options).clock ?? systemClock();
   }
 
-  run<T>(options: WaitOptions | undefined, work: (session: Session, signal: AbortSignal) => Promise<T>): Promise<T> {
-    return within(this.clock, options, ({ signal }) => inSession(this.#source, signal, (session) => work(session, signal), true));
+  /** `cause` describes what the call waits for, for the error of its timeout. */
+  run<T>(options: WaitOptions | undefined, work: (session: Session, signal: AbortSignal) => Promise<T>, cause?: () => unknown): Promise<T> {
+    const [source, path] = [this.#source, this.#path];
+    return within({ clock: this.clock, source, path, cause }, options, ({ signal }) =>
+      inSession(source, signal, (session) => work(session, signal), true),
+    );
   }
 }

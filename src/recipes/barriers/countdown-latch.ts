@@ -4,9 +4,10 @@ import { badArgument, checkedTarget, show } from '../../session/arguments.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { makeFolder } from '../locks/line.ts';
 import { inFolder, uniqueId } from '../own-znode.ts';
-import { steadily, type WaitOptions } from '../waits.ts';
+import { Sentinel } from '../sentinel.ts';
+import { checkedWait, steadily, type WaitOptions } from '../waits.ts';
 import { type BarrierOptions, Calls } from './calls.ts';
-import { Sentinel } from './sentinel.ts';
+import { inTurn } from './in-turn.ts';
 
 export interface CountOptions extends WaitOptions {
   /**
@@ -34,19 +35,22 @@ export class CountdownLatch {
   readonly #count: number;
 
   constructor(source: Session | KeptSession, path: string, count: number, options: BarrierOptions = {}) {
-    this.#calls = new Calls(source, options);
+    this.#calls = new Calls(source, path, options);
     this.#path = checkedTarget(path);
     if (!Number.isInteger(count) || count < 1) throw badArgument(`the count must be a whole number from 1, not ${show(count)}`, path);
     this.#count = count;
   }
 
   /** Counts, and resolves to how many counts are left. Does nothing when none is left. */
-  async countDown({ name, ...options }: CountOptions = {}): Promise<number> {
+  async countDown(options: CountOptions = {}): Promise<number> {
+    const { name } = checkedWait(options, this.#path);
     if (name !== undefined) this.#markOf(name);
     let mark: string | undefined;
     return this.#calls.run(options, (session, signal) => {
       mark ??= this.#markOf(name ?? uniqueId(session, this.#calls.clock.wall()));
-      return this.#countOnce(session, mark, signal);
+      const own = mark;
+      // Counts that are in flight together conflict, and all but one would have to be repeated.
+      return inTurn(session, this.#path, signal, () => this.#countOnce(session, own, signal));
     });
   }
 
@@ -57,11 +61,16 @@ export class CountdownLatch {
 
   /** Resolves when no count is left. */
   wait(options?: WaitOptions): Promise<void> {
-    return this.#calls.run(options, async (session, signal) => {
-      await this.#read(session, signal);
+    const pass = async (session: Session, signal: AbortSignal): Promise<void> => {
       using opened = new Sentinel(session, this.#openPath);
-      while ((await opened.look(signal)) === null) await opened.next(signal);
-    });
+      for (;;) {
+        const stat = await opened.look(signal);
+        // The count is read too, because somebody may have deleted `open`.
+        const state = await this.#read(session, signal);
+        if (stat !== null || state?.left === 0 || (await opened.next(signal)) === 'created') return;
+      }
+    };
+    return this.#calls.run(options, pass, () => `fewer than ${this.#count} counts were seen`);
   }
 
   get #openPath(): string {
@@ -95,7 +104,7 @@ export class CountdownLatch {
         if (!(error instanceof ZabError)) throw error;
         // Counted before, perhaps by an earlier try whose answer was lost.
         if (error.code === 'NODE_EXISTS') return (await this.#read(session, signal))?.left ?? 0;
-        if (error.code !== 'BAD_VERSION' && error.code !== 'CONNECTION_LOSS') throw error;
+        if (!['BAD_VERSION', 'NO_NODE', 'CONNECTION_LOSS'].includes(error.code)) throw error;
       }
     }
   }

@@ -4,8 +4,9 @@ import { badArgument, checkedPath, show } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { ZnodeHold } from '../locks/hold.ts';
-import { type OwnZnode, remove } from '../own-znode.ts';
-import type { WaitOptions } from '../waits.ts';
+import type { OwnZnode } from '../own-znode.ts';
+import { DeletedError, Presence } from '../presence.ts';
+import { checkedWait, type WaitOptions } from '../waits.ts';
 import { type BarrierOptions, Calls } from './calls.ts';
 import { Gathering } from './gathering.ts';
 
@@ -37,26 +38,33 @@ export class DoubleBarrier {
   readonly #size: number;
   readonly #label: DataInput;
 
-  constructor(source: Session | KeptSession, path: string, size: number, { label, ...options }: DoubleBarrierOptions = {}) {
-    this.#calls = new Calls(source, options);
+  constructor(source: Session | KeptSession, path: string, size: number, options: DoubleBarrierOptions = {}) {
+    this.#calls = new Calls(source, path, options);
     this.#path = checkedPath(path);
     if (!Number.isInteger(size) || size < 1) throw badArgument(`the size must be a whole number from 1, not ${show(size)}`, path);
     this.#size = size;
-    this.#label = copyOfData(label ?? '');
+    this.#label = copyOfData(options?.label ?? '');
   }
 
   /** Resolves when `size` members are there. During a round this waits for the next one. */
   enter(options?: WaitOptions): Promise<Participation> {
-    return this.#calls.run(options, async (session, signal) => {
-      const gathering = new Gathering(session, this.#path);
-      const own = await gathering.join(this.#label, this.#calls.clock.wall(), signal);
-      try {
-        return this.#participation(session, own, await gathering.opening(own, this.#size, signal));
-      } catch (error) {
-        remove(session, own.path).catch(() => {});
-        throw error;
+    let gathering: Gathering | undefined;
+    const enter = async (session: Session, signal: AbortSignal): Promise<Participation> => {
+      const current = (gathering = new Gathering(session, this.#path));
+      for (;;) {
+        const own = await current.join(this.#label, this.#calls.clock.wall(), signal);
+        using presence = new Presence(session, own.path);
+        try {
+          const round = await presence.during(signal, (limit) => current.opening(own, this.#size, limit));
+          await presence.confirm(signal);
+          return this.#participation(session, own, round);
+        } catch (error) {
+          current.withdraw(own).catch(() => {});
+          if (!(error instanceof DeletedError)) throw error;
+        }
       }
-    });
+    };
+    return this.#calls.run(options, enter, () => gathering?.obstacle);
   }
 
   /**
@@ -78,16 +86,21 @@ export class DoubleBarrier {
   }
 
   #participation(session: Session, own: OwnZnode, round: Long): Participation {
-    const hold = new ZnodeHold(session, own);
+    const hold = new ZnodeHold(session, own, () => new Gathering(session, this.#path).withdraw(own));
+    let gathering: Gathering | undefined;
     let leaving: Promise<void> | undefined;
+    const leaveIn = (current: Session, signal: AbortSignal): Promise<void> =>
+      (gathering = new Gathering(current, this.#path)).leave(own, round, signal);
     const leave = async (options?: WaitOptions): Promise<void> => {
-      try {
-        await this.#calls.run(options, (current, signal) => new Gathering(current, this.#path).leave(own, round, signal));
-      } catch (error) {
-        hold.release().catch(() => {});
-        throw error;
-      }
+      checkedWait(options, this.#path);
+      leaving ??= this.#calls
+        .run(options, leaveIn, () => gathering?.obstacle)
+        .catch((error: unknown) => {
+          hold.release().catch(() => {});
+          throw error;
+        });
+      await leaving;
     };
-    return { signal: hold.signal, lost: hold.lost, leave: (options) => (leaving ??= leave(options)) };
+    return { signal: hold.signal, lost: hold.lost, leave };
   }
 }

@@ -1,14 +1,18 @@
 import type Long from 'long';
 import { ZabError } from '../../model/errors.ts';
+import type { Stat } from '../../model/records.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import type { DataInput, MultiOperation, Session } from '../../session/api.ts';
 import { badArgument } from '../../session/arguments.ts';
 import { gone } from '../changes.ts';
-import { namesIn } from '../locks/contenders.ts';
-import { makeFolder } from '../locks/line.ts';
+import { childStats, isEphemeral } from '../child-stats.ts';
+import { inContainers } from '../containers.ts';
+import { namesIn, unlessMissing } from '../locks/contenders.ts';
+import { Listing } from '../locks/listing.ts';
 import { createOnce, inFolder, type OwnZnode, remove, split, uniqueId } from '../own-znode.ts';
+import { DeletedError } from '../presence.ts';
+import { Sentinel } from '../sentinel.ts';
 import { steadily, until } from '../waits.ts';
-import { Sentinel } from './sentinel.ts';
 
 /** The znode that opens the barrier. */
 const READY = 'ready';
@@ -19,12 +23,23 @@ const OF_KAZOO = /^[\da-f]{32}$/;
 /** Names of members: ours, and the UUIDs of Curator and kazoo, which sort before ours. */
 const OF_MEMBER = /^(?:member-.+|[\da-f]{32}|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})$/;
 
+/** The children that are named like members, in the order of their names. Directories may be among them. */
+const membersAmong = (children: readonly string[]): string[] => children.filter((name) => OF_MEMBER.test(name)).sort();
+
+/**
+ * The zxid that began the last round that one of our members opened, which also sets the folder's data
+ * to null. It outlasts `ready`.
+ */
+const lastOpening = ({ version, dataLength, mzxid }: Stat): Long | undefined => (version > 0 && dataLength === 0 ? mzxid : undefined);
+
 /**
  * The folder of a double barrier, as one session sees it. Each member has an ephemeral znode there.
  * The last one that is needed creates `ready`. This begins a round, to which all members belong that
  * are older than `ready`. Those that come later wait for the next round.
  */
 export class Gathering {
+  /** What the last wait was waiting for. */
+  obstacle: string | undefined;
   readonly #session: Session;
   readonly #folder: string;
   readonly #ready: string;
@@ -36,16 +51,9 @@ export class Gathering {
   }
 
   /** Makes the znode of a new member. */
-  async join(label: DataInput, wallTime: number, signal: AbortSignal): Promise<OwnZnode> {
+  join(label: DataInput, wallTime: number, signal: AbortSignal): Promise<OwnZnode> {
     const path = inFolder(this.#folder, `member-${uniqueId(this.#session, wallTime)}`);
-    for (;;) {
-      try {
-        return await createOnce(this.#session, path, label, { mode: 'ephemeral' }, signal);
-      } catch (error) {
-        if (!(error instanceof ZabError) || error.code !== 'NO_NODE') throw error;
-        await makeFolder(this.#session, this.#folder, signal);
-      }
-    }
+    return inContainers(this.#folder, (parents) => createOnce(this.#session, path, label, { mode: 'ephemeral', parents }, signal));
   }
 
   /** Resolves to the zxid that has begun the member's round, as soon as there are `size` members. */
@@ -53,18 +61,22 @@ export class Gathering {
     using ready = new Sentinel(this.#session, this.#ready);
     for (let isOpen = false; ; ) {
       // The members first: a round that begins after this read changes the folder's version.
-      const { members, version } = await this.#members(signal);
+      const { names, folder } = await this.#list(path, signal);
       const stat = await ready.look(signal);
-      if (stat !== null && compareZxid(stat.czxid, czxid) > 0) return stat.czxid;
+      const round = [stat?.czxid, lastOpening(folder)].find((zxid) => zxid !== undefined && compareZxid(zxid, czxid) > 0);
+      if (round !== undefined) return round;
       // Members of kazoo delete it as soon as they leave.
       if (isOpen) return this.#session.lastZxid;
-      if (!members.includes(split(path)[1])) {
-        throw new ZabError('NO_NODE', `NO_NODE: ${path} was deleted while it waited`, 'not-done', path);
+      const earlier = stat === null ? undefined : await this.#firstBefore(stat.czxid, names, signal);
+      if (earlier !== undefined) {
+        await this.#outlast(earlier, signal);
+        continue;
       }
-      const earlier = stat === null ? undefined : await this.#firstBefore(stat.czxid, members, signal);
-      if (earlier !== undefined) await gone(this.#session, inFolder(this.#folder, earlier), signal);
-      else if (members.length >= size) isOpen = await this.#open(members, version, stat !== null, signal);
-      else isOpen = (await ready.next(signal)) === 'created';
+      const members = names.length < size ? names : await this.#ephemerals(names, signal);
+      this.obstacle = `waiting for ${size} members`;
+      if (members.length >= size) isOpen = await this.#open(members, folder.version, stat !== null, signal);
+      // A round may have begun between the two reads above, and its `ready` be deleted already.
+      else if (await this.#hasVersion(folder.version, signal)) isOpen = (await ready.next(signal)) === 'created';
     }
   }
 
@@ -74,40 +86,80 @@ export class Gathering {
    */
   async leave({ path }: OwnZnode, round: Long, signal: AbortSignal): Promise<void> {
     const [, name] = split(path);
-    for (let hasLeft = false; ; ) {
-      const names = await namesIn(this.#session, this.#folder, signal);
-      const members = names.filter((one) => one !== READY);
-      let next = await this.#firstBefore(round, members, signal);
-      if (next === name) {
-        const others = members.filter((one) => one !== name);
-        next = await this.#firstBefore(round, others, signal);
-      } else if (!hasLeft) {
-        await until(signal, remove(this.#session, path));
-        hasLeft = true;
-      }
-      if (next === undefined) return hasLeft ? undefined : until(signal, this.#close(path));
+    const members = membersAmong(await namesIn(this.#session, this.#folder, signal));
+    const isFirst = (await this.#firstBefore(round, members, signal)) === name;
+    if (!isFirst) await until(signal, remove(this.#session, path));
+    // Nobody joins a round that has begun, so the list only gets shorter.
+    for (let others = members.filter((one) => one !== name); ; ) {
+      const next = await this.#firstBefore(round, others, signal);
+      if (next === undefined) break;
       // The first member of kazoo would wait for the end of `ready` too.
       if (OF_KAZOO.test(next)) await until(signal, remove(this.#session, this.#ready));
-      await gone(this.#session, inFolder(this.#folder, next), signal);
+      await this.#outlast(next, signal);
+      others = isFirst ? others.slice(others.indexOf(next) + 1) : membersAmong(await namesIn(this.#session, this.#folder, signal));
     }
+    await until(signal, isFirst ? this.#close(path) : this.#tidy());
   }
 
-  async #members(signal: AbortSignal): Promise<{ readonly members: readonly string[]; readonly version: number }> {
-    const { children, stat } = await steadily(this.#session, signal, () => this.#session.getChildren(this.#folder, { signal }));
-    const members = children.filter((name) => name !== READY);
-    const foreign = members.find((name) => !OF_MEMBER.test(name));
-    if (foreign !== undefined) throw badArgument(`this is the folder of another recipe, which has ${foreign} in it`, this.#folder);
-    return { members, version: stat.version };
+  /** Deletes a member's znode without waiting for the others. */
+  async withdraw({ path }: OwnZnode): Promise<void> {
+    await remove(this.#session, path);
+    await this.#tidy();
   }
 
-  /** The first of these members by name that was there before a round began. */
-  async #firstBefore(round: Long, members: readonly string[], signal: AbortSignal): Promise<string | undefined> {
-    for (const name of [...members].sort()) {
-      const path = inFolder(this.#folder, name);
-      const stat = await steadily(this.#session, signal, () => this.#session.exists(path, { signal }));
-      if (stat !== null && compareZxid(stat.czxid, round) < 0) return name;
+  #outlast(member: string, signal: AbortSignal): Promise<void> {
+    this.obstacle = `waiting for ${member} to leave`;
+    return gone(this.#session, inFolder(this.#folder, member), signal);
+  }
+
+  /** Throws if the member at `own` is gone, or the folder has the line of another recipe in it. */
+  async #list(own: string, signal: AbortSignal): Promise<{ readonly names: readonly string[]; readonly folder: Stat }> {
+    const found = await unlessMissing(steadily(this.#session, signal, () => this.#session.getChildren(this.#folder, { signal })));
+    if (!found?.children.includes(split(own)[1])) throw new DeletedError(own);
+    const listing = await until(signal, Listing.of(this.#session, this.#folder, found.children));
+    const foreign = await until(signal, listing.intruder([]));
+    if (foreign !== undefined) throw badArgument(`this is the folder of another recipe, which has ${foreign.name} in it`, this.#folder);
+    return { names: membersAmong(found.children), folder: found.stat };
+  }
+
+  async #hasVersion(version: number, signal: AbortSignal): Promise<boolean> {
+    return (await steadily(this.#session, signal, () => this.#session.exists(this.#folder, { signal })))?.version === version;
+  }
+
+  #stats(names: readonly string[], signal: AbortSignal): ReturnType<typeof childStats<{ readonly name: string }>> {
+    const children = names.map((name) => ({ name }));
+    return childStats(this.#session, this.#folder, children, signal);
+  }
+
+  async #ephemerals(names: readonly string[], signal: AbortSignal): Promise<string[]> {
+    const found: string[] = [];
+    for await (const [{ name }, stat] of this.#stats(names, signal)) if (isEphemeral(stat)) found.push(name);
+    return found;
+  }
+
+  /** The first of these members that was there before a round began. */
+  async #firstBefore(round: Long, names: readonly string[], signal: AbortSignal): Promise<string | undefined> {
+    for await (const [{ name }, stat] of this.#stats(names, signal)) {
+      if (stat !== null && isEphemeral(stat) && compareZxid(stat.czxid, round) < 0) return name;
     }
     return undefined;
+  }
+
+  /**
+   * Deletes a `ready` that is alone in the folder, as it is when the first member has not closed the
+   * round. It would keep the container. If this fails, the next round replaces it.
+   */
+  async #tidy(): Promise<void> {
+    try {
+      const { children, stat } = await this.#session.getChildren(this.#folder);
+      if (children.length !== 1 || children[0] !== READY) return;
+      await this.#session.multi([
+        { type: 'check', path: this.#folder, version: stat.version },
+        { type: 'delete', path: this.#ready },
+      ]);
+    } catch (error) {
+      if (!(error instanceof ZabError)) throw error;
+    }
   }
 
   /**

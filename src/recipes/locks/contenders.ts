@@ -1,10 +1,12 @@
 import type Long from 'long';
 import { ZabError } from '../../model/errors.ts';
+import { compareZxid } from '../../model/zxid.ts';
 import type { Session } from '../../session/api.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
+import { fencingToken } from '../fencing-token.ts';
 import { inFolder } from '../own-znode.ts';
 import { steadily } from '../waits.ts';
-import { type EntryKind, hasMark, inLine, type LineEntry } from './entries.ts';
+import { type EntryKind, entryOf, hasMark, isEntry } from './entries.ts';
 
 /** A client that holds something or waits for it. */
 export interface Contender {
@@ -30,35 +32,47 @@ export async function contendersIn(
   kinds: readonly EntryKind[],
   signal?: AbortSignal,
 ): Promise<Contender[]> {
+  const kindOf = (name: string): EntryKind | undefined => {
+    const entry = entryOf(name);
+    return entry && kinds.find(({ mark }) => hasMark(entry, [mark]));
+  };
+  const names = (await namesIn(session, folder, signal)).filter(kindOf);
   const marks = new Set<string>();
-  const entries = inLine(await namesIn(session, folder, signal)).flatMap((entry) => {
-    const kind = kinds.find(({ mark }) => hasMark(entry, mark));
-    if (kind === undefined) return [];
-    const holds = !kind.waitsFor.some((mark) => marks.has(mark));
-    marks.add(kind.mark);
-    return [{ ...entry, holds }];
-  });
-  return describe(session, folder, entries, signal);
+  return (await readAll(session, folder, names, signal))
+    .filter(([name, { stat }]) => isEntry(name, stat))
+    .map(([name, znode]) => {
+      const { mark, waitsFor } = kindOf(name)!;
+      const holds = !waitsFor.some((other) => marks.has(other));
+      marks.add(mark);
+      return contenderOf(znode, holds);
+    });
 }
 
-/** Reads what the znodes of contenders say. Those that have gone meanwhile are left out. */
-export async function describe(
+export function contenderOf(znode: ZnodeData, holds: boolean): Contender {
+  return { label: znode.text(), holds, token: fencingToken(znode.stat.czxid), session: znode.stat.ephemeralOwner };
+}
+
+/** The most reads that `readAll` has in flight. */
+const BATCH = 1000;
+
+/** Reads children of a folder, and returns them with the oldest first. Those that have gone meanwhile are left out. */
+export async function readAll(
   session: Session,
   folder: string,
-  entries: readonly (Pick<LineEntry, 'name'> & { readonly holds: boolean })[],
+  names: readonly string[],
   signal?: AbortSignal,
-): Promise<Contender[]> {
-  const read = ({ name }: { readonly name: string }): Promise<ZnodeData | undefined> =>
-    unlessMissing(steadily(session, signal, () => session.getData(inFolder(folder, name), { signal })));
-  const znodes = await Promise.all(entries.map(read));
-  return znodes.flatMap((znode, i) =>
-    znode === undefined
-      ? []
-      : [{ label: znode.text(), holds: entries[i].holds, token: znode.stat.czxid, session: znode.stat.ephemeralOwner }],
-  );
+): Promise<(readonly [name: string, znode: ZnodeData])[]> {
+  const found: (readonly [string, ZnodeData])[] = [];
+  const read = async (name: string): Promise<void> => {
+    const znode = await unlessMissing(steadily(session, signal, () => session.getData(inFolder(folder, name), { signal })));
+    if (znode !== undefined) found.push([name, znode]);
+  };
+  for (let at = 0; at < names.length; at += BATCH) await Promise.all(names.slice(at, at + BATCH).map(read));
+  return found.sort(([, a], [, b]) => compareZxid(a.stat.czxid, b.stat.czxid));
 }
 
-async function unlessMissing<T>(read: Promise<T>): Promise<T | undefined> {
+/** Undefined if the read fails with NO_NODE. */
+export async function unlessMissing<T>(read: Promise<T>): Promise<T | undefined> {
   try {
     return await read;
   } catch (error) {

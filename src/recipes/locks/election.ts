@@ -1,12 +1,17 @@
 import { ZabError } from '../../model/errors.ts';
+import { systemClock } from '../../node/system-clock.ts';
+import type { Clock } from '../../seams/clock.ts';
 import type { Session } from '../../session/api.ts';
+import { awaitCleanupBriefly } from '../cleanup.ts';
 import type { KeptSession } from '../kept-session.ts';
-import { firstOf, type WaitOptions } from '../waits.ts';
+import { checkedWait, firstOf, type WaitOptions } from '../waits.ts';
 import type { Contender } from './contenders.ts';
 import type { Hold } from './hold.ts';
 import { LATCH, type Layout } from './layouts.ts';
+import { LeaderObserver, type Leadership } from './leader-observer.ts';
 import { LineLock } from './lock.ts';
 import { type LockOptions, layoutOf } from './lock-line.ts';
+import { checkedOptions } from './options.ts';
 
 export interface ElectionOptions extends Omit<LockOptions, 'layout'> {
   /**
@@ -26,11 +31,20 @@ export type Term = Pick<Hold, 'token' | 'signal' | 'lost'>;
  */
 export class Election {
   readonly #lead: LineLock;
+  readonly #source: Session | KeptSession;
+  readonly #path: string;
+  readonly #mark: string;
+  readonly #clock: Clock;
 
-  constructor(source: Session | KeptSession, path: string, { layout = 'curator', ...options }: ElectionOptions = {}) {
-    const lock = layout === 'curator-selector' ? layoutOf('curator').lock : layoutOf(layout).lock;
-    const named = { ...options, layout: layout === 'kazoo' ? layout : undefined };
-    this.#lead = new LineLock(source, path, named, layout === 'curator' ? LATCH : lock);
+  constructor(source: Session | KeptSession, path: string, options: ElectionOptions = {}) {
+    const { layout = 'curator', label, clock = systemClock() } = checkedOptions(options);
+    const named = layout === 'curator-selector' ? 'curator' : layout;
+    const kind = layout === 'curator' ? LATCH : layoutOf(named).lock;
+    this.#lead = new LineLock(source, path, { label, clock, layout: named }, kind);
+    this.#source = source;
+    this.#path = path;
+    this.#mark = kind.mark;
+    this.#clock = clock;
   }
 
   /**
@@ -40,7 +54,8 @@ export class Election {
    *
    * `signal` leaves the election, and aborts the term. `timeout` is for the wait for the first term.
    */
-  async lead<T>(work: (term: Term) => T | Promise<T>, { signal, timeout }: WaitOptions = {}): Promise<T> {
+  async lead<T>(work: (term: Term) => T | Promise<T>, options: WaitOptions = {}): Promise<T> {
+    const { signal, timeout } = checkedWait(options, this.#path);
     if (typeof work !== 'function') throw new ZabError('BAD_ARGUMENTS', 'BAD_ARGUMENTS: the work must be a function');
     for (let limit = timeout; ; ) {
       const hold = await this.#lead.acquire({ signal, timeout: limit });
@@ -57,7 +72,7 @@ export class Election {
         if (!standsAgain()) throw error;
       } finally {
         end.forget();
-        await hold.release();
+        await awaitCleanupBriefly(this.#clock, signal, hold.release());
       }
     }
   }
@@ -65,5 +80,16 @@ export class Election {
   /** All candidates, in the order in which they will lead. The first one leads. */
   candidates(options?: WaitOptions): Promise<Contender[]> {
     return this.#lead.contenders(options);
+  }
+
+  /**
+   * Yields who leads, at once and after each change, without standing for election. A consumer that is
+   * slower than the changes gets the latest state.
+   *
+   * `signal` ends the iteration. `timeout` is for the wait for the first state.
+   */
+  observe(options?: WaitOptions): AsyncIterableIterator<Leadership> {
+    const observer = new LeaderObserver(this.#source, this.#path, this.#mark, this.#clock);
+    return observer.states(checkedWait(options, this.#path));
   }
 }

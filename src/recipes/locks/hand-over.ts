@@ -1,9 +1,10 @@
 import { ZabError } from '../../model/errors.ts';
 import type { MultiOperation, Session } from '../../session/api.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
-import { gone, isGoing } from '../changes.ts';
+import { isGoing, watchedZnode, znodeWhen } from '../changes.ts';
 import { remove } from '../own-znode.ts';
 import { isOver, steadily } from '../waits.ts';
+import { isEntry } from './entries.ts';
 
 /*
  * Who waits in a line watches the znode before its own. When that is deleted its client has either
@@ -38,6 +39,8 @@ export async function handOver(session: Session, place: string): Promise<void> {
  * the ensemble has deleted it: others wait for the whole session. `isAlone` tells that nobody is before it.
  */
 export function tellOwn(session: Session, place: string, isAlone: boolean): void {
+  // A place that was deleted proves nothing about the line.
+  if (watchedZnode(session, place) === undefined) return;
   const sign = signs.get(session)?.get(place);
   if (sign !== undefined && isAlone) sign.wasGiven = true;
   isGoing(session, place);
@@ -49,6 +52,10 @@ interface Sign {
 
 /** The signs that each session looks out for, by the place that they would come from. */
 const signs = new WeakMap<Session, Map<string, Sign>>();
+
+/** Resolves when a place is gone, or turns out to be a directory that is only named like one. */
+const vacated = (session: Session, place: string, signal?: AbortSignal): Promise<unknown> =>
+  znodeWhen(session, place, (znode) => znode === null || !isEntry(place, znode.stat), signal);
 
 /** Looks out for the sign of a place for as long as that exists. */
 function lookOut(session: Session, place: string): Sign {
@@ -65,13 +72,13 @@ function lookOut(session: Session, place: string): Sign {
     awaited.delete(place);
     if (!sign.wasGiven) session.removeWatches(signOf(place), 'data').catch(() => {});
   };
-  gone(session, place).then(forget, forget);
+  vacated(session, place).then(forget, forget);
   return sign;
 }
 
 /** Resolves when a place is gone: to true if its client has held, so that nobody is before the next one. */
 export async function handedOver(session: Session, place: string, signal?: AbortSignal): Promise<boolean> {
   const sign = lookOut(session, place);
-  await gone(session, place, signal);
+  await vacated(session, place, signal);
   return sign.wasGiven;
 }

@@ -7,9 +7,8 @@ import { copyOfData } from '../../session/copies.ts';
 import { uniqueId } from '../own-znode.ts';
 import { type Contender, contendersIn } from './contenders.ts';
 import type { EntryKind } from './entries.ts';
-import { ZnodeHold } from './hold.ts';
 import { LAYOUTS, type Layout, type LineLayout } from './layouts.ts';
-import { Place } from './line.ts';
+import { Place, type Report } from './line.ts';
 
 export interface LockOptions {
   /** What others see of a client that waits or holds. @default '' */
@@ -49,18 +48,15 @@ export class LockLine {
     this.#family = kinds.map(({ mark }) => mark);
   }
 
-  /** Goes to the end of the line and waits for its turn. Undefined if it is not `patient` and must wait. */
-  async take(session: Session, signal: AbortSignal, isPatient: boolean): Promise<Place | undefined> {
-    const { before, after } = this.#layout;
+  /**
+   * Goes to the end of the line and waits for its turn. Undefined if it is not `patient` and must wait.
+   * Rejects with a `DeletedError` when somebody deletes its znode.
+   */
+  async take(session: Session, signal: AbortSignal, isPatient: boolean, report?: Report): Promise<Place | undefined> {
+    const { before, after, hasContainers } = this.#layout;
     const prefix = `${before}${uniqueId(session, this.#clock.wall())}${after}${this.#kind.mark}`;
-    const place = await Place.take(session, this.path, prefix, this.#label, signal);
-    return (await place.turn(this.#kind, this.#family, signal, isPatient)) ? place : undefined;
-  }
-
-  /** The same, as a hold. */
-  async hold(session: Session, signal: AbortSignal, isPatient: boolean): Promise<ZnodeHold | undefined> {
-    const place = await this.take(session, signal, isPatient);
-    return place && new ZnodeHold(session, place, () => place.release());
+    const place = await Place.take(session, this.path, prefix, this.#label, signal, hasContainers);
+    return (await place.turn(this.#kind, this.#family, signal, isPatient, report)) ? place : undefined;
   }
 
   contenders(session: Session, signal: AbortSignal): Promise<Contender[]> {

@@ -3,8 +3,10 @@ import type { KeptSession } from '../kept-session.ts';
 import { Acquirable } from './acquirable.ts';
 import type { Contender } from './contenders.ts';
 import type { EntryKind } from './entries.ts';
-import type { Hold } from './hold.ts';
+import { type Hold, ZnodeHold } from './hold.ts';
+import type { Report } from './line.ts';
 import { LockLine, type LockOptions, layoutOf } from './lock-line.ts';
+import { checkedOptions } from './options.ts';
 
 /** What a client holds while it is its turn in the line of a folder. */
 export class LineLock extends Acquirable {
@@ -12,12 +14,13 @@ export class LineLock extends Acquirable {
 
   /** `kinds` are all that may stand in the line, `kind` among them. */
   constructor(source: Session | KeptSession, path: string, options: LockOptions, kind: EntryKind, kinds?: readonly EntryKind[]) {
-    super(source, options.clock);
+    super(source, options.clock, path);
     this.#line = new LockLine(path, options, kind, kinds);
   }
 
-  protected enter(session: Session, signal: AbortSignal, isPatient: boolean): Promise<Hold | undefined> {
-    return this.#line.hold(session, signal, isPatient);
+  protected async enter(session: Session, signal: AbortSignal, isPatient: boolean, report?: Report): Promise<Hold | undefined> {
+    const place = await this.#line.take(session, signal, isPatient, report);
+    return place && new ZnodeHold(session, place, () => place.release());
   }
 
   protected list(session: Session, signal: AbortSignal): Promise<Contender[]> {
@@ -31,7 +34,8 @@ export class LineLock extends Acquirable {
  */
 export class Lock extends LineLock {
   constructor(source: Session | KeptSession, path: string, options: LockOptions = {}) {
-    super(source, path, options, layoutOf(options.layout).lock);
+    const checked = checkedOptions(options);
+    super(source, path, checked, layoutOf(checked.layout).lock);
   }
 }
 
@@ -44,8 +48,9 @@ export class ReadWriteLock {
   readonly write: Acquirable;
 
   constructor(source: Session | KeptSession, path: string, options: LockOptions = {}) {
-    const { read, write } = layoutOf(options.layout);
-    this.read = new LineLock(source, path, options, read, [read, write]);
-    this.write = new LineLock(source, path, options, write, [read, write]);
+    const checked = checkedOptions(options);
+    const { read, write } = layoutOf(checked.layout);
+    this.read = new LineLock(source, path, checked, read, [read, write]);
+    this.write = new LineLock(source, path, checked, write, [read, write]);
   }
 }

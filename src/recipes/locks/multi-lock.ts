@@ -1,12 +1,15 @@
 import type Long from 'long';
 import { ZabError } from '../../model/errors.ts';
 import type { Session } from '../../session/api.ts';
+import { awaitCleanup } from '../cleanup.ts';
 import type { KeptSession } from '../kept-session.ts';
-import { firstOf } from '../waits.ts';
+import { firstOf, until } from '../waits.ts';
 import { Acquirable } from './acquirable.ts';
 import type { Contender } from './contenders.ts';
-import type { Held, ZnodeHold } from './hold.ts';
+import { type Held, ZnodeHold } from './hold.ts';
+import type { Place, Report } from './line.ts';
 import { LockLine, type LockOptions, layoutOf } from './lock-line.ts';
+import { checkedOptions } from './options.ts';
 
 /** Several locks, held together. */
 export interface MultiHold extends Held {
@@ -22,34 +25,41 @@ export class MultiLock extends Acquirable<MultiHold> {
   readonly #lines: readonly LockLine[];
 
   constructor(source: Session | KeptSession, paths: readonly string[], options: LockOptions = {}) {
-    super(source, options.clock);
+    super(source, checkedOptions(options).clock, Array.isArray(paths) ? paths[0] : undefined);
+    const checked = checkedOptions(options);
     if (!Array.isArray(paths) || paths.length === 0) throw new ZabError('BAD_ARGUMENTS', 'BAD_ARGUMENTS: there must be a list of paths');
     const sorted = [...paths].sort();
     const twice = sorted.find((path, i) => path === sorted[i - 1]);
     if (twice !== undefined) throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS: ${twice} is there twice`, 'not-done', twice);
-    const { lock } = layoutOf(options.layout);
-    this.#lines = sorted.map((path) => new LockLine(path, options, lock));
+    const { lock } = layoutOf(checked.layout);
+    this.#lines = sorted.map((path) => new LockLine(path, checked, lock));
   }
 
-  protected async enter(session: Session, signal: AbortSignal, isPatient: boolean): Promise<MultiHold | undefined> {
-    const holds = new Map<string, ZnodeHold>();
-    const releaseAll = async (): Promise<void> => {
-      await Promise.all([...holds.values()].map((hold) => hold.release()));
+  /** The holds begin together at the end, so a lost connection during the wait puts none of them in doubt. */
+  protected async enter(session: Session, signal: AbortSignal, isPatient: boolean, report?: Report): Promise<MultiHold | undefined> {
+    const places: Place[] = [];
+    const passAll = (): Promise<unknown> => Promise.all(places.map((place) => place.pass()));
+    // If a place is deleted all are given up: taking it again while later locks are held could deadlock.
+    const takeRest = async (limit: AbortSignal): Promise<boolean> => {
+      const line = this.#lines[places.length];
+      if (line === undefined) return true;
+      const place = await line.take(session, limit, isPatient, (cause) => report?.(() => `${cause()} at ${line.path}`));
+      if (place === undefined) return false;
+      places.push(place);
+      return place.presence.during(limit, takeRest);
     };
     try {
-      for (const line of this.#lines) {
-        const hold = await line.hold(session, signal, isPatient);
-        if (hold === undefined) {
-          await releaseAll();
-          return undefined;
-        }
-        holds.set(line.path, hold);
+      if (await takeRest(signal)) {
+        do for (const { presence } of places) await presence.confirm(signal);
+        while (!places.every(({ presence }) => presence.isCertain));
+        return new AllHolds(new Map(places.map((place, i) => [this.#lines[i].path, new ZnodeHold(session, place, () => place.release())])));
       }
     } catch (error) {
-      releaseAll().catch(() => {});
+      passAll().catch(() => {});
       throw error;
     }
-    return new AllHolds(holds, releaseAll);
+    await until(signal, awaitCleanup(session, passAll()));
+    return undefined;
   }
 
   /** Those of all the locks, one lock after the other. */
@@ -64,12 +74,14 @@ class AllHolds implements MultiHold {
   readonly lost: AbortSignal;
   readonly release: () => Promise<void>;
 
-  constructor(holds: ReadonlyMap<string, ZnodeHold>, release: () => Promise<void>) {
+  constructor(holds: ReadonlyMap<string, ZnodeHold>) {
     const all = [...holds.values()];
     this.tokens = new Map([...holds].map(([path, { token }]) => [path, token]));
     this.signal = firstOf(all.map(({ signal }) => signal)).signal;
     this.lost = firstOf(all.map(({ lost }) => lost)).signal;
-    this.release = release;
+    this.release = async () => {
+      await Promise.all(all.map((hold) => hold.release()));
+    };
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -12,7 +12,8 @@ import threading
 import time
 
 from kazoo.client import KazooClient, KazooState
-from kazoo.recipe.lock import Lock
+from kazoo.exceptions import NoNodeError
+from kazoo.recipe.lock import Lock, Semaphore
 from kazoo.retry import KazooRetry
 
 HOLD_S = 0.005
@@ -20,12 +21,27 @@ hosts, folder = sys.argv[1:3]
 over = threading.Event()
 
 
-class CuratorLock(Lock):
+class Recreating:
+    """Creates the directory again when the server has removed the empty container."""
+
+    def _inner_acquire(self, *args, **kwargs):
+        while True:
+            try:
+                return super()._inner_acquire(*args, **kwargs)
+            except NoNodeError:
+                self.assured_path = False
+
+
+class CuratorLock(Recreating, Lock):
     _NODE_NAME = "-lock-"
     _EXCLUDE_NAMES = ["-lock-"]
 
 
-class CuratorLatch(Lock):
+class CuratorSemaphore(Recreating, Semaphore):
+    pass
+
+
+class CuratorLatch(CuratorLock):
     _NODE_NAME = "-latch-"
     _EXCLUDE_NAMES = ["-latch-"]
 
@@ -44,7 +60,7 @@ def runner(client, contest):
     elif contest == "kazoo-semaphore":
         held = client.Semaphore(path, "kazoo", max_leases=2)
     elif contest == "semaphore":
-        held = client.Semaphore(path + "/leases", "kazoo", max_leases=2)
+        held = CuratorSemaphore(client, path + "/leases", "kazoo", max_leases=2)
         held.lock_path = path + "/locks"
     else:
         return client.Election(path, "kazoo").run

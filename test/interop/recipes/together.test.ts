@@ -3,11 +3,22 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { connect, type Session } from 'zab-ensemble';
-import { Barrier, type Codec, Counter, DoubleBarrier, decimal, int, long, type Participation, SharedValue } from 'zab-ensemble/recipes';
+import {
+  Barrier,
+  type Codec,
+  Counter,
+  DoubleBarrier,
+  decimal,
+  int,
+  Lock,
+  long,
+  type Participation,
+  SharedValue,
+} from 'zab-ensemble/recipes';
 import { apacheAlone, ourAlone, type RunningEnsemble } from '../matrix/servers.ts';
 import { Program } from './program.ts';
 
-/* Barriers and counters that are also those of Curator and kazoo. */
+/* Barriers, counters and directories of locks that are also those of Curator and kazoo. */
 
 const dir = mkdtempSync(join(tmpdir(), 'zab-together-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
@@ -42,6 +53,12 @@ describe.each([
     return programs[library].answer();
   };
 
+  /** None if the directory is missing, as an empty container soon is. */
+  async function childrenOf(path: string): Promise<string[]> {
+    const [result] = await session.multiRead([{ type: 'getChildren', path }]);
+    return result.type === 'getChildren' ? result.children : [];
+  }
+
   test.each(['curator', 'kazoo'])('a barrier of %s is ours', async (library) => {
     const path = `/gate-${library}`;
     const barrier = new Barrier(session, path);
@@ -69,13 +86,25 @@ describe.each([
       await Promise.all([...waiting, act(last)]);
     };
     const memberCount = async (): Promise<number> => {
-      if ((await session.exists(path)) === null) return 0;
-      return (await session.getChildren(path)).children.filter((child) => child !== 'ready').length;
+      return (await childrenOf(path)).filter((child) => child !== 'ready').length;
     };
     await together(enter, (members) => members === 2);
     // The first member stays until the others have left.
     await together(leave, (members) => members <= 2);
-    await expect.poll(async () => (await session.getChildren(path)).children).toEqual([]);
+    await expect.poll(() => childrenOf(path)).toEqual([]);
+  });
+
+  test("a lock's directories are removed, except in the layout of kazoo, whose lock would fail then", async () => {
+    await new Lock(session, '/persistent/lock', { layout: 'kazoo' }).run(() => {});
+    expect(await ask('kazoo', 'lock /persistent/lock')).toBe('lock');
+    const lock = new Lock(session, '/container/lock');
+    await lock.run(async ({ token }) => {
+      expect((await lock.contenders()).map((one) => one.token.equals(token))).toEqual([true]);
+      expect(await ask('kazoo', 'lock /container/lock')).toBe('lock');
+    });
+    await expect.poll(() => session.exists('/container'), { timeout: 30_000 }).toBeNull();
+    expect(await ask('kazoo', 'lock /container/lock')).toBe('NoNodeError');
+    expect(await ask('kazoo', 'lock /persistent/lock')).toBe('lock');
   });
 
   const counters: [what: string, library: string, command: string, codec: Codec<number>][] = [

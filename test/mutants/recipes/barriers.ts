@@ -27,8 +27,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a round has all of its members at the same time',
     rule: 'doubleBarrier',
     file: gathering,
-    find: 'if (earlier !== undefined) await',
-    replace: 'if (earlier === path) await',
+    find: 'if (earlier !== undefined) {',
+    replace: 'if (earlier === path) {',
     seeds: 10,
   },
   {
@@ -36,8 +36,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'all leave together',
     rule: 'doubleBarrier',
     file: gathering,
-    find: 'next = await this.#firstBefore(round, others, signal);',
-    replace: 'next = undefined;',
+    find: 'const next = await this.#firstBefore(round, others, signal);',
+    replace: 'const next = isFirst ? undefined : await this.#firstBefore(round, others, signal);',
     seeds: 5,
   },
   {

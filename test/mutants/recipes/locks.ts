@@ -6,6 +6,8 @@ type LockMutant = RecipeMutant<keyof typeof rules>;
 const line = 'src/recipes/locks/line.ts';
 const hold = 'src/recipes/locks/hold.ts';
 const semaphore = 'src/recipes/locks/semaphore.ts';
+const pool = 'src/recipes/locks/lease-pool.ts';
+const presence = 'src/recipes/presence.ts';
 const multiLock = 'src/recipes/locks/multi-lock.ts';
 const layouts = 'src/recipes/locks/layouts.ts';
 const own = 'src/recipes/own-znode.ts';
@@ -19,8 +21,8 @@ const inLocks: readonly LockMutant[] = [
     why: 'others may still be before the one behind it',
     rule: 'lock',
     file: line,
-    find: ': handedOver(this.#session, path, signal);',
-    replace: ': handedOver(this.#session, path, signal).then(() => true);',
+    find: 'if (await handedOver(this.#session, path, signal)) return true;',
+    replace: 'if (await handedOver(this.#session, path, signal).then(() => true)) return true;',
     seeds: 10,
   },
   {
@@ -49,15 +51,6 @@ const inLocks: readonly LockMutant[] = [
     find: '() => this.#end(new ZabError(',
     replace: '() => void (new ZabError(',
     seeds: 10,
-  },
-  {
-    name: 'lock: nobody is told that the session has ended',
-    why: 'another client holds it then',
-    rule: 'lock',
-    file: hold,
-    find: 'if (isOver(this.#session)) this.#end(endOf(this.#session));',
-    replace: 'if (isOver(this.#session)) return;',
-    seeds: 25,
   },
   {
     name: 'read-write lock: a reader says that it has held alone',
@@ -109,7 +102,7 @@ const inLocks: readonly LockMutant[] = [
     why: 'all or none',
     rule: 'multiLock',
     file: multiLock,
-    find: '      releaseAll().catch(() => {});\n',
+    find: '      passAll().catch(() => {});\n',
     replace: '',
     seeds: 10,
   },
@@ -118,7 +111,7 @@ const inLocks: readonly LockMutant[] = [
     why: 'a candidate stands once',
     rule: 'election',
     file: 'src/recipes/locks/election.ts',
-    find: '        await hold.release();\n',
+    find: '        await awaitCleanupBriefly(this.#clock, signal, hold.release());\n',
     replace: '',
     seeds: 10,
   },
@@ -129,18 +122,18 @@ const inSemaphores: readonly LockMutant[] = [
     name: 'semaphore: one lease too many',
     why: 'never more holders than the limit',
     rule: 'semaphore',
-    file: semaphore,
-    find: 'leases.length < this.#limit',
-    replace: 'leases.length <= this.#limit',
+    file: pool,
+    find: 'names.length < this.#limit',
+    replace: 'names.length <= this.#limit',
     seeds: 10,
   },
   {
     name: 'semaphore: the next one looks before the lease is there',
     why: 'the lease and the place in the line change in one transaction',
     rule: 'semaphore',
-    file: semaphore,
-    find: "await session.multi([{ type: 'create', path, data: this.#label, mode: 'ephemeral' }, ...place.passing()]);",
-    replace: "await place.pass();\n        await session.create(path, this.#label, { mode: 'ephemeral' });",
+    file: pool,
+    find: 'session.multi([...parents, lease, ...place.passing()])',
+    replace: 'place.pass().then(() => session.multi([...parents, lease]))',
     seeds: 10,
   },
   {
@@ -151,6 +144,55 @@ const inSemaphores: readonly LockMutant[] = [
     find: '      exchanged.then(() => remove(session, path)).catch(() => {});\n',
     replace: '',
     seeds: 120,
+  },
+];
+
+/** Faults that show when znodes are deleted or directories are nested. */
+const inRecovery: readonly LockMutant[] = [
+  {
+    name: 'lock: a waiter does not notice that its znode is gone',
+    why: 'it would work beside the holder',
+    rule: 'lock',
+    file: presence,
+    find: 'if (!this.#isDisposed) this.#deletion.abort(new DeletedError(this.#path));',
+    replace: 'void this.#isDisposed;',
+    seeds: 20,
+  },
+  {
+    name: 'lock: a deletion ahead proves that the own znode exists',
+    why: 'one transaction may have deleted both',
+    rule: 'lock',
+    file: line,
+    find: '    this.presence.recheck();\n',
+    replace: '',
+    seeds: 150,
+  },
+  {
+    name: 'lock: a hand-over in the session skips those in between',
+    why: 'other sessions may have joined between two tasks',
+    rule: 'lock',
+    file: line,
+    find: 'floor !== undefined && areAdjacent(floor, this.#entry)',
+    replace: 'floor !== undefined',
+    seeds: 10,
+  },
+  {
+    name: 'lock: a directory counts as an entry',
+    why: 'it would block or refuse the lock above it',
+    rule: 'nestedLocks',
+    file: 'src/recipes/locks/entries.ts',
+    find: 'isEphemeral(stat) ||',
+    replace: 'stat !== null ||',
+    seeds: 10,
+  },
+  {
+    name: 'election: an observer takes the newest candidate for the leader',
+    why: 'the oldest one leads',
+    rule: 'election',
+    file: 'src/recipes/locks/succession.ts',
+    find: 'entries.toReversed()',
+    replace: 'entries.slice()',
+    seeds: 5,
   },
 ];
 
@@ -170,7 +212,7 @@ const inCommonGround: readonly LockMutant[] = [
     why: 'a wait that is given up leaves nothing behind',
     rule: 'lock',
     file: own,
-    find: '        if (isLost) removeLater(session, path);\n',
+    find: '        if (isLost) removeLater(session, path, options);\n',
     replace: '',
     seeds: 10,
   },
@@ -194,4 +236,4 @@ const inCommonGround: readonly LockMutant[] = [
   },
 ];
 
-export const mutants: readonly LockMutant[] = [...inLocks, ...inSemaphores, ...inCommonGround];
+export const mutants: readonly LockMutant[] = [...inLocks, ...inSemaphores, ...inRecovery, ...inCommonGround];

@@ -28,8 +28,9 @@ const expected = (error: unknown): void => {
 
 /** Nobody passes a barrier that was set all the time. One client sets and removes it, the others wait. */
 export const barrier: Rule = (options) =>
-  contest((sim) => {
+  contest((sim, _eventually, operate) => {
     const path = '/barriers/gate';
+    operate(['/barriers']);
     const states = statesOf(sim, (tree) => ({ isSet: tree.has(path) }));
     return async ({ source, clock, sleep, chance, label, turn }) => {
       const gate = new Barrier(source, path, { clock });
@@ -58,11 +59,14 @@ const SIZE = 3;
 
 /**
  * Members enter a double barrier together, when enough of them are there, and nobody has left it
- * before all have begun to leave.
+ * before all have begun to leave. They go on whatever an operator deletes.
  */
 export const doubleBarrier: Rule = (options) =>
-  contest((sim) => {
+  contest((sim, _eventually, operate) => {
     const path = '/barriers/double';
+    const operator = operate([path]);
+    // Without `ready`, a newcomer cannot tell that a round is in progress.
+    const isDisturbed = (): boolean => operator.hasDeleted((znode) => znode.path === `${path}/ready`);
     const states = statesOf(sim, (tree) => {
       const names = (tree.getChildren(path) ?? []).filter((name) => name !== 'ready');
       const members = names.map((name) => [tree.getData(`${path}/${name}`)!.text(), tree.exists(`${path}/${name}`)!.czxid] as const);
@@ -89,14 +93,15 @@ export const doubleBarrier: Rule = (options) =>
           if (begin !== undefined && others.length < SIZE) throw new Error(`EnterTogether: ${own} has entered without enough others`);
           for (const [other, czxid] of others) {
             const its = rounds.get(String(czxid)) ?? String(ready);
-            if (its !== String(ready)) throw new Error(`EnterTogether: ${own} has entered with ${other} of an earlier round`);
+            if (its !== String(ready) && !isDisturbed())
+              throw new Error(`EnterTogether: ${own} has entered with ${other} of an earlier round`);
             rounds.set(String(czxid), its);
           }
           await sleep(chance.between(0, 50));
           await participation.leave(limit());
           for (const [other, czxid] of others) {
             const isThere = states[states.length - 1].members.get(other)?.equals(czxid);
-            if (isThere) throw new Error(`LeaveTogether: ${own} has left before ${other} (${sim.now} ms)`);
+            if (isThere && !isDisturbed()) throw new Error(`LeaveTogether: ${own} has left before ${other} (${sim.now} ms)`);
           }
           turn();
         } catch (error) {

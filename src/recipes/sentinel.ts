@@ -1,8 +1,8 @@
-import type { Stat } from '../../model/records.ts';
-import type { Session, Watcher } from '../../session/api.ts';
-import { getOrAdd } from '../../util/get-or-add.ts';
-import type { EventType } from '../changed.ts';
-import { abortable, endOf, onEnd, steadily } from '../waits.ts';
+import type { Stat } from '../model/records.ts';
+import type { Session, Watcher } from '../session/api.ts';
+import { getOrAdd } from '../util/get-or-add.ts';
+import type { EventType } from './changed.ts';
+import { abortable, endOf, onEnd, steadily } from './waits.ts';
 
 /** The one-shot watch that all sentinels of a session share at one path. */
 class SharedWatch {

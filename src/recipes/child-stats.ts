@@ -1,0 +1,35 @@
+import type { Stat } from '../model/records.ts';
+import type { Session } from '../session/api.ts';
+import { inFolder } from './own-znode.ts';
+import { steadily } from './waits.ts';
+
+/** The most reads that one search has in flight. */
+const MAX_BATCH = 256;
+
+/** Whether a znode belongs to a session. A directory never does, and servers show no owner for a container. */
+export const isEphemeral = (stat: Stat | null): boolean => stat !== null && !stat.ephemeralOwner.isZero();
+
+/**
+ * Yields each child with its Stat, which is null if the child is gone. The reads are pipelined in
+ * batches that double, so a search that ends at the first child costs one request.
+ */
+export async function* childStats<T extends { readonly name: string }>(
+  session: Session,
+  folder: string,
+  children: Iterable<T>,
+  signal?: AbortSignal,
+): AsyncGenerator<readonly [child: T, stat: Stat | null]> {
+  const read = async (child: T): Promise<readonly [T, Stat | null]> => [
+    child,
+    await steadily(session, signal, () => session.exists(inFolder(folder, child.name), { signal })),
+  ];
+  let batch: T[] = [];
+  let size = 1;
+  for (const child of children) {
+    if (batch.push(child) < size) continue;
+    yield* await Promise.all(batch.map(read));
+    batch = [];
+    size = Math.min(2 * size, MAX_BATCH);
+  }
+  yield* await Promise.all(batch.map(read));
+}

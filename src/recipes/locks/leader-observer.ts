@@ -1,0 +1,76 @@
+import type { Clock } from '../../seams/clock.ts';
+import type { Session } from '../../session/api.ts';
+import { type KeptSession, sessionOf } from '../kept-session.ts';
+import { firstOf, isOver, onState, steadily, type WaitOptions, within } from '../waits.ts';
+import type { Contender } from './contenders.ts';
+import { Succession } from './succession.ts';
+
+/** Who leads an election. */
+export interface Leadership {
+  /** Undefined when there is no candidate. */
+  readonly leader: Contender | undefined;
+  /** False while the session is not connected. `leader` is then the last one that was known. */
+  readonly isCurrent: boolean;
+}
+
+const isSame = (a: Contender | undefined, b: Contender | undefined): boolean => (a && b ? a.token.equals(b.token) : a === b);
+
+/** Follows the leader of an election for one consumer, across reconnects and sessions. */
+export class LeaderObserver {
+  readonly #source: Session | KeptSession;
+  readonly #path: string;
+  readonly #mark: string;
+  readonly #clock: Clock;
+  #succession: Succession | undefined;
+
+  constructor(source: Session | KeptSession, path: string, mark: string, clock: Clock) {
+    this.#source = source;
+    this.#path = path;
+    this.#mark = mark;
+    this.#clock = clock;
+  }
+
+  async *states({ signal, timeout }: WaitOptions): AsyncGenerator<Leadership, void> {
+    const subject = { clock: this.#clock, source: this.#source, path: this.#path };
+    for (let last: Leadership | undefined; ; ) {
+      try {
+        last = await within(subject, { signal, timeout: last ? undefined : timeout }, (wait) => this.#next(last, wait.signal));
+      } catch (error) {
+        if (!signal?.aborted) throw error;
+      }
+      if (last === undefined || signal?.aborted) return;
+      yield last;
+    }
+  }
+
+  /** Resolves to the first state that differs from `last`. */
+  async #next(last: Leadership | undefined, signal: AbortSignal): Promise<Leadership> {
+    for (;;) {
+      if (last?.isCurrent && this.#succession?.session.state !== 'connected') return Object.freeze({ ...last, isCurrent: false });
+      const session = await sessionOf(this.#source, signal);
+      const interruption = new AbortController();
+      const either = firstOf([signal, interruption.signal]);
+      const stop = onState(session, () => session.state === 'connected' || interruption.abort());
+      try {
+        return Object.freeze({ leader: await this.#nextLeader(session, last, either.signal), isCurrent: true });
+      } catch (error) {
+        const goesOn = interruption.signal.aborted || (session !== this.#source && isOver(session));
+        if (signal.aborted || !goesOn) throw error;
+      } finally {
+        stop();
+        either.forget();
+      }
+    }
+  }
+
+  async #nextLeader(session: Session, last: Leadership | undefined, signal: AbortSignal): Promise<Contender | undefined> {
+    if (this.#succession?.session !== session) this.#succession = new Succession(session, this.#path, this.#mark);
+    // The server may be behind, and show a leader whose term is long over.
+    if (!last?.isCurrent) await steadily(session, signal, () => session.sync(this.#path, { signal }));
+    for (;;) {
+      const leader = await this.#succession.leader(signal);
+      if (!last?.isCurrent || !isSame(leader, last.leader)) return leader;
+      await this.#succession.change(leader, signal);
+    }
+  }
+}

@@ -1,0 +1,116 @@
+import { ZabError } from '../../model/errors.ts';
+import type { DataInput, MultiOperation, Session } from '../../session/api.ts';
+import { copyOfData } from '../../session/copies.ts';
+import { childrenWhen } from '../changes.ts';
+import { childStats, isEphemeral } from '../child-stats.ts';
+import { inContainers } from '../containers.ts';
+import { confirming } from '../lease.ts';
+import { inFolder } from '../own-znode.ts';
+import { DeletedError } from '../presence.ts';
+import { Sentinel } from '../sentinel.ts';
+import { steadily } from '../waits.ts';
+import { type Contender, contenderOf, namesIn, readAll, unlessMissing } from './contenders.ts';
+import { inMadeFolder, makeFolder, type Place } from './line.ts';
+import type { LockOptions } from './lock-line.ts';
+
+/** The names of leases in kazoo's layout: its own, and ours. */
+const KAZOO_LEASE = /^(?:[\da-f]{32}|-?[\da-f]+-[-\da-z.]+-\d+)$/;
+
+/**
+ * The directory with the leases of a semaphore. In kazoo's layout that is the semaphore's own path,
+ * so it can also have the directories of other recipes in it.
+ */
+export class LeasePool {
+  readonly #folder: string;
+  readonly #limit: number;
+  readonly #label: DataInput;
+  readonly #isKazoo: boolean;
+  /** The children that were found to be leases at the last count. */
+  #known: ReadonlySet<string> = new Set();
+
+  constructor(path: string, limit: number, { label, layout }: LockOptions) {
+    this.#isKazoo = layout === 'kazoo';
+    this.#folder = this.#isKazoo ? path : inFolder(path, 'leases');
+    this.#limit = limit;
+    this.#label = copyOfData(label ?? '');
+  }
+
+  pathOf(id: string): string {
+    return inFolder(this.#folder, this.#isKazoo ? id : `_c_${id}-lease-`);
+  }
+
+  /** kazoo keeps the limit as the directory's data. Refuses another one than this. */
+  async agree(session: Session, signal: AbortSignal): Promise<void> {
+    if (!this.#isKazoo) return;
+    const [path, limit] = [this.#folder, String(this.#limit)];
+    for (;;) {
+      const znode = await unlessMissing(steadily(session, signal, () => session.getData(path, { signal })));
+      if (znode !== undefined) {
+        const known = Number.parseInt(znode.text(), 10);
+        if (Number.isNaN(known) || known === this.#limit) return;
+        throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS: the limit of ${path} is ${known}, not ${limit}`, 'not-done', path);
+      }
+      await makeFolder(session, path, signal, limit);
+    }
+  }
+
+  async isFree(session: Session, signal: AbortSignal): Promise<boolean> {
+    return this.#hasRoom(session, await childrenWhen(session, this.#folder, () => true, signal), signal);
+  }
+
+  /** Resolves when a lease is free, or when none is. */
+  async when(wanted: 'free' | 'full', session: Session, signal: AbortSignal): Promise<void> {
+    for (let last: readonly string[] | undefined; ; ) {
+      const names = await childrenWhen(session, this.#folder, (now) => now !== last, signal);
+      if ((await this.#hasRoom(session, names, signal)) === (wanted === 'free')) return;
+      last = names ?? undefined;
+      if (names !== null) continue;
+      using created = new Sentinel(session, this.#folder);
+      if ((await created.look(signal)) === null) await created.next(signal);
+    }
+  }
+
+  async #hasRoom(session: Session, names: readonly string[] | null, signal: AbortSignal): Promise<boolean> {
+    if (names === null || names.length < this.#limit) return true;
+    if (!this.#isKazoo) return false;
+    const known = this.#known;
+    const leases = new Set(names.filter((name) => known.has(name)));
+    const unknown = names.filter((name) => !known.has(name) && KAZOO_LEASE.test(name)).map((name) => ({ name }));
+    if (leases.size + unknown.length < this.#limit) return true;
+    let count = leases.size;
+    for await (const [{ name }, stat] of childStats(session, this.#folder, unknown, signal)) {
+      if (isEphemeral(stat)) leases.add(name);
+      // The list may be out of date by more than this deletion, which causes another count.
+      if (stat === null || isEphemeral(stat)) count++;
+    }
+    this.#known = leases;
+    return count < this.#limit;
+  }
+
+  /**
+   * Creates the lease at `path` and lets the next client look for one, in one transaction. Rejects with
+   * a `DeletedError` if the place is gone, because another client may have taken the free lease then.
+   */
+  async exchange(session: Session, place: Place, path: string): Promise<void> {
+    const lease: MultiOperation = { type: 'create', path, data: this.#label, mode: 'ephemeral' };
+    const write = (parents: readonly MultiOperation[] = []): Promise<unknown> =>
+      steadily(session, undefined, () => confirming(session, session.multi([...parents, lease, ...place.passing()])));
+    try {
+      await (this.#isKazoo
+        ? inMadeFolder(session, this.#folder, write, undefined, String(this.#limit))
+        : inContainers(this.#folder, write));
+    } catch (error) {
+      if (!(error instanceof ZabError)) throw error;
+      // An earlier try whose answer was lost has done it.
+      if (error.code === 'NODE_EXISTS') return;
+      throw error.code === 'NO_NODE' ? new DeletedError(place.path) : error;
+    }
+  }
+
+  /** The oldest comes first. */
+  async holders(session: Session, signal: AbortSignal): Promise<Contender[]> {
+    const names = (await namesIn(session, this.#folder, signal)).filter((name) => !this.#isKazoo || KAZOO_LEASE.test(name));
+    const znodes = await readAll(session, this.#folder, names, signal);
+    return znodes.filter(([, { stat }]) => isEphemeral(stat)).map(([, znode]) => contenderOf(znode, true));
+  }
+}

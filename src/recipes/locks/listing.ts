@@ -1,0 +1,112 @@
+import type { Session } from '../../session/api.ts';
+import { getOrAdd } from '../../util/get-or-add.ts';
+import { childStats } from '../child-stats.ts';
+import { namesIn } from './contenders.ts';
+import { CEILING, compare, entryOf, hasMark, isEntry, type LineEntry } from './entries.ts';
+import { ALL_MARKS } from './layouts.ts';
+
+/** The entries of a listing that have certain marks, in order. Those that turn out to be gone can be dropped. */
+export class Selection {
+  readonly entries: readonly LineEntry[];
+  /** For each entry its own index, or a lower one if the entries from there up to it were dropped. */
+  readonly #links: Int32Array;
+
+  constructor(entries: LineEntry[]) {
+    this.entries = entries.sort(compare);
+    this.#links = Int32Array.from(entries.keys());
+  }
+
+  /** How many entries come before this one. */
+  rankOf(entry: LineEntry): number {
+    let [low, high] = [0, this.entries.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if (compare(this.entries[middle], entry) < 0) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  has(entry: LineEntry): boolean {
+    // A directory may have the same number.
+    for (let at = this.rankOf(entry); at < this.entries.length && compare(this.entries[at], entry) === 0; at++) {
+      if (this.entries[at].name === entry.name) return true;
+    }
+    return false;
+  }
+
+  /** Yields the entries before `end` and after `floor` that were not dropped, the nearest first. */
+  *before(end: LineEntry, floor?: LineEntry): Generator<LineEntry & { readonly index: number }> {
+    for (let index = this.#kept(this.rankOf(end) - 1); index >= 0; index = this.#kept(index - 1)) {
+      if (floor !== undefined && compare(this.entries[index], floor) <= 0) return;
+      yield { ...this.entries[index], index };
+    }
+  }
+
+  drop(index: number): void {
+    this.#links[index] = Math.min(this.#links[index], index - 1);
+  }
+
+  /** The highest index up to this one that was not dropped, or -1. Shortens the links that it follows. */
+  #kept(index: number): number {
+    const links = this.#links;
+    let kept = index;
+    while (kept >= 0 && links[kept] !== kept) kept = links[kept];
+    for (let at = index; at > kept; ) {
+      const next = links[at];
+      links[at] = kept;
+      at = next;
+    }
+    return kept;
+  }
+}
+
+/**
+ * The children of a line's directory at one moment. New entries only join at the end, so for every
+ * entry in it a listing stays a complete list of those that may be ahead.
+ */
+export class Listing {
+  readonly #session: Session;
+  readonly #folder: string;
+  readonly #entries: readonly LineEntry[];
+  readonly #selections = new Map<string, Selection>();
+  readonly #intruders = new Map<string, Promise<LineEntry | undefined>>();
+
+  private constructor(session: Session, folder: string, entries: readonly LineEntry[]) {
+    this.#session = session;
+    this.#folder = folder;
+    this.#entries = entries;
+  }
+
+  static async read(session: Session, folder: string): Promise<Listing> {
+    return Listing.of(session, folder, await namesIn(session, folder));
+  }
+
+  static async of(session: Session, folder: string, names: readonly string[]): Promise<Listing> {
+    const entries: LineEntry[] = [];
+    const tied: LineEntry[] = [];
+    for (const name of names) {
+      const entry = entryOf(name);
+      if (entry !== undefined) (entry.sequence === CEILING ? tied : entries).push(entry);
+    }
+    if (tied.length > 0) {
+      for await (const [entry, stat] of childStats(session, folder, tied)) if (stat !== null) entries.push({ ...entry, czxid: stat.czxid });
+    }
+    return new Listing(session, folder, entries);
+  }
+
+  select(marks: readonly string[]): Selection {
+    return getOrAdd(this.#selections, marks.join('/'), () => new Selection(this.#entries.filter((entry) => hasMark(entry, marks))));
+  }
+
+  /** The head of the line, if it belongs to another recipe or layout than the one with these marks. */
+  intruder(family: readonly string[]): Promise<LineEntry | undefined> {
+    return getOrAdd(this.#intruders, family.join('/'), async () => {
+      if (this.#entries.every((entry) => hasMark(entry, family) || !hasMark(entry, ALL_MARKS))) return undefined;
+      for await (const [entry, stat] of childStats(this.#session, this.#folder, this.select([...family, ...ALL_MARKS]).entries)) {
+        if (stat !== null && isEntry(entry.name, stat)) return hasMark(entry, family) ? undefined : entry;
+      }
+      return undefined;
+    });
+  }
+}

@@ -1,0 +1,72 @@
+import type { Session } from '../../session/api.ts';
+import { getOrAdd } from '../../util/get-or-add.ts';
+import type { LineEntry } from './entries.ts';
+import { Listing } from './listing.ts';
+
+/** A place as later places of the same session see it. */
+export interface Neighbour {
+  readonly entry: LineEntry;
+  /** Resolves to whether it has got its turn. */
+  readonly hasTurn: Promise<boolean>;
+}
+
+const lines = new WeakMap<Session, Map<string, SharedLine>>();
+
+/**
+ * What the places of one session in one line share, for as long as there are any. Otherwise each of
+ * a thousand tasks would read a list of a thousand names.
+ */
+export class SharedLine {
+  /** The newest place, while it is in the line. */
+  tail: Neighbour | undefined;
+  readonly #session: Session;
+  readonly #folder: string;
+  #places = 0;
+  /** Counts the calls of `now`. */
+  #time = 0;
+  #latest: { readonly listing: Promise<Listing>; sentAt: number } | undefined;
+
+  private constructor(session: Session, folder: string) {
+    this.#session = session;
+    this.#folder = folder;
+  }
+
+  /** Each call needs one of `leave`. */
+  static join(session: Session, folder: string): SharedLine {
+    const all = getOrAdd(lines, session, () => new Map<string, SharedLine>());
+    const line = getOrAdd(all, folder, () => new SharedLine(session, folder));
+    line.#places++;
+    return line;
+  }
+
+  get isShared(): boolean {
+    return this.#places > 1;
+  }
+
+  leave(): void {
+    if (--this.#places === 0) lines.get(this.#session)?.delete(this.#folder);
+  }
+
+  /** A logical time that is later than every listing requested so far. */
+  now(): number {
+    return ++this.#time;
+  }
+
+  /** A listing that was requested after `time`. Calls in the same turn of the event loop share a request. */
+  listing(time: number): Promise<Listing> {
+    if (this.#latest !== undefined && this.#latest.sentAt >= time) return this.#latest.listing;
+    const listing = Promise.resolve().then(() => {
+      latest.sentAt = this.#time;
+      return Listing.read(this.#session, this.#folder);
+    });
+    listing.catch(() => {});
+    const latest = { listing, sentAt: Number.POSITIVE_INFINITY };
+    this.#latest = latest;
+    return listing;
+  }
+
+  /** Frees the listing unless another place may need it. */
+  trim(): void {
+    if (!this.isShared) this.#latest = undefined;
+  }
+}

@@ -1,0 +1,84 @@
+import type { Session } from '../../session/api.ts';
+import { childrenWhen, znodeWhen } from '../changes.ts';
+import { childStats } from '../child-stats.ts';
+import { inFolder } from '../own-znode.ts';
+import { Sentinel } from '../sentinel.ts';
+import { until } from '../waits.ts';
+import { type Contender, contenderOf, namesIn } from './contenders.ts';
+import { entryOf, hasMark, isEntry, type LineEntry } from './entries.ts';
+import { Listing } from './listing.ts';
+
+/**
+ * The candidates of an election, as one session knows them. New ones only join at the end, so the
+ * directory is listed again only when all of the last listing are gone, and only the leader is watched.
+ */
+export class Succession {
+  readonly session: Session;
+  readonly #folder: string;
+  readonly #marks: readonly string[];
+  /** What is left of the last listing. The next leader comes last. */
+  #candidates: LineEntry[] = [];
+  /** Children of the last listing that are only named like candidates. */
+  readonly #directories = new Set<string>();
+  /** The last listing has no entry that was created after this zxid. */
+  #listedAt: Session['lastZxid'];
+
+  constructor(session: Session, folder: string, mark: string) {
+    this.session = session;
+    this.#folder = folder;
+    this.#marks = [mark];
+    this.#listedAt = session.lastZxid;
+  }
+
+  async leader(signal: AbortSignal): Promise<Contender | undefined> {
+    for (;;) {
+      const isFresh = this.#candidates.length === 0;
+      if (isFresh) await this.#list(signal);
+      const listed = this.#candidates.length;
+      const leader = await this.#first(signal);
+      if (leader !== undefined || (isFresh && listed === this.#directories.size)) return leader;
+    }
+  }
+
+  /** Resolves when `leader`, the last result of the method above, may be out of date. */
+  async change(leader: Contender | undefined, signal: AbortSignal): Promise<void> {
+    if (leader !== undefined) {
+      const path = inFolder(this.#folder, this.#candidates.at(-1)!.name);
+      await znodeWhen(this.session, path, (znode) => !znode?.stat.czxid.equals(leader.token), signal);
+      return;
+    }
+    const isCandidate = (name: string): boolean => {
+      const entry = entryOf(name);
+      return entry !== undefined && hasMark(entry, this.#marks) && !this.#directories.has(name);
+    };
+    if ((await childrenWhen(this.session, this.#folder, (names) => names?.some(isCandidate) ?? true, signal)) !== null) return;
+    using created = new Sentinel(this.session, this.#folder);
+    if ((await created.look(signal)) === null) await created.next(signal);
+  }
+
+  async #list(signal: AbortSignal): Promise<void> {
+    const names = await namesIn(this.session, this.#folder, signal);
+    this.#listedAt = this.session.lastZxid;
+    const listing = await until(signal, Listing.of(this.session, this.#folder, names));
+    this.#candidates = listing.select(this.#marks).entries.toReversed();
+    this.#directories.clear();
+  }
+
+  /** The first candidate of the listing that still exists. Removes those before it. */
+  async #first(signal: AbortSignal): Promise<Contender | undefined> {
+    const candidates = this.#candidates;
+    function* inOrder(): Generator<LineEntry> {
+      for (let at = candidates.length - 1; at >= 0; at--) yield candidates[at];
+    }
+    for await (const [{ name }, stat] of childStats(this.session, this.#folder, inOrder(), signal)) {
+      if (stat !== null && !isEntry(name, stat)) this.#directories.add(name);
+      else if (stat !== null) {
+        const znode = await znodeWhen(this.session, inFolder(this.#folder, name), () => true, signal);
+        // kazoo can use a name again in a directory that was replaced.
+        if (znode?.stat.czxid.lessThanOrEqual(this.#listedAt)) return contenderOf(znode, true);
+      }
+      candidates.pop();
+    }
+    return undefined;
+  }
+}
