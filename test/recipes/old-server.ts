@@ -2,9 +2,9 @@ import type { Session } from 'zab-ensemble';
 import type { KeptSession } from 'zab-ensemble/recipes';
 
 /** The same object with some methods replaced. */
-function replaced<T extends object>(target: T, methods: Readonly<Record<string, unknown>>): T {
+export function replaced<T extends object>(target: T, methods: Readonly<Record<string | symbol, unknown>>): T {
   const get = (_: T, key: string | symbol): unknown => {
-    if (typeof key === 'string' && Object.hasOwn(methods, key)) return methods[key];
+    if (Object.hasOwn(methods, key)) return methods[key];
     const value: unknown = Reflect.get(target, key);
     return typeof value === 'function' ? value.bind(target) : value;
   };

@@ -1,0 +1,252 @@
+import { ZabError } from '../model/errors.ts';
+import type { Clock, TimerHandle } from '../seams/clock.ts';
+import type { DataInput, Session } from '../session/api.ts';
+import { octetsFromText } from '../util/bytes.ts';
+import { Fifo } from '../util/fifo.ts';
+import { getOrAdd } from '../util/get-or-add.ts';
+import { makeFolder } from './locks/line.ts';
+import { inFolder, remove, uniqueId } from './own-znode.ts';
+import { abortable, clockOf, onState, steadily } from './waits.ts';
+
+/** Where marks are created. */
+export interface MarkPlace {
+  readonly folder: string;
+  /** The data of the folder, if it has to be created. */
+  readonly data: DataInput;
+  readonly clock: Clock;
+}
+
+/** An ephemeral znode whose version counts the transactions that were made with it. */
+export interface Mark {
+  readonly path: string;
+  readonly pool: Pool;
+  version: number;
+  idleSince: number;
+  /** The session may not delete it. It stays in use, outside the budget: a new mark for each write would be worse. */
+  isKept?: boolean;
+}
+
+interface Waiter {
+  readonly place: MarkPlace;
+  readonly resolve: (mark: Mark) => void;
+  readonly reject: (error: unknown) => void;
+  isOver: boolean;
+}
+
+/** The marks of one folder. */
+class Pool {
+  readonly folder: string;
+  /** The bytes that each of its marks counts for. */
+  readonly weight: number;
+  readonly free: Mark[] = [];
+  readonly waiting = new Fifo<Waiter>();
+  /** Marks that are free, in use or being created. */
+  size = 0;
+  creating = 0;
+
+  constructor(folder: string) {
+    this.folder = folder;
+    this.weight = Math.max(MIN_WEIGHT, octetsFromText(folder).length + NAME_BYTES);
+  }
+
+  /** The oldest call that still waits. */
+  get first(): Waiter | undefined {
+    while (this.waiting.peek()?.isOver) this.waiting.shift();
+    return this.waiting.peek();
+  }
+
+  get needsMark(): boolean {
+    const hasRoom = this.size < PER_FOLDER && this.size * this.weight < BUDGET / 8;
+    return hasRoom && this.first !== undefined && this.waiting.length > this.creating;
+  }
+}
+
+/** Transactions of one session and folder that may be in flight. The others wait. */
+const PER_FOLDER = 32;
+/**
+ * Bytes for the paths of a session's marks. The transaction that closes a session lists its ephemeral
+ * znodes, and Apache's servers fail at one over 1 MiB (ZOOKEEPER-4306).
+ */
+const BUDGET = 128 * 1024;
+/** Above this, idle marks are deleted at once, so that a write to another folder finds room. */
+const HIGH_WATER = (3 / 4) * BUDGET;
+/** So a session has at most 1024 marks. */
+const MIN_WEIGHT = 128;
+const NAME_BYTES = 48;
+/** How long an unused mark is kept, ms. */
+const IDLE = 4000;
+
+const ofSessions = new WeakMap<Session, Marks>();
+
+/**
+ * Lends out the marks of a session. Their number is bounded: when there is no room for another one,
+ * the folders take turns. The calls of one folder are served in their order.
+ */
+export class Marks {
+  readonly #session: Session;
+  readonly #clock: Clock;
+  readonly #pools = new Map<string, Pool>();
+  /** Free marks, the least recently used first. */
+  readonly #idle = new Set<Mark>();
+  /** Folders that wait for room, in the order of their turns. */
+  readonly #queued = new Set<Pool>();
+  /** The weight of all marks that may exist, and of those among them that are being deleted. */
+  #used = 0;
+  #leaving = 0;
+  #timer: TimerHandle | null = null;
+
+  private constructor(session: Session) {
+    this.#session = session;
+    this.#clock = clockOf(session);
+    onState(session, () => this.#planSweep());
+  }
+
+  static of(session: Session): Marks {
+    return getOrAdd(ofSessions, session, () => new Marks(session));
+  }
+
+  /** A mark that was created, for one transaction. It must go to `giveBack` or `discard`. */
+  take(place: MarkPlace, signal?: AbortSignal): Mark | Promise<Mark> {
+    const free = this.#pools.get(place.folder)?.free.pop();
+    if (free !== undefined) {
+      this.#idle.delete(free);
+      return free;
+    }
+    return abortable<Mark>(signal, (resolve, reject) => {
+      const pool = getOrAdd(this.#pools, place.folder, () => new Pool(place.folder));
+      const waiter: Waiter = { place, resolve, reject, isOver: false };
+      pool.waiting.push(waiter);
+      this.#review(pool);
+      this.#evict();
+      return () => {
+        waiter.isOver = true;
+        if (pool.size === 0) this.#review(pool);
+      };
+    });
+  }
+
+  /** For a mark whose version is known. */
+  giveBack(mark: Mark): void {
+    const othersWait = this.#queued.size > (this.#queued.has(mark.pool) ? 1 : 0);
+    if (othersWait && !mark.isKept) this.#delete(mark, true);
+    else this.#offer(mark);
+  }
+
+  /** For a mark that is gone, or whose version is unknown. */
+  discard(mark: Mark): void {
+    this.#delete(mark, false);
+  }
+
+  #offer(mark: Mark): void {
+    const { pool } = mark;
+    if (pool.first !== undefined) return pool.waiting.shift()!.resolve(mark);
+    this.#queued.delete(pool);
+    mark.idleSince = this.#clock.now();
+    pool.free.push(mark);
+    if (!mark.isKept) this.#idle.add(mark);
+    this.#evict();
+    this.#planSweep();
+  }
+
+  /** Queues a folder that needs a mark, forgets one that is unused, and gives out the room that there is. */
+  #review(changed: Pool): void {
+    if (changed.needsMark) this.#queued.add(changed);
+    else this.#queued.delete(changed);
+    if (changed.size === 0 && changed.first === undefined && this.#pools.get(changed.folder) === changed) {
+      this.#pools.delete(changed.folder);
+    }
+    while (this.#used < BUDGET && this.#queued.size > 0) {
+      const [pool] = this.#queued;
+      this.#queued.delete(pool);
+      if (pool.needsMark) this.#add(pool);
+      if (pool.needsMark) this.#queued.add(pool);
+    }
+  }
+
+  async #add(pool: Pool): Promise<void> {
+    const { place } = pool.first!;
+    const path = inFolder(pool.folder, `mark-${uniqueId(this.#session, place.clock.wall())}`);
+    this.#used += pool.weight;
+    pool.size++;
+    pool.creating++;
+    const isCreated = await this.#create(pool, path, place).catch((error: unknown) => {
+      pool.first?.reject(error);
+      return false;
+    });
+    pool.creating--;
+    if (isCreated) return this.#offer({ path, pool, version: 0, idleSince: 0 });
+    this.#used -= pool.weight;
+    pool.size--;
+    this.#review(pool);
+  }
+
+  /**
+   * A transaction must not be sent before this has its answer. If both answers were lost and the mark
+   * were missing, it might never have existed, or might have been deleted after the transaction.
+   */
+  async #create(pool: Pool, path: string, { folder, data }: MarkPlace): Promise<boolean> {
+    const session = this.#session;
+    for (let hasFolder = true; pool.first !== undefined; ) {
+      try {
+        if (!hasFolder) await makeFolder(session, folder, undefined, data);
+        await steadily(session, undefined, () => session.create(path, null, { mode: 'ephemeral' }));
+        return true;
+      } catch (error) {
+        if (!(error instanceof ZabError)) throw error;
+        if (error.code === 'NODE_EXISTS') return true;
+        // For the second time only if the folder was deleted again, or a chroot is missing.
+        if (error.code !== 'NO_NODE' || (!hasFolder && (await steadily(session, undefined, () => session.exists('/'))) === null)) {
+          throw new ZabError(error.code, error.message, 'not-done', error.path, { cause: error });
+        }
+        hasFolder = false;
+      }
+    }
+    return false;
+  }
+
+  async #delete(mark: Mark, isIntact: boolean): Promise<void> {
+    const { pool } = mark;
+    const weight = mark.isKept ? 0 : pool.weight;
+    const removal = remove(this.#session, mark.path);
+    this.#leaving += weight;
+    pool.size--;
+    this.#review(pool);
+    const isRefused = await removal.then(
+      () => false,
+      (error: unknown) => error instanceof ZabError && error.code === 'NO_AUTH',
+    );
+    this.#leaving -= weight;
+    this.#used -= weight;
+    if (isRefused && isIntact) {
+      const home = getOrAdd(this.#pools, pool.folder, () => pool);
+      home.size++;
+      this.#offer({ ...mark, pool: home, isKept: true });
+    }
+    this.#review(pool);
+  }
+
+  /** Deletes the marks that were last used before `time`, and as many more as there is no room for. */
+  #evict(time = Number.NEGATIVE_INFINITY): void {
+    for (const mark of this.#idle) {
+      if (mark.idleSince > time && this.#used - this.#leaving <= HIGH_WATER) return;
+      const { free } = mark.pool;
+      this.#idle.delete(mark);
+      free.splice(free.indexOf(mark), 1);
+      this.#delete(mark, true);
+    }
+  }
+
+  /** The timer runs only while the session is connected, so it never keeps a process alive by itself. */
+  #planSweep(): void {
+    if (this.#session.state !== 'connected') {
+      if (this.#timer !== null) this.#clock.clearTimer(this.#timer);
+      this.#timer = null;
+    } else if (this.#timer === null && this.#idle.size > 0) {
+      this.#timer = this.#clock.setTimer(IDLE / 4, () => {
+        this.#timer = null;
+        this.#evict(this.#clock.now() - IDLE);
+        this.#planSweep();
+      });
+    }
+  }
+}
