@@ -88,7 +88,7 @@ describe('a value that is followed', () => {
     live.on('change', (now) => told.push(`${now.value}`));
     live.on('unreadable', ({ code }) => told.push(code));
     const toldOf = (what: string) => sim.until(() => told.at(-1) === what);
-    expect([live.current.value, live.isStale]).toEqual([[], false]);
+    expect([live.current.value, live.isCurrent, live.isStale]).toEqual([[], true, false]);
     await sim.run(value.set(['a']));
     await toldOf('a');
     await sim.run(session.setData('/values/live', '{'));
@@ -115,12 +115,12 @@ describe('a value that is followed', () => {
     const session = await far.connect({ timeout: 20_000 });
     const live = await sim.run(shared(session, '/values/far').follow());
     sim.isolate(far.id);
-    await sim.until(() => live.isStale);
+    await sim.until(() => !live.isCurrent);
     await sim.run(value.set(['missed']));
     expect(live.current.value).toEqual([]);
     sim.heal();
     await sim.until(() => live.current.value[0] === 'missed');
-    expect(live.isStale).toBe(false);
+    expect(live.isCurrent).toBe(true);
   });
 
   it('says that it follows no longer when its session has ended', async () => {

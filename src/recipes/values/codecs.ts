@@ -32,7 +32,10 @@ export function json<T>(check: (value: unknown) => T = (value) => value as T): C
   return {
     encode: (value) => {
       const written: string | undefined = JSON.stringify(value);
-      if (written === undefined) throw new TypeError(`${show(value)} has no form in JSON`);
+      if (written === undefined || (typeof value === 'number' && written === 'null')) {
+        throw new TypeError(`${show(value)} has no form in JSON`);
+      }
+      if (written.includes('{}')) JSON.stringify(value, refuseOpaque);
       return written;
     },
     decode: (data) => check(JSON.parse(strict.decode(data))),
@@ -74,6 +77,18 @@ export const long: Codec<number> = Object.freeze<Codec<number>>({
   },
 });
 
+export const isThenable = (value: unknown): value is PromiseLike<unknown> =>
+  typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
+
+/** A replacer that throws for objects whose content JSON would drop, by writing `{}`. */
+function refuseOpaque(key: string, value: unknown): unknown {
+  const where = key === '' ? 'it' : `its property ${show(key)}`;
+  if (isThenable(value)) throw new TypeError(`${where} is a promise: await it first`);
+  if (value instanceof Map && value.size > 0) throw new TypeError(`${where} is a Map, which has no form in JSON: use an object`);
+  if (value instanceof Set && value.size > 0) throw new TypeError(`${where} is a Set, which has no form in JSON: use an array`);
+  return value;
+}
+
 function checkedBytes(value: Uint8Array): Uint8Array {
   if (!(value instanceof Uint8Array)) throw new TypeError(`${show(value)} is not a Uint8Array`);
   return value;
@@ -105,7 +120,11 @@ export function checkedCodec<T>(codec: Codec<T>): Codec<T> {
 /** The data of a value, which later changes of the value do not affect. Throws BAD_ARGUMENTS for a value that the codec refuses. */
 export function encoded<T>(codec: Codec<T>, value: T, path: string): Uint8Array | string {
   try {
-    return copyOfData(codec.encode(value));
+    if (isThenable(value)) throw new TypeError('it is a promise: await it first');
+    const data: Uint8Array | string | undefined = codec.encode(value);
+    if (data === undefined || isThenable(data))
+      throw new TypeError(`the codec returned ${data === undefined ? data : 'a promise'} instead of data`);
+    return copyOfData(data);
   } catch (cause) {
     throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS ${path}: the value cannot be stored: ${reasonOf(cause)}`, 'not-done', path, {
       cause,

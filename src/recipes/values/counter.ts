@@ -5,7 +5,10 @@ import { badArgument, show } from '../../session/arguments.ts';
 import type { KeptSession } from '../kept-session.ts';
 import type { WaitOptions } from '../waits.ts';
 import { type Codec, decimal } from './codecs.ts';
+import { checkedOptions } from './options.ts';
 import { SharedValue } from './shared-value.ts';
+import { Updates } from './updates.ts';
+import { ValueZnode } from './value-znode.ts';
 
 export interface CounterOptions {
   /**
@@ -25,10 +28,12 @@ export interface CounterOptions {
  */
 export class Counter {
   readonly #value: SharedValue<number>;
+  readonly #updates: Updates<number>;
 
   constructor(source: Session | KeptSession, path: string, options: CounterOptions = {}) {
-    const { codec = decimal, initial = 0, clock = systemClock() } = options;
+    const { codec = decimal, initial = 0, clock = systemClock() } = checkedOptions(options, path);
     this.#value = new SharedValue(source, path, { codec, initial, clock });
+    this.#updates = new Updates(source, new ValueZnode(path, codec, initial, clock), clock);
   }
 
   /** The number as the session's server has it, which may be a little behind. */
@@ -39,6 +44,6 @@ export class Counter {
   /** Adds a number, which may be negative. Resolves to the sum. */
   async add(amount = 1, options?: WaitOptions): Promise<number> {
     if (!Number.isFinite(amount)) throw badArgument(`the amount must be a number, not ${show(amount)}`);
-    return this.#value.update((value) => value + amount, options);
+    return this.#updates.submit((value) => value + amount, options, false);
   }
 }

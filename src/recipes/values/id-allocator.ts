@@ -1,12 +1,16 @@
+import type Long from 'long';
 import { ZabError } from '../../model/errors.ts';
 import { systemClock } from '../../node/system-clock.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Session } from '../../session/api.ts';
 import { badArgument, show } from '../../session/arguments.ts';
+import { inSession } from '../in-session.ts';
 import type { KeptSession } from '../kept-session.ts';
-import { until, type WaitOptions, within } from '../waits.ts';
-import type { Codec } from './codecs.ts';
-import { Counter } from './counter.ts';
+import { type Subject, steadily, until, type WaitOptions, within } from '../waits.ts';
+import { type Codec, decimal } from './codecs.ts';
+import { checkedOptions } from './options.ts';
+import { unlessUnknown } from './unknown-outcome.ts';
+import { MISSING, type Reading, ValueZnode } from './value-znode.ts';
 
 export interface IdAllocatorOptions {
   /** How many ids one request reserves. Those that are left are lost with the process. @default 1000 */
@@ -28,27 +32,42 @@ interface Block {
  * request, and the next block before the first one is used up.
  */
 export class IdAllocator {
-  readonly #counter: Counter;
+  readonly #source: Session | KeptSession;
+  readonly #znode: ValueZnode<number>;
   readonly #size: number;
-  readonly #clock: Clock;
+  readonly #subject: Subject;
   #block: Block = { next: 1, last: 0 };
   #spare: Block | undefined;
   #reserving: Promise<void> | undefined;
+  /** The highest id that is known to be reserved, and the creation of the znode that said so. */
+  #highest = Number.NEGATIVE_INFINITY;
+  #czxid: Long | undefined;
+  /** A loss of the znode that no caller has been told of. */
+  #loss: ZabError | undefined;
 
-  constructor(source: Session | KeptSession, path: string, { block = 1000, codec, clock = systemClock() }: IdAllocatorOptions = {}) {
+  constructor(source: Session | KeptSession, path: string, options: IdAllocatorOptions = {}) {
+    if (typeof source?.on !== 'function') throw badArgument('the first argument must be a session');
+    const { block = 1000, codec = decimal, clock = systemClock() } = checkedOptions(options, path);
     if (!Number.isSafeInteger(block) || block < 1)
       throw badArgument(`option block must be a whole number from 1, not ${show(block)}`, path);
-    this.#counter = new Counter(source, path, { codec, clock });
+    this.#source = source;
+    this.#znode = new ValueZnode(path, codec, 0, clock);
     this.#size = block;
-    this.#clock = clock;
+    this.#subject = { clock, source, path };
   }
 
-  /** An id that no other call gets. Those of one process grow. */
+  /**
+   * An id that no other call gets. Those of one process grow. Rejects with DATA_INCONSISTENCY when the
+   * znode was deleted or set back, because ids may repeat then.
+   */
   next(options?: WaitOptions): Promise<number> {
-    return within(this.#clock, options, async ({ signal }) => {
+    return within(this.#subject, options, async ({ signal }) => {
       for (;;) {
         const id = this.#take();
         if (id !== undefined) return id;
+        const loss = this.#loss;
+        this.#loss = undefined;
+        if (loss !== undefined) throw loss;
         await until(signal, this.#reserve());
       }
     });
@@ -63,27 +82,50 @@ export class IdAllocator {
     if (next > last) return undefined;
     this.#block.next++;
     // An error is told to the call that finds no id left.
-    if (last - next < this.#size / 2 && this.#spare === undefined) this.#reserve().catch(() => {});
+    if (last - next < this.#size / 2 && this.#spare === undefined && this.#loss === undefined) this.#reserve().catch(() => {});
     return next;
   }
 
   #reserve(): Promise<void> {
-    this.#reserving ??= this.#add().finally(() => {
+    this.#reserving ??= inSession(this.#source, undefined, (session) => this.#add(session), true).finally(() => {
       this.#reserving = undefined;
     });
     return this.#reserving;
   }
 
-  async #add(): Promise<void> {
+  async #add(session: Session): Promise<void> {
+    const znode = this.#znode;
     for (;;) {
-      try {
-        const last = await this.#counter.add(this.#size);
-        this.#spare = { next: last - this.#size + 1, last };
+      const found = await znode.inspect(session);
+      this.#loss = this.#lossIn(found);
+      if (this.#loss !== undefined) {
+        this.#czxid = undefined;
         return;
-      } catch (error) {
-        // The ids of a lost answer may be reserved, so others are taken.
-        if (!(error instanceof ZabError) || error.outcome === 'not-done') throw error;
       }
+      if (found.version === MISSING) {
+        await znode.create(session);
+        continue;
+      }
+      this.#czxid = found.czxid;
+      this.#highest = found.value;
+      const last = found.value + this.#size;
+      // The ids of a lost answer may be reserved, so others are taken.
+      if (await znode.write(session, znode.encode(last), found.version).catch(unlessUnknown)) {
+        this.#highest = last;
+        this.#spare = { next: found.value + 1, last };
+        return;
+      }
+      await steadily(session, undefined, () => session.sync(znode.path));
     }
+  }
+
+  /** It cannot restore the znode itself: other processes may have reserved ids that it has not seen. */
+  #lossIn({ value, czxid }: Reading<number>): ZabError | undefined {
+    const isBehind = value < this.#highest;
+    if (!isBehind && (this.#czxid?.equals(czxid) ?? true)) return undefined;
+    const { path } = this.#znode;
+    const what = `the znode was ${isBehind ? 'deleted or set back' : 'deleted and created again'}, so ids may repeat`;
+    const advice = `It is at ${value}, and ids up to at least ${this.#highest} were reserved. Set it above every id in use`;
+    return new ZabError('DATA_INCONSISTENCY', `DATA_INCONSISTENCY ${path}: ${what}. ${advice}`, 'not-done', path);
   }
 }

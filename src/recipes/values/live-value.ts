@@ -22,7 +22,9 @@ export interface LiveValueEvents<T> {
 /** A value that a watch keeps up to date until `close()`. */
 export interface LiveValue<T> extends EventEmitter<LiveValueEvents<T>>, AsyncDisposable {
   readonly current: Versioned<T>;
-  /** Whether the value may have changed without notice, because no session is connected. */
+  /** Whether `current` is being kept up to date: a session is connected and has read the value. */
+  readonly isCurrent: boolean;
+  /** @deprecated Use `!isCurrent`. */
   readonly isStale: boolean;
   /** Ends the watch. `current` stays as it is. */
   close(): Promise<void>;
@@ -49,6 +51,7 @@ class Follower<T> extends GuardedEmitter<LiveValueEvents<T>> implements LiveValu
   readonly #failed: (error: unknown) => void;
   readonly #closing = new AbortController();
   readonly #done: Promise<void>;
+  /** The session that has read the value and watches it. */
   #session: Session | undefined;
   #current: Versioned<T> | undefined;
 
@@ -64,8 +67,12 @@ class Follower<T> extends GuardedEmitter<LiveValueEvents<T>> implements LiveValu
     return this.#current!;
   }
 
+  get isCurrent(): boolean {
+    return !this.#closing.signal.aborted && this.#session?.state === 'connected';
+  }
+
   get isStale(): boolean {
-    return this.#closing.signal.aborted || this.#session?.state !== 'connected';
+    return !this.isCurrent;
   }
 
   async close(): Promise<void> {
@@ -82,6 +89,7 @@ class Follower<T> extends GuardedEmitter<LiveValueEvents<T>> implements LiveValu
     try {
       await inSession(source, signal, (session) => this.#follow(session, signal));
     } catch (error) {
+      this.#session = undefined;
       if (signal.aborted) return;
       if (this.#current === undefined) this.#failed(error);
       else this.emit('end', error);
@@ -90,7 +98,6 @@ class Follower<T> extends GuardedEmitter<LiveValueEvents<T>> implements LiveValu
 
   /** Ends only with an error. */
   async #follow(session: Session, signal: AbortSignal): Promise<never> {
-    this.#session = session;
     using changed = new Changed(session, [this.#znode.path], ['created', 'deleted', 'dataChanged']);
     for (;;) {
       await this.#look(session, signal);
@@ -102,12 +109,14 @@ class Follower<T> extends GuardedEmitter<LiveValueEvents<T>> implements LiveValu
     try {
       const now = await this.#znode.read(session, signal);
       const before = this.#current;
+      this.#session = session;
       this.#current = now;
       if (before === undefined) this.#begun();
       else if (!before.zxid.equals(now.zxid)) this.emit('change', now);
     } catch (error) {
       const isUnreadable = error instanceof ZabError && error.code === 'MARSHALLING_ERROR';
       if (this.#current === undefined || !isUnreadable) throw error;
+      this.#session = session;
       this.emit('unreadable', error);
     }
   }

@@ -4,9 +4,10 @@ import type { Session } from '../../session/api.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { inSession } from '../in-session.ts';
 import type { KeptSession } from '../kept-session.ts';
-import { type WaitOptions, within } from '../waits.ts';
+import { type Subject, type WaitOptions, within } from '../waits.ts';
 import type { Codec } from './codecs.ts';
 import { follow, type LiveValue } from './live-value.ts';
+import { checkedOptions } from './options.ts';
 import { Updates } from './updates.ts';
 import { ValueZnode, type Versioned } from './value-znode.ts';
 
@@ -28,19 +29,20 @@ export class SharedValue<T> {
   readonly #source: Session | KeptSession;
   readonly #znode: ValueZnode<T>;
   readonly #updates: Updates<T>;
-  readonly #clock: Clock;
+  readonly #subject: Subject;
 
-  constructor(source: Session | KeptSession, path: string, { codec, initial, clock = systemClock() }: SharedValueOptions<T>) {
+  constructor(source: Session | KeptSession, path: string, options: SharedValueOptions<T>) {
     if (typeof source?.on !== 'function') throw badArgument('the first argument must be a session');
+    const { codec, initial, clock = systemClock() } = checkedOptions(options, path);
     this.#source = source;
-    this.#clock = clock;
+    this.#subject = { clock, source, path };
     this.#znode = new ValueZnode(path, codec, initial, clock);
-    this.#updates = new Updates(source, this.#znode);
+    this.#updates = new Updates(source, this.#znode, clock);
   }
 
   /** The value as the session's server has it, which may be a little behind. `session.sync()` before it makes it current. */
   get(options?: WaitOptions): Promise<Versioned<T>> {
-    return within(this.#clock, options, ({ signal }) => inSession(this.#source, signal, (session) => this.#znode.read(session, signal)));
+    return within(this.#subject, options, ({ signal }) => inSession(this.#source, signal, (session) => this.#znode.read(session, signal)));
   }
 
   /** Sets the value, whatever it was. */
@@ -56,21 +58,21 @@ export class SharedValue<T> {
 
   /**
    * Makes a new value of the current one, and resolves to it. `change` is called again when another
-   * client was faster, so it should do nothing else, and should not alter its argument.
+   * client was faster, so it should have no side effects, and should not alter its argument. It may be async.
    */
-  async update(change: (value: T) => T, options?: WaitOptions): Promise<T> {
+  async update(change: (value: T) => T | PromiseLike<T>, options?: WaitOptions): Promise<T> {
     if (typeof change !== 'function') throw badArgument(`the change must be a function, not ${show(change)}`);
-    return within(this.#clock, options, ({ signal }) => this.#updates.submit(change, signal));
+    return this.#updates.submit(change, options, true);
   }
 
   /** Follows the value. Resolves when the first one is known. The limits are for that only. */
   follow(options?: WaitOptions): Promise<LiveValue<T>> {
-    return within(this.#clock, options, ({ signal }) => follow(this.#source, this.#znode, signal));
+    return within(this.#subject, options, ({ signal }) => follow(this.#source, this.#znode, signal));
   }
 
   async #write(value: T, version: number | undefined, options: WaitOptions | undefined): Promise<boolean> {
     const data = this.#znode.encode(value);
     const write = (signal: AbortSignal) => inSession(this.#source, signal, (session) => this.#znode.write(session, data, version, signal));
-    return within(this.#clock, options, ({ signal }) => write(signal));
+    return within(this.#subject, options, ({ signal }) => write(signal));
   }
 }

@@ -1,58 +1,77 @@
 import { ZabError } from '../../model/errors.ts';
+import type { Clock } from '../../seams/clock.ts';
 import type { Session } from '../../session/api.ts';
 import { inSession } from '../in-session.ts';
 import type { KeptSession } from '../kept-session.ts';
-import { abortable, steadily } from '../waits.ts';
-import type { ValueZnode } from './value-znode.ts';
-
-/** A change of a value, and the call that waits for it. */
-interface Change<T> {
-  readonly apply: (value: T) => T;
-  readonly resolve: (value: T) => void;
-  readonly reject: (error: unknown) => void;
-  /** Whether a transaction with it is under way. */
-  isSent: boolean;
-}
+import { abortable, steadily, type WaitOptions, within } from '../waits.ts';
+import { Change, type Make, type Result } from './change.ts';
+import type { Stored, ValueZnode } from './value-znode.ts';
 
 /** The value after a change. */
-type Applied<T> = readonly [change: Change<T>, value: T];
+type Applied<T> = readonly [change: Change<T>, result: Stored<T>];
+
+/** How long a batch waits for async functions, ms. */
+const PATIENCE = 250;
 
 /**
  * Changes a value that other clients change too. Changes that are asked for while one is written are
  * made one after the other and written together, so many of them cost as much as one.
+ *
+ * A batch goes on without an async function that is slow. Its result joins a later batch if the value
+ * is still the same. Otherwise it is called again, and that batch waits twice as long as it took.
  */
 export class Updates<T> {
   readonly #source: Session | KeptSession;
   readonly #znode: ValueZnode<T>;
+  readonly #clock: Clock;
   readonly #waiting = new Set<Change<T>>();
   /** Aborted when no call waits. */
   #round = new AbortController();
+  /** The async function that the batch waits for, and how to go on without it. */
+  #awaited: { readonly change: Change<T>; readonly skip: () => void } | undefined;
   #isRunning = false;
 
-  constructor(source: Session | KeptSession, znode: ValueZnode<T>) {
+  constructor(source: Session | KeptSession, znode: ValueZnode<T>, clock: Clock) {
     this.#source = source;
     this.#znode = znode;
+    this.#clock = clock;
   }
 
-  /** Resolves to the value after this change. */
-  async submit(apply: (value: T) => T, signal?: AbortSignal): Promise<T> {
+  /** Resolves to the value after this change. A function that is not the application's needs no async context, which is faster. */
+  submit(make: Make<T>, options: WaitOptions | undefined, needsContext: boolean): Promise<T> {
+    const { path } = this.#znode;
     let change: Change<T> | undefined;
-    try {
-      return await abortable<T>(signal, (resolve, reject) => {
-        const own: Change<T> = { apply, resolve, reject, isSent: false };
-        change = own;
-        this.#waiting.add(own);
-        if (!this.#isRunning) this.#run();
-        return () => {
-          this.#waiting.delete(own);
-          if (this.#waiting.size === 0) this.#round.abort();
-        };
-      });
-    } catch (error) {
-      if (!change?.isSent || !(error instanceof ZabError) || error.code !== 'ABORTED') throw error;
-      const { path } = this.#znode;
-      throw new ZabError('ABORTED', `ABORTED ${path}: the change was sent, and may still happen`, 'unknown', path, { cause: error.cause });
-    }
+    const cause = (): string | undefined => {
+      if (change?.isPending) return 'its function has not returned';
+      return this.#awaited && 'it waits for the function of another update';
+    };
+    return within({ clock: this.#clock, source: this.#source, path, cause }, options, async ({ signal }) => {
+      try {
+        return await abortable<T>(signal, (resolve, reject) => {
+          const own = new Change(make, this.#znode, resolve, reject);
+          if (needsContext) own.captureContext();
+          change = own;
+          this.#add(own);
+          return () => this.#forget(own);
+        });
+      } catch (error) {
+        if (!change?.isSent || !(error instanceof ZabError) || error.code !== 'ABORTED') throw error;
+        const message = `ABORTED ${path}: the change was sent, and may still happen`;
+        throw new ZabError('ABORTED', message, 'unknown', path, { cause: error.cause });
+      }
+    });
+  }
+
+  #add(change: Change<T>): void {
+    this.#waiting.add(change);
+    if (!this.#isRunning) this.#run();
+  }
+
+  #forget(change: Change<T>): void {
+    change.isOver = true;
+    if (this.#awaited?.change === change) this.#awaited.skip();
+    this.#waiting.delete(change);
+    if (this.#waiting.size === 0) this.#round.abort();
   }
 
   async #run(): Promise<void> {
@@ -73,17 +92,25 @@ export class Updates<T> {
     this.#isRunning = false;
   }
 
-  /** Makes all changes that wait when the value has been read. */
+  /** Makes the changes that wait when the value has been read. */
   async #write(session: Session, signal: AbortSignal): Promise<void> {
     for (;;) {
-      const { value, version } = await this.#znode.read(session, signal);
-      const applied = this.#apply(value);
+      const found = await this.#znode.inspect(session, signal);
+      const applied = await this.#applyAll(found);
+      // The later results contain the change of a caller that has given up meanwhile.
+      const gap = applied.findIndex(([change]) => change.isOver);
+      if (gap >= 0) applied.length = gap;
       const last = applied.at(-1);
       if (last === undefined) return;
       for (const [change] of applied) change.isSent = true;
-      if (await this.#znode.write(session, this.#znode.encode(last[1]), version, signal)) {
-        for (const [change, result] of applied) change.resolve(result);
-        return;
+      try {
+        if (await this.#znode.write(session, last[1].data, found.version, signal)) {
+          for (const [change, { value }] of applied) change.resolve(value);
+          return;
+        }
+      } catch (error) {
+        if (error instanceof ZabError && error.outcome === 'not-done') for (const [change] of applied) change.isSent = false;
+        throw error;
       }
       for (const [change] of applied) change.isSent = false;
       // Another client was faster. The server of this session may not know its change yet.
@@ -91,19 +118,47 @@ export class Updates<T> {
     }
   }
 
-  /** A change that fails, or whose result cannot be stored, is left out. */
-  #apply(value: T): Applied<T>[] {
+  /** A change that fails or is slow is left out. */
+  async #applyAll(found: Stored<T>): Promise<Applied<T>[]> {
     const applied: Applied<T>[] = [];
-    let current = value;
+    let current = found;
+    let firstWait: number | undefined;
     for (const change of [...this.#waiting]) {
-      try {
-        const next = change.apply(current);
-        this.#znode.encode(next);
-        applied.push([change, (current = next)]);
-      } catch (error) {
-        change.reject(error);
+      if (firstWait !== undefined && applied.length > 0 && this.#clock.now() - firstWait >= PATIENCE) break;
+      const outcome = change.apply(current);
+      let result = outcome instanceof Promise ? await outcome : outcome;
+      if (result !== undefined && 'later' in result) {
+        firstWait ??= this.#clock.now();
+        result = await this.#inTime(change, result.later);
       }
+      if (result !== undefined) applied.push([change, result]);
+      // A function that is left out may have altered its argument.
+      current = result ?? this.#znode.copyOf(current);
     }
     return applied;
+  }
+
+  /** The result of an async function, or undefined if the batch goes on without it. Then it waits again when it has returned. */
+  #inTime(change: Change<T>, later: Promise<Result<T>>): Promise<Result<T>> {
+    const clock = this.#clock;
+    const begun = clock.now();
+    return abortable<Result<T>>(undefined, (resolve) => {
+      const skip = (): void => {
+        this.#waiting.delete(change);
+        resolve(undefined);
+      };
+      const timer = clock.setTimer(Math.max(PATIENCE, 2 * change.took), skip);
+      this.#awaited = { change, skip };
+      later.then((result) => {
+        change.took = Math.max(change.took, clock.now() - begun);
+        if (this.#waiting.has(change)) resolve(result);
+        else if (!change.isOver) this.#add(change);
+      });
+      if (change.isOver) skip();
+      return () => {
+        clock.clearTimer(timer);
+        this.#awaited = undefined;
+      };
+    });
   }
 }

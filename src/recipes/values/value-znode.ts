@@ -4,8 +4,8 @@ import { ZXID_NONE } from '../../model/zxid.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Session } from '../../session/api.ts';
 import { checkedPath } from '../../session/arguments.ts';
-import type { ZnodeData } from '../../tree/znode-data.ts';
-import { octetsFromBytes, octetsFromText, octetsToBytes } from '../../util/bytes.ts';
+import { copyOfData } from '../../session/copies.ts';
+import { type Octets, octetsFromBytes, octetsFromText, octetsToBytes } from '../../util/bytes.ts';
 import { ExactlyOnce } from '../exactly-once.ts';
 import { makeFolder } from '../locks/line.ts';
 import { steadily } from '../waits.ts';
@@ -20,23 +20,35 @@ export interface Versioned<T> {
   readonly zxid: Long;
 }
 
+/** A value with its stored form. */
+export interface Stored<T> {
+  readonly value: T;
+  readonly data: Uint8Array | string;
+}
+
+/** What a read has found. */
+export interface Reading<T> extends Versioned<T>, Stored<T> {
+  /** The transaction that has created the znode. 0 while it does not exist. */
+  readonly czxid: Long;
+}
+
 /** The version of a znode that does not exist. */
-const MISSING = -1;
+export const MISSING = -1;
+
+export const octetsOf = (data: Uint8Array | string): Octets => (typeof data === 'string' ? octetsFromText(data) : octetsFromBytes(data));
 
 /** A znode whose data is one value. */
 export class ValueZnode<T> {
   readonly path: string;
   readonly #codec: Codec<T>;
-  readonly #initial: T;
-  readonly #initialData: Uint8Array | string;
+  readonly #initial: Stored<T>;
   readonly #clock: Clock;
 
   constructor(path: string, codec: Codec<T>, initial: T, clock: Clock) {
     this.path = checkedPath(path);
     this.#codec = checkedCodec(codec);
-    this.#initial = initial;
     this.#clock = clock;
-    this.#initialData = this.encode(initial);
+    this.#initial = { value: initial, data: this.encode(initial) };
   }
 
   /** Throws BAD_ARGUMENTS for a value that cannot be stored. */
@@ -46,20 +58,27 @@ export class ValueZnode<T> {
 
   /** The value as the server of the session has it. Throws MARSHALLING_ERROR if it cannot be read. */
   async read(session: Session, signal?: AbortSignal): Promise<Versioned<T>> {
+    const { value, version, zxid } = await this.inspect(session, signal);
+    return { value, version, zxid };
+  }
+
+  /** The same, with what only the recipes need. */
+  async inspect(session: Session, signal?: AbortSignal): Promise<Reading<T>> {
     try {
-      const znode = await steadily(session, signal, () => session.getData(this.path, { signal }));
-      return { value: this.#valueOf(znode), version: znode.stat.version, zxid: znode.stat.mzxid };
+      const { data, stat } = await steadily(session, signal, () => session.getData(this.path, { signal }));
+      const stored = this.#stored(data);
+      return { value: stored.value, data: stored.data, version: stat.version, zxid: stat.mzxid, czxid: stat.czxid };
     } catch (error) {
       if (!(error instanceof ZabError) || error.code !== 'NO_NODE') throw error;
-      return { value: this.#initialValue(), version: MISSING, zxid: ZXID_NONE };
+      return { ...this.copyOf(this.#initial), version: MISSING, zxid: ZXID_NONE, czxid: ZXID_NONE };
     }
   }
 
   /** Sets the data exactly once, if the znode has that version. Without one it may have any. Resolves to false if it has another. */
   async write(session: Session, data: Uint8Array | string, version?: number, signal?: AbortSignal): Promise<boolean> {
     const expected = version === MISSING ? 0 : version;
-    if (version === MISSING && !(await this.#begin(session, signal))) return false;
-    const once = ExactlyOnce.of(session, this.path, this.#clock, this.#initialData);
+    if (version === MISSING && !(await this.create(session, signal))) return false;
+    const once = ExactlyOnce.of(session, this.path, this.#clock, this.#initial.data);
     try {
       await once.multi([{ type: 'setData', path: this.path, data, version: expected }], signal);
       return true;
@@ -73,32 +92,37 @@ export class ValueZnode<T> {
    * Makes the znode with the initial value. Resolves to false if it has another one: clients of
    * Curator make it with the first value that they set.
    */
-  async #begin(session: Session, signal?: AbortSignal): Promise<boolean> {
-    const initial = this.#initialData;
-    await makeFolder(session, this.path, signal, initial);
+  async create(session: Session, signal?: AbortSignal): Promise<boolean> {
+    const initial = this.#initial.data;
+    await makeFolder(session, this.path, signal, initial).catch((error: unknown) => {
+      // A parent was deleted meanwhile. The mark of the write creates it again.
+      if (!(error instanceof ZabError) || error.code !== 'NO_NODE') throw error;
+    });
     const { value, version } = await this.read(session, signal);
-    return version === 0 && String(this.encode(value)) === String(initial);
+    return version <= 0 && String(this.encode(value)) === String(initial);
   }
 
-  /** An object is decoded for each read, as a stored value is, so that no two readers share it. */
-  #initialValue(): T {
-    if (typeof this.#initial !== 'object' || this.#initial === null) return this.#initial;
-    const data = this.#initialData;
+  /** An object is decoded again, so that nobody else has the result. */
+  copyOf(stored: Stored<T>): Stored<T> {
+    const { value, data } = stored;
+    if (typeof value !== 'object' || value === null) return stored;
     try {
-      return this.#codec.decode(octetsToBytes(typeof data === 'string' ? octetsFromText(data) : octetsFromBytes(data)));
+      return { value: this.#codec.decode(octetsToBytes(octetsOf(data))), data };
     } catch {
       // A placeholder that the codec's check refuses.
-      return this.#initial;
+      return stored;
     }
   }
 
   /** A znode without data, or with empty data that is no value, is as kazoo's recipes make it: not set yet. */
-  #valueOf({ data }: ZnodeData): T {
-    if (data === null) return this.#initialValue();
+  #stored(data: Uint8Array | null): Stored<T> {
+    if (data === null) return this.copyOf(this.#initial);
     try {
-      return decoded(this.#codec, data, this.path);
+      const value = decoded(this.#codec, data, this.path);
+      // A value that is a view of the data could change it.
+      return { value, data: ArrayBuffer.isView(value) ? copyOfData(data) : data };
     } catch (error) {
-      if (data.length === 0) return this.#initialValue();
+      if (data.length === 0) return this.copyOf(this.#initial);
       throw error;
     }
   }

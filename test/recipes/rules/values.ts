@@ -1,7 +1,7 @@
 import { compareZxid, ZabError } from 'zab-ensemble';
-import { Counter, IdAllocator, int, json, type LiveValue, SharedValue } from 'zab-ensemble/recipes';
+import { Counter, decimal, IdAllocator, int, json, type LiveValue, SharedValue } from 'zab-ensemble/recipes';
 import type { Simulation } from 'zab-ensemble/testing';
-import { contest, type Rule } from '../contest.ts';
+import { type Client, type Contender, contest, type Rule } from '../contest.ts';
 
 /** Errors that a failing ensemble may give. Resolves to whether the call may still have an effect. */
 function mayHappen(error: unknown): boolean {
@@ -45,28 +45,89 @@ class Tallies {
   }
 }
 
+/** Adds to the counter for ever, and checks every sum. */
+const adding =
+  (tallies: Tallies): Contender =>
+  async ({ source, clock, sleep, chance, label, turn }) => {
+    const number = new Counter(source, '/counter', { clock });
+    const place = PLACES.indexOf(label);
+    const add = async (): Promise<void> => {
+      const before = [...tallies.least];
+      tallies.most[place]++;
+      try {
+        const sum = await number.add(DIGITS ** place, chance.chance(0.1) ? { timeout: chance.between(1, 500) } : {});
+        tallies.least[place]++;
+        tallies.check(sum, before);
+        turn();
+      } catch (error) {
+        if (!mayHappen(error)) tallies.most[place]--;
+      }
+    };
+    for (;;) {
+      await Promise.all(Array.from({ length: chance.between(1, 3) }, add));
+      await sleep(chance.between(50, 300));
+    }
+  };
+
 /** Each addition counts once: in the number there are all that were acknowledged, and at most those with an unknown outcome besides. */
-export const counter: Rule = (options) =>
+export const counter: Rule = (options) => contest((sim) => adding(new Tallies(sim, '/counter')), options);
+
+/** The same while marks are deleted: one of the clients deletes them all, again and again. */
+export const counterWithoutMarks: Rule = (options) =>
   contest((sim) => {
-    const tallies = new Tallies(sim, '/counter');
-    return async ({ source, clock, sleep, chance, label, turn }) => {
-      const number = new Counter(source, '/counter', { clock });
-      const place = PLACES.indexOf(label);
-      const add = async (): Promise<void> => {
-        const before = [...tallies.least];
-        tallies.most[place]++;
+    const add = adding(new Tallies(sim, '/counter'));
+    const deleteMarks = async ({ source }: Client): Promise<void> => {
+      const session = await source.ready();
+      const { children } = await session.getChildren('/counter');
+      await Promise.all(children.map((name) => session.delete(`/counter/${name}`)));
+    };
+    const deleting = async (client: Client): Promise<void> => {
+      while (client.label === 'first' && sim.now < 7000)
+        await deleteMarks(client)
+          .catch(mayHappen)
+          .then(() => client.sleep(100));
+    };
+    return async (client) => void (await Promise.all([add(client), deleting(client)]));
+  }, options);
+
+/**
+ * Async changes, some slow and some given up, are each made at most once, and not at all if their
+ * caller was told so. Clients go on when an operator deletes the value. Their marks go when they stop.
+ */
+export const asyncUpdates: Rule = (options) =>
+  contest((sim, eventually, operate) => {
+    const operator = operate(['/lists']);
+    const refused = new Set<string>();
+    const fail = (what: string): never => {
+      throw new Error(`ExactChanges: ${what} (${sim.now} ms)`);
+    };
+    let [count, isStopped] = [0, false];
+    const acknowledged: string[] = [];
+    eventually('NoIdleMarks', () => {
+      isStopped = true;
+      return sim.servers.every((id) => (sim.treeOf(id).getChildren('/lists/a') ?? []).length === 0);
+    });
+    return async ({ source, clock, sleep, chance, turn }) => {
+      const shared = new SharedValue(source, '/lists/a', { codec: json<string[]>(), initial: [], clock });
+      const append = async (): Promise<void> => {
+        const [name, before] = [String(count++), [...acknowledged]];
+        const ms = chance.pick([0, 0, 0, 5, 5, 20, 300]);
+        const change = (list: string[]) => (ms === 0 ? [...list, name] : sleep(ms).then(() => [...list, name]));
         try {
-          const sum = await number.add(DIGITS ** place, chance.chance(0.1) ? { timeout: chance.between(1, 500) } : {});
-          tallies.least[place]++;
-          tallies.check(sum, before);
+          const list = await shared.update(change, { timeout: chance.pick([10, 100, 1000, 3000]) });
+          const names = new Set(list);
+          if (names.size < list.length || list.at(-1) !== name) fail(`${name} was appended, and the list is ${list}`);
+          for (const one of list) if (refused.has(one)) fail(`${one} was not done, and is in the list`);
+          if (!operator.hasDeleted()) for (const one of before) if (!names.has(one)) fail(`${one} was acknowledged, and is lost`);
+          acknowledged.push(name);
           turn();
         } catch (error) {
-          if (!mayHappen(error)) tallies.most[place]--;
+          if (!mayHappen(error)) refused.add(name);
         }
       };
-      for (;;) {
-        await Promise.all(Array.from({ length: chance.between(1, 3) }, add));
-        await sleep(chance.between(50, 300));
+      while (!isStopped) {
+        await Promise.all(Array.from({ length: chance.between(1, 3) }, append));
+        await sleep(chance.between(50, 600));
       }
     };
   }, options);
@@ -103,11 +164,46 @@ export const ids: Rule = (options) =>
   }, options);
 
 /**
+ * An allocator that has reserved ids before an operator deleted the znode gives out none twice without
+ * an error. It goes on when the znode is set above every id in use.
+ */
+export const deletedIds: Rule = (options) =>
+  contest((sim, _eventually, operate) => {
+    const operator = operate(['/ids']);
+    const given = new Set<number>();
+    let floor = 0;
+    return async ({ source, clock, sleep, chance, label, turn }) => {
+      const allocator = new IdAllocator(source, '/ids', { clock, block: chance.between(1, 20) });
+      const stored = new SharedValue(source, '/ids', { codec: decimal, initial: 0, clock });
+      /** Whether it has had an id before the first deletion, and no error since. */
+      let knowsBetter = false;
+      for (;;) {
+        try {
+          const id = await allocator.next();
+          knowsBetter ||= !operator.hasDeleted(({ path }) => path === '/ids');
+          if (knowsBetter && given.has(id)) throw new Error(`NoSilentRepeat: ${id} went to ${label} again (${sim.now} ms)`);
+          if (knowsBetter) given.add(id);
+          turn();
+        } catch (error) {
+          mayHappen(error);
+          if ((error as ZabError).code === 'DATA_INCONSISTENCY') {
+            if (!operator.hasDeleted()) throw error;
+            knowsBetter = false;
+            await stored.update((last) => Math.max(last, (floor += 1_000_000))).catch(mayHappen);
+          }
+        }
+        await sleep(chance.between(10, 100));
+      }
+    };
+  }, options);
+
+/**
  * A value that is followed never goes back, and shows only what was committed. Every client sees the
  * changes of others when the faults have ended.
  */
 export const live: Rule = (options) =>
-  contest((sim) => {
+  contest((sim, _eventually, operate) => {
+    const operator = operate(['/live']);
     const committed = new Map<string, string>();
     sim.addProbe({
       applied: (_server, _txn, tree) => {
@@ -121,6 +217,7 @@ export const live: Rule = (options) =>
       while (value === undefined) value = await shared.follow({ timeout: 5000 }).catch((error) => void mayHappen(error));
       let { zxid } = value.current;
       value.on('change', (now) => {
+        if (now.version < 0 && operator.hasDeleted()) return;
         const text = committed.get(String(now.zxid));
         if (text !== JSON.stringify(now.value)) throw new Error(`CommittedValue: ${now.value} was seen, ${text} was set (${sim.now} ms)`);
         if (compareZxid(zxid, now.zxid) >= 0) throw new Error(`NeverBack: ${now.zxid} was seen after ${zxid} (${sim.now} ms)`);

@@ -1,0 +1,86 @@
+import type { Octets } from '../../util/bytes.ts';
+import { isThenable } from './codecs.ts';
+import { octetsOf, type Stored, type ValueZnode } from './value-znode.ts';
+
+/** Makes a new value of the current one. */
+export type Make<T> = (value: T) => T | PromiseLike<T>;
+
+/** The new value; undefined if the change has failed or was given up. */
+export type Result<T> = Stored<T> | undefined;
+
+/** The result, or that of an async function that has not returned yet. */
+export type Outcome<T> = Result<T> | { readonly later: Promise<Result<T>> };
+
+/** One call of `update`. */
+export class Change<T> {
+  readonly resolve: (value: T) => void;
+  readonly reject: (error: unknown) => void;
+  /** Whether a transaction with it is in flight. */
+  isSent = false;
+  /** Whether its caller has an answer. */
+  isOver = false;
+  /** Whether its function has returned a promise that is pending. */
+  isPending = false;
+  /** The longest time that its function was pending, ms. */
+  took = 0;
+  readonly #make: Make<T>;
+  readonly #znode: ValueZnode<T>;
+  /** Runs a task in the async context of the caller. */
+  #enter: ((task: () => void) => void) | undefined;
+  /** The last result of an async function, and the data that it was made of. */
+  #known: { readonly from: Octets; readonly result: Stored<T> } | undefined;
+
+  constructor(make: Make<T>, znode: ValueZnode<T>, resolve: (value: T) => void, reject: (error: unknown) => void) {
+    this.#make = make;
+    this.#znode = znode;
+    this.resolve = resolve;
+    this.reject = reject;
+  }
+
+  /**
+   * From now on the function is called in the present async context. A reaction to a promise runs in
+   * the context in which it was added, whoever resolves the promise.
+   */
+  captureContext(): void {
+    new Promise<() => void>((resolve) => {
+      this.#enter = resolve;
+    }).then((task) => {
+      this.captureContext();
+      task();
+    });
+  }
+
+  /** Calls the function. An error goes to the caller. */
+  apply(current: Stored<T>): Outcome<T> | Promise<Outcome<T>> {
+    const enter = this.#enter;
+    if (enter === undefined) return this.#call(current);
+    return new Promise((resolve) => enter(() => resolve(this.#call(current))));
+  }
+
+  #call({ value, data }: Stored<T>): Outcome<T> {
+    if (this.isOver) return undefined;
+    if (this.#known !== undefined && this.#known.from === octetsOf(data)) return this.#znode.copyOf(this.#known.result);
+    try {
+      const next = this.#make(value);
+      return isThenable(next) ? { later: this.#await(octetsOf(data), next) } : this.#stored(next);
+    } catch (error) {
+      return void this.reject(error);
+    }
+  }
+
+  async #await(from: Octets, next: PromiseLike<T>): Promise<Result<T>> {
+    this.isPending = true;
+    try {
+      this.#known = { from, result: this.#stored(await next) };
+      return this.#known.result;
+    } catch (error) {
+      return void this.reject(error);
+    } finally {
+      this.isPending = false;
+    }
+  }
+
+  #stored(value: T): Stored<T> {
+    return { value, data: this.#znode.encode(value) };
+  }
+}
