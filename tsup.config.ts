@@ -18,6 +18,15 @@ declare global {
 /** The BSD license, one of the two that node-forge offers. */
 const [FORGE_LICENSE] = /New BSD License \(3-clause\).*?SUCH DAMAGE\.\n/s.exec(readFileSync('node_modules/node-forge/LICENSE', 'utf8'))!;
 
+/** Bundles croner with its license, which its own build leaves out. */
+const croner: Plugin = {
+  name: 'croner',
+  setup: (build) =>
+    build.onLoad({ filter: /[\\/]croner[\\/]dist[\\/]croner\.js$/ }, ({ path }) => ({
+      contents: `/*! croner\n${readFileSync('node_modules/croner/LICENSE', 'utf8')}*/\n${readFileSync(path, 'utf8')}`,
+    })),
+};
+
 /** What programs import. */
 const PUBLISHED = {
   index: 'src/index.ts',
@@ -41,6 +50,7 @@ const common: Options = { target: 'node20', platform: 'node', removeNodeProtocol
 
 const library: Options = {
   ...common,
+  esbuildPlugins: [forgeLoader, croner],
   // `npm run check` looks for type errors. Without it the build takes a third of the time.
   dts: { banner: GLOBAL_TYPES, compilerOptions: { noCheck: true }, entry: PUBLISHED },
   sourcemap: true,
@@ -50,8 +60,8 @@ const library: Options = {
   splitting: true,
   // The admin port finds the files of its page beside itself.
   shims: true,
-  // Published as ESM only: a CJS build that required it would fail. The other dependencies stay outside.
-  noExternal: ['p-queue', 'p-timeout'],
+  // p-queue is published as ESM only: a CJS build that required it would fail. The runtime dependencies stay outside.
+  noExternal: ['croner', 'p-queue', 'p-timeout'],
 };
 
 export default defineConfig([

@@ -1,6 +1,9 @@
 import type { Term } from '../locks/election.ts';
 import { abortable } from '../waits.ts';
 
+/** The application's work on one item. */
+export type Work = (item: string, term: Term) => unknown;
+
 /** Does the work of one item in each term, until the signal is aborted. */
 type Lead = (item: string, work: (term: Term) => Promise<void>, signal: AbortSignal) => Promise<void>;
 
@@ -11,14 +14,14 @@ interface ItemWork {
 
 /** The work on the items that one process has. */
 export class ItemWorks {
-  readonly #work: (item: string, term: Term) => unknown;
+  readonly #work: Work;
   readonly #lead: Lead;
   readonly #failed: (error: unknown) => void;
   readonly #running = new Map<string, ItemWork>();
   #items: ReadonlySet<string> = new Set();
 
   /** `lead` competes with the other processes for an item. `failed` gets the errors of the work. */
-  constructor(work: (item: string, term: Term) => unknown, lead: Lead, failed: (error: unknown) => void) {
+  constructor(work: Work, lead: Lead, failed: (error: unknown) => void) {
     this.#work = work;
     this.#lead = lead;
     this.#failed = failed;

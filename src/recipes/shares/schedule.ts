@@ -1,15 +1,18 @@
 import { systemClock } from '../../node/system-clock.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Session } from '../../session/api.ts';
-import { badArgument, checkedPath, show } from '../../session/arguments.ts';
+import { badArgument, checkedPath } from '../../session/arguments.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { Election, type Term } from '../locks/election.ts';
 import { inFolder } from '../own-znode.ts';
 import { json } from '../values/codecs.ts';
+import { checkedOptions } from '../values/options.ts';
 import { SharedValue } from '../values/shared-value.ts';
-import type { Versioned } from '../values/value-znode.ts';
-import { sleep } from '../waits.ts';
+import { unlessUnknown } from '../values/unknown-outcome.ts';
+import { checkedWait, firstOf, sleep } from '../waits.ts';
+import { ClockPoll } from './clock-poll.ts';
+import { type Timetable, timetableOf } from './timetable.ts';
 
 export interface ScheduleOptions {
   /** Time from one start of the job to the next, ms. */
@@ -20,6 +23,13 @@ export interface ScheduleOptions {
   readonly label?: string;
   /** @default the clock of the host */
   readonly clock?: Clock;
+}
+
+export interface CronScheduleOptions extends Omit<ScheduleOptions, 'every' | 'offset'> {
+  /** A cron expression of five fields, or of six with the seconds first, such as `30 2 * * MON-FRI`. */
+  readonly cron: string;
+  /** The IANA time zone of the expression, such as `Europe/Berlin`. @default 'UTC' */
+  readonly timeZone?: string;
 }
 
 /** One time at which a job is done. */
@@ -35,8 +45,19 @@ export interface ScheduleEvents {
   listenerError: [error: unknown, listener: string];
 }
 
+/** The next value of the last time, and whether the job starts for it. */
+interface Step {
+  readonly time: number;
+  readonly isDue: boolean;
+}
+
 /** The longest sleep, ms: the wall clock may be set meanwhile. */
 const MAX_SLEEP = 60_000;
+/** The greatest age of the last poll of the clocks when a job starts, and while it waits, ms. */
+const POLL_TO_START = 60_000;
+const POLL_TO_WAIT = 600_000;
+/** The schedule waits for a last time that is this far in the future, ms. A later one came from a wrong clock. */
+const MAX_AHEAD = 30_000;
 
 /**
  * Does a job at regular times, each time in one process of a group. A job is started at most once for
@@ -47,18 +68,23 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
   readonly #election: Election;
   /** The last time for which the job was started, ms since 1970. */
   readonly #last: SharedValue<number>;
-  readonly #every: number;
-  readonly #offset: number;
+  /** The last time before the schedule was set back. */
+  readonly #beforeReset: SharedValue<number>;
+  readonly #path: string;
+  readonly #times: Timetable;
+  readonly #poll: ClockPoll;
   readonly #clock: Clock;
 
-  constructor(source: Session | KeptSession, path: string, { every, offset = 0, label, clock = systemClock() }: ScheduleOptions) {
+  constructor(source: Session | KeptSession, path: string, options: ScheduleOptions | CronScheduleOptions) {
     super(logListenerErrors(silent));
-    if (!(Number.isInteger(every) && every > 0)) throw badArgument(`every must be a number of ms above 0, not ${show(every)}`);
-    if (!Number.isInteger(offset)) throw badArgument(`offset must be a number of ms, not ${show(offset)}`);
-    this.#election = new Election(source, inFolder(checkedPath(path), 'leader'), { label, clock });
-    this.#last = new SharedValue(source, inFolder(path, 'last'), { codec: json<number>(), initial: 0, clock });
-    this.#every = every;
-    this.#offset = offset;
+    const { label, clock = systemClock() } = checkedOptions(options, path);
+    const time = (name: string): SharedValue<number> => new SharedValue(source, inFolder(path, name), { codec: json(), initial: 0, clock });
+    this.#times = timetableOf(options);
+    this.#path = checkedPath(path);
+    this.#election = new Election(source, inFolder(path, 'leader'), { label, clock });
+    this.#last = time('last');
+    this.#beforeReset = time('before-reset');
+    this.#poll = new ClockPoll(source, inFolder(path, 'clocks'), clock);
     this.#clock = clock;
   }
 
@@ -66,41 +92,59 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
    * Takes part until `signal` is aborted, and then resolves when the job has ended. Without a listener
    * of `failed` an error of the job ends this run, and `run` rejects with it.
    */
-  async run(job: (occurrence: Occurrence) => unknown, { signal }: { readonly signal?: AbortSignal } = {}): Promise<void> {
+  async run(job: (occurrence: Occurrence) => unknown, options: { readonly signal?: AbortSignal } = {}): Promise<void> {
     if (typeof job !== 'function') throw badArgument('the job must be a function');
+    const { signal } = checkedWait(options, this.#path);
+    const over = new AbortController();
+    const end = firstOf([signal, over.signal]);
+    const voting = this.#poll.takePart(end.signal);
     try {
       await this.#election.lead((term) => this.#lead(job, term), { signal });
     } catch (error) {
       if (!signal?.aborted) throw error;
+    } finally {
+      over.abort();
+      end.forget();
+      await voting;
     }
   }
 
   async #lead(job: (occurrence: Occurrence) => unknown, term: Term): Promise<void> {
     const { signal } = term;
-    while (!signal.aborted) {
-      const last = await this.#last.get({ signal });
-      const due = await this.#nextTime(last, signal);
+    await this.#poll.now(0, signal);
+    for (let last = 0; !signal.aborted; ) {
+      const { value, version } = await this.#last.get({ signal });
+      // If the znode was deleted, what this term knows still holds.
+      last = value || last;
+      const step = await this.#nextStep(last, signal);
       // The znode tells that this time has had its start, before the job begins. A process that
       // believes that it still leads fails here.
-      const isMine = due !== undefined && (await this.#last.trySet(due, last.version, { signal }));
-      // A new schedule begins with its next time.
-      if (isMine && last.version >= 0) await this.#do(job, { ...term, due: new Date(due) });
+      if (step === undefined || !(await this.#last.trySet(step.time, version, { signal }).catch(unlessUnknown))) continue;
+      last = step.time;
+      if (step.isDue) await this.#do(job, { ...term, due: new Date(last) });
     }
   }
 
-  /** Resolves when a time is due after the last one. Undefined after a part of a long wait. */
-  async #nextTime({ value: last, version }: Versioned<number>, signal: AbortSignal): Promise<number | undefined> {
-    const now = this.#clock.wall();
-    const due = Math.floor((now - this.#offset) / this.#every) * this.#every + this.#offset;
-    if (version < 0 || due > last) return due;
-    if (last < due + this.#every) {
-      await sleep(this.#clock, Math.min(due + this.#every - now, MAX_SLEEP), signal);
-      return undefined;
+  /** Resolves when `last` must be replaced, or to undefined after a wait. */
+  async #nextStep(last: number, signal: AbortSignal): Promise<Step | undefined> {
+    const next = this.#times.next(last);
+    const isWaiting = (now: number): boolean => last !== 0 && last - MAX_AHEAD <= now && now < next;
+    let now = await this.#poll.now(POLL_TO_WAIT, signal);
+    if (!isWaiting(now)) now = await this.#poll.now(now < last ? 0 : POLL_TO_START, signal);
+    if (isWaiting(now)) return void (await sleep(this.#clock, Math.min(next - now, MAX_SLEEP), signal));
+    // A new schedule begins with its next time.
+    if (last === 0) return { time: now, isDue: false };
+    if (now < last) {
+      await this.#beforeReset.set(last, { signal }).catch(unlessUnknown);
+      return { time: now, isDue: false };
     }
-    // The clock of the process before this one was far ahead, or this one's is behind. The schedule
-    // continues from the last time: otherwise nothing would happen until the clocks agree.
-    await sleep(this.#clock, this.#every, signal);
-    return last + this.#every;
+    const due = Math.max(next, this.#times.latest(now));
+    if (due > next) {
+      // If it was the clock of the reset that was wrong, the times up to the one before it had their start.
+      const { value: before } = await this.#beforeReset.get({ signal });
+      if (due <= before && before - MAX_AHEAD <= now) return { time: before, isDue: false };
+    }
+    return { time: due, isDue: true };
   }
 
   async #do(job: (occurrence: Occurrence) => unknown, occurrence: Occurrence): Promise<void> {

@@ -1,7 +1,8 @@
 import type * as rules from '../../recipes/rules/shares.ts';
 import type { RecipeMutant } from '../mutant.ts';
 
-const partitioner = 'src/recipes/shares/partitioner.ts';
+const division = 'src/recipes/shares/division.ts';
+const gate = 'src/recipes/shares/slot-gate.ts';
 const works = 'src/recipes/shares/item-works.ts';
 const schedule = 'src/recipes/shares/schedule.ts';
 
@@ -10,9 +11,9 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     name: 'partitioner: the plan is made once',
     why: 'items of a process that has left go to the others',
     rule: 'partitioner',
-    file: partitioner,
-    find: 'if (next === value || version === tried) await change(group, plan, signal);',
-    replace: 'if (next === value || version > 1) await change(group, plan, signal);',
+    file: division,
+    find: 'const isRight = next === seen.value;',
+    replace: 'const isRight = next === seen.value || seen.version > 1;',
     seeds: 10,
   },
   {
@@ -38,8 +39,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a job starts at most once for each time',
     rule: 'schedule',
     file: schedule,
-    find: 'due > last) return due;',
-    replace: 'due >= last) return due;',
+    find: 'const next = this.#times.next(last);',
+    replace: 'const next = this.#times.next(last - 1);',
     seeds: 10,
   },
   {
@@ -47,8 +48,26 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'one process with a wrong clock must not stop the job for all',
     rule: 'schedule',
     file: schedule,
-    find: 'if (last < due + this.#every) {',
-    replace: 'if (last >= due) {',
+    find: 'last - MAX_AHEAD <= now && now < next',
+    replace: 'now < next',
+    seeds: 90,
+  },
+  {
+    name: "schedule: the ensemble's clock always wins",
+    why: 'its leader may be the machine whose clock is wrong',
+    rule: 'wrongClock',
+    file: 'src/recipes/shares/clock-poll.ts',
+    find: 'if (votes.length < 2) return 0;',
+    replace: 'if (votes.length < 9) return 0;',
     seeds: 20,
+  },
+  {
+    name: 'partitioner: slots are locked while items are',
+    why: 'the two kinds of locks do not exclude each other',
+    rule: 'slots',
+    file: gate,
+    find: 'await single.clearPlan(end.signal);\n    await deleteLocks(session, single.itemsPath, end.signal);',
+    replace: '',
+    seeds: 10,
   },
 ];

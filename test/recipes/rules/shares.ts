@@ -1,6 +1,9 @@
 import { ZabError } from 'zab-ensemble';
-import { Partitioner, Schedule } from 'zab-ensemble/recipes';
-import { contest, Departed, type Rule } from '../contest.ts';
+import { type Occurrence, Partitioner, Schedule, type Term } from 'zab-ensemble/recipes';
+import type { Simulation } from 'zab-ensemble/testing';
+import { shareSlots } from '../../../src/recipes/shares/slot-gate.ts';
+import { contest, Departed, type Eventually, KINDS, type Rule } from '../contest.ts';
+import { ClearSignals } from '../signals.ts';
 
 const ITEMS = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
 
@@ -15,7 +18,9 @@ function isAlive(error: unknown): boolean {
  * faults each process has a fair part, and no item is without one.
  */
 export const partitioner: Rule = (options) =>
-  contest((sim) => {
+  contest((sim, _eventually, operate) => {
+    const operator = operate(['/shards']);
+    const signals = new ClearSignals(sim);
     const departed = new Map(ITEMS.map((item) => [item, new Departed(sim, `/shards/items/${item}`)]));
     const tokens = new Set<string>();
     /** What each process works on. */
@@ -25,17 +30,19 @@ export const partitioner: Rule = (options) =>
       const items = new Set([...having.values()].flatMap((own) => [...own]));
       return having.size === 5 && items.size === ITEMS.length && Math.max(...sizes) - Math.min(...sizes) <= 1;
     };
-    return async ({ source, clock, sleep, chance, label, turn }) => {
+    return async (client) => {
+      const { source, clock, sleep, chance, label, turn } = client;
       // Once for each life of a process: an earlier one may still be ending.
       const mine = new Set<string>();
       having.set(label, mine);
       for (;;) {
         const leaving = new AbortController();
-        const work = async (item: string, { token, signal }: { token: { toString(): string }; signal: AbortSignal }) => {
-          departed.get(item)!.mustBeGone(token as Parameters<Departed['mustBeGone']>[0], /latch-/, 'OneProcess');
+        const work = async (item: string, { token, signal }: Term) => {
+          departed.get(item)!.mustBeGone(token, /latch-/, 'OneProcess');
           const turnOf = `${item} ${token}`;
           if (tokens.has(turnOf)) throw new Error(`OneProcess: ${turnOf} was given twice`);
           tokens.add(turnOf);
+          signals.hold(client, item, signal, { isDeleted: () => operator.hasDeleted(({ czxid }) => czxid.equals(token)) });
           mine.add(item);
           while (!signal.aborted) await sleep(20);
           mine.delete(item);
@@ -61,17 +68,70 @@ export const partitioner: Rule = (options) =>
     };
   }, options);
 
-/** A job starts at most once for each time, and continues after the faults. */
-export const schedule: Rule = (options) =>
-  contest(() => {
+/**
+ * Processes with a short list lock items, and those with a list that is too long for that lock slots.
+ * They exclude each other all the same, and every item has a process after the faults. Here each
+ * item is a slot, because 1024 of them would make a run a hundred times as long.
+ */
+export const slots: Rule = (options) =>
+  contest((sim, _eventually, operate) => {
+    const operator = operate(['/shards']);
+    const signals = new ClearSignals(sim);
+    const holds = new Set<{ readonly item: string; readonly signal: AbortSignal; readonly isAlive: () => boolean }>();
+    const isCovered = (): boolean => {
+      for (const hold of holds) if (hold.signal.aborted || !hold.isAlive()) holds.delete(hold);
+      return new Set([...holds].map(({ item }) => item)).size === ITEMS.length;
+    };
+    const isGate = ({ path }: { readonly path: string }): boolean => path.startsWith('/shards/planner/');
+    return async (client) => {
+      const { source, clock, sleep, chance, label, machine, turn } = client;
+      const { life } = machine;
+      const work = (item: string, { token, signal }: Term): void => {
+        signals.hold(client, item, signal, { isDeleted: () => operator.hasDeleted((one) => one.czxid.equals(token) || isGate(one)) });
+        holds.add({ item, signal, isAlive: () => machine.life === life });
+      };
+      for (;;) {
+        const leaving = new AbortController();
+        const { signal } = leaving;
+        const run = chance.chance(0.5)
+          ? shareSlots(source, '/shards', ITEMS, clock, { id: label, work, fail: (error) => leaving.abort(isAlive(error)) }, signal)
+          : new Partitioner(source, '/shards', ITEMS, { id: label, clock }).run(work, { signal });
+        const end = sim.now < 6000 ? sim.now + chance.between(300, 3000) : Number.POSITIVE_INFINITY;
+        const ended = run.then(() => true, isAlive).finally(() => leaving.abort());
+        for (; !leaving.signal.aborted && sim.now < end; await sleep(50)) if (isCovered()) turn();
+        leaving.abort();
+        if (!(await ended)) return;
+      }
+    };
+  }, options);
+
+const HOUR = 3_600_000;
+
+/** Five processes run a schedule. `check` sees the time of each job. */
+const scheduled = (
+  options: Parameters<Rule>[0],
+  begin: (sim: Simulation, eventually: Eventually) => (due: number) => void = () => () => {},
+): Promise<number> =>
+  contest((sim, eventually, operate) => {
+    const operator = operate(['/jobs']);
+    const signals = new ClearSignals(sim);
+    const check = begin(sim, eventually);
     const started = new Set<number>();
     const turns = new Set<() => void>();
-    return async ({ source, clock, sleep, chance, label, turn }) => {
+    return async (client) => {
+      const { source, clock, sleep, chance, label, turn } = client;
       turns.add(turn);
-      const job = async ({ due }: { due: Date }) => {
+      let term: AbortSignal | undefined;
+      const job = async ({ due, signal, token }: Occurrence) => {
         const time = due.getTime();
-        if (started.has(time)) throw new Error(`OnceEach: the job of ${time} is started again by ${label}`);
+        // Only that znode knows what has started under another clock.
+        const isForgotten = operator.hasDeleted(({ path }) => path === '/jobs/a/last' || path === '/jobs/a/before-reset');
+        if (started.has(time) && !isForgotten) throw new Error(`OnceEach: the job of ${time} is started again by ${label}`);
         started.add(time);
+        check(time);
+        if (signal !== term)
+          signals.hold(client, 'job', signal, { isDeleted: () => operator.hasDeleted(({ czxid }) => czxid.equals(token)) });
+        term = signal;
         for (const each of turns) each();
         await sleep(chance.between(0, 400));
       };
@@ -82,3 +142,21 @@ export const schedule: Rule = (options) =>
       }
     };
   }, options);
+
+/** A job starts at most once for each time, and continues after the faults. */
+export const schedule: Rule = (options) => scheduled(options);
+
+/** The clock of one machine, which may be the ensemble's leader, is hours off. After the faults the jobs have the right times. */
+export const wrongClock: Rule = (options) =>
+  scheduled({ faults: { kinds: KINDS.filter((kind) => kind !== 'clockJump') }, ...options }, (sim, eventually) => {
+    const [wrong, right] = [sim.machine(sim.chance.pick([1, 3])), sim.machine(2)];
+    // The clocks of a simulation start up to 1000 s apart.
+    const machines = [...sim.servers.map((id) => sim.machine(id)), ...sim.clients.map(({ machine }) => machine)];
+    for (const machine of machines) machine.jumpWall(right.clock.wall() - machine.clock.wall());
+    wrong.jumpWall(sim.chance.pick([-5 * HOUR, 5 * HOUR]));
+    let inARow = 0;
+    eventually('RightTimes', () => inARow >= 10);
+    return (due) => {
+      inARow = Math.abs(due - right.clock.wall()) < 2000 ? inARow + 1 : 0;
+    };
+  });

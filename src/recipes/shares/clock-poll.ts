@@ -1,0 +1,147 @@
+import { ZabError } from '../../model/errors.ts';
+import type { Stat } from '../../model/records.ts';
+import { compareZxid } from '../../model/zxid.ts';
+import type { Clock } from '../../seams/clock.ts';
+import type { DataInput, Session } from '../../session/api.ts';
+import type { ZnodeData } from '../../tree/znode-data.ts';
+import { Changed } from '../changed.ts';
+import { awaitCleanupBriefly } from '../cleanup.ts';
+import { inSession } from '../in-session.ts';
+import { type KeptSession, sessionOf } from '../kept-session.ts';
+import { namesIn } from '../locks/contenders.ts';
+import { inFolder, remove, uniqueId } from '../own-znode.ts';
+import { sleep, steadily } from '../waits.ts';
+
+/** A clock that is this close to the agreed time is right, ms. */
+const TOLERANCE = 1000;
+/** How long a poll waits for the votes of other processes, ms. */
+const PATIENCE = 1000;
+const FIRST_PAUSE = 10;
+const PREFIX = 'clock-';
+
+/** The result of a poll. */
+interface Agreement {
+  /** When it was made, by the monotonic clock and by the wall clock. */
+  readonly at: number;
+  readonly wall: number;
+  /** What must be added to the wall clock. */
+  readonly correction: number;
+  /** The last transaction in which a process came or went. */
+  readonly pzxid: Stat['pzxid'];
+}
+
+/**
+ * The time that the processes of a schedule agree on. A poll sets the data of a directory. Each process
+ * answers by writing its wall clock into an ephemeral znode there, whose mtime is the time of the
+ * ensemble's leader. The difference is its vote, and the median of the votes counts.
+ */
+export class ClockPoll {
+  readonly #source: Session | KeptSession;
+  readonly #folder: string;
+  readonly #clock: Clock;
+  #agreement: Agreement | undefined;
+
+  constructor(source: Session | KeptSession, folder: string, clock: Clock) {
+    this.#source = source;
+    this.#folder = folder;
+    this.#clock = clock;
+  }
+
+  /** Answers polls until `signal` is aborted. A process that cannot do so has no vote, so this never rejects. */
+  async takePart(signal: AbortSignal): Promise<void> {
+    await inSession(this.#source, signal, (session) => this.#answer(session, signal), true).catch(() => {});
+  }
+
+  /** The agreed time. It polls if the last poll is older than `maxAge` ms, or if since then the wall clock was set or a process came or went. */
+  async now(maxAge: number, signal: AbortSignal): Promise<number> {
+    const clock = this.#clock;
+    const session = await sessionOf(this.#source, signal);
+    const folder = await steadily(session, signal, () => session.exists(this.#folder, { signal }));
+    const isValid = ({ at, wall, pzxid }: Agreement): boolean => {
+      const age = clock.now() - at;
+      return folder?.pzxid.equals(pzxid) === true && age < maxAge && Math.abs(clock.wall() - wall - age) < TOLERANCE;
+    };
+    if (this.#agreement !== undefined && isValid(this.#agreement)) return clock.wall() + this.#agreement.correction;
+    this.#agreement = await this.#poll(session, signal);
+    const { at, wall, correction } = this.#agreement;
+    return wall + correction + Math.floor(clock.now() - at);
+  }
+
+  async #answer(session: Session, signal: AbortSignal): Promise<never> {
+    const path = inFolder(this.#folder, `${PREFIX}${uniqueId(session, this.#clock.wall())}`);
+    using polled = new Changed(session, [this.#folder], ['dataChanged']);
+    try {
+      for (;;) {
+        await write(session, path, () => String(this.#clock.wall()), 'ephemeral', signal);
+        await polled.next(signal);
+      }
+    } finally {
+      await awaitCleanupBriefly(this.#clock, signal, remove(session, path));
+    }
+  }
+
+  async #poll(session: Session, signal: AbortSignal): Promise<Agreement> {
+    const clock = this.#clock;
+    const sentAt = clock.now();
+    const poll = await write(session, this.#folder, () => '', 'persistent', signal);
+    const [at, wall] = [clock.now(), clock.wall()];
+    // The poll was committed between its request and its answer.
+    const earliest = Number(poll.mtime) + median(await this.#votes(session, poll, signal));
+    const isRight = wall >= earliest - TOLERANCE && wall <= earliest + (at - sentAt) + TOLERANCE;
+    return { at, wall, correction: isRight ? 0 : earliest - wall, pzxid: poll.pzxid };
+  }
+
+  /** How far each clock is ahead of the ensemble's, ms. */
+  async #votes(session: Session, poll: Stat, signal: AbortSignal): Promise<number[]> {
+    const deadline = this.#clock.now() + PATIENCE;
+    for (let pause = FIRST_PAUSE; ; pause *= 2) {
+      const names = (await namesIn(session, this.#folder, signal)).filter((name) => name.startsWith(PREFIX));
+      const znodes = await Promise.all(names.map((name) => read(session, inFolder(this.#folder, name), signal)));
+      const answers = znodes.filter((znode) => znode !== undefined && compareZxid(znode.stat.mzxid, poll.mzxid) > 0) as ZnodeData[];
+      const left = deadline - this.#clock.now();
+      if (answers.length === names.length || left <= 0) {
+        return answers.map((znode) => Number(znode.text()) - Number(znode.stat.mtime)).filter(Number.isFinite);
+      }
+      await sleep(this.#clock, Math.min(pause, left), signal);
+    }
+  }
+}
+
+/**
+ * The ensemble's clock decides against a single process, and breaks a tie. It has no vote otherwise,
+ * because it often is the clock of one of the processes.
+ */
+function median(votes: readonly number[]): number {
+  if (votes.length < 2) return 0;
+  const all = votes.length % 2 === 0 ? [...votes, 0] : [...votes];
+  return all.sort((a, b) => a - b)[all.length >> 1];
+}
+
+const hasCode = (error: unknown, ...codes: readonly string[]): boolean => error instanceof ZabError && codes.includes(error.code);
+
+/** Sets the data of a znode, which is created if it is missing. `data` is asked for each attempt. */
+async function write(
+  session: Session,
+  path: string,
+  data: () => DataInput,
+  mode: 'ephemeral' | 'persistent',
+  signal: AbortSignal,
+): Promise<Stat> {
+  for (;;) {
+    try {
+      return await steadily(session, signal, () => session.setData(path, data(), { signal }));
+    } catch (error) {
+      if (!hasCode(error, 'NO_NODE')) throw error;
+    }
+    await steadily(session, signal, () => session.createPath(path, data(), { mode, signal })).catch((error: unknown) => {
+      if (!hasCode(error, 'NODE_EXISTS', 'NO_NODE')) throw error;
+    });
+  }
+}
+
+function read(session: Session, path: string, signal: AbortSignal): Promise<ZnodeData | undefined> {
+  return steadily(session, signal, () => session.getData(path, { signal })).catch((error: unknown) => {
+    if (hasCode(error, 'NO_NODE')) return undefined;
+    throw error;
+  });
+}

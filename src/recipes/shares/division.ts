@@ -1,0 +1,127 @@
+import type { Clock } from '../../seams/clock.ts';
+import type { Session } from '../../session/api.ts';
+import { octetsFromText } from '../../util/bytes.ts';
+import { awaitCleanupBriefly } from '../cleanup.ts';
+import { Group } from '../groups/group.ts';
+import type { KeptSession } from '../kept-session.ts';
+import { Election } from '../locks/election.ts';
+import { inFolder } from '../own-znode.ts';
+import { json } from '../values/codecs.ts';
+import type { LiveValue } from '../values/live-value.ts';
+import { SharedValue } from '../values/shared-value.ts';
+import { unlessUnknown } from '../values/unknown-outcome.ts';
+import { abortable, until } from '../waits.ts';
+import { divide, type Plan } from './divide.ts';
+import type { Work } from './item-works.ts';
+import { ItemWorks } from './item-works.ts';
+
+/** A process that takes part. */
+export interface Participant {
+  readonly id: string;
+  readonly work: Work;
+  /** Gets the errors that must end the run. */
+  readonly fail: (error: unknown) => void;
+}
+
+/** What the close of a session lists for a lock besides its directory: the name of its znode and a length, bytes. */
+const ENTRY_BYTES = 64;
+/** How long the planner waits to see a plan that it has written, ms. It may have been deleted at once. */
+const RETRY = 1000;
+
+/** The name of an item's znode. */
+const nameOf = (item: string): string => encodeURIComponent(item).replaceAll('.', '%2E');
+
+/** The bytes that the locks of these items add to the transaction that closes their session. */
+export function lockBytes(path: string, items: readonly string[]): number {
+  const each = octetsFromText(inFolder(path, 'items/')).length + ENTRY_BYTES;
+  return items.reduce((sum, item) => sum + each + nameOf(item).length, 0);
+}
+
+/**
+ * Items with a lock each. An elected planner writes which member should have which item, and each
+ * member takes the locks of its own.
+ */
+export class Division {
+  readonly plannerPath: string;
+  readonly itemsPath: string;
+  readonly #source: Session | KeptSession;
+  readonly #membersPath: string;
+  readonly #items: readonly string[];
+  readonly #clock: Clock;
+  readonly #plan: SharedValue<Plan>;
+
+  constructor(source: Session | KeptSession, path: string, items: readonly string[], clock: Clock) {
+    this.plannerPath = inFolder(path, 'planner');
+    this.itemsPath = inFolder(path, 'items');
+    this.#source = source;
+    this.#membersPath = inFolder(path, 'members');
+    this.#items = items;
+    this.#clock = clock;
+    this.#plan = new SharedValue<Plan>(source, inFolder(path, 'plan'), { codec: json(), initial: {}, clock });
+  }
+
+  /** Ends only with an error, which is ABORTED after `signal`. All work has ended then. */
+  async takePart({ id, work, fail }: Participant, signal: AbortSignal): Promise<void> {
+    const [source, clock] = [this.#source, this.#clock];
+    const election = (path: string): Election => new Election(source, path, { label: id, clock });
+    const works = new ItemWorks(
+      work,
+      (item, turn, ending) => election(inFolder(this.itemsPath, nameOf(item))).lead(turn, { signal: ending }),
+      fail,
+    );
+    await using group = new Group(source, this.#membersPath, { clock });
+    await using plan = await this.#plan.follow({ signal });
+    const member = group.join(id);
+    const look = (): void => {
+      const { value } = plan.current;
+      works.have(new Set(Object.keys(value).filter((item) => value[item] === id)));
+    };
+    plan.on('change', look);
+    plan.on('end', fail);
+    let planning: Promise<unknown> | undefined;
+    try {
+      look();
+      await until(signal, (planning = election(this.plannerPath).lead((term) => this.#divide(group, plan, term.signal), { signal })));
+    } finally {
+      plan.off('change', look);
+      await works.end();
+      await awaitCleanupBriefly(clock, signal, Promise.all([member.close(), planning?.catch(() => {})]));
+    }
+  }
+
+  /** Takes all items away from their members. Only while nobody else can be the planner. */
+  async clearPlan(signal: AbortSignal): Promise<void> {
+    while (Object.keys((await this.#plan.get({ signal })).value).length > 0) await this.#plan.set({}, { signal }).catch(unlessUnknown);
+  }
+
+  /** Keeps the plan right for the members that there are. One process at a time does this. */
+  async #divide(group: Group, plan: LiveValue<Plan>, signal: AbortSignal): Promise<never> {
+    for (;;) {
+      const members = await group.when(() => true, { signal });
+      const seen = plan.current;
+      const next = divide(
+        this.#items,
+        members.map(({ id }) => id),
+        seen.value,
+      );
+      const isRight = next === seen.value;
+      if (!isRight) await this.#plan.trySet(next, seen.version, { signal }).catch(unlessUnknown);
+      if (plan.current === seen && group.members === members) await this.#change(group, plan, isRight, signal);
+    }
+  }
+
+  /** Resolves when the members or the plan have changed, and after a while if the plan is not right. */
+  #change(group: Group, plan: LiveValue<Plan>, isRight: boolean, signal: AbortSignal): Promise<void> {
+    return abortable<void>(signal, (resolve) => {
+      const changed = (): void => resolve();
+      const timer = isRight ? null : this.#clock.setTimer(RETRY, changed);
+      group.on('change', changed);
+      plan.on('change', changed);
+      return () => {
+        if (timer !== null) this.#clock.clearTimer(timer);
+        group.off('change', changed);
+        plan.off('change', changed);
+      };
+    });
+  }
+}

@@ -1,0 +1,41 @@
+import type { Work } from './item-works.ts';
+
+/** The number of slots and the hash function are part of the stored format: all processes must agree on them. */
+export const SLOTS: readonly string[] = Object.freeze(Array.from({ length: 1024 }, (_, slot) => String(slot)));
+
+/** FNV-1a over the UTF-16 code units, then the finalizer of MurmurHash3. */
+export function slotOf(item: string): number {
+  let hash = 0x811c9dc5;
+  for (let at = 0; at < item.length; at++) hash = Math.imul(hash ^ item.charCodeAt(at), 0x01000193);
+  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
+  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
+  return ((hash ^ (hash >>> 16)) >>> 0) % SLOTS.length;
+}
+
+/** The work on a slot, which is that on all of its items. `fail` gets an error at once, while the other items still run. */
+export function slotWork(items: readonly string[], work: Work, fail: (error: unknown) => void): Work {
+  const slots: string[][] = SLOTS.map(() => []);
+  for (const item of items) slots[slotOf(item)].push(item);
+  return (slot, { token, signal, lost }) => {
+    const own = slots[Number(slot)] ?? [];
+    const [signals, losses] = [copiesOf(signal, own.length), copiesOf(lost, own.length)];
+    const workOn = async (item: string, at: number): Promise<void> => {
+      try {
+        if (!signal.aborted) await work(item, { token, signal: signals[at], lost: losses[at] });
+      } catch (error) {
+        if (!signal.aborted) fail(error);
+      }
+    };
+    return Promise.all(own.map(workOn));
+  };
+}
+
+/** Each item gets its own signals: Node warns of a leak at the eleventh listener of one. */
+function copiesOf(signal: AbortSignal, count: number): AbortSignal[] {
+  const copies = Array.from({ length: count }, () => new AbortController());
+  const abort = (): void => {
+    for (const copy of copies) copy.abort(signal.reason);
+  };
+  signal.addEventListener('abort', abort, { once: true });
+  return copies.map((copy) => copy.signal);
+}
