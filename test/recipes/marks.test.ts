@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Clock, MultiOperation, Session } from 'zab-ensemble';
+import { type Clock, type MultiOperation, type Session, ZabError } from 'zab-ensemble';
 import { Counter } from 'zab-ensemble/recipes';
 import { createSimulation, type Simulation } from 'zab-ensemble/testing';
 import { ExactlyOnce } from '../../src/recipes/exactly-once.ts';
@@ -84,6 +84,21 @@ describe('marks', () => {
       ExactlyOnce.of(session, '/ordered', clock).multi([{ type: 'create', path: '/ordered/n', mode: 'persistentSequential' }]);
     const paths = (await sim.run(Promise.all(times(100, create)))).map((results) => (results![0] as { path: string }).path);
     expect(paths).toEqual([...paths].sort());
+  });
+
+  it('leave the outcome unknown if they are deleted after a lost answer', async () => {
+    const session = await sim.openSession(1);
+    let isFirst = true;
+    const multi = async (operations: MultiOperation[]) => {
+      const results = await session.multi(operations);
+      if (!isFirst) return results;
+      isFirst = false;
+      await session.delete(operations[0].path);
+      throw new ZabError('CONNECTION_LOSS', 'the answer is lost', 'unknown');
+    };
+    const counter = new Counter(replaced(session, { multi }), '/lost', { clock });
+    await expect(sim.run(counter.add())).rejects.toMatchObject({ code: 'NO_NODE', outcome: 'unknown' });
+    expect(await sim.run(counter.get())).toBe(1);
   });
 
   it('are used again if they may not be deleted', async () => {
