@@ -2,7 +2,6 @@ import type * as rules from '../../recipes/rules/shares.ts';
 import type { RecipeMutant } from '../mutant.ts';
 
 const division = 'src/recipes/shares/division.ts';
-const gate = 'src/recipes/shares/slot-gate.ts';
 const works = 'src/recipes/shares/item-works.ts';
 const schedule = 'src/recipes/shares/schedule.ts';
 
@@ -62,12 +61,12 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     seeds: 20,
   },
   {
-    name: 'partitioner: slots are locked while items are',
-    why: 'the two kinds of locks do not exclude each other',
+    name: 'partitioner: the plan of single items outlives its planner',
+    why: 'its members keep their locks, so the slots never begin',
     rule: 'slots',
-    file: gate,
-    find: 'await single.clearPlan(end.signal);\n    await deleteLocks(session, single.itemsPath, end.signal);',
-    replace: '',
-    seeds: 10,
+    file: division,
+    find: 'this.#plan.get({ signal })).value).length > 0',
+    replace: 'this.#plan.get({ signal })).value).length > 99',
+    seeds: 30,
   },
 ];

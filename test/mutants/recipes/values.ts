@@ -57,15 +57,6 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     seeds: 15,
   },
   {
-    name: 'exactly once: a deleted mark stands for not done',
-    why: 'the transaction whose answer was lost may have been carried out before the deletion',
-    rule: 'counterWithoutMarks',
-    file: 'src/recipes/exactly-once.ts',
-    find: 'throw isLost ? lost(ofMark) : ofMark;',
-    replace: 'throw ofMark;',
-    seeds: 40,
-  },
-  {
     name: 'marks: idle ones stay',
     why: 'a value with a mark below it cannot be deleted',
     rule: 'asyncUpdates',
