@@ -25,6 +25,31 @@ afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 const ADDITIONS = 50;
 
+const counters: [what: string, library: string, command: string, codec: Codec<number>][] = [
+  ["Curator's SharedCount", 'curator', 'add', int],
+  ["Curator's DistributedAtomicLong", 'curator', 'addLong', long],
+  ["kazoo's Counter", 'kazoo', 'add', decimal],
+];
+
+/** None if the directory is missing, as an empty container soon is. */
+async function childrenOf(session: Session, path: string): Promise<string[]> {
+  const [result] = await session.multiRead([{ type: 'getChildren', path }]);
+  return result.type === 'getChildren' ? result.children : [];
+}
+
+async function expectContainers(session: Session, ask: (library: string, line: string) => Promise<string>): Promise<void> {
+  await new Lock(session, '/persistent/lock', { layout: 'kazoo' }).run(() => {});
+  expect(await ask('kazoo', 'lock /persistent/lock')).toBe('lock');
+  const lock = new Lock(session, '/container/lock');
+  await lock.run(async ({ token }) => {
+    expect((await lock.contenders()).map((one) => one.token.equals(token))).toEqual([true]);
+    expect(await ask('kazoo', 'lock /container/lock')).toBe('lock');
+  });
+  await expect.poll(() => session.exists('/container'), { timeout: 30_000 }).toBeNull();
+  expect(await ask('kazoo', 'lock /container/lock')).toBe('NoNodeError');
+  expect(await ask('kazoo', 'lock /persistent/lock')).toBe('lock');
+}
+
 describe.each([
   ['our server', ourAlone],
   ['a server of ZooKeeper', apacheAlone],
@@ -53,12 +78,6 @@ describe.each([
     return programs[library].answer();
   };
 
-  /** None if the directory is missing, as an empty container soon is. */
-  async function childrenOf(path: string): Promise<string[]> {
-    const [result] = await session.multiRead([{ type: 'getChildren', path }]);
-    return result.type === 'getChildren' ? result.children : [];
-  }
-
   test.each(['curator', 'kazoo'])('a barrier of %s is ours', async (library) => {
     const path = `/gate-${library}`;
     const barrier = new Barrier(session, path);
@@ -85,33 +104,15 @@ describe.each([
       expect(done).toEqual([]);
       await Promise.all([...waiting, act(last)]);
     };
-    const memberCount = async (): Promise<number> => {
-      return (await childrenOf(path)).filter((child) => child !== 'ready').length;
-    };
+    const memberCount = async (): Promise<number> => (await childrenOf(session, path)).filter((child) => child !== 'ready').length;
     await together(enter, (members) => members === 2);
     // The first member stays until the others have left.
     await together(leave, (members) => members <= 2);
-    await expect.poll(() => childrenOf(path)).toEqual([]);
+    await expect.poll(() => childrenOf(session, path)).toEqual([]);
   });
 
-  test("a lock's directories are removed, except in the layout of kazoo, whose lock would fail then", async () => {
-    await new Lock(session, '/persistent/lock', { layout: 'kazoo' }).run(() => {});
-    expect(await ask('kazoo', 'lock /persistent/lock')).toBe('lock');
-    const lock = new Lock(session, '/container/lock');
-    await lock.run(async ({ token }) => {
-      expect((await lock.contenders()).map((one) => one.token.equals(token))).toEqual([true]);
-      expect(await ask('kazoo', 'lock /container/lock')).toBe('lock');
-    });
-    await expect.poll(() => session.exists('/container'), { timeout: 30_000 }).toBeNull();
-    expect(await ask('kazoo', 'lock /container/lock')).toBe('NoNodeError');
-    expect(await ask('kazoo', 'lock /persistent/lock')).toBe('lock');
-  });
+  test("a lock's directories are removed, except in the layout of kazoo, whose lock would fail then", () => expectContainers(session, ask));
 
-  const counters: [what: string, library: string, command: string, codec: Codec<number>][] = [
-    ["Curator's SharedCount", 'curator', 'add', int],
-    ["Curator's DistributedAtomicLong", 'curator', 'addLong', long],
-    ["kazoo's Counter", 'kazoo', 'add', decimal],
-  ];
   test.each(counters)('%s and ours count together', async (_what, library, command, codec) => {
     const path = `/${library}-${command}`;
     const counter = new Counter(session, path, { codec });
