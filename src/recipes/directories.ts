@@ -1,6 +1,53 @@
 import { ZabError } from '../model/errors.ts';
-import type { CreateMode, MultiOperation } from '../session/api.ts';
-import { split } from './own-znode.ts';
+import type { CreateMode, DataInput, MultiOperation, Session, WatchEvent } from '../session/api.ts';
+import { inFolder, split } from './own-znode.ts';
+import { steadily } from './waits.ts';
+
+/** Calls `write`, which creates a child of `folder`, and again after making the folder if that is missing. */
+export async function inMadeFolder<T>(
+  session: Session,
+  folder: string,
+  write: () => Promise<T>,
+  signal?: AbortSignal,
+  data?: DataInput,
+): Promise<T> {
+  for (;;) {
+    try {
+      return await write();
+    } catch (error) {
+      if (!(error instanceof ZabError) || error.code !== 'NO_NODE' || split(error.path ?? '')[0] !== folder) throw error;
+      await makeFolder(session, folder, signal, data);
+    }
+  }
+}
+
+/**
+ * Makes a folder and those above it, unless it is there. `data` is for a new one. By default that is
+ * empty and not null, because kazoo's semaphore fails at a folder whose data is null.
+ */
+export async function makeFolder(session: Session, folder: string, signal?: AbortSignal, data: DataInput = ''): Promise<void> {
+  try {
+    await steadily(session, signal, () => session.createPath(folder, data, { signal }));
+  } catch (error) {
+    if (!(error instanceof ZabError) || error.code !== 'NODE_EXISTS') throw error;
+  }
+}
+
+/** The child that keeps a container. Curator sorts it behind all entries of a lock, so it blocks nobody. */
+const ANCHOR = 'persistent';
+
+/** Keeps a container for good as soon as somebody stores data in it, which would otherwise go with it. */
+function keepWhenWritten(session: Session, path: string): void {
+  const keep = (): void => void steadily(session, undefined, () => session.create(inFolder(path, ANCHOR), '')).catch(() => {});
+  const watch = ({ type }: WatchEvent): void => {
+    if (type === 'dataChanged') keep();
+    else if (type === 'overflow') check().catch(() => {});
+  };
+  const check = async (): Promise<void> => {
+    if ((await steadily(session, undefined, () => session.getData(path, { watch }))).stat.version > 0) keep();
+  };
+  check().catch(() => {});
+}
 
 /**
  * Calls `write`, which creates a child of `folder`, until the directories exist. `write` must put the
@@ -9,15 +56,27 @@ import { split } from './own-znode.ts';
  *
  * One transaction matters twice: the leader cannot remove a container before the child is there, and
  * a client that dies leaves no container that never had a child, which would stay for ever.
+ *
+ * `mayHave` is `'data'` if `folder` can be kept for its data like its parents. That takes a child, so
+ * it is not for a directory whose children are counted.
  */
-export async function inContainers<T>(folder: string, write: (parents: readonly MultiOperation[]) => Promise<T>): Promise<T> {
+export async function inContainers<T>(
+  session: Session,
+  folder: string,
+  write: (parents: readonly MultiOperation[]) => Promise<T>,
+  mayHave?: 'data',
+): Promise<T> {
   let mode: CreateMode = 'container';
   /** The outermost comes first. */
   const missing: string[] = [];
   for (;;) {
     try {
       // Not null, because kazoo's semaphore fails at a directory whose data is null.
-      return await write(missing.map((path): MultiOperation => ({ type: 'create', path, data: path === folder ? '' : null, mode })));
+      const result = await write(
+        missing.map((path): MultiOperation => ({ type: 'create', path, data: path === folder ? '' : null, mode })),
+      );
+      for (const path of missing) if (mode === 'container' && (path !== folder || mayHave === 'data')) keepWhenWritten(session, path);
+      return result;
     } catch (error) {
       if (!(error instanceof ZabError)) throw error;
       const { code, path = '' } = error;

@@ -1,7 +1,7 @@
 import { ZabError } from '../model/errors.ts';
 import type { Session } from '../session/api.ts';
 import { type KeptSession, sessionOf } from './kept-session.ts';
-import { isOver } from './waits.ts';
+import { isUnusable } from './waits.ts';
 
 /**
  * Does work in the current session. If a session of a `KeptSession` ends first, the work is
@@ -20,7 +20,7 @@ export async function inSession<T>(
       return await work(session);
     } catch (error) {
       const isUnknown = !canRepeat && error instanceof ZabError && error.outcome === 'unknown';
-      if (session === source || !isOver(session) || isUnknown) throw error;
+      if (session === source || !isUnusable(session) || isUnknown) throw error;
     }
   }
 }

@@ -6,7 +6,7 @@ import { forgetAbort, listenToAbort } from '../session/abort.ts';
 import type { Session } from '../session/api.ts';
 import { INTERNALS, internalsOf } from '../session/internals.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../session/listeners.ts';
-import { abortable, isOver, onEnd, sleep, until, type WaitOptions, within } from './waits.ts';
+import { abortable, isUnusable, onEnd, sleep, until, type WaitOptions, within } from './waits.ts';
 
 export interface KeptSessionEvents {
   /** A session has begun. The ephemeral znodes and watches of an earlier one are gone. */
@@ -89,7 +89,7 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
         this.on('session', resolve);
         listenToAbort(this.#closing.signal, closed);
         if (this.#closing.signal.aborted) closed.aborted();
-        else if (this.current !== undefined && !isOver(this.current)) resolve(this.current);
+        else if (this.current !== undefined && !isUnusable(this.current)) resolve(this.current);
         return () => {
           this.off('session', resolve);
           forgetAbort(this.#closing.signal, closed);

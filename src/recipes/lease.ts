@@ -2,7 +2,7 @@ import { ZabError } from '../model/errors.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import type { Session } from '../session/api.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
-import { clockOf, connected, endOf, isClosing, isOver, onState, until } from './waits.ts';
+import { clockOf, connected, endOf, isUnusable, onState, until } from './waits.ts';
 
 /*
  * The leader expires a session, but a client talks to any server. A follower that is cut off keeps
@@ -149,7 +149,7 @@ export function onDoubt(session: Session, path: string, listener: (reason: ZabEr
   const mayBeLost = (why: string): void =>
     doubt(new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: ${path} may be lost: ${why}`, 'not-done', path));
   const check = (): void => {
-    if (isOver(session) || isClosing(session)) doubt(endOf(session));
+    if (isUnusable(session)) doubt(endOf(session));
     else if (session.state === 'suspended') mayBeLost('the session is suspended');
   };
   stops.push(onState(session, check));

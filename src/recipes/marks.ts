@@ -4,7 +4,7 @@ import type { DataInput, Session } from '../session/api.ts';
 import { octetsFromText } from '../util/bytes.ts';
 import { Fifo } from '../util/fifo.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
-import { makeFolder } from './locks/line.ts';
+import { makeFolder } from './directories.ts';
 import { inFolder, remove, uniqueId } from './own-znode.ts';
 import { abortable, clockOf, onState, steadily } from './waits.ts';
 

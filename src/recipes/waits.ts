@@ -5,6 +5,7 @@ import { type Abortable, forgetAbort, listenToAbort } from '../session/abort.ts'
 import type { Session } from '../session/api.ts';
 import { badArgument, isSignal, show } from '../session/arguments.ts';
 import { internalsOf } from '../session/internals.ts';
+import { checkedOptions } from './options.ts';
 
 /** Limits of a recipe's wait. When a wait is given up, everything that it had begun is undone. */
 export interface WaitOptions {
@@ -29,19 +30,16 @@ const LOOKALIKES = Object.freeze({ timeoutMs: 'timeout', timeoutMillis: 'timeout
 
 /** Throws BAD_ARGUMENTS for limits that would be ignored, so that the call would wait for ever. */
 export function checkedWait<O extends WaitOptions>(options: O | undefined, path?: string): Partial<O> {
-  if (options === undefined || options === null) return {};
-  if (typeof options !== 'object' || Array.isArray(options) || isSignal(options)) {
-    throw badArgument(`the options must be an object such as { timeout: 500, signal }, not ${show(options)}`, path);
-  }
-  const { signal, timeout } = options;
+  const checked = checkedOptions(options, path);
+  const { signal, timeout } = checked;
   if (signal && !isSignal(signal)) throw badArgument(`the signal must be an AbortSignal, not ${show(signal)}`, path);
   if (timeout !== undefined && !(typeof timeout === 'number' && timeout >= 0)) {
     throw badArgument(`the timeout must be a number of ms from 0, not ${show(timeout)}`, path);
   }
   for (const [name, own] of Object.entries(LOOKALIKES)) {
-    if (name in options && !(own in options)) throw badArgument(`the option is called ${own}, not ${name}`, path);
+    if (name in checked && !(own in checked)) throw badArgument(`the option is called ${own}, not ${name}`, path);
   }
-  return options;
+  return checked;
 }
 
 function timeoutError({ source, path, cause: causeOf }: Subject, timeout: number): ZabError {
@@ -58,8 +56,7 @@ export class Wait implements Abortable {
   readonly #caller: AbortSignal | undefined;
   #timer: TimerHandle | null = null;
 
-  constructor(of: Subject | Clock, options?: WaitOptions) {
-    const subject = 'setTimer' in of ? { clock: of } : of;
+  constructor(subject: Subject, options?: WaitOptions) {
     const { signal, timeout } = checkedWait(options, subject.path);
     this.#clock = subject.clock;
     this.#caller = signal;
@@ -105,7 +102,7 @@ export class Wait implements Abortable {
 }
 
 /** Runs `work` within the limits of a wait. */
-export async function within<T>(subject: Subject | Clock, options: WaitOptions | undefined, work: (wait: Wait) => Promise<T>): Promise<T> {
+export async function within<T>(subject: Subject, options: WaitOptions | undefined, work: (wait: Wait) => Promise<T>): Promise<T> {
   const wait = new Wait(subject, options);
   try {
     return await work(wait);
@@ -182,12 +179,15 @@ export function sleep(clock: Clock, ms: number, signal?: AbortSignal): Promise<v
 export const clockOf = (session: Session): Clock => internalsOf(session).clock ?? systemClock();
 
 /** Whether `close()` was called. The state changes only with its answer. */
-export const isClosing = (session: Session): boolean => internalsOf(session).closing?.aborted === true;
+const isClosing = (session: Session): boolean => internalsOf(session).closing?.aborted === true;
 
 const isFinal = ({ state }: Session): boolean => state === 'expired' || state === 'closed';
 
 /** Whether the session can't be used again. In process, one that is closed without a quorum stays suspended. */
 export const isOver = (session: Session): boolean => isFinal(session) || (session.state === 'suspended' && isClosing(session));
+
+/** Whether the session refuses new calls for good. */
+export const isUnusable = (session: Session): boolean => isFinal(session) || isClosing(session);
 
 /** The error for a session that can't be used again. */
 export function endOf(session: Session): ZabError {

@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest';
 import { type EnsembleNode, type Session, ZabError } from 'zab-ensemble';
-import { keepSession, Registration } from 'zab-ensemble/recipes';
+import { keepSession, Lock, Registration } from 'zab-ensemble/recipes';
 import { createSimulation, type Simulation } from 'zab-ensemble/testing';
 
 let sim: Simulation;
@@ -104,7 +104,7 @@ it('closes although the function that opens ignores its signal, and closes what 
 });
 
 it.each([
-  [500, /must be an object .* not 500/],
+  [500, /must be an object, not 500/],
   [AbortSignal.abort(), /not an AbortSignal/],
   [{ signal: new AbortController() }, /must be an AbortSignal/],
   [{ timeout: '500' }, /must be a number/],
@@ -112,4 +112,12 @@ it.each([
 ])('refuses limits of a wait that it would ignore: %o', async (options, message) => {
   await using kept = keepSession(() => new Promise(() => {}), { clock: sim.clock });
   await expect(kept.ready(options as never)).rejects.toMatchObject({ code: 'BAD_ARGUMENTS', message: expect.stringMatching(message) });
+});
+
+it('lets a call wait for the next session while the current one is being closed', async () => {
+  const { clock } = sim;
+  await using kept = keepSession((signal) => node.openSession({ signal }), { clock });
+  const first = await sim.run(kept.ready());
+  const [, hold] = await sim.run(Promise.all([first.close(), new Lock(kept, '/next', { clock }).acquire()]));
+  expect([first.state, hold.signal.aborted]).toEqual(['closed', false]);
 });

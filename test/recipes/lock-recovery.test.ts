@@ -9,6 +9,7 @@ import {
   type Held,
   Lock,
   type LockOptions,
+  Membership,
   MultiLock,
   ReadWriteLock,
   Semaphore,
@@ -322,4 +323,23 @@ it('does not take a znode with a longer name for the result of a lost create', a
   await sim.run(a.createPath('/names/member-10', '', { mode: 'ephemeral' }));
   vi.spyOn(a, 'create').mockRejectedValueOnce(new ZabError('CONNECTION_LOSS', 'lost', 'unknown'));
   expect(await sim.run(createOnce(a, '/names/member-1', '', { mode: 'ephemeral' }))).toMatchObject({ path: '/names/member-1' });
+});
+
+describe('containers', () => {
+  it.each(['/shop/stock/lock', '/shop/stock', '/shop'])('keep data that is stored at %s', async (path) => {
+    const lock = new Lock(a, '/shop/stock/lock', options);
+    await sim.run(lock.run(() => b.setData(path, '12')));
+    await sim.run(lock.run(() => {}));
+    await sim.run(a.close());
+    await sim.advance(5000);
+    expect(tree().getData(path)?.text()).toBe('12');
+    expect(tree().exists('/shop/stock/lock') !== undefined).toBe(path === '/shop/stock/lock');
+  });
+
+  it('of a group go with its last member', async () => {
+    const member = new Membership(a, '/rooms/7', 'a', { clock: options.clock });
+    await sim.run(member.ready());
+    await sim.run(member.close());
+    await sim.until(() => tree().exists('/rooms') === undefined);
+  });
 });

@@ -41,8 +41,8 @@ it('goes from one client to the next in the order of their requests', async () =
   expect(held).toHaveLength(15);
   for (let i = 1; i < held.length; i++) expect(compareZxid(held[i - 1].token, held[i].token)).toBeLessThan(0);
   expect(new Set(held.slice(3, 6).map(({ name }) => name)).size).toBe(3);
-  // The server that is looked at may hear of the last release later.
-  await sim.until(() => namesIn('/locks/printer').length === 0);
+  // The server that is looked at may hear of the last release later. The one child left keeps the directory's data.
+  await sim.until(() => namesIn('/locks/printer').join() === 'persistent');
 });
 
 it('leaves nothing behind when the wait is given up, and lets the next one pass', async () => {
@@ -178,6 +178,8 @@ it('refuses bad input with the reason, and takes no place in the line', async ()
 it('wakes only the next client, which reads nothing, and leaves no watch behind', async () => {
   const path = '/one-by-one';
   const sessions = await Promise.all(Array.from({ length: 6 }, open));
+  // The containers of earlier tests go, and their watches with them.
+  await sim.advance(200_000);
   const before = sim.node(1).metrics().watches;
   const acquiring = sessions.map((session) => new Lock(session, path, options).acquire());
   await sim.until(() => namesIn(path).length === 6);
@@ -193,6 +195,8 @@ it('wakes only the next client, which reads nothing, and leaves no watch behind'
     expect(sim.node(1).metrics().watchEvents - watchEvents).toBe([2, 3, 3, 3, 3, 1][i]);
   }
   expect(reads.flatMap((read) => read.mock.calls)).toEqual([]);
+  // The session that created the directory watches it until it is removed.
+  await sim.until(() => sim.node(1).tree.exists(path) === undefined, 120_000);
   expect(sim.node(1).metrics().watches).toBe(before);
 });
 

@@ -4,7 +4,7 @@ import type { Session } from '../../session/api.ts';
 import { badArgument } from '../../session/arguments.ts';
 import { inSession } from '../in-session.ts';
 import type { KeptSession } from '../kept-session.ts';
-import { checkedOptions } from '../locks/options.ts';
+import { checkedOptions } from '../options.ts';
 import { type WaitOptions, within } from '../waits.ts';
 
 export interface BarrierOptions {

@@ -1,8 +1,8 @@
 import { ZabError } from '../../model/errors.ts';
 import type { MultiOperation, Session } from '../../session/api.ts';
 import { badArgument, checkedTarget, show } from '../../session/arguments.ts';
+import { makeFolder } from '../directories.ts';
 import type { KeptSession } from '../kept-session.ts';
-import { makeFolder } from '../locks/line.ts';
 import { inFolder, uniqueId } from '../own-znode.ts';
 import { Sentinel } from '../sentinel.ts';
 import { checkedWait, steadily, type WaitOptions } from '../waits.ts';

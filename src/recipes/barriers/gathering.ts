@@ -6,7 +6,7 @@ import type { DataInput, MultiOperation, Session } from '../../session/api.ts';
 import { badArgument } from '../../session/arguments.ts';
 import { gone } from '../changes.ts';
 import { childStats, isEphemeral } from '../child-stats.ts';
-import { inContainers } from '../containers.ts';
+import { inContainers } from '../directories.ts';
 import { namesIn, unlessMissing } from '../locks/contenders.ts';
 import { Listing } from '../locks/listing.ts';
 import { createOnce, inFolder, type OwnZnode, remove, split, uniqueId } from '../own-znode.ts';
@@ -53,7 +53,9 @@ export class Gathering {
   /** Makes the znode of a new member. */
   join(label: DataInput, wallTime: number, signal: AbortSignal): Promise<OwnZnode> {
     const path = inFolder(this.#folder, `member-${uniqueId(this.#session, wallTime)}`);
-    return inContainers(this.#folder, (parents) => createOnce(this.#session, path, label, { mode: 'ephemeral', parents }, signal));
+    return inContainers(this.#session, this.#folder, (parents) =>
+      createOnce(this.#session, path, label, { mode: 'ephemeral', parents }, signal),
+    );
   }
 
   /** Resolves to the zxid that has begun the member's round, as soon as there are `size` members. */

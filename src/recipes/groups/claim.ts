@@ -3,7 +3,9 @@ import type { Stat } from '../../model/records.ts';
 import type { DataInput, Session } from '../../session/api.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
+import { inContainers } from '../directories.ts';
 import { confirming } from '../lease.ts';
+import { split } from '../own-znode.ts';
 import { isOver, steadily } from '../waits.ts';
 import { isEnding } from './each-session.ts';
 
@@ -21,6 +23,8 @@ interface Content {
  * them would delete each other's znode for ever.
  */
 export class Claim {
+  /** Missing directories are created as containers. */
+  readonly #hasContainers: boolean;
   readonly #refused: (error: unknown) => void;
   /** Sessions that have made the znode, or tried to. */
   readonly #makers = new Set<string>();
@@ -33,7 +37,8 @@ export class Claim {
   #accepted: Content | undefined;
 
   /** `refused` is told when the ensemble refuses new data. Then the znode keeps what it has. */
-  constructor(data: DataInput, refused: (error: unknown) => void) {
+  constructor(data: DataInput, hasContainers: boolean, refused: (error: unknown) => void) {
+    this.#hasContainers = hasContainers;
     this.#wanted = contentOf(data);
     this.#refused = refused;
   }
@@ -79,7 +84,7 @@ export class Claim {
       if (stat !== null && isOwn) await session.setData(path, wanted.data, { version: stat.version });
       else {
         this.#makers.add(String(session.id));
-        if (stat === null) await confirming(session, session.createPath(path, wanted.data, { mode: 'ephemeral' }));
+        if (stat === null) await confirming(session, this.#create(session, wanted));
         else {
           await session.multi([
             { type: 'delete', path, version: stat.version },
@@ -92,6 +97,14 @@ export class Claim {
       if (error instanceof ZabError && error.outcome === 'not-done') this.#written = before;
       throw error;
     }
+  }
+
+  #create(session: Session, { data }: Content): Promise<unknown> {
+    const { path } = this;
+    if (!this.#hasContainers) return session.createPath(path, data, { mode: 'ephemeral' });
+    return inContainers(session, split(path)[0], (parents) =>
+      session.multi([...parents, { type: 'create', path, data, mode: 'ephemeral' }]),
+    );
   }
 
   /** Whether the znode of another session may be deleted. Throws if it is of no session. */

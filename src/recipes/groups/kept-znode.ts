@@ -65,15 +65,15 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
     path: (session: Session) => string,
     data: DataInput,
     clock: Clock = systemClock(),
-    place?: string,
+    place?: { readonly path: string; readonly hasContainers?: boolean },
   ) {
     super(logListenerErrors(silent));
     if (typeof source?.on !== 'function') throw badArgument('the first argument must be a session');
     this.#clock = clock;
     this.#source = source;
     this.#pathIn = path;
-    this.#place = place;
-    this.#claim = new Claim(data, (error) => this.#waiters.fail(error));
+    this.#place = place?.path;
+    this.#claim = new Claim(data, place?.hasContainers ?? false, (error) => this.#waiters.fail(error));
     this.#done = this.#run(source);
     this.#done.catch(() => {});
   }

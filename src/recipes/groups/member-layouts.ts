@@ -15,22 +15,26 @@ export interface MemberLayout {
   idOf(name: string, znode: ZnodeData): string | undefined;
   /** The id is the znode's data, so there is no room for other data. */
   readonly isIdData: boolean;
+  /** A missing directory is created as a container. kazoo's members fail when theirs was removed. */
+  readonly hasContainers: boolean;
 }
 
 const PARTY = '__party__';
 
 const LAYOUTS: Readonly<Record<GroupLayout, MemberLayout>> = {
-  curator: { nameOf: (id) => id, idOf: (name) => name, isIdData: false },
+  curator: { nameOf: (id) => id, idOf: (name) => name, isIdData: false, hasContainers: true },
   kazoo: {
     nameOf: (_id, unique) => `${unique}${PARTY}`,
     idOf: (name, znode) => (name.includes(PARTY) ? znode.text() : undefined),
     isIdData: true,
+    hasContainers: false,
   },
   'kazoo-shallow': {
     // The id begins behind the first hyphen.
     nameOf: (id, unique) => `${unique.replaceAll('-', '_')}-${id}`,
     idOf: (name) => name.slice(name.indexOf('-') + 1),
     isIdData: false,
+    hasContainers: false,
   },
 };
 

@@ -23,14 +23,14 @@ export class Membership extends KeptZnode {
   readonly id: string;
 
   constructor(source: Session | KeptSession, path: string, id: string, { data, layout, clock = systemClock() }: MembershipOptions = {}) {
-    const { nameOf, isIdData } = memberLayoutOf(layout);
+    const { nameOf, isIdData, hasContainers } = memberLayoutOf(layout);
     if (typeof id !== 'string') throw badArgument(`the id must be a string, not ${show(id)}`);
     if (isIdData && data !== undefined) throw badArgument('a member in the layout kazoo has an id and no other data');
     const name = nameOf(id, 'unique');
     if (name.includes('/')) throw badArgument(`the id must not have a / in it: ${show(id)}`);
     checkedTarget(inFolder(path, name));
     const pathIn = (session: Session): string => inFolder(path, nameOf(id, uniqueId(session, clock.wall())));
-    super(source, pathIn, isIdData ? id : (data ?? ''), clock, path);
+    super(source, pathIn, isIdData ? id : (data ?? ''), clock, { path, hasContainers });
     this.id = id;
   }
 

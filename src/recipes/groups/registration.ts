@@ -13,7 +13,7 @@ export class Registration extends KeptZnode {
 
   constructor(source: Session | KeptSession, path: string, data: DataInput = '', { clock }: RegistrationOptions = {}) {
     checkedTarget(path);
-    super(source, () => path, data, clock, path);
+    super(source, () => path, data, clock, { path });
     this.path = path;
   }
 

@@ -30,7 +30,7 @@ export class ServiceRegistration<Payload = unknown> extends KeptZnode {
     const path = checkedTarget(inFolder(inFolder(basePath, checkedName('name', name)), checkedName('id', id)));
     const registered = { name, id, registrationTimeUTC: clock.wall(), serviceType: 'DYNAMIC' } as const;
     const instance = { ...registered, ...changed(NO_DETAILS, service) };
-    super(source, () => path, encodeInstance(instance), clock, path);
+    super(source, () => path, encodeInstance(instance), clock, { path });
     this.#instance = copyOf(instance);
   }
 

@@ -5,7 +5,7 @@ import type { Session } from '../../session/api.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
 import { type KeptSession, sessionOf } from '../kept-session.ts';
 import { DeletedError } from '../presence.ts';
-import { isOver, Wait, type WaitOptions, within } from '../waits.ts';
+import { isUnusable, Wait, type WaitOptions, within } from '../waits.ts';
 import type { Contender } from './contenders.ts';
 import type { Held, Hold } from './hold.ts';
 import type { Report } from './line.ts';
@@ -90,7 +90,7 @@ export abstract class Acquirable<H extends Held = Hold> {
       try {
         return await this.enter(session, signal, isPatient, report);
       } catch (error) {
-        if (!(error instanceof DeletedError) && (session === this.source || !isOver(session))) throw error;
+        if (!(error instanceof DeletedError) && (session === this.source || !isUnusable(session))) throw error;
       }
     }
   }

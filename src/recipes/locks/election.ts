@@ -4,6 +4,7 @@ import type { Clock } from '../../seams/clock.ts';
 import type { Session } from '../../session/api.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
 import type { KeptSession } from '../kept-session.ts';
+import { checkedOptions } from '../options.ts';
 import { checkedWait, firstOf, type WaitOptions } from '../waits.ts';
 import type { Contender } from './contenders.ts';
 import type { Hold } from './hold.ts';
@@ -11,7 +12,6 @@ import { LATCH, type Layout } from './layouts.ts';
 import { LeaderObserver, type Leadership } from './leader-observer.ts';
 import { LineLock } from './lock.ts';
 import { type LockOptions, layoutOf } from './lock-line.ts';
-import { checkedOptions } from './options.ts';
 
 export interface ElectionOptions extends Omit<LockOptions, 'layout'> {
   /**

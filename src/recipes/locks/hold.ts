@@ -14,13 +14,13 @@ import { endOf, onEnd } from '../waits.ts';
  */
 export interface Held extends AsyncDisposable {
   /**
-   * Aborted as soon as the hold is in doubt: the session is suspended, or the hold is over. The reason
-   * is a `ZabError`. Work under the hold should stop then.
+   * Aborted as soon as the hold is in doubt: the session is suspended or being closed, the leader has
+   * not confirmed it lately, or the hold is over. The reason is a `ZabError`. Work should stop then.
    */
   readonly signal: AbortSignal;
   /** Aborted when the hold is over for certain. After a short loss of the connection it may go on. */
   readonly lost: AbortSignal;
-  /** Lets the next one have it. Resolves when that is certain. */
+  /** Lets the next one have it. Resolves when that is certain, or when the session has been suspended for its timeout. */
   release(): Promise<void>;
 }
 

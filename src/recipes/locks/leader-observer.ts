@@ -1,7 +1,7 @@
 import type { Clock } from '../../seams/clock.ts';
 import type { Session } from '../../session/api.ts';
 import { type KeptSession, sessionOf } from '../kept-session.ts';
-import { firstOf, isOver, onState, steadily, type WaitOptions, within } from '../waits.ts';
+import { firstOf, isUnusable, onState, steadily, type WaitOptions, within } from '../waits.ts';
 import type { Contender } from './contenders.ts';
 import { Succession } from './succession.ts';
 
@@ -54,7 +54,7 @@ export class LeaderObserver {
       try {
         return Object.freeze({ leader: await this.#nextLeader(session, last, either.signal), isCurrent: true });
       } catch (error) {
-        const goesOn = interruption.signal.aborted || (session !== this.#source && isOver(session));
+        const goesOn = interruption.signal.aborted || (session !== this.#source && isUnusable(session));
         if (signal.aborted || !goesOn) throw error;
       } finally {
         stop();

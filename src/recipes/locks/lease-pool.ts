@@ -3,14 +3,14 @@ import type { DataInput, MultiOperation, Session } from '../../session/api.ts';
 import { copyOfData } from '../../session/copies.ts';
 import { childrenWhen } from '../changes.ts';
 import { childStats, isEphemeral } from '../child-stats.ts';
-import { inContainers } from '../containers.ts';
+import { inContainers, inMadeFolder, makeFolder } from '../directories.ts';
 import { confirming } from '../lease.ts';
 import { inFolder } from '../own-znode.ts';
 import { DeletedError } from '../presence.ts';
 import { Sentinel } from '../sentinel.ts';
 import { steadily } from '../waits.ts';
 import { type Contender, contenderOf, namesIn, readAll, unlessMissing } from './contenders.ts';
-import { inMadeFolder, makeFolder, type Place } from './line.ts';
+import type { Place } from './line.ts';
 import type { LockOptions } from './lock-line.ts';
 
 /** The names of leases in kazoo's layout: its own, and ours. */
@@ -98,7 +98,7 @@ export class LeasePool {
     try {
       await (this.#isKazoo
         ? inMadeFolder(session, this.#folder, write, undefined, String(this.#limit))
-        : inContainers(this.#folder, write));
+        : inContainers(session, this.#folder, write));
     } catch (error) {
       if (!(error instanceof ZabError)) throw error;
       // An earlier try whose answer was lost has done it.

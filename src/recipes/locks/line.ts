@@ -3,7 +3,7 @@ import type { DataInput, MultiOperation, Session } from '../../session/api.ts';
 import { watchedZnode, znodeWhen } from '../changes.ts';
 import { childStats } from '../child-stats.ts';
 import { awaitCleanup } from '../cleanup.ts';
-import { inContainers } from '../containers.ts';
+import { inContainers, inMadeFolder } from '../directories.ts';
 import { createOnce, inFolder, type OwnZnode, remove, split } from '../own-znode.ts';
 import { DeletedError, Presence } from '../presence.ts';
 import { steadily, until } from '../waits.ts';
@@ -88,7 +88,7 @@ export class Place implements OwnZnode {
     const create = (parents?: readonly MultiOperation[]): Promise<OwnZnode> =>
       createOnce(session, inFolder(folder, prefix), data, { mode: 'ephemeralSequential', parents }, signal, sent);
     try {
-      const own = await (hasContainers ? inContainers(folder, create) : inMadeFolder(session, folder, create, signal));
+      const own = await (hasContainers ? inContainers(session, folder, create, 'data') : inMadeFolder(session, folder, create, signal));
       return new Place(session, own, line, since);
     } catch (error) {
       line.leave();
@@ -245,35 +245,5 @@ export class Place implements OwnZnode {
     this.#presence?.[Symbol.dispose]();
     if (this.#line.tail === this.#asNeighbour) this.#line.tail = undefined;
     this.#line.leave();
-  }
-}
-
-/** Calls `write`, which creates a child of `folder`, and again after making the folder if that is missing. */
-export async function inMadeFolder<T>(
-  session: Session,
-  folder: string,
-  write: () => Promise<T>,
-  signal?: AbortSignal,
-  data?: DataInput,
-): Promise<T> {
-  for (;;) {
-    try {
-      return await write();
-    } catch (error) {
-      if (!(error instanceof ZabError) || error.code !== 'NO_NODE' || split(error.path ?? '')[0] !== folder) throw error;
-      await makeFolder(session, folder, signal, data);
-    }
-  }
-}
-
-/**
- * Makes a folder and those above it, unless it is there. `data` is for a new one. By default that is
- * empty and not null, because kazoo's semaphore fails at a folder whose data is null.
- */
-export async function makeFolder(session: Session, folder: string, signal?: AbortSignal, data: DataInput = ''): Promise<void> {
-  try {
-    await steadily(session, signal, () => session.createPath(folder, data, { signal }));
-  } catch (error) {
-    if (!(error instanceof ZabError) || error.code !== 'NODE_EXISTS') throw error;
   }
 }

@@ -1,12 +1,12 @@
 import type { Session } from '../../session/api.ts';
 import type { KeptSession } from '../kept-session.ts';
+import { checkedOptions } from '../options.ts';
 import { Acquirable } from './acquirable.ts';
 import type { Contender } from './contenders.ts';
 import type { EntryKind } from './entries.ts';
 import { type Hold, ZnodeHold } from './hold.ts';
 import type { Report } from './line.ts';
 import { LockLine, type LockOptions, layoutOf } from './lock-line.ts';
-import { checkedOptions } from './options.ts';
 
 /** What a client holds while it is its turn in the line of a folder. */
 export class LineLock extends Acquirable {

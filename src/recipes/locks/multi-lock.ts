@@ -3,13 +3,13 @@ import { ZabError } from '../../model/errors.ts';
 import type { Session } from '../../session/api.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import type { KeptSession } from '../kept-session.ts';
+import { checkedOptions } from '../options.ts';
 import { firstOf, until } from '../waits.ts';
 import { Acquirable } from './acquirable.ts';
 import type { Contender } from './contenders.ts';
 import { type Held, ZnodeHold } from './hold.ts';
 import type { Place, Report } from './line.ts';
 import { LockLine, type LockOptions, layoutOf } from './lock-line.ts';
-import { checkedOptions } from './options.ts';
 
 /** Several locks, held together. */
 export interface MultiHold extends Held {

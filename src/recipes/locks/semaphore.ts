@@ -3,6 +3,7 @@ import type { Session } from '../../session/api.ts';
 import { checkedPath } from '../../session/arguments.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import type { KeptSession } from '../kept-session.ts';
+import { checkedOptions } from '../options.ts';
 import { inFolder, remove, uniqueId } from '../own-znode.ts';
 import { Presence } from '../presence.ts';
 import { firstOf, until } from '../waits.ts';
@@ -12,7 +13,6 @@ import { type Hold, ZnodeHold } from './hold.ts';
 import { LeasePool } from './lease-pool.ts';
 import type { Place, Report } from './line.ts';
 import { LockLine, type LockOptions, layoutOf } from './lock-line.ts';
-import { checkedOptions } from './options.ts';
 
 /**
  * At most `limit` clients hold it at a time, in the order of their requests. Each has a znode in a

@@ -6,7 +6,7 @@ import type { ZnodeData } from '../../tree/znode-data.ts';
 import { znodeWhen } from '../changes.ts';
 import { refused } from '../exactly-once.ts';
 import { inFolder, split } from '../own-znode.ts';
-import { endOf, isClosing, isOver, onEnd, steadily } from '../waits.ts';
+import { endOf, isOver, isUnusable, onEnd, steadily } from '../waits.ts';
 import { type Failure, failureRecord, sweepFailures } from './failures.ts';
 import { endGenerations, generationPath, makeDirectory, notDone } from './generation.ts';
 import { deadLetterName, delayedPrefix, type Entry, entryPrefix, explained, isMissing } from './layout.ts';
@@ -196,7 +196,7 @@ export class Claim {
     const ended = (error?: unknown): void => {
       if (this.lost.aborted) return;
       // A session that is being closed sees the deletion of its claims before its own end.
-      if (isClosing(session)) this.#loss.abort(endOf(session));
+      if (isUnusable(session)) this.#loss.abort(endOf(session));
       else if (error === undefined) this.#lose(path, 'deleted');
       else this.#loss.abort(error);
       // A claim without its element would block a later element of the same name.

@@ -1,7 +1,7 @@
 import type Long from 'long';
 import { ZabError } from '../../model/errors.ts';
+import { makeFolder } from '../directories.ts';
 import { namesIn } from '../locks/contenders.ts';
-import { makeFolder } from '../locks/line.ts';
 import { inFolder, remove } from '../own-znode.ts';
 import { until } from '../waits.ts';
 import type { QueueFolders } from './layout.ts';

@@ -1,7 +1,7 @@
 import { ZabError } from '../../model/errors.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { confirmed } from '../lease.ts';
-import { checkedWait, firstOf, isClosing, isOver } from '../waits.ts';
+import { checkedWait, firstOf, isUnusable } from '../waits.ts';
 import type { Claim } from './claim.ts';
 import { checkedDelay, type Delivery, decided, ElementDelivery, patiently } from './delivery.ts';
 import { type Failure, failure } from './failures.ts';
@@ -161,5 +161,5 @@ const isTooLarge = (error: unknown): boolean =>
 /** Whether an error means only that this consumer has lost the element or its connection. */
 function isInterruption(error: unknown, { place: { session }, lost }: Claim): boolean {
   if (!(error instanceof ZabError)) return false;
-  return error === lost.reason || error.outcome === 'unknown' || error.code === 'CONNECTION_LOSS' || isOver(session) || isClosing(session);
+  return error === lost.reason || error.outcome === 'unknown' || error.code === 'CONNECTION_LOSS' || isUnusable(session);
 }

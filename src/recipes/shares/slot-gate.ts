@@ -4,12 +4,12 @@ import type { Clock } from '../../seams/clock.ts';
 import type { Session } from '../../session/api.ts';
 import { gone } from '../changes.ts';
 import { awaitCleanup, awaitCleanupBriefly } from '../cleanup.ts';
+import { makeFolder } from '../directories.ts';
 import { inSession } from '../in-session.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { namesIn } from '../locks/contenders.ts';
-import { makeFolder } from '../locks/line.ts';
 import { createOnce, inFolder, type OwnZnode, remove, split, uniqueId } from '../own-znode.ts';
-import { firstOf, isOver, steadily, until } from '../waits.ts';
+import { firstOf, isUnusable, steadily, until } from '../waits.ts';
 import { Division, type Participant } from './division.ts';
 
 /*
@@ -43,7 +43,7 @@ export async function shareSlots(
 ): Promise<never> {
   const share = (session: Session): Promise<void> => {
     // The end of the session also ends `excluding`, which a kept session recovers from.
-    const fail = (error: unknown): void => (isOver(session) ? undefined : participant.fail(error));
+    const fail = (error: unknown): void => (isUnusable(session) ? undefined : participant.fail(error));
     const division = new Division(session, slotsPath(path), slots, clock);
     const single = new Division(session, path, [], clock);
     return excluding(single, session, clock, signal, (ending) => division.takePart({ ...participant, fail }, ending));

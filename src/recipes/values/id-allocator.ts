@@ -6,9 +6,9 @@ import type { Session } from '../../session/api.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { inSession } from '../in-session.ts';
 import type { KeptSession } from '../kept-session.ts';
+import { checkedOptions } from '../options.ts';
 import { type Subject, steadily, until, type WaitOptions, within } from '../waits.ts';
 import { type Codec, decimal } from './codecs.ts';
-import { checkedOptions } from './options.ts';
 import { unlessUnknown } from './unknown-outcome.ts';
 import { MISSING, type Reading, ValueZnode } from './value-znode.ts';
 

@@ -4,10 +4,10 @@ import type { Session } from '../../session/api.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { inSession } from '../in-session.ts';
 import type { KeptSession } from '../kept-session.ts';
+import { checkedOptions } from '../options.ts';
 import { type Subject, type WaitOptions, within } from '../waits.ts';
 import type { Codec } from './codecs.ts';
 import { follow, type LiveValue } from './live-value.ts';
-import { checkedOptions } from './options.ts';
 import { Updates } from './updates.ts';
 import { ValueZnode, type Versioned } from './value-znode.ts';
 

@@ -6,8 +6,8 @@ import type { Session } from '../../session/api.ts';
 import { checkedPath } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
 import { type Octets, octetsFromBytes, octetsFromText, octetsToBytes } from '../../util/bytes.ts';
+import { makeFolder } from '../directories.ts';
 import { ExactlyOnce } from '../exactly-once.ts';
-import { makeFolder } from '../locks/line.ts';
 import { steadily } from '../waits.ts';
 import { type Codec, checkedCodec, decoded, encoded } from './codecs.ts';
 

@@ -150,7 +150,6 @@ export const worker: Rule = (options) =>
       const { source, clock, sleep, chance, label, turn } = client;
       const queue = new Queue(source, PATH, { codec: text, clock, label });
       let running = 0;
-      let hasClosed = false;
       const produce = async (): Promise<void> => {
         const kind = count === 4 ? 'killer' : chance.pick(['good', 'good', 'flaky', 'poison']);
         const value = `${kind} ${count++}`;
@@ -168,7 +167,6 @@ export const worker: Rule = (options) =>
         try {
           await sleep(chance.between(0, 50));
           if (value.startsWith('killer') && !delivery.lost.aborted) {
-            hasClosed = true;
             await source.current?.close();
           }
           if (!value.startsWith('good') && !(value.startsWith('flaky') && attempt > 1)) throw new Error('failed');
@@ -183,14 +181,12 @@ export const worker: Rule = (options) =>
       });
       const shift = async (): Promise<void> => {
         const stop = new AbortController();
-        hasClosed = false;
         void sleep(chance.between(200, 3000)).then(() => stop.abort());
         const backoff = (): number => chance.pick([0, 100]);
         await queue
           .work(handle, { signal: stop.signal, concurrency: CONCURRENCY, attempts: ATTEMPTS, backoff })
           .catch((error: ZabError) => {
-            const isExpected = error.code === 'NODE_STOPPED' || (hasClosed && error.code === 'SESSION_EXPIRED');
-            if (!isExpected) breach ??= `Worker: ${label} has stopped with ${error.message}`;
+            if (error.code !== 'NODE_STOPPED') breach ??= `Worker: ${label} has stopped with ${error.message}`;
           });
         if (running > 0) breach ??= `GracefulStop: ${label} has stopped before ${running} handlers`;
       };
