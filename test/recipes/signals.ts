@@ -40,6 +40,7 @@ export class ClearSignals {
     const entries = this.#holds.get(resource) ?? new Set();
     const entry = { ...facts, client, life: client.machine.life, signal };
     const end = (): void => {
+      signal.removeEventListener('abort', end);
       if (entries.delete(entry) && entries.size === 0) this.#holds.delete(resource);
     };
     this.#holds.set(resource, entries.add(entry));
