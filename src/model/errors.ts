@@ -1,3 +1,4 @@
+import { brand } from '../util/brand.ts';
 import { setErrorName } from '../util/error-name.ts';
 import { Err } from './codes.ts';
 
@@ -91,6 +92,7 @@ export class ZabError extends Error {
   }
 }
 setErrorName(ZabError, 'ZabError');
+brand(ZabError, 'ZabError');
 
 /** No server could be reached, because TLS has failed at every one: a CONNECTION_LOSS with its cause. */
 export class TlsError extends ZabError {

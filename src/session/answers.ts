@@ -3,6 +3,7 @@ import { ZabError } from '../model/errors.ts';
 import type { MultiOp } from '../model/records.ts';
 import { outer, parentOf } from '../tree/paths.ts';
 import type { OpResult } from '../tree/tree.ts';
+import { brand } from '../util/brand.ts';
 import type { MultiErrorResults, MultiResult } from './api.ts';
 
 /**
@@ -19,6 +20,7 @@ export class MultiError extends ZabError implements MultiErrorResults {
     super(error.code, `${error.message} (part ${part} of ${of})`, 'not-done', error.path);
   }
 }
+brand(MultiError, 'MultiError');
 
 /**
  * The results of a multi that was applied, one for each operation

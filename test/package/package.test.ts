@@ -198,6 +198,20 @@ test('a CommonJS module can use it', () => {
   expect(node('run.cjs')).toBe('hello NODE_EXISTS object true\n');
 });
 
+test('recipes of CommonJS work on a session of the ES module', () => {
+  const mixed = `import { createRequire } from 'node:module';
+import { createSimulation } from 'zab-ensemble/testing';
+const { Counter, Lock } = createRequire(import.meta.url)('zab-ensemble/recipes');
+const sim = createSimulation({ seed: 1, servers: 1 });
+await sim.start();
+const session = await sim.openSession(1);
+const options = { clock: sim.clock };
+console.log(await sim.run(new Lock(session, '/a/lock', options).run(() => new Counter(session, '/count', options).add(2))));
+`;
+  writeFileSync(join(project, 'mixed.mjs'), mixed);
+  expect(node('mixed.mjs')).toBe('2\n');
+});
+
 test('the entry for tests takes nothing of Node, directly or by what it imports', () => {
   const dist = join(installed, 'dist');
   for (const entry of ['testing/index.js', 'testing/index.cjs']) {
