@@ -1,10 +1,15 @@
 import { ZabError } from '../model/errors.ts';
+import type { Stat } from '../model/records.ts';
+import { compareZxid } from '../model/zxid.ts';
 import type { Clock } from '../seams/clock.ts';
 import { MultiError } from '../session/answers.ts';
 import type { DataInput, MultiOperation, MultiResult, Session } from '../session/api.ts';
 import { confirming } from './lease.ts';
 import { type Mark, type MarkPlace, Marks } from './marks.ts';
-import { connected } from './waits.ts';
+import { connected, steadily } from './waits.ts';
+
+/** The folder of the marks as a read has shown it. */
+export type Incarnation = Pick<Stat, 'czxid' | 'pzxid'>;
 
 const LAST_VERSION = 2 ** 31 - 1;
 
@@ -34,12 +39,15 @@ export class ExactlyOnce {
   /**
    * Resolves when the transaction has been carried out: to its results, or to null if they were lost.
    * Rejects as `Session.multi` does. The outcome is `unknown` only if, after an answer was lost,
-   * `signal` was aborted, the session has ended or the mark was deleted.
+   * `signal` was aborted, the session has ended or the mark was deleted. With `only`, it rejects with
+   * BAD_VERSION if the folder was deleted and created again since then, which versions do not show.
    */
-  async multi(operations: readonly MultiOperation[], signal?: AbortSignal): Promise<readonly MultiResult[] | null> {
+  async multi(operations: readonly MultiOperation[], signal?: AbortSignal, only?: Incarnation): Promise<readonly MultiResult[] | null> {
     for (;;) {
       const mark = await this.#marks.take(this.#place, signal);
       try {
+        // A mark that was there at the read goes with its folder, and so refuses the transaction.
+        if (only !== undefined && compareZxid(mark.czxid, only.pzxid) > 0) await this.#demand(only, signal);
         const results = await this.#carryOut(mark, operations, signal);
         if (++mark.version === LAST_VERSION) this.#marks.discard(mark);
         else this.#marks.giveBack(mark);
@@ -52,6 +60,12 @@ export class ExactlyOnce {
         if (!wasDeleted) throw error;
       }
     }
+  }
+
+  async #demand({ czxid }: Incarnation, signal?: AbortSignal): Promise<void> {
+    const { folder } = this.#place;
+    const stat = await steadily(this.#session, signal, () => this.#session.exists(folder, { signal }));
+    if (!stat?.czxid.equals(czxid)) throw new ZabError('BAD_VERSION', `BAD_VERSION ${folder}: it was replaced`, 'not-done', folder);
   }
 
   async #carryOut(mark: Mark, operations: readonly MultiOperation[], signal?: AbortSignal): Promise<readonly MultiResult[] | null> {

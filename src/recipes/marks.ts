@@ -1,3 +1,4 @@
+import type Long from 'long';
 import { ZabError } from '../model/errors.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import type { DataInput, Session } from '../session/api.ts';
@@ -20,6 +21,8 @@ export interface MarkPlace {
 export interface Mark {
   readonly path: string;
   readonly pool: Pool;
+  /** It was created by this transaction, or by an earlier one if the answer was lost. */
+  readonly czxid: Long;
   version: number;
   idleSince: number;
   /** The session may not delete it. It stays in use, outside the budget: a new mark for each write would be worse. */
@@ -169,12 +172,12 @@ export class Marks {
     this.#used += pool.weight;
     pool.size++;
     pool.creating++;
-    const isCreated = await this.#create(pool, path, place).catch((error: unknown) => {
+    const czxid = await this.#create(pool, path, place).catch((error: unknown) => {
       pool.first?.reject(error);
-      return false;
+      return undefined;
     });
     pool.creating--;
-    if (isCreated) return this.#offer({ path, pool, version: 0, idleSince: 0 });
+    if (czxid !== undefined) return this.#offer({ path, pool, czxid, version: 0, idleSince: 0 });
     this.#used -= pool.weight;
     pool.size--;
     this.#review(pool);
@@ -184,16 +187,15 @@ export class Marks {
    * A transaction must not be sent before this has its answer. If both answers were lost and the mark
    * were missing, it might never have existed, or might have been deleted after the transaction.
    */
-  async #create(pool: Pool, path: string, { folder, data }: MarkPlace): Promise<boolean> {
+  async #create(pool: Pool, path: string, { folder, data }: MarkPlace): Promise<Long | undefined> {
     const session = this.#session;
     for (let hasFolder = true; pool.first !== undefined; ) {
       try {
         if (!hasFolder) await makeFolder(session, folder, undefined, data);
-        await steadily(session, undefined, () => session.create(path, null, { mode: 'ephemeral' }));
-        return true;
+        return (await steadily(session, undefined, () => session.create(path, null, { mode: 'ephemeral' }))).stat.czxid;
       } catch (error) {
         if (!(error instanceof ZabError)) throw error;
-        if (error.code === 'NODE_EXISTS') return true;
+        if (error.code === 'NODE_EXISTS') return session.lastZxid;
         // For the second time only if the folder was deleted again, or a chroot is missing.
         if (error.code !== 'NO_NODE' || (!hasFolder && (await steadily(session, undefined, () => session.exists('/'))) === null)) {
           throw new ZabError(error.code, error.message, 'not-done', error.path, { cause: error });
@@ -201,7 +203,7 @@ export class Marks {
         hasFolder = false;
       }
     }
-    return false;
+    return undefined;
   }
 
   async #delete(mark: Mark, isIntact: boolean): Promise<void> {

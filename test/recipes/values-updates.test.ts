@@ -137,3 +137,21 @@ describe('after an operator has deleted the znode', () => {
     expect(await sim.run(old.next())).toBe(101);
   });
 });
+
+it.each(['cold', 'warm'])('an update of a %s value sees that its znode was replaced by one of the same version', async (state) => {
+  const path = `/replaced-${state}`;
+  const operator = await sim.openSession(1);
+  const value = await shared(path, json<number>(), 0);
+  await (state === 'warm' ? sim.run(value.set(5)) : operator.create(path, '5'));
+  let isReplaced = false;
+  const result = value.update(async (old) => {
+    if (!isReplaced) {
+      isReplaced = true;
+      await operator.deleteTree(path);
+      await operator.create(path, '1000');
+      if (state === 'warm') await operator.setData(path, '1000');
+    }
+    return old + 1;
+  });
+  expect(await sim.run(result)).toBe(1001);
+});

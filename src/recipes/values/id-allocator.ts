@@ -110,7 +110,7 @@ export class IdAllocator {
       this.#highest = found.value;
       const last = found.value + this.#size;
       // The ids of a lost answer may be reserved, so others are taken.
-      if (await znode.write(session, znode.encode(last), found.version).catch(unlessUnknown)) {
+      if (await znode.write(session, znode.encode(last), found).catch(unlessUnknown)) {
         this.#highest = last;
         this.#spare = { next: found.value + 1, last };
         return;

@@ -42,7 +42,8 @@ export class Updates<T> {
     const { path } = this.#znode;
     let change: Change<T> | undefined;
     const cause = (): string | undefined => {
-      if (change?.isPending) return 'its function has not returned';
+      if (change?.isPending)
+        return change.took > 0 ? 'the value changed each time before its function returned' : 'its function has not returned';
       return this.#awaited && 'it waits for the function of another update';
     };
     return within({ clock: this.#clock, source: this.#source, path, cause }, options, async ({ signal }) => {
@@ -104,7 +105,7 @@ export class Updates<T> {
       if (last === undefined) return;
       for (const [change] of applied) change.isSent = true;
       try {
-        if (await this.#znode.write(session, last[1].data, found.version, signal)) {
+        if (await this.#znode.write(session, last[1].data, found, signal)) {
           for (const [change, { value }] of applied) change.resolve(value);
           return;
         }

@@ -30,6 +30,8 @@ export interface Stored<T> {
 export interface Reading<T> extends Versioned<T>, Stored<T> {
   /** The transaction that has created the znode. 0 while it does not exist. */
   readonly czxid: Long;
+  /** The last one that has changed its children. */
+  readonly pzxid: Long;
 }
 
 /** The version of a znode that does not exist. */
@@ -67,20 +69,28 @@ export class ValueZnode<T> {
     try {
       const { data, stat } = await steadily(session, signal, () => session.getData(this.path, { signal }));
       const stored = this.#stored(data);
-      return { value: stored.value, data: stored.data, version: stat.version, zxid: stat.mzxid, czxid: stat.czxid };
+      return { value: stored.value, data: stored.data, version: stat.version, zxid: stat.mzxid, czxid: stat.czxid, pzxid: stat.pzxid };
     } catch (error) {
       if (!(error instanceof ZabError) || error.code !== 'NO_NODE') throw error;
-      return { ...this.copyOf(this.#initial), version: MISSING, zxid: ZXID_NONE, czxid: ZXID_NONE };
+      return { ...this.copyOf(this.#initial), version: MISSING, zxid: ZXID_NONE, czxid: ZXID_NONE, pzxid: ZXID_NONE };
     }
   }
 
-  /** Sets the data exactly once, if the znode has that version. Without one it may have any. Resolves to false if it has another. */
-  async write(session: Session, data: Uint8Array | string, version?: number, signal?: AbortSignal): Promise<boolean> {
+  /**
+   * Sets the data exactly once, if the znode has the version `basis`, or is unchanged since that
+   * reading. Without one it may be in any state. Resolves to false if it has changed.
+   */
+  async write(session: Session, data: Uint8Array | string, basis?: number | Reading<T>, signal?: AbortSignal): Promise<boolean> {
+    const version = typeof basis === 'object' ? basis.version : basis;
     const expected = version === MISSING ? 0 : version;
-    if (version === MISSING && !(await this.create(session, signal))) return false;
+    let reading = typeof basis === 'object' ? basis : undefined;
+    if (version === MISSING) {
+      reading = await this.create(session, signal);
+      if (reading === undefined) return false;
+    }
     const once = ExactlyOnce.of(session, this.path, this.#clock, this.#initial.data);
     try {
-      await once.multi([{ type: 'setData', path: this.path, data, version: expected }], signal);
+      await once.multi([{ type: 'setData', path: this.path, data, version: expected }], signal, reading);
       return true;
     } catch (error) {
       if (error instanceof ZabError && error.code === 'BAD_VERSION') return false;
@@ -89,17 +99,17 @@ export class ValueZnode<T> {
   }
 
   /**
-   * Makes the znode with the initial value. Resolves to false if it has another one: clients of
+   * Makes the znode with the initial value. Resolves to undefined if it has another one: clients of
    * Curator make it with the first value that they set.
    */
-  async create(session: Session, signal?: AbortSignal): Promise<boolean> {
+  async create(session: Session, signal?: AbortSignal): Promise<Reading<T> | undefined> {
     const initial = this.#initial.data;
     await makeFolder(session, this.path, signal, initial).catch((error: unknown) => {
       // A parent was deleted meanwhile. The mark of the write creates it again.
       if (!(error instanceof ZabError) || error.code !== 'NO_NODE') throw error;
     });
-    const { value, version } = await this.read(session, signal);
-    return version <= 0 && String(this.encode(value)) === String(initial);
+    const found = await this.inspect(session, signal);
+    return found.version <= 0 && String(this.encode(found.value)) === String(initial) ? found : undefined;
   }
 
   /** An object is decoded again, so that nobody else has the result. */
