@@ -15,9 +15,10 @@ const AFTER_ABORT = 1000;
 
 /**
  * Settles as `cleanup` does. Resolves without it when the session has been suspended for as long as
- * its timeout: an ensemble that works has expired the session by then.
+ * its timeout: an ensemble that works has expired the session by then. Once `stop` is aborted, a
+ * second of suspension is enough.
  */
-export function awaitCleanup(session: Session, cleanup: Promise<unknown>): Promise<void> {
+export function awaitCleanup(session: Session, cleanup: Promise<unknown>, stop?: AbortSignal): Promise<void> {
   return abortable<void>(undefined, (resolve, reject) => {
     const clock = clockOf(session);
     let timer: TimerHandle | null = null;
@@ -29,13 +30,17 @@ export function awaitCleanup(session: Session, cleanup: Promise<unknown>): Promi
       clear();
       if (session.state !== 'suspended') return;
       const since = internalsOf(session).suspendedAt?.() ?? clock.now();
-      timer = clock.setTimer(since + session.timeout - clock.now(), () => resolve());
+      const limit = stop?.aborted ? Math.min(AFTER_ABORT, session.timeout) : session.timeout;
+      timer = clock.setTimer(since + limit - clock.now(), () => resolve());
     };
-    const stop = onState(session, check);
+    const stopped = { aborted: check };
+    const forget = onState(session, check);
+    listenToAbort(stop, stopped);
     check();
     cleanup.then(() => resolve(), reject);
     return () => {
-      stop();
+      forget();
+      forgetAbort(stop, stopped);
       clear();
     };
   });

@@ -5,7 +5,7 @@ import { type Abortable, forgetAbort, listenToAbort } from '../session/abort.ts'
 import type { Session } from '../session/api.ts';
 import { badArgument, isSignal, show } from '../session/arguments.ts';
 import { internalsOf } from '../session/internals.ts';
-import { checkedOptions } from './options.ts';
+import { checkedOptions, refuseLookalikes } from './options.ts';
 
 /** Limits of a recipe's wait. When a wait is given up, everything that it had begun is undone. */
 export interface WaitOptions {
@@ -36,9 +36,7 @@ export function checkedWait<O extends WaitOptions>(options: O | undefined, path?
   if (timeout !== undefined && !(typeof timeout === 'number' && timeout >= 0)) {
     throw badArgument(`the timeout must be a number of ms from 0, not ${show(timeout)}`, path);
   }
-  for (const [name, own] of Object.entries(LOOKALIKES)) {
-    if (name in checked && !(own in checked)) throw badArgument(`the option is called ${own}, not ${name}`, path);
-  }
+  refuseLookalikes(checked, LOOKALIKES, path);
   return checked;
 }
 

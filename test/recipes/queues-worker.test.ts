@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, expect, it } from 'vitest';
-import { type DeadLetter, json, Queue, text } from 'zab-ensemble/recipes';
+import { type DeadLetter, json, keepSession, Queue, Schedule, text } from 'zab-ensemble/recipes';
 import { numbered, PATH, QueueBed } from './queue-bed.ts';
 
 const bed = new QueueBed();
@@ -164,4 +164,60 @@ it('codecs and handlers run in the context of their own caller', async () => {
   const runs = ['x', 'y'].map((name) => storage.run(name, () => queue.run(note)));
   await run(Promise.all([...runs, storage.run('z', () => queue.work(note, { signal: stop.signal }))]));
   expect(seen.sort()).toEqual(['a x x', 'b y y', 'c z z']);
+});
+
+describe('a worker in ordinary use', () => {
+  it('removes finished elements after its stop, however slow the ensemble is', async () => {
+    const queue = queueOf(await open());
+    await run(queue.putAll(numbered(40)));
+    const stop = new AbortController();
+    const finished: string[] = [];
+    const handler = ({ id }: { id: string }): void => {
+      finished.push(id);
+      bed.sim.disk(1).latency = { cached: [1, 1], durable: [1500, 1500] };
+      stop.abort();
+    };
+    await run(queue.work(handler, { concurrency: 40, signal: stop.signal }));
+    expect(finished).not.toEqual([]);
+    expect(namesIn('entries').filter((name) => finished.includes(name))).toEqual([]);
+  });
+
+  it('counts a refused done that the handler did not await as a failure', async () => {
+    const queue = queueOf(await open());
+    await run(queue.put('a'));
+    const signal = abortedAt(queue, 'deadLetter');
+    await run(queue.work(({ done }) => void done([{ type: 'delete', path: '/missing' }]).catch(() => {}), { attempts: 2, signal }));
+    expect(await run(lettersOf(queue))).toMatchObject([{ attempts: 2, error: expect.stringContaining('/missing') }]);
+  });
+
+  it('buries only the element that ends its session', async () => {
+    const { clock } = bed.sim.machine(1);
+    const kept = keepSession(open, { clock });
+    const queue = new Queue(kept, PATH, { codec: text, clock });
+    await run(queue.putAll(['a', 'poison', 'b', 'c']));
+    const stop = new AbortController();
+    const handler = async ({ value }: { value: string }): Promise<unknown> =>
+      value === 'poison' ? kept.current?.close() : new Promise<void>((resolve) => clock.setTimer(500, resolve));
+    const working = queue.work(handler, { concurrency: 4, attempts: 3, signal: stop.signal });
+    await bed.sim.until(() => namesIn('entries').length === 0);
+    stop.abort();
+    await run(working);
+    expect((await run(lettersOf(queue))).map(({ value }) => value)).toEqual(['poison']);
+  });
+
+  it.each([
+    [new TypeError('fetch failed', { cause: new AggregateError([new Error('refused')]) }), 'fetch failed: AggregateError: refused'],
+    [{ status: 503 }, '{"status":503}'],
+  ])('records the cause of %s', async (thrown, error) => {
+    const queue = queueOf(await open());
+    await run(queue.put('a'));
+    await run(queue.work(() => Promise.reject(thrown), { attempts: 1, signal: abortedAt(queue, 'deadLetter') }));
+    expect(await run(lettersOf(queue))).toMatchObject([{ error }]);
+  });
+
+  it('refuses the names that other libraries have for options', async () => {
+    const session = await open();
+    await expect(queueOf(session).work(broken, { retries: 0 } as never)).rejects.toThrow('called attempts, not retries');
+    expect(() => new Schedule(session, '/job', { cron: '0 9 * * *', tz: 'Asia/Tokyo' } as never)).toThrow('called timeZone, not tz');
+  });
 });

@@ -2,7 +2,7 @@ import { ZabError } from '../../model/errors.ts';
 import type { MultiOperation } from '../../session/api.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { copyOfOperation } from '../../session/copies.ts';
-import { awaitCleanup, awaitCleanupBriefly } from '../cleanup.ts';
+import { awaitCleanup } from '../cleanup.ts';
 import { fencingToken } from '../fencing-token.ts';
 import { onDoubt } from '../lease.ts';
 import type { Hold } from '../locks/hold.ts';
@@ -38,7 +38,7 @@ export function checkedDelay(delay: number): number {
 
 /** Settles as `cleanup` does. Without a quorum it resolves after the session's timeout, or soon after `stop`. */
 export function patiently({ place }: Claim, stop: AbortSignal | undefined, cleanup: Promise<unknown>): Promise<void> {
-  return awaitCleanupBriefly(place.clock, stop, awaitCleanup(place.session, cleanup));
+  return awaitCleanup(place.session, cleanup, stop);
 }
 
 /** Runs a write whose outcome the caller must know. It is cancelled when {@link patiently} stops waiting. */
@@ -68,6 +68,8 @@ export class ElementDelivery<T> implements Delivery<T> {
   readonly #stop: AbortSignal | undefined;
   readonly #doubt = new AbortController();
   #isOver = false;
+  /** The attempt to end the delivery that is in flight. */
+  #ending: Promise<void> | undefined;
 
   /** The session must just have been `confirmed`. After `stop`, ending the delivery waits only briefly. */
   constructor(claim: Claim, value: T, stop?: AbortSignal) {
@@ -76,6 +78,9 @@ export class ElementDelivery<T> implements Delivery<T> {
     this.token = fencingToken(claim.token);
     this.#claim = claim;
     this.#stop = stop;
+    // Handlers take a delivery apart, as in `({ value, done }) => …`.
+    for (const name of ['done', 'release', 'setAside'] as const)
+      Object.defineProperty(this, name, { value: this[name].bind(this), writable: true, configurable: true });
     const stopListening = onDoubt(place.session, takenPath, (reason) => this.#doubt.abort(reason));
     const end = (): void => {
       stopListening();
@@ -100,6 +105,12 @@ export class ElementDelivery<T> implements Delivery<T> {
   /** Whether the consumer has ended the delivery. */
   get isOver(): boolean {
     return this.#isOver;
+  }
+
+  /** After the work: removes the element unless the work has ended the delivery, also by a call that it did not await. */
+  async finish(): Promise<void> {
+    if (this.#ending !== undefined) await this.#ending;
+    else if (!this.#isOver) await this.done();
   }
 
   async done(operations: readonly MultiOperation[] = []): Promise<void> {
@@ -153,11 +164,13 @@ export class ElementDelivery<T> implements Delivery<T> {
     if (this.#isOver) throw new ZabError('NO_NODE', `NO_NODE: this delivery of ${this.id} has ended`, 'not-done', this.#claim.takenPath);
     this.#isOver = true;
     try {
-      await how();
+      await (this.#ending = how());
     } catch (error) {
       this.#isOver = error instanceof ZabError && (error.outcome === 'unknown' || error.code === 'CONNECTION_LOSS');
       if (this.#isOver) this.#claim.abandon();
       throw error;
+    } finally {
+      this.#ending = undefined;
     }
   }
 }

@@ -11,21 +11,28 @@ import type { Workplace } from './workplace.ts';
 export interface Failure {
   /** How many attempts workers have begun. */
   readonly attempts: number;
-  /** The message of the last error. */
+  /** The message of the last error, and those of its causes. */
   readonly error: string;
 }
 
 /** Longer messages are truncated. */
 const MAX_MESSAGE = 1000;
+const MAX_CAUSES = 3;
 
 export function failure(attempts: number, error: unknown): Failure {
   return { attempts, error: messageOf(error).slice(0, MAX_MESSAGE) };
 }
 
-function messageOf(error: unknown): string {
+/** With its causes: the message of a failed `fetch` alone says nothing. */
+function messageOf(error: unknown, depth = 0): string {
   try {
-    const { message } = Object(error) as { readonly message?: unknown };
-    return typeof message === 'string' ? message : String(error);
+    if (typeof error !== 'object' || error === null) return String(error);
+    const { name, message, cause, errors } = error as Partial<AggregateError>;
+    if (typeof message !== 'string') return JSON.stringify(error);
+    const inner: unknown = cause ?? errors?.[0];
+    const own = message || String(name);
+    const more = inner === undefined || depth === MAX_CAUSES ? '' : messageOf(inner, depth + 1);
+    return own.includes(more) ? own : `${own}: ${more}`;
   } catch {
     return 'an error that cannot be converted to text';
   }

@@ -165,7 +165,7 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
     const [delivery] = await this.#take(1, options, options?.signal);
     try {
       const result = await work(delivery);
-      if (!delivery.isOver) await delivery.done();
+      await delivery.finish();
       return result;
     } finally {
       await delivery.release();

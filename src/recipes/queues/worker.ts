@@ -1,6 +1,7 @@
 import { ZabError } from '../../model/errors.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { confirmed } from '../lease.ts';
+import { refuseLookalikes } from '../options.ts';
 import { checkedWait, firstOf, isUnusable } from '../waits.ts';
 import type { Claim } from './claim.ts';
 import { checkedDelay, type Delivery, decided, ElementDelivery, patiently } from './delivery.ts';
@@ -48,11 +49,14 @@ export class Worker<T> {
   readonly #backoff: NonNullable<WorkOptions['backoff']>;
   /** Elements that have failed and are too large to move. They stay claimed, so that they starve no others. */
   readonly #parked = new Set<Claim>();
+  /** The end of the line of last attempts that run one at a time. */
+  #suspects: Promise<unknown> = Promise.resolve();
 
   constructor(host: WorkerHost<T>, handler: Handler<T>, options: WorkOptions | undefined) {
     const { path } = host;
     const { signal, concurrency = 1, attempts = 5, backoff = exponential } = checkedWait(options, path);
     if (typeof handler !== 'function') throw badArgument(`the handler must be a function, not ${show(handler)}`, path);
+    refuseLookalikes(options ?? {}, { retries: 'attempts', maxRetries: 'attempts', retryLimit: 'attempts', maxAttempts: 'attempts' }, path);
     if (options && 'timeout' in options) throw badArgument('a worker has no timeout: stop it with a signal', path);
     if (!Number.isSafeInteger(concurrency) || concurrency < 1) {
       throw badArgument(`the concurrency must be a whole number from 1, not ${show(concurrency)}`, path);
@@ -76,7 +80,7 @@ export class Worker<T> {
     const running = new Set<Promise<void>>();
     let slotFreed = (): void => {};
     const start = (claim: Claim): void => {
-      const task = this.#process(claim, stop)
+      const task = this.#schedule(claim, stop)
         .catch((error: unknown) => fatal.abort(error))
         .finally(() => {
           running.delete(task);
@@ -97,6 +101,18 @@ export class Worker<T> {
     await Promise.allSettled([...this.#parked].map((claim) => patiently(claim, stop, claim.giveBack())));
     forget();
     fatal.signal.throwIfAborted();
+  }
+
+  /**
+   * A crash interrupts all running elements, and they come again together. So their last attempts run
+   * one at a time: only the element that causes the crash becomes a dead letter.
+   */
+  #schedule(claim: Claim, stop: AbortSignal): Promise<void> {
+    const wasInterrupted = claim.attempts > claim.entry.attempts;
+    if (!wasInterrupted || claim.attempts !== this.#attempts - 1) return this.#process(claim, stop);
+    const task = this.#suspects.then(() => this.#process(claim, stop));
+    this.#suspects = task.catch(() => {});
+    return task;
   }
 
   /** Rejects only with errors that would recur for every element. */
@@ -131,7 +147,7 @@ export class Worker<T> {
     const [handler, backoff] = [this.#handler, this.#backoff];
     try {
       await handler(delivery, attempt);
-      if (!delivery.isOver) await delivery.done();
+      await delivery.finish();
     } catch (error) {
       this.#host.failed(error, delivery.id, attempt);
       if (delivery.isOver || delivery.lost.aborted) return;

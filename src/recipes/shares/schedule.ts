@@ -5,7 +5,7 @@ import { badArgument, checkedPath } from '../../session/arguments.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { Election, type Term } from '../locks/election.ts';
-import { checkedOptions } from '../options.ts';
+import { checkedOptions, refuseLookalikes } from '../options.ts';
 import { inFolder } from '../own-znode.ts';
 import { json } from '../values/codecs.ts';
 import { SharedValue } from '../values/shared-value.ts';
@@ -79,7 +79,8 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
     super(logListenerErrors(silent));
     const { label, clock = systemClock() } = checkedOptions(options, path);
     const time = (name: string): SharedValue<number> => new SharedValue(source, inFolder(path, name), { codec: json(), initial: 0, clock });
-    this.#times = timetableOf(options);
+    if (options && 'cron' in options) refuseLookalikes(options, { timezone: 'timeZone', tz: 'timeZone' }, path);
+    this.#times = timetableOf(options ?? {});
     this.#path = checkedPath(path);
     this.#election = new Election(source, inFolder(path, 'leader'), { label, clock });
     this.#last = time('last');

@@ -16,8 +16,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a shutdown without a quorum never ends',
     rule: 'shutdown',
     file: 'src/recipes/cleanup.ts',
-    find: 'session.timeout - clock.now(), () => resolve())',
-    replace: 'session.timeout - clock.now(), () => {})',
+    find: 'limit - clock.now(), () => resolve())',
+    replace: 'limit - clock.now(), () => {})',
     seeds: 50,
   },
 ];
