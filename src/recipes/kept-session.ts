@@ -4,8 +4,10 @@ import { systemClock } from '../node/system-clock.ts';
 import type { Clock } from '../seams/clock.ts';
 import { forgetAbort, listenToAbort } from '../session/abort.ts';
 import type { Session } from '../session/api.ts';
+import { badArgument, show } from '../session/arguments.ts';
 import { INTERNALS, internalsOf } from '../session/internals.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../session/listeners.ts';
+import { checkedOptions } from './options.ts';
 import { abortable, isUnusable, onEnd, sleep, until, type WaitOptions, within } from './waits.ts';
 
 export interface KeptSessionEvents {
@@ -54,7 +56,8 @@ export const sessionOf = (source: Session | KeptSession, signal?: AbortSignal): 
  * connect('zk1:2181', { signal })` or `(signal) => node.openSession({ signal })`.
  */
 export function keepSession(open: (signal: AbortSignal) => Promise<Session>, options: KeepOptions = {}): KeptSession {
-  return new SessionLoop(open, options);
+  if (typeof open !== 'function') throw badArgument(`keepSession takes a function that opens a session, not ${show(open)}`);
+  return new SessionLoop(open, checkedOptions(options));
 }
 
 class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSession {
@@ -133,12 +136,15 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
   /** The caller's function may ignore the signal. A session that it opens too late is closed. */
   async #openUnless(signal: AbortSignal): Promise<Session> {
     const opening = Promise.resolve(this.#open(signal));
-    try {
-      return await until(signal, opening);
-    } catch (error) {
+    const session = await until(signal, opening).catch((error: unknown) => {
       opening.then((late) => late.close()).catch(() => {});
       throw error;
-    }
+    });
+    // Taken as an ordinary end, either would make the loop spin without ever yielding.
+    if (typeof session?.on !== 'function') throw badArgument(`the function of keepSession must return a session, not ${show(session)}`);
+    if (isUnusable(session))
+      throw badArgument('the function of keepSession has returned a session that has ended: open a new one each time');
+    return session;
   }
 }
 

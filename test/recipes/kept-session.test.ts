@@ -121,3 +121,15 @@ it('lets a call wait for the next session while the current one is being closed'
   const [, hold] = await sim.run(Promise.all([first.close(), new Lock(kept, '/next', { clock }).acquire()]));
   expect([first.state, hold.signal.aborted]).toEqual(['closed', false]);
 });
+
+it.each(['nothing', 'an ended session'])('backs off when the function that opens returns %s', async (what) => {
+  const ended = await node.openSession();
+  await ended.close();
+  let calls = 0;
+  // The limit ends a loop that never yields.
+  const open = async () => (++calls > 100 ? node.openSession() : what === 'nothing' ? (undefined as never) : ended);
+  const kept = keepSession(open, { clock: sim.clock });
+  await expect(sim.run(kept.ready({ timeout: 1000 }))).rejects.toMatchObject({ cause: { code: 'BAD_ARGUMENTS' } });
+  await kept.close();
+  expect(calls).toBeLessThan(10);
+});
