@@ -25,7 +25,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'the change of another client since the read is lost',
     rule: 'counter',
     file: 'src/recipes/values/updates.ts',
-    find: 'last[1].data, found.version, signal',
+    find: 'last[1].data, found, signal',
     replace: 'last[1].data, undefined, signal',
     seeds: 5,
   },
