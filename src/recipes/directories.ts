@@ -38,14 +38,18 @@ const ANCHOR = 'persistent';
 
 /** Keeps a container for good as soon as somebody stores data in it, which would otherwise go with it. */
 function keepWhenWritten(session: Session, path: string): void {
-  const keep = (): void => void steadily(session, undefined, () => session.create(inFolder(path, ANCHOR), '')).catch(() => {});
+  let isKept = false;
+  // An event alone proves nothing: after a lost connection, a container that was created again counts as changed.
   const watch = ({ type }: WatchEvent): void => {
-    if (type === 'dataChanged') keep();
-    else if (type === 'overflow') check().catch(() => {});
+    if (type !== 'deleted' && !isKept) check().catch(() => {});
   };
-  const check = async (): Promise<void> => {
-    if ((await steadily(session, undefined, () => session.getData(path, { watch }))).stat.version > 0) keep();
-  };
+  const check = (): Promise<void> =>
+    steadily(session, undefined, async () => {
+      const { stat } = await session.getData(path, { watch });
+      if (stat.version === 0) return;
+      await session.create(inFolder(path, ANCHOR), '');
+      isKept = true;
+    });
   check().catch(() => {});
 }
 

@@ -20,7 +20,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     file: gathering,
     find: "members.map((name) => ({ type: 'check', path: inFolder(this.#folder, name) }));",
     replace: '[];',
-    seeds: 40,
+    seeds: 130,
   },
   {
     name: 'double barrier: members that leave count for the next round',
