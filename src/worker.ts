@@ -10,6 +10,7 @@ import type { OptionWarning, ThreadStart } from './thread/node-thread.ts';
 import { PostedLines } from './thread/posted-lines.ts';
 import { ReplicaHost } from './thread/replica-host.ts';
 import { exportedOptions } from './thread/sendable-options.ts';
+import { withThreadDefaults } from './thread/thread-defaults.ts';
 import { transferred } from './thread/transferred.ts';
 import { asError } from './util/assert.ts';
 
@@ -42,7 +43,7 @@ async function run(start: ThreadStart): Promise<void> {
   const audit = start.audit === 'application' ? lines.audit : start.audit === 'log';
   const options = { ...(await optionsOf(start)), logger, audit };
   if (start.search !== undefined) return search(start.search, withDefaults(options, false));
-  const resolved = resolveOptions(withDefaults(options, options.standalone === true));
+  const resolved = resolveOptions(withDefaults(withThreadDefaults(options), options.standalone === true));
   const { hangTimeout } = start;
   new ReplicaHost(resolved, { link, engine: (hooks) => new Replica(resolved, hooks), services: servicesOf(options), hangTimeout, lines });
 }

@@ -58,6 +58,8 @@ export interface ResolvedOptions {
   readonly initTime: number;
   /** syncLimit * tickTime */
   readonly syncTime: number;
+  /** 0: only `syncTime` applies. */
+  readonly leaderTimeout: number;
   readonly election: 'fast' | 'basic';
   readonly finalizeWait: number;
   /** 0: no limit. */
@@ -65,6 +67,8 @@ export interface ResolvedOptions {
   readonly minSessionTimeout: number;
   readonly maxSessionTimeout: number;
   readonly snapCount: number;
+  /** 0: no limit. */
+  readonly snapSizeLimitInKb: number;
   /** The session ids that this node makes. */
   readonly sessionIds: SessionIdShare;
   /** Infinity: keep all. */
@@ -72,6 +76,7 @@ export interface ResolvedOptions {
   readonly commitLogCount: number;
   readonly maxRequestBytes: number;
   readonly maxOutstanding: number;
+  readonly maxOutstandingBytes: number;
   readonly maxLearnerBacklog: number;
   readonly fsyncWarningThreshold: number;
   readonly snapshotConcurrency: number;
@@ -240,6 +245,7 @@ function resolveTimes(options: PortableNodeOptions) {
     syncLimit,
     initTime: initLimit * tickTime,
     syncTime: syncLimit * tickTime,
+    leaderTimeout: wholeOption('leaderTimeout', options.leaderTimeout ?? 0, 0),
     minSessionTimeout,
     maxSessionTimeout,
     finalizeWait: wholeOption('finalizeWait', options.finalizeWait ?? 200, 0),
@@ -251,10 +257,12 @@ function resolveTimes(options: PortableNodeOptions) {
 function resolveLimits(options: PortableNodeOptions) {
   return {
     snapCount: wholeOption('snapCount', options.snapCount ?? 100_000, 2),
+    snapSizeLimitInKb: wholeOption('snapSizeLimitInKb', options.snapSizeLimitInKb ?? 262_144, 0),
     snapRetainCount: options.snapRetainCount === Infinity ? Infinity : wholeOption('snapRetainCount', options.snapRetainCount ?? 3, 3),
     commitLogCount: wholeOption('commitLogCount', options.commitLogCount ?? 500, 1),
     maxRequestBytes: wholeOption('maxRequestBytes', options.maxRequestBytes ?? 0xfffff, 1024),
     maxOutstanding: wholeOption('maxOutstanding', options.maxOutstanding ?? 100_000, 1),
+    maxOutstandingBytes: wholeOption('maxOutstandingBytes', options.maxOutstandingBytes ?? 536_870_912, 1, Number.MAX_SAFE_INTEGER),
     maxLearnerBacklog: wholeOption('maxLearnerBacklog', options.maxLearnerBacklog ?? 268_435_456, 1, Number.MAX_SAFE_INTEGER),
     fsyncWarningThreshold: wholeOption('fsyncWarningThreshold', options.fsyncWarningThreshold ?? 1000, 1),
     snapshotConcurrency: wholeOption('snapshotConcurrency', options.snapshotConcurrency ?? 2, 1),

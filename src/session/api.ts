@@ -79,6 +79,13 @@ export interface PortableNodeOptions {
   readonly initLimit?: number;
   /** Ticks that a learner may be silent, and that a leader may be without a quorum. @default 5 */
   readonly syncLimit?: number;
+  /**
+   * How long a leader may be silent before its followers elect another one, ms. It does not affect
+   * session timeouts. With 0 only `syncLimit` applies.
+   *
+   * @default 600 with `thread` unless `tickTime` or `syncLimit` is given, otherwise 0
+   */
+  readonly leaderTimeout?: number;
   /** @default 'fast' */
   readonly election?: 'fast' | 'basic';
   /**
@@ -94,6 +101,8 @@ export interface PortableNodeOptions {
    * of it. @default 100000
    */
   readonly snapCount?: number;
+  /** KiB of transactions between snapshots. With 0 only `snapCount` applies. @default 262144 */
+  readonly snapSizeLimitInKb?: number;
   /** Snapshots kept, with the logs they need; at least 3. Infinity keeps them all. @default 3 */
   readonly snapRetainCount?: number;
   /** Committed transactions kept in memory for learners that are a little behind. @default 500 */
@@ -108,6 +117,8 @@ export interface PortableNodeOptions {
    * @default 100000
    */
   readonly maxOutstanding?: number;
+  /** The total size of these requests, bytes. Further writes fail with OVERLOADED. @default 536870912 */
+  readonly maxOutstandingBytes?: number;
   /** Bytes that may wait for one learner before it is disconnected. @default 268435456 */
   readonly maxLearnerBacklog?: number;
   /** A write to the log that takes this long is logged as a warning, ms. @default 1000 */
