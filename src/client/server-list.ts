@@ -2,6 +2,7 @@ import type { TlsFault } from '../model/errors.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Random } from '../seams/random.ts';
 import type { Sockets } from '../seams/sockets.ts';
+import { isIpAddress } from '../util/ip-address.ts';
 import type { ClientAddress } from './address.ts';
 import { Timer } from './timer.ts';
 
@@ -56,7 +57,7 @@ class Host {
     readonly host: string,
     readonly port: number,
   ) {
-    this.isAddress = /^\d+\.\d+\.\d+\.\d+$|:/.test(host);
+    this.isAddress = isIpAddress(host);
     if (this.isAddress) this.addresses = [host];
   }
 }

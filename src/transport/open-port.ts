@@ -1,6 +1,7 @@
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { ByteSocket, Listener, SocketHandler, Sockets } from '../seams/sockets.ts';
+import { isIpAddress } from '../util/ip-address.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
 
 /** Wait before the next attempt, ms. It doubles from the first value to the last. */
@@ -65,8 +66,7 @@ class Opening {
   readonly attempt = (): void => {
     this.#timer = null;
     const { sockets, host, address: known, lookupTime } = this.#options;
-    // An address needs no look-up.
-    if (known !== undefined || /^[\d.]+$|:/.test(host)) return this.#listen(known ?? host);
+    if (known !== undefined || isIpAddress(host)) return this.#listen(known ?? host);
     sockets.lookup(host, (error, address) => {
       if (error === null) this.#listen(address ?? host);
       else this.#failed(error, Math.max(this.#bindTime, lookupTime));

@@ -1,6 +1,6 @@
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
-import type { ByteSocket, SocketHandler, Sockets } from '../seams/sockets.ts';
+import type { ByteSocket, SocketHandler } from '../seams/sockets.ts';
 import type { ServerAddress, TransportHandler } from '../seams/transport.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
 import {
@@ -15,6 +15,7 @@ import { Input } from '../wire/frame-input.ts';
 import { JuteReader, JuteUnderflow, JuteWriter } from '../wire/jute.ts';
 import { startsLogin } from '../wire/quorum-auth.ts';
 import type { ElectionMessage } from '../zab/messages.ts';
+import type { AddressCache } from './address-cache.ts';
 import { NO_ANSWER, NO_LOGIN, QuorumLogin, type QuorumLogins, UNEXPECTED_LOGIN } from './quorum-login.ts';
 
 /** Wait before the next attempt to connect, ms. It doubles from the first value to the last. */
@@ -40,7 +41,7 @@ export interface ElectionManagerOptions {
   readonly connectTimeout: number;
   readonly algorithm: ElectionAlgorithm;
   readonly acceptsOthers: boolean;
-  readonly sockets: Sockets;
+  readonly sockets: AddressCache;
   readonly logins: QuorumLogins | null;
   /** Called for every new socket, so that the transport can wait for its end. */
   readonly made: (socket: ByteSocket) => void;
@@ -439,6 +440,7 @@ export class ElectionManager {
         connection,
         sid === this.#self.id ? `it claims to be server ${sid}, which is this server` : `server ${sid} is not in the ensemble`,
       );
+    this.#options.sockets.refresh(peer.address.host);
     if (sid < this.#self.id) {
       // A knock. A server that knocks has no link, even if ours still looks open.
       connection.socket.destroy();

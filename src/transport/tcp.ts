@@ -10,6 +10,7 @@ import type {
 } from '../seams/transport.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
 import type { ElectionMessage } from '../zab/messages.ts';
+import { AddressCache, type KnownAddresses } from './address-cache.ts';
 import { openPort } from './open-port.ts';
 import type { QuorumLogins } from './quorum-login.ts';
 import { ElectionManager } from './tcp-election.ts';
@@ -55,11 +56,12 @@ export const dialerOf = (transport: DialingTransport): Dialer | undefined => tra
 /** The transport over TCP (see `tcpTransport` in `index`), over any implementation of sockets. */
 export function tcpTransport(options: TcpTransportOptions): DialingTransport {
   const { sockets, logins = null } = options;
+  const known: KnownAddresses = new Map();
   return {
     // A function, so that printing the transport shows no password.
     [DIALER]: () => ({ sockets, logins }),
     open(openOptions, handler, done) {
-      const transport = new TcpTransport(options, openOptions, handler);
+      const transport = new TcpTransport(options, new AddressCache(sockets, known, openOptions), openOptions, handler);
       transport.listen((error) => (error === null ? done(null, transport) : done(error)));
     },
   };
@@ -71,6 +73,7 @@ const PORTS: readonly PortName[] = ['quorumPort', 'electionPort'];
 class TcpTransport implements OpenTransport {
   readonly #options: TransportOptions;
   readonly #tcp: TcpTransportOptions;
+  readonly #sockets: AddressCache;
   readonly #handler: TransportHandler;
   readonly #election: ElectionManager;
   readonly #links = new Set<TcpQuorumLink>();
@@ -93,20 +96,26 @@ class TcpTransport implements OpenTransport {
   #closed = false;
   #onClosed: (() => void)[] = [];
 
-  constructor(tcp: TcpTransportOptions, options: TransportOptions, handler: TransportHandler) {
+  constructor(tcp: TcpTransportOptions, sockets: AddressCache, options: TransportOptions, handler: TransportHandler) {
     this.#tcp = tcp;
+    this.#sockets = sockets;
     this.#options = options;
     this.#handler = handler;
     const { self, servers, clock, logger, connectTimeout, election: algorithm, acceptsOthers = false } = options;
     this.#servers = servers;
     this.#self = self;
-    const { sockets, logins = null } = tcp;
+    const { logins = null } = tcp;
     tcp.setMembers?.(servers);
+    this.#trackNames();
     const made = (socket: ByteSocket): void => void this.#alive.add(socket);
     this.#election = new ElectionManager(
       { self, servers, clock, logger, connectTimeout, algorithm, acceptsOthers, sockets, logins, made, gone: this.#gone },
       handler,
     );
+  }
+
+  #trackNames(): void {
+    this.#sockets.track([this.#self, ...this.#servers].map(({ host }) => host));
   }
 
   // ---- opening ----
@@ -128,6 +137,7 @@ class TcpTransport implements OpenTransport {
     this.#servers = servers;
     this.#self = self;
     this.#tcp.setMembers?.(servers);
+    this.#trackNames();
     this.#election.setServers(servers, self);
     this.#moving.abort();
     this.#moving = new AbortController();
@@ -139,12 +149,12 @@ class TcpTransport implements OpenTransport {
   /** Opens a port and then closes the one that it replaces. */
   #listenOn(name: PortName, bindRetry: number, signal: AbortSignal | undefined, done: (error: Error | null) => void): void {
     const { clock, logger, connectTimeout } = this.#options;
-    const { sockets, listenHost = this.#options.self.host } = this.#tcp;
+    const { listenHost = this.#options.self.host } = this.#tcp;
     const port = this.#self[name];
     this.#openPorts++;
     const giveUp = openPort(
       {
-        sockets,
+        sockets: this.#sockets,
         clock,
         logger,
         host: listenHost,
@@ -191,7 +201,7 @@ class TcpTransport implements OpenTransport {
     if (this.#closed || address === undefined)
       return this.#deadLink(peer, handler, this.#closed ? null : `server ${peer} is not in the ensemble`);
     const link = this.#newLink('learner', `${address.host}:${address.quorumPort}`, (reason) => this.#dialled(address, reason));
-    this.#carry(link, this.#tcp.sockets.connect(address.host, address.quorumPort, link));
+    this.#carry(link, this.#sockets.connect(address.host, address.quorumPort, link));
     link.attach(handler);
     return link;
   }
@@ -269,6 +279,7 @@ class TcpTransport implements OpenTransport {
     this.#onClosed.push(done);
     if (!this.#closed) {
       this.#closed = true;
+      this.#sockets.stop();
       this.#election.close();
       for (const link of [...this.#links]) link.close('the transport closed');
       for (const socket of this.#alive) socket.destroy();

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { finale } from '../../src/testing/explore/finale.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';
-import { PeerState } from '../../src/zab/messages.ts';
 import { bring, create, linesOf, names, stage } from './kit.ts';
 import { Held } from './seen.ts';
 
@@ -104,7 +103,7 @@ test('strimzi 8675: whom nobody finds by its name is not elected, and joins by t
   await finale(sim);
 });
 
-test('strimzi 8675: an elected leader whose name is not found any more leads nobody, and commits come as soon as it is', async () => {
+test('strimzi 8675: an elected leader whose name is not found any more is reached at its last address', async () => {
   const { sim, seen } = stage({ seed: 86750, servers: 5 });
   // All have their election links, and only then may they vote.
   const votes = new Held();
@@ -112,22 +111,13 @@ test('strimzi 8675: an elected leader whose name is not found any more leads nob
   for (const id of sim.servers) sim.restart(id);
   await sim.until(() => seen.count(/did electionLinkUp/) === 20);
   failNames(sim, [5]);
-  const elected: number[] = [];
-  sim.filterVotes((_from, _to, message) => {
-    if (message.kind === 'notification' && message.state === PeerState.FOLLOWING) elected.push(message.leader);
-    return true;
-  });
+  sim.filterVotes(() => true);
   votes.release();
-  await sim.advance(5000);
-  // Reached: it was elected again and again, and nobody gets to it. With its election connections up it looks as good as any.
-  expect([elected.length > 10, new Set(elected)]).toEqual([true, new Set([5])]);
-  expect(linesOf(seen, / serves$/)).toEqual([]);
-  sim.heal();
-  const found = sim.now;
   await sim.settled();
-  expect(sim.now - found).toBeLessThan(5000);
-  expect(linesOf(seen, / (dies|stops)/)).toEqual([]);
+  expect(sim.leader).toBe(5);
+  expect(sim.story(2000)).toMatch(/Cannot resolve server5; using its last known address 10\.0\.0\.5/);
   await allWrite(sim);
+  sim.heal();
   await finale(sim);
 });
 
@@ -156,23 +146,38 @@ test('ZOOKEEPER-3756: peers that are not found at the start are found later, wit
   await finale(sim);
 });
 
-test('ZOOKEEPER-3320: an ensemble that runs does not need names, and a server that comes back finds its way when they are back', async () => {
+test('ZOOKEEPER-3320: an ensemble that runs does not need names, also to connect again', async () => {
   const { sim } = stage({ seed: 33200 });
   await bring(sim, 1, 2, 3);
   const leader = sim.leader!;
   const [away, stays] = sim.servers.filter((id) => id !== leader);
   failNames(sim, sim.servers);
   await allWrite(sim);
-  // Its connections are gone, and nobody finds anybody again; the others go on.
   for (const other of [leader, stays]) sim.network.reset(away, other);
-  await sim.advance(30_000);
-  expect(sim.node(away).role).toBe('looking');
-  expect(sim.serves(stays, leader)).toBe(true);
+  await sim.until(() => sim.node(away).role === 'looking');
   await create(await sim.openSession(stays), '/without');
-  sim.heal();
-  const found = sim.now;
   await sim.until(() => sim.serves(away, leader));
-  expect(sim.now - found).toBeLessThan(5000);
+  sim.heal();
   await finale(sim);
   expect(names(sim, away)).toEqual(['by-1', 'by-2', 'by-3', 'without']);
+});
+
+test('a failover needs no DNS, also when the new leader has moved since the others started', async () => {
+  const { sim } = stage({ seed: 33202, servers: 5 });
+  await bring(sim, 1, 2, 3, 4, 5);
+  const leader = sim.leader!;
+  const others = sim.servers.filter((id) => id !== leader);
+  for (const id of others.toReversed()) {
+    sim.crash(id, { power: true });
+    sim.network.readdress(id, `10.1.0.${id}`);
+    sim.restart(id);
+    await sim.settled();
+  }
+  failNames(sim, sim.servers);
+  sim.crash(leader);
+  await sim.until(() => others.includes(sim.leader!) && others.every((id) => sim.serves(id, sim.leader!)));
+  await allWrite(sim);
+  sim.heal();
+  sim.restart(leader);
+  await finale(sim);
 });

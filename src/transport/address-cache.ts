@@ -1,0 +1,137 @@
+import type { Clock, TimerHandle } from '../seams/clock.ts';
+import type { Logger } from '../seams/logger.ts';
+import type { ByteSocket, SocketHandler, Sockets } from '../seams/sockets.ts';
+import { isIpAddress } from '../util/ip-address.ts';
+import { LogThrottle } from '../util/log-throttle.ts';
+import { DeferredSocket } from './deferred-socket.ts';
+
+/** How long a connection waits for a lookup before it uses the last known address, ms. */
+const LOOKUP_WAIT = 100;
+/** A lookup that has been in flight this long no longer prevents another one, ms. */
+const LOOKUP_TIMEOUT = 5000;
+/** How often all names are resolved, ms. */
+const REFRESH_PERIOD = 60_000;
+
+interface Lookup {
+  readonly startedAt: number;
+  /** Each gets the reason of a failure, or null. */
+  readonly waiters: ((failure: string | null) => void)[];
+}
+
+/** The last successful answer for each name. It outlives a transport that is reopened. */
+export type KnownAddresses = Map<string, string[]>;
+
+/**
+ * Sockets that keep the servers of an ensemble connected while DNS fails or hangs. Every connection
+ * asks DNS first and falls back on the last known addresses. Names are also resolved in advance,
+ * because a follower first dials another follower's quorum port in a failover.
+ */
+export class AddressCache implements Sockets {
+  readonly #sockets: Sockets;
+  readonly #known: KnownAddresses;
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #lookups = new Map<string, Lookup>();
+  readonly #throttle = new LogThrottle();
+  #names: ReadonlySet<string> = new Set();
+  #timer: TimerHandle | null = null;
+
+  constructor(sockets: Sockets, known: KnownAddresses, { clock, logger }: { readonly clock: Clock; readonly logger: Logger }) {
+    this.#sockets = sockets;
+    this.#known = known;
+    this.#clock = clock;
+    this.#logger = logger;
+  }
+
+  /** Keeps the addresses of these hosts up to date until {@link stop}, and forgets all others. */
+  track(hosts: readonly string[]): void {
+    this.#names = new Set(hosts.filter((host) => !isIpAddress(host)));
+    for (const name of this.#known.keys()) if (!this.#names.has(name)) this.#known.delete(name);
+    this.#refreshAll();
+  }
+
+  stop(): void {
+    if (this.#timer !== null) this.#clock.clearTimer(this.#timer);
+    this.#timer = null;
+  }
+
+  /** The host may have a new address, for example because it has just connected. */
+  refresh(host: string): void {
+    if (this.#names.has(host)) this.#resolve(host);
+  }
+
+  #refreshAll(): void {
+    this.stop();
+    for (const name of this.#names) this.#resolve(name);
+    if (this.#names.size > 0) this.#timer = this.#clock.setTimer(REFRESH_PERIOD, () => this.#refreshAll());
+  }
+
+  readonly listen: Sockets['listen'] = (...args) => this.#sockets.listen(...args);
+
+  /** For the server's own name, whose ports are opened again after a repair. */
+  readonly lookup: Sockets['lookup'] = (host, done) => {
+    this.#sockets.lookup(host, (error, address, all) => {
+      const known = this.#known.get(host);
+      if (error === null || known === undefined) done(error, address, all);
+      else done(null, known[0], known);
+    });
+  };
+
+  connect(host: string, port: number, handler: SocketHandler, name?: string): ByteSocket {
+    const known = this.#known.get(host);
+    if (known === undefined) {
+      this.refresh(host);
+      return this.#sockets.connect(host, port, handler, name);
+    }
+    const lookup = this.#resolve(host);
+    const wait = lookup.startedAt + LOOKUP_WAIT - this.#clock.now();
+    const timer = this.#clock.setTimer(wait, () => dial('no answer in time'));
+    const socket = new DeferredSocket(`${host}:${port}`, () => {
+      this.#clock.clearTimer(timer);
+      this.#clock.defer(() => handler.closed(''));
+    });
+    const dial = (failure: string | null): void => {
+      if (!socket.isWaiting) return;
+      this.#clock.clearTimer(timer);
+      const target = failure === null ? this.#resolved(host) : this.#fallback(host, known, failure);
+      socket.attach(this.#sockets.connect(target, port, handler, name ?? host));
+    };
+    lookup.waiters.push(dial);
+    return socket;
+  }
+
+  /** Among several addresses the sockets choose, because they can try them concurrently. */
+  #resolved(name: string): string {
+    if (this.#throttle.forget(name)) this.#logger('info', `${name} can be resolved again`);
+    const addresses = this.#known.get(name);
+    return addresses?.length === 1 ? addresses[0] : name;
+  }
+
+  /** Successive attempts take the addresses in turn. */
+  #fallback(name: string, addresses: string[], reason: string): string {
+    const address = addresses.shift() as string;
+    addresses.push(address);
+    const level = this.#throttle.admits(name, this.#clock.now()) ? 'warn' : 'debug';
+    this.#logger(level, `Cannot resolve ${name}; using its last known address ${address}`, { reason });
+    return address;
+  }
+
+  /** Starts a lookup unless one is in flight: a resolver that hangs would only queue them. */
+  #resolve(name: string): Lookup {
+    const now = this.#clock.now();
+    const inFlight = this.#lookups.get(name);
+    if (inFlight !== undefined && now - inFlight.startedAt < LOOKUP_TIMEOUT) return inFlight;
+    const lookup: Lookup = { startedAt: now, waiters: [] };
+    this.#lookups.set(name, lookup);
+    this.#sockets.lookup(name, (error, address, all) => {
+      if (this.#lookups.get(name) === lookup) this.#lookups.delete(name);
+      if (address !== undefined) this.#remember(name, all ?? [address]);
+      for (const waiter of lookup.waiters) waiter(error?.message ?? null);
+    });
+    return lookup;
+  }
+
+  #remember(name: string, addresses: readonly string[]): void {
+    if (this.#names.has(name)) this.#known.set(name, [...addresses]);
+  }
+}
