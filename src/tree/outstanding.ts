@@ -2,6 +2,7 @@ import type Long from 'long';
 import type { Acl } from '../model/records.ts';
 import { compareZxid } from '../model/zxid.ts';
 import type { Octets } from '../util/bytes.ts';
+import { LongMap } from '../util/long-map.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import { CLOSED_ACL, isOpenList, worldPerms } from './acl.ts';
 import { isDigested, NodeDigester, Sum64 } from './digest.ts';
@@ -27,6 +28,8 @@ export class Change {
   crc = 0;
   /** The last change, or null while the znode is unchanged. */
   zxid: Long | null = null;
+  /** The session that has created it as an ephemeral znode, in an outstanding change. */
+  creator: Long | null = null;
 
   copy(other: Change): void {
     this.path = other.path;
@@ -38,6 +41,7 @@ export class Change {
     this.data = other.data;
     this.crc = other.crc;
     this.zxid = other.zxid;
+    this.creator = other.creator;
   }
 
   isOwnedBy(session: Long): boolean {
@@ -56,6 +60,8 @@ export class Outstanding {
   readonly #changes = new Map<string, Change>();
   /** The same by the parent's path, from the first question after children until all is applied. */
   #below: Map<string, Set<Change>> | null = null;
+  /** The same by their `creator`, so that the end of a session need not search all of them. */
+  readonly #created = new LongMap<Set<Change>>();
   /**
    * Each znode that a transaction changed, in the order of the transactions, with its zxid. The
    * ones before `#head` are done.
@@ -131,6 +137,7 @@ export class Outstanding {
 
   #leave(change: Change): void {
     this.#changes.delete(change.path);
+    this.setCreator(change, null);
     if (this.#below === null) return;
     const parent = parentOf(change.path);
     const siblings = this.#below.get(parent);
@@ -206,14 +213,25 @@ export class Outstanding {
     this.sum.add(change.crc);
   }
 
+  /** Notes who owns a znode that has just been created; null unless it is ephemeral. */
+  setCreator(change: Change, session: Long | null): void {
+    if (change.creator !== null) {
+      const others = this.#created.get(change.creator);
+      if (others?.delete(change) && others.size === 0) this.#created.delete(change.creator);
+    }
+    change.creator = session;
+    if (session !== null) this.#created.set(session, (this.#created.get(session) ?? new Set<Change>()).add(change));
+  }
+
   /** The paths of the ephemerals that `session` will have. */
   ephemerals(session: Long): string[] {
     const out: string[] = [];
     for (const slot of this.#tree.owners.of(session) ?? []) {
       const path = this.#tree.table.path(slot);
-      if (!this.#changes.has(path)) out.push(path);
+      const change = this.#changes.get(path);
+      if (change === undefined || (change.creator === null && change.isOwnedBy(session))) out.push(path);
     }
-    for (const change of this.#changes.values()) if (change.isOwnedBy(session)) out.push(change.path);
+    for (const change of this.#created.get(session) ?? []) if (change.exists) out.push(change.path);
     return out;
   }
 
@@ -243,8 +261,10 @@ export class Outstanding {
   /** Restores the state at {@link beginMulti}. */
   rollBack(): void {
     for (const { change, before } of this.#undo ?? []) {
-      if (before !== null) change.copy(before);
-      else {
+      if (before !== null) {
+        this.setCreator(change, before.creator);
+        change.copy(before);
+      } else {
         this.#leave(change);
         change.zxid = null;
       }
@@ -264,6 +284,7 @@ export class Outstanding {
     change.acl = null;
     change.data = null;
     change.zxid = null;
+    change.creator = null;
     if (this.#pool.length < 4096) this.#pool.push(change);
   }
 
@@ -293,6 +314,7 @@ export class Outstanding {
 
   reset(): void {
     this.#changes.clear();
+    this.#created.clear();
     this.#below = null;
     this.#queue = [];
     this.#zxids = [];

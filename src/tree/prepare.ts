@@ -20,6 +20,7 @@ import type {
 import { compareZxid } from '../model/zxid.ts';
 import { assert } from '../util/assert.ts';
 import { allocBytes, octetsFromText, readUtf8, writeUtf8 } from '../util/bytes.ts';
+import { Fifo } from '../util/fifo.ts';
 import { LongMap } from '../util/long-map.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import { checkAcl, fixAcl } from './acl.ts';
@@ -116,7 +117,7 @@ export class Preparer {
    * of the transactions.
    */
   readonly #sessions = new LongMap<SessionChange>();
-  #sessionQueue: SessionChange[] = [];
+  readonly #sessionQueue = new Fifo<SessionChange>();
   #scratch = allocBytes(256);
   /**
    * How much a request's ACLs may grow. The transaction must fit into a frame, whatever `auth`
@@ -182,12 +183,10 @@ export class Preparer {
     this.#out.applied(zxid);
     this.#use?.applied();
     const queue = this.#sessionQueue;
-    let done = 0;
-    for (; done < queue.length && compareZxid(queue[done].zxid, zxid) <= 0; done++) {
-      const change = queue[done];
+    while (queue.length > 0 && compareZxid(queue.at(0).zxid, zxid) <= 0) {
+      const change = queue.shift() as SessionChange;
       if (this.#sessions.get(change.id) === change) this.#sessions.delete(change.id);
     }
-    if (done > 0) queue.splice(0, done);
   }
 
   /** Forgets everything outstanding, so only the tree counts. */
@@ -195,7 +194,7 @@ export class Preparer {
     this.#out.reset();
     this.#use?.reset();
     this.#sessions.clear();
-    this.#sessionQueue = [];
+    this.#sessionQueue.clear();
   }
 
   /** Whether the deletion of the znode at this inner path has been prepared and not yet applied. */
@@ -329,6 +328,7 @@ export class Preparer {
     const change = this.#out.create(path, this.#zxid);
     const high = ownerHigh(type, ephemeral, this.#session, ttl);
     initRow(change.words, 0, this.#zxid, this.#time, high, ownerLow(type, ephemeral, this.#session, ttl));
+    this.#out.setCreator(change, ephemeral ? this.#session : null);
     change.acl = acl;
     change.data = data;
     this.#out.redigest(change);

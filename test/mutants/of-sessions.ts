@@ -95,7 +95,7 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'the end of a session forgets new ephemerals',
     why: 'ephemerals that are proposed and not applied yet belong to it too',
     file: 'src/tree/outstanding.ts',
-    find: '    for (const change of this.#changes.values()) if (change.isOwnedBy(session)) out.push(change.path);\n',
+    find: '    for (const change of this.#created.get(session) ?? []) if (change.exists) out.push(change.path);\n',
     replace: '',
     seeds: 10,
   },

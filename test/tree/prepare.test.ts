@@ -448,3 +448,21 @@ describe('hard quotas and proposed changes', () => {
     expect(errors(rig)).toEqual([0, 0, Err.quotaExceeded]);
   });
 });
+
+describe('the end of a session among outstanding changes', () => {
+  it('deletes what the session owns by then, each znode once', () => {
+    const rig = new Rig();
+    const [one, other] = [rig.open(1), rig.open(2)];
+    const ephemeral = (path: string) => create(path, { flags: 1 });
+    for (const path of ['/kept', '/changed', '/deleted', '/again', '/taken']) rig.run(ephemeral(path), one);
+    for (const record of [set('/changed', 'y'), del('/deleted'), del('/again'), ephemeral('/again'), del('/taken')])
+      rig.propose(record, one);
+    rig.propose(ephemeral('/taken'), other);
+    rig.propose(ephemeral('/new'), one);
+    rig.propose(multi(ephemeral('/undone'), del('/missing')), one);
+    rig.propose(multi(del('/new'), ephemeral('/new'), del('/missing')), other);
+    const pathsOf = (id: typeof one) => [...(rig.propose({ op: -11 }, id).body as { paths: string[] }).paths].sort();
+    expect(pathsOf(other)).toEqual(['/taken']);
+    expect(pathsOf(one)).toEqual(['/again', '/changed', '/kept', '/new']);
+  });
+});
