@@ -9,7 +9,6 @@ import type { WatchTable } from '../tree/watches.ts';
 import {
   type MultiReadResult,
   writeAclAndStat,
-  writeChildrenAndStat,
   writeClientInfos,
   writeDataAndStat,
   writeMultiReadResults,
@@ -18,6 +17,7 @@ import {
 } from '../wire/client-replies.ts';
 import type { MultiReadRequest, ReadRequest, WatchingReadRequest } from '../wire/client-requests.ts';
 import type { JuteWriter } from '../wire/jute.ts';
+import { ListingCache } from './listing-cache.ts';
 
 /**
  * The most data in the reply to a multiRead, bytes. A small request can name a large znode many
@@ -47,6 +47,8 @@ export class Reads<W extends Reader> {
   readonly #tree: () => ZnodeTree;
   readonly #access: Access;
   readonly #watches: WatchTable<W>;
+  /** Weak, so that a replaced tree is freed. */
+  readonly #listings = new WeakMap<ZnodeTree, ListingCache>();
 
   constructor(tree: () => ZnodeTree, access: Access, watches: WatchTable<W>) {
     this.#tree = tree;
@@ -115,9 +117,16 @@ export class Reads<W extends Reader> {
       return Err.ok;
     }
     if (watch) this.#watches.addChild(path, reader);
-    if (op === Op.getChildren) writeNames(w, tree.table.childNames(slot));
-    else writeChildrenAndStat(w, tree.table.childNames(slot), tree.stat(slot));
+    const stat = tree.stat(slot);
+    this.#listingsOf(tree).write(w, slot, stat);
+    if (op === Op.getChildren2) writeStat(w, stat);
     return Err.ok;
+  }
+
+  #listingsOf(tree: ZnodeTree): ListingCache {
+    const listings = this.#listings.get(tree) ?? new ListingCache(tree);
+    this.#listings.set(tree, listings);
+    return listings;
   }
 
   #getAcl(path: string, auth: readonly Id[], w: JuteWriter): number {

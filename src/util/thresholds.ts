@@ -94,6 +94,19 @@ export const THRESHOLDS = {
   /** An output buffer of a link that has grown beyond this is replaced. */
   linkKeptBytes: 1024 * 1024,
 
+  // ---- backpressure ----
+
+  /** The leader proposes nothing more while this much is uncommitted. */
+  proposalWindowBytes: 4 << 20,
+  /** After this many ms of proposing the leader lets the event loop run. */
+  proposalTurnMs: 10,
+  /** A learner, or an application whose replica has its own thread, keeps this much of writes in flight. */
+  requestWindowBytes: 8 << 20,
+  /** A session's share of one round of the requests that wait. */
+  fairShareBytes: 32 * 1024,
+  /** A sync behind more writes of its session is sent only when these have been applied. */
+  writesBeforeSync: 8,
+
   // ---- threads ----
 
   /** Znodes of a snapshot that are sent in one turn. The application takes the first ones with code that is still slow. */
@@ -128,6 +141,14 @@ export const THRESHOLDS = {
   portTotalBacklog: 256 << 20,
   /** The port stops reading while the requests in flight are this large. */
   portRequestBytes: 128 << 20,
+  /** After this many ms of one client's requests the port lets the event loop run. */
+  portTurnMs: 10,
+  /** Listings of one client that may wait behind its writes. They are all answered in one turn. */
+  queuedListings: 32,
+  /** The encoded list of so many children is cached. */
+  cachedListingChildren: 64,
+  /** The size of that cache. */
+  listingCacheBytes: 16 << 20,
   /** Handshakes that may wait for the server to catch up or serve. */
   heldHandshakes: 10_000,
   /**

@@ -133,11 +133,6 @@ export function readNames(r: JuteReader): string[] {
 }
 
 /** GetChildren2Response. */
-export function writeChildrenAndStat(w: JuteWriter, children: readonly string[], stat: Stat): void {
-  writeNames(w, children);
-  writeStat(w, stat);
-}
-
 export function readChildrenAndStat(r: JuteReader): { children: string[]; stat: Stat } {
   return { children: readNames(r), stat: readStat(r) };
 }

@@ -20,7 +20,6 @@ import {
   readReplyHeader,
   readStat,
   writeAclAndStat,
-  writeChildrenAndStat,
   writeClientInfos,
   writeDataAndStat,
   writeMultiReadResults,
@@ -96,7 +95,8 @@ const BODIES: Readonly<Record<number, (r: JuteReader, w: JuteWriter) => void>> =
   },
   [Op.getChildren2]: (r, w) => {
     const { children, stat } = readChildrenAndStat(r);
-    writeChildrenAndStat(w, children, stat);
+    writeNames(w, children);
+    writeStat(w, stat);
   },
   [Op.getAcl]: (r, w) => {
     const { acl, stat } = readAclAndStat(r);

@@ -1,0 +1,62 @@
+import type { Stat } from '../model/records.ts';
+import type { ZnodeTree } from '../tree/tree.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
+import { writeNames } from '../wire/client-replies.ts';
+import type { JuteWriter } from '../wire/jute.ts';
+
+interface Listing {
+  /** Of the znode when it was listed. */
+  readonly stat: Stat;
+  readonly bytes: Uint8Array;
+}
+
+/** What an entry costs besides its names, bytes. */
+const ENTRY_OVERHEAD = 512;
+
+const hasSameChildren = (a: Stat, b: Stat): boolean =>
+  a.pzxid.equals(b.pzxid) && a.czxid.equals(b.czxid) && a.numChildren === b.numChildren;
+
+/**
+ * Encoded lists of children of one tree, because all watchers of a znode ask for the same list after
+ * each change. The least recently used ones are evicted.
+ */
+export class ListingCache {
+  /** By slot, the most recently used last. */
+  readonly #listings = new Map<number, Listing>();
+  readonly #tree: ZnodeTree;
+  #bytes = 0;
+
+  constructor(tree: ZnodeTree) {
+    this.#tree = tree;
+  }
+
+  /** Writes the names of the children of the znode in `slot`. */
+  write(w: JuteWriter, slot: number, stat: Stat): void {
+    if (stat.numChildren < THRESHOLDS.cachedListingChildren) return writeNames(w, this.#tree.table.childNames(slot));
+    const cached = this.#take(slot);
+    if (cached !== undefined && hasSameChildren(cached.stat, stat)) {
+      w.raw(cached.bytes);
+      return this.#put(slot, cached);
+    }
+    const from = w.pos;
+    writeNames(w, this.#tree.table.childNames(slot));
+    if (w.pos - from <= THRESHOLDS.listingCacheBytes) this.#put(slot, { stat, bytes: new Uint8Array(w.buf.subarray(from, w.pos)) });
+  }
+
+  #take(slot: number): Listing | undefined {
+    const listing = this.#listings.get(slot);
+    if (listing === undefined) return undefined;
+    this.#listings.delete(slot);
+    this.#bytes -= ENTRY_OVERHEAD + listing.bytes.length;
+    return listing;
+  }
+
+  #put(slot: number, listing: Listing): void {
+    this.#listings.set(slot, listing);
+    this.#bytes += ENTRY_OVERHEAD + listing.bytes.length;
+    for (const oldest of this.#listings.keys()) {
+      if (this.#bytes <= THRESHOLDS.listingCacheBytes) return;
+      this.#take(oldest);
+    }
+  }
+}
