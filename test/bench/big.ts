@@ -1,4 +1,4 @@
-import { link, mkdir, mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { link, mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ServerSpec } from 'zab-ensemble';
@@ -6,6 +6,7 @@ import { freePorts, loopbackServers } from '../../examples/support/ports.ts';
 import { yellow } from '../../examples/support/print.ts';
 import { Child, sharedNow } from '../../examples/support/processes.ts';
 import { type ApacheServer, apacheServer, ask, requirePackages } from '../interop/apache.ts';
+import { processorTime } from './processor-time.ts';
 import type { BenchHandlers } from './replica.ts';
 import { type Result, type Row, tenths, whole } from './report.ts';
 import { SoloReplica } from './solo-replica.ts';
@@ -209,10 +210,4 @@ function hasApache(): boolean {
     console.log(yellow('  not beside Apache ZooKeeper, which is not installed (Debian package libzookeeper-java)'));
     return false;
   }
-}
-
-/** What a process has used of the processors so far, ms. */
-async function processorTime(pid: number): Promise<number> {
-  const fields = (await readFile(`/proc/${pid}/stat`, 'latin1')).split(') ')[1].split(' ');
-  return (Number(fields[11]) + Number(fields[12])) * 10;
 }

@@ -5,6 +5,8 @@ import { Histogram } from './stats.ts';
 export interface LoadOptions {
   /** Calls that this process keeps under way, over all its sessions. */
   readonly outstanding: number;
+  /** How many of its sessions make them. @default all */
+  readonly sessions?: number;
   /** Bytes of each value. */
   readonly size: number;
   /** Not measured, then measured. */
@@ -46,7 +48,7 @@ export class Load {
   async run(options: LoadOptions): Promise<LoadResult> {
     const from = performance.now() + options.leadIn * 1000;
     const measure = { from, until: from + options.seconds * 1000, histogram: new Histogram(), acknowledged: 0, failed: 0 };
-    const users = Math.min(SESSIONS, options.outstanding);
+    const users = Math.min(options.sessions ?? SESSIONS, options.outstanding);
     const share = (i: number): number =>
       Math.floor(((i + 1) * options.outstanding) / users) - Math.floor((i * options.outstanding) / users);
     await Promise.all(this.#sessions.slice(0, users).map((session, i) => new Lane(session, share(i), options.size, measure).run()));

@@ -4,9 +4,11 @@ import { parseArgs } from 'node:util';
 import { bold, dim, red } from '../../examples/support/print.ts';
 import { big } from './big.ts';
 import { blocked } from './blocked.ts';
+import { crowd } from './crowd.ts';
 import { distant } from './distant.ts';
 import { compare } from './earlier.ts';
 import { failover } from './failover.ts';
+import { endurance, flood } from './flood.ts';
 import { join } from './join.ts';
 import { measuring } from './measuring.ts';
 import { commits, heap, reads } from './memory.ts';
@@ -25,7 +27,10 @@ const ROWS: readonly Row[] = [
   single,
   distant,
   blocked,
+  flood,
+  endurance,
   port,
+  crowd,
   tls,
   commits,
   reads,
