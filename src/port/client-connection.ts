@@ -4,6 +4,7 @@ import type { Id, Request, Txn } from '../model/records.ts';
 import { formatZxid } from '../model/zxid.ts';
 import type { ByteSocket, SocketHandler } from '../seams/sockets.ts';
 import type { TxnResult } from '../tree/tree.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { type ConnectRequest, type ConnectResponse, decodeConnectRequest, encodeConnectResponse } from '../wire/client-connect.ts';
 import { encodeWatcherEvent, writeReplyHeader } from '../wire/client-replies.ts';
 import { isReadOp, Xid } from '../wire/client-requests.ts';
@@ -132,7 +133,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     const corked = this.#out.cork();
     this.since = this.#host.clock.now();
     try {
-      while (this.#mayRead() && this.#next());
+      while (this.#mayRead() && this.#next() && this.#hasTime());
     } catch (error) {
       // This client's bytes caused the error, so it ends this connection and not the process.
       this.close(`bad input: ${(error as Error).message}`);
@@ -147,6 +148,14 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     const state = this.#state;
     if (state === 'closed' || state === 'ending') return false;
     return state === 'new' || (state === 'open' && this.#out.hasRoom) || this.#pause();
+  }
+
+  /** Whether this client's requests may take more of the turn. If not, they go on in the next one. */
+  #hasTime(): boolean {
+    const { clock } = this.#host;
+    if (this.#input.length === 0 || clock.now() - this.since < THRESHOLDS.portTurnMs) return true;
+    clock.defer(() => this.resume());
+    return this.#pause();
   }
 
   #pause(): false {
@@ -168,7 +177,8 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
    */
   #waitsForRoom(op: number): boolean {
     const { room } = this.#host;
-    if (!room.isFull || (this.#requests.length === 0 && isReadOp(op))) return false;
+    const isFull = room.isFull || this.#requests.listings >= THRESHOLDS.queuedListings;
+    if (!isFull || (this.#requests.length === 0 && isReadOp(op))) return false;
     room.wait(this);
     return !this.#pause();
   }

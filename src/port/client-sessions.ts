@@ -285,6 +285,8 @@ export class ClientSessions implements SessionHolder, SessionService {
 
   over(client: Client): void {
     this.#held.forget(client);
-    if (this.#sessions.get(client.sessionId) === client) this.#sessions.delete(client.sessionId);
+    if (this.#sessions.get(client.sessionId) !== client) return;
+    this.#sessions.delete(client.sessionId);
+    this.#replica.control.abandon?.(client.sessionId);
   }
 }

@@ -22,6 +22,10 @@ const MINUS_ONE = Long.MAX_UNSIGNED_VALUE;
 /** The length of a frame and the header of a reply, bytes. */
 const REPLY_HEADER = 20;
 
+/** Reads whose work grows with the tree. */
+const isListing = ({ kind, op }: Pending): boolean =>
+  kind === PendingKind.read && (op === Op.getChildren || op === Op.getChildren2 || op === Op.getEphemerals || op === Op.multiRead);
+
 /** A connection with requests. */
 export interface RequestingClient extends Client {
   /** Takes no more requests, and closes the connection when everything has been sent. */
@@ -35,6 +39,8 @@ export interface RequestingClient extends Client {
 export class RequestQueue {
   /** The identities that the client's next requests have. */
   auth: readonly Id[];
+  /** How many of the unanswered requests are listings. */
+  listings = 0;
   readonly #client: RequestingClient;
   readonly #host: ConnectionHost;
   readonly #out: Output;
@@ -205,11 +211,13 @@ export class RequestQueue {
   #push(pending: Pending): void {
     pending.since = this.#client.since;
     this.#queue.push(pending);
+    if (isListing(pending)) this.listings++;
     this.#host.room.enter(pending.bytes);
   }
 
   #shift(): Pending {
     const pending = this.#queue.shift()!;
+    if (isListing(pending)) this.listings--;
     this.#host.room.leave(pending.bytes);
     return pending;
   }

@@ -60,10 +60,9 @@ export class RequestRoom {
    */
   readonly #wake = (): void => {
     this.#wakePlanned = false;
-    for (const connection of this.#waiting) {
+    for (const connection of [...this.#waiting]) {
       if (this.isFull) return;
-      this.#waiting.delete(connection);
-      connection.resume();
+      if (this.#waiting.delete(connection)) connection.resume();
     }
   };
 }

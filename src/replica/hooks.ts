@@ -138,6 +138,8 @@ export interface ReplicaControl {
    * to be told, because it can't ask `liveSessions`.
    */
   holds?(sessionId: Long, timeout: number | null): void;
+  /** The session's client has disconnected, so writes of it that have not been sent may be dropped. */
+  abandon?(sessionId: Long): void;
   /** The servers of the ensemble, as this server knows them. */
   readonly servers: readonly ConfigServer[];
   /** Where the other servers find this one. It need not be a member. */

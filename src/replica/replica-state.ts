@@ -31,6 +31,7 @@ import type { LearnerHandle } from '../zab/learner-handle.ts';
 import type { SessionTouch } from '../zab/messages.ts';
 import type { LinkToken } from '../zab/outbox.ts';
 import { Cleaner } from './cleaner.ts';
+import { REQUEST_OVERHEAD } from './fair-queue.ts';
 import type { LearnerReport, ReplicaReport } from './hooks.ts';
 import { nextConfig } from './next-config.ts';
 import type { ResolvedOptions } from './options.ts';
@@ -62,6 +63,8 @@ export class ReplicaState implements StateMachine {
    * way.
    */
   incoming: ZnodeTree | null = null;
+  /** While this server leads, the size of what it has proposed and not applied. */
+  uncommittedBytes = 0;
   #loader: TreeLoader | null = null;
   /** A snapshot that was received completely and does not replace the tree yet. */
   #received: ZnodeTree | null = null;
@@ -119,6 +122,7 @@ export class ReplicaState implements StateMachine {
     const result = this.tree.apply(txn, applying(txn.header));
     if (this.#preparer !== null) {
       this.#preparer.applied(entry.zxid);
+      this.uncommittedBytes -= REQUEST_OVERHEAD + entry.bytes.length;
       if (type === Op.closeSession) this.#tracker?.remove(clientId);
     }
     return { txn, result };
@@ -283,6 +287,7 @@ export class ReplicaState implements StateMachine {
       procedures: this.procedures,
       reconfigure: (request, zxid) => this.#reconfigure(request, zxid),
     });
+    this.uncommittedBytes = 0;
     this.#tracker = new SessionTracker(options.tickTime);
     for (const { id, timeout } of this.tree.sessions.values()) this.#tracker.touch(id, timeout, now);
     this.#cleaner = new Cleaner(this.tree, options.containerCheckInterval, now);
@@ -302,6 +307,7 @@ export class ReplicaState implements StateMachine {
     w.reset();
     encodeTxn(w, txn);
     this.#proposals.add(w.pos);
+    this.uncommittedBytes += REQUEST_OVERHEAD + w.pos;
     if (txn.header.type === Op.reconfig) this.#lastReconfig = zxid;
     return new LogEntry(zxid, this.#blocks.copy(w.buf, 0, w.pos), txn);
   }

@@ -13,7 +13,9 @@ import { History } from '../zab/history.ts';
 import { type ElectionMessage, Packet, type QuorumMessage } from '../zab/messages.ts';
 import { type Action, Outbox } from '../zab/outbox.ts';
 import { Peer } from '../zab/peer.ts';
+import { Backpressure } from './backpressure.ts';
 import { DurableSends } from './durable-sends.ts';
+import type { SessionMessage } from './fair-queue.ts';
 import type { ReplicaControl, ReplicaHooks, ReplicaReport } from './hooks.ts';
 import { Integrity } from './integrity.ts';
 import { LinkPacer, type Slicing, usualSlicing } from './link-pacer.ts';
@@ -33,6 +35,9 @@ import { recoverStore } from './store-recovery.ts';
 import { TransportKeeper } from './transport-keeper.ts';
 import { identityOf, zabConfigOf } from './zab-config.ts';
 
+/** Bytes of requests that may wait for a learner that has no window: Apache ZooKeeper or an earlier release. */
+const MAX_FORWARDED = 1 << 30;
+
 /**
  * The driver of the protocol. It passes inputs (messages, durable writes, time, requests) to the
  * protocol one at a time, and carries out the outbox after each. The order between disk and network
@@ -46,6 +51,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   readonly #history: History;
   readonly #state: ReplicaState;
   readonly #peer: Peer;
+  readonly #backpressure: Backpressure;
   readonly #pacer: LinkPacer;
   readonly #streams: SnapshotStreams;
   readonly #schedule: SnapshotSchedule;
@@ -98,6 +104,10 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       options.election,
       options.random.below(0x7fffffff),
     );
+    this.#backpressure = new Backpressure(this.#peer, options.clock, {
+      uncommittedBytes: () => this.#state.uncommittedBytes,
+      wake: () => this.#step(() => this.#backpressure.advance()),
+    });
     this.#pacer = new LinkPacer(slicing);
     this.#streams = new SnapshotStreams(options.snapshotConcurrency, this.#pacer, this);
     this.#schedule = new SnapshotSchedule(options, () => this.#state.openSnapshot());
@@ -135,10 +145,18 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   }
 
   submit(request: Request): boolean {
+    return this.#submit({ type: Packet.REQUEST, request });
+  }
+
+  revalidate(sessionId: Long, timeout: number): boolean {
+    return this.#submit({ type: Packet.REVALIDATE, sessionId, timeout });
+  }
+
+  #submit(message: SessionMessage): boolean {
     if (!this.#serving || this.#state.procedures.refuses() || !this.#enter()) return false;
     let taken = false;
     try {
-      taken = this.#peer.request(request);
+      taken = this.#backpressure.submit(message);
     } catch (error) {
       this.#fail(error);
     }
@@ -146,13 +164,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     return taken;
   }
 
-  revalidate(sessionId: Long, timeout: number): boolean {
-    let asked = false;
-    const ask = (peer: Peer) => {
-      asked = peer.revalidate(sessionId, timeout);
-    };
-    if (this.#serving && !this.#state.procedures.refuses() && this.#input(ask)) this.#planDrain();
-    return asked;
+  abandon(sessionId: Long): void {
+    this.#backpressure.abandon(sessionId);
   }
 
   restore(state: SavedState, done: RestoreDone): void {
@@ -187,7 +200,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
 
   metrics(): Record<string, number> {
     const { nodeCount, sessions, digestMismatches } = this.tree;
-    const counts = { ...this.#counts, ...this.#integrity.counts };
+    const counts = { ...this.#counts, ...this.#integrity.counts, queued: this.#backpressure.queued };
     return { ...counts, outstanding: this.#history.tail.length, znodes: nodeCount, sessions: sessions.size, digestMismatches };
   }
 
@@ -333,7 +346,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     if (!this.#enter()) return;
     try {
       for (let i = 0; i < batch.length; i++) {
-        this.#peer.message(link, batch[i]);
+        this.#backpressure.received(link, batch[i]);
         // If this message begins or ends serving, that must take effect before the next message. So must
         // the answer about a session, because the next message may end that session.
         if (this.#peer.serving !== this.#serving || batch[i].type === Packet.REVALIDATE) this.#drain();
@@ -403,7 +416,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       this.#nextDuties = peer.now + Math.min(this.#options.tickTime / 2, this.#options.containerCheckInterval);
       this.#dropSlow();
       this.#markCommitted();
-      if (this.#serving) for (const request of this.#state.duties()) peer.request(request);
+      if (this.#serving) for (const request of this.#state.duties()) this.#backpressure.duty(request);
     });
   }
 
@@ -413,16 +426,22 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     if (this.#serving && zxid !== undefined) this.#options.storage.markCommitted?.(zxid);
   }
 
-  /** Closes the links of servers that read too slowly, before their messages fill the memory. */
+  /** Closes the links of servers that read too slowly or send too much, before their messages fill the memory. */
   #dropSlow(): void {
-    const limit = this.#options.maxLearnerBacklog;
     for (const link of [...this.#links]) {
-      const waiting = link.buffered + this.#peer.waitingBytes(link);
-      if (waiting <= limit) continue;
-      const reason = `${waiting} bytes wait for it, more than maxLearnerBacklog (${limit})`;
+      const reason = this.#excess(link);
+      if (reason === undefined) continue;
       this.#closeLink(link, reason);
       this.#peer.linkClosed(link, reason);
     }
+  }
+
+  #excess(link: QuorumLink): string | undefined {
+    const limit = this.#options.maxLearnerBacklog;
+    const waiting = link.buffered + this.#peer.waitingBytes(link);
+    if (waiting > limit) return `${waiting} bytes wait for it, more than maxLearnerBacklog (${limit})`;
+    const requests = this.#backpressure.bytesOf(link);
+    return requests > MAX_FORWARDED ? `${requests} bytes of its requests wait to be proposed` : undefined;
   }
 
   // ---- effects ----
@@ -451,6 +470,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
         this.#apply();
         this.#act();
         this.#show();
+        if (this.#serving && !this.#stopped) this.#backpressure.advance();
       } while (!this.#out.empty && !this.#stopped);
     } catch (error) {
       this.#draining = false;
@@ -501,6 +521,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     const hidden = this.#state.incoming !== null;
     const { txn, result } = this.#state.apply(entry, this.#applying);
     this.#measures.applied(txn);
+    this.#backpressure.applied(txn.header);
     if (!hidden) this.#hooks.applied(txn, result);
   }
 
@@ -597,6 +618,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
 
   #forget(link: QuorumLink): void {
     this.#links.delete(link);
+    this.#backpressure.forget(link);
     this.#streams.cancel(link);
     this.#pacer.wake(link);
   }
@@ -649,6 +671,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     if (serving === this.#serving) return;
     this.#markCommitted();
     this.#serving = serving;
+    this.#backpressure.clear();
     this.#hooks.servingChanged(serving);
   }
 

@@ -158,7 +158,7 @@ export function syncRequest(path: string, options: CallOptions | undefined): Syn
  */
 const OVERHEAD = 64;
 
-function sizeBound(record: LeaderRequest): number {
+export function sizeBound(record: LeaderRequest): number {
   switch (record.op) {
     case Op.multi:
       return record.ops.reduce((sum, op) => sum + sizeBound(op), OVERHEAD);

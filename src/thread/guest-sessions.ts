@@ -100,7 +100,8 @@ export class GuestSessions implements SessionHolder {
     // The application has given up those of an earlier generation, and would take this for the next.
     if (generation !== this.#feed.generation) return true;
     this.#resumed(request.sessionId);
-    this.#feed.answer({ type: Packet.SYNC, zxid: this.#host.control.tree.lastZxid });
+    // Sessions may overtake each other, so the answer names its session in place of a zxid.
+    this.#feed.answer({ type: Packet.SYNC, zxid: request.sessionId });
     return true;
   }
 

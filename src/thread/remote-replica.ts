@@ -6,6 +6,7 @@ import { zxidEquals } from '../model/zxid.ts';
 import type { Engine } from '../node/ensemble-node.ts';
 import type { ReplicaHooks, ReplicaReport } from '../replica/hooks.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
+import { RequestWindow } from '../replica/request-window.ts';
 import type { RestoreDone, SavedState } from '../replica/restore.ts';
 import { SizeRange } from '../replica/size-range.ts';
 import type { Role } from '../session/api.ts';
@@ -17,6 +18,7 @@ import { asError } from '../util/assert.ts';
 import type { Octets } from '../util/bytes.ts';
 import { Fifo } from '../util/fifo.ts';
 import { Inbox } from '../util/inbox.ts';
+import { LongMap } from '../util/long-map.ts';
 import { QuorumDecoder } from '../wire/quorum.ts';
 import { decodeTxn } from '../wire/txn.ts';
 import type { ConfigServer } from '../zab/ensemble-config.ts';
@@ -59,8 +61,9 @@ export class RemoteReplica implements Engine {
   #incoming: ZnodeTree | null = null;
   /** What the last SNAP has said. */
   #announced = { zxid: Long.UZERO, znodes: 0 };
-  /** Syncs under way, which are answered in order. */
-  readonly #syncs = new Fifo<Request>();
+  /** Syncs in flight. Those of one session are answered in order. */
+  readonly #syncs = new LongMap<Fifo<Request>>();
+  readonly #window = new RequestWindow((message) => this.#packets.add(message));
   #metrics: Readonly<Record<string, number>> = {};
   #hasEnded = false;
   #stopped: (() => void) | null = null;
@@ -99,13 +102,17 @@ export class RemoteReplica implements Engine {
 
   submit(request: Request): boolean {
     if (!this.serving) return false;
-    if (request.op === Op.sync) this.#syncs.push(request);
-    this.#packets.add({ type: Packet.REQUEST, request });
+    if (request.op === Op.sync) {
+      const syncs = this.#syncs.get(request.sessionId) ?? new Fifo();
+      syncs.push(request);
+      this.#syncs.set(request.sessionId, syncs);
+    }
+    this.#window.add({ type: Packet.REQUEST, request });
     return true;
   }
 
   revalidate(sessionId: Long, timeout: number): boolean {
-    if (this.serving) this.#packets.add({ type: Packet.REVALIDATE, sessionId, timeout });
+    if (this.serving) this.#window.add({ type: Packet.REVALIDATE, sessionId, timeout });
     return this.serving;
   }
 
@@ -114,7 +121,7 @@ export class RemoteReplica implements Engine {
   }
 
   metrics(): Record<string, number> {
-    return { ...this.#metrics };
+    return { ...this.#metrics, queued: (this.#metrics.queued ?? 0) + this.#window.queue.length };
   }
 
   /** The node in the other thread has the ports that report this. */
@@ -187,6 +194,7 @@ export class RemoteReplica implements Engine {
     const messages: QuorumMessage[] = [];
     this.#decoder.push(bytes, messages);
     for (const message of messages) this.#packet(message);
+    this.#window.advance();
     this.#link?.post({ kind: 'read', bytes: bytes.length });
   }
 
@@ -195,7 +203,7 @@ export class RemoteReplica implements Engine {
       case Packet.INFORM:
         return this.#apply(decodeTxn(message.entry.bytes));
       case Packet.SYNC:
-        return this.#hooks.synced(this.#syncs.shift()!);
+        return this.#synced(message.zxid);
       case Packet.REVALIDATE:
         return this.#hooks.revalidated(message.sessionId, message.valid!);
       case Packet.SNAP:
@@ -212,12 +220,19 @@ export class RemoteReplica implements Engine {
     }
   }
 
+  #synced(sessionId: Long): void {
+    const syncs = this.#syncs.get(sessionId)!;
+    if (syncs.length === 1) this.#syncs.delete(sessionId);
+    this.#hooks.synced(syncs.shift()!);
+  }
+
   #apply(txn: Txn): void {
     if (this.#incoming !== null) {
       this.#incoming.apply(txn, false);
       return;
     }
     const result = this.tree.apply(txn, this.#hooks.applying(txn.header));
+    this.#window.applied(txn.header);
     this.#hooks.applied(txn, result);
   }
 
@@ -238,7 +253,8 @@ export class RemoteReplica implements Engine {
     this.#packets.flush();
     this.#generation = generation;
     this.serving = generation !== 0;
-    if (!this.serving) this.#syncs.clear();
+    this.#syncs.clear();
+    this.#window.clear();
     this.#hooks.servingChanged(this.serving);
   }
 

@@ -15,6 +15,7 @@ const FIELDS: Readonly<Record<keyof Extension, (value: unknown) => boolean>> = {
   proposedEpoch: isEpoch,
   empty: (value) => value === 'new' || value === 'wait' || value === 'vote' || value === 'restored',
   storesIdentity: isFlag,
+  sessionOrder: isFlag,
   epoch: isEpoch,
   last: isText,
   previous: isText,

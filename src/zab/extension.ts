@@ -24,6 +24,8 @@ export interface Extension {
 
   // From a learner, with FOLLOWERINFO or OBSERVERINFO:
   readonly storesIdentity?: boolean;
+  /** It needs its requests answered in order only within each session. */
+  readonly sessionOrder?: boolean;
   /** The epoch of its history, and its last zxid. */
   readonly epoch?: number;
   readonly last?: string;

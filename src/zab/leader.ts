@@ -22,7 +22,7 @@ import { fingerprintOf, type LogEntry, type LogRange } from './entry.ts';
 import type { Extension } from './extension.ts';
 import { LeadershipConfirmation } from './leadership-confirmation.ts';
 import { type CommitMessage, LearnerHandle } from './learner-handle.ts';
-import type { AckEpochMessage, LearnerInfoMessage, PingMessage, QuorumMessage, RevalidateMessage } from './messages.ts';
+import type { AckEpochMessage, LearnerInfoMessage, PingMessage, QuorumMessage, RequestMessage, RevalidateMessage } from './messages.ts';
 import { EPOCH_LEAP, LAST_EPOCH, Packet, PROTOCOL_VERSION } from './messages.ts';
 import type { LinkToken } from './outbox.ts';
 import { QuorumRules, type VoterSet } from './quorum.ts';
@@ -189,11 +189,8 @@ export class Leader {
       case Packet.PING:
         return this.#pong(handle, m);
       case Packet.REQUEST:
-        if (handle.phase !== 'active') return this.#drop(handle, 'REQUEST before UPTODATE');
-        this.request(m.request, link);
-        return;
       case Packet.REVALIDATE:
-        return this.#revalidate(handle, m);
+        return this.forwarded(link, m);
       case Packet.FOLLOWERINFO:
       case Packet.OBSERVERINFO:
         return this.#learnerInfo(handle, m);
@@ -202,6 +199,15 @@ export class Leader {
       default:
         return this.#drop(handle, `packet type ${m.type} from a learner`);
     }
+  }
+
+  /** A learner asks on behalf of a session. This is no sign of life, because the message may have waited. */
+  forwarded(link: LinkToken, m: RequestMessage | RevalidateMessage): void {
+    const handle = this.#handles.get(link);
+    if (handle === undefined) return;
+    if (m.type === Packet.REVALIDATE) return this.#revalidate(handle, m);
+    if (handle.phase !== 'active') return this.#drop(handle, 'REQUEST before UPTODATE');
+    this.request(m.request, link);
   }
 
   /** Everything up to write number `seq` is on our disk. */

@@ -44,6 +44,7 @@ function describeHistory({ history, identity }: ZabContext): Extension {
   return {
     ...identity.announcement,
     storesIdentity: identity.isStorable,
+    sessionOrder: true,
     empty: history.empty,
     epoch: history.reachedEpoch,
     last: zxidHex(lastLogged),

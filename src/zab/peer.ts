@@ -13,7 +13,14 @@ import type { Identity } from './identity.ts';
 import { Leader } from './leader.ts';
 import { Follower, type Learner, Observer } from './learner.ts';
 import type { LearnerHandle } from './learner-handle.ts';
-import { type ElectionMessage, type Notification, PeerState, type QuorumMessage } from './messages.ts';
+import {
+  type ElectionMessage,
+  type Notification,
+  PeerState,
+  type QuorumMessage,
+  type RequestMessage,
+  type RevalidateMessage,
+} from './messages.ts';
 import type { LinkToken, Outbox } from './outbox.ts';
 import { compareVotes, NO_VOTE, type Vote, voteOf } from './vote.ts';
 import { VoteScreen } from './vote-screen.ts';
@@ -234,6 +241,12 @@ export class Peer implements ZabContext {
     if (this.#early.size !== 0 && this.#early.has(link)) this.#earlyMessage(link, message);
     else if (role.kind !== 'looking' && role.kind !== 'stopped') role.message(link, message);
     if (this.#lookers.size !== 0) this.#tellLookers();
+    if (this.#leaveBecause !== null) this.#settle();
+  }
+
+  /** See {@link Leader.forwarded}. */
+  forwarded(link: LinkToken, message: RequestMessage | RevalidateMessage): void {
+    if (this.#role.kind === 'leading') this.#role.forwarded(link, message);
     if (this.#leaveBecause !== null) this.#settle();
   }
 

@@ -1,5 +1,6 @@
 import type { Mutant } from './mutant.ts';
 import { accidentMutants } from './of-accidents.ts';
+import { backpressureMutants } from './of-backpressure.ts';
 import { memberMutants } from './of-members.ts';
 import { portMutants } from './of-port.ts';
 import { protocolMutants } from './of-protocol.ts';
@@ -19,6 +20,7 @@ export const mutants: readonly Mutant[] = [
   ...accidentMutants,
   ...sessionMutants,
   ...portMutants,
+  ...backpressureMutants,
   ...treeMutants,
   ...storageMutants,
   ...transportMutants,

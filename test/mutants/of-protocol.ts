@@ -329,7 +329,7 @@ export const protocolMutants: readonly Mutant[] = [
     find: 'lastProposed !== undefined && compareZxid(zxidOf(message), lastProposed) > 0',
     replace: 'lastProposed !== undefined && compareZxid(zxidOf(message), lastProposed) > 1',
     seeds: 30,
-    plan: 'random',
+    plan: 'link-order',
   },
   {
     name: 'a PONG confirms the latest PING',

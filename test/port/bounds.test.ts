@@ -46,6 +46,19 @@ it('answers to reads that were sent behind a write pile up only so far', async (
   await greedy.closed;
 });
 
+it('a flood of listings behind a write is answered in portions, and completely', async () => {
+  rig = await PortRig.start({ voters: 1, maxSessionTimeout: 60_000 });
+  const client = await rig.client();
+  ok(await client.call(create('/dir')));
+  await Promise.all(Array.from({ length: 100 }, (_, i) => client.call(create(`/dir/${'n'.repeat(1000)}${i}`))));
+  // All at once they would be 100 MB, which ends a connection.
+  const calls = [
+    client.call(create('/dir/last')),
+    ...Array.from({ length: 1000 }, () => client.call({ op: 8, path: '/dir', watch: false })),
+  ];
+  expect((await Promise.all(calls)).filter(({ err }) => err === 0)).toHaveLength(1001);
+});
+
 it('what many clients do not read is bounded for all of them together', async () => {
   rig = await PortRig.start({ voters: 1, maxSessionTimeout: 60_000 });
   const other = await rig.client();

@@ -1,6 +1,7 @@
 import type { RunOptions } from '../../src/testing/explore/run.ts';
 import { Chance } from '../../src/testing/time/chance.ts';
 import { divergedDisk, emptyDisk, flippedBit, foreignDisk, reusedAddress } from './accidents.ts';
+import { bursts } from './bursts.ts';
 import { busyCleaner, flappingClients, lateRequests, movingSessions, strandedServers, waitingClients } from './client-plans.ts';
 import { dense, memberChurn } from './dense-plans.ts';
 import { drawChanges, drawDepositions, drawLonely, drawReconnections } from './fault-plans.ts';
@@ -65,6 +66,8 @@ export const PLANS = {
   'lonely-leader': (seed) =>
     proof(seed, { ensemble: { commitLogCount: 1 }, places: (sim) => [Math.max(...sim.participants)], faults: drawLonely }),
   restores,
+  bursts,
+  'link-order': (seed) => proof(seed, { linkOrder: true }),
 } satisfies Record<string, Plan>;
 
 export type PlanName = keyof typeof PLANS;

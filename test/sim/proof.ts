@@ -32,6 +32,8 @@ export interface Variation {
   readonly faults?: (chance: Chance, stage: Stage) => RunOptions['faults'];
   /** Runs beside the faults, for those that depend on the state of the ensemble. The faults end only after it. */
   readonly script?: (sim: Simulation, chance: Chance, control: RunControl) => Promise<void>;
+  /** Whether learners need all answers in the order of their requests, as Apache's do. @default in some runs, once they have connected again */
+  readonly linkOrder?: boolean;
   readonly workload?: Partial<WorkloadPlan>;
   /** How many processes have their sessions over the wire. */
   readonly clients?: number;
@@ -74,10 +76,21 @@ export function proof(seed: number, variation: Variation = {}): RunOptions {
     duration,
     faults: (variation.faults ?? drawMix)(chance, { duration, servers, tickTime, syncLimit }),
     setup: async (sim) => {
+      if (variation.linkOrder ?? new Chance(seed, 'link order').chance(0.4)) askForLinkOrder(sim);
+      if (variation.linkOrder) for (const id of sim.servers) if (id !== sim.leader) sim.network.reset(sim.leader!, id);
       for (let i = variation.clients ?? drawClients(seed); i > 0; i--) sim.client();
     },
     scenario: (sim, control) => run(sim, control, { ...variation, ensemble }, 8 * initLimit * tickTime + 4 * syncLimit * tickTime + 20_000),
   };
+}
+
+/** From their next connection on, learners do not announce that the order of each session is enough. */
+function askForLinkOrder(sim: Simulation): void {
+  sim.filterSends((_from, _to, message) => {
+    if (message.type === Packet.FOLLOWERINFO || message.type === Packet.OBSERVERINFO)
+      Object.assign(message.extension ?? {}, { sessionOrder: undefined });
+    return true;
+  });
 }
 
 /** How many processes have their sessions over the wire. */

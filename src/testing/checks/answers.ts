@@ -8,15 +8,29 @@ import type { Ledger } from './ledger.ts';
 
 const SYNC = 'sync';
 
+interface Question {
+  readonly session: Long;
+  /** {@link SYNC}, or session and cxid. */
+  readonly name: string;
+}
+
+interface Link {
+  /** Requests without an answer. */
+  readonly questions: Question[];
+  /** The learner has said that the order matters only within a session. */
+  sessionOrder: boolean;
+}
+
 /**
  * AnswersInOrder: a learner gets the answers to what it forwards in the order in which the leader
  * got the requests: SYNC for a sync, COMMIT or INFORM for the rest. A ZooKeeper server depends on
- * this. If an answer comes out of turn, it never answers its clients again.
+ * this. If an answer comes out of turn, it never answers its clients again. For a learner that has
+ * announced `sessionOrder`, no answer overtakes an earlier write of the same session.
  */
 export class Answers extends Blind {
   readonly #ledger: Ledger;
-  /** By leader and number of its end of the link: requests without an answer. */
-  readonly #asked = new Map<number, Map<number, string[]>>();
+  /** By leader and number of its end of the link. */
+  readonly #asked = new Map<number, Map<number, Link>>();
 
   constructor(ledger: Ledger) {
     super();
@@ -27,15 +41,17 @@ export class Answers extends Blind {
     this.#asked.delete(server);
   }
 
-  #questions(leader: number, link: number): string[] {
+  #link(leader: number, link: number): Link {
     const links = getOrAdd(this.#asked, leader, () => new Map());
-    return getOrAdd(links, link, () => []);
+    return getOrAdd(links, link, () => ({ questions: [], sessionOrder: false }));
   }
 
   override received(_from: number, to: number, link: number, message: QuorumMessage): void {
+    if (message.type === Packet.FOLLOWERINFO || message.type === Packet.OBSERVERINFO)
+      this.#link(to, link).sessionOrder = message.extension?.sessionOrder === true;
     if (message.type !== Packet.REQUEST) return;
     const { op, sessionId, cxid } = message.request;
-    this.#questions(to, link).push(op === Op.sync ? SYNC : nameOf(sessionId, cxid));
+    this.#link(to, link).questions.push({ session: sessionId, name: op === Op.sync ? SYNC : nameOf(sessionId, cxid) });
   }
 
   override sent(from: number, to: number, link: number, message: QuorumMessage): void {
@@ -55,15 +71,18 @@ export class Answers extends Blind {
   }
 
   #answered(leader: number, learner: number, link: number, question: string, answer: string): void {
-    const questions = this.#questions(leader, link);
-    const at = questions.indexOf(question);
+    const { questions, sessionOrder } = this.#link(leader, link);
+    const at = questions.findIndex(({ name }) => name === question);
     // Not from this learner.
     if (at < 0) return;
-    if (at > 0) {
-      const passed = `${questions.slice(0, at).join(', ')}`;
-      this.#ledger.violated('AnswersInOrder', `server ${leader} answers server ${learner} with ${answer} (${question}) before ${passed}`);
+    const comesFirst = ({ session, name }: Question): boolean => !sessionOrder || (name !== SYNC && session.equals(questions[at].session));
+    const passed = questions.slice(0, at).filter(comesFirst);
+    if (passed.length > 0) {
+      const names = passed.map(({ name }) => name).join(', ');
+      this.#ledger.violated('AnswersInOrder', `server ${leader} answers server ${learner} with ${answer} (${question}) before ${names}`);
     }
-    questions.splice(0, at + 1);
+    if (sessionOrder) questions.splice(at, 1);
+    else questions.splice(0, at + 1);
   }
 }
 

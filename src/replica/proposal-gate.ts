@@ -1,0 +1,114 @@
+import Long from 'long';
+import type { Clock } from '../seams/clock.ts';
+import { Fifo } from '../util/fifo.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
+import type { LinkToken } from '../zab/outbox.ts';
+import { FairQueue, isSync, type SessionMessage, sizeOfMessage } from './fair-queue.ts';
+
+export interface GateHost {
+  /** The size of what is proposed and not applied. */
+  uncommittedBytes(): number;
+  /** Hands a message to the leader. `from` is null for this process. */
+  pass(message: SessionMessage, from: LinkToken | null): void;
+  /** A new turn of the event loop has begun, so {@link ProposalGate.advance} can go on. */
+  wake(): void;
+}
+
+interface Waiting {
+  readonly message: SessionMessage;
+  readonly from: LinkToken | null;
+  /** For a sync: the earlier requests of its session have passed. */
+  isReady: boolean;
+}
+
+/** What waits of one learner. */
+interface Source {
+  bytes: number;
+  /** The answer to a sync does not name it, so those of a link pass in the order of their arrival. */
+  readonly syncs: Fifo<Waiting>;
+}
+
+/** The flow of the leader's own requests, so that mass expiry gets the share of one session. */
+export const LEADERS_OWN = Long.UZERO;
+
+/**
+ * Backpressure at the leader. Requests are proposed while the uncommitted transactions fit into a
+ * window and this turn of the event loop has time left. So heartbeats, acknowledgements and the disk
+ * get their turn under any load. The rest waits in a {@link FairQueue}.
+ */
+export class ProposalGate {
+  readonly queue = new FairQueue<Waiting>();
+  readonly #clock: Clock;
+  readonly #host: GateHost;
+  readonly #sources = new Map<LinkToken, Source>();
+  /** Time spent on requests since the last pause, ms. */
+  #spent = 0;
+  #isPaused = false;
+
+  constructor(clock: Clock, host: GateHost) {
+    this.#clock = clock;
+    this.#host = host;
+  }
+
+  /** Messages of one `flow` keep their order. */
+  add(flow: Long, message: SessionMessage, from: LinkToken | null): void {
+    if (this.queue.length === 0 && this.#isOpen) return this.#pass(message, from);
+    const waiting = { message, from, isReady: false };
+    this.queue.push(flow, waiting);
+    if (from === null) return;
+    const source = this.#sources.get(from) ?? { bytes: 0, syncs: new Fifo() };
+    this.#sources.set(from, source);
+    source.bytes += sizeOfMessage(message);
+    if (isSync(message)) source.syncs.push(waiting);
+  }
+
+  /** Passes what there is room and time for. */
+  advance(): void {
+    while (this.queue.length > 0 && this.#isOpen) this.#release(this.queue.shift() as Waiting);
+  }
+
+  /** The size of a learner's requests that wait. */
+  bytesOf(link: LinkToken): number {
+    return this.#sources.get(link)?.bytes ?? 0;
+  }
+
+  /** The link is closed. Its learner takes its requests for lost, so they must not be proposed later. */
+  forget(link: LinkToken): void {
+    if (this.bytesOf(link) > 0) this.queue.remove(({ from }) => from === link);
+    this.#sources.delete(link);
+  }
+
+  /** This server no longer leads. */
+  clear(): void {
+    this.queue.clear();
+    this.#sources.clear();
+  }
+
+  get #isOpen(): boolean {
+    return !this.#isPaused && this.#host.uncommittedBytes() < THRESHOLDS.proposalWindowBytes;
+  }
+
+  #release(waiting: Waiting): void {
+    const { message, from } = waiting;
+    const source = from === null ? undefined : this.#sources.get(from);
+    if (source !== undefined) source.bytes -= sizeOfMessage(message);
+    if (source === undefined || !isSync(message)) return this.#pass(message, from);
+    waiting.isReady = true;
+    while (source.syncs.peek()?.isReady) this.#pass(source.syncs.shift()!.message, from);
+  }
+
+  #pass(message: SessionMessage, from: LinkToken | null): void {
+    const begin = this.#clock.now();
+    this.#host.pass(message, from);
+    this.#spent += this.#clock.now() - begin;
+    if (this.#spent < THRESHOLDS.proposalTurnMs || this.#isPaused) return;
+    this.#isPaused = true;
+    this.#clock.defer(this.#resume);
+  }
+
+  readonly #resume = (): void => {
+    this.#spent = 0;
+    this.#isPaused = false;
+    if (this.queue.length > 0) this.#host.wake();
+  };
+}

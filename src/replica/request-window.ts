@@ -1,0 +1,104 @@
+import type Long from 'long';
+import type { TxnHeader } from '../model/records.ts';
+import { Fifo } from '../util/fifo.ts';
+import { LongMap } from '../util/long-map.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
+import { Packet } from '../zab/messages.ts';
+import { FairQueue, isSync, type SessionMessage, sessionOf, sizeOfMessage } from './fair-queue.ts';
+
+/** A write that was sent and whose transaction has not been applied. */
+interface Write {
+  readonly cxid: number;
+  readonly size: number;
+  /** Syncs of its session that are sent when it has been applied. */
+  syncs: SessionMessage[] | null;
+}
+
+/** The writes of one session that are in flight. */
+class Writes extends Fifo<Write> {
+  heldSyncs = 0;
+}
+
+/**
+ * Backpressure at the sender of requests: a learner, or an application whose replica has its own
+ * thread. The receiver cannot stop reading, because heartbeats and acknowledgements share the link.
+ * So the sender limits the bytes in flight, and the rest waits here in a {@link FairQueue}.
+ */
+export class RequestWindow {
+  readonly queue = new FairQueue<{ readonly message: SessionMessage }>();
+  readonly #send: (message: SessionMessage) => void;
+  readonly #inFlight = new LongMap<Writes>();
+  #bytes = 0;
+
+  constructor(send: (message: SessionMessage) => void) {
+    this.#send = send;
+  }
+
+  add(message: SessionMessage): void {
+    if (this.queue.length === 0 && this.#hasRoom) this.#pass(message);
+    else this.queue.push(sessionOf(message), { message });
+  }
+
+  /** Every write becomes exactly one transaction, also if it fails. Call {@link advance} after a batch. */
+  applied({ clientId, cxid }: TxnHeader): void {
+    const writes = this.#inFlight.get(clientId);
+    if (writes === undefined || writes.peek()?.cxid !== cxid) return;
+    const { size, syncs } = writes.shift() as Write;
+    this.#bytes -= size;
+    if (writes.length === 0) this.#inFlight.delete(clientId);
+    if (syncs === null) return;
+    writes.heldSyncs -= syncs.length;
+    // Before the application hears of the write, because it may then ask for the next sync.
+    for (const sync of syncs) this.#send(sync);
+  }
+
+  /** Sends what there is room for. */
+  advance(): void {
+    while (this.queue.length > 0 && this.#hasRoom) this.#pass(this.queue.shift()!.message);
+  }
+
+  /** The link is gone, and all requests with it. */
+  clear(): void {
+    this.queue.clear();
+    this.#inFlight.clear();
+    this.#bytes = 0;
+  }
+
+  get #hasRoom(): boolean {
+    return this.#bytes < THRESHOLDS.requestWindowBytes;
+  }
+
+  #pass(message: SessionMessage): void {
+    if (message.type === Packet.REQUEST) {
+      const { sessionId, cxid } = message.request;
+      if (!isSync(message)) this.#track(sessionId, { cxid, size: sizeOfMessage(message), syncs: null });
+      else if (this.#holds(sessionId, message)) return;
+    }
+    this.#send(message);
+  }
+
+  #track(sessionId: Long, write: Write): void {
+    let writes = this.#inFlight.get(sessionId);
+    if (writes === undefined) {
+      writes = new Writes();
+      this.#inFlight.set(sessionId, writes);
+    }
+    writes.push(write);
+    this.#bytes += write.size;
+  }
+
+  /**
+   * The leader answers the syncs of a link in order, each after the earlier writes of its session.
+   * One behind a flood would delay those of all other sessions, so it is sent after the flood. Later
+   * writes may overtake it: a write that is applied answers the syncs before it.
+   */
+  #holds(sessionId: Long, sync: SessionMessage): boolean {
+    const writes = this.#inFlight.get(sessionId);
+    if (writes === undefined || (writes.heldSyncs === 0 && writes.length <= THRESHOLDS.writesBeforeSync)) return false;
+    const last = writes.at(writes.length - 1);
+    last.syncs ??= [];
+    last.syncs.push(sync);
+    writes.heldSyncs++;
+    return true;
+  }
+}

@@ -1,0 +1,102 @@
+import Long from 'long';
+import { describe, expect, it } from 'vitest';
+import { Op } from '../../src/model/codes.ts';
+import { FairQueue } from '../../src/replica/fair-queue.ts';
+import { ProposalGate } from '../../src/replica/proposal-gate.ts';
+import { RequestWindow } from '../../src/replica/request-window.ts';
+import { Packet } from '../../src/zab/messages.ts';
+
+const MIB = 1 << 20;
+const id = (n) => Long.fromNumber(n, true);
+const request = (session, cxid, op = Op.setData, bytes = 0) => ({
+  type: Packet.REQUEST,
+  request: { sessionId: id(session), cxid, op, auth: [], record: null, body: new Uint8Array(bytes) },
+});
+const nameOf = ({ request }) => `${request.sessionId}/${request.cxid}`;
+
+describe('FairQueue', () => {
+  const drain = (messages) => {
+    const queue = new FairQueue();
+    for (const message of messages) queue.push(message.request.sessionId, { message });
+    const names = messages.map(() => nameOf(queue.shift().message));
+    expect([queue.shift(), queue.length, queue.bytes, queue.has(id(1))]).toEqual([undefined, 0, 0, false]);
+    return names;
+  };
+
+  it('keeps the order of arrival while no session exceeds its share', () => {
+    expect(drain([request(2, 1), request(1, 1), request(2, 2), request(1, 2)])).toEqual(['2/1', '1/1', '2/2', '1/2']);
+  });
+
+  it('lets small writes pass large ones and procedure calls', () => {
+    const large = [1, 2].map((cxid) => request(1, cxid, Op.setData, MIB));
+    const calls = [1, 2].map((cxid) => request(2, cxid, Op.multi));
+    expect(drain([...large, ...calls, request(3, 1), request(3, 2)])).toEqual(['1/1', '2/1', '3/1', '3/2', '2/2', '1/2']);
+  });
+});
+
+describe('ProposalGate', () => {
+  function rig(cost = 0) {
+    const state = { now: 0, uncommitted: 0, passed: [], deferred: [] };
+    const clock = { now: () => state.now, defer: (fn) => state.deferred.push(fn) };
+    const gate = new ProposalGate(clock, {
+      uncommittedBytes: () => state.uncommitted,
+      wake: () => gate.advance(),
+      pass(message) {
+        state.passed.push(nameOf(message));
+        state.now += cost;
+      },
+    });
+    const add = (message, from = null) => gate.add(message.request.sessionId, message, from);
+    return { state, gate, add };
+  }
+
+  it('runs one slow procedure in each turn, and another session after two of them', () => {
+    const { state, add } = rig(30);
+    for (let cxid = 1; cxid <= 500; cxid++) add(request(1, cxid, Op.multi));
+    add(request(2, 1));
+    expect(state.passed).toEqual(['1/1']);
+    state.deferred.shift()();
+    state.deferred.shift()();
+    expect(state.passed).toEqual(['1/1', '1/2', '2/1']);
+  });
+
+  it('passes the syncs of a link in their order, each after the writes of its session', () => {
+    const { state, gate, add } = rig();
+    const link = {};
+    state.uncommitted = 100 * MIB;
+    for (const message of [request(1, 1, Op.multi), request(1, 2, Op.multi), request(1, 3, Op.sync), request(2, 1, Op.sync)])
+      add(message, link);
+    expect(state.passed).toEqual([]);
+    state.uncommitted = 0;
+    gate.advance();
+    expect([state.passed, gate.bytesOf(link)]).toEqual([['1/1', '1/2', '1/3', '2/1'], 0]);
+  });
+
+  it('drops the requests of a closed link', () => {
+    const { state, gate, add } = rig();
+    const [closed, open] = [{}, {}];
+    state.uncommitted = 100 * MIB;
+    add(request(1, 1), closed);
+    add(request(1, 2), open);
+    gate.forget(closed);
+    state.uncommitted = 0;
+    gate.advance();
+    expect(state.passed).toEqual(['1/2']);
+  });
+});
+
+describe('RequestWindow', () => {
+  it('keeps 8 MiB in flight, and sends one more for each that is applied', () => {
+    const sent = [];
+    const window = new RequestWindow((message) => sent.push(nameOf(message)));
+    for (let cxid = 1; cxid <= 100; cxid++) window.add(request(1, cxid, Op.setData, MIB));
+    expect(sent).toHaveLength(8);
+    window.applied({ clientId: id(2), cxid: 1 });
+    window.applied({ clientId: id(1), cxid: 77 });
+    window.advance();
+    expect(sent).toHaveLength(8);
+    window.applied({ clientId: id(1), cxid: 1 });
+    window.advance();
+    expect(sent.slice(7)).toEqual(['1/8', '1/9']);
+  });
+});
