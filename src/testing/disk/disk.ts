@@ -80,6 +80,10 @@ export class SimDisk implements FileSystem {
   /** Counts the ends of processes. If it changes during a step, no process waits for the result. */
   #ends = 0;
   #life: number;
+  /** Which operations hang; null if none does. */
+  #hangs: ((step: Step | null) => boolean) | null = null;
+  /** The ends of operations that hang, in order. */
+  readonly #held: (() => void)[] = [];
   latency: DiskLatency = { cached: [0.01, 0.05], durable: [0.1, 1] };
   /** Whether files can be opened so that each write is durable. */
   durableWrites = true;
@@ -135,8 +139,31 @@ export class SimDisk implements FileSystem {
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Cancels all planned faults: failures, crashes, {@link full} and {@link lying}. */
+  /** No operation ends until {@link resume}, also in a later process. With a pattern only the steps whose text matches hang. */
+  hang(pattern?: RegExp): void {
+    this.#hangs = (step) => pattern === undefined || (step !== null && step.line.search(pattern) >= 0);
+  }
+
+  /** The operations that hang end, in their order. */
+  resume(): void {
+    if (this.#hangs === null) return;
+    this.#hangs = null;
+    this.#releaseNext();
+  }
+
+  #releaseNext(): void {
+    if (this.#held.length === 0) return;
+    this.#host.after(0, 'disk', () => {
+      if (this.#hangs !== null) return;
+      const landed = this.#held.shift();
+      this.#releaseNext();
+      landed?.();
+    });
+  }
+
+  /** Cancels all planned faults: failures, crashes, {@link hang}, {@link full} and {@link lying}. */
   heal(): void {
+    this.resume();
     this.#faults.clear();
     this.full = false;
     this.lying = false;
@@ -174,6 +201,7 @@ export class SimDisk implements FileSystem {
       else if (fate === 2 && step.tear !== undefined) this.#tear(step);
     }
     this.#flying.clear();
+    this.#held.length = 0;
   }
 
   #tear(step: Step): void {
@@ -272,7 +300,11 @@ export class SimDisk implements FileSystem {
     const landed = (): void => {
       if (this.#flying.delete(flying)) run();
     };
-    host.after(at - now, 'disk', landed, step?.detail ?? 0);
+    const due = (): void => {
+      if (this.#hangs?.(step) ?? this.#held.length > 0) this.#held.push(landed);
+      else landed();
+    };
+    host.after(at - now, 'disk', due, step?.detail ?? 0);
   }
 
   /** Reads something from the cache. */
