@@ -69,6 +69,7 @@ const fourLetterWords: Setting = (value, { options }, warn) => {
 
 export const SYSTEM_PROPERTIES: ReadonlyMap<string, Setting> = new Map<string, Setting>([
   ['snapCount', number('snapCount', 2)],
+  ['snapSizeLimitInKb', number('snapSizeLimitInKb', 0)],
   ['commitLogCount', number('commitLogCount', 500)],
   ['globalOutstandingLimit', number('globalOutstandingLimit', 1)],
   ['maxCnxns', number('maxCnxns', 0)],
@@ -96,7 +97,8 @@ export const SYSTEM_PROPERTIES: ReadonlyMap<string, Setting> = new Map<string, S
       superDigest(value, draft, warn);
     },
   ],
-  // ZooKeeper has neither of these two, and ignores the keys.
+  // ZooKeeper has none of these, and ignores the keys.
+  ['leaderTimeout', number('leaderTimeout', 0)],
   ['selfRepair', flag(sets('selfRepair'))],
   ['earlyCommit', flag(sets('earlyCommit'))],
   // Accepted without a warning, because it makes no visible difference.

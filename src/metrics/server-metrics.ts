@@ -57,6 +57,8 @@ export class ServerMetrics {
   /** From the call that appends to the log until that is durable. */
   readonly appendTime = this.#add('sync_processor_queue_and_flush_time_ms', new Distribution());
   readonly batchSize = this.#add('sync_processor_batch_size', new Summary());
+  /** Grows while a write is overdue. ZooKeeper has no name for it. */
+  readonly overdueWriteTime = this.#add('overdue_write_ms', new Counter());
   readonly snapshotTime = this.#add('snapshottime', new Summary());
   readonly startTime = this.#add('dbinittime', new Summary());
   readonly startSnapshotTime = this.#add('startup_snap_load_time', new Summary());

@@ -245,7 +245,7 @@ function resolveTimes(options: PortableNodeOptions) {
     syncLimit,
     initTime: initLimit * tickTime,
     syncTime: syncLimit * tickTime,
-    leaderTimeout: wholeOption('leaderTimeout', options.leaderTimeout ?? 0, 0),
+    leaderTimeout: leaderTimeoutOf(options.leaderTimeout ?? 0),
     minSessionTimeout,
     maxSessionTimeout,
     finalizeWait: wholeOption('finalizeWait', options.finalizeWait ?? 200, 0),
@@ -366,4 +366,14 @@ function checkQuorum(servers: readonly ResolvedServer[]): void {
   if (voters.every((server) => server.weight === 0)) {
     throw new ZabError('BAD_OPTIONS', 'option servers: at least one participant must have a weight above 0');
   }
+}
+
+/** A shorter one would depose a leader for each garbage collection, ms. */
+const MIN_LEADER_TIMEOUT = 50;
+
+function leaderTimeoutOf(given: number): number {
+  const timeout = wholeOption('leaderTimeout', given, 0);
+  if (timeout > 0 && timeout < MIN_LEADER_TIMEOUT)
+    throw badOption('leaderTimeout', `must be 0 or at least ${MIN_LEADER_TIMEOUT} ms`, given);
+  return timeout;
 }

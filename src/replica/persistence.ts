@@ -1,10 +1,21 @@
+import { sizeOfEntry } from '../zab/backlog.ts';
 import type { LogEntry } from '../zab/entry.ts';
 import type { History } from '../zab/history.ts';
 import type { PersistOp } from '../zab/outbox.ts';
+import type { DiskWatch } from './disk-watch.ts';
 import type { Measures } from './measures.ts';
 import type { ResolvedOptions } from './options.ts';
 import type { ReplicaState } from './replica-state.ts';
 import { TreeRecovery } from './tree-recovery.ts';
+
+const NAMES: Readonly<Record<PersistOp['kind'], string>> = {
+  append: 'a write to the log',
+  truncate: 'the truncation of the log',
+  acceptedEpoch: 'the write of acceptedEpoch',
+  currentEpoch: 'the write of currentEpoch',
+  identity: 'the write of the identity',
+  installSnapshot: 'the installation of a snapshot',
+};
 
 /**
  * Carries out the protocol's writes to disk. The store keeps the order of the calls, so the numbers
@@ -17,13 +28,18 @@ export class Persistence {
     readonly history: History,
     readonly state: ReplicaState,
     readonly measures: Measures,
+    readonly watch: DiskWatch,
     readonly durable: (error: Error | null, seq: number) => void,
   ) {}
 
   carryOut(op: PersistOp): void {
-    const { history, state } = this;
+    const { history, state, watch } = this;
     const { storage } = this.options;
-    const done = (error: Error | null) => this.durable(error, op.seq);
+    watch.begin(NAMES[op.kind], op.kind === 'append' ? op.entries.reduce((sum, entry) => sum + sizeOfEntry(entry), 0) : 0);
+    const done = (error: Error | null): void => {
+      watch.end();
+      this.durable(error, op.seq);
+    };
     switch (op.kind) {
       case 'append':
         return this.#append(op.entries, done);
@@ -42,7 +58,7 @@ export class Persistence {
         return storage.keepIdentity!(op.text, done);
       case 'installSnapshot':
         state.adoptSnapshot();
-        return storage.installSnapshot(state.openSnapshot(), done);
+        return storage.installSnapshot(watch.watching(state.openSnapshot()), done);
       case 'truncate':
         if (!op.reload) return storage.truncate(op.zxid, done);
         storage.truncate(op.zxid, (error) => error !== null && done(error));

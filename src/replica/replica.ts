@@ -1,6 +1,6 @@
 import type Long from 'long';
 import { DataError, ZabError } from '../model/errors.ts';
-import type { Request, TxnHeader } from '../model/records.ts';
+import type { Request, SnapshotSource, TxnHeader } from '../model/records.ts';
 import type { LogLevel } from '../seams/logger.ts';
 import type { Done } from '../seams/storage.ts';
 import type { QuorumLink, QuorumLinkHandler, TransportHandler } from '../seams/transport.ts';
@@ -14,6 +14,7 @@ import { type ElectionMessage, Packet, type QuorumMessage } from '../zab/message
 import { type Action, Outbox } from '../zab/outbox.ts';
 import { Peer } from '../zab/peer.ts';
 import { Backpressure } from './backpressure.ts';
+import { DiskWatch } from './disk-watch.ts';
 import { DurableSends } from './durable-sends.ts';
 import type { SessionMessage } from './fair-queue.ts';
 import type { ReplicaControl, ReplicaHooks, ReplicaReport } from './hooks.ts';
@@ -56,6 +57,10 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   readonly #streams: SnapshotStreams;
   readonly #schedule: SnapshotSchedule;
   readonly #persistence: Persistence;
+  /** The writes that the protocol waits for. */
+  readonly #writes: DiskWatch;
+  /** Snapshots that are written beside them. */
+  readonly #snapshots: DiskWatch;
   readonly #time: ProtocolTime;
   readonly #durableSends = new DurableSends();
   readonly #measures: Measures;
@@ -110,8 +115,10 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     });
     this.#pacer = new LinkPacer(slicing);
     this.#streams = new SnapshotStreams(options.snapshotConcurrency, this.#pacer, this);
-    this.#schedule = new SnapshotSchedule(options, () => this.#state.openSnapshot());
-    this.#persistence = new Persistence(options, this.#history, this.#state, this.#measures, this.#durable);
+    this.#writes = new DiskWatch(options, () => this.#peer.now);
+    this.#snapshots = new DiskWatch(options, () => this.#peer.now);
+    this.#schedule = new SnapshotSchedule(options, () => this.#openSavedSnapshot());
+    this.#persistence = new Persistence(options, this.#history, this.#state, this.#measures, this.#writes, this.#durable);
   }
 
   // ---- ReplicaControl ----
@@ -200,7 +207,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
 
   metrics(): Record<string, number> {
     const { nodeCount, sessions, digestMismatches } = this.tree;
-    const counts = { ...this.#counts, ...this.#integrity.counts, queued: this.#backpressure.queued };
+    const overdueWrite = Math.max(this.#writes.overdue, this.#snapshots.overdue);
+    const counts = { ...this.#counts, ...this.#integrity.counts, queued: this.#backpressure.queued, overdueWrite };
     return { ...counts, outstanding: this.#history.tail.length, znodes: nodeCount, sessions: sessions.size, digestMismatches };
   }
 
@@ -415,9 +423,22 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       if (peer.now < this.#nextDuties) return;
       this.#nextDuties = peer.now + Math.min(this.#options.tickTime / 2, this.#options.containerCheckInterval);
       this.#dropSlow();
+      this.#checkDisk();
       this.#markCommitted();
       if (this.#serving) for (const request of this.#state.duties()) this.#backpressure.duty(request);
     });
+  }
+
+  #checkDisk(): void {
+    const writes = this.#writes;
+    writes.check();
+    this.#snapshots.check();
+    this.#peer.diskChecked(writes.overdue > 0, writes.bytes > this.#options.maxLearnerBacklog);
+  }
+
+  #openSavedSnapshot(): SnapshotSource {
+    this.#snapshots.begin('the write of a snapshot');
+    return this.#snapshots.watching(this.#state.openSnapshot(), () => this.#snapshots.end());
   }
 
   /** Lets the next start tell committed transactions from a tail that a leader may truncate. */

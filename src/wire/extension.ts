@@ -7,21 +7,24 @@ const MAX_LENGTH = 4096;
 
 const isText = (value: unknown): boolean => typeof value === 'string' && /^[ -~]*$/.test(value);
 const isFlag = (value: unknown): boolean => typeof value === 'boolean';
-const isEpoch = (value: unknown): boolean => typeof value === 'number' && value >>> 0 === value;
+const isUint32 = (value: unknown): boolean => typeof value === 'number' && value >>> 0 === value;
 
 const FIELDS: Readonly<Record<keyof Extension, (value: unknown) => boolean>> = {
   ensemble: isEnsembleId,
   proposed: isEnsembleId,
-  proposedEpoch: isEpoch,
+  proposedEpoch: isUint32,
   empty: (value) => value === 'new' || value === 'wait' || value === 'vote' || value === 'restored',
+  leaderTimeout: isUint32,
+  heartbeat: (value) => value === 'request' || value === 'reply',
+  suspects: isFlag,
   storesIdentity: isFlag,
   sessionOrder: isFlag,
-  epoch: isEpoch,
+  epoch: isUint32,
   last: isText,
   previous: isText,
   committed: isText,
   canVerify: isFlag,
-  mismatchEpoch: isEpoch,
+  mismatchEpoch: isUint32,
   fingerprint: isText,
   diverged: isText,
   established: isFlag,

@@ -57,6 +57,8 @@ export interface ZabConfig {
   readonly tickTime: number;
   readonly initTime: number;
   readonly syncTime: number;
+  /** 0: only `syncTime` applies. */
+  readonly leaderTimeout: number;
   readonly earlyCommit: boolean;
   readonly finalizeWait: number;
   /** About how many bytes of a synchronisation are sent or applied in one turn of the event loop. */

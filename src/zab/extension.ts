@@ -22,6 +22,14 @@ export interface Extension {
   /** Present if the sender has no history. */
   readonly empty?: EmptyMode;
 
+  // In a notification:
+  /** The sender's option, ms. It answers heartbeats if this is present. */
+  readonly leaderTimeout?: number;
+  /** Makes the notification a heartbeat, which is not a vote. */
+  readonly heartbeat?: 'request' | 'reply';
+  /** With a heartbeat: the sender has not heard its leader within the timeout. */
+  readonly suspects?: boolean;
+
   // From a learner, with FOLLOWERINFO or OBSERVERINFO:
   readonly storesIdentity?: boolean;
   /** It needs its requests answered in order only within each session. */

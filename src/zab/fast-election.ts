@@ -138,6 +138,9 @@ export class FastElection implements Election {
     this.#settled.set(from, { ...vote, round: n.electionEpoch, state: n.state });
     if (n.electionEpoch === this.round) {
       this.#votes.set(from, vote);
+      // The proposal may have lost its quorum to a leader that this server has not heard of in time.
+      const loyal = this.#supporters(this.#votes, this.proposal, (a, b) => a.leader === b.leader);
+      if (!this.#ctx.config.quorum.isQuorum(loyal)) this.#finalizeAt = Number.POSITIVE_INFINITY;
       const inRound = this.#supporters(this.#votes, vote, sameLeader);
       const isElected = this.#ctx.config.quorum.isQuorum(inRound) && this.#maySupport(vote);
       if (isElected && this.#leaderConfirmed(vote, n.electionEpoch)) return { vote, round: this.round };
@@ -270,6 +273,6 @@ export function notification(ctx: ZabContext, to: number, state: PeerStateCode, 
     peerEpoch: vote.peerEpoch,
     version: 2,
     config: ctx.config.ensemble.announcedTo(to),
-    extension: { ensemble: ctx.identity.committed, empty: ctx.history.empty },
+    extension: { ensemble: ctx.identity.committed, empty: ctx.history.empty, leaderTimeout: ctx.config.leaderTimeout || undefined },
   };
 }

@@ -135,6 +135,11 @@ export abstract class Learner {
     return this.#epoch;
   }
 
+  /** When the last message came over the link, monotonic ms. */
+  get lastHeard(): number {
+    return this.#lastHeard;
+  }
+
   get deadline(): number {
     return this.#phase === 'active' ? this.#lastHeard + this.ctx.config.syncTime : Math.min(this.#deadline, this.#redialAt);
   }

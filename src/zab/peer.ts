@@ -7,6 +7,8 @@ import type { StateMachine, ZabConfig, ZabContext } from './context.ts';
 import type { Decision, Election } from './election.ts';
 import { describeConfig, isSameVoter } from './ensemble-config.ts';
 import type { LogRange } from './entry.ts';
+import type { Extension } from './extension.ts';
+import { FailureDetector } from './failure-detector.ts';
 import { FastElection, notification } from './fast-election.ts';
 import type { History } from './history.ts';
 import type { Identity } from './identity.ts';
@@ -24,6 +26,7 @@ import {
 import type { LinkToken, Outbox } from './outbox.ts';
 import { compareVotes, NO_VOTE, type Vote, voteOf } from './vote.ts';
 import { VoteScreen } from './vote-screen.ts';
+import { SlowLeadership, Withdrawal } from './withdrawal.ts';
 
 /**
  * Messages kept for a link that arrived before this server knew that it leads. A learner sends
@@ -50,6 +53,9 @@ type Role = { kind: 'looking'; election: Election } | { kind: 'stopped' } | Lead
 export class Peer implements ZabContext {
   now = 0;
   readonly screen: VoteScreen = new VoteScreen(this);
+  readonly #detector: FailureDetector = new FailureDetector(this, (to, fields) => this.#sendHeartbeat(to, fields));
+  readonly #slowLeadership: SlowLeadership = new SlowLeadership(this);
+  #isDiskOverdue = false;
   #role: Role = { kind: 'stopped' };
   #vote: Vote = NO_VOTE;
   #round = 0;
@@ -114,7 +120,7 @@ export class Peer implements ZabContext {
     const [early] = this.#early.values();
     const [handedOver = Number.POSITIVE_INFINITY] = this.#handedOver.values();
     const own = role.kind === 'looking' ? role.election.deadline : role.deadline;
-    return Math.min(own, early?.until ?? Number.POSITIVE_INFINITY, handedOver);
+    return Math.min(own, early?.until ?? Number.POSITIVE_INFINITY, handedOver, this.#detector.deadline);
   }
 
   // ---- ZabContext ----
@@ -142,7 +148,7 @@ export class Peer implements ZabContext {
   }
 
   electionLinkUp(peer: number): boolean {
-    if (this.screen.isExcluded(peer)) return false;
+    if (this.screen.isExcluded(peer) || peer === this.#detector.silentLeader) return false;
     // Before empty servers found an ensemble, they give a voter with history the time to connect.
     return this.#upLinks.has(peer) || (this.history.empty !== undefined && !this.#failedLinks.has(peer));
   }
@@ -172,12 +178,34 @@ export class Peer implements ZabContext {
     this.#closeLate();
     if (role.kind === 'looking') this.#decide(role.election.tick());
     else if (role.kind !== 'stopped') role.tick();
+    this.#detector.tick();
+    this.#settle();
+  }
+
+  /**
+   * Must be called regularly. A learner with an overdue write keeps serving, unless its memory
+   * `isFull` of transactions that wait for the disk.
+   */
+  diskChecked(isOverdue: boolean, isFull: boolean): void {
+    const role = this.#role;
+    const hasChanged = isOverdue !== this.#isDiskOverdue;
+    this.#isDiskOverdue = isOverdue;
+    if (role.kind === 'looking') {
+      if (hasChanged) this.lookAgain('the state of the disk has changed');
+    } else if (role.kind === 'leading') {
+      if (this.#slowLeadership.mustYield(role, isOverdue)) this.lookAgain('a write to its disk is overdue');
+    } else if (role.kind !== 'stopped' && isOverdue && isFull) this.lookAgain('more than maxLearnerBacklog waits for its disk');
     this.#settle();
   }
 
   electionMessage(from: number, message: ElectionMessage): void {
     const { id, serverIds, ensemble } = this.config;
     if (from === id || !(serverIds.has(from) || ensemble.learnsFromVotes)) return;
+    if (message.kind === 'notification' && !this.identity.isForeign(message.extension)) {
+      this.#detector.notified(from, message);
+      this.#settle();
+    }
+    if (message.kind === 'notification' && message.extension?.heartbeat !== undefined) return;
     if (!this.screen.accepts(from, message)) return this.#refuse(from, message);
     if (message.kind === 'notification' && message.config !== null && !this.#keepsUpWith(from, message.config)) {
       return this.#warnOfConfig(from, message.config);
@@ -223,7 +251,7 @@ export class Peer implements ZabContext {
   incoming(link: LinkToken): void {
     const role = this.#role;
     if (role.kind === 'leading') role.incoming(link);
-    else if (role.kind === 'looking' || this.#mayBeNamed) this.#keepEarly(link);
+    else if (!this.#isWithdrawn && (role.kind === 'looking' || this.#mayBeNamed)) this.#keepEarly(link);
     // As often as a probe looks whether the port is open.
     else this.out.closeLink(link, 'this server does not lead', 'debug');
     this.#settle();
@@ -260,6 +288,7 @@ export class Peer implements ZabContext {
   }
 
   persisted(seq: number): void {
+    this.#slowLeadership.durableSeq = seq;
     const role = this.#role;
     if (role.kind === 'looking' || role.kind === 'stopped') return;
     role.persisted(seq);
@@ -360,9 +389,24 @@ export class Peer implements ZabContext {
     }
     // The messages of a basic election name no members, so servers could not learn of others.
     const isFast = this.algorithm === 'fast' || ensemble.learnsFromVotes;
+    if (this.#isDiskOverdue) return this.#withdraw(isFast);
     const election = isFast ? new FastElection(this, this.#round) : new BasicElection(this, this.nonce + this.#round++);
     this.#role = { kind: 'looking', election };
     this.#decide(election.start());
+  }
+
+  /** In a later round, so that those who wait for this server to lead give up. */
+  #withdraw(isFast: boolean): void {
+    const election = new Withdrawal(this, this.#round + 1, isFast);
+    this.#role = { kind: 'looking', election };
+    this.out.log('warn', 'taking no part in elections until the overdue write has ended');
+    for (const link of this.#early.keys()) this.out.closeLink(link, 'this server does not lead', 'debug');
+    this.#early.clear();
+    election.start();
+  }
+
+  get #isWithdrawn(): boolean {
+    return this.#role.kind === 'looking' && this.#role.election instanceof Withdrawal;
   }
 
   #decide(decision: Decision | undefined): void {
@@ -381,10 +425,12 @@ export class Peer implements ZabContext {
       for (const [link] of early) this.out.closeLink(link, 'this server does not lead', 'debug');
       const learner = this.config.ensemble.isObserver ? new Observer(this, leaderId, patience) : new Follower(this, leaderId, patience);
       this.#role = learner;
+      this.#detector.watch(learner);
       return learner.start();
     }
     const leader = new Leader(this);
     this.#role = leader;
+    this.#detector.watch(leader);
     leader.start();
     for (const [link, { messages }] of early) {
       leader.incoming(link);
@@ -431,6 +477,8 @@ export class Peer implements ZabContext {
 
   #endRole(): void {
     const role = this.#role;
+    if (this.serving) this.#slowLeadership.served();
+    this.#detector.watch(null);
     if (role.kind !== 'looking' && role.kind !== 'stopped') role.stop();
   }
 
@@ -528,16 +576,26 @@ export class Peer implements ZabContext {
   }
 
   #tellVote(to: number): void {
+    const message = this.#settledNotification(to);
+    if (message !== undefined) this.out.act({ kind: 'election', peer: to, message });
+  }
+
+  #settledNotification(to: number): Notification | undefined {
     const role = this.#role;
     const state = role.kind === 'leading' ? PeerState.LEADING : role.kind === 'following' ? PeerState.FOLLOWING : PeerState.OBSERVING;
-    if (role.kind === 'stopped' || role.kind === 'looking') return;
+    if (role.kind === 'stopped' || role.kind === 'looking') return undefined;
     const vote = role.serving ? { ...this.#vote, peerEpoch: role.epoch } : this.#vote;
-    this.out.act({ kind: 'election', peer: to, message: notification(this, to, state, vote, this.#round) });
+    return notification(this, to, state, vote, this.#round);
+  }
+
+  #sendHeartbeat(to: number, fields: Extension): void {
+    const state = this.#settledNotification(to) ?? notification(this, to, PeerState.LOOKING, NO_VOTE, this.#round);
+    this.out.act({ kind: 'election', peer: to, message: { ...state, extension: { ...state.extension, ...fields } } });
   }
 
   #answerVoteRequest(to: number, xid: number): void {
     const role = this.#role;
-    if (role.kind === 'stopped' || role.kind === 'observing' || !this.config.quorum.isVoter(this.config.id)) return;
+    if (role.kind === 'stopped' || role.kind === 'observing' || this.#isWithdrawn || !this.config.quorum.isVoter(this.config.id)) return;
     // Our own leader asks, so it has stopped leading and we shall notice soon. With our vote it
     // would win at once, with followers that are about to leave it.
     const deposed = role.kind === 'following' && role.leaderId === to && role.epoch !== 0;

@@ -35,7 +35,7 @@ const TAKEN = `admin.enableServer=true admin.serverAddress=127.0.0.1 admin.serve
   allowSaslFailedClients=true`;
 
 /** Something else happens than in ZooKeeper, or nothing: said in a warning. */
-const WARNED = `observerMasterPort=2191 snapSizeLimitInKb=1000 txnLogSizeLimitInKb=1000 maxResponseCacheSize=100
+const WARNED = `observerMasterPort=2191 txnLogSizeLimitInKb=1000 maxResponseCacheSize=100
   maxGetChildrenResponseCacheSize=100 syncEnabled=false observer.syncEnabled=false
   watchManagerName=org.apache.zookeeper.server.watch.WatchManagerOptimized watcherCleanThreadsNum=3 watcherCleanThreshold=100
   watcherCleanIntervalInSeconds=10 maxInProcessingDeadWatchers=100 bitHashCacheSize=20 fastleader.minNotificationInterval=100

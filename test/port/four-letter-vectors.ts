@@ -244,4 +244,4 @@ function dumpOf(text: string): Partial<PortView> {
 }
 
 /** The only names in `mntr` that ZooKeeper does not have. */
-export const OWN_METRICS = ['zk_foreign_refusals_count', 'zk_divergences_count', 'zk_repairs_count'];
+export const OWN_METRICS = ['zk_foreign_refusals_count', 'zk_divergences_count', 'zk_repairs_count', 'zk_overdue_write_ms'];

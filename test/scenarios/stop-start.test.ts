@@ -59,13 +59,13 @@ test('ZOOKEEPER-4502: stopping a follower whose leader has just died, with reque
 });
 
 test('ZOOKEEPER-4541: what a deposed leader still writes is on disk before the next leader hears of it, and is cut off then', async () => {
-  const { sim, seen } = stage({ seed: 4541 });
+  const { sim, seen } = stage({ seed: 4541, ensemble: { leaderTimeout: 600 } });
   await bring(sim, 1, 2, 3);
   const session = await sim.openSession(3);
   await create(session, '/base');
   await level(sim, 3, 1, 2);
-  // A write that outlives the role: it takes longer than syncLimit, which is 10 s.
-  sim.disk(3).latency = { cached: [0.1, 1], durable: [16_000, 16_000] };
+  // A write that outlives the role: it takes longer than leaderTimeout, and is not overdue.
+  sim.disk(3).latency = { cached: [0.1, 1], durable: [8000, 8000] };
   sim.filterSends((_from, _to, message) => !isPacket(message, 'PROPOSAL'));
   begin(session, '/stale');
   await sim.until(() => seen.has('3 logs 0x100000003'));

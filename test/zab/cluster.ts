@@ -53,6 +53,7 @@ export class Cluster implements World {
       tickTime: 100,
       initTime: 1000,
       syncTime: 500,
+      leaderTimeout: 0,
       earlyCommit: options.seed % 2 === 0,
       finalizeWait: 20,
       sliceBytes: [100, 500, 65536][this.dice.below(3)],

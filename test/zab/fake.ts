@@ -144,6 +144,7 @@ export class FakeContext implements ZabContext {
       tickTime: 100,
       initTime: 1000,
       syncTime: 500,
+      leaderTimeout: 0,
       earlyCommit: true,
       finalizeWait: 20,
       sliceBytes: shape.sliceBytes ?? 65536,

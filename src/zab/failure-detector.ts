@@ -1,0 +1,154 @@
+import type { ZabContext } from './context.ts';
+import type { Extension } from './extension.ts';
+import type { Leader } from './leader.ts';
+import type { Learner } from './learner.ts';
+import { type Notification, PeerState } from './messages.ts';
+
+/** Heartbeats within one `leaderTimeout`. */
+const BEATS = 5;
+/** For so many heartbeats another server's suspicion counts. It repeats it with each of its own. */
+const SUSPICION_BEATS = 2;
+
+/**
+ * Detects a silent leader, or a leader's silent quorum, within `leaderTimeout`
+ * (docs/protocol/extension.md#failure-detection).
+ *
+ * Heartbeats travel on the election port, so they wait neither behind proposals and snapshots nor for
+ * a disk. Silence is counted in this server's own heartbeats, so its own pause counts as one at most.
+ * A learner that suspects its leader keeps serving, and leaves only when a quorum has lost that leader.
+ */
+export class FailureDetector {
+  readonly #ctx: ZabContext;
+  readonly #send: (to: number, extension: Extension) => void;
+  /** The `leaderTimeout` that each member has announced last; 0 if it has none. */
+  readonly #timeouts = new Map<number, number>();
+  #role: Leader | Learner | null = null;
+  #beat = 0;
+  /** When the last heartbeat was due, monotonic ms. */
+  #beatAt = 0;
+  /** The heartbeat after which each watched server was last heard. */
+  readonly #heard = new Map<number, number>();
+  /** The heartbeat after which each server has last shown that it does not hear our leader. */
+  readonly #doubts = new Map<number, number>();
+  /** The leader that a quorum has lost, until there is a sign of it. An election does not wait for it. */
+  silentLeader: number | undefined;
+
+  /** `send` sends a notification of this server's state with these fields. */
+  constructor(ctx: ZabContext, send: (to: number, extension: Extension) => void) {
+    this.#ctx = ctx;
+    this.#send = send;
+  }
+
+  /** When {@link tick} must be called next, monotonic ms. */
+  get deadline(): number {
+    return this.#role === null ? Number.POSITIVE_INFINITY : this.#beatAt + this.#ctx.config.leaderTimeout / BEATS;
+  }
+
+  /** A role begins; null while there is none. */
+  watch(role: Leader | Learner | null): void {
+    this.#role = this.#ctx.config.leaderTimeout === 0 ? null : role;
+    this.#beatAt = this.#ctx.now;
+    this.#heard.clear();
+    this.#doubts.clear();
+    if (role !== null && role.kind !== 'leading') this.#heard.set(role.leaderId, this.#beat);
+  }
+
+  tick(): void {
+    const role = this.#role;
+    if (role === null || this.#ctx.now < this.deadline) return;
+    if (role.kind === 'leading') this.#checkFollowers(role);
+    else this.#checkLeader(role);
+    this.#beatAt = this.#ctx.now;
+  }
+
+  /** Sees every notification of this ensemble, and answers a heartbeat. */
+  notified(from: number, n: Notification): void {
+    const { leaderTimeout = 0, heartbeat } = n.extension ?? {};
+    const role = this.#role;
+    if (this.#ctx.config.serverIds.has(from)) this.#timeouts.set(from, leaderTimeout);
+    if (from === this.silentLeader) this.silentLeader = undefined;
+    if (role?.kind === 'leading') {
+      if (heartbeat === 'request' && n.leader === role.leaderId && this.#ctx.config.quorum.isVoter(from)) this.#heard.set(from, this.#beat);
+    } else if (role !== null) this.#learn(role, from, n);
+    if (heartbeat === 'request') this.#send(from, { heartbeat: 'reply', suspects: this.#suspects });
+  }
+
+  /** The longest timeout of this server and the voters. Infinite if one of them has none. */
+  get #timeout(): number {
+    const { quorum, leaderTimeout } = this.#ctx.config;
+    let longest = leaderTimeout;
+    for (const id of quorum.ids) longest = Math.max(longest, (this.#timeouts.get(id) ?? leaderTimeout) || Number.POSITIVE_INFINITY);
+    return longest;
+  }
+
+  /** The interval in which the server was last heard does not count. */
+  #isSilent(id: number): boolean {
+    const missed = this.#beat - (this.#heard.get(id) ?? this.#beat) - 1;
+    return missed * this.#ctx.config.leaderTimeout >= BEATS * this.#timeout;
+  }
+
+  #answersHeartbeats(id: number): boolean {
+    return (this.#timeouts.get(id) ?? 0) !== 0;
+  }
+
+  // ---- the leader ----
+
+  /** A follower is watched from its first heartbeat on. Without those only `syncLimit` applies to it. */
+  #checkFollowers(leader: Leader): void {
+    const { quorum, id } = this.#ctx.config;
+    let alive = quorum.bit(id);
+    for (const { serverId, bit, lastHeard } of leader.learners.values()) {
+      if (serverId === null || !this.#heard.has(serverId)) alive |= bit;
+      else if (lastHeard > this.#beatAt) this.#heard.set(serverId, this.#beat);
+    }
+    this.#beat++;
+    const silent: number[] = [];
+    for (const follower of this.#heard.keys()) {
+      if (this.#isSilent(follower)) silent.push(follower);
+      else alive |= quorum.bit(follower);
+    }
+    if (silent.length === 0 || quorum.isQuorum(alive)) return;
+    this.#ctx.lookAgain(`no quorum without the servers ${silent.join(', ')}, silent for ${this.#timeout} ms (leaderTimeout)`);
+  }
+
+  // ---- a learner ----
+
+  /** Whether this server has not heard its leader within the timeout. */
+  get #suspects(): boolean {
+    const role = this.#role;
+    return role !== null && role.kind !== 'leading' && role.lastHeard <= this.#beatAt && this.#isSilent(role.leaderId);
+  }
+
+  #checkLeader(learner: Learner): void {
+    const { leaderId } = learner;
+    const { quorum, id } = this.#ctx.config;
+    const isWatched = this.#answersHeartbeats(leaderId);
+    if (!isWatched || learner.lastHeard > this.#beatAt) this.#heard.set(leaderId, this.#beat);
+    this.#beat++;
+    if (!isWatched) return;
+    const suspects = this.#suspects;
+    const others = suspects ? quorum.ids.filter((voter) => voter !== id && voter !== leaderId && this.#answersHeartbeats(voter)) : [];
+    for (const to of [leaderId, ...others]) this.#send(to, { heartbeat: 'request', suspects });
+    this.#leaveWithQuorum(learner);
+  }
+
+  #learn(learner: Learner, from: number, n: Notification): void {
+    const { leaderId, serving, epoch } = learner;
+    const isSameTerm = n.state !== PeerState.LOOKING && n.leader === leaderId && (!serving || (n.peerEpoch ?? 0) <= epoch);
+    // A leader may learn later than its followers that it has won.
+    if (from === leaderId && (isSameTerm || !serving)) this.#heard.set(from, this.#beat);
+    if (isSameTerm && n.extension?.suspects !== true) this.#doubts.delete(from);
+    else if (this.#ctx.config.quorum.isVoter(from)) this.#doubts.set(from, this.#beat);
+    this.#leaveWithQuorum(learner);
+  }
+
+  #leaveWithQuorum({ leaderId }: Learner): void {
+    if (!this.#suspects) return;
+    const { quorum, id } = this.#ctx.config;
+    const isRecent = (server: number): boolean => this.#beat - (this.#doubts.get(server) ?? Number.NEGATIVE_INFINITY) <= SUSPICION_BEATS;
+    const doubters = quorum.ids.filter(isRecent).reduce((set, server) => set | quorum.bit(server), quorum.bit(id));
+    if (!quorum.isQuorum(doubters)) return;
+    if (!isRecent(leaderId)) this.silentLeader = leaderId;
+    this.#ctx.lookAgain(`leader silent for ${this.#timeout} ms (leaderTimeout), and a quorum has lost it`);
+  }
+}

@@ -1,0 +1,88 @@
+import { counterOf, epochOf } from '../model/zxid.ts';
+import type { ZabConfig, ZabContext } from './context.ts';
+import type { Election } from './election.ts';
+import { notification } from './fast-election.ts';
+import type { Leader } from './leader.ts';
+import { PeerState } from './messages.ts';
+import { NO_VOTE } from './vote.ts';
+
+/** When a write to disk is overdue, ms. Two writes that are not overdue fit into the time for establishing a leader. */
+export const writeTimeoutOf = ({ syncTime, initTime }: Pick<ZabConfig, 'syncTime' | 'initTime'>): number =>
+  Math.min(syncTime, initTime / 2);
+
+/**
+ * Takes the place of an election while a write is overdue. The server could not store a new epoch, so
+ * it neither stands nor votes. To the others it is a stopped server, which is always safe.
+ */
+export class Withdrawal implements Election {
+  readonly deadline = Number.POSITIVE_INFINITY;
+  readonly proposal = NO_VOTE;
+
+  /** @param hasNotifications false in a basic election, where a server has a vote only while it answers */
+  constructor(
+    readonly ctx: ZabContext,
+    readonly round: number,
+    readonly hasNotifications: boolean,
+  ) {}
+
+  /** Retracts the last vote, which the transport would otherwise repeat on each new connection. */
+  start(): undefined {
+    const { config, out } = this.ctx;
+    if (!this.hasNotifications) return;
+    for (const peer of config.quorum.ids) {
+      if (peer !== config.id)
+        out.act({ kind: 'election', peer, message: notification(this.ctx, peer, PeerState.LOOKING, NO_VOTE, this.round) });
+    }
+  }
+
+  message(): undefined {}
+
+  linkChanged(): undefined {}
+
+  tick(): undefined {}
+}
+
+/**
+ * Decides whether a leader with an overdue write makes way for another. If all disks are slow, another
+ * leader is no better, and repeated elections would stop all progress.
+ */
+export class SlowLeadership {
+  readonly #ctx: ZabContext;
+  /** Number of the last durable write. */
+  durableSeq = 0;
+  /** A write that a follower was seen to have on disk at this time, monotonic ms. */
+  #atFollower = { seq: 0, since: 0 };
+  /** It has given up before it was established, and has not served since: the others may be just as slow. */
+  #hasYielded = false;
+
+  constructor(ctx: ZabContext) {
+    this.#ctx = ctx;
+  }
+
+  /** This server has served, in any role. */
+  served(): void {
+    this.#hasYielded = false;
+  }
+
+  /** Must be asked regularly while this server leads. */
+  mustYield(leader: Leader, isOverdue: boolean): boolean {
+    const { config, now, out } = this.#ctx;
+    const self = config.quorum.bit(config.id);
+    let active = self;
+    for (const { phase, bit, acked } of leader.learners.values()) {
+      if (phase !== 'active' || bit === 0) continue;
+      active |= bit;
+      if (this.#atFollower.seq > this.durableSeq || epochOf(acked) !== leader.epoch) continue;
+      // Each write holds one proposal at most.
+      this.#atFollower = { seq: out.seq - (counterOf(leader.lastProposed) - counterOf(acked)), since: now };
+    }
+    if (!isOverdue || !config.quorum.isQuorum(~self)) return false;
+    if (leader.serving) {
+      const isOutpaced = this.#atFollower.seq > this.durableSeq && now - this.#atFollower.since >= writeTimeoutOf(config);
+      return isOutpaced || !config.quorum.isQuorum(active);
+    }
+    const isFirstAttempt = !this.#hasYielded;
+    this.#hasYielded = true;
+    return isFirstAttempt;
+  }
+}
