@@ -52,10 +52,14 @@ works on their files. Each has a --help of its own.
   -v, --version       print the version
 
 Exit codes: 0 stopped by a signal (or the file is in order), 1 the server has failed,
-2 an error in the file, in a folder that it names or on the command line.
+2 an error in the file, in a folder that it names or on the command line. A server whose disk hangs
+while it stops ends by SIGKILL.
 `;
 
 const EXIT = { ok: 0, failed: 1, misconfigured: 2 } as const;
+
+/** How long the process may take to exit after its node has ended, ms. */
+const EXIT_TIMEOUT = 2000;
 
 const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error'];
 
@@ -254,8 +258,17 @@ async function serve(node: EnsembleNode, options: EnsembleNodeOptions, file: str
   } finally {
     process.off('SIGTERM', stop);
     process.off('SIGINT', stop);
+    node.closed.catch(() => {}).then(() => setTimeout(terminate, EXIT_TIMEOUT).unref());
   }
   log('info', 'stopped');
+}
+
+/** Ends a process with a thread that is stuck in a system call. `process.exit` would wait for that thread. */
+function terminate(): void {
+  log('error', 'a system call has not returned, probably on a hung disk: killing the process');
+  process.kill(process.pid, 'SIGKILL');
+  // The first process of a container cannot kill itself.
+  process.abort();
 }
 
 /** Writes warnings and errors to the standard error, and other lines to the standard output. */

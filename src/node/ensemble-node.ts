@@ -45,6 +45,11 @@ import { Sessions } from './sessions.ts';
 /** An event loop that stands still for so long is logged, ms. */
 const LONG_PAUSE = 1000;
 
+/** How long a stop waits for the release of ports and storage, ms, or two ticks if that is longer. */
+const STOP_TIMEOUT = 5000;
+/** It is counted in so many timers, so that a blocked event loop does not use it up. */
+const STOP_STEPS = 10;
+
 /** The identity that passes every ACL. Servers take each other's word for it. */
 const SUPER: Id = Object.freeze({ scheme: 'super', id: '' });
 
@@ -100,7 +105,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   #isLeaving = false;
   /** Set when the node has been stopped, or has stopped because of `cause`. */
   #ended: { readonly cause: Error | null } | null = null;
-  /** Resolves when the replica has released everything; never rejects. */
+  /** Resolves when the replica has released everything, or the wait for that has timed out; never rejects. */
   readonly #released: Promise<void>;
   #resolveReleased!: () => void;
   #resolveStart: () => void = () => {};
@@ -284,13 +289,40 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     };
     if (this.#starting === null) return released();
     this.#options.processMeter.stop();
-    const stopEngine = () => this.#engine.stop(released);
+    // A replica's own thread must live until its lock is released. The application's node has the timeout.
+    const done = this.#guests === null ? this.#withStopTimeout(released) : released;
+    const stopEngine = () => this.#engine.stop(done);
     const closePort = () => this.#port.close(stopEngine);
     // The application may have called this from a callback, in the middle of the replica's turn.
     this.#options.clock.defer(() => {
       if (this.#services.length === 0) closePort();
       else Promise.all(this.#services.map((service) => service.close())).then(closePort);
     });
+  }
+
+  /**
+   * Calls `done` with the returned function or at the timeout, whichever is first. A write to a hung
+   * disk cannot be cancelled, so the storage keeps its lock until that has ended.
+   */
+  #withStopTimeout(done: () => void): () => void {
+    const { clock, logger, tickTime } = this.#options;
+    const timeout = Math.max(STOP_TIMEOUT, 2 * tickTime);
+    let steps = STOP_STEPS;
+    const step = (): void => {
+      if (--steps > 0) {
+        timer = clock.setTimer(timeout / STOP_STEPS, step);
+        return;
+      }
+      const lock = 'the data directory stays locked until its pending operations or this process end';
+      logger('error', `the storage has not closed within ${timeout} ms: ${lock}`, { server: this.id });
+      done();
+    };
+    let timer = clock.setTimer(timeout / STOP_STEPS, step);
+    return () => {
+      clock.clearTimer(timer);
+      if (steps > 0) done();
+      else logger('info', 'the storage has closed, and the data directory is unlocked', { server: this.id });
+    };
   }
 
   // ---- calls ----
