@@ -2,6 +2,8 @@ import type { Mutant } from './mutant.ts';
 
 const leader = 'src/zab/leader.ts';
 const learner = 'src/zab/learner.ts';
+const detector = 'src/zab/failure-detector.ts';
+const withdrawal = 'src/zab/withdrawal.ts';
 
 /** Faults in votes, quorums, epochs and broadcast. */
 export const protocolMutants: readonly Mutant[] = [
@@ -349,5 +351,78 @@ export const protocolMutants: readonly Mutant[] = [
     replace: 'false',
     seeds: 10,
     plan: 'longer-history',
+  },
+  {
+    name: 'gray: a server with an overdue write stands for election',
+    why: 'it would win each election and establish no epoch (docs/failures.md#hung-and-slow-disks)',
+    file: 'src/zab/peer.ts',
+    find: '    if (this.#isDiskOverdue) return this.#withdraw(isFast);\n',
+    replace: '',
+    plan: 'gray-failures',
+    seeds: 15,
+  },
+  {
+    name: 'gray: a server stays out of elections after its write has ended',
+    why: 'it takes part again (docs/failures.md#hung-and-slow-disks)',
+    file: 'src/zab/peer.ts',
+    find: 'if (hasChanged) this.lookAgain(',
+    replace: 'if (hasChanged && isOverdue) this.lookAgain(',
+    plan: 'gray-failures',
+    seeds: 6,
+  },
+  {
+    name: 'gray: a leader with a hung disk stays while it hears a quorum',
+    why: 'that quorum cannot commit without its disk (docs/failures.md#hung-and-slow-disks)',
+    file: withdrawal,
+    find: 'return isOutpaced || !config',
+    replace: 'return !config',
+    plan: 'hung-leaders',
+    seeds: 6,
+  },
+  {
+    name: 'gray: a new leader always gives up for an overdue write',
+    why: 'servers whose disks are all slow must still establish an epoch (docs/failures.md#hung-and-slow-disks)',
+    file: withdrawal,
+    find: 'return isFirstAttempt;',
+    replace: 'return true;',
+    plan: 'slow-ensembles',
+    seeds: 6,
+  },
+  {
+    name: 'gray: one follower leaves a leader that a quorum hears',
+    why: 'its suspicion alone must not disturb anybody (docs/failures.md#silent-leader)',
+    file: detector,
+    find: '    if (!quorum.isQuorum(doubters)) return;\n',
+    replace: '',
+    plan: 'silent-leaders',
+    seeds: 6,
+  },
+  {
+    name: 'gray: a pause counts as the silence of others',
+    why: 'a server that stood still could not have heard them (docs/failures.md#silent-leader)',
+    file: detector,
+    find: '    this.#beat++;\n    const silent',
+    replace:
+      '    this.#beat += Math.floor((BEATS * (this.#ctx.now - this.#beatAt)) / this.#ctx.config.leaderTimeout) || 1;\n    const silent',
+    plan: 'silent-leaders',
+    seeds: 6,
+  },
+  {
+    name: 'gray: the election waits for the silent leader',
+    why: 'its election link stays up, and no vote will come (docs/failures.md#silent-leader)',
+    file: detector,
+    find: '    if (!isRecent(leaderId)) this.silentLeader = leaderId;\n',
+    replace: '',
+    plan: 'silent-leaders',
+    seeds: 6,
+  },
+  {
+    name: 'gray: a leader ignores the silence of its quorum',
+    why: 'it steps down within leaderTimeout (docs/failures.md#silent-leader)',
+    file: detector,
+    find: 'if (silent.length === 0 || quorum.isQuorum(alive)) return;',
+    replace: 'if (silent.length >= 0) return;',
+    plan: 'silent-leaders',
+    seeds: 6,
   },
 ];

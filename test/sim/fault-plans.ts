@@ -1,5 +1,15 @@
-import { drawFaults, FAULT_KINDS, type Fault, type FaultKind, type FaultMix } from '../../src/testing/explore/faults.ts';
+import {
+  DNS_OUTAGE,
+  drawFaults,
+  FAULT_KINDS,
+  type Fault,
+  type FaultKind,
+  type FaultMix,
+  HUNG_DISK,
+} from '../../src/testing/explore/faults.ts';
 import type { Chance } from '../../src/testing/time/chance.ts';
+
+const ALL_KINDS: readonly FaultKind[] = [...FAULT_KINDS, HUNG_DISK, DNS_OUTAGE];
 
 /** What plans of faults are drawn for. */
 export interface Stage {
@@ -13,7 +23,7 @@ export interface Stage {
 /** The members change to any others, while faults of all kinds happen. Often the leader dies or is cut off in the middle of a change. */
 export function drawChanges(chance: Chance, { duration, servers, tickTime }: Stage): Fault[] {
   const faults: Fault[] = drawFaults(chance, servers, duration, {
-    kinds: chance.chance(0.5) ? ['crash', 'powerLoss', 'partition', 'isolate', 'reset'] : FAULT_KINDS,
+    kinds: chance.chance(0.5) ? ['crash', 'powerLoss', 'partition', 'isolate', 'reset'] : ALL_KINDS,
     density: chance.pick([0, 2, 8]) * (500 / tickTime),
     longest: 10 * tickTime,
   });
@@ -34,7 +44,7 @@ export function drawChanges(chance: Chance, { duration, servers, tickTime }: Sta
 /** Each seed has its own mixture: all kinds at once would let none of them last. */
 export function drawMix(chance: Chance, { tickTime }: Stage): FaultMix | false {
   if (chance.chance(0.05)) return false;
-  const kinds = chance.shuffle(FAULT_KINDS).slice(0, chance.between(2, FAULT_KINDS.length));
+  const kinds = chance.shuffle(ALL_KINDS).slice(0, chance.between(2, ALL_KINDS.length));
   return {
     kinds: chance.chance(0.2) ? ['isolate', 'partition', 'crash', 'pause'] : kinds,
     density: chance.pick([2, 8, 20]) * (500 / tickTime),

@@ -5,6 +5,7 @@ import { bursts } from './bursts.ts';
 import { busyCleaner, flappingClients, lateRequests, movingSessions, strandedServers, waitingClients } from './client-plans.ts';
 import { dense, memberChurn } from './dense-plans.ts';
 import { drawChanges, drawDepositions, drawLonely, drawReconnections } from './fault-plans.ts';
+import { grayFailures, hungLeaders, silentLeaders, slowEnsembles } from './gray-plans.ts';
 import { absentVoters, demotions, overtakenFollowers } from './member-plans.ts';
 import { type Plan, proof } from './proof.ts';
 import {
@@ -46,6 +47,10 @@ export const PLANS = {
   'weighted-groups': weightedGroups,
   'isolated-leaders': isolatedLeaders,
   'lagging-voters': laggingVoters,
+  'gray-failures': grayFailures,
+  'hung-leaders': hungLeaders,
+  'slow-ensembles': slowEnsembles,
+  'silent-leaders': silentLeaders,
   truncations,
   'fuzzy-snapshots': fuzzySnapshots,
   'snapshot-syncs': snapshotSyncs,

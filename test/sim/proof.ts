@@ -18,6 +18,7 @@ import { serversIn } from '../../src/zab/ensemble-config.ts';
 import { Packet } from '../../src/zab/messages.ts';
 import { QuorumRules } from '../../src/zab/quorum.ts';
 import { drawMix, type Stage } from './fault-plans.ts';
+import { grayMinority } from './majority-commits.ts';
 
 /** Draws runs of one kind. A plan brings together events that chance alone seldom does. */
 export type Plan = (seed: number) => RunOptions;
@@ -126,7 +127,13 @@ async function run(sim: Simulation, control: RunControl, variation: Variation, p
   // A server that stands still shows what it was before.
   await sim.advance(Math.max(0, ...sim.servers.map((id) => sim.machine(id).pausedUntil - sim.now)));
   if (changesMembers) await guideStrays(sim, patience);
-  await within(sim, patience, 'everybody serves', () => sim.leader !== undefined && sim.servers.every((id) => sim.serves(id, sim.leader!)));
+  const allServe = (): boolean => sim.leader !== undefined && sim.servers.every((id) => sim.serves(id, sim.leader!));
+  await within(sim, patience, 'everybody serves', allServe);
+  const gray = new Chance(sim.seed, 'gray');
+  if (!changesMembers && gray.chance(0.25)) {
+    await grayMinority(sim, gray, drawLost(sim, gray, new QuorumRules(sim.specs.filter(isVoter))), variation.ensemble ?? {});
+    await within(sim, patience, 'everybody serves after gray failures', allServe);
+  }
   // The clients' pauses run out as well.
   workload.calm(Math.max(sim.now, ...sim.clients.map(({ machine }) => machine.pausedUntil)));
   await sim.advance(25 * sim.tickTime);

@@ -17,8 +17,10 @@ import { FIRST_CLIENT, whoIs } from '../time/trace.ts';
  * - clockJump: changes the wall clock; clockDrift: changes the speed of the monotonic clock
  * - lookupFailure: a host name cannot be resolved
  *
- * `members` is not among them and must be asked for, because the ensemble needs `reconfigEnabled`:
- * it changes which servers are members.
+ * Further kinds are not among them and must be asked for:
+ *
+ * - members: changes which servers are members, and needs `reconfigEnabled`
+ * - hungDisk: no operation of a disk ends; dnsOutage: no name of a server can be resolved
  */
 export const FAULT_KINDS = [
   'crash',
@@ -46,11 +48,12 @@ export const FAULT_KINDS = [
 
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
-/**
- * Changes of the members. Only runs that ask for this kind have them, so a program that tells all
- * kinds apart need not know it.
- */
+/** Only runs that ask for these kinds have them, so a program that tells all kinds apart need not know them. */
+type OptionalKind = 'members' | 'hungDisk' | 'dnsOutage';
+
 export const MEMBERS = 'members' as string as FaultKind;
+export const HUNG_DISK = 'hungDisk' as string as FaultKind;
+export const DNS_OUTAGE = 'dnsOutage' as string as FaultKind;
 
 /** The kinds that can also hit a client. */
 const CLIENT_KINDS: readonly FaultKind[] = [
@@ -72,7 +75,7 @@ const CLIENT_KINDS: readonly FaultKind[] = [
 export interface Fault {
   /** Simulated ms since the start of the plan. */
   readonly at: number;
-  readonly kind: FaultKind | 'members';
+  readonly kind: FaultKind | OptionalKind;
   /**
    * The servers that it hits: one server, one side of a partition, or the two ends of a link. 0
    * stands for the leader at that moment. -1 stands for the first client, -2 for the second, and so
@@ -136,7 +139,7 @@ export function wholeFault(fault: Fault, servers: readonly number[]): WholeFault
   const refuse = (what: string): never => {
     throw new RangeError(`fault ${JSON.stringify(fault)}: ${what}`);
   };
-  const kinds: readonly FaultKind[] = [...FAULT_KINDS, MEMBERS];
+  const kinds: readonly FaultKind[] = [...FAULT_KINDS, MEMBERS, HUNG_DISK, DNS_OUTAGE];
   if (!kinds.includes(kind)) refuse(`there is no such kind, only ${kinds.join(', ')}`);
   if (!(at >= 0 && ms >= 0)) refuse('at and ms must be 0 or more');
   const isMachine = (id: number): boolean =>
@@ -151,7 +154,7 @@ export function wholeFault(fault: Fault, servers: readonly number[]): WholeFault
 /** How plans of faults are drawn. */
 export interface FaultMix {
   /** Kinds to draw from. @default all */
-  readonly kinds?: readonly (FaultKind | 'members')[];
+  readonly kinds?: readonly (FaultKind | OptionalKind)[];
   /** Average number of faults in ten simulated seconds. @default 5 */
   readonly density?: number;
   /** The longest duration of a fault, ms. @default 5000 */

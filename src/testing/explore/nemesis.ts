@@ -3,7 +3,7 @@ import { QuorumRules } from '../../zab/quorum.ts';
 import type { DiskLatency } from '../disk/disk.ts';
 import type { Simulation } from '../simulation.ts';
 import { Chance } from '../time/chance.ts';
-import { describeFault, MEMBERS, type WholeFault } from './faults.ts';
+import { DNS_OUTAGE, describeFault, HUNG_DISK, MEMBERS, type WholeFault } from './faults.ts';
 
 /**
  * How often to look for servers whose node has ended by itself, ms. Such a server stays down at
@@ -161,6 +161,7 @@ export class Nemesis {
       case MEMBERS:
         return this.#changeMembers(fault);
       case 'slowDisk':
+      case HUNG_DISK:
       case 'diskError':
       case 'diskFull':
       case 'lyingDisk':
@@ -263,6 +264,10 @@ export class Nemesis {
         });
         return true;
       }
+      case HUNG_DISK:
+        disk.hang();
+        this.#last(ms, () => disk.resume());
+        return true;
       case 'diskError':
         disk.failOn(amount, how as 'EIO' | 'ENOSPC', 1);
         return true;
@@ -360,6 +365,9 @@ export class Nemesis {
       case 'slowReader':
         network.slowReader(a, amount);
         this.#last(ms, () => network.slowReader(a, null));
+        return true;
+      case DNS_OUTAGE:
+        for (const id of all) network.failLookups(`server${id}`, ms);
         return true;
       default:
         network.failLookups(`server${a}`, ms);

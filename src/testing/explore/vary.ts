@@ -27,6 +27,7 @@ export function drawOptions(seed: number): SimulationOptions {
       tickTime,
       initLimit: chance.between(5, 10),
       syncLimit: chance.between(2, 5),
+      leaderTimeout: chance.fork('leader timeout').pick([0, 0, 0, 1, 2]) * tickTime,
       election: chance.chance(0.75) ? 'fast' : 'basic',
       finalizeWait: chance.pick([20, 200]),
       minSessionTimeout: 2 * tickTime,

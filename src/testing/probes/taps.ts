@@ -74,7 +74,8 @@ function tapHandler(handler: TransportHandler, tapped: Tapped, ends: Ends): Tran
       return outer;
     },
     election(from, message) {
-      kernel.detail(id, () => `server ${from} ${describeElection(message)}`);
+      const isHeartbeat = message.kind === 'notification' && message.extension?.heartbeat !== undefined;
+      if (!isHeartbeat) kernel.detail(id, () => `server ${from} ${describeElection(message)}`);
       handler.election(from, message);
     },
     electionLink(peer, up) {
