@@ -54,5 +54,5 @@ async function killLeader(cluster: Cluster): Promise<{ gap: number; leaderless: 
   return { gap, leaderless: successor.at - killed };
 }
 
-const acknowledged = (writer: Replica, writes: number): Promise<true> =>
+export const acknowledged = (writer: Replica, writes: number): Promise<true> =>
   until(`${writes} acknowledged writes`, async () => (await writer.call('written', undefined)) >= writes);

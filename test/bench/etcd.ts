@@ -1,0 +1,77 @@
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { freePorts } from '../../examples/support/ports.ts';
+import { until } from '../../examples/support/processes.ts';
+
+/** The version of the `etcd` on the PATH; undefined if there is none. */
+export const etcdVersion = (): string | undefined => /Version: (\S+)/.exec(spawnSync('etcd', ['--version']).stdout?.toString() ?? '')?.[1];
+
+export interface EtcdMember {
+  readonly process: ChildProcess;
+  readonly url: string;
+}
+
+interface Status {
+  readonly header: { readonly member_id: string };
+  readonly leader?: string;
+}
+
+/** Calls the JSON gateway. Undefined after an error or the timeout. */
+async function call<T>({ url }: EtcdMember, path: string, body: object, timeout: number): Promise<T | undefined> {
+  try {
+    const response = await fetch(`${url}/v3/${path}`, { method: 'POST', body: JSON.stringify(body), signal: AbortSignal.timeout(timeout) });
+    const answer = (await response.json()) as T;
+    return response.ok ? answer : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Three members of etcd on loopback, with their default settings. */
+export class EtcdCluster {
+  private constructor(
+    readonly members: readonly EtcdMember[],
+    readonly folder: string,
+  ) {}
+
+  static async start(parent: string): Promise<EtcdCluster> {
+    const folder = await mkdtemp(join(parent, 'etcd-bench-'));
+    const urls = (await freePorts(6)).map((port) => `http://127.0.0.1:${port}`);
+    const peers = urls.slice(3);
+    const members = peers.map((peer, i) => {
+      const flags = {
+        name: `m${i}`,
+        'data-dir': join(folder, `m${i}`),
+        'listen-client-urls': urls[i],
+        'advertise-client-urls': urls[i],
+        'listen-peer-urls': peer,
+        'initial-advertise-peer-urls': peer,
+        'initial-cluster': peers.map((url, k) => `m${k}=${url}`).join(),
+      };
+      const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+      return { process: spawn('etcd', args, { stdio: 'ignore' }), url: urls[i] };
+    });
+    return new EtcdCluster(members, folder);
+  }
+
+  /** The leader on which all members agree. */
+  leader(): Promise<EtcdMember> {
+    return until('a leader of etcd', async () => {
+      const all = await Promise.all(this.members.map((member) => call<Status>(member, 'maintenance/status', {}, 1000)));
+      return this.members.find((_, i) => all.every((status) => status?.leader !== undefined && status.leader === all[i]?.header.member_id));
+    });
+  }
+
+  /** Whether a write was acknowledged within `timeout` ms. */
+  async put(member: EtcdMember, timeout: number): Promise<boolean> {
+    return (await call(member, 'kv/put', { key: btoa('key'), value: btoa('value') }, timeout)) !== undefined;
+  }
+
+  async close(): Promise<void> {
+    const running = this.members.filter(({ process }) => process.exitCode === null && process.signalCode === null);
+    await Promise.all(running.map(({ process }) => process.kill('SIGKILL') && once(process, 'exit')));
+    await rm(this.folder, { recursive: true, force: true });
+  }
+}
