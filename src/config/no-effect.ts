@@ -24,7 +24,7 @@ const KEYS_BY_REASON: Readonly<Record<string, string>> = {
     'snapshotSizeFactor forceSnapshotSync',
   'the transaction that closes a session always names its znodes': 'closeSessionTxn.enabled',
   'snapshots have the format of ZooKeeper 3.8': 'serializeLastProcessedZxid.enabled',
-  'a new log file begins at each snapshot and after 64 MiB': 'snapSizeLimitInKb txnLogSizeLimitInKb',
+  'a new log file begins at each snapshot and after 64 MiB': 'txnLogSizeLimitInKb',
   'there are no such statistics': 'pathStats.* leader.ackLoggingFrequency',
   'metrics are written when they are asked for, over HTTP': 'metricsProvider.*',
   'the audit log goes where --audit-log or the option audit says': 'audit.*',

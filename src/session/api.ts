@@ -81,7 +81,7 @@ export interface PortableNodeOptions {
   readonly syncLimit?: number;
   /**
    * How long a leader may be silent before its followers elect another one, ms. It does not affect
-   * session timeouts. With 0 only `syncLimit` applies.
+   * session timeouts. At least 50, or 0: then only `syncLimit` applies.
    *
    * @default 600 with `thread` unless `tickTime` or `syncLimit` is given, otherwise 0
    */
@@ -390,7 +390,8 @@ export interface EnsembleNode extends EventEmitter<NodeEvents>, AsyncDisposable 
   /**
    * Stops the replica and releases all resources. A leader first answers the calls under way, and
    * the others elect the next one at once. Sessions of this process are not closed: they live on
-   * until they expire.
+   * until they expire. If the disk hangs, it resolves after 5 s or two ticks, and the data directory
+   * stays locked until the write ends.
    */
   stop(): Promise<void>;
   /**

@@ -18,6 +18,7 @@ import { port } from './port.ts';
 import { queue } from './queue.ts';
 import { recipes } from './recipes.ts';
 import { exceeded, line, type Row, type Settings } from './report.ts';
+import { silent } from './silent.ts';
 import { single } from './single.ts';
 import { tls } from './tls.ts';
 import { writes } from './writes.ts';
@@ -36,6 +37,7 @@ const ROWS: readonly Row[] = [
   reads,
   heap,
   failover,
+  silent,
   join,
   big,
   pauses,
