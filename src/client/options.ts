@@ -102,6 +102,10 @@ export interface ResolvedConnectOptions extends ConnectString {
  * `openSession` refuses with that code.
  */
 export function resolveConnectOptions(servers: string, options: ConnectOptions): ResolvedConnectOptions {
+  if (options.transparentFailover) {
+    const why = 'only a session in the process of a replica sees the log that decides lost calls; use node.openSession';
+    throw new ZabError('BAD_OPTIONS', `option transparentFailover: not available over the network, because ${why}`);
+  }
   const minBackoff = wholeOption('backoff.min', options.backoff?.min ?? 50, 1);
   const { openTimeout = 30_000, connectTimeout } = options;
   if (openTimeout !== Number.POSITIVE_INFINITY) wholeOption('openTimeout', openTimeout, 1);

@@ -20,10 +20,10 @@ import { Fifo } from '../util/fifo.ts';
  */
 export class CallQueue {
   readonly #calls = new Fifo<Call>();
-  readonly #left: () => void;
+  readonly #left: (call: Call) => void;
 
   /** `left` is called for every call that leaves the queue. */
-  constructor(left: () => void) {
+  constructor(left: (call: Call) => void) {
     this.#left = left;
   }
 
@@ -85,6 +85,26 @@ export class CallQueue {
     }
   }
 
+  /** Fails all calls up to the last write. A close does not count, because it can be repeated. */
+  failWrites(errorOf: (call: Call) => Error): void {
+    for (let count = [...this.#calls].findLastIndex((call) => call.isWrite && call.kind !== CallKind.close) + 1; count > 0; count--) {
+      const call = this.#shift();
+      call.fail(errorOf(call));
+    }
+  }
+
+  /** Whether a write with this number is in the queue. */
+  hasWrite(cxid: number): boolean {
+    return [...this.#calls].some((call) => call.isWrite && call.cxid === cxid);
+  }
+
+  /** Empties the queue without ending its calls, and returns them. */
+  takeAll(): Call[] {
+    const calls = [...this.#calls];
+    this.#calls.clear();
+    return calls;
+  }
+
   /** Answers the calls at the front that need not wait any more. */
   #runReady(): void {
     for (;;) {
@@ -95,8 +115,9 @@ export class CallQueue {
   }
 
   #shift(): Call {
-    this.#left();
-    return this.#calls.shift()!;
+    const call = this.#calls.shift()!;
+    this.#left(call);
+    return call;
   }
 }
 

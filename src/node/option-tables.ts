@@ -218,6 +218,7 @@ export const SESSION_RULES = {
   timeout: checkedOnUse,
   resume: checkedOnUse,
   defaultAcl: checkedOnUse,
+  transparentFailover: orNull(boolean),
   signal: checkedOnUse,
 } satisfies Rules<SessionOptions>;
 

@@ -41,18 +41,7 @@ import {
 import type { Audit } from '../session/audit.ts';
 import type { Authentication } from '../session/authentication.ts';
 import { namesOf } from '../session/authentication.ts';
-import {
-  abortError,
-  Call,
-  CallKind,
-  type CallKindCode,
-  LEFT,
-  lostError,
-  nextCxid,
-  notServing,
-  overloaded,
-  stoppedError,
-} from '../session/calls.ts';
+import { abortError, Call, CallKind, type CallKindCode, LEFT, lostError, nextCxid, notServing, stoppedError } from '../session/calls.ts';
 import { INTERNALS, type SessionInternals } from '../session/internals.ts';
 import { GuardedEmitter, type ListenerErrors } from '../session/listeners.ts';
 import { membersIn, reconfigure } from '../session/members.ts';
@@ -72,6 +61,8 @@ import type { ZnodeData } from '../tree/znode-data.ts';
 import { octetsFromBytes, octetsFromText } from '../util/bytes.ts';
 import { requestBody } from '../wire/requests.ts';
 import { CallQueue } from './call-queue.ts';
+import { type Draft, Failover } from './failover.ts';
+import { type OutstandingCalls, payloadBytes } from './outstanding-calls.ts';
 
 /** The parts of this process that a session uses. */
 export interface SessionHost {
@@ -84,9 +75,7 @@ export interface SessionHost {
   readonly access: Access;
   readonly authentication: Authentication;
   readonly audit: Audit | null;
-  /** Counts one more call in flight; false if there are too many and it is not `isExempt`. */
-  take(isExempt?: boolean): boolean;
-  release(): void;
+  readonly outstanding: OutstandingCalls;
   /** Rejects a call that `control` has not accepted. */
   refuse(path: string, signal: AbortSignal | undefined): Promise<never>;
   /** Null until the node has stopped. */
@@ -98,6 +87,7 @@ export interface SessionHost {
 export interface SessionSettings {
   readonly timeout: number;
   readonly defaultAcl: readonly Acl[];
+  readonly transparentFailover: boolean;
 }
 
 /** The identity of every session in this process: the loopback address. */
@@ -117,6 +107,8 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   readonly #defaultAcl: readonly Acl[];
   readonly #watches: WatchOwner;
   readonly #calls: CallQueue;
+  /** Null without the option `transparentFailover`. */
+  readonly #failover: Failover | null;
   readonly #answers = new Answers();
   readonly #ready = new ReadyCalls();
   readonly #closeCalled = new AbortController();
@@ -130,7 +122,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   #movedWhy = '';
 
   /** `lastCxid` is the number before that of the first request. */
-  constructor(host: SessionHost, id: Long, { timeout, defaultAcl }: SessionSettings, lastCxid: number) {
+  constructor(host: SessionHost, id: Long, { timeout, defaultAcl, transparentFailover }: SessionSettings, lastCxid: number) {
     super(host.listenerFailed);
     this.#host = host;
     this.id = frozenLong(id);
@@ -139,9 +131,20 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
     this.password = sessionPassword(id);
     this.#lastCxid = lastCxid;
     this.#watches = new WatchOwner(host.watches, this.listenerFailed);
-    this.#calls = new CallQueue(() => host.release());
+    const release = (call: Call): void => host.outstanding.remove(call.bytes);
+    this.#calls = new CallQueue(release);
+    const send = ({ op, auth, record, body }: Draft): number => this.#send(op, auth, record, body);
+    this.#failover = transparentFailover
+      ? new Failover({ control: host.control, calls: this.#calls, answers: this.#answers, send, release })
+      : null;
     const trouble = (): string | undefined => (this.#state === 'suspended' ? 'the replica has no quorum' : undefined);
-    this[INTERNALS] = { clock: host.clock, closing: this.#closeCalled.signal, suspendedAt: () => this.#suspendedAt, trouble };
+    this[INTERNALS] = {
+      clock: host.clock,
+      closing: this.#closeCalled.signal,
+      keepsCalls: transparentFailover,
+      suspendedAt: () => this.#suspendedAt,
+      trouble,
+    };
   }
 
   get state(): SessionState {
@@ -158,11 +161,11 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
 
   /** Calls that are not answered yet. */
   get pendingCalls(): number {
-    return this.#calls.length;
+    return this.#calls.length + (this.#failover?.length ?? 0);
   }
 
   ready(options?: CallOptions): Promise<void> {
-    return this.#ready.ask(options, (signal) => this.#refusal('', signal));
+    return this.#ready.ask(options, (signal) => this.#refusal('', signal, false));
   }
 
   // ---- writes ----
@@ -220,34 +223,34 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   close(): Promise<void> {
     if (this.isFinal) return Promise.resolve();
     if (this.#closing !== null) return this.#closing;
-    const before = this.#lastCxid;
+    const before = this.pendingCalls;
     const closing = this.#submit<void>(CallKind.close, '', { op: Op.closeSession }, undefined);
-    if (this.#lastCxid !== before) this.#closing = closing;
+    if (this.pendingCalls !== before) this.#closing = closing;
     this.#closeCalled.abort(null);
     return closing;
   }
 
-  /** A lost connection is no error here, because the session is closed when the ensemble is back. */
+  /** Neither waits for a lost ensemble nor fails without it, because the session is closed when the ensemble is back. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.close().catch((error: unknown) => {
+    const closing = this.close().catch((error: unknown) => {
       if (!(error instanceof ZabError) || error.code !== 'CONNECTION_LOSS') throw error;
     });
+    await (this.#failover === null ? closing : Promise.race([closing, this.#failover.suspension()]));
   }
 
   detach(): Promise<void> {
     if (this.isFinal) return Promise.resolve();
     if (this.#closing !== null) return this.#closing;
-    const isIdle = this.#calls.length === 0;
-    if (!isIdle && !this.#host.take()) return Promise.reject(overloaded());
+    const isIdle = this.pendingCalls === 0;
+    const excess = isIdle ? null : this.#host.outstanding.refusal(0, false, undefined);
+    if (excess !== null) return Promise.reject(excess);
     this.#finalCode = 'SESSION_MOVED';
     this.#movedWhy = LEFT;
     if (isIdle) {
       this.#leave();
       return this.#answers.now(undefined);
     }
-    const answered = new Promise<void>((resolve, reject) => {
-      this.#calls.push(new Call(CallKind.read, 0, '', () => undefined, resolve as (value: never) => void, reject, this.#answers));
-    });
+    const answered = this.#queueRead('', () => undefined, undefined);
     // The calls have also ended if the replica has lost its ensemble.
     const leave = (): void => this.#leave();
     this.#closing = answered.then(leave, leave);
@@ -283,37 +286,45 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
     if (refusal !== null) return Promise.reject(refusal);
     const host = this.#host;
     if (record.op !== Op.sync) checkSize(record, path, host.maxRequestBytes);
-    if (!host.take(kind === CallKind.close)) return Promise.reject(overloaded(path));
-    const cxid = nextCxid(this.#lastCxid);
-    const isReconfig = record.op === Op.reconfig;
-    const request: Request = {
-      sessionId: this.id,
-      cxid,
-      op: record.op,
-      auth: this.#auth,
-      record: isReconfig ? null : record,
-      body: isReconfig ? requestBody(record) : null,
-    };
-    if (!host.control.submit(request)) {
-      host.release();
-      return host.refuse(path, signal);
+    const bytes = payloadBytes(record);
+    const excess = kind === CallKind.close ? null : host.outstanding.refusal(bytes, this.pendingCalls === 0, path);
+    if (excess !== null) return Promise.reject(excess);
+    const { op } = record;
+    const body = op === Op.reconfig ? requestBody(record) : null;
+    const decoded = op === Op.reconfig ? null : record;
+    const ops = op === Op.multi ? record.ops : null;
+    if (this.#failover !== null) {
+      host.outstanding.add(bytes);
+      return this.#failover.add({ kind, path, run: null, draft: { op, auth: this.#auth, record: decoded, body }, ops, bytes, signal });
     }
-    host.audit?.sent(request);
-    this.#lastCxid = cxid;
+    const cxid = this.#send(op, this.#auth, decoded, body);
+    if (cxid === 0) return host.refuse(path, signal);
+    host.outstanding.add(bytes);
     return new Promise<T>((resolve, reject) => {
       const call = new Call(kind, cxid, path, null, resolve as (value: never) => void, reject, this.#answers);
-      if (record.op === Op.multi) call.ops = record.ops;
+      call.ops = ops;
+      call.bytes = bytes;
       if (signal !== undefined) call.listen(signal);
       this.#calls.push(call);
     });
   }
 
+  /** Sends a request under the next cxid and returns that; 0 if the replica has not accepted it. */
+  #send(op: Request['op'], auth: Request['auth'], record: Request['record'], body: Request['body']): number {
+    const cxid = nextCxid(this.#lastCxid);
+    const request: Request = { sessionId: this.id, cxid, op, auth, record, body };
+    if (!this.#host.control.submit(request)) return 0;
+    this.#host.audit?.sent(request, true);
+    this.#lastCxid = cxid;
+    return cxid;
+  }
+
   /** Why a new call is refused; null if it is accepted. */
-  #refusal(path: string, signal: AbortSignal | undefined): ZabError | null {
+  #refusal(path: string, signal: AbortSignal | undefined, mayWait = this.#failover !== null): ZabError | null {
     const { stopped } = this.#host;
     if (stopped !== null) return stoppedError('not-done', stopped.cause, path);
     if (this.isFinal || this.#closing !== null) return this.#endError('not-done', path);
-    if (this.#state === 'suspended') return notServing(path);
+    if (this.#state === 'suspended' && !mayWait) return notServing(path);
     if (signal?.aborted) return abortError(signal, path, 'not-done');
     return null;
   }
@@ -408,7 +419,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
 
   /** Registers the one-shot watch of a read, if it has one. */
   #watch(table: 'data' | 'child', path: string, watch: Watcher | undefined): void {
-    if (watch) this.#watches.once(table, path, watch);
+    if (watch) this.#watches.once(table, path, this.#failover?.watchOfRead(watch) ?? watch);
   }
 
   /** Throws unless the znode exists and the session has a permission of `perm` on it. */
@@ -428,11 +439,17 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
       if (options !== undefined) checkOptions(name, options, path);
       const refusal = this.#refusal(path, signal);
       if (refusal !== null) return Promise.reject(refusal);
-      if (this.#calls.length === 0) return this.#answers.now(run());
+      if (this.#calls.length === 0 && !this.#failover?.isBlocked) return this.#answers.now(run());
     } catch (error) {
       return Promise.reject(error);
     }
-    if (!this.#host.take()) return Promise.reject(overloaded(path));
+    const excess = this.#host.outstanding.refusal(0, this.pendingCalls === 0, path);
+    return excess === null ? this.#queueRead(path, run, signal) : Promise.reject(excess);
+  }
+
+  #queueRead<T>(path: string, run: () => T, signal: AbortSignal | undefined): Promise<T> {
+    this.#host.outstanding.add(0);
+    if (this.#failover !== null) return this.#failover.add({ kind: CallKind.read, path, run, draft: null, ops: null, bytes: 0, signal });
     return new Promise<T>((resolve, reject) => {
       const call = new Call(CallKind.read, 0, path, run, resolve as (value: never) => void, reject, this.#answers);
       if (signal !== undefined) call.listen(signal);
@@ -492,6 +509,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
 
   /** A transaction of this session is about to be applied. */
   applying(cxid: number): void {
+    this.#failover?.checkTree();
     this.#calls.answerBefore(cxid);
   }
 
@@ -501,34 +519,60 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
 
   /** A transaction of this session was applied, and all its events are delivered. */
   applied(txn: Txn, result: TxnResult): void {
+    if (this.#failover?.isStale(result.err)) return;
     const answered = this.#calls.answerWrite(txn, result);
     if (answered?.kind === CallKind.close) this.#closing = null;
     if (txn.header.type === Op.closeSession) this.#wasClosed(answered !== null);
     else if (answered !== null && result.err === Err.sessionMoved) this.moved();
+    else if (answered === null && this.#failover?.hasGapBefore(txn.header.cxid)) this.moved();
+    else this.#failover?.flush();
   }
 
   /** A sync of this session has come back. */
   synced(cxid: number): void {
+    if (this.#failover?.isBarrier(cxid)) return this.#passedBarrier(this.#failover.isValid);
     this.#calls.answerSync(cxid);
+    this.#failover?.flush();
+  }
+
+  #passedBarrier(isValid: boolean): void {
+    if (isValid) this.#resume();
+    else if (!this.#host.control.tree.sessions.has(this.id)) this.#wasClosed(false);
+    // A close succeeds with the transaction that the leader is about to propose.
+    else if (this.#closing === null) this.#expired();
   }
 
   /**
-   * The replica has lost its ensemble. Calls under way are lost, and the session may live on or
-   * expire.
+   * The replica has lost its ensemble. Calls in flight are lost, unless the session has
+   * `transparentFailover`. It may live on or expire.
    */
   suspend(): void {
+    this.#failover?.suspend();
     if (this.isFinal || this.#state === 'suspended') return;
     this.#watches.hold();
-    this.#become('suspended', lostError);
+    this.#become('suspended', this.#failover === null ? lostError : null);
+  }
+
+  /** The replica serves again. The session stays suspended until the leader has answered. */
+  revalidate(): void {
+    this.#host.control.revalidate(this.id, this.timeout);
+    this.#failover?.sendBarrier();
+  }
+
+  revalidated(isValid: boolean): void {
+    if (this.#failover !== null && this.#state === 'suspended') this.#failover.isValid = isValid;
+    else if (isValid) this.#resume();
+    else this.#expired();
   }
 
   /**
    * The leader has confirmed that the session lives. It has missed nothing, and the events that
    * were held back follow.
    */
-  resume(): void {
+  #resume(): void {
     if (this.#state !== 'suspended') return;
     this.#state = 'connected';
+    this.#failover?.resume();
     // Otherwise the node would keep a session alive for ever whose `close()` was lost.
     if (this.#closeCalled.signal.aborted) this.close().catch(() => {});
     this.#watches.release();
@@ -537,7 +581,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   }
 
   /** The session does not exist any more. */
-  expired(): void {
+  #expired(): void {
     if (this.isFinal) return;
     this.#finalCode = 'SESSION_EXPIRED';
     this.#watches.lose(this.#host.control.tree.lastZxid);
@@ -556,7 +600,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
     this.#finalCode = 'SESSION_MOVED';
     this.#movedWhy = 'another handle has taken the session over';
     this.#watches.lose(this.#host.control.tree.lastZxid);
-    this.#become('closed', (call) => this.#endError(call.kind === CallKind.read ? 'not-done' : 'unknown', call.path));
+    this.#become('closed', (call) => this.#endError(call.outcome, call.path));
     this.#watches.release();
   }
 
@@ -567,7 +611,8 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
    */
   #wasClosed(isAnswer: boolean): void {
     if (this.isFinal) return;
-    if (!isAnswer && this.#closing === null) return this.expired();
+    if (!isAnswer && this.#closing === null) return this.#expired();
+    this.#failover?.end();
     this.#calls.succeed(CallKind.close);
     this.#watches.end();
     this.#become('closed', (call) => this.#endError('not-done', call.path));
@@ -581,16 +626,19 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
     if (this.isFinal) return;
     this.#watches.end();
     this.#ready.fail(() => stoppedError('not-done', cause));
-    this.#become('suspended', (call) => stoppedError(call.kind === CallKind.read ? 'not-done' : 'unknown', cause, call.path));
+    this.#become('suspended', (call) => stoppedError(call.outcome, cause, call.path));
   }
 
-  /** Changes the state and fails all calls that wait. */
-  #become(state: SessionState, errorOf: (call: Call) => Error): void {
+  /** Changes the state and fails all calls that wait. With null they continue to wait. */
+  #become(state: SessionState, errorOf: ((call: Call) => Error) | null): void {
     const before = this.#state;
     if (before === 'connected') this.#suspendedAt = this.#host.clock.now();
     this.#state = state;
-    this.#closing = null;
-    this.#calls.failAll(errorOf);
+    if (errorOf !== null) {
+      this.#closing = null;
+      this.#failover?.end();
+      this.#calls.failAll(errorOf);
+    }
     if (this.isFinal) this.#ready.fail(() => this.#endError('not-done', ''));
     if (before !== state) this.#host.stateChanged(this, state);
   }

@@ -23,7 +23,9 @@ import type { Watches } from '../session/watches.ts';
 import type { TxnResult } from '../tree/tree.ts';
 import { LongMap } from '../util/long-map.ts';
 import type { SessionTouch } from '../zab/messages.ts';
+import { type OpenSteps, openAcrossFailovers } from './failover-open.ts';
 import { SESSION_RULES } from './option-tables.ts';
+import { OutstandingCalls } from './outstanding-calls.ts';
 import { LocalSession, type SessionHost, type SessionSettings } from './session.ts';
 
 /**
@@ -74,6 +76,7 @@ export class Sessions implements SessionHost, SessionHolder {
   readonly access: Access;
   readonly authentication: Authentication;
   readonly audit: Audit | null;
+  readonly outstanding: OutstandingCalls;
   stopped: { readonly cause: Error | null } | null = null;
   readonly #options: ResolvedOptions;
   readonly #warn: Warn;
@@ -84,7 +87,8 @@ export class Sessions implements SessionHost, SessionHolder {
   readonly #resuming = new LongMap<Opening[]>();
   /** Refused calls that wait until the replica has reported why. */
   readonly #refused = new ReadyCalls();
-  #underWay = 0;
+  /** Calls of `openSession` that wait until the replica serves. */
+  readonly #ready = new ReadyCalls();
 
   /** `listenerFailed` takes the errors of listeners that no session handles. */
   constructor(
@@ -105,6 +109,7 @@ export class Sessions implements SessionHost, SessionHolder {
     this.access = host.access;
     this.authentication = host.authentication;
     this.audit = host.audit;
+    this.outstanding = new OutstandingCalls(options);
     this.#onState = onState;
   }
 
@@ -114,17 +119,18 @@ export class Sessions implements SessionHost, SessionHolder {
 
   /** Calls that are not answered yet. */
   get underWay(): number {
-    return this.#underWay;
+    return this.outstanding.count;
   }
 
-  take(isExempt = false): boolean {
-    if (!isExempt && this.#underWay >= this.#options.maxOutstanding) return false;
-    this.#underWay++;
+  /** Counts a sync of the node itself; false if too many calls are in flight. */
+  take(): boolean {
+    if (this.outstanding.refusal(0, false, undefined) !== null) return false;
+    this.outstanding.add(0);
     return true;
   }
 
   release(): void {
-    this.#underWay--;
+    this.outstanding.remove(0);
   }
 
   /**
@@ -156,22 +162,41 @@ export class Sessions implements SessionHost, SessionHolder {
     const { tickTime, minSessionTimeout, maxSessionTimeout } = this.#options;
     const wanted = checkedTimeout(options?.timeout ?? 10 * tickTime);
     const timeout = Math.min(Math.max(wanted, minSessionTimeout), maxSessionTimeout);
-    const settings = { timeout, defaultAcl: checkedDefaultAcl(options?.defaultAcl, this.#options.auth) };
-    return options?.resume === undefined ? this.#create(settings, signal) : this.#resume(options.resume, settings, signal);
+    const defaultAcl = checkedDefaultAcl(options?.defaultAcl, this.#options.auth);
+    const settings = { timeout, defaultAcl, transparentFailover: options?.transparentFailover === true };
+    const saved = options?.resume === undefined ? null : checkedId(options.resume);
+    if (!settings.transparentFailover)
+      return saved === null ? this.#create(this.#newId(), settings, signal) : this.#resume(saved, settings, signal);
+    const steps: OpenSteps<LocalSession> = {
+      refusal: () => this.#refusal(signal),
+      ready: () => this.#ready.ask({ signal }, () => this.#refusal(signal)),
+      newId: () => this.#newId(),
+      create: (id) => this.#create(id, settings, signal),
+      resume: (id) => this.#resume(id, settings, signal),
+    };
+    return openAcrossFailovers(steps, saved, signal);
   }
 
-  #create(settings: SessionSettings, signal: AbortSignal | undefined): Promise<LocalSession> {
+  /** Why no session can be opened now; null if one can. */
+  #refusal(signal: AbortSignal | undefined): ZabError | null {
+    if (this.stopped !== null) return stoppedError('not-done', this.stopped.cause);
+    if (signal?.aborted) return abortError(signal, undefined, 'not-done');
+    return this.control.serving ? null : notServing();
+  }
+
+  #newId(): Long {
     const { sessions } = this.control.tree;
-    const id = this.#host.ids.next((candidate) => sessions.has(candidate) || this.isLocal(candidate));
+    return this.#host.ids.next((candidate) => sessions.has(candidate) || this.isLocal(candidate));
+  }
+
+  #create(id: Long, settings: SessionSettings, signal: AbortSignal | undefined): Promise<LocalSession> {
     const record = { op: Op.createSession, timeout: settings.timeout } as const;
     const request: Request = { sessionId: id, cxid: OPENING_CXID, op: Op.createSession, auth: [], record, body: null };
     if (!this.control.submit(request)) return this.refuse(undefined, signal);
     return new Promise((resolve, reject) => this.#creating.set(id, new Opening(id, settings, signal, resolve, reject)));
   }
 
-  #resume(resume: SavedSession, settings: SessionSettings, signal: AbortSignal | undefined): Promise<LocalSession> {
-    const { id, password } = checkedSession(resume);
-    if (!isSessionPassword(id, password)) return Promise.reject(unknownSession('wrong password, or no such session'));
+  #resume(id: Long, settings: SessionSettings, signal: AbortSignal | undefined): Promise<LocalSession> {
     // A deposed leader knows neither whether the session lives nor what it has seen elsewhere. So a
     // sync follows the question: it is answered only when a quorum has confirmed the leader.
     const sync: Request = { sessionId: id, cxid: OPENING_CXID, op: Op.sync, auth: [], record: { op: Op.sync, path: '/' }, body: null };
@@ -221,6 +246,7 @@ export class Sessions implements SessionHost, SessionHolder {
   }
 
   synced({ sessionId, cxid }: Request): boolean {
+    this.audit?.synced(sessionId);
     if (cxid === OPENING_CXID) this.#confirmed(sessionId);
     else this.#sessions.get(sessionId)?.synced(cxid);
     return true;
@@ -251,13 +277,12 @@ export class Sessions implements SessionHost, SessionHolder {
    * the leader has answered.
    */
   resume(): void {
-    for (const session of [...this.#sessions.values()]) this.control.revalidate(session.id, session.timeout);
+    for (const session of [...this.#sessions.values()]) session.revalidate();
+    this.#ready.succeed();
   }
 
   revalidated(sessionId: Long, valid: boolean): void {
-    const session = this.#sessions.get(sessionId);
-    if (valid) session?.resume();
-    else session?.expired();
+    this.#sessions.get(sessionId)?.revalidated(valid);
     for (const opening of this.#resuming.get(sessionId) ?? []) opening.valid = valid;
   }
 
@@ -299,8 +324,15 @@ export class Sessions implements SessionHost, SessionHolder {
     this.stopped = { cause };
     for (const session of [...this.#sessions.values()]) session.stop(cause);
     this.#failOpenings(stoppedError('unknown', cause));
-    this.#refused.fail(() => stoppedError('not-done', cause));
+    for (const calls of [this.#refused, this.#ready]) calls.fail(() => stoppedError('not-done', cause));
   }
+}
+
+/** The id of a session to resume. Throws unless the password is right. */
+function checkedId(saved: SavedSession): Long {
+  const { id, password } = checkedSession(saved);
+  if (!isSessionPassword(id, password)) throw unknownSession('wrong password, or no such session');
+  return id;
 }
 
 function unknownSession(why: string): ZabError {

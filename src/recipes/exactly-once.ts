@@ -6,7 +6,7 @@ import { MultiError } from '../session/answers.ts';
 import type { DataInput, MultiOperation, MultiResult, Session } from '../session/api.ts';
 import { confirming } from './lease.ts';
 import { type Mark, type MarkPlace, Marks } from './marks.ts';
-import { connected, steadily } from './waits.ts';
+import { connected, steadily, unlessGivenUp } from './waits.ts';
 
 /** The folder of the marks as a read has shown it. */
 export type Incarnation = Pick<Stat, 'czxid' | 'pzxid'>;
@@ -73,7 +73,8 @@ export class ExactlyOnce {
       try {
         await connected(this.#session, signal);
         const count: MultiOperation = { type: 'setData', path: mark.path, data: null, version: mark.version };
-        const [, ...results] = await confirming(this.#session, this.#session.multi([count, ...operations], { signal }));
+        const write = confirming(this.#session, this.#session.multi([count, ...operations], { signal }));
+        const [, ...results] = await unlessGivenUp(this.#session, undefined, write);
         return results;
       } catch (error) {
         if (!(error instanceof ZabError)) throw error;

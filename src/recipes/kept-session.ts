@@ -7,6 +7,7 @@ import type { Session } from '../session/api.ts';
 import { badArgument, show } from '../session/arguments.ts';
 import { INTERNALS, internalsOf } from '../session/internals.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../session/listeners.ts';
+import { awaitCleanup } from './cleanup.ts';
 import { checkedOptions } from './options.ts';
 import { abortable, isUnusable, onEnd, sleep, until, type WaitOptions, within } from './waits.ts';
 
@@ -120,7 +121,7 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
         if (!signal.aborted) this.emit('session', session);
         pause = this.#min;
         await ended(session, signal);
-        if (signal.aborted) await session.close().catch(() => {});
+        if (signal.aborted) await awaitCleanup(session, session.close(), signal).catch(() => {});
         this.current = undefined;
         if (!signal.aborted) this.emit('lost', session);
       } catch (error) {

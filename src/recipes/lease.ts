@@ -2,7 +2,7 @@ import { ZabError } from '../model/errors.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import type { Session } from '../session/api.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
-import { clockOf, connected, endOf, isUnusable, onState, until } from './waits.ts';
+import { clockOf, connected, endOf, isUnusable, onState, unlessGivenUp, until } from './waits.ts';
 
 /*
  * The leader expires a session, but a client talks to any server. A follower that is cut off keeps
@@ -123,7 +123,7 @@ export async function confirmed(session: Session, signal?: AbortSignal): Promise
   for (let oldest = FRESH; ; oldest = DURATION) {
     await connected(session, signal);
     if (lease.age < oldest) return;
-    await until(signal, lease.renew()).catch((error: unknown) => {
+    await until(signal, unlessGivenUp(session, undefined, lease.renew())).catch((error: unknown) => {
       if (!(error instanceof ZabError) || error.code !== 'CONNECTION_LOSS') throw error;
     });
   }

@@ -3,7 +3,7 @@ import { ZabError } from '../model/errors.ts';
 import type { Stat } from '../model/records.ts';
 import type { CreateMode, CreateOptions, DataInput, MultiOperation, Session } from '../session/api.ts';
 import { confirming } from './lease.ts';
-import { connected, isOver, steadily } from './waits.ts';
+import { connected, isOver, steadily, unlessGivenUp } from './waits.ts';
 
 /** A znode that a recipe has created. */
 export interface OwnZnode {
@@ -55,7 +55,7 @@ export async function createOnce(
       await connected(session, signal);
       const creating = confirming(session, create(session, path, data, options, signal));
       sent?.();
-      const { path: made, stat } = await creating;
+      const { path: made, stat } = await unlessGivenUp(session, undefined, creating);
       if (stat !== null) return { path: made, czxid: stat.czxid };
     } catch (error) {
       if (!(error instanceof ZabError)) throw error;

@@ -242,6 +242,29 @@ export async function connected(session: Session, signal?: AbortSignal): Promise
 }
 
 /**
+ * Settles as `call` does. With `transparentFailover` a call waits while its session is suspended.
+ * If the session is being closed then, or `signal` is aborted, this rejects with CONNECTION_LOSS as
+ * the call of any other session would. The call continues in the background.
+ */
+export function unlessGivenUp<T>(session: Session, signal: AbortSignal | undefined, call: Promise<T>): Promise<T> {
+  if (!internalsOf(session).keepsCalls) return call;
+  return new Promise<T>((resolve, reject) => {
+    const check = (): void => {
+      if (session.state !== 'suspended' || !(isClosing(session) || signal?.aborted)) return;
+      reject(new ZabError('CONNECTION_LOSS', 'CONNECTION_LOSS: the call was given up while the session is suspended', 'unknown'));
+    };
+    const listener: Abortable = { aborted: check };
+    const forget = onState(session, check);
+    listenToAbort(signal, listener);
+    check();
+    void call.then(resolve, reject).finally(() => {
+      forget();
+      forgetAbort(signal, listener);
+    });
+  });
+}
+
+/**
  * Repeats a call after a lost connection until it has an answer. For reads, and for writes that may
  * be carried out twice without harm.
  */
@@ -249,7 +272,7 @@ export async function steadily<T>(session: Session, signal: AbortSignal | undefi
   for (;;) {
     await connected(session, signal);
     try {
-      return await call();
+      return await unlessGivenUp(session, signal, call());
     } catch (error) {
       if (!(error instanceof ZabError) || error.code !== 'CONNECTION_LOSS') throw error;
     }

@@ -117,7 +117,12 @@ export interface PortableNodeOptions {
    * @default 100000
    */
   readonly maxOutstanding?: number;
-  /** The total size of these requests, bytes. Further writes fail with OVERLOADED. @default 536870912 */
+  /**
+   * The total size of the paths, data and ACLs in these requests, bytes. Further writes fail with
+   * OVERLOADED. A session with nothing in flight may exceed both limits, up to twice their value.
+   *
+   * @default 536870912
+   */
   readonly maxOutstandingBytes?: number;
   /** Bytes that may wait for one learner before it is disconnected. @default 268435456 */
   readonly maxLearnerBacklog?: number;
@@ -468,6 +473,14 @@ export interface SessionOptions {
    * @default world:anyone, all permissions
    */
   readonly defaultAcl?: readonly Acl[];
+  /**
+   * Calls wait while the replica has no leader, and so does `openSession` itself. Calls in flight
+   * are answered from the new history or sent again, exactly once and in order. Only for sessions in
+   * process: `connect` rejects it with BAD_OPTIONS.
+   *
+   * @default false
+   */
+  readonly transparentFailover?: boolean;
   readonly signal?: AbortSignal;
 }
 

@@ -1,3 +1,4 @@
+import type Long from 'long';
 import { Err, Op } from '../model/codes.ts';
 import type { Id, LeaderRequest, Request, SyncRequest, Txn, TxnHeader } from '../model/records.ts';
 import { formatZxid } from '../model/zxid.ts';
@@ -21,6 +22,10 @@ export class Audit {
   readonly #server: string;
   /** Writes under way, by session. */
   readonly #requests = new LongMap<Fifo<Request>>();
+  /** The sessions of the application among them. */
+  readonly #inProcess = new LongMap<Long>();
+  /** Their writes from before the loss of the leader. If the replica has returned to the same leader, they may still be committed. */
+  readonly #inDoubt = new LongMap<Fifo<Request>>();
 
   constructor(write: AuditLog, server: string) {
     this.#write = write;
@@ -38,37 +43,56 @@ export class Audit {
   }
 
   /** A session has sent a write to the leader. */
-  sent(request: Request): void {
+  sent(request: Request, isInProcess = false): void {
     if (request.op === Op.closeSession || request.op === Op.sync) return;
     const { sessionId } = request;
     const queue = this.#requests.get(sessionId) ?? new Fifo<Request>();
     if (queue.length === 0) this.#requests.set(sessionId, queue);
+    if (isInProcess) this.#inProcess.set(sessionId, sessionId);
     queue.push(request);
   }
 
-  /** The writes under way are lost. */
+  /** The replica serves again, so no answer is expected for the writes that were in flight. */
   clear(): void {
+    for (const sessionId of this.#inProcess.values()) {
+      const queue = this.#requests.get(sessionId);
+      if (queue !== undefined) this.#inDoubt.set(sessionId, queue);
+    }
+    this.#inProcess.clear();
     this.#requests.clear();
   }
 
+  /** A sync of the session has come back, so its earlier writes are applied or lost. */
+  synced(sessionId: Long): void {
+    this.#inDoubt.delete(sessionId);
+  }
+
+  /** The table in which this is the next write of its session. */
+  #tableOf({ clientId, cxid }: TxnHeader): LongMap<Fifo<Request>> | undefined {
+    if (this.#requests.get(clientId)?.peek()?.cxid === cxid) return this.#requests;
+    return this.#inDoubt.get(clientId)?.peek()?.cxid === cxid ? this.#inDoubt : undefined;
+  }
+
   /** Whether the result of a transaction is needed here. */
-  awaits({ clientId, cxid }: TxnHeader): boolean {
-    return this.#requests.get(clientId)?.peek()?.cxid === cxid;
+  awaits(header: TxnHeader): boolean {
+    return this.#tableOf(header) !== undefined;
   }
 
   applied({ header, body }: Txn, result: TxnResult | null): void {
-    const { clientId, cxid } = header;
+    const { clientId } = header;
     if (body.type === Op.closeSession) {
-      this.#requests.delete(clientId);
+      for (const table of [this.#requests, this.#inProcess, this.#inDoubt]) table.delete(clientId);
       const operation = 'ephemeralZNodeDeletionOnSessionCloseOrExpire';
       const [session, user] = [formatZxid(clientId), this.#server];
       for (const znode of body.paths ?? []) this.#add({ session, user, operation, znode, result: 'success' });
       return;
     }
-    const queue = this.#requests.get(clientId);
-    if (result === null || queue?.peek()?.cxid !== cxid) return;
+    const table = this.#tableOf(header);
+    if (result === null || table === undefined) return;
+    if (table === this.#requests) this.#inDoubt.delete(clientId);
+    const queue = table.get(clientId)!;
     const request = queue.shift()!;
-    if (queue.length === 0) this.#requests.delete(clientId);
+    if (queue.length === 0) table.delete(clientId);
     this.#answered(request, result);
   }
 

@@ -37,12 +37,14 @@ export class Call implements Abortable {
   settled = false;
   /** The operations of a multi, whose paths its error names. */
   ops: readonly MultiOp[] | null = null;
+  /** What it counts towards `maxOutstandingBytes`. */
+  bytes = 0;
   #signal: AbortSignal | null = null;
 
   constructor(
     readonly kind: CallKindCode,
-    /** The request's number; 0 for a call that sends no request. */
-    readonly cxid: number,
+    /** The request's number; 0 for a call that has no request in flight. */
+    public cxid: number,
     readonly path: string,
     readonly run: (() => unknown) | null,
     readonly resolve: (value: never) => void,
@@ -59,13 +61,22 @@ export class Call implements Abortable {
     return this.kind < CallKind.sync;
   }
 
+  /** What is known of it if it ends without an answer. */
+  get outcome(): 'not-done' | 'unknown' {
+    return this.kind === CallKind.read || this.cxid === 0 ? 'not-done' : 'unknown';
+  }
+
   listen(signal: AbortSignal): void {
     this.#signal = signal;
     listenToAbort(signal, this);
   }
 
   aborted(): void {
-    this.fail(abortError(this.#signal!, this.path, this.kind === CallKind.read ? 'not-done' : 'unknown'));
+    this.fail(this.abortError());
+  }
+
+  protected abortError(): ZabError {
+    return abortError(this.#signal!, this.path, this.outcome);
   }
 
   succeed(value: unknown): void {
@@ -148,8 +159,7 @@ const ADVICE: Readonly<Record<CallKindCode, string>> = {
  * It tells the caller how to continue.
  */
 export function lostError(call: Call, what = 'the replica lost its ensemble before the answer came'): ZabError {
-  const outcome = call.kind === CallKind.read ? 'not-done' : 'unknown';
-  return new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS ${call.path}: ${what}: ${ADVICE[call.kind]}`, outcome, call.path);
+  return new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS ${call.path}: ${what}: ${ADVICE[call.kind]}`, call.outcome, call.path);
 }
 
 /**

@@ -7,6 +7,8 @@ export interface SessionInternals {
   readonly clock: Clock;
   /** Aborted when `close()` is called, which is before any other client can see its effect. */
   readonly closing: AbortSignal;
+  /** Whether calls wait while the session is suspended (`transparentFailover`). */
+  readonly keepsCalls?: boolean;
   /** When the session was last suspended, by `clock.now()`. */
   suspendedAt(): number;
   /** Why calls cannot be served now; undefined if no reason is known. */

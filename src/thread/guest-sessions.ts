@@ -49,7 +49,7 @@ export class GuestSessions implements SessionHolder {
       const { timeout } = decodeRequestBody(op, body!) as CreateSessionRequest;
       this.#opening.set(sessionId, { sessionId, timeout, createdAt: null });
     } else {
-      this.#host.audit?.sent(request);
+      this.#host.audit?.sent(request, true);
     }
   }
 
@@ -97,6 +97,7 @@ export class GuestSessions implements SessionHolder {
     const generation = this.#syncs.get(request);
     if (generation === undefined) return false;
     this.#syncs.delete(request);
+    this.#host.audit?.synced(request.sessionId);
     // The application has given up those of an earlier generation, and would take this for the next.
     if (generation !== this.#feed.generation) return true;
     this.#resumed(request.sessionId);

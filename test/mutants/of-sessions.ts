@@ -1,6 +1,7 @@
 import type { Mutant } from './mutant.ts';
 
 const state = 'src/replica/replica-state.ts';
+const failover = 'src/node/failover.ts';
 const watches = 'src/tree/watches.ts';
 
 /** Faults in sessions, their answers and watches. */
@@ -77,7 +78,7 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'sessions are not asked for after a new election',
     why: 'a session goes on when the leader says that it lives',
     file: 'src/node/sessions.ts',
-    find: 'for (const session of [...this.#sessions.values()]) this.control.revalidate(session.id, session.timeout);',
+    find: 'for (const session of [...this.#sessions.values()]) session.revalidate();',
     replace: '',
     seeds: 10,
   },
@@ -103,8 +104,8 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'a read overtakes the writes before it',
     why: 'a session reads its own writes',
     file: 'src/node/session.ts',
-    find: 'if (this.#calls.length === 0) return this.#answers.now(run());',
-    replace: 'if (this.#calls.length >= 0) return this.#answers.now(run());',
+    find: 'if (this.#calls.length === 0 && !this.#failover?.isBlocked) return',
+    replace: 'if (!this.#failover?.isBlocked) return',
     seeds: 10,
   },
   {
@@ -129,7 +130,7 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'calls hang when the leader is lost',
     why: 'what waits fails with CONNECTION_LOSS',
     file: 'src/node/session.ts',
-    find: '    this.#calls.failAll(errorOf);\n',
+    find: '      this.#calls.failAll(errorOf);\n',
     replace: '',
     seeds: 10,
   },
@@ -244,5 +245,59 @@ export const sessionMutants: readonly Mutant[] = [
     replace: 'old !== 0 && now !== 0',
     seeds: 10,
     plan: 'snapshot-syncs',
+  },
+  {
+    name: 'a failover loses a write',
+    why: 'a write that the new history lacks is sent again',
+    file: failover,
+    find: '      if (call.settled) this.#session.release(call);',
+    replace: '      if (call.kind === CallKind.delete) call.succeed(undefined);\n      if (call.settled) this.#session.release(call);',
+    seeds: 10,
+    plan: 'transparent-failovers',
+  },
+  {
+    name: 'a failover doubles a write',
+    why: 'a write that the new history has is answered from there and not sent again',
+    file: failover,
+    find: 'return this.#held !== null && err === Err.sessionMoved;',
+    replace: 'return this.#held !== null;',
+    seeds: 10,
+    plan: 'transparent-failovers',
+  },
+  {
+    name: 'a failover resends before the barrier',
+    why: 'the same leader may still commit a write that it got over the old link',
+    file: 'src/node/session.ts',
+    find: 'this.#failover.isValid = isValid;',
+    replace: 'this.#passedBarrier(isValid);',
+    seeds: 20,
+    plan: 'transparent-failovers',
+  },
+  {
+    name: 'a failover reorders writes',
+    why: 'calls that were in flight are sent before those that were made later',
+    file: failover,
+    find: '[...unanswered.filter((call) => !call.settled), ...this.#waiting]',
+    replace: '[...unanswered.filter((call) => !call.settled).reverse(), ...this.#waiting]',
+    seeds: 10,
+    plan: 'transparent-failovers',
+  },
+  {
+    name: 'a failover resends after a snapshot',
+    why: 'the snapshot may contain the write',
+    file: failover,
+    find: 'if (zxidEquals(before.lastZxid, control.tree.lastZxid)) return;',
+    replace: 'if (before !== null) return;',
+    seeds: 40,
+    plan: 'transparent-failovers',
+  },
+  {
+    name: 'a failover fails calls in flight',
+    why: 'with transparentFailover the log decides them',
+    file: 'src/node/session.ts',
+    find: 'this.#failover === null ? lostError : null',
+    replace: 'lostError',
+    seeds: 10,
+    plan: 'transparent-failovers',
   },
 ];

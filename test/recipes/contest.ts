@@ -157,7 +157,8 @@ export async function contest(
         const label = `server ${id}`;
         sim.spawn(id, async ({ node, clock, sleep, chance }) => {
           await node.start();
-          const source = keepSession((signal) => node.openSession({ signal, timeout }), { clock });
+          const transparentFailover = chance.fork('transparent failover').chance(0.5);
+          const source = keepSession((signal) => node.openSession({ signal, timeout, transparentFailover }), { clock });
           await contender({ source, timeout, machine: sim.machine(id), clock, sleep, chance, label, turn: turn(label) });
         });
       }

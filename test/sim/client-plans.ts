@@ -88,3 +88,16 @@ export const lateRequests: Plan = narrow({
     sim.heal();
   }),
 });
+
+/** Sessions with `transparentFailover` have writes in flight while leaders die and followers reconnect to the same leader. */
+export const transparentFailovers: Plan = narrow({
+  simulation: { diskLatency: [0.5, 25], latency: [0.05, 5] },
+  workload: { transparentFailover: 1, pause: [0, 60], pipelined: 0.4, pipeline: 5, sessionCalls: [5, 60], timeout: [4, 12] },
+  ticks: 25,
+  faults: every(3, (at, chance, { servers }): Fault[] => {
+    const again = at + chance.below(TICK);
+    const reset: Fault = { at: again, kind: 'reset', servers: chance.shuffle(servers).slice(0, 2) };
+    if (chance.chance(0.6)) return [{ ...reset, at }, reset];
+    return [{ at, kind: chance.pick(['crash', 'crash', 'partition']), servers: [0], ms: chance.between(1, 5) * TICK }, reset];
+  }),
+});

@@ -2,7 +2,15 @@ import type { RunOptions } from '../../src/testing/explore/run.ts';
 import { Chance } from '../../src/testing/time/chance.ts';
 import { divergedDisk, emptyDisk, flippedBit, foreignDisk, reusedAddress } from './accidents.ts';
 import { bursts } from './bursts.ts';
-import { busyCleaner, flappingClients, lateRequests, movingSessions, strandedServers, waitingClients } from './client-plans.ts';
+import {
+  busyCleaner,
+  flappingClients,
+  lateRequests,
+  movingSessions,
+  strandedServers,
+  transparentFailovers,
+  waitingClients,
+} from './client-plans.ts';
 import { dense, memberChurn } from './dense-plans.ts';
 import { drawChanges, drawDepositions, drawLonely, drawReconnections } from './fault-plans.ts';
 import { grayFailures, hungLeaders, silentLeaders, slowEnsembles } from './gray-plans.ts';
@@ -63,6 +71,7 @@ export const PLANS = {
   'moving-sessions': movingSessions,
   'late-requests': lateRequests,
   'waiting-clients': waitingClients,
+  'transparent-failovers': transparentFailovers,
   'busy-cleaner': busyCleaner,
   members: (seed) => proof(seed, { ensemble: { reconfigEnabled: true }, faults: drawChanges }),
   depositions: (seed) => proof(seed, { faults: drawDepositions }),

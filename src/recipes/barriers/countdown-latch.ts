@@ -5,7 +5,7 @@ import { makeFolder } from '../directories.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { inFolder, uniqueId } from '../own-znode.ts';
 import { Sentinel } from '../sentinel.ts';
-import { checkedWait, steadily, type WaitOptions } from '../waits.ts';
+import { checkedWait, steadily, unlessGivenUp, type WaitOptions } from '../waits.ts';
 import { type BarrierOptions, Calls } from './calls.ts';
 import { inTurn } from './in-turn.ts';
 
@@ -98,7 +98,7 @@ export class CountdownLatch {
       ];
       if (left === 0) operations.push({ type: 'create', path: this.#openPath });
       try {
-        await session.multi(operations, { signal });
+        await unlessGivenUp(session, undefined, session.multi(operations, { signal }));
         return left;
       } catch (error) {
         if (!(error instanceof ZabError)) throw error;

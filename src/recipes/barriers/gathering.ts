@@ -12,7 +12,7 @@ import { Listing } from '../locks/listing.ts';
 import { createOnce, inFolder, type OwnZnode, remove, split, uniqueId } from '../own-znode.ts';
 import { DeletedError } from '../presence.ts';
 import { Sentinel } from '../sentinel.ts';
-import { steadily, until } from '../waits.ts';
+import { steadily, unlessGivenUp, until } from '../waits.ts';
 
 /** The znode that opens the barrier. */
 const READY = 'ready';
@@ -175,7 +175,7 @@ export class Gathering {
     if (isLeft) operations.push({ type: 'delete', path: this.#ready });
     operations.push({ type: 'create', path: this.#ready });
     try {
-      await this.#session.multi(operations, { signal });
+      await unlessGivenUp(this.#session, undefined, this.#session.multi(operations, { signal }));
       return true;
     } catch (error) {
       const hasChanged = error instanceof ZabError && ['NO_NODE', 'NODE_EXISTS', 'BAD_VERSION', 'CONNECTION_LOSS'].includes(error.code);

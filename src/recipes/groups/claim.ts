@@ -26,6 +26,8 @@ export class Claim {
   /** Missing directories are created as containers. */
   readonly #hasContainers: boolean;
   readonly #refused: (error: unknown) => void;
+  /** The last `mend`. With `transparentFailover` it may outlive its caller, and still create the znode. */
+  #mending: Promise<unknown> | undefined;
   /** Sessions that have made the znode, or tried to. */
   readonly #makers = new Set<string>();
   /** Known from the first session on. */
@@ -56,7 +58,13 @@ export class Claim {
    * Looks at the znode and makes it what it should be. Resolves to false when another session's is in
    * its place. Does no harm when it is done again.
    */
-  async mend(session: Session): Promise<boolean> {
+  mend(session: Session): Promise<boolean> {
+    const mending = this.#mend(session);
+    this.#mending = mending.catch(() => {});
+    return mending;
+  }
+
+  async #mend(session: Session): Promise<boolean> {
     for (;;) {
       const stat = await session.exists(this.path);
       const isOwn = isOf(session, stat);
@@ -126,6 +134,7 @@ export class Claim {
     const path = this.path;
     try {
       await steadily(session, undefined, async () => {
+        await this.#mending;
         // A create whose answer was lost has happened before a sync ends, or never will.
         if (this.#written === undefined) await session.sync(path);
         if (isOf(session, await session.exists(path))) await session.delete(path);

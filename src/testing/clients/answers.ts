@@ -7,6 +7,7 @@ import type { CommittedHistory, Entry } from './committed.ts';
 import { longsAsHex } from './committed.ts';
 import { type Frontier, type Handle, later, zxidTold } from './handle.ts';
 import { allows, type Complain, isWithin, parentOf, sameStat, type Znode } from './reference.ts';
+import { ResentWrites } from './resent-writes.ts';
 
 /**
  * The rule that is broken when a session sees an older state than before, by the call that had
@@ -32,6 +33,7 @@ export class AnswerChecks {
   readonly #handles: Handle[] = [];
   /** Writes whose request number is not known yet. */
   readonly #unchecked = new Map<Handle, Call[]>();
+  readonly #resent = new Map<Handle, ResentWrites>();
   /** Writes by their data, which is unique. */
   readonly #byTag = new Map<string, Call>();
 
@@ -42,6 +44,7 @@ export class AnswerChecks {
 
   opened(handle: Handle): void {
     this.#handles.push(handle);
+    if (handle.isTransparent) this.#resent.set(handle, new ResentWrites(this.#committed, this.#complain, handle));
     if (!this.#frontiers.has(handle.key)) this.#frontiers.set(handle.key, handle.seen);
   }
 
@@ -147,6 +150,8 @@ export class AnswerChecks {
   }
 
   #entryOf(handle: Handle, call: Call): Entry | undefined {
+    const resent = this.#resent.get(handle);
+    if (resent !== undefined) return resent.entryOf(call, (entry) => this.#problem(handle, call, entry) === null);
     const cxid = handle.cxidOf(call);
     return cxid === undefined ? undefined : this.#committed.withRequest(handle.key, cxid);
   }
@@ -261,9 +266,12 @@ export class AnswerChecks {
    * of those that did. Returns how many writes could not be identified.
    */
   finish(): number {
+    const done = new Set<string>();
     for (const { txn } of this.#committed.entries) {
       for (const tag of tagsIn(txn.body)) {
         const call = this.#byTag.get(tag);
+        if (call !== undefined && done.has(tag)) this.#complain('AcknowledgedWrites', `${describeCall(call)} happened twice`);
+        done.add(tag);
         if (call === undefined || call.outcome === 'ok' || call.outcome === 'unknown') continue;
         if (txn.body.type === 14 && txn.body.txns.some((part) => part.type === -1)) continue;
         this.#complain('AcknowledgedWrites', `${describeCall(call)}, but it happened at 0x${zxidHex(txn.header.zxid)}`);
@@ -278,6 +286,7 @@ export class AnswerChecks {
   /** The writes of one connection must be committed in the order of the calls and without a gap. */
   #checkOrder(handle: Handle): void {
     if (!handle.isNumbered) return;
+    if (handle.isTransparent) return this.#resent.get(handle)?.finish();
     let last: Entry | undefined;
     let missing: Call | null = null;
     for (const call of handle.sent) {

@@ -16,6 +16,7 @@ import { Violation } from '../probes/probe.ts';
 import { type Answer, type Call, type CallHistory, type CallKind, type CallOutcome, describeCall, type Part } from './call-history.ts';
 import type { CommittedHistory, NodeLife } from './committed.ts';
 import type { Place } from './place.ts';
+import { checkTransparency } from './resent-writes.ts';
 import type { WireLog } from './wire-log.ts';
 
 /** What all handles of a run use and report to. */
@@ -143,6 +144,8 @@ export class Handle {
   heldUntil = Number.POSITIVE_INFINITY;
   /** Whether a leader that was already replaced may have given it the session. */
   isDoubtful = false;
+  /** Whether it was opened with `transparentFailover`. */
+  isTransparent = false;
   state: SessionState;
   /**
    * Writes and syncs that have left the process, in order. Each has the next request number (cxid).
@@ -263,8 +266,13 @@ export class Handle {
     if (kind === 'sync') this.#syncing.push(call);
     else if (READS.has(kind)) call.sync = this.#syncing.at(-1) ?? null;
     this.wire?.begin(call);
+    const steps = this.node?.steps.length;
     await record(this.#ledger, this.life, call, run, (value) => answerOf(value));
     this.wire?.end(call);
+    if (this.isTransparent) {
+      const wasReplaced = call.code === 'CONNECTION_LOSS' && this.node!.steps.slice(steps).some((step) => step.kind === 'replaced');
+      checkTransparency(call, wasReplaced, (rule, what) => this.#ledger.report(new Violation(rule, what)));
+    }
     if (kind === 'sync') this.#syncing.splice(this.#syncing.indexOf(call), 1);
     // A call that was not sent uses no request number.
     if (call.outcome === 'not-sent' && this.sent.includes(call)) this.sent.splice(this.sent.indexOf(call), 1);

@@ -54,6 +54,8 @@ export interface WorkloadPlan {
   readonly oneServer: number;
   /** How often a session over the wire uses one name for all servers. */
   readonly oneName: number;
+  /** How often a session in process has the option `transparentFailover`. @default 0 */
+  readonly transparentFailover?: number;
 }
 
 /** Draws a plan. */
@@ -90,5 +92,6 @@ export function drawPlan(chance: Chance): WorkloadPlan {
     readOnly: wire.pick([0, 0.3, 1]),
     oneServer: wire.pick([0, 0.2]),
     oneName: wire.pick([0, 0.5]),
+    transparentFailover: chance.fork('transparent failover').pick([0, 0.5, 0.5, 1]),
   };
 }

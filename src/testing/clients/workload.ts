@@ -13,6 +13,7 @@ import { type Frontier, Handle, type Ledger, record } from './handle.ts';
 import { ClientLife, type Place } from './place.ts';
 import { drawPlan, type WorkloadPlan } from './plan.ts';
 import { checkRegisters, type LinearizabilityResult } from './registers.ts';
+import { checkTransparency } from './resent-writes.ts';
 import { type Bounds, SessionChecks } from './session-checks.ts';
 import { PersistentCheck, WatchChecks } from './watch-checks.ts';
 import { WireLog } from './wire-log.ts';
@@ -80,6 +81,7 @@ interface LeftSession {
  * - ReadsAreCommitted, TreeMatchesHistory, TransactionsMakeSense: reads and trees show exactly the
  *   result of the committed transactions. A second implementation of the tree computes it.
  * - Watches: each change is reported once, in order, and before a read shows it.
+ * - TransparentFailover: a session with that option loses a call only where the log cannot decide it.
  * - OneAttempt: over the wire a call results in at most one request.
  * - SessionExpiry, SessionMoved, NoHang: sessions end when they should and not before. Only one
  *   server at a time writes for a session, and every call in a living process is answered.
@@ -307,8 +309,8 @@ export class Workload {
         const atOnce = chance.chance(this.plan.pipelined) ? chance.between(2, this.plan.pipeline) : 1;
         await Promise.all(Array.from({ length: atOnce }, () => actions.one()));
         await stage.sleep(chance.between(...this.plan.pause));
-        // While the session is suspended every call fails at once.
-        if (handle.state === 'suspended') await stage.sleep(chance.between(1, this.#options.tickTime));
+        // While the session is suspended every call fails at once, unless it waits.
+        if (handle.state === 'suspended' && !handle.isTransparent) await stage.sleep(chance.between(1, this.#options.tickTime));
       }
       if (!handle.isHeld || this.#isOver(life)) continue;
       if (leaves && early === calls) this.#leave(handle);
@@ -348,7 +350,10 @@ export class Workload {
       ids: [],
       sync: null,
     });
-    const options: SessionOptions = { timeout, resume: left === null ? undefined : { id: left.id, password: left.password } };
+    const share = this.plan.transparentFailover ?? 0;
+    const transparentFailover = node !== null && share > 0 && chance.chance(share);
+    const resume = left === null ? undefined : { id: left.id, password: left.password };
+    const options: SessionOptions = { timeout, resume, transparentFailover };
     const session = await record(
       this.#ledger,
       life,
@@ -356,6 +361,7 @@ export class Workload {
       () => stage.open({ ...options, signal: this.#signal(stage, chance) }, wire ?? undefined, chance),
       () => ({}),
     );
+    if (transparentFailover) checkTransparency(call, false, this.#context.complain);
     if (session === null) {
       if (left === null) return null;
       if (call.code === 'SESSION_EXPIRED') this.#sessions.saidExpired(call);
@@ -364,6 +370,9 @@ export class Workload {
       return null;
     }
     const handle = new Handle(this.#ledger, client, life, session, call, frontier, wire);
+    handle.isTransparent = transparentFailover;
+    // If the answer to its creation was lost, the session was resumed.
+    if (transparentFailover) handle.firstCxid = null;
     // Without a quorum a server creates a session that is not in the history.
     if (!session.readOnly && !committed.reference.sessions.has(handle.key)) {
       this.#context.complain('AcknowledgedWrites', `${describeCall(call)}: session 0x${handle.key} was never created`);

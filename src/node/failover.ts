@@ -1,0 +1,271 @@
+import { Err, Op } from '../model/codes.ts';
+import { ZabError } from '../model/errors.ts';
+import type { MultiOp, Request } from '../model/records.ts';
+import { zxidEquals } from '../model/zxid.ts';
+import type { ReplicaControl } from '../replica/hooks.ts';
+import type { Watcher } from '../session/api.ts';
+import { Call, CallKind, type CallKindCode, lostError } from '../session/calls.ts';
+import type { Answers } from '../session/settling.ts';
+import type { ZnodeTree } from '../tree/tree.ts';
+import type { CallQueue } from './call-queue.ts';
+
+/** A request of a session that has no number yet. */
+export type Draft = Omit<Request, 'sessionId' | 'cxid'>;
+
+/** What the caller has asked for: a read with `run`, or a request with `draft`. */
+export interface CallSpec {
+  readonly kind: CallKindCode;
+  readonly path: string;
+  readonly run: (() => unknown) | null;
+  readonly draft: Draft | null;
+  readonly ops: readonly MultiOp[] | null;
+  readonly bytes: number;
+  readonly signal: AbortSignal | undefined;
+}
+
+const BARRIER: Draft = Object.freeze({ op: Op.sync, auth: [], record: { op: Op.sync, path: '/' }, body: null });
+
+/** The parts of a session that its {@link Failover} uses. */
+export interface FailoverSession {
+  readonly control: ReplicaControl;
+  /** The calls in flight, and the reads behind them. */
+  readonly calls: CallQueue;
+  readonly answers: Answers;
+  /** Sends a request under the next cxid and returns that; 0 if the replica has not accepted it. */
+  send(draft: Draft): number;
+  /** A call that is not in `calls` has ended. */
+  release(call: Call): void;
+}
+
+/** A call that keeps its request, so that it can be sent later or again. Its `cxid` is 0 while it is not in flight. */
+class RetainedCall extends Call {
+  wasAborted = false;
+
+  constructor(
+    readonly failover: Failover,
+    readonly spec: CallSpec,
+    resolve: (value: never) => void,
+    reject: (error: unknown) => void,
+    answers: Answers,
+  ) {
+    super(spec.kind, 0, spec.path, spec.run, resolve, reject, answers);
+    this.ops = spec.ops;
+    this.bytes = spec.bytes;
+    if (spec.signal !== undefined) this.listen(spec.signal);
+  }
+
+  override aborted(): void {
+    this.wasAborted = true;
+    super.fail(this.abortError());
+    this.failover.aborted(this);
+  }
+
+  override succeed(value: unknown): void {
+    this.failover.settle(() => super.succeed(value));
+  }
+
+  override fail(error: unknown): void {
+    this.failover.settle(() => super.fail(error));
+  }
+
+  override runLocal(): void {
+    this.failover.reading = this;
+    super.runLocal();
+    this.failover.reading = null;
+  }
+}
+
+/**
+ * Carries the calls of a session with `transparentFailover` across the loss of the leader
+ * (docs/protocol/sessions.md#transparent-failover).
+ *
+ * Calls in flight stay in the session's queue, where the transactions of the new history answer
+ * them as usual. New calls wait here. When the replica serves again, the session is revalidated and
+ * a sync follows as a barrier. After the barrier no earlier request can take effect, so those that
+ * are still unanswered were not done and are sent again.
+ */
+export class Failover {
+  /** The read that is running. */
+  reading: RetainedCall | null = null;
+  /** The leader's answer to the last revalidation. */
+  isValid = false;
+  readonly #session: FailoverSession;
+  /** Calls that are not sent yet, in order. All of them come after those in the session's queue. */
+  #waiting = new Set<RetainedCall>();
+  /**
+   * Answers that were found during the suspension, in order; null while the session is connected.
+   * They are held back like the watch events, which must not come later than they do.
+   */
+  #held: (() => void)[] | null = null;
+  /** The tree whose transactions the calls in flight have been compared with; null while the session is connected. */
+  #tree: ZnodeTree | null = null;
+  /** The cxid of the barrier in flight; 0 if there is none. */
+  #barrier = 0;
+  /** Whether the replica has refused a request, and is about to report that it does not serve. */
+  #isRefused = false;
+  readonly #awaitingSuspension: (() => void)[] = [];
+
+  constructor(session: FailoverSession) {
+    this.#session = session;
+  }
+
+  /** Whether a new call must wait. */
+  get isBlocked(): boolean {
+    return this.#held !== null || this.#isRefused || this.#waiting.size !== 0;
+  }
+
+  /** Calls that are not answered yet and are not in the session's queue. */
+  get length(): number {
+    return this.#waiting.size + (this.#held?.length ?? 0);
+  }
+
+  /** Sends a new call, or lets it wait. */
+  add<T>(spec: CallSpec): Promise<T> {
+    return new Promise<T>((resolve, reject) => {
+      const call = new RetainedCall(this, spec, resolve as (value: never) => void, reject, this.#session.answers);
+      if (this.isBlocked || !this.#dispatch(call)) this.#waiting.add(call);
+    });
+  }
+
+  /** Sends the calls that wait, as far as that is possible. */
+  flush(): void {
+    if (this.#held !== null || this.#waiting.size === 0) return;
+    for (const call of this.#waiting) {
+      if (this.#isRefused || !this.#dispatch(call)) return;
+      this.#waiting.delete(call);
+    }
+  }
+
+  /** Returns false if the call must wait. */
+  #dispatch(call: RetainedCall): boolean {
+    const { calls, control } = this.#session;
+    const { draft } = call.spec;
+    if (draft === null) {
+      if (calls.length !== 0) calls.push(call);
+      else this.#end(call).runLocal();
+      return true;
+    }
+    // The leader accepts a close from any link. It could overtake earlier writes that it refuses
+    // because their link was replaced.
+    if (call.kind === CallKind.close && calls.length !== 0) return false;
+    call.cxid = this.#session.send(draft);
+    if (call.cxid !== 0) calls.push(call);
+    else if (control.serving && !control.isWithdrawing) this.#end(call).fail(fromProcedure(call.path));
+    else this.#isRefused = true;
+    return !this.#isRefused;
+  }
+
+  #end(call: RetainedCall): RetainedCall {
+    this.#waiting.delete(call);
+    this.#session.release(call);
+    return call;
+  }
+
+  /** A call that waits is never sent after its signal has aborted. */
+  aborted(call: RetainedCall): void {
+    if (this.#waiting.has(call)) this.#end(call);
+  }
+
+  settle(answer: () => void): void {
+    if (this.#held === null) answer();
+    else this.#held.push(answer);
+  }
+
+  /** The watch to set for the read that is running. A read may be aborted while its answer is held back. */
+  watchOfRead(watch: Watcher): Watcher {
+    const call = this.reading;
+    if (this.#held === null || call?.spec.signal === undefined) return watch;
+    return (event) => (call.wasAborted ? undefined : watch(event));
+  }
+
+  // ---- the failover ----
+
+  /** The replica has lost its leader. That may happen again before the session is connected. */
+  suspend(): void {
+    this.#held ??= [];
+    this.#tree ??= this.#session.control.tree;
+    this.#barrier = 0;
+    this.#isRefused = false;
+    for (const resolve of this.#awaitingSuspension.splice(0)) resolve();
+  }
+
+  /** Resolves when the session is suspended. */
+  suspension(): Promise<void> {
+    return this.#held !== null ? Promise.resolve() : new Promise((resolve) => this.#awaitingSuspension.push(resolve));
+  }
+
+  /**
+   * Gives up the writes in flight if a snapshot has replaced the tree, because their transactions
+   * may be in it. The calls between them go too: no tree shows their place in the order.
+   */
+  checkTree(): void {
+    const { calls, control } = this.#session;
+    const before = this.#tree;
+    if (before === null || before === control.tree) return;
+    this.#tree = control.tree;
+    if (zxidEquals(before.lastZxid, control.tree.lastZxid)) return;
+    calls.failWrites((call) => lostError(call, 'a snapshot replaced the log of the replica before the answer came'));
+  }
+
+  /**
+   * Whether a transaction answers no call, although it has the cxid of one: the leader has refused a
+   * request from a link that this replica has replaced since.
+   */
+  isStale(err: number): boolean {
+    return this.#held !== null && err === Err.sessionMoved;
+  }
+
+  /**
+   * Whether a write was done although the leader has refused an earlier one, which only another
+   * handle of the session can cause. To send the earlier one again would reorder them.
+   */
+  hasGapBefore(cxid: number): boolean {
+    return this.#held !== null && this.#session.calls.hasWrite(cxid);
+  }
+
+  /** The replica serves again, and the session has asked the leader to revalidate it. */
+  sendBarrier(): void {
+    this.checkTree();
+    this.isValid = false;
+    this.#barrier = this.#session.send(BARRIER);
+  }
+
+  isBarrier(cxid: number): boolean {
+    return cxid === this.#barrier;
+  }
+
+  /** The barrier has come back: gives the answers that were held back, and sends the other calls again. */
+  resume(): void {
+    this.#releaseAnswers();
+    const unanswered = this.#session.calls.takeAll() as RetainedCall[];
+    for (const call of unanswered) {
+      call.cxid = 0;
+      call.done = false;
+      if (call.settled) this.#session.release(call);
+    }
+    this.#waiting = new Set([...unanswered.filter((call) => !call.settled), ...this.#waiting]);
+    this.flush();
+  }
+
+  #releaseAnswers(): void {
+    const held = this.#held ?? [];
+    this.#held = null;
+    this.#tree = null;
+    this.#barrier = 0;
+    for (const answer of held) answer();
+  }
+
+  /**
+   * The session will not be connected again. Gives the answers that are known, and puts the calls
+   * that wait into the session's queue, to end with the others.
+   */
+  end(): void {
+    this.#releaseAnswers();
+    for (const call of this.#waiting) this.#session.calls.push(call);
+    this.#waiting.clear();
+  }
+}
+
+/** A replica that serves refuses a request only while a procedure runs. */
+const fromProcedure = (path: string): ZabError =>
+  new ZabError('CONNECTION_LOSS', 'CONNECTION_LOSS: a procedure must not use a session; nothing was sent', 'not-done', path);
