@@ -7,10 +7,6 @@ import type { Row, WriteReport } from './replica.ts';
 
 const report = (writes: number): WriteReport => ({
   zxids: Array.from({ length: writes }, (_, i) => `0x10000000${i + 1}`),
-  firstTry: Array.from({ length: writes }, () => true),
-  unknown: 0,
-  refused: 0,
-  doneBefore: 0,
   longestWait: 0,
   milliseconds: 1,
 });
@@ -55,7 +51,5 @@ test('writes that overtook each other are seen', () => {
   const swapped = report(5);
   const zxids = [...swapped.zxids];
   [zxids[1], zxids[2]] = [zxids[2], zxids[1]];
-  expect(found({ ...swapped, zxids }, rows(5))).toContain(
-    'writes acknowledged at the first try took effect in the order in which they were sent',
-  );
+  expect(found({ ...swapped, zxids }, rows(5))).toContain('the writes took effect in the order in which they were sent');
 });

@@ -29,7 +29,7 @@ export function verify(writes: number, report: WriteReport, lists: ReadonlyMap<n
       what: `replica ${id} has them in the same order as replica ${replicas[0][0]}`,
       wrong: differences(reference, rows),
     })),
-    { what: 'writes acknowledged at the first try took effect in the order in which they were sent', wrong: outOfOrder(report) },
+    { what: 'the writes took effect in the order in which they were sent', wrong: outOfOrder(report) },
   ];
 }
 
@@ -54,7 +54,6 @@ function outOfOrder(report: WriteReport): string[] {
   const wrong: string[] = [];
   let last = -1;
   report.zxids.forEach((zxid, number) => {
-    if (!report.firstTry[number]) return;
     if (last >= 0 && BigInt(zxid) <= BigInt(report.zxids[last]))
       wrong.push(`${number} (${zxid}) is not after ${last} (${report.zxids[last]})`);
     last = number;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { ServerSpec } from 'zab-ensemble';
 import { loopbackServers } from '../support/ports.ts';
-import { bold, count, cyan, dim, green, red, say, yellow } from '../support/print.ts';
+import { bold, count, cyan, dim, green, red, say } from '../support/print.ts';
 import { Child, sharedNow, until } from '../support/processes.ts';
 import { verify } from './checks.ts';
 import type { DemoHandlers, WriteReport } from './replica.ts';
@@ -84,10 +84,7 @@ class Demo {
   #report(report: WriteReport, leaderless: number): void {
     const rate = (this.writes / report.milliseconds) * 1000;
     say(`all ${count(this.writes)} writes are acknowledged: ${count(rate)} writes/s, the outage included`);
-    say(
-      `  ended with ${yellow('CONNECTION_LOSS')}: ${report.unknown} with unknown outcome, ${report.refused} surely not done; all were retried`,
-    );
-    say(`  of these ${report.doneBefore} had been carried out before (the retry found NODE_EXISTS)`);
+    say('  no call has failed, and the client has no retry code');
     say(
       `  without a leader: ${cyan(`${leaderless.toFixed(0)} ms`)}; longest wait between two acknowledgements: ${cyan(`${report.longestWait.toFixed(0)} ms`)}`,
     );

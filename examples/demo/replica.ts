@@ -1,7 +1,6 @@
-import { type EnsembleNode, formatZxid, type Session, ZabError } from 'zab-ensemble';
+import { type EnsembleNode, formatZxid, type Session } from 'zab-ensemble';
 import { answerCalls, sharedNow } from '../support/processes.ts';
 import { ReplicaProcess } from '../support/replica.ts';
-import { connected } from '../support/sessions.ts';
 import { FOLDER, nameOf } from './names.ts';
 
 /* One replica of the demo, in a process of its own. The one that is asked to is also the writer. */
@@ -10,13 +9,6 @@ import { FOLDER, nameOf } from './names.ts';
 export interface WriteReport {
   /** Per number: the zxid that created its znode, as the writer was told. */
   readonly zxids: readonly string[];
-  /** Numbers that were acknowledged at the first try. */
-  readonly firstTry: readonly boolean[];
-  /** Calls that ended with CONNECTION_LOSS: those whose outcome was unknown, and those that were surely not done. */
-  readonly unknown: number;
-  readonly refused: number;
-  /** Retries that found the znode there: the lost call had been carried out. */
-  readonly doneBefore: number;
   /** The longest time between two acknowledgements, ms. */
   readonly longestWait: number;
   readonly milliseconds: number;
@@ -31,13 +23,9 @@ export interface Row {
 
 class Writer {
   readonly #zxids: string[] = [];
-  readonly #firstTry: boolean[] = [];
   readonly #watermarks: { at: number; reached: () => void }[] = [];
   readonly #ackTimes: number[] = [];
   #next = 0;
-  #unknown = 0;
-  #refused = 0;
-  #doneBefore = 0;
 
   constructor(
     readonly session: Session,
@@ -51,10 +39,6 @@ class Writer {
     await Promise.all(Array.from({ length: outstanding }, () => this.#lane()));
     return {
       zxids: this.#zxids,
-      firstTry: this.#firstTry,
-      unknown: this.#unknown,
-      refused: this.#refused,
-      doneBefore: this.#doneBefore,
       longestWait: longestGap(this.#ackTimes),
       milliseconds: sharedNow() - begin,
     };
@@ -76,44 +60,10 @@ class Writer {
     while (this.#next < this.count) await this.#write(this.#next++);
   }
 
-  /** The name makes a retry harmless: a second create of the same number can only fail with NODE_EXISTS. */
+  /** A failover only makes the call take longer, because the session has `transparentFailover`. */
   async #write(number: number): Promise<void> {
-    const path = `${FOLDER}/${nameOf(number)}`;
-    for (let tries = 1; ; tries++) {
-      try {
-        const { stat } = await this.session.create(path, String(number));
-        return this.#acknowledge(number, formatZxid(stat.czxid), tries);
-      } catch (error) {
-        if (!(error instanceof ZabError)) throw error;
-        if (error.code === 'NODE_EXISTS' && tries > 1) {
-          this.#doneBefore++;
-          const stat = await this.#stat(path);
-          return this.#acknowledge(number, stat, tries);
-        }
-        if (error.code !== 'CONNECTION_LOSS') throw error;
-        if (error.outcome === 'unknown') this.#unknown++;
-        else this.#refused++;
-        await connected(this.session);
-      }
-    }
-  }
-
-  async #stat(path: string): Promise<string> {
-    for (;;) {
-      try {
-        const stat = await this.session.exists(path);
-        if (stat === null) throw new Error(`${path}: exists, and then not`);
-        return formatZxid(stat.czxid);
-      } catch (error) {
-        if (!(error instanceof ZabError) || error.code !== 'CONNECTION_LOSS') throw error;
-        await connected(this.session);
-      }
-    }
-  }
-
-  #acknowledge(number: number, zxid: string, tries: number): void {
-    this.#zxids[number] = zxid;
-    this.#firstTry[number] = tries === 1;
+    const { stat } = await this.session.create(`${FOLDER}/${nameOf(number)}`, String(number));
+    this.#zxids[number] = formatZxid(stat.czxid);
     this.#ackTimes.push(sharedNow());
     while (this.#watermarks.length > 0 && this.#watermarks[0].at <= this.done) this.#watermarks.shift()?.reached();
   }
@@ -144,7 +94,7 @@ const handlers = {
   ...replica.handlers,
 
   prepareWriter: async ({ count }: { count: number }): Promise<void> => {
-    const session = await replica.node.openSession({ timeout: 30_000 });
+    const session = await replica.node.openSession({ timeout: 30_000, transparentFailover: true });
     await session.create(FOLDER);
     writer = new Writer(session, count);
   },

@@ -18,6 +18,8 @@ async function started(): Promise<{ sim: Simulation; follower: number; leader: n
 /** The ways to open a session at a server. */
 const PLACES = Object.entries<(sim: Simulation, server: number, signal?: AbortSignal) => Promise<Session>>({
   'in process': (sim, server, signal) => sim.node(server).openSession({ timeout: TIMEOUT, signal }),
+  'with transparent failover': (sim, server, signal) =>
+    sim.node(server).openSession({ timeout: TIMEOUT, signal, transparentFailover: true }),
   'over the wire': (sim, server, signal) => sim.client('near').connect({ servers: [server], timeout: TIMEOUT, signal }),
 });
 
