@@ -138,8 +138,8 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'a lost write is said not to be done',
     why: 'nobody knows what has become of a request that was sent',
     file: 'src/session/calls.ts',
-    find: "const outcome = call.kind === CallKind.read ? 'not-done' : 'unknown';",
-    replace: "const outcome = 'not-done';",
+    find: "return this.kind === CallKind.read || this.cxid === 0 ? 'not-done' : 'unknown';",
+    replace: "return 'not-done';",
     seeds: 10,
   },
   {
