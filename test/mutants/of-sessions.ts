@@ -251,7 +251,8 @@ export const sessionMutants: readonly Mutant[] = [
     why: 'a write that the new history lacks is sent again',
     file: failover,
     find: '      if (call.settled) this.#session.release(call);',
-    replace: '      if (call.kind === CallKind.delete) call.succeed(undefined);\n      if (call.settled) this.#session.release(call);',
+    replace:
+      '      if (call.kind === CallKind.delete || call.kind === CallKind.setData) call.succeed(undefined);\n      if (call.settled) this.#session.release(call);',
     seeds: 10,
     plan: 'transparent-failovers',
   },
@@ -270,7 +271,7 @@ export const sessionMutants: readonly Mutant[] = [
     file: 'src/node/session.ts',
     find: 'this.#failover.isValid = isValid;',
     replace: 'this.#passedBarrier(isValid);',
-    seeds: 20,
+    seeds: 15,
     plan: 'transparent-failovers',
   },
   {
@@ -288,7 +289,7 @@ export const sessionMutants: readonly Mutant[] = [
     file: failover,
     find: 'if (zxidEquals(before.lastZxid, control.tree.lastZxid)) return;',
     replace: 'if (before !== null) return;',
-    seeds: 40,
+    seeds: 15,
     plan: 'transparent-failovers',
   },
   {

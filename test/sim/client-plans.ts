@@ -1,7 +1,9 @@
+import { counterOf } from '../../src/model/zxid.ts';
 import type { Fault } from '../../src/testing/explore/faults.ts';
 import type { Chance } from '../../src/testing/time/chance.ts';
+import { Packet } from '../../src/zab/messages.ts';
 import type { Stage } from './fault-plans.ts';
-import { every, narrow, only, rounds, TICK } from './plan-kit.ts';
+import { every, narrow, only, reboot, rounds, TICK } from './plan-kit.ts';
 import type { Plan } from './proof.ts';
 
 const CLIENTS = [-1, -2, -3];
@@ -89,15 +91,37 @@ export const lateRequests: Plan = narrow({
   }),
 });
 
-/** Sessions with `transparentFailover` have writes in flight while leaders die and followers reconnect to the same leader. */
-export const transparentFailovers: Plan = narrow({
-  simulation: { diskLatency: [0.5, 25], latency: [0.05, 5] },
-  workload: { transparentFailover: 1, pause: [0, 60], pipelined: 0.4, pipeline: 5, sessionCalls: [5, 60], timeout: [4, 12] },
-  ticks: 25,
-  faults: every(3, (at, chance, { servers }): Fault[] => {
-    const again = at + chance.below(TICK);
-    const reset: Fault = { at: again, kind: 'reset', servers: chance.shuffle(servers).slice(0, 2) };
-    if (chance.chance(0.6)) return [{ ...reset, at }, reset];
-    return [{ at, kind: chance.pick(['crash', 'crash', 'partition']), servers: [0], ms: chance.between(1, 5) * TICK }, reset];
-  }),
+/** The leader dies or is cut off, or a follower returns to it while its proposals lack a quorum. A second fault may follow at once. */
+const failovers = rounds(async (sim, chance, leader, [follower, other]) => {
+  const fault = chance.pick(['reconnect', 'crash', 'partition']);
+  if (fault === 'reconnect') {
+    const acks: (() => void)[] = [];
+    sim.filterSends((from, to, message, send) => {
+      const isHeld = to === leader && message.type === Packet.ACK && counterOf(message.zxid) !== 0;
+      // Those of the follower are lost, because its link is replaced.
+      if (isHeld && from === other) acks.push(send);
+      return !isHeld;
+    });
+    await sim.advance(TICK / 2);
+    sim.network.reset(leader, follower);
+    await sim.advance(2 * TICK);
+    sim.filterSends(null);
+    for (const send of acks) send();
+  } else if (fault === 'crash') reboot(sim, leader);
+  else {
+    sim.partition([leader], [follower, other], { oneWay: chance.chance(0.5) });
+    await sim.advance(7 * TICK);
+    sim.heal();
+  }
+  await sim.advance(chance.below(2 * TICK));
+  if (chance.chance(0.5)) sim.network.reset(follower, chance.pick([leader, other]));
 });
+
+/** Sessions with `transparentFailover` have calls in flight at each failover. Every third seed has its replicas in threads. */
+export const transparentFailovers: Plan = (seed) =>
+  narrow({
+    simulation: { diskLatency: [0.5, 15], threadLatency: seed % 3 === 0 ? [0.01, 10] : undefined },
+    workload: { transparentFailover: 1, pause: [0, TICK], pipelined: 0.4, pipeline: 5, sessionCalls: [5, 60], timeout: [4, 20] },
+    ticks: 40,
+    script: failovers,
+  })(seed);
