@@ -16,7 +16,7 @@ import { Violation } from '../probes/probe.ts';
 import { type Answer, type Call, type CallHistory, type CallKind, type CallOutcome, describeCall, type Part } from './call-history.ts';
 import type { CommittedHistory, NodeLife } from './committed.ts';
 import type { Place } from './place.ts';
-import { checkTransparency } from './resent-writes.ts';
+import { checkTransparency } from './transparency.ts';
 import type { WireLog } from './wire-log.ts';
 
 /** What all handles of a run use and report to. */

@@ -1,7 +1,7 @@
 import { Err, Op } from '../../model/codes.ts';
 import type { TxnBody } from '../../model/records.ts';
 import { zxidHex } from '../../model/zxid.ts';
-import { type Call, describeCall } from './call-history.ts';
+import type { Call } from './call-history.ts';
 import type { CommittedHistory, Entry } from './committed.ts';
 import type { Handle } from './handle.ts';
 import type { Complain } from './reference.ts';
@@ -73,16 +73,4 @@ export class ResentWrites {
 function isSessionError(body: TxnBody): boolean {
   if (body.type === Op.multi) return body.txns.some(isSessionError);
   return body.type === Op.error && (body.err === Err.sessionMoved || body.err === Err.sessionExpired);
-}
-
-/**
- * With `transparentFailover` a call fails with CONNECTION_LOSS only if a snapshot has replaced the
- * tree of its node meanwhile. Its outcome is unknown only then, or if it was aborted, its node has
- * stopped or another handle has taken the session over.
- */
-export function checkTransparency(call: Call, wasReplaced: boolean, complain: Complain): void {
-  const { code, outcome } = call;
-  if (code === 'CONNECTION_LOSS' ? wasReplaced : outcome !== 'unknown') return;
-  if (code === 'ABORTED' || code === 'NODE_STOPPED' || code === 'SESSION_MOVED') return;
-  complain('TransparentFailover', `${describeCall(call)}, although the log could decide it`);
 }

@@ -13,8 +13,8 @@ import { type Frontier, Handle, type Ledger, record } from './handle.ts';
 import { ClientLife, type Place } from './place.ts';
 import { drawPlan, type WorkloadPlan } from './plan.ts';
 import { checkRegisters, type LinearizabilityResult } from './registers.ts';
-import { checkTransparency } from './resent-writes.ts';
 import { type Bounds, SessionChecks } from './session-checks.ts';
+import { checkTransparency } from './transparency.ts';
 import { PersistentCheck, WatchChecks } from './watch-checks.ts';
 import { WireLog } from './wire-log.ts';
 
