@@ -1,6 +1,4 @@
-import { Op } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
-import type { LeaderRequest, SyncRequest } from '../model/records.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import { overloaded } from '../session/calls.ts';
 
@@ -40,20 +38,4 @@ export class OutstandingCalls {
     this.count--;
     this.#bytes -= bytes;
   }
-}
-
-/** What a request counts towards `maxOutstandingBytes`: the length of its paths, data and ACLs. */
-export function payloadBytes(record: LeaderRequest | SyncRequest): number {
-  switch (record.op) {
-    case Op.setData:
-      return record.path.length + (record.data?.length ?? 0);
-    case Op.multi:
-      return record.ops.reduce((sum, op) => sum + payloadBytes(op), 0);
-    case Op.sync:
-      return 0;
-  }
-  let bytes = 'path' in record ? record.path.length : 0;
-  if ('data' in record) bytes += record.data?.length ?? 0;
-  if ('acl' in record) for (const { scheme, id } of record.acl ?? []) bytes += scheme.length + id.length;
-  return bytes;
 }

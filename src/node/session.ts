@@ -45,7 +45,16 @@ import { abortError, Call, CallKind, type CallKindCode, LEFT, lostError, nextCxi
 import { INTERNALS, type SessionInternals } from '../session/internals.ts';
 import { GuardedEmitter, type ListenerErrors } from '../session/listeners.ts';
 import { membersIn, reconfigure } from '../session/members.ts';
-import { checkSize, createRequest, deleteRequest, multiOps, setAclRequest, setDataRequest, syncRequest } from '../session/operations.ts';
+import {
+  checkSize,
+  createRequest,
+  deleteRequest,
+  multiOps,
+  setAclRequest,
+  setDataRequest,
+  sizeBound,
+  syncRequest,
+} from '../session/operations.ts';
 import { procedureRequest } from '../session/procedures.ts';
 import { ReadyCalls } from '../session/ready.ts';
 import { sessionPassword } from '../session/session-id.ts';
@@ -62,7 +71,7 @@ import { octetsFromBytes, octetsFromText } from '../util/bytes.ts';
 import { requestBody } from '../wire/requests.ts';
 import { CallQueue } from './call-queue.ts';
 import { type Draft, Failover } from './failover.ts';
-import { type OutstandingCalls, payloadBytes } from './outstanding-calls.ts';
+import type { OutstandingCalls } from './outstanding-calls.ts';
 
 /** The parts of this process that a session uses. */
 export interface SessionHost {
@@ -286,7 +295,7 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
     if (refusal !== null) return Promise.reject(refusal);
     const host = this.#host;
     if (record.op !== Op.sync) checkSize(record, path, host.maxRequestBytes);
-    const bytes = payloadBytes(record);
+    const bytes = record.op === Op.sync ? 0 : sizeBound(record);
     const excess = kind === CallKind.close ? null : host.outstanding.refusal(bytes, this.pendingCalls === 0, path);
     if (excess !== null) return Promise.reject(excess);
     const { op } = record;

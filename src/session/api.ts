@@ -118,7 +118,7 @@ export interface PortableNodeOptions {
    */
   readonly maxOutstanding?: number;
   /**
-   * The total size of the paths, data and ACLs in these requests, bytes. Further writes fail with
+   * The total size of the writes among these requests, bytes. Further writes fail with
    * OVERLOADED. A session with nothing in flight may exceed both limits, up to twice their value.
    *
    * @default 536870912

@@ -217,7 +217,7 @@ test.each([true, false])('maxOutstandingBytes admits one call alone, and idle se
   while (replica.jobs.length > 0) replica.step();
   await Promise.all(calls);
   replica.auto = true;
-  await Promise.all([busy.create('/f', 'x'.repeat(400)), busy.create('/g', 'x'.repeat(400))]);
+  await Promise.all([busy.create('/f', 'x'.repeat(300)), busy.create('/g', 'x'.repeat(300))]);
 });
 
 test('maxOutstanding admits idle sessions up to twice the limit', async () => {
