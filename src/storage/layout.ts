@@ -15,7 +15,7 @@ const LOG = /^log\.([0-9a-f]{1,16})$/;
 const INSTALL = /^install\.([0-9a-f]{1,16})$/;
 /** Files of interrupted writes in `version-2`: our own, and ZooKeeper's for its epoch files. */
 const LEFTOVER =
-  /^tmp\.(?:folder|(?:log\.|snapshot\.)?[0-9a-f]{1,16}(?:\.gz|\.snappy)?|(?:accepted|current)Epoch|zab-ensemble\..+)$|^(?:(?:accepted|current)Epoch|zab-ensemble\.(?:log-dir|identity))\.tmp$/;
+  /^tmp\.(?:folder|(?:log\.|snapshot\.)?[0-9a-f]{1,16}(?:\.gz|\.snappy)?|(?:accepted|current)Epoch|zab-ensemble\..+)$|^(?:(?:accepted|current)Epoch|zab-ensemble\.(?:log-dir|log-copies|identity))\.tmp$/;
 /** The same in the directory above, which the application may use too. */
 const LEFTOVER_ABOVE = /^(?:myid|zab-ensemble\.(?:config|log-id|log-owner))\.tmp$/;
 

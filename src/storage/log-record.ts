@@ -1,5 +1,6 @@
+import type Long from 'long';
 import { DataError } from '../model/errors.ts';
-import { compareZxid, ZXID_NONE } from '../model/zxid.ts';
+import { compareZxid, formatZxid, parseZxidHex, ZXID_NONE } from '../model/zxid.ts';
 import { bytesOf } from './checksums.ts';
 import type { Disk } from './disk.ts';
 import type { Steps } from './steps.ts';
@@ -16,6 +17,8 @@ import { readWatermark } from './watermark.ts';
 const ID = 'zab-ensemble.log-id';
 const OWNER = 'zab-ensemble.log-owner';
 const RECORD = 'zab-ensemble.log-dir';
+/** Beside the record: for each former directory of the log, a line with the last zxid of the copy there and the path. */
+const COPIES = 'zab-ensemble.log-copies';
 
 export interface LogRecord {
   readonly id: string;
@@ -77,4 +80,20 @@ export function* ownsRecordedLog(disk: Disk, dataDir: string, dataLogDir: string
     'FOREIGN',
     `${dataDir} is a copy of ${owner}, which has written to ${record.dataLogDir} since. Name the copy of that directory as dataLogDir`,
   );
+}
+
+function* readCopies(disk: Disk, snapshots: string): Steps<Map<string, string>> {
+  const lines = (yield* disk.readUtf8(`${snapshots}/${COPIES}`))?.split('\n') ?? [];
+  return new Map(lines.filter((line) => line.includes(' ')).map((line) => [line.slice(line.indexOf(' ') + 1), line.split(' ')[0]]));
+}
+
+/** Notes that the log has moved away from `dataLogDir`, where a copy that ends at `last` stays. */
+export function* noteCopy(disk: Disk, snapshots: string, dataLogDir: string, last: Long): Steps<void> {
+  const copies = (yield* readCopies(disk, snapshots)).set(dataLogDir, formatZxid(last));
+  yield* disk.replace(snapshots, COPIES, bytesOf([...copies].map(([path, zxid]) => `${zxid} ${path}`).join('\n')));
+}
+
+/** Where the copy ended that the log has left in `dataLogDir`; undefined if it has never been there. */
+export function* endOfCopy(disk: Disk, snapshots: string, dataLogDir: string): Steps<Long | undefined> {
+  return parseZxidHex((yield* readCopies(disk, snapshots)).get(dataLogDir)?.slice(2) ?? '') ?? undefined;
 }

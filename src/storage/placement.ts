@@ -22,7 +22,18 @@ import {
   WATERMARK_FILE,
 } from './layout.ts';
 import { holdsRecord, lastRecord } from './log-files.ts';
-import { type LogRecord, logIdPath, ownsRecordedLog, readLogId, readRecord, recordPath, writeOwner, writeRecord } from './log-record.ts';
+import {
+  endOfCopy,
+  type LogRecord,
+  logIdPath,
+  noteCopy,
+  ownsRecordedLog,
+  readLogId,
+  readRecord,
+  recordPath,
+  writeOwner,
+  writeRecord,
+} from './log-record.ts';
 import { isMarker } from './quarantine.ts';
 import { finishInstall } from './snapshots.ts';
 import type { Steps } from './steps.ts';
@@ -100,11 +111,16 @@ export function* placeFiles(disk: Disk, homes: Homes, newId: string, logger: Log
     yield* finishInstall(disk, folders, logger);
   } else if (record !== undefined) {
     const former = yield* formerLogs(disk, homes, record);
-    if (former !== undefined) sources.push(former);
+    if (former !== undefined) {
+      sources.push(former);
+      const last = yield* lastRecord(disk, yield* listLogs(disk, former));
+      if (last !== undefined) yield* noteCopy(disk, snapshots, record.dataLogDir, last.zxid);
+    }
   }
   const misplaced: string[] = [];
+  const copyEnd = record?.dataLogDir === homes.dataLogDir ? undefined : yield* endOfCopy(disk, snapshots, homes.dataLogDir);
   for (const folder of sources) {
-    const found = yield* gatherLogs(disk, folder, logs, snapshots);
+    const found = yield* gatherLogs(disk, folder, logs, snapshots, copyEnd);
     if (found.length > 0) report(folder, logs);
     if (folder === snapshots) misplaced.push(...found);
   }
@@ -184,21 +200,24 @@ function* formerLogs(disk: Disk, homes: Homes, record: LogRecord): Steps<string 
  * Brings the log files of `from` into `to`. If the log in `to` continues that in `from`, only older
  * files are copied. Otherwise the files in `to` are replaced. Both logs must be parts of one
  * history: the last record of one must be in the other too. The zxids alone do not prove this,
- * because a log that was begun from an older snapshot can continue with the same ones. Returns the
- * log files in `from`.
+ * because a log that was begun from an older snapshot can continue with the same ones. `copyEnd` is
+ * where the log ended when it left `to`: up to there `to` holds only an old copy. Returns the log files in `from`.
  */
-function* gatherLogs(disk: Disk, from: string, to: string, snapshots: string): Steps<string[]> {
+function* gatherLogs(disk: Disk, from: string, to: string, snapshots: string, copyEnd: Long | undefined): Steps<string[]> {
   const found = yield* listLogs(disk, from);
   const present = yield* listLogs(disk, to);
   const last = found.length === 0 ? undefined : yield* lastRecord(disk, found);
   if (last !== undefined) {
+    const end = yield* lastRecord(disk, present);
+    const isOldCopy = end !== undefined && copyEnd !== undefined && compareZxid(end.zxid, copyEnd) <= 0;
     if (yield* holdsRecord(disk, present, last)) {
+      if (isOldCopy && compareZxid(end.zxid, last.zxid) > 0) yield* repeatTruncation(disk, found, present, last.zxid);
       // Newest first, so that a crash leaves no gap in `to`.
       const older = found.filter((file) => compareZxid(file.zxid, present[0].zxid) < 0);
       for (const file of older.reverse()) yield* copyFile(disk, file.path, to);
     } else {
-      const end = yield* lastRecord(disk, present);
-      if (end !== undefined && !(yield* holdsRecord(disk, found, end))) throw yield* divided(disk, found, present, last.zxid, snapshots);
+      if (end !== undefined && !isOldCopy && !(yield* holdsRecord(disk, found, end)))
+        throw yield* divided(disk, found, present, last.zxid, snapshots);
       // Oldest first and one by one: after a crash the rest still ends with a record that `from`
       // holds.
       for (const file of present) {
@@ -209,6 +228,16 @@ function* gatherLogs(disk: Disk, from: string, to: string, snapshots: string): S
     }
   }
   return found.map((file) => file.path);
+}
+
+/** The log was truncated to `last` after it left the copy, and the discarded transactions must not come back. */
+function* repeatTruncation(disk: Disk, log: readonly LogFile[], copy: readonly LogFile[], last: Long): Steps<void> {
+  const folder = folderOf(copy[0].path);
+  for (const file of copy.filter(({ zxid }) => compareZxid(zxid, last) > 0).reverse()) {
+    yield* disk.unlink(file.path);
+    yield* disk.syncDir(folder);
+  }
+  yield* copyFile(disk, log.findLast(({ zxid }) => compareZxid(zxid, last) <= 0)!.path, folder);
 }
 
 /** The error for two logs with different histories. It tells the operator how to choose one. */

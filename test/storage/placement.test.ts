@@ -366,3 +366,25 @@ describe('a log whose data directory is lost', () => {
     expect((await visit(disk, TWO)).entries).toEqual(shown(FIRST));
   });
 });
+
+describe('the log returns to a directory with an old copy', () => {
+  const KEPT = BEHIND.slice(0, -6);
+
+  it.each([OTHER, ONE])('after a truncation in %j, whose transactions do not come back', async (between) => {
+    const disk = new LabDisk();
+    await lived(disk, TWO);
+    await visit(disk, between, (calls) => calls.truncate(KEPT.at(-1)!.zxid));
+    expectWhole(disk, TWO, await visit(disk, TWO), KEPT);
+  });
+
+  it('after a truncation and new writes', async () => {
+    const disk = new LabDisk();
+    await lived(disk, TWO);
+    const [later] = sampleEntries(3, 1, 1);
+    await visit(disk, OTHER, async (calls) => {
+      await calls.truncate(KEPT.at(-1)!.zxid);
+      await calls.append(later);
+    });
+    expect((await visit(disk, TWO)).entries).toEqual(shown([...KEPT, later]));
+  });
+});
