@@ -125,7 +125,8 @@ test('ZOOKEEPER-2307, 4269: a server whose own promise fails on its disk does no
   await sim.until(() => !sim.isUp(3));
   expect(seen.has('2>3 FOLLOWERINFO', back)).toBe(true);
   expect(linesOf(seen, /NEWLEADER|^3 accepted epoch/, back)).toEqual([]);
-  await bring(sim, 1, 3);
+  await bring(sim, 3);
+  await bring(sim, 1);
   await sim.settled();
   // Server 2 has promised epoch 2, so that one is used up.
   expect(sim.node(1).epoch).toBe(3);
