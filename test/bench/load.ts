@@ -1,5 +1,4 @@
 import { type CreateMode, type EnsembleNode, type Session, ZabError } from 'zab-ensemble';
-import { connected } from '../../examples/support/sessions.ts';
 import { Histogram } from './stats.ts';
 
 export interface LoadOptions {
@@ -156,7 +155,7 @@ export class SteadyWriter {
         this.acknowledged++;
       } catch (error) {
         if (!(error instanceof ZabError) || error.code !== 'CONNECTION_LOSS') throw error;
-        await connected(this.session);
+        await this.session.ready();
       }
       if (pause > 0) await new Promise((resolve) => setTimeout(resolve, pause));
     }
