@@ -1,9 +1,11 @@
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { adminService, prometheusService, type Surroundings } from './admin/node-admin.ts';
 import type { PageArchive } from './admin/page-archive.ts';
 import { history } from './archive/changes.ts';
 import type { ArchiveOptions as PortableArchiveOptions } from './archive/data-files.ts';
 import { openAt } from './archive/past-tree.ts';
 import { beginningOf } from './archive/span.ts';
+import { withAbsolutePaths } from './config/node-absolute-path.ts';
 import { hashOf } from './config/node-digest.ts';
 import { nodeEnvironment } from './config/node-environment.ts';
 import { nodeProcessMeter } from './config/node-process-meter.ts';
@@ -22,7 +24,7 @@ import type { PortableNodeOptions } from './session/api.ts';
 import { checkedOptions, type Warn, warnerOf, warnIneffective } from './session/option-rules.ts';
 import { type FileStorageOptions as PortableFileOptions, fileStorage as portableFileStorage } from './storage/file-storage.ts';
 import { memoryStorage } from './storage/memory-storage.ts';
-import { nodeFileSystem } from './storage/node-file-system.ts';
+import { nodeFileSystem, threadedFileSystem } from './storage/node-file-system.ts';
 import { nodeGunzip } from './storage/node-gunzip.ts';
 import type { ThreadOptions } from './thread/sendable-options.ts';
 import { quorumSockets } from './transport/node-quorum-tls.ts';
@@ -43,7 +45,7 @@ export interface EnsembleNodeOptions
     ClientSecurity {
   /**
    * Folder of the transaction log, the snapshots and the epochs: a ZooKeeper data directory.
-   * Required unless `storage` is given.
+   * Required unless `storage` is given. A relative path is resolved when the node is created.
    */
   readonly dataDir?: string;
   /**
@@ -89,8 +91,8 @@ export interface EnsembleNodeOptions
 const QUORUM_TLS = ['quorumTls', 'sslQuorum', 'portUnification'] as const;
 
 /**
- * A checked copy of the options of `createEnsembleNode`. Throws BAD_OPTIONS for a value of a wrong type,
- * and warns of options that are unknown or have no effect.
+ * A checked copy of the options of `createEnsembleNode`, with absolute paths. Throws BAD_OPTIONS for a
+ * value of a wrong type, and warns of options that are unknown or have no effect.
  */
 export function checkedNodeOptions<T extends Partial<EnsembleNodeOptions & JoinPlace>>(given: T, warn: Warn): T {
   const required = given?.join === undefined ? [] : (['self'] as const);
@@ -100,7 +102,7 @@ export function checkedNodeOptions<T extends Partial<EnsembleNodeOptions & JoinP
   if (transport) warnIneffective(options, [...security, 'listenHost'], 'with the option transport: pass it to tcpTransport', warn);
   else if (standalone === true) warnIneffective(options, security, 'on a standalone server, which has no port for other servers', warn);
   if (join !== undefined && reconfigEnabled === false) warn('option reconfigEnabled has no effect with join, which switches it on');
-  return options as T;
+  return withAbsolutePaths(options, 'dataDir', 'dataLogDir') as T;
 }
 
 /** The ports for administrators and for Prometheus, as far as they are wanted. */
@@ -227,9 +229,16 @@ export interface FileStorageOptions extends Omit<PortableFileOptions, 'fs' | 'gu
  * time may have it open.
  */
 export function fileStorage(options: FileStorageOptions): Storage {
-  const { fs = nodeFileSystem(), ...rest } = checkedOptions(options, FILE_STORAGE_RULES, warnerOf(), ['dataDir']);
-  return portableFileStorage({ ...rest, fs, gunzip: nodeGunzip });
+  const { fs, ...rest } = checkedOptions(options, FILE_STORAGE_RULES, warnerOf(), ['dataDir']);
+  if (fs !== undefined) return portableFileStorage({ ...rest, fs, gunzip: nodeGunzip });
+  const real = getEnvironmentData(REPLICA_THREAD) === true ? threadedFileSystem() : nodeFileSystem();
+  return portableFileStorage({ ...withAbsolutePaths(rest, 'dataDir', 'dataLogDir'), fs: real, gunzip: nodeGunzip });
 }
+
+const REPLICA_THREAD = 'zab-ensemble.replica-thread';
+
+/** Gives I/O threads of its own to each {@link fileStorage} of this thread, also to one that `thread.module` exports. */
+export const markReplicaThread = (): void => setEnvironmentData(REPLICA_THREAD, true);
 
 /** Options of {@link tcpTransport}. */
 export interface TcpTransportOptions extends Pick<PortableTcpOptions, 'listenHost'>, Pick<NodeSocketsOptions, 'lookup'>, QuorumSecurity {

@@ -1,5 +1,5 @@
 import { parentPort, workerData } from 'node:worker_threads';
-import { checkedNodeOptions, type EnsembleNodeOptions, servicesOf, withDefaults } from './defaults.ts';
+import { checkedNodeOptions, type EnsembleNodeOptions, markReplicaThread, servicesOf, withDefaults } from './defaults.ts';
 import { ZabError } from './model/errors.ts';
 import { MemberSearch, type SearchParts, type SearchTarget } from './node/member-search.ts';
 import { resolveOptions } from './replica/options.ts';
@@ -38,6 +38,7 @@ async function search(target: SearchTarget, parts: SearchParts): Promise<void> {
 }
 
 async function run(start: ThreadStart): Promise<void> {
+  markReplicaThread();
   const lines = new PostedLines(post);
   const logger = start.logs ? lines.logger : undefined;
   const audit = start.audit === 'application' ? lines.audit : start.audit === 'log';

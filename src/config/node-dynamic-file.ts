@@ -1,6 +1,6 @@
-import type { Stats } from 'node:fs';
+import { existsSync, type Stats } from 'node:fs';
 import { open, readFile, realpath, rename, rm, stat } from 'node:fs/promises';
-import { dirname, resolve } from 'node:path';
+import { dirname, isAbsolute, resolve } from 'node:path';
 import { counterOf, type LongInput, zxidHex } from '../model/zxid.ts';
 import { MemberLines } from '../replica/member-lines.ts';
 import type { ServerSpec } from '../session/api.ts';
@@ -36,7 +36,9 @@ export async function keepMembers(
   // A leader gives members that come from files the start of its epoch as their version.
   if (line === undefined || (dynamic === undefined && counterOf(zxid) === 0)) return undefined;
   const implied = dynamic === undefined ? impliedSettings(properties, servers, id) : [];
-  const stem = dynamic?.value.replace(VERSION_SUFFIX, '') ?? `${resolve(path)}.dynamic`;
+  // After `process.chdir` a relative name leads to a directory that the next start does not read.
+  const isReachable = dynamic !== undefined && (isAbsolute(dynamic.value) || existsSync(dynamic.value));
+  const stem = isReachable ? dynamic.value.replace(VERSION_SUFFIX, '') : `${resolve(path)}.dynamic`;
   const file = `${stem}.${zxidHex(zxid)}`;
   const access = await stat(path);
   const members = configText(servers).split('\n').slice(0, -1);

@@ -4,6 +4,7 @@ import { ZabError } from '../model/errors.ts';
 import type { QuorumTlsOptions } from '../seams/quorum-security.ts';
 import type { Renewable } from '../seams/tls.ts';
 import type { StoreSettings, TlsSettings } from './draft.ts';
+import { withAbsolutePaths } from './node-absolute-path.ts';
 import { readKeyStore, readTrustStore } from './node-key-store.ts';
 
 /** The beginning of the keys: for clients, or for TLS between servers. */
@@ -72,7 +73,10 @@ function readAt<T>(key: string, path: string, read: (bytes: Buffer) => T): T {
  * its key and the reason.
  */
 export function tlsFromFiles(settings: TlsSettings, prefix: Prefix): Renewable<QuorumTlsOptions> {
-  const files = [settings.keyStore, settings.trustStore].flatMap(({ location, passwordPath }) => [location, passwordPath]);
+  const [keyStore, trustStore] = [settings.keyStore, settings.trustStore].map((store) =>
+    withAbsolutePaths(store, 'location', 'passwordPath'),
+  );
+  const files = [keyStore, trustStore].flatMap(({ location, passwordPath }) => [location, passwordPath]);
   const state = (): string => files.map((file) => (file === undefined ? '' : stampOf(file))).join();
   // Before the files are read: one that changes meanwhile is read again.
   let last = settings.reload ? state() : '';
@@ -84,7 +88,7 @@ export function tlsFromFiles(settings: TlsSettings, prefix: Prefix): Renewable<Q
     if (now === last) return options;
     if (now === failure?.state && Date.now() < failure.retryAt) throw failure.error;
     try {
-      options = readTlsFiles(settings, prefix);
+      options = readTlsFiles({ ...settings, keyStore, trustStore }, prefix);
     } catch (error) {
       failure = { state: now, retryAt: Date.now() + RETRY_DELAY, error };
       throw error;

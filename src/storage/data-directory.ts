@@ -7,6 +7,7 @@ import type { DiskUsage, Recovered, RecoverySink, StorageOptions } from '../seam
 import type { LogEntry } from '../zab/entry.ts';
 import { Calls } from './calls.ts';
 import { bytesOf, unlessCorrupt } from './checksums.ts';
+import { DescriptorWait } from './descriptor-wait.ts';
 import { Disk, DiskError } from './disk.ts';
 import { fitsMark, markOfConfig, readConfig, readIdentity, writeIdentity } from './ensemble-files.ts';
 import { checkEpoch, type EpochName, type Epochs, readEpochs, writeEpoch } from './epochs.ts';
@@ -48,6 +49,8 @@ export class DataDirectory implements Store {
   readonly #settings: FileStoreSettings;
   readonly #options: StorageOptions;
   readonly #disk: Disk;
+  /** Does not wait for a file descriptor: for reads whose callers can do without the result. */
+  readonly #failFastDisk: Disk;
   #homes: Homes;
   #folders: Folders;
   readonly #log: LogWriter;
@@ -66,7 +69,8 @@ export class DataDirectory implements Store {
   constructor(settings: FileStoreSettings, options: StorageOptions) {
     this.#settings = settings;
     this.#options = options;
-    this.#disk = new Disk(settings.fs, settings.fsync, settings.gunzip);
+    this.#disk = new Disk(settings.fs, settings.fsync, settings.gunzip, new DescriptorWait(options, () => this.calls.ended !== null));
+    this.#failFastDisk = new Disk(settings.fs, settings.fsync, settings.gunzip);
     this.#homes = settings;
     this.#folders = foldersOf(settings);
     this.#watermark = new WatermarkWriter(this.#disk, options.clock, (error) => this.#fatal(error));
@@ -341,7 +345,7 @@ export class DataDirectory implements Store {
   *readLog(after: Long, upTo: Long, maxBytes: number, sink: (entry: LogEntry) => boolean): Steps<void> {
     const { path, position, durable } = this.#log;
     const end = compareZxid(upTo, durable) > 0 ? durable : upTo;
-    yield* readRange(this.#disk, this.#folders, { path, position, ends: this.#watermark.marks.ends }, after, end, maxBytes, sink);
+    yield* readRange(this.#failFastDisk, this.#folders, { path, position, ends: this.#watermark.marks.ends }, after, end, maxBytes, sink);
   }
 
   purge(keep: number): Steps<void> {
@@ -350,8 +354,8 @@ export class DataDirectory implements Store {
 
   *usage(): Steps<DiskUsage> {
     const { snapshots, logs } = this.#folders;
-    const dataBytes = yield* bytesIn(this.#disk, snapshots);
-    const logBytes = logs === snapshots ? dataBytes : yield* bytesIn(this.#disk, logs);
+    const dataBytes = yield* bytesIn(this.#failFastDisk, snapshots);
+    const logBytes = logs === snapshots ? dataBytes : yield* bytesIn(this.#failFastDisk, logs);
     return { dataDir: snapshots, dataBytes, logDir: logs, logBytes };
   }
 }

@@ -4,7 +4,8 @@ import { allocBytes, readUtf8 } from '../util/bytes.ts';
 import { setErrorName } from '../util/error-name.ts';
 import { readTextFile } from '../util/text-file.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
-import { Cancelled, release, type Steps, step } from './steps.ts';
+import type { DescriptorWait } from './descriptor-wait.ts';
+import { type Call, Cancelled, release, type Steps, step } from './steps.ts';
 
 /** A failed file operation. The message names the operation, the path and the cause. */
 export class DiskError extends Error {
@@ -31,11 +32,19 @@ export class Disk {
   readonly fsync: boolean;
   /** Undefined if the host cannot decompress gzip. */
   readonly gunzip: NewGunzip | undefined;
+  readonly #wait: DescriptorWait | undefined;
 
-  constructor(fs: FileSystem, fsync: boolean, gunzip?: NewGunzip) {
+  /** Without `wait` a lack of file descriptors is an error like any other. */
+  constructor(fs: FileSystem, fsync: boolean, gunzip?: NewGunzip, wait?: DescriptorWait) {
+    this.#wait = wait;
     this.#fs = fs;
     this.fsync = fsync;
     this.gunzip = gunzip;
+  }
+
+  /** A call that needs a file descriptor. */
+  #opening<T = void>(call: Call<T>): Steps<T> {
+    return this.#wait?.retry(() => step(call)) ?? step(call);
   }
 
   *open(path: string, mode: OpenMode): Steps<DiskFile> {
@@ -43,7 +52,7 @@ export class Disk {
     const file = yield* named(
       'open',
       path,
-      step<OpenFile>((done) => this.#fs.open(path, effective, done)),
+      this.#opening<OpenFile>((done) => this.#fs.open(path, effective, done)),
     );
     return new DiskFile(path, file, this.fsync);
   }
@@ -52,7 +61,7 @@ export class Disk {
     return yield* named(
       'list',
       path,
-      step<readonly string[]>((done) => this.#fs.readdir(path, done)),
+      this.#opening<readonly string[]>((done) => this.#fs.readdir(path, done)),
     );
   }
 
@@ -126,7 +135,7 @@ export class Disk {
     yield* named(
       'create',
       path,
-      step((done) => this.#fs.mkdir(path, done)),
+      this.#opening((done) => this.#fs.mkdir(path, done)),
     );
   }
 
@@ -135,12 +144,12 @@ export class Disk {
       yield* named(
         'sync',
         path,
-        step((done) => this.#fs.fsyncDir(path, done)),
+        this.#opening((done) => this.#fs.fsyncDir(path, done)),
       );
   }
 
   *lock(path: string, notes: LockNotes): Steps<Steps<void>> {
-    const unlock = yield* step<(done: (error: Error | null) => void) => void>((done) => this.#fs.lock(path, done, notes));
+    const unlock = yield* this.#opening<(done: (error: Error | null) => void) => void>((done) => this.#fs.lock(path, done, notes));
     return named('unlock', path, release(unlock));
   }
 

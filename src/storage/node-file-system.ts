@@ -2,6 +2,8 @@ import * as fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { FileDone, FileSystem, OpenFile, OpenMode } from '../seams/file-system.ts';
 import { setImmediate } from '../util/host-timers.ts';
+import type { FileCalls } from './node-file-calls.ts';
+import { startIoThread } from './node-io-thread.ts';
 import { takeLock } from './process-lock.ts';
 
 /**
@@ -16,29 +18,50 @@ const told =
   (error?: Error | null): void =>
     done(error ?? null);
 
+/** Who makes the calls. A file stays with the one that has opened it. */
+interface Lanes {
+  /** The log, the epochs and directories: what acknowledgements wait for. */
+  readonly urgent: FileCalls;
+  /** What may take long: snapshots, reads and deletions. */
+  readonly bulk: FileCalls;
+}
+
 /** The real file system. */
-export function nodeFileSystem(): FileSystem {
+export const nodeFileSystem = (): FileSystem => fileSystemOn(() => ({ urgent: fs, bulk: fs }));
+
+/**
+ * The real file system, independent of the work that the application gives to libuv's thread pool.
+ * Both of its threads start with the first call: later there may be no file descriptors for one.
+ */
+export function threadedFileSystem(): FileSystem {
+  let lanes: Lanes | undefined;
+  return fileSystemOn(() => (lanes ??= { urgent: startIoThread('log I/O'), bulk: startIoThread('snapshot I/O') }));
+}
+
+function fileSystemOn(lanes: () => Lanes): FileSystem {
+  const unsynced = new Map<string, string>();
   return {
     open(path, mode, done) {
-      fs.open(path, flagsOf(mode), 0o644, (error, fd) => {
+      const calls = mode === 'createDurable' ? lanes().urgent : lanes().bulk;
+      calls.open(path, flagsOf(mode), 0o644, (error, fd) => {
         if (error) done(error);
-        else done(null, new NodeFile(fd, mode === 'createDurable' && DSYNC !== 0));
+        else done(null, new NodeFile(calls, fd, mode === 'createDurable' && DSYNC !== 0));
       });
     },
-    readdir: (path, done) => fs.readdir(path, (error, names) => done(error ?? null, names)),
+    readdir: (path, done) => lanes().urgent.readdir(path, (error, names) => done(error ?? null, names)),
     stat(path, done) {
-      fs.stat(path, (error, stats) => {
+      lanes().urgent.stat(path, (error: NodeJS.ErrnoException | null, stats) => {
         if (!error) done(null, stats.size);
         else if (error.code === 'ENOENT') done(null, -1);
         else done(error);
       });
     },
-    rename: (from, to, done) => fs.rename(from, to, told(done)),
-    unlink: (path, done) => fs.unlink(path, told(done)),
-    mkdir,
-    rmdir: (path, done) => fs.rmdir(path, told(done)),
-    fsyncDir,
-    lock: takeLock,
+    rename: (from, to, done) => lanes().urgent.rename(from, to, told(done)),
+    unlink: (path, done) => lanes().bulk.unlink(path, told(done)),
+    mkdir: (path, done) => mkdir(lanes().urgent, path, unsynced, done),
+    rmdir: (path, done) => lanes().bulk.rmdir(path, told(done)),
+    fsyncDir: (path, done) => fsyncDir(lanes().urgent, path, done),
+    lock: (path, done, notes) => takeLock(path, done, notes, undefined, lanes().urgent),
   };
 }
 
@@ -56,12 +79,16 @@ function flagsOf(mode: OpenMode): number {
   }
 }
 
-function mkdir(path: string, done: FileDone): void {
-  fs.mkdir(path, { recursive: true }, (error, first) => {
+/** `unsynced` has the first directory that a failed call has created, by its path. The next call syncs from there. */
+function mkdir(calls: FileCalls, path: string, unsynced: Map<string, string>, done: FileDone): void {
+  calls.mkdir(path, { recursive: true }, (error, created) => {
+    const first = created ?? unsynced.get(path);
     if (error || first === undefined) return done(error ?? null);
+    unsynced.delete(path);
     const top = resolve(first);
     const syncAbove = (made: string): void =>
-      fsyncDir(dirname(made), (syncError) => {
+      fsyncDir(calls, dirname(made), (syncError) => {
+        if (syncError) unsynced.set(path, first);
         const above = dirname(made);
         if (syncError || made === top || made === above) done(syncError);
         else syncAbove(above);
@@ -74,30 +101,33 @@ function mkdir(path: string, done: FileDone): void {
  * Windows cannot open a folder to sync it. There a rename is durable with the next flush of the
  * volume.
  */
-function fsyncDir(path: string, done: FileDone): void {
+function fsyncDir(calls: FileCalls, path: string, done: FileDone): void {
   if (process.platform === 'win32') {
     setImmediate(done, null);
     return;
   }
-  fs.open(path, fs.constants.O_RDONLY, (openError, fd) => {
+  calls.open(path, fs.constants.O_RDONLY, 0, (openError, fd) => {
     if (openError) return done(openError);
-    fs.fsync(fd, (syncError) => fs.close(fd, (closeError) => done(syncError ?? closeError ?? null)));
+    calls.fsync(fd, (syncError) => calls.close(fd, (closeError) => done(syncError ?? closeError ?? null)));
   });
 }
 
 class NodeFile implements OpenFile {
+  readonly #calls: FileCalls;
   readonly #fd: number;
 
   constructor(
+    calls: FileCalls,
     fd: number,
     readonly durableWrites: boolean,
   ) {
+    this.#calls = calls;
     this.#fd = fd;
   }
 
   read(into: Uint8Array, at: number, length: number, position: number, done: (error: Error | null, count: number) => void): void {
     const next = (from: number): void => {
-      fs.read(this.#fd, into, at + from, length - from, position + from, (error, n) => {
+      this.#calls.read(this.#fd, into, at + from, length - from, position + from, (error, n) => {
         if (error) done(error, 0);
         else if (n === 0 || from + n === length) done(null, from + n);
         else next(from + n);
@@ -108,7 +138,7 @@ class NodeFile implements OpenFile {
 
   write(bytes: Uint8Array, length: number, position: number, done: FileDone): void {
     const next = (from: number): void => {
-      fs.write(this.#fd, bytes, from, length - from, position + from, (error, n) => {
+      this.#calls.write(this.#fd, bytes, from, length - from, position + from, (error, n) => {
         if (error) done(error);
         else if (from + n < length) next(from + n);
         else done(null);
@@ -118,14 +148,14 @@ class NodeFile implements OpenFile {
   }
 
   truncate(size: number, done: FileDone): void {
-    fs.ftruncate(this.#fd, size, told(done));
+    this.#calls.ftruncate(this.#fd, size, told(done));
   }
 
   datasync(done: FileDone): void {
-    fs.fdatasync(this.#fd, told(done));
+    this.#calls.fdatasync(this.#fd, told(done));
   }
 
   close(done: FileDone): void {
-    fs.close(this.#fd, told(done));
+    this.#calls.close(this.#fd, told(done));
   }
 }

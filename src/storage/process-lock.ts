@@ -1,10 +1,13 @@
 import { createHash, randomBytes } from 'node:crypto';
+import * as pooled from 'node:fs';
 import { existsSync, readFileSync, readlinkSync } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { basename, dirname } from 'node:path';
 import type { FileDone, LockNotes } from '../seams/file-system.ts';
 import { clearTimeout, monotonicNow, setTimeout } from '../util/host-timers.ts';
+import { lacksDescriptor } from './descriptor-wait.ts';
+import type { FileCalls } from './node-file-calls.ts';
 import { isListening, type LifeSocket, openLifeSocket } from './node-life-socket.ts';
 
 /*
@@ -59,14 +62,15 @@ const UNKNOWN = '0';
 /** A zombie: the process has ended, but its parent has not read its exit status. */
 const GONE = 'gone';
 
-/** Takes the lock `path`, or fails with an error that names the holder. */
+/** Takes the lock `path`, or fails with an error that names the holder. `calls` write the heartbeat. */
 export function takeLock(
   path: string,
   done: (error: Error | null, unlock?: (done: FileDone) => void) => void,
   notes?: LockNotes,
   times = TIMES,
+  calls: FileCalls = pooled,
 ): void {
-  const lock = new ProcessLock(path, notes, times);
+  const lock = new ProcessLock(path, notes, times, calls);
   lock.take().then(
     () => done(null, (unlocked) => lock.release().then(() => unlocked(null), unlocked)),
     (error) => done(error),
@@ -77,6 +81,7 @@ class ProcessLock {
   readonly #path: string;
   readonly #notes: LockNotes | undefined;
   readonly #times: LockTimes;
+  readonly #calls: FileCalls;
   #own: Holder | null = null;
   #socket: LifeSocket | null = null;
   #beats = 0;
@@ -85,10 +90,11 @@ class ProcessLock {
   /** Ends the wait for the heartbeats of other holders. */
   readonly #givenUp = new AbortController();
 
-  constructor(path: string, notes: LockNotes | undefined, times: LockTimes) {
+  constructor(path: string, notes: LockNotes | undefined, times: LockTimes, calls: FileCalls) {
     this.#path = path;
     this.#notes = notes;
     this.#times = times;
+    this.#calls = calls;
   }
 
   async take(): Promise<void> {
@@ -136,13 +142,24 @@ class ProcessLock {
       // After a long standstill another process may have taken over, so check the file
       // synchronously, without a further delay.
       if (monotonicNow() - this.#lastBeat > this.#times.patience / 2 && !existsSync(own.file)) return this.#lost(own);
-      await fs.writeFile(own.file, this.#mark(), { flag: 'r+' });
+      await this.#touch(own.file);
     } catch (error) {
       // Other errors are retried at the next heartbeat: a full or slow disk does not release the
       // lock.
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return this.#lost(own);
     }
     if (this.#own === own) this.#planBeat();
+  }
+
+  /** Without a free file descriptor only the time of the file changes, which needs none. */
+  #touch(file: string): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const settle = (error: Error | null): void => (error ? reject(error) : resolve());
+      this.#calls.writeFile(file, this.#mark(), { flag: 'r+' }, (error) => {
+        if (lacksDescriptor(error)) this.#calls.utimes(file, new Date(), new Date(), settle);
+        else settle(error);
+      });
+    });
   }
 
   #lost(own: Holder): void {

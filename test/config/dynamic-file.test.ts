@@ -130,3 +130,9 @@ test('a file in UTF-16 is written again as ZooKeeper reads it', async () => {
   await keepMembers(file, version('3'), [member(1)]);
   expect(readFileSync(file, 'latin1')).toBe(`# \\u0142\ndataDir=${folder}\ndynamicConfigFile=${dynamic}.3\n`);
 });
+
+test('members go beside the configuration if the working directory no longer has the dynamic file', async () => {
+  const file = join(folder, 'zoo.cfg');
+  writeFileSync(file, 'dynamicConfigFile=conf/members');
+  expect(await keepMembers(file, version('10000000a'), [member(1)])).toBe(`${file}.dynamic.10000000a`);
+});

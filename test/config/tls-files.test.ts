@@ -137,3 +137,14 @@ test('with sslQuorumReloadCertFiles a changed file is read again, once it is who
   expect(second.key).not.toBe(first.key);
   expect(quorumTls()).toBe(second);
 });
+
+test('a relative store is read again from the same place after process.chdir', async () => {
+  const home = process.cwd();
+  await copyFile(store('server.pem'), join(folder, 'server.pem'));
+  process.chdir(folder);
+  const keys = { ...STORES, 'ssl.quorum.keyStore.location': 'server.pem', sslQuorumReloadCertFiles: 'true' };
+  const quorumTls = (await optionsOf(keys).finally(() => process.chdir(home))).quorumTls as () => QuorumTlsOptions;
+  const first = quorumTls();
+  await copyFile(store('server-encrypted.pem'), join(folder, 'server.pem'));
+  expect(quorumTls().key).not.toBe(first.key);
+});

@@ -5,6 +5,7 @@ import { describe, it } from 'vitest';
 import { type FileStorageOptions, fileStorage } from '../../src/index.ts';
 import { systemClock } from '../../src/node/system-clock.ts';
 import { memoryStorage } from '../../src/storage/memory-storage.ts';
+import { threadedFileSystem } from '../../src/storage/node-file-system.ts';
 import { type StorageHarness, storageConformance } from '../../src/testing/conformance/storage-conformance.ts';
 
 const clock = systemClock();
@@ -26,6 +27,7 @@ const kinds: Record<string, () => Promise<StorageHarness>> = {
   'memory storage': memory,
   'file storage': files({}),
   'file storage with small files in a folder of their own': files({ preAllocSize: 4096, logSizeLimit: 1000 }, true),
+  'file storage on I/O threads': files({ fs: threadedFileSystem() }),
   'file storage without padding or fsync': files({ preAllocSize: 0, fsync: false }),
 };
 

@@ -4,8 +4,11 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { finished } from '../../src/archive/reading.ts';
+import { systemClock } from '../../src/node/system-clock.ts';
 import type { OpenFile } from '../../src/seams/file-system.ts';
-import { nodeFileSystem } from '../../src/storage/node-file-system.ts';
+import { Disk } from '../../src/storage/disk.ts';
+import { nodeFileSystem, threadedFileSystem } from '../../src/storage/node-file-system.ts';
 
 let folder: string;
 const synced: string[] = [];
@@ -65,4 +68,30 @@ it.runIf(process.platform === 'linux')('makes folders durable, each in the one a
   expect(synced.length).toBe(4);
   fs.writeFileSync(join(folder, 'file'), '');
   expect(await mkdir(join(folder, 'file/x'))).toMatchObject({ code: 'ENOTDIR' });
+});
+
+it.runIf(process.platform === 'linux')('syncs new directories at the second attempt if the first had no file descriptor', async () => {
+  const files = nodeFileSystem();
+  const make = (): Promise<unknown> => new Promise((resolve) => files.mkdir(join(folder, 'a/b'), resolve));
+  const refuse = (...args: unknown[]): void => void setImmediate(args.at(-1) as () => void, ...([{ code: 'EMFILE' }] as unknown as []));
+  vi.spyOn(fs, 'open').mockImplementationOnce(refuse);
+  syncBuiltinESMExports();
+  expect(await make()).toMatchObject({ code: 'EMFILE' });
+  expect(await make()).toBeNull();
+  expect(synced).toEqual(['a', '']);
+});
+
+it('turns the event loop between the replies of an I/O thread', async () => {
+  const path = join(folder, 'file');
+  fs.writeFileSync(path, Buffer.alloc(200_000));
+  const events: string[] = [];
+  const take = (): boolean => {
+    events.push('chunk');
+    setImmediate(() => events.push('turn'));
+    // The next read ends meanwhile.
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+    return true;
+  };
+  await finished(systemClock(), new Disk(threadedFileSystem(), true).readChunks(path, 200_000, take), undefined);
+  expect(events.join(' ')).toMatch(/^(chunk turn ?){5,}$/);
 });
