@@ -1,6 +1,7 @@
 import type { Moment, PastTree } from '../archive/past-tree.ts';
 import type { ZnodeChange } from '../archive/path-search.ts';
 import type { Acl } from '../model/records.ts';
+import { clearTimeout, setTimeout } from '../util/host-timers.ts';
 
 export interface HistoryQuery {
   readonly signal: AbortSignal;
@@ -19,11 +20,14 @@ export interface PageArchive {
 
 /** Trees that are kept for the next request: the slider's, and the one before it. */
 const KEPT = 2;
+/** They are dropped after this time without a request, ms: each is as large as the replica's tree. */
+const IDLE_TIMEOUT = 60_000;
 
 /** Keeps the last trees, because a page asks for many znodes of one. */
 export class PastTrees {
   readonly #archive: PageArchive;
   readonly #trees = new Map<number, Promise<PastTree>>();
+  #expiry: ReturnType<typeof setTimeout> | undefined;
 
   constructor(archive: PageArchive) {
     this.#archive = archive;
@@ -36,6 +40,9 @@ export class PastTrees {
     found.catch(() => this.#trees.delete(time));
     const [oldest] = this.#trees.keys();
     if (this.#trees.size > KEPT) this.#trees.delete(oldest);
+    clearTimeout(this.#expiry);
+    this.#expiry = setTimeout(() => this.#trees.clear(), IDLE_TIMEOUT);
+    this.#expiry.unref?.();
     return found;
   }
 }

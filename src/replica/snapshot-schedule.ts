@@ -3,9 +3,18 @@ import { THRESHOLDS } from '../util/thresholds.ts';
 import type { WrittenSnapshot } from './hooks.ts';
 import type { ResolvedOptions } from './options.ts';
 
+/** What a snapshot stores for a znode besides its path and data, bytes. */
+const ZNODE_OVERHEAD = 76;
+
+/** The tree that is to be written. */
+export interface SnapshotState {
+  readonly tree: { readonly nodeCount: number; readonly table: { readonly bytes: number } };
+  openSnapshot(): SnapshotSource;
+}
+
 /**
- * Decides when this server writes a snapshot: after a random number of transactions between half of
- * snapCount and all of it, so that the servers of an ensemble don't all write one at once
+ * Decides when this server writes a snapshot: after a random share between half and all of `snapCount`
+ * transactions or of `snapSizeLimitInKb`, so that the servers of an ensemble don't all write one at once
  * (docs/protocol/files.md#transaction-log). Old snapshots and logs are purged after each, unless
  * all are kept.
  */
@@ -15,11 +24,11 @@ export class SnapshotSchedule {
   #running = false;
   last: WrittenSnapshot | null = null;
   readonly #options: ResolvedOptions;
-  readonly #open: () => SnapshotSource;
+  readonly #state: SnapshotState;
 
-  constructor(options: ResolvedOptions, open: () => SnapshotSource) {
+  constructor(options: ResolvedOptions, state: SnapshotState) {
     this.#options = options;
-    this.#open = open;
+    this.#state = state;
     this.#due = this.#draw();
   }
 
@@ -41,7 +50,7 @@ export class SnapshotSchedule {
    * alone holds all data.
    */
   consider(): void {
-    if (this.#running || this.#since < this.#due) return;
+    if (this.#running || (this.#since < this.#due && !this.#isLogLarge())) return;
     const { storage, clock, metrics, logger, snapRetainCount, id } = this.#options;
     const since = clock.now();
     this.#running = true;
@@ -53,7 +62,7 @@ export class SnapshotSchedule {
     };
     const saved = end('writing a snapshot');
     const purged = end('purging old snapshots');
-    const source = this.#open();
+    const source = this.#state.openSnapshot();
     const { zxid } = source;
     storage.saveSnapshot(source, (error) => {
       if (error === null) this.last = { zxid, time: clock.wall() };
@@ -67,6 +76,16 @@ export class SnapshotSchedule {
         purged(failure);
       });
     });
+  }
+
+  /** The log must also outgrow the tree, so that these snapshots at most double the bytes written. */
+  #isLogLarge(): boolean {
+    const { storage, snapSizeLimitInKb, snapCount } = this.#options;
+    const limit = 1024 * Math.min(snapSizeLimitInKb, storage.maxSnapSizeLimitInKb ?? snapSizeLimitInKb);
+    const logged = storage.logBytesSinceSnapshot;
+    if (limit === 0 || logged < (limit * this.#due) / snapCount) return false;
+    const { nodeCount, table } = this.#state.tree;
+    return logged >= table.bytes + ZNODE_OVERHEAD * nodeCount;
   }
 
   #draw(): number {

@@ -144,6 +144,8 @@ export interface Storage {
   usage?(done: (error: Error | null, usage?: DiskUsage) => void): void;
   /** Bytes of log written since the last snapshot began, for the snapshot rule. */
   readonly logBytesSinceSnapshot: number;
+  /** Caps the option `snapSizeLimitInKb`, for a store that has less room for its log than a disk. */
+  readonly maxSnapSizeLimitInKb?: number;
   /**
    * Finishes nothing, releases everything: after `done` no file handle is open and nothing is
    * written any more.

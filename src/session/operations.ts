@@ -10,7 +10,7 @@ import type {
   SyncRequest,
 } from '../model/records.ts';
 import { OPEN_ACL } from '../tree/acl.ts';
-import { type Octets, octetsFromBytes, octetsFromText } from '../util/bytes.ts';
+import { detached, type Octets, octetsFromBytes, octetsFromText } from '../util/bytes.ts';
 import { emitHostWarning } from '../util/host-warning.ts';
 import { requestBody } from '../wire/requests.ts';
 import type { CallOptions, CreateMode, CreateOptions, DataInput, MultiOperation, VersionOptions } from './api.ts';
@@ -19,7 +19,7 @@ import { badArgument, checkedList, checkedTarget, checkedText, checkOptions, ref
 /*
  * Turns the arguments of the public API into requests. Values that no server would accept are
  * refused here with BAD_ARGUMENTS. The leader checks ZooKeeper's other rules, so that every client
- * gets the same errors.
+ * gets the same errors. Strings are detached, because the tree and the committed-log cache retain them.
  */
 
 const MAX_TTL = 2 ** 40 - 1;
@@ -65,7 +65,7 @@ export function checkedAcl(acl: readonly Acl[], path: string | undefined, about 
     if ((perms | 0) !== perms || typeof scheme !== 'string' || typeof id !== 'string') {
       throw badArgument(`${about}an ACL entry must have a number perms and strings scheme and id`, path);
     }
-    return { perms, scheme, id };
+    return { perms, scheme: detached(scheme), id: detached(id) };
   });
 }
 
@@ -99,7 +99,7 @@ export function createRequest(
   if (!isTtl && ttl !== undefined) throw badArgument(`a ttl is only for a TTL mode, not for ${mode}`, path);
   return {
     op: isTtl ? Op.createTtl : flags === CreateFlag.container ? Op.createContainer : plainOp,
-    path,
+    path: detached(path),
     data: checkedData(data, path),
     acl: options?.acl === undefined ? defaultAcl : checkedAcl(options.acl, path),
     flags,
@@ -109,17 +109,17 @@ export function createRequest(
 
 export function deleteRequest(path: string, options: VersionOptions | undefined): DeleteRequest {
   checkOptions('delete', options, path);
-  return { op: Op.delete, path: checkedTarget(path), version: checkedVersion(options, path) };
+  return { op: Op.delete, path: detached(checkedTarget(path)), version: checkedVersion(options, path) };
 }
 
 export function setDataRequest(path: string, data: DataInput, options: VersionOptions | undefined): SetDataRequest {
   checkOptions('setData', options, path);
-  return { op: Op.setData, path: checkedTarget(path), data: checkedData(data, path), version: checkedVersion(options, path) };
+  return { op: Op.setData, path: detached(checkedTarget(path)), data: checkedData(data, path), version: checkedVersion(options, path) };
 }
 
 export function setAclRequest(path: string, acl: readonly Acl[], options: VersionOptions | undefined): SetAclRequest {
   checkOptions('setAcl', options, path);
-  return { op: Op.setAcl, path: checkedTarget(path), acl: checkedAcl(acl, path), version: checkedVersion(options, path) };
+  return { op: Op.setAcl, path: detached(checkedTarget(path)), acl: checkedAcl(acl, path), version: checkedVersion(options, path) };
 }
 
 export function multiOps(
@@ -141,7 +141,7 @@ function multiOp(operation: MultiOperation, defaultAcl: readonly Acl[]): MultiOp
     case 'setData':
       return setDataRequest(path, operation.data, operation);
     case 'check':
-      return { op: Op.check, path: checkedTarget(path), version: checkedVersion(operation, path) };
+      return { op: Op.check, path: detached(checkedTarget(path)), version: checkedVersion(operation, path) };
     default:
       throw badArgument(`unknown operation ${show(type)} in a multi`);
   }

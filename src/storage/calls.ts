@@ -14,6 +14,8 @@ export interface Log {
   readonly bytesSinceSnapshot: number;
   /** Takes entries. Returns an error and takes none if they do not continue the history. */
   append(entries: readonly LogEntry[], done: Done): Error | null;
+  /** The parts in which to append `entries`, so that no batch gets large; null to append them at once. */
+  split?(entries: readonly LogEntry[]): LogEntry[][] | null;
   /** A snapshot begins. */
   roll(): void;
   /**
@@ -134,6 +136,7 @@ export class Calls {
       if (taken >= THRESHOLDS.logTurnEntries) return this.#pumpLater();
       this.#queue.shift();
       if ('entries' in call) {
+        if (this.#split(call)) continue;
         taken += call.entries.length;
         this.#append(call);
       } else this.#start(call);
@@ -153,6 +156,14 @@ export class Calls {
     const isAppend = 'entries' in call;
     if (this.#beside !== null && (isAppend || !call.overlaps)) return false;
     return isAppend ? !this.log.full : call.isBeside || this.log.idle;
+  }
+
+  /** Queues the parts of a large append in its place. The last one reports for all: a failed write ends the store. */
+  #split({ entries, done }: AppendCall): boolean {
+    const parts = this.isRecovered ? this.log.split?.(entries) : null;
+    if (!parts) return false;
+    this.#queue.unshift(...parts.map((part, i) => ({ entries: part, done: i === parts.length - 1 ? done : () => {} })));
+    return true;
   }
 
   #append({ entries, done }: AppendCall): void {

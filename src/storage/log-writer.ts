@@ -125,8 +125,23 @@ export class LogWriter implements Log {
     return this.#fill.pos >= THRESHOLDS.logBatchBytes;
   }
 
-  /** Takes entries. Returns an error and takes none if they do not continue the history. */
-  append(entries: readonly LogEntry[], done: Done): Error | null {
+  split(entries: readonly LogEntry[]): LogEntry[][] | null {
+    const starts = [0];
+    let bytes = 0;
+    for (let i = 0; i < entries.length; i++) {
+      const { length } = entries[i].bytes;
+      if (i > 0 && bytes + length > THRESHOLDS.logBatchBytes) {
+        starts.push(i);
+        bytes = 0;
+      }
+      bytes += length;
+    }
+    // Invalid entries are refused as a whole.
+    if (starts.length === 1 || this.#refusal(entries) !== null) return null;
+    return starts.map((start, i) => entries.slice(start, starts[i + 1]));
+  }
+
+  #refusal(entries: readonly LogEntry[]): Error | null {
     let last = this.#last;
     for (const entry of entries) {
       if (!followsInHistory(last, entry.zxid)) return new Error(`append: ${formatZxid(entry.zxid)} cannot follow ${formatZxid(last)}`);
@@ -134,6 +149,13 @@ export class LogWriter implements Log {
         return new Error(`append: the bytes of ${formatZxid(entry.zxid)} are of another transaction`);
       last = entry.zxid;
     }
+    return null;
+  }
+
+  /** Takes entries. Returns an error and takes none if they do not continue the history. */
+  append(entries: readonly LogEntry[], done: Done): Error | null {
+    const refusal = this.#refusal(entries);
+    if (refusal !== null) return refusal;
     const fill = this.#fill;
     if (entries.length > 0) this.#first ??= entries[0].zxid;
     const before = fill.pos;
@@ -144,7 +166,7 @@ export class LogWriter implements Log {
       else ends.push(zxid);
     }
     this.bytesSinceSnapshot += fill.pos - before;
-    this.#last = last;
+    if (entries.length > 0) this.#last = entries[entries.length - 1].zxid;
     this.#waiting.push(done);
     if (!this.#busy && !this.#scheduled) {
       this.#scheduled = true;

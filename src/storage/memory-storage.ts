@@ -38,7 +38,11 @@ interface Kept {
  */
 export function memoryStorage(): Storage {
   const kept: Kept = { serverId: undefined, snapshots: [], log: [], epochs: { acceptedEpoch: 0, currentEpoch: 0 } };
-  return new OpenableStorage('memory storage', (options) => new MemoryStore(kept, options));
+  return new MemoryStorage('memory storage', (options) => new MemoryStore(kept, options));
+}
+
+class MemoryStorage extends OpenableStorage<MemoryStore> {
+  readonly maxSnapSizeLimitInKb = 16_384;
 }
 
 /** The store from `open` to `close`. After `close` it changes nothing in `Kept`. */

@@ -24,10 +24,11 @@ type ViewConstructor = new (memory: ArrayBufferLike, at: number, length: number)
 const host = globalThis as unknown as {
   Buffer?: {
     allocUnsafeSlow(n: number): NativeBuffer;
-    from: { (b: ArrayBufferLike, o: number, n: number): NativeBuffer; (text: string, encoding: 'latin1'): NativeBuffer };
+    from: { (b: ArrayBufferLike, o: number, n: number): NativeBuffer; (text: string, encoding: 'latin1' | 'utf8'): NativeBuffer };
     prototype: object;
     [Symbol.species]?: ViewConstructor;
   };
+  process?: { getBuiltinModule?(name: 'node:zlib'): { crc32?(bytes: Uint8Array): number } };
 };
 const native = host.Buffer !== undefined && 'latin1Slice' in host.Buffer.prototype ? host.Buffer : undefined;
 
@@ -122,12 +123,22 @@ export function octetsFromBytes(view: Uint8Array): Octets {
   return readOctets(asBytes(view), 0, view.byteLength);
 }
 
-/** The UTF-8 form of a text as {@link Octets}. */
+/** V8 makes a string of this length or more a view of the strings that it was sliced or joined from. */
+const SHORTEST_VIEW = 13;
+
+/** An equal string that keeps no other alive: for a string of the application that is retained. */
+export const detached = (text: string): string => (text.length < SHORTEST_VIEW ? text : [text[0], text.slice(1)].join(''));
+
+/** From this length on Node's encoder is faster than a loop. */
+const NATIVE_TEXT = 64;
+
+/** The UTF-8 form of a text as {@link Octets}. It keeps no other string alive. */
 export function octetsFromText(text: string): Octets {
+  if (native !== undefined && text.length >= NATIVE_TEXT) return octetsFromBytes(native.from(text, 'utf8'));
   for (let i = 0; i < text.length; i++) {
     if (text.charCodeAt(i) > 0x7f) return octetsFromBytes(encoder.encode(text));
   }
-  return text as Octets;
+  return detached(text) as Octets;
 }
 
 /**
@@ -152,3 +163,6 @@ export function octetsToText(octets: Octets): string {
 
 /** Two lower-case hexadecimal digits for each byte. */
 export const toHex = (bytes: Uint8Array): string => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
+
+/** The host's CRC-32, unsigned. Node has it from 20.16 on; it is synchronous and uses no thread pool. */
+export const hostCrc32: ((bytes: Uint8Array) => number) | undefined = host.process?.getBuiltinModule?.('node:zlib').crc32;

@@ -26,6 +26,8 @@ export const THRESHOLDS = {
   cleanerSeen: 20_000,
   /** It deletes so many at a time. */
   cleanerDeleted: 500,
+  /** From this length on the digest of a znode is faster with the host's CRC-32. */
+  hostCrcBytes: 2048,
 
   // ---- snapshots ----
 
@@ -46,7 +48,7 @@ export const THRESHOLDS = {
 
   /** Entries that are encoded for the log in one turn of the event loop. */
   logTurnEntries: 250,
-  /** A batch for the log takes no further entries beyond this. */
+  /** A batch for the log takes no further entries beyond this, and a larger append is split. */
   logBatchBytes: 0x200000,
   /** A larger batch is written in several durable pieces. At most half of `MAX_TORN_BYTES`. */
   logWriteBytes: 0x800000,
@@ -65,6 +67,8 @@ export const THRESHOLDS = {
    * ZOOKEEPER-2789, ZOOKEEPER-4883).
    */
   lastCounter: 0xfffffffe,
+  /** The cache of committed transactions drops its oldest ones beyond this. */
+  commitLogBytes: 8 << 20,
   /** A learner that misses more of the log gets a snapshot. */
   logSyncBytes: 64 << 20,
   /** Znodes in a slice of a snapshot for a learner. */
@@ -91,8 +95,8 @@ export const THRESHOLDS = {
   linkPieceBytes: 16 * 1024,
   /** The same after NEWLEADER, where each COMMIT of 20 bytes has a transaction applied. */
   linkLatePieceBytes: 2 * 1024,
-  /** An output buffer of a link that has grown beyond this is replaced. */
-  linkKeptBytes: 1024 * 1024,
+  /** An input or output buffer of a link that has grown beyond this is replaced. It has room for a few of the largest values. */
+  linkKeptBytes: 4 << 20,
 
   // ---- backpressure ----
 

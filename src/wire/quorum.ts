@@ -1,6 +1,7 @@
 import Long from 'long';
 import type { Id, Request } from '../model/records.ts';
 import { allocBytes, asBytes, readInt, readUtf8 } from '../util/bytes.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { LogEntry } from '../zab/entry.ts';
 import type { Extension } from '../zab/extension.ts';
 import { type LearnerInfoMessage, Packet, type QuorumMessage, type SessionTouch, type ZxidMessage } from '../zab/messages.ts';
@@ -156,8 +157,8 @@ function encodePing(w: JuteWriter, zxid: Long, touches: readonly SessionTouch[] 
 
 /** Type, zxid and data length. */
 const HEAD_BYTES = 16;
-/** A buffer for incomplete packets that has grown beyond this is dropped when it is empty. */
-const KEEP_BYTES = 256 * 1024;
+/** What a record may have beyond its fields of `maxPacket` bytes. */
+const SLACK_BYTES = 256 * 1024;
 
 /**
  * Decodes the byte stream of a quorum link, in chunks of any size. `side` is the reading server's:
@@ -222,14 +223,14 @@ export class QuorumDecoder {
     }
     if (used > 0) buf.copyWithin(0, used, end);
     this.#heldEnd = end - used;
-    if (this.#heldEnd === 0 && buf.length > KEEP_BYTES) this.#held = allocBytes(0);
+    if (this.#heldEnd === 0 && buf.length > THRESHOLDS.linkKeptBytes) this.#held = allocBytes(0);
   }
 
   #hold(from: Uint8Array, start: number, end: number): void {
     const total = this.#heldEnd + end - start;
     // No packet and no snapshot record that passes the length checks is longer, so this ends only a
     // stream that would make us wait for ever.
-    if (total > 4 * this.#maxPacket + KEEP_BYTES + from.length) throw this.#error('a record without an end', 0);
+    if (total > 4 * this.#maxPacket + SLACK_BYTES + from.length) throw this.#error('a record without an end', 0);
     if (total > this.#held.length) {
       const grown = allocBytes(Math.max(total, 2 * this.#held.length, 4096));
       grown.set(this.#held.subarray(0, this.#heldEnd));
@@ -291,7 +292,7 @@ export class QuorumDecoder {
     for (; this.#stringsLeft > 0; this.#stringsLeft--) {
       if (at + 4 > end) break;
       const length = readInt(buf, at);
-      if (length < -1 || at + length - pos > 2 * this.#maxPacket + KEEP_BYTES) throw this.#error(`authinfo string of ${length} bytes`, at);
+      if (length < -1 || at + length - pos > 2 * this.#maxPacket + SLACK_BYTES) throw this.#error(`authinfo string of ${length} bytes`, at);
       const next = at + 4 + (length === -1 ? 0 : length);
       if (next > end) break;
       at = next;

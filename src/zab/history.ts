@@ -2,6 +2,7 @@ import type Long from 'long';
 import { compareZxid, counterOf, epochOf, followsInHistory, formatZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import { assert, InvariantError } from '../util/assert.ts';
 import { Fifo } from '../util/fifo.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { fingerprintOf, type LogEntry } from './entry.ts';
 import type { EmptyMode } from './extension.ts';
 
@@ -43,7 +44,9 @@ export class History {
   /** The epoch in which the digest of the tree has differed from the leader's. */
   mismatchEpoch: number | undefined;
   readonly tail = new Fifo<LogEntry>();
+  /** Bounded by `recentLimit` and in bytes. The newest entry stays, whatever its size. */
   readonly #recent = new Fifo<LogEntry>();
+  #recentBytes = 0;
   /**
    * The zxid just before the first entry of `recent`. A learner at or after it can be served from
    * memory.
@@ -66,6 +69,7 @@ export class History {
     this.lastCommitted = lastZxid;
     this.tail.clear();
     this.#recent.clear();
+    this.#recentBytes = 0;
     this.#recentBase = lastZxid;
   }
 
@@ -189,9 +193,15 @@ export class History {
 
   #remember(entry: LogEntry): void {
     this.#recent.push(entry);
-    if (this.#recent.length <= this.recentLimit) return;
+    this.#recentBytes += entry.bytes.length;
+    if (this.#recent.length > this.recentLimit) this.#forgetOldest();
+    while (this.#recentBytes > THRESHOLDS.commitLogBytes && this.#recent.length > 1) this.#forgetOldest();
+  }
+
+  #forgetOldest(): void {
     this.#baseEntry = this.#recent.shift() as LogEntry;
-    const { zxid } = this.#baseEntry;
+    const { zxid, bytes } = this.#baseEntry;
+    this.#recentBytes -= bytes.length;
     if (zxid.high !== this.#recentBase.high) this.#epochChanges.push([this.#recentBase, zxid]);
     if (this.#epochChanges.length > MAX_EPOCH_CHANGES) this.#epochChanges.shift();
     this.#recentBase = zxid;

@@ -27,6 +27,8 @@ test.each<[string, object, string | null]>([
   ['digest.enabled=1', { digest: false }, 'counts as false: only the word true, without quotation marks, is true'],
   // Numbers as Java's Integer.decode has them. What is none leaves the default.
   ['snapCount=0x1000', { snapCount: 4096 }, null],
+  ['snapSizeLimitInKb=8192', { snapSizeLimitInKb: 8192 }, null],
+  ['snapSizeLimitInKb=-1', { snapSizeLimitInKb: 0 }, null],
   ['snapCount=#ff', { snapCount: 255 }, null],
   ['snapCount=010', { snapCount: 8 }, null],
   ['snapCount=0', { snapCount: 2 }, 'counts as 2, the minimum'],

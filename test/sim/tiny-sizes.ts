@@ -18,6 +18,7 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
   queueSlack: [1, 4],
   cleanerSeen: [2, 5],
   cleanerDeleted: [1, 2],
+  hostCrcBytes: [0, 100],
   snapshotSliceBytes: [1, 200],
   snapshotChunkBytes: [100, 1000],
   snapshotPull: [1, 3],
@@ -31,6 +32,7 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
   fileReadBytes: [300, 2000],
   checksumViewBytes: [0, 64],
   lastCounter: [5, 40, 150],
+  commitLogBytes: [1, 1000],
   logSyncBytes: [1, 2000],
   syncSliceZnodes: [1, 3],
   syncSliceBytes: [1, 500],
@@ -115,6 +117,7 @@ export function tinySizes(seed: number): RunOptions {
     reconfigEnabled: faults === drawChanges,
     maxLearnerBacklog: chance.pick([undefined, 20_000]),
     maxOutstanding: chance.pick([undefined, undefined, 5]),
+    snapSizeLimitInKb: chance.fork('snapshots').pick([undefined, 1, 8]),
   };
   const simulation = chance.chance(0.2) ? { threadLatency: [0.01, 5] as const } : {};
   // A value of 300 kB in tiny pieces would outlast every timeout.
