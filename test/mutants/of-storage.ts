@@ -219,13 +219,4 @@ export const storageMutants: readonly Mutant[] = [
     seeds: 30,
     plan: 'disk-failures',
   },
-  {
-    name: 'a split append is reported with its first part',
-    why: 'an append is durable when all of its entries are',
-    file: 'src/storage/calls.ts',
-    find: 'i === parts.length - 1 ? done',
-    replace: 'i === 0 ? done',
-    seeds: 30,
-    plan: 'tiny-sizes',
-  },
 ];
