@@ -9,7 +9,6 @@ const ZNODE_OVERHEAD = 76;
 /** The tree that is to be written. */
 export interface SnapshotState {
   readonly tree: { readonly nodeCount: number; readonly table: { readonly bytes: number } };
-  openSnapshot(): SnapshotSource;
 }
 
 /**
@@ -24,10 +23,12 @@ export class SnapshotSchedule {
   #running = false;
   last: WrittenSnapshot | null = null;
   readonly #options: ResolvedOptions;
+  readonly #open: () => SnapshotSource;
   readonly #state: SnapshotState;
 
-  constructor(options: ResolvedOptions, state: SnapshotState) {
+  constructor(options: ResolvedOptions, open: () => SnapshotSource, state: SnapshotState) {
     this.#options = options;
+    this.#open = open;
     this.#state = state;
     this.#due = this.#draw();
   }
@@ -62,7 +63,7 @@ export class SnapshotSchedule {
     };
     const saved = end('writing a snapshot');
     const purged = end('purging old snapshots');
-    const source = this.#state.openSnapshot();
+    const source = this.#open();
     const { zxid } = source;
     storage.saveSnapshot(source, (error) => {
       if (error === null) this.last = { zxid, time: clock.wall() };
