@@ -1,5 +1,8 @@
 import { appendFile, appendFileSync } from 'node:fs';
 
+/** Characters that may wait for a slow disk. Further lines are dropped, and counted. */
+const MAX_WAITING = 16 << 20;
+
 /**
  * Appends lines to a file in the order in which they come. The file is opened for each piece, so it
  * may be moved away at any time. Throws if it can't be written at the start; `failed` gets later errors.
@@ -8,6 +11,7 @@ export class LineFile {
   readonly #path: string;
   readonly #failed: (error: Error) => void;
   #waiting = '';
+  #dropped = 0;
   #isWriting = false;
 
   constructor(path: string, failed: (error: Error) => void) {
@@ -17,7 +21,8 @@ export class LineFile {
   }
 
   add(line: string): void {
-    this.#waiting += `${line}\n`;
+    if (this.#waiting.length >= MAX_WAITING) this.#dropped++;
+    else this.#waiting += `${line}\n`;
     if (!this.#isWriting) this.#write();
   }
 
@@ -28,6 +33,8 @@ export class LineFile {
     appendFile(this.#path, lines, (error) => {
       this.#isWriting = false;
       if (error !== null) this.#failed(error);
+      if (this.#dropped > 0) this.#failed(new Error(`${this.#dropped} lines were dropped, because the disk is too slow`));
+      this.#dropped = 0;
       if (this.#waiting !== '') this.#write();
     });
   }

@@ -39,6 +39,12 @@ const electionPortBindRetry: Setting = (value, { options }, warn) => {
   else warn('counts as 3, the default');
 };
 
+/** Zero and negative values turn the limit off. */
+const snapSizeLimit: Setting = (value, draft, warn) => {
+  if ((systemNumber(value) ?? 0) < 0) draft.options.snapSizeLimitInKb = 0;
+  else number('snapSizeLimitInKb', 0)(value, draft, warn);
+};
+
 const skipAcl: Setting = (value, { options }, warn) => {
   options.skipAcl = value === 'yes';
   if (value !== 'yes' && !MEANS_OFF.test(value)) warn('counts as no, and ACLs are checked: only the word yes turns them off');
@@ -69,7 +75,7 @@ const fourLetterWords: Setting = (value, { options }, warn) => {
 
 export const SYSTEM_PROPERTIES: ReadonlyMap<string, Setting> = new Map<string, Setting>([
   ['snapCount', number('snapCount', 2)],
-  ['snapSizeLimitInKb', number('snapSizeLimitInKb', 0)],
+  ['snapSizeLimitInKb', snapSizeLimit],
   ['commitLogCount', number('commitLogCount', 500)],
   ['globalOutstandingLimit', number('globalOutstandingLimit', 1)],
   ['maxCnxns', number('maxCnxns', 0)],

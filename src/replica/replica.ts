@@ -117,7 +117,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     this.#streams = new SnapshotStreams(options.snapshotConcurrency, this.#pacer, this);
     this.#writes = new DiskWatch(options, () => this.#peer.now);
     this.#snapshots = new DiskWatch(options, () => this.#peer.now);
-    this.#schedule = new SnapshotSchedule(options, () => this.#openSavedSnapshot());
+    this.#schedule = new SnapshotSchedule(options, () => this.#openSavedSnapshot(), this.#state);
     this.#persistence = new Persistence(options, this.#history, this.#state, this.#measures, this.#writes, this.#durable);
   }
 

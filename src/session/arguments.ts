@@ -3,6 +3,7 @@ import { Err } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
 import { type LongInput, longOf } from '../model/zxid.ts';
 import { pathProblem } from '../tree/paths.ts';
+import { detached } from '../util/bytes.ts';
 import type { CallOptions, ReadOptions, WatchKind } from './api.ts';
 
 /*
@@ -55,11 +56,11 @@ export function pathError(path: string): ZabError | null {
   return problem === null ? null : badArgument(`no znode can have this path: ${problem}`, path);
 }
 
-/** Checks the path of a read or a watch, and returns it. */
+/** Checks the path of a read or a watch, and returns a copy that may be retained. */
 export function checkedPath(path: string): string {
   const error = pathError(path);
   if (error !== null) throw error;
-  return path;
+  return detached(path);
 }
 
 /** Checks the path of a znode to write, and returns it. `suffix` is what the server will append. */

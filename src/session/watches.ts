@@ -5,6 +5,7 @@ import type { ZnodeTree } from '../tree/tree.ts';
 import { TreeComparison } from '../tree/tree-comparison.ts';
 import { diffZnode } from '../tree/tree-diff.ts';
 import { WatchKind, WatchTable } from '../tree/watches.ts';
+import { detached } from '../util/bytes.ts';
 import type { WatchEvent, Watcher } from './api.ts';
 import { copyOfEvent } from './copies.ts';
 import { callListener, type ListenerErrors } from './listeners.ts';
@@ -244,7 +245,7 @@ export class Watches implements TreeWatcher, WatchRegistry {
   }
 
   addOneShot(shots: OneShotWatches, table: 'data' | 'child', path: string, callback: Watcher): void {
-    const at = outer(path);
+    const at = detached(outer(path));
     shots.add(table, at, callback);
     this.#oneShots.add(shots);
     if (table === 'data') this.#table.addData(at, shots);

@@ -1,40 +1,46 @@
 import type { Logger } from '../seams/logger.ts';
 import type { AuditLog } from '../session/audit-entry.ts';
+import { Fifo } from '../util/fifo.ts';
 import { sentFields } from './error-record.ts';
 import type { ToApplication } from './link.ts';
 
 /** Lines that an application may leave unread. Further ones are lost, and counted. */
 const MAX_UNREAD = 10_000;
+/** The same for their characters, because a path may be a megabyte long. */
+const MAX_UNREAD_CHARS = 16 << 20;
 
 /** Sends the lines of the log and of the audit log to the application. */
 export class PostedLines {
   readonly #post: (message: ToApplication) => void;
-  #unread = 0;
+  /** The length of each unread line. */
+  readonly #unread = new Fifo<number>();
+  #unreadChars = 0;
   #lost = 0;
 
   constructor(post: (message: ToApplication) => void) {
     this.#post = post;
   }
 
-  readonly logger: Logger = (level, text, fields = {}) => this.#send({ kind: 'log', level, text, fields: sentFields(fields) });
+  readonly logger: Logger = (level, text, fields = {}) => this.#send({ kind: 'log', level, text, fields: sentFields(fields) }, text.length);
 
-  readonly audit: AuditLog = (line, entry) => this.#send({ kind: 'audit', line, entry });
+  readonly audit: AuditLog = (line, entry) => this.#send({ kind: 'audit', line, entry }, line.length);
 
   /** The application has read a line. */
   read(): void {
-    this.#unread--;
-    if (this.#lost === 0 || this.#unread > 0) return;
+    this.#unreadChars -= this.#unread.shift() ?? 0;
+    if (this.#lost === 0 || this.#unread.length > 0) return;
     const lost = this.#lost;
     this.#lost = 0;
     this.logger('warn', `${lost} lines of the log and the audit log are lost, because the application was blocked`);
   }
 
-  #send(message: ToApplication): void {
-    if (this.#unread >= MAX_UNREAD) {
+  #send(message: ToApplication, length: number): void {
+    if (this.#unread.length >= MAX_UNREAD || this.#unreadChars >= MAX_UNREAD_CHARS) {
       this.#lost++;
       return;
     }
-    this.#unread++;
+    this.#unread.push(length);
+    this.#unreadChars += length;
     this.#post(message);
   }
 }

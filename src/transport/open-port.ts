@@ -99,6 +99,8 @@ class Opening {
       const hint = `this machine does not have this address; ${settingForAll} listens on all addresses`;
       return this.#failed(new Error(`${error.message} (${hint})`, { cause: error }), this.#bindTime);
     }
+    // The application has used up the file descriptors, which must not end the replica.
+    if (code === 'EMFILE' || code === 'ENFILE') return this.#failed(error, Number.POSITIVE_INFINITY);
     this.#failed(error, code === 'EADDRINUSE' && waitsForPort ? this.#bindTime : 0);
   }
 

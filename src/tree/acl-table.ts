@@ -1,6 +1,7 @@
 import { Perms } from '../model/codes.ts';
 import type { Acl, SnapshotHead } from '../model/records.ts';
-import { copyOfAcl, isOpenList, OPEN_ACL, worldPerms } from './acl.ts';
+import { detached } from '../util/bytes.ts';
+import { isOpenList, OPEN_ACL, worldPerms } from './acl.ts';
 
 /**
  * The key for world:anyone with all permissions, which has no table entry
@@ -28,7 +29,8 @@ function spell(acl: readonly Acl[]): string {
 }
 
 /** Storages and transports get the table's lists with a snapshot, and may keep those that they load. */
-const frozenCopy = (acl: readonly Acl[]): readonly Acl[] => Object.freeze(copyOfAcl(acl).map((entry) => Object.freeze(entry)));
+const frozenCopy = (acl: readonly Acl[]): readonly Acl[] =>
+  Object.freeze(acl.map(({ perms, scheme, id }) => Object.freeze({ perms, scheme, id: detached(id) })));
 
 /**
  * Gives each distinct ACL a small number and counts the znodes that use it. Numbers are never

@@ -1,5 +1,6 @@
 import Long from 'long';
-import { allocBytes, type Octets, writeOctets, writeUtf8 } from '../util/bytes.ts';
+import { allocBytes, hostCrc32, type Octets, writeOctets, writeUtf8 } from '../util/bytes.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { STAT_WORDS } from './row.ts';
 
 /** The only version of the digest (docs/protocol/transactions.md#digest). */
@@ -76,7 +77,9 @@ export class NodeDigester {
     }
     const view = this.#view;
     for (let i = 0; i < STAT_WORDS; i++) view.setInt32(length + 4 * i, words[at + i]);
-    return crc32(view, length + 4 * STAT_WORDS);
+    length += 4 * STAT_WORDS;
+    if (length >= THRESHOLDS.hostCrcBytes && hostCrc32 !== undefined) return hostCrc32(this.#bytes.subarray(0, length)) | 0;
+    return crc32(view, length);
   }
 }
 

@@ -12,6 +12,7 @@ import {
   waitingClients,
 } from './client-plans.ts';
 import { dense, memberChurn } from './dense-plans.ts';
+import { descriptorShortages } from './descriptor-plan.ts';
 import { drawChanges, drawDepositions, drawLonely, drawReconnections } from './fault-plans.ts';
 import { grayFailures, hungLeaders, silentLeaders, slowEnsembles } from './gray-plans.ts';
 import { absentVoters, demotions, overtakenFollowers } from './member-plans.ts';
@@ -64,6 +65,7 @@ export const PLANS = {
   'snapshot-syncs': snapshotSyncs,
   'double-crashes': doubleCrashes,
   'disk-failures': diskFailures,
+  'descriptor-shortages': descriptorShortages,
   'bit-rot': bitRot,
   'moving-logs': movingLogs,
   'flapping-clients': flappingClients,
