@@ -2,6 +2,7 @@ import Long from 'long';
 import { Op } from '../model/codes.ts';
 import type { Request, TxnHeader } from '../model/records.ts';
 import type { Clock } from '../seams/clock.ts';
+import { LongMap } from '../util/long-map.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import { Packet, type QuorumMessage } from '../zab/messages.ts';
 import type { LinkToken } from '../zab/outbox.ts';
@@ -18,6 +19,8 @@ export class Backpressure {
   readonly #peer: Peer;
   readonly #gate: ProposalGate;
   readonly #window: RequestWindow;
+  /** The requests that close expired sessions, while they are in the gate. */
+  readonly #expiries = new LongMap<{ readonly request: Request; isProposed: boolean }>();
 
   constructor(peer: Peer, clock: Clock, host: Omit<GateHost, 'pass'>) {
     this.#peer = peer;
@@ -41,8 +44,9 @@ export class Backpressure {
 
   /** Takes a request of the leader itself. A deletion does not wait, because its reason might pass. */
   duty(request: Request): void {
-    if (request.op === Op.closeSession) this.#gate.add(LEADERS_OWN, { type: Packet.REQUEST, request }, null);
-    else this.#peer.request(request);
+    if (request.op !== Op.closeSession) return void this.#peer.request(request);
+    this.#expiries.set(request.sessionId, { request, isProposed: false });
+    this.#gate.add(LEADERS_OWN, { type: Packet.REQUEST, request }, null);
   }
 
   /** Takes a message from a link. All but the requests of an active learner go straight to the protocol. */
@@ -91,13 +95,29 @@ export class Backpressure {
   clear(): void {
     this.#gate.clear();
     this.#window.clear();
+    this.#expiries.clear();
   }
 
   #pass(message: SessionMessage, from: LinkToken | null): void {
     const peer = this.#peer;
+    if (this.#expiries.size > 0 && this.#expire(message)) return;
     if (from !== null) peer.forwarded(from, message);
     else if (message.type === Packet.REQUEST) peer.request(message.request);
     else peer.revalidate(message.sessionId, message.timeout as number);
+  }
+
+  /**
+   * Proposes the end of an expired session before anything else of it. Otherwise a client could be told
+   * of an expiry that the next leader undoes. Returns whether `message` is that end itself.
+   */
+  #expire(message: SessionMessage): boolean {
+    const expiry = this.#expiries.get(sessionOf(message));
+    if (expiry === undefined) return false;
+    const isTheEnd = message.type === Packet.REQUEST && message.request === expiry.request;
+    if (!expiry.isProposed) this.#peer.request(expiry.request);
+    expiry.isProposed = true;
+    if (isTheEnd) this.#expiries.delete(expiry.request.sessionId);
+    return isTheEnd;
   }
 }
 

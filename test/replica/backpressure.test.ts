@@ -1,6 +1,7 @@
 import Long from 'long';
 import { describe, expect, it } from 'vitest';
 import { Op } from '../../src/model/codes.ts';
+import { Backpressure } from '../../src/replica/backpressure.ts';
 import { FairQueue } from '../../src/replica/fair-queue.ts';
 import { ProposalGate } from '../../src/replica/proposal-gate.ts';
 import { RequestWindow } from '../../src/replica/request-window.ts';
@@ -99,4 +100,21 @@ describe('RequestWindow', () => {
     window.advance();
     expect(sent.slice(7)).toEqual(['1/8', '1/9']);
   });
+});
+
+it('the end of an expired session is proposed once, and before a question about it is answered', () => {
+  const calls = [];
+  const peer = {
+    serving: true,
+    kind: 'leading',
+    request: ({ sessionId }) => calls.push(`close ${sessionId}`),
+    revalidate: (sessionId) => calls.push(`revalidate ${sessionId}`),
+  };
+  let uncommitted = 100 * MIB;
+  const backpressure = new Backpressure(peer, { now: () => 0 }, { uncommittedBytes: () => uncommitted });
+  for (const session of [1, 2, 3]) backpressure.duty(request(session, 0, Op.closeSession).request);
+  backpressure.submit({ type: Packet.REVALIDATE, sessionId: id(3), timeout: 4000 });
+  uncommitted = 0;
+  backpressure.advance();
+  expect(calls).toEqual(['close 1', 'close 3', 'revalidate 3', 'close 2']);
 });
