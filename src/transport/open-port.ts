@@ -8,6 +8,9 @@ import { LogThrottle } from '../util/log-throttle.ts';
 const RETRY_FIRST = 50;
 const RETRY_LAST = 1000;
 
+/** A lookup without an answer is repeated after this time, which is longer than a resolver's own timeouts, ms. */
+const LOOKUP_TIMEOUT = 30_000;
+
 export interface PortOptions {
   readonly sockets: Sockets;
   readonly clock: Clock;
@@ -65,12 +68,20 @@ class Opening {
 
   readonly attempt = (): void => {
     this.#timer = null;
-    const { sockets, host, address: known, lookupTime } = this.#options;
+    const { sockets, clock, host, address: known, lookupTime } = this.#options;
     if (known !== undefined || isIpAddress(host)) return this.#listen(known ?? host);
-    sockets.lookup(host, (error, address) => {
+    const timer = clock.setTimer(LOOKUP_TIMEOUT, () =>
+      answered(new Error(`no answer from DNS within ${LOOKUP_TIMEOUT} ms`), undefined, true),
+    );
+    const answered = (error: Error | null, address?: string, isLate = false): void => {
+      if (this.#timer !== timer) return;
+      clock.clearTimer(timer);
+      this.#timer = null;
       if (error === null) this.#listen(address ?? host);
-      else this.#failed(error, Math.max(this.#bindTime, lookupTime));
-    });
+      else this.#failed(error, isLate ? Number.POSITIVE_INFINITY : Math.max(this.#bindTime, lookupTime));
+    };
+    this.#timer = timer;
+    sockets.lookup(host, (error, address) => answered(error, address));
   };
 
   /** How long to try again, ms. */

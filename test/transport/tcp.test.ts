@@ -455,6 +455,19 @@ describe('a port that cannot be opened yet', () => {
     await opening;
   });
 
+  it('a lookup of the own name that is never answered is logged and repeated', async () => {
+    const [server] = await addresses([1]);
+    let isDown = true;
+    const lookup: LookupFunction = (...args) => void (!isDown && leadingTo(() => '127.0.0.1')(...args));
+    const hurried = { ...clock, setTimer: (ms: number, fn: () => void) => clock.setTimer(ms === 30_000 ? 20 : ms, fn) };
+    const { lines, logger } = logOf();
+    const opening = run({ ...server, host: 'own.invalid' }, [server], { lookup }, { logger, clock: hurried });
+    await until(() => lines.length === 1);
+    expect(lines[0]).toMatch(/Couldn't bind to own.invalid.*no answer from DNS/);
+    isDown = false;
+    await opening;
+  });
+
   it('waiting for a port ends with the signal', async () => {
     const [server] = await addresses([1]);
     const stop = new AbortController();
