@@ -101,6 +101,8 @@ export function checkedNodeOptions<T extends Partial<EnsembleNodeOptions & JoinP
   const security = [...QUORUM_TLS, 'quorumSasl'] as const;
   if (transport) warnIneffective(options, [...security, 'listenHost'], 'with the option transport: pass it to tcpTransport', warn);
   else if (standalone === true) warnIneffective(options, security, 'on a standalone server, which has no port for other servers', warn);
+  if (options.leaderTimeout && options.election === 'basic' && !reconfigEnabled && join === undefined)
+    warn("option leaderTimeout has no effect with election: 'basic'");
   if (join !== undefined && reconfigEnabled === false) warn('option reconfigEnabled has no effect with join, which switches it on');
   return withAbsolutePaths(options, 'dataDir', 'dataLogDir') as T;
 }

@@ -39,6 +39,7 @@ import { Procedures } from './procedures.ts';
 import { markRestored } from './restored-state.ts';
 import { SessionTracker } from './session-tracker.ts';
 import { SizeRange } from './size-range.ts';
+import { StallEstimate } from './stall-estimate.ts';
 
 /** The parts of the replica that its state uses. */
 export interface StateHost {
@@ -76,6 +77,7 @@ export class ReplicaState implements StateMachine {
   /** The last change of members that this server has proposed. */
   #lastReconfig: Long = ZXID_NONE;
   readonly #proposals = new SizeRange();
+  readonly #stalls: StallEstimate;
   readonly procedures: Procedures;
   /** Stands for this process as the server through which a session sends its requests. */
   readonly #here: LinkToken = {};
@@ -89,6 +91,7 @@ export class ReplicaState implements StateMachine {
     this.#options = options;
     this.#ensemble = ensemble;
     this.#host = host;
+    this.#stalls = new StallEstimate(options.syncTime);
     this.procedures = new Procedures(options);
     this.tree = this.emptyTree();
   }
@@ -118,6 +121,7 @@ export class ReplicaState implements StateMachine {
       this.incoming.apply(txn, false);
       return { txn, result: null };
     }
+    if (type === Op.closeSession) this.#stalls.closing(this.tree, clientId, this.#host.now());
     ExactSnapshot.beforeApply(this.tree, txn);
     const result = this.tree.apply(txn, applying(txn.header));
     if (this.#preparer !== null) {
@@ -167,6 +171,10 @@ export class ReplicaState implements StateMachine {
     const znode = (this.incoming ?? this.tree).getData(CONFIG_PATH);
     const text = znode?.text() ?? '';
     return versionOf(text)?.equals(znode!.stat.mzxid) === true ? text : '';
+  }
+
+  longestStall(): number {
+    return this.#stalls.longest(this.incoming ?? this.tree, this.#host.now());
   }
 
   /** The tree with all committed transactions, shown or not, for a snapshot. */

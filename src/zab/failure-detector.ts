@@ -8,6 +8,7 @@ import { type Notification, PeerState } from './messages.ts';
 const BEATS = 5;
 /** For so many heartbeats another server's suspicion counts. It repeats it with each of its own. */
 const SUSPICION_BEATS = 2;
+const MAX_NON_MEMBERS = 64;
 
 /**
  * Detects a silent leader, or a leader's silent quorum, within `leaderTimeout`
@@ -20,7 +21,7 @@ const SUSPICION_BEATS = 2;
 export class FailureDetector {
   readonly #ctx: ZabContext;
   readonly #send: (to: number, extension: Extension) => void;
-  /** The `leaderTimeout` that each member has announced last; 0 if it has none. */
+  /** The `leaderTimeout` that each server has announced last; 0 if it has none. */
   readonly #timeouts = new Map<number, number>();
   #role: Leader | Learner | null = null;
   #beat = 0;
@@ -65,12 +66,22 @@ export class FailureDetector {
   notified(from: number, n: Notification): void {
     const { leaderTimeout = 0, heartbeat } = n.extension ?? {};
     const role = this.#role;
-    if (this.#ctx.config.serverIds.has(from)) this.#timeouts.set(from, leaderTimeout);
+    this.#remember(from, leaderTimeout);
     if (from === this.silentLeader) this.silentLeader = undefined;
     if (role?.kind === 'leading') {
       if (heartbeat === 'request' && n.leader === role.leaderId && this.#ctx.config.quorum.isVoter(from)) this.#heard.set(from, this.#beat);
     } else if (role !== null) this.#learn(role, from, n);
     if (heartbeat === 'request') this.#send(from, { heartbeat: 'reply', suspects: this.#suspects });
+  }
+
+  /** A server that joins announces its timeout before it is a member, and perhaps never again. */
+  #remember(from: number, timeout: number): void {
+    const { serverIds } = this.#ctx.config;
+    this.#timeouts.set(from, timeout);
+    for (const id of this.#timeouts.keys()) {
+      if (this.#timeouts.size <= serverIds.size + MAX_NON_MEMBERS) return;
+      if (!serverIds.has(id)) this.#timeouts.delete(id);
+    }
   }
 
   /** The longest timeout of this server and the voters. Infinite if one of them has none. */
@@ -84,7 +95,8 @@ export class FailureDetector {
   /** The interval in which the server was last heard does not count. */
   #isSilent(id: number): boolean {
     const missed = this.#beat - (this.#heard.get(id) ?? this.#beat) - 1;
-    return missed * this.#ctx.config.leaderTimeout >= BEATS * this.#timeout;
+    const silence = missed * this.#ctx.config.leaderTimeout;
+    return silence >= BEATS * this.#timeout && silence >= BEATS * this.#ctx.app.longestStall();
   }
 
   #answersHeartbeats(id: number): boolean {

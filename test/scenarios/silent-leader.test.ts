@@ -127,3 +127,36 @@ test.each([
 test('a timeout that is too short is refused', async () => {
   await expect(simulation({ ensemble: { leaderTimeout: 49 } }).start()).rejects.toThrow(/leaderTimeout.*0 or at least 50 ms/);
 });
+
+test('the timeout grows with the ephemerals of the largest session, whose end blocks a leader', async () => {
+  const sim = simulation({ ensemble: { leaderTimeout: 50 } });
+  await sim.start();
+  const [leader, { epoch }] = [sim.leader!, sim.node(1)];
+  const session = await sim.openSession(leader);
+  await session.multi(Array.from({ length: 8000 }, (_, i) => ({ type: 'create', path: `/e${i}`, mode: 'ephemeral' })));
+  const stall = async () => {
+    await sim.advance(100);
+    sim.pause(leader, 150);
+    await sim.advance(1000);
+    return sim.node(1).epoch;
+  };
+  expect(await stall()).toBe(epoch);
+  await session.close();
+  expect(await stall()).toBe(epoch);
+  await sim.advance(10_000);
+  expect(await stall()).toBeGreaterThan(epoch);
+});
+
+test('a voter without the option turns it off, also if it was no member when it said so', async () => {
+  const sim = simulation({ ensemble: { leaderTimeout: TIMEOUT, reconfigEnabled: true } });
+  await sim.start();
+  announce(sim, 4, undefined);
+  const spec = sim.addServer({ id: 4 });
+  await sim.until(() => sim.isUp(4) && sim.node(4).serving);
+  await sim.node(sim.leader!).reconfigure({ add: [spec] });
+  await sim.advance(2000);
+  const { epoch } = sim.node(1);
+  sim.pause(sim.leader!, 3 * TIMEOUT);
+  await sim.advance(5 * TIMEOUT);
+  expect(sim.servers.map((id) => sim.node(id).epoch)).toEqual([epoch, epoch, epoch, epoch]);
+});

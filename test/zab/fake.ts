@@ -63,6 +63,7 @@ export class FakeState implements StateMachine {
   readableEntries = true;
   goodSnapshot = true;
   znodes = 0;
+  longestStall = () => 0;
   prepare(r: Request, zxid: Long): LogEntry {
     return new LogEntry(zxid, BYTES, r.cxid);
   }

@@ -277,6 +277,7 @@ export class Server implements StateMachine {
     return null;
   }
   readonly znodes = 0;
+  readonly longestStall = () => 0;
   readable(): boolean {
     return true;
   }

@@ -1,0 +1,37 @@
+import type Long from 'long';
+import type { ZnodeTree } from '../tree/tree.ts';
+
+/** For the deletion of one ephemeral znode, with a margin for a busy machine, ms. */
+const TIME_PER_EPHEMERAL = 0.025;
+
+/**
+ * The end of a session deletes all its ephemeral znodes in one turn of the event loop. If that counted as
+ * silence, each leader would be deposed before it could commit the transaction.
+ */
+export class StallEstimate {
+  readonly #memory: number;
+  /** The largest session that has ended lately. Other servers may still be applying its end. */
+  #ended = { ephemerals: 0, until: 0 };
+
+  /** `memory`: how long a session counts after its end, ms. */
+  constructor(memory: number) {
+    this.#memory = memory;
+  }
+
+  /** The end of this session is about to be applied. */
+  closing(tree: ZnodeTree, session: Long, now: number): void {
+    const ephemerals = tree.owners.of(session)?.size ?? 0;
+    if (ephemerals >= this.#lately(now)) this.#ended = { ephemerals, until: now + this.#memory };
+  }
+
+  /** In ms. Takes time in proportion to the number of sessions. */
+  longest(tree: ZnodeTree, now: number): number {
+    let most = this.#lately(now);
+    for (const owned of tree.owners.sets()) most = Math.max(most, owned.size);
+    return most * TIME_PER_EPHEMERAL;
+  }
+
+  #lately(now: number): number {
+    return now < this.#ended.until ? this.#ended.ephemerals : 0;
+  }
+}
