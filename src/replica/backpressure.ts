@@ -4,12 +4,17 @@ import type { Request, TxnHeader } from '../model/records.ts';
 import type { Clock } from '../seams/clock.ts';
 import { LongMap } from '../util/long-map.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
-import { Packet, type QuorumMessage } from '../zab/messages.ts';
+import { Packet, type QuorumMessage, type SessionTouch } from '../zab/messages.ts';
 import type { LinkToken } from '../zab/outbox.ts';
 import type { Peer } from '../zab/peer.ts';
 import { type SessionMessage, sessionOf } from './fair-queue.ts';
 import { type GateHost, LEADERS_OWN, ProposalGate } from './proposal-gate.ts';
 import { RequestWindow } from './request-window.ts';
+
+export interface BackpressureHost extends Omit<GateHost, 'pass'> {
+  /** The session's client is alive. */
+  touch(touch: SessionTouch): void;
+}
 
 /**
  * The way of all requests into the protocol: through a {@link ProposalGate} while this server leads,
@@ -17,13 +22,15 @@ import { RequestWindow } from './request-window.ts';
  */
 export class Backpressure {
   readonly #peer: Peer;
+  readonly #host: BackpressureHost;
   readonly #gate: ProposalGate;
   readonly #window: RequestWindow;
   /** The requests that close expired sessions, while they are in the gate. */
   readonly #expiries = new LongMap<{ readonly request: Request; isProposed: boolean }>();
 
-  constructor(peer: Peer, clock: Clock, host: Omit<GateHost, 'pass'>) {
+  constructor(peer: Peer, clock: Clock, host: BackpressureHost) {
     this.#peer = peer;
+    this.#host = host;
     this.#gate = new ProposalGate(clock, { ...host, pass: (message, from) => this.#pass(message, from) });
     this.#window = new RequestWindow((message) => this.#pass(message, null));
   }
@@ -37,7 +44,7 @@ export class Backpressure {
   submit(message: SessionMessage): boolean {
     const peer = this.#peer;
     if (!peer.serving) return false;
-    if (peer.kind === 'leading') this.#gate.add(sessionOf(message), message, null);
+    if (peer.kind === 'leading') this.#admit(sessionOf(message), message, null);
     else this.#window.add(message);
     return peer.serving;
   }
@@ -57,7 +64,14 @@ export class Backpressure {
     if (learner?.phase !== 'active' || !peer.serving) return peer.message(link, message);
     // Apache ZooKeeper expects the commits of all its clients in the order in which it has sent them.
     const flow = learner.extension?.sessionOrder ? sessionOf(message) : Long.fromNumber(learner.serverId as number, true);
-    this.#gate.add(flow, message, link);
+    this.#admit(flow, message, link);
+  }
+
+  /** A client that connects again may wait long behind its own requests, and must not expire meanwhile. */
+  #admit(flow: Long, message: SessionMessage, from: LinkToken | null): void {
+    if (message.type === Packet.REVALIDATE && message.timeout !== undefined && this.#gate.queue.length > 0)
+      this.#host.touch({ sessionId: message.sessionId, timeout: message.timeout });
+    this.#gate.add(flow, message, from);
   }
 
   applied(header: TxnHeader): void {

@@ -1,6 +1,7 @@
 import type Long from 'long';
 import { Op } from '../model/codes.ts';
 import { sizeBound } from '../session/operations.ts';
+import { isCallPath } from '../tree/procedure-call.ts';
 import { Fifo } from '../util/fifo.ts';
 import { LongMap } from '../util/long-map.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
@@ -23,9 +24,16 @@ export function sizeOfMessage(message: SessionMessage): number {
 
 export const isSync = (message: SessionMessage): boolean => message.type === Packet.REQUEST && message.request.op === Op.sync;
 
-/** A multi may call a procedure, and the end of a session may delete any number of znodes. */
-const mayBeSlow = (message: SessionMessage): boolean =>
-  message.type === Packet.REQUEST && (message.request.op === Op.multi || message.request.op === Op.closeSession);
+/** A procedure may take 200 ms, and the end of a session may delete any number of znodes. */
+function mayBeSlow(message: SessionMessage): boolean {
+  if (message.type !== Packet.REQUEST) return false;
+  const { op, record, body } = message.request;
+  if (op !== Op.multi) return op === Op.closeSession;
+  return isCallPath(record?.op === Op.multi ? (record.ops[0]?.path ?? '') : firstPathOf(body));
+}
+
+/** Of an encoded multi: a header of 9 bytes and the length come before it. It is cut short. */
+const firstPathOf = (body: Uint8Array | null): string => String.fromCharCode(...(body?.subarray(13, 29) ?? []));
 
 interface Flow {
   readonly key: Long;
@@ -39,18 +47,45 @@ interface Queued<T> {
   readonly item: T;
   readonly flow: Flow;
   readonly size: number;
+  /** How many quick items had entered its round before it. */
+  readonly behind: number;
+}
+
+/** A slow item uses up the share of its flow, so it is the last one of that flow in its round. */
+class Round<T> {
+  readonly quick = new Fifo<Queued<T>>();
+  readonly slow = new Fifo<Queued<T>>();
+  /** How many quick items have entered it. */
+  entered = 0;
+  /** Bytes of quick items that have left since the last slow one. */
+  #run = 0;
+
+  get length(): number {
+    return this.quick.length + this.slow.length;
+  }
+
+  /** Later quick items pass a slow one, but only for one share, so that they cannot starve it. */
+  shift(): Queued<T> | undefined {
+    const [quick, slow] = [this.quick.peek(), this.slow.peek()];
+    if (quick !== undefined && (slow === undefined || quick.behind < slow.behind || this.#run < THRESHOLDS.fairShareBytes)) {
+      this.#run += quick.size;
+      return this.quick.shift();
+    }
+    this.#run = 0;
+    return this.slow.shift();
+  }
 }
 
 /**
  * Requests that wait, in flows such as one per session. They leave in rounds. Each flow has the same
- * share of a round, so a flood delays another flow by one round only. A flow keeps its order, and so
- * do all items of a round.
+ * share of a round, so a flood delays another flow by one round only. A flow keeps its order.
+ * Within a round quick items pass slow ones, and otherwise the order of arrival holds.
  */
 export class FairQueue<T extends { readonly message: SessionMessage }> {
   length = 0;
   bytes = 0;
   readonly #flows = new LongMap<Flow>();
-  readonly #rounds = new Fifo<Fifo<Queued<T>>>();
+  readonly #rounds = new Fifo<Round<T>>();
   /** The number of the first of `#rounds`. */
   #round = 0;
 
@@ -62,13 +97,15 @@ export class FairQueue<T extends { readonly message: SessionMessage }> {
   push(key: Long, item: T): void {
     const flow = this.#flowOf(key);
     if (flow.round < this.#round) Object.assign(flow, { round: this.#round, used: 0 });
-    while (this.#rounds.length <= flow.round - this.#round) this.#rounds.push(new Fifo());
+    while (this.#rounds.length <= flow.round - this.#round) this.#rounds.push(new Round());
     const size = sizeOfMessage(item.message);
-    this.#rounds.at(flow.round - this.#round).push({ item, flow, size });
+    const isSlow = mayBeSlow(item.message);
+    const round = this.#rounds.at(flow.round - this.#round);
+    (isSlow ? round.slow : round.quick).push({ item, flow, size, behind: isSlow ? round.entered : round.entered++ });
     this.length++;
     this.bytes += size;
     flow.length++;
-    flow.used += mayBeSlow(item.message) ? Math.max(size, THRESHOLDS.fairShareBytes) : size;
+    flow.used += isSlow ? Math.max(size, THRESHOLDS.fairShareBytes) : size;
     flow.round += Math.floor(flow.used / THRESHOLDS.fairShareBytes);
     flow.used %= THRESHOLDS.fairShareBytes;
   }
@@ -89,11 +126,11 @@ export class FairQueue<T extends { readonly message: SessionMessage }> {
 
   /** Takes time in proportion to the length of the whole queue. */
   remove(matches: (item: T) => boolean): void {
-    for (const round of this.#rounds) {
-      for (let left = round.length; left > 0; left--) {
-        const queued = round.shift() as Queued<T>;
+    for (const fifo of [...this.#rounds].flatMap(({ quick, slow }) => [quick, slow])) {
+      for (let left = fifo.length; left > 0; left--) {
+        const queued = fifo.shift() as Queued<T>;
         if (matches(queued.item)) this.#left(queued);
-        else round.push(queued);
+        else fifo.push(queued);
       }
     }
   }

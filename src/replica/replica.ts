@@ -111,6 +111,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     );
     this.#backpressure = new Backpressure(this.#peer, options.clock, {
       uncommittedBytes: () => this.#state.uncommittedBytes,
+      touch: (touch) => this.#state.touch([touch]),
       wake: () => this.#step(() => this.#backpressure.advance()),
     });
     this.#pacer = new LinkPacer(slicing);

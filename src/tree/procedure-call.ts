@@ -55,6 +55,9 @@ export function callIn({ ops }: MultiRequest): ProcedureCall | null {
   return { name: head.path.slice(MARK.length), args: body.op === Op.setData ? body.data : null, defaultAcl };
 }
 
+/** Whether a multi whose first part has this path may be a call. */
+export const isCallPath = (path: string): boolean => path.startsWith(MARK);
+
 /** A part of a client's call as its server hands it on: from now on the answer is shown. */
 export const shownPart = (part: MultiOp): MultiOp =>
   part.op === Op.check && part.version === HIDDEN && part.path.startsWith(MARK) ? { ...part, version: SHOWN } : part;

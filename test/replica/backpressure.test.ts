@@ -5,6 +5,9 @@ import { Backpressure } from '../../src/replica/backpressure.ts';
 import { FairQueue } from '../../src/replica/fair-queue.ts';
 import { ProposalGate } from '../../src/replica/proposal-gate.ts';
 import { RequestWindow } from '../../src/replica/request-window.ts';
+import { OPEN_ACL } from '../../src/tree/acl.ts';
+import { callRequest } from '../../src/tree/procedure-call.ts';
+import { requestBody } from '../../src/wire/requests.ts';
 import { Packet } from '../../src/zab/messages.ts';
 
 const MIB = 1 << 20;
@@ -13,6 +16,13 @@ const request = (session, cxid, op = Op.setData, bytes = 0) => ({
   type: Packet.REQUEST,
   request: { sessionId: id(session), cxid, op, auth: [], record: null, body: new Uint8Array(bytes) },
 });
+const call = (session, cxid) => {
+  const { request: plain } = request(session, cxid, Op.multi);
+  return {
+    type: Packet.REQUEST,
+    request: { ...plain, body: requestBody(callRequest({ name: 'p', args: null, defaultAcl: OPEN_ACL }, true)) },
+  };
+};
 const nameOf = ({ request }) => `${request.sessionId}/${request.cxid}`;
 
 describe('FairQueue', () => {
@@ -30,8 +40,18 @@ describe('FairQueue', () => {
 
   it('lets small writes pass large ones and procedure calls', () => {
     const large = [1, 2].map((cxid) => request(1, cxid, Op.setData, MIB));
-    const calls = [1, 2].map((cxid) => request(2, cxid, Op.multi));
+    const calls = [1, 2].map((cxid) => call(2, cxid));
     expect(drain([...large, ...calls, request(3, 1), request(3, 2)])).toEqual(['1/1', '2/1', '3/1', '3/2', '2/2', '1/2']);
+  });
+
+  it('lets a multi pass the procedure calls of many sessions, but not one of its own', () => {
+    const messages = [call(1, 1), call(2, 1), request(1, 2), request(3, 1, Op.multi)];
+    expect(drain(messages)).toEqual(['3/1', '1/1', '2/1', '1/2']);
+  });
+
+  it('does not starve a procedure call', () => {
+    const writes = Array.from({ length: 200 }, (_, i) => request(2 + i, 1));
+    expect(drain([call(1, 1), ...writes]).indexOf('1/1')).toBe(64);
   });
 });
 
@@ -51,22 +71,20 @@ describe('ProposalGate', () => {
     return { state, gate, add };
   }
 
-  it('runs one slow procedure in each turn, and another session after two of them', () => {
+  it('runs one slow procedure in each turn, and another session between two of them', () => {
     const { state, add } = rig(30);
-    for (let cxid = 1; cxid <= 500; cxid++) add(request(1, cxid, Op.multi));
+    for (let cxid = 1; cxid <= 500; cxid++) add(call(1, cxid));
     add(request(2, 1));
     expect(state.passed).toEqual(['1/1']);
     state.deferred.shift()();
-    state.deferred.shift()();
-    expect(state.passed).toEqual(['1/1', '1/2', '2/1']);
+    expect(state.passed).toEqual(['1/1', '2/1']);
   });
 
   it('passes the syncs of a link in their order, each after the writes of its session', () => {
     const { state, gate, add } = rig();
     const link = {};
     state.uncommitted = 100 * MIB;
-    for (const message of [request(1, 1, Op.multi), request(1, 2, Op.multi), request(1, 3, Op.sync), request(2, 1, Op.sync)])
-      add(message, link);
+    for (const message of [call(1, 1), call(1, 2), request(1, 3, Op.sync), request(2, 1, Op.sync)]) add(message, link);
     expect(state.passed).toEqual([]);
     state.uncommitted = 0;
     gate.advance();
@@ -111,10 +129,14 @@ it('the end of an expired session is proposed once, and before a question about 
     revalidate: (sessionId) => calls.push(`revalidate ${sessionId}`),
   };
   let uncommitted = 100 * MIB;
-  const backpressure = new Backpressure(peer, { now: () => 0 }, { uncommittedBytes: () => uncommitted });
+  const backpressure = new Backpressure(
+    peer,
+    { now: () => 0 },
+    { uncommittedBytes: () => uncommitted, touch: ({ sessionId }) => calls.push(`touch ${sessionId}`) },
+  );
   for (const session of [1, 2, 3]) backpressure.duty(request(session, 0, Op.closeSession).request);
   backpressure.submit({ type: Packet.REVALIDATE, sessionId: id(3), timeout: 4000 });
   uncommitted = 0;
   backpressure.advance();
-  expect(calls).toEqual(['close 1', 'close 3', 'revalidate 3', 'close 2']);
+  expect(calls).toEqual(['touch 3', 'close 3', 'revalidate 3', 'close 1', 'close 2']);
 });
