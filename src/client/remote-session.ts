@@ -35,7 +35,7 @@ import {
   pathError,
   signalOf,
 } from '../session/arguments.ts';
-import { abortError, Call, CallKind, type CallKindCode, LEFT, nextCxid, overloaded } from '../session/calls.ts';
+import { abortError, Call, CallKind, type CallKindCode, LEFT, nextCxid, overloaded, untilAborted } from '../session/calls.ts';
 import { INTERNALS, type SessionInternals } from '../session/internals.ts';
 import { GuardedEmitter, logListenerErrors } from '../session/listeners.ts';
 import { clientAddresses, membersIn, reconfigure } from '../session/members.ts';
@@ -240,7 +240,11 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
   }
 
   /** Closes the session. Without a connection it is left to expire. Never rejects. */
-  close(): Promise<void> {
+  close(options?: CallOptions): Promise<void> {
+    return untilAborted(this.#close(), signalOf(options));
+  }
+
+  #close(): Promise<void> {
     if (this.#end !== null) return Promise.resolve();
     const ending = this.#closing ?? this.#leaving;
     if (ending !== null) return ending;
@@ -258,7 +262,11 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
     return this.close();
   }
 
-  detach(): Promise<void> {
+  detach(options?: CallOptions): Promise<void> {
+    return untilAborted(this.#detach(), signalOf(options));
+  }
+
+  #detach(): Promise<void> {
     if (this.#end !== null) return Promise.resolve();
     const ending = this.#closing ?? this.#leaving;
     if (ending !== null) return ending;

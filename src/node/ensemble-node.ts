@@ -23,7 +23,7 @@ import type {
   WatchOptions,
 } from '../session/api.ts';
 import { Authentication } from '../session/authentication.ts';
-import { abortError, Call, CallKind, lostError, nextCxid, notServing, overloaded, stoppedError } from '../session/calls.ts';
+import { abortError, Call, CallKind, lostError, nextCxid, notServing, stoppedError } from '../session/calls.ts';
 import { copyOfServers } from '../session/copies.ts';
 import { GuardedEmitter, logListenerErrors } from '../session/listeners.ts';
 import { copyOfChange, copyOfOptions } from '../session/members.ts';
@@ -89,8 +89,8 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   /** Stands for an application in another thread. */
   readonly #guests: SessionHolder | null;
   readonly #tree: LocalTree;
-  /** Syncs of the node itself, by cxid. */
-  readonly #syncs = new Map<number, Call>();
+  /** Syncs of the node itself, by cxid. Each awaits the leader's answer and the end of the earlier calls. */
+  readonly #syncs = new Map<number, { readonly call: Call; awaited: number }>();
   readonly #answers = new Answers();
   readonly #ready = new ReadyCalls();
   #lastCxid = 0;
@@ -331,35 +331,37 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     const signal = options?.signal;
     if (this.#ended !== null) return Promise.reject(stoppedError('not-done', this.#ended.cause));
     if (signal?.aborted) return Promise.reject(abortError(signal, undefined, 'not-done'));
-    if (!this.#sessions.take()) return Promise.reject(overloaded());
+    const { outstanding } = this.#sessions;
+    const excess = outstanding.refusal(0, false, undefined);
+    if (excess !== null) return Promise.reject(excess);
     const cxid = nextCxid(this.#lastCxid);
     const record = { op: Op.sync, path: '/' } as const;
     const request: Request = { sessionId: ZXID_NONE, cxid, op: Op.sync, auth: [], record, body: null };
-    if (!this.#engine.submit(request)) {
-      this.#sessions.release();
-      return this.#sessions.refuse(undefined, signal);
-    }
+    if (!this.#engine.submit(request)) return this.#sessions.refuse(undefined, signal);
     this.#lastCxid = cxid;
     return new Promise<Long>((resolve, reject) => {
       const call = new Call(CallKind.sync, cxid, '/', null, resolve as (value: never) => void, reject, this.#answers);
       if (signal !== undefined) call.listen(signal);
-      this.#syncs.set(cxid, call);
+      this.#syncs.set(cxid, { call, awaited: 2 });
+      // Under backpressure the request may overtake earlier writes of the sessions, which it must show.
+      outstanding.afterAll(() => this.#synced(cxid));
+      outstanding.add(call);
     });
   }
 
   #synced(cxid: number): void {
-    const call = this.#syncs.get(cxid);
-    if (call === undefined) return;
+    const sync = this.#syncs.get(cxid);
+    if (sync === undefined || --sync.awaited > 0) return;
     this.#syncs.delete(cxid);
-    this.#sessions.release();
-    call.succeed(this.#tree.lastZxid);
+    sync.call.succeed(this.#tree.lastZxid);
+    this.#sessions.outstanding.remove(sync.call);
   }
 
   #failSyncs(errorOf: (call: Call) => ZabError): void {
-    const calls = [...this.#syncs.values()];
+    const syncs = [...this.#syncs.values()];
     this.#syncs.clear();
-    for (const call of calls) {
-      this.#sessions.release();
+    for (const { call } of syncs) {
+      this.#sessions.outstanding.remove(call);
       call.fail(errorOf(call));
     }
   }

@@ -33,6 +33,8 @@ export interface FailoverSession {
   readonly answers: Answers;
   /** Sends a request under the next cxid and returns that; 0 if the replica has not accepted it. */
   send(draft: Draft): number;
+  /** A call begins. */
+  admit(call: Call): void;
   /** A call that is not in `calls` has ended. */
   release(call: Call): void;
 }
@@ -123,6 +125,7 @@ export class Failover {
   add<T>(spec: CallSpec): Promise<T> {
     return new Promise<T>((resolve, reject) => {
       const call = new RetainedCall(this, spec, resolve as (value: never) => void, reject, this.#session.answers);
+      this.#session.admit(call);
       if (this.isBlocked || !this.#dispatch(call)) this.#waiting.add(call);
     });
   }

@@ -73,7 +73,17 @@ export async function leaveEnsemble(node: EnsembleNode, options?: CallOptions): 
   }
   // A leader that has left follows the next one. Stopped earlier, it could take along the message
   // that names it.
-  await node.ready(options);
-  await node.sync(options);
+  await syncAcrossElections(node, options);
   await node.stop();
+}
+
+async function syncAcrossElections(node: EnsembleNode, options: CallOptions | undefined): Promise<void> {
+  for (;;) {
+    await node.ready(options);
+    try {
+      return void (await node.sync(options));
+    } catch (error) {
+      if (!(error instanceof ZabError && error.code === 'CONNECTION_LOSS')) throw error;
+    }
+  }
 }

@@ -1,6 +1,7 @@
 import { ZabError } from '../model/errors.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
-import { overloaded } from '../session/calls.ts';
+import { type Call, overloaded } from '../session/calls.ts';
+import { Fifo } from '../util/fifo.ts';
 
 type Limits = Pick<ResolvedOptions, 'maxOutstanding' | 'maxOutstandingBytes' | 'maxRequestBytes'>;
 
@@ -13,9 +14,14 @@ export class OutstandingCalls {
   count = 0;
   #bytes = 0;
   readonly #limits: Limits;
+  /** How many calls are left of each batch, from number `#first` on. New calls join the last one. */
+  readonly #batches = new Fifo<{ left: number; done?: () => void }>();
+  #first = 0;
+  #isAdvancing = false;
 
   constructor(limits: Limits) {
     this.#limits = limits;
+    this.#batches.push({ left: 0 });
   }
 
   /** The error for a call that exceeds a limit; null if it is admitted. `isIdle`: its session has no other call. */
@@ -29,13 +35,35 @@ export class OutstandingCalls {
     return new ZabError('OVERLOADED', `OVERLOADED: ${why}; nothing was sent`, 'not-done', path);
   }
 
-  add(bytes: number): void {
+  add(call: Call): void {
     this.count++;
-    this.#bytes += bytes;
+    this.#bytes += call.bytes;
+    const last = this.#batches.length - 1;
+    call.batch = this.#first + last;
+    this.#batches.at(last).left++;
   }
 
-  remove(bytes: number): void {
+  remove(call: Call): void {
     this.count--;
-    this.#bytes -= bytes;
+    this.#bytes -= call.bytes;
+    if (--this.#batches.at(call.batch - this.#first).left === 0) this.#advance();
+  }
+
+  /** Calls `done` when all calls that were added so far are removed; at once if there is none. */
+  afterAll(done: () => void): void {
+    this.#batches.at(this.#batches.length - 1).done = done;
+    this.#batches.push({ left: 0 });
+    this.#advance();
+  }
+
+  /** `done` may remove a call. That must not recurse, because thousands of batches can end in a row. */
+  #advance(): void {
+    if (this.#isAdvancing) return;
+    this.#isAdvancing = true;
+    while (this.#batches.length > 1 && this.#batches.at(0).left === 0) {
+      this.#first++;
+      this.#batches.shift()?.done?.();
+    }
+    this.#isAdvancing = false;
   }
 }

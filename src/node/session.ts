@@ -41,7 +41,18 @@ import {
 import type { Audit } from '../session/audit.ts';
 import type { Authentication } from '../session/authentication.ts';
 import { namesOf } from '../session/authentication.ts';
-import { abortError, Call, CallKind, type CallKindCode, LEFT, lostError, nextCxid, notServing, stoppedError } from '../session/calls.ts';
+import {
+  abortError,
+  Call,
+  CallKind,
+  type CallKindCode,
+  LEFT,
+  lostError,
+  nextCxid,
+  notServing,
+  stoppedError,
+  untilAborted,
+} from '../session/calls.ts';
 import { INTERNALS, type SessionInternals } from '../session/internals.ts';
 import { GuardedEmitter, type ListenerErrors } from '../session/listeners.ts';
 import { membersIn, reconfigure } from '../session/members.ts';
@@ -140,11 +151,12 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
     this.password = sessionPassword(id);
     this.#lastCxid = lastCxid;
     this.#watches = new WatchOwner(host.watches, this.listenerFailed);
-    const release = (call: Call): void => host.outstanding.remove(call.bytes);
+    const release = (call: Call): void => host.outstanding.remove(call);
+    const admit = (call: Call): void => host.outstanding.add(call);
     this.#calls = new CallQueue(release);
     const send = ({ op, auth, record, body }: Draft): number => this.#send(op, auth, record, body);
     this.#failover = transparentFailover
-      ? new Failover({ control: host.control, calls: this.#calls, answers: this.#answers, send, release })
+      ? new Failover({ control: host.control, calls: this.#calls, answers: this.#answers, send, admit, release })
       : null;
     const trouble = (): string | undefined => (this.#state === 'suspended' ? 'the replica has no quorum' : undefined);
     this[INTERNALS] = {
@@ -229,7 +241,11 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
     return this.#write(CallKind.sync, path, options, () => syncRequest(path, options));
   }
 
-  close(): Promise<void> {
+  close(options?: CallOptions): Promise<void> {
+    return untilAborted(this.#close(), signalOf(options));
+  }
+
+  #close(): Promise<void> {
     if (this.isFinal) return Promise.resolve();
     if (this.#closing !== null) return this.#closing;
     const before = this.pendingCalls;
@@ -247,7 +263,11 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
     await (this.#failover === null ? closing : Promise.race([closing, this.#failover.suspension()]));
   }
 
-  detach(): Promise<void> {
+  detach(options?: CallOptions): Promise<void> {
+    return untilAborted(this.#detach(), signalOf(options));
+  }
+
+  #detach(): Promise<void> {
     if (this.isFinal) return Promise.resolve();
     if (this.#closing !== null) return this.#closing;
     const isIdle = this.pendingCalls === 0;
@@ -303,16 +323,15 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
     const decoded = op === Op.reconfig ? null : record;
     const ops = op === Op.multi ? record.ops : null;
     if (this.#failover !== null) {
-      host.outstanding.add(bytes);
       return this.#failover.add({ kind, path, run: null, draft: { op, auth: this.#auth, record: decoded, body }, ops, bytes, signal });
     }
     const cxid = this.#send(op, this.#auth, decoded, body);
     if (cxid === 0) return host.refuse(path, signal);
-    host.outstanding.add(bytes);
     return new Promise<T>((resolve, reject) => {
       const call = new Call(kind, cxid, path, null, resolve as (value: never) => void, reject, this.#answers);
       call.ops = ops;
       call.bytes = bytes;
+      host.outstanding.add(call);
       if (signal !== undefined) call.listen(signal);
       this.#calls.push(call);
     });
@@ -457,10 +476,10 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   }
 
   #queueRead<T>(path: string, run: () => T, signal: AbortSignal | undefined): Promise<T> {
-    this.#host.outstanding.add(0);
     if (this.#failover !== null) return this.#failover.add({ kind: CallKind.read, path, run, draft: null, ops: null, bytes: 0, signal });
     return new Promise<T>((resolve, reject) => {
       const call = new Call(CallKind.read, 0, path, run, resolve as (value: never) => void, reject, this.#answers);
+      this.#host.outstanding.add(call);
       if (signal !== undefined) call.listen(signal);
       this.#calls.push(call);
     });

@@ -122,17 +122,6 @@ export class Sessions implements SessionHost, SessionHolder {
     return this.outstanding.count;
   }
 
-  /** Counts a sync of the node itself; false if too many calls are in flight. */
-  take(): boolean {
-    if (this.outstanding.refusal(0, false, undefined) !== null) return false;
-    this.outstanding.add(0);
-    return true;
-  }
-
-  release(): void {
-    this.outstanding.remove(0);
-  }
-
   /**
    * Rejects a call that the replica has not accepted, but not before the node shows that it does not
    * serve. Until then `ready()` resolves at once, so a retry loop would never yield to the event loop.

@@ -749,14 +749,14 @@ export interface Session extends EventEmitter<SessionEvents>, AsyncDisposable {
    * Closes the session, which deletes its ephemeral znodes in the same transaction. Over the
    * network it never rejects: if there is no connection, or it ends before the answer, the session
    * is left to expire at the servers. In process it rejects with CONNECTION_LOSS then, and the node
-   * closes the session as soon as it has a quorum again.
+   * closes the session as soon as it has a quorum again. A signal ends only the wait, with ABORTED.
    */
-  close(): Promise<void>;
+  close(options?: CallOptions): Promise<void>;
   /**
    * Leaves the session without ending it. Its ephemeral znodes stay, and `resume` continues the
    * session, here or in another process, until its timeout has passed (less one tick). Resolves
    * when all earlier calls are answered. The state is then `closed`, and later calls reject with
-   * SESSION_MOVED.
+   * SESSION_MOVED. A signal ends only the wait, with ABORTED.
    */
-  detach(): Promise<void>;
+  detach(options?: CallOptions): Promise<void>;
 }

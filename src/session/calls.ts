@@ -39,6 +39,8 @@ export class Call implements Abortable {
   ops: readonly MultiOp[] | null = null;
   /** What it counts towards `maxOutstandingBytes`. */
   bytes = 0;
+  /** Its place among the calls of its node, see `OutstandingCalls`. */
+  batch = 0;
   #signal: AbortSignal | null = null;
 
   constructor(
@@ -170,4 +172,15 @@ export function stoppedError(outcome: 'not-done' | 'unknown', cause: Error | nul
   const why = cause === null ? 'the node was stopped' : `the node stopped because of an error: ${cause.message}`;
   const fate = outcome === 'unknown' ? '; whether the call still happens is unknown' : '';
   return new ZabError('NODE_STOPPED', `NODE_STOPPED: ${why}${fate}`, outcome, path, cause === null ? undefined : { cause });
+}
+
+/** Waits for the end of a session. The signal ends only the wait, and the session still ends. */
+export function untilAborted(ending: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
+  if (signal === undefined) return ending;
+  return new Promise((resolve, reject) => {
+    const wait = { aborted: (): void => reject(abortError(signal, undefined, 'unknown')) };
+    ending.then(resolve, reject).finally(() => forgetAbort(signal, wait));
+    if (signal.aborted) wait.aborted();
+    else listenToAbort(signal, wait);
+  });
 }
