@@ -148,15 +148,17 @@ test('the timeout grows with the ephemerals of the largest session, whose end bl
 });
 
 test('a voter without the option turns it off, also if it was no member when it said so', async () => {
-  const sim = simulation({ ensemble: { leaderTimeout: TIMEOUT, reconfigEnabled: true } });
+  const sim = simulation({ servers: 4, ensemble: { leaderTimeout: TIMEOUT, reconfigEnabled: true } });
   await sim.start();
-  announce(sim, 4, undefined);
-  const spec = sim.addServer({ id: 4 });
-  await sim.until(() => sim.isUp(4) && sim.node(4).serving);
+  announce(sim, 5, undefined);
+  const spec = sim.addServer({ id: 5 });
+  await sim.until(() => sim.isUp(5) && sim.node(5).serving);
+  // Without the option it has no reason to send another notification.
+  sim.filterVotes((from) => from !== 5);
   await sim.node(sim.leader!).reconfigure({ add: [spec] });
   await sim.advance(2000);
   const { epoch } = sim.node(1);
   sim.pause(sim.leader!, 3 * TIMEOUT);
   await sim.advance(5 * TIMEOUT);
-  expect(sim.servers.map((id) => sim.node(id).epoch)).toEqual([epoch, epoch, epoch, epoch]);
+  expect(sim.servers.map((id) => sim.node(id).epoch)).toEqual(Array(5).fill(epoch));
 });
