@@ -1,5 +1,5 @@
 import { EventType, type EventTypeCode } from '../model/codes.ts';
-import { BUILT_IN, inner, outer } from './paths.ts';
+import { BUILT_IN, inner, outer, parentOf } from './paths.ts';
 import { hasSameData, isSame } from './tree-diff.ts';
 import type { ZnodeTable } from './znode-table.ts';
 
@@ -16,6 +16,8 @@ export class TreeComparison {
   #keptCount = 0;
   /** What is new or has changed, by inner path. A parent that is new stands before its children. */
   readonly #changes = new Map<string, EventTypeCode>();
+  /** Znodes that got new data after they were loaded, and so may stand behind their children. */
+  readonly #late = new Set<string>();
 
   constructor(before: ZnodeTable, after: ZnodeTable) {
     this.#before = before;
@@ -54,7 +56,20 @@ export class TreeComparison {
     // These may also change without a transaction.
     for (const path of ['', ...BUILT_IN]) this.look(path);
     for (const path of this.#gone()) emit(EventType.nodeDeleted, outer(path));
-    for (const [path, type] of this.#changes) emit(type, outer(path));
+    const first = this.#lateWithAncestors();
+    for (const path of [...first].sort((a, b) => a.length - b.length)) emit(this.#changes.get(path) as EventTypeCode, outer(path));
+    for (const [path, type] of this.#changes) if (!first.has(path)) emit(type, outer(path));
+  }
+
+  #lateWithAncestors(): Set<string> {
+    const paths = new Set<string>();
+    for (const late of this.#late) {
+      for (let path = late; ; path = parentOf(path)) {
+        if (this.#changes.has(path)) paths.add(path);
+        if (path === '') break;
+      }
+    }
+    return paths;
   }
 
   #gone(): string[] {
@@ -68,6 +83,7 @@ export class TreeComparison {
 
   /** The listener for transactions of the new tree. */
   readonly onEvent = (type: EventTypeCode, path: string): void => {
+    if (type === EventType.nodeDataChanged && !this.#changes.has(inner(path))) this.#late.add(inner(path));
     if (type !== EventType.nodeChildrenChanged) this.look(inner(path));
   };
 }

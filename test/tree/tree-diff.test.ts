@@ -34,6 +34,16 @@ describe('a comparison of trees', () => {
     expect(told(TreeComparison.of(before.table, after.table))).toEqual([]);
   });
 
+  it('tells of a parent first, also if it changes after the snapshot', () => {
+    const rig = new Rig();
+    for (const path of ['/a', '/a/b']) rig.run(create(path));
+    const before = reload(rig.tree);
+    for (const record of [set('/a', 'y'), create('/a/b/c')]) rig.run(record);
+    const after = reload(rig.tree, 1000, () => {}, before);
+    after.apply(rig.propose(set('/a/b', 'late')), false);
+    expect(told(after.comparison!)).toEqual(['data /a', 'data /a/b', 'created /a/b/c']);
+  });
+
   it('tells of deletions from below, then of the rest from above', () => {
     const [before, after] = pair((rig) => {
       for (const path of ['/a/b/c', '/a/b']) rig.run(del(path));
