@@ -70,9 +70,17 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
 
 /**
  * Tiny values of these rule out timely progress by design, so they end with the faults. They end an epoch or a
- * connection, or make each slice of a tree wait for a round trip between threads.
+ * connection, make each slice of a tree wait for a round trip between threads, or allow only a few writes per sync
+ * of the disks.
  */
-const DISRUPTIVE = ['lastCounter', 'portBacklog', 'portTotalBacklog', 'feedHighWater'] as const;
+const DISRUPTIVE = [
+  'lastCounter',
+  'portBacklog',
+  'portTotalBacklog',
+  'feedHighWater',
+  'proposalWindowBytes',
+  'requestWindowBytes',
+] as const;
 
 /** Tiny values for some of the thresholds: one that is always tiny could hide another. */
 export function drawThresholds(chance: Chance): Partial<Thresholds> {
