@@ -4,11 +4,8 @@ import { JuteWriter } from '../wire/jute.ts';
 import type { ConnectionStats } from './stats.ts';
 import type { Flushable, Turn } from './turn.ts';
 
-/**
- * The size of a new buffer, and the size above which a buffer is dropped instead of being used
- * again, bytes.
- */
-const OUT_BYTES = 16 * 1024;
+/** The size of a new buffer, bytes. It is small because an event for thousands of watchers needs one for each. */
+const OUT_BYTES = 4 * 1024;
 
 /**
  * The output buffers of all connections. Thousands of connections share a few, because most have
@@ -16,6 +13,7 @@ const OUT_BYTES = 16 * 1024;
  */
 export class OutputPool {
   readonly #idle: JuteWriter[] = [];
+  #idleBytes = 0;
   /** Bytes of all connections that the network has not taken. */
   waiting = 0;
 
@@ -24,11 +22,15 @@ export class OutputPool {
   }
 
   take(): JuteWriter {
-    return this.#idle.pop() ?? new JuteWriter(OUT_BYTES);
+    const writer = this.#idle.pop();
+    this.#idleBytes -= writer?.buf.length ?? 0;
+    return writer ?? new JuteWriter(OUT_BYTES);
   }
 
   give(writer: JuteWriter): void {
-    if (writer.buf.length > THRESHOLDS.portKeptBytes || this.#idle.length >= THRESHOLDS.portIdleBuffers) return;
+    const { length } = writer.buf;
+    if (length > THRESHOLDS.portKeptBytes || this.#idleBytes + length > THRESHOLDS.portIdleBytes) return;
+    this.#idleBytes += length;
     writer.reset();
     this.#idle.push(writer);
   }

@@ -125,9 +125,9 @@ export const THRESHOLDS = {
   // ---- clients ----
 
   /** An output buffer of the client port that has grown beyond this is not reused. */
-  portKeptBytes: 256 * 1024,
-  /** Output buffers that are kept for reuse. */
-  portIdleBuffers: 256,
+  portKeptBytes: 2 << 20,
+  /** The total size of the output buffers that are kept for reuse. */
+  portIdleBytes: 32 << 20,
   /**
    * With more than this to send, the port takes no more requests from a client until the client has
    * read some, bytes.

@@ -54,7 +54,7 @@ const TINY: Record<keyof Thresholds, readonly number[]> = {
   feedHighWater: [0, 1000],
   feedKeptBytes: [0],
   portKeptBytes: [0],
-  portIdleBuffers: [0, 1],
+  portIdleBytes: [0, 5000],
   portHighWater: [1, 500],
   portBacklog: [500, 5000],
   portTotalBacklog: [100, 2000],
