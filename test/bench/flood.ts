@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from './cluster.ts';
 import type { LoadOptions } from './load.ts';
 import { type Result, type Row, tenths, whole } from './report.ts';
@@ -18,6 +19,8 @@ async function withEnsemble(folder: string, run: (cluster: Cluster) => Promise<R
     await cluster.start(...cluster.ids);
     await cluster.get(1).call('prepare', undefined);
     await Promise.all(cluster.ids.map((id) => cluster.get(id).call('openClients', undefined)));
+    // The metrics of a replica's thread are up to half a second old, and the first election counts too.
+    await sleep(1000);
     const before = await elections(cluster);
     const results = await run(cluster);
     const value = spread([(await elections(cluster)) - before]);
