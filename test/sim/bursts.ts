@@ -94,5 +94,6 @@ export const bursts: Plan = (seed) => {
       bounded(sim, own.chance(0.7) ? burst(sim, own, leader) : interruptedBurst(sim, own, leader, others)),
     ),
   });
-  return withThresholds(thresholds, plan(seed));
+  // The last round outlasts the faults, and needs the windows too.
+  return withThresholds(thresholds, plan(seed), []);
 };

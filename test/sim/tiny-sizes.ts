@@ -98,8 +98,12 @@ export function resetThresholds(): void {
   Object.assign(THRESHOLDS, PRODUCTION);
 }
 
-/** The run with other thresholds. They are set each time it starts, also when it is repeated. */
-export function withThresholds(values: Partial<Thresholds>, run: RunOptions): RunOptions {
+/** The run with other thresholds. They are set each time it starts, also when it is repeated. Those in `ending` end with the faults. */
+export function withThresholds(
+  values: Partial<Thresholds>,
+  run: RunOptions,
+  ending: readonly (keyof Thresholds)[] = DISRUPTIVE,
+): RunOptions {
   const { simulation = {} } = run;
   return {
     ...run,
@@ -110,7 +114,7 @@ export function withThresholds(values: Partial<Thresholds>, run: RunOptions): Ru
     scenario: (sim, control) => {
       sim.note(`thresholds: ${JSON.stringify(values)}`);
       sim.clock.setTimer(control.duration, () => {
-        for (const name of DISRUPTIVE) THRESHOLDS[name] = PRODUCTION[name];
+        for (const name of ending) THRESHOLDS[name] = PRODUCTION[name];
       });
       return run.scenario(sim, control);
     },
