@@ -123,7 +123,10 @@ class TcpTransport implements OpenTransport {
   listen(done: (error: Error | null) => void): void {
     const { electionPortBindRetry = 3, signal } = this.#options;
     this.#listenOn('quorumPort', electionPortBindRetry, signal, (quorumError) => {
-      if (quorumError !== null) return done(quorumError);
+      if (quorumError !== null) {
+        this.#sockets.stop();
+        return done(quorumError);
+      }
       this.#listenOn('electionPort', electionPortBindRetry, signal, (electionError) => {
         if (electionError !== null) return this.close(() => done(electionError));
         this.#isOpen = true;
