@@ -584,20 +584,11 @@ describe('closing', () => {
   it('an open that fails leaves no timer behind', async () => {
     const [server] = await addresses([1]);
     await rawServer(server.quorumPort);
-    const timers = new Set();
-    const counted = {
-      ...clock,
-      setTimer(ms: number, fn: () => void) {
-        const timer = clock.setTimer(ms, () => timers.delete(timer) && fn());
-        timers.add(timer);
-        return timer;
-      },
-      clearTimer: (timer: unknown) => void (timers.delete(timer) && clock.clearTimer(timer)),
-    };
+    const counted = countingClock();
     const named = { ...server, host: 'own.invalid' };
     const opening = run(named, [named], { lookup: leadingTo(() => '127.0.0.1') }, { clock: counted, electionPortBindRetry: 1 });
     await expect(opening).rejects.toThrow(/EADDRINUSE/);
-    expect(timers.size).toBe(0);
+    expect(counted.timers()).toBe(0);
   });
 
   it('leaves no handle behind', async () => {
