@@ -121,6 +121,28 @@ describe.each([
   });
 });
 
+test('a kazoo member joins a Curator group again after its empty container was removed', async () => {
+  const ensemble = await ourAlone(join(dir, 'container'));
+  try {
+    await using session = await connect(hostsOf(ensemble), { timeout: 10_000 });
+    await using group = new Group(session, '/group');
+    const members = (expected: string) => group.when((all) => all.map(({ id }) => id).join(' ') === expected, { timeout: LIMIT_MS });
+    const ours = group.join('node');
+    await members('node');
+    const theirs = runKazoo(ensemble);
+    await members('node python');
+    await ours.close();
+    theirs.tell('leave');
+    await expect.poll(() => session.exists('/group'), { timeout: LIMIT_MS }).toBeNull();
+    await sees(theirs, { group: [] });
+    theirs.tell('join');
+    await members('python');
+    await theirs.finish();
+  } finally {
+    await ensemble.stop();
+  }
+});
+
 test('all three meet in one group while servers are killed in turn', async () => {
   const ensemble = await ourThree(join(dir, 'three'));
   try {

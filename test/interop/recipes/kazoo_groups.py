@@ -8,18 +8,35 @@ import logging
 import sys
 
 from kazoo.client import KazooClient
+from kazoo.exceptions import NoNodeError
 from kazoo.recipe.party import Party
 from kazoo.retry import KazooRetry
 
 
 class GroupMember(Party):
-    """Named like a member of Curator's GroupMember: the znode's name is the id."""
+    """A member like Curator's GroupMember: the znode's name is the id, and the parent may be a container.
+
+    kazoo's Party creates its parent only once, but the server removes a container whenever it is empty.
+    """
 
     _NODE_NAME = ""
 
     def __init__(self, client, path, identifier):
         Party.__init__(self, client, path, identifier)
         self.create_path = path + "/" + identifier
+
+    def _inner_join(self):
+        while True:
+            try:
+                return super()._inner_join()
+            except NoNodeError:
+                self.ensured_path = False
+
+    def _get_children(self):
+        try:
+            return super()._get_children()
+        except NoNodeError:
+            return []
 
 
 def main():
