@@ -2,6 +2,7 @@ import type { ZabContext } from './context.ts';
 import type { Decision, Election } from './election.ts';
 import { type ElectionMessage, type Notification, PeerState, type PeerStateCode } from './messages.ts';
 import type { QuorumRules, VoterSet } from './quorum.ts';
+import { Reach } from './reach.ts';
 import { compareVotes, hasSameHistory, NO_VOTE, sameLeader, sameVote, type Vote, voteOf } from './vote.ts';
 
 const FIRST_RESEND = 200;
@@ -23,7 +24,7 @@ interface SettledVote extends Vote {
  * the time of a failover.
  *
  * A voter that abstains (see VoteScreen) follows the election without announcing a vote, until
- * enough others vouch for its proposal.
+ * enough others vouch for its proposal. A voter that hears no quorum (see Reach) does not propose itself.
  */
 export class FastElection implements Election {
   proposal: Vote;
@@ -38,10 +39,12 @@ export class FastElection implements Election {
   /** Whether the proposal was left out of a notification. */
   #hasWithheld = false;
   readonly #own: Vote;
+  readonly #reach: Reach;
   readonly #ctx: ZabContext;
 
   constructor(ctx: ZabContext, lastRound: number) {
     this.#ctx = ctx;
+    this.#reach = new Reach(ctx);
     this.round = lastRound + 1;
     const { config, history } = ctx;
     this.#own = config.quorum.isVoter(config.id)
@@ -64,6 +67,9 @@ export class FastElection implements Election {
 
   message(from: number, message: ElectionMessage): Decision | undefined {
     if (message.kind !== 'notification') return undefined;
+    const wasCutOff = this.#isCutOff(this.proposal);
+    this.#reach.heard(from);
+    if (wasCutOff && !this.#isCutOff(this.proposal)) this.#broadcast();
     const vote = voteOf(message);
     if (message.state === PeerState.LOOKING && !this.#mayLead(from)) {
       this.#answer(from);
@@ -100,6 +106,7 @@ export class FastElection implements Election {
       if (leading !== undefined) return { vote: leading, round: leading.round };
       this.#resendWait = Math.min(this.#resendWait * 2, LAST_RESEND);
       if (this.#resendWait === LAST_RESEND) this.#ctx.screen.explainWait();
+      if (this.#isCutOff(this.proposal)) this.#ctx.screen.warn('not standing for election: the voters that answer are no quorum');
       out.act({ kind: 'reconnectElection' });
       this.#broadcast();
     }
@@ -167,7 +174,12 @@ export class FastElection implements Election {
   }
 
   #maySupport(vote: Vote): boolean {
-    return this.#ctx.screen.maySupport(vote, this.#supporters(this.#votes, vote, sameLeader));
+    return !this.#isCutOff(vote) && this.#ctx.screen.maySupport(vote, this.#supporters(this.#votes, vote, sameLeader));
+  }
+
+  /** Whether the vote is for this server, which cannot gather a quorum. */
+  #isCutOff(vote: Vote): boolean {
+    return vote.leader === this.#ctx.config.id && this.#reach.isPartial(this.#votes);
   }
 
   #mayLead(id: number): boolean {

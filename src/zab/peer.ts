@@ -194,6 +194,7 @@ export class Peer implements ZabContext {
       if (hasChanged) this.lookAgain('the state of the disk has changed');
     } else if (role.kind === 'leading') {
       if (this.#slowLeadership.mustYield(role, isOverdue)) this.lookAgain('a write to its disk is overdue');
+      else if (this.#slowLeadership.isHeldUp(role)) this.lookAgain('no quorum has acknowledged a proposal within syncLimit');
     } else if (role.kind !== 'stopped' && isOverdue && isFull) this.lookAgain('more than maxLearnerBacklog waits for its disk');
     this.#settle();
   }

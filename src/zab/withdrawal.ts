@@ -1,4 +1,5 @@
-import { counterOf, epochOf } from '../model/zxid.ts';
+import type Long from 'long';
+import { compareZxid, counterOf, epochOf, zxidEquals } from '../model/zxid.ts';
 import type { ZabConfig, ZabContext } from './context.ts';
 import type { Election } from './election.ts';
 import { notification } from './fast-election.ts';
@@ -43,8 +44,8 @@ export class Withdrawal implements Election {
 }
 
 /**
- * Decides whether a leader with an overdue write makes way for another. If all disks are slow, another
- * leader is no better, and repeated elections would stop all progress.
+ * Decides whether a leader makes way for another because of a slow disk, its own or a follower's. If all
+ * disks are slow, another leader is no better, and repeated elections would stop all progress.
  */
 export class SlowLeadership {
   readonly #ctx: ZabContext;
@@ -54,6 +55,8 @@ export class SlowLeadership {
   #atFollower = { seq: 0, since: 0 };
   /** It has given up before it was established, and has not served since: the others may be just as slow. */
   #hasYielded = false;
+  /** The oldest uncommitted proposal, and when it was first seen, monotonic ms. */
+  #stall: { readonly zxid: Long; readonly since: number } | null = null;
 
   constructor(ctx: ZabContext) {
     this.#ctx = ctx;
@@ -62,6 +65,23 @@ export class SlowLeadership {
   /** This server has served, in any role. */
   served(): void {
     this.#hasYielded = false;
+  }
+
+  /**
+   * Whether followers that answer pings have held up a proposal for `syncLimit`, while a quorum may exist without them and
+   * this server. Must be asked regularly while this server leads.
+   */
+  isHeldUp(leader: Leader): boolean {
+    const { config, history, now } = this.#ctx;
+    const oldest = leader.serving ? history.tail.peek()?.zxid : undefined;
+    if (oldest === undefined) this.#stall = null;
+    else if (this.#stall === null || !zxidEquals(this.#stall.zxid, oldest)) this.#stall = { zxid: oldest, since: now };
+    if (this.#stall === null || now - this.#stall.since < config.syncTime) return false;
+    let stalled = 0;
+    for (const { phase, bit, acked } of leader.learners.values()) {
+      if (phase === 'active' && compareZxid(acked, this.#stall.zxid) < 0) stalled |= bit;
+    }
+    return stalled !== 0 && config.quorum.isQuorum(~(stalled | config.quorum.bit(config.id)));
   }
 
   /** Must be asked regularly while this server leads. */

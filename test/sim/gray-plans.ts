@@ -1,5 +1,6 @@
 import { Violation } from '../../src/testing/probes/probe.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';
+import { REACH_TIME } from '../../src/zab/reach.ts';
 import { grayMinority, majorityCommits, slowDown } from './majority-commits.ts';
 import { narrow, reboot, rounds, TICK } from './plan-kit.ts';
 import type { Plan } from './proof.ts';
@@ -24,6 +25,29 @@ export const hungLeaders: Plan = narrow({
     sim.partition([leader], [others[0]]);
     await majorityCommits(sim, others, 50 * TICK, `with the hung leader ${leader}`);
     sim.disk(leader).resume();
+    sim.heal();
+  }),
+});
+
+/**
+ * The leader of five servers reaches one healthy follower, and at times a second one whose disk hangs. It keeps the best vote,
+ * which that follower passes on to the servers that it does not reach.
+ */
+export const partialPartitions: Plan = narrow({
+  simulation: { servers: 5 },
+  ensemble: { ...LIMITS, election: 'fast' },
+  workload: FEW_CALLS,
+  ticks: 40,
+  script: rounds(async (sim, chance, leader, [bridge, second, ...unreached]) => {
+    const isHung = chance.chance(0.5);
+    if (isHung) sim.disk(second).hang();
+    else unreached.push(second);
+    sim.partition([leader], unreached);
+    // The leader commits what was in flight, and steps down.
+    await sim.advance(2 * LIMITS.syncLimit * TICK);
+    const despite = `with the leader ${leader} cut off from ${unreached}${isHung ? ` and ${second} hung` : ''}`;
+    await majorityCommits(sim, [bridge, ...unreached], 2 * REACH_TIME + 3 * LIMITS.initLimit * TICK, despite);
+    sim.disk(second).resume();
     sim.heal();
   }),
 });

@@ -14,7 +14,7 @@ import {
 import { dense, memberChurn } from './dense-plans.ts';
 import { descriptorShortages } from './descriptor-plan.ts';
 import { drawChanges, drawDepositions, drawLonely, drawReconnections } from './fault-plans.ts';
-import { grayFailures, hungLeaders, silentLeaders, slowEnsembles } from './gray-plans.ts';
+import { grayFailures, hungLeaders, partialPartitions, silentLeaders, slowEnsembles } from './gray-plans.ts';
 import { absentVoters, demotions, overtakenFollowers } from './member-plans.ts';
 import { type Plan, proof } from './proof.ts';
 import {
@@ -58,6 +58,7 @@ export const PLANS = {
   'lagging-voters': laggingVoters,
   'gray-failures': grayFailures,
   'hung-leaders': hungLeaders,
+  'partial-partitions': partialPartitions,
   'slow-ensembles': slowEnsembles,
   'silent-leaders': silentLeaders,
   truncations,

@@ -1,0 +1,33 @@
+import type { ZabContext } from './context.ts';
+
+/** How long a voter counts as reachable after its last notification, ms. A looking one sends at least two in this time. */
+export const REACH_TIME = 5000;
+
+/**
+ * Which voters a looking server hears (docs/failures.md#partial-partitions). If they are no quorum, it cannot lead. They
+ * would still pass its vote on, and a majority that it does not reach would elect it again and again.
+ */
+export class Reach {
+  readonly #ctx: ZabContext;
+  readonly #since: number;
+  readonly #heardAt = new Map<number, number>();
+
+  constructor(ctx: ZabContext) {
+    this.#ctx = ctx;
+    this.#since = ctx.now;
+  }
+
+  heard(from: number): void {
+    if (this.#ctx.config.quorum.isVoter(from)) this.#heardAt.set(from, this.#ctx.now);
+  }
+
+  /** Whether this server hears other voters, but too few. `voted` count too, because Apache's servers repeat a vote rarely. */
+  isPartial(voted: ReadonlyMap<number, unknown>): boolean {
+    const { now, config, identity } = this.#ctx;
+    // Without an identity, only its vote shows empty servers that they must not found a new ensemble.
+    if (now - this.#since < REACH_TIME || identity.committed === undefined) return false;
+    const others = [...this.#heardAt].filter(([id, at]) => now - at < REACH_TIME || voted.has(id)).map(([id]) => id);
+    const rules = config.ensemble.agreedQuorum ?? config.quorum;
+    return others.length > 0 && !rules.isQuorum(others.reduce((set, id) => set | rules.bit(id), rules.bit(config.id)));
+  }
+}
