@@ -12,13 +12,16 @@ export interface ZxidWaiter {
  * look at the front.
  */
 export class ZxidWaiters {
+  readonly #waiting = new Set<ZxidWaiter>();
+  /** Also has removed waiters, at most as many as others at the time of a removal. */
   readonly #heap: ZxidWaiter[] = [];
 
   get size(): number {
-    return this.#heap.length;
+    return this.#waiting.size;
   }
 
   add(waiter: ZxidWaiter): void {
+    this.#waiting.add(waiter);
     const heap = this.#heap;
     let at = heap.length;
     while (at > 0) {
@@ -32,20 +35,24 @@ export class ZxidWaiters {
 
   /** Calls every waiter up to and including `zxid`, lowest first. */
   advance(zxid: Long): void {
-    while (this.#heap.length !== 0 && compareZxid(this.#heap[0].zxid, zxid) <= 0) this.#pop().reached();
+    while (this.#heap.length !== 0 && compareZxid(this.#heap[0].zxid, zxid) <= 0) {
+      const waiter = this.#pop();
+      if (this.#waiting.delete(waiter)) waiter.reached();
+    }
   }
 
   /** Removes and returns all waiters, in no order. */
   drain(): ZxidWaiter[] {
-    return this.#heap.splice(0);
+    const waiters = [...this.#waiting];
+    this.#waiting.clear();
+    this.#heap.length = 0;
+    return waiters;
   }
 
-  /** Removes one waiter, with a search through all of them. */
+  /** Takes constant time on average, because one signal may end all waits at once. */
   remove(waiter: ZxidWaiter): void {
-    const at = this.#heap.indexOf(waiter);
-    if (at === -1) return;
-    const rest = this.#heap.splice(at);
-    for (const other of rest) if (other !== waiter) this.add(other);
+    this.#waiting.delete(waiter);
+    if (this.#heap.length > 2 * this.#waiting.size) for (const other of this.drain()) this.add(other);
   }
 
   #pop(): ZxidWaiter {

@@ -8,6 +8,8 @@ import { Answers } from './settling.ts';
 export class ReadyCalls {
   readonly #answers = new Answers();
   #waiting: Call[] = [];
+  /** The length at which aborted calls are dropped next. It doubles, so each call costs constant time. */
+  #pruneAt = 0;
 
   /**
    * Waits until calls are accepted. It settles at once if they are, or if they never will be again:
@@ -20,8 +22,10 @@ export class ReadyCalls {
     if (refusal === null) return;
     if (refusal.code !== 'CONNECTION_LOSS') throw refusal;
     if (signal?.aborted) throw abortError(signal, undefined, 'not-done');
-    // Drop the calls that their signals have ended.
-    this.#waiting = this.#waiting.filter((call) => !call.settled);
+    if (this.#waiting.length >= this.#pruneAt) {
+      this.#waiting = this.#waiting.filter((call) => !call.settled);
+      this.#pruneAt = 2 * this.#waiting.length;
+    }
     await new Promise((resolve, reject) => {
       const call = new Call(CallKind.read, 0, '', null, resolve, reject, this.#answers);
       if (signal !== undefined) call.listen(signal);
@@ -42,6 +46,7 @@ export class ReadyCalls {
   #take(): Call[] {
     const waiting = this.#waiting;
     this.#waiting = [];
+    this.#pruneAt = 0;
     return waiting;
   }
 }
