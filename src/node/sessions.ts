@@ -11,7 +11,7 @@ import type { SavedSession, SessionOptions, SessionState } from '../session/api.
 import { checkedTimeout, checkOptions } from '../session/arguments.ts';
 import type { Audit } from '../session/audit.ts';
 import type { Authentication } from '../session/authentication.ts';
-import { abortError, notServing, stoppedError } from '../session/calls.ts';
+import { abortError, notServing, overloaded, stoppedError } from '../session/calls.ts';
 import { checkedDefaultAcl } from '../session/default-acl.ts';
 import type { ListenerErrors } from '../session/listeners.ts';
 import { checkedOptions, type Warn, warnerOf } from '../session/option-rules.ts';
@@ -89,6 +89,8 @@ export class Sessions implements SessionHost, SessionHolder {
   readonly #refused = new ReadyCalls();
   /** Calls of `openSession` that wait until the replica serves. */
   readonly #ready = new ReadyCalls();
+  /** Unsettled calls of `openSession` with `transparentFailover`, which an outage does not end. */
+  #transparentOpens = 0;
 
   /** `listenerFailed` takes the errors of listeners that no session handles. */
   constructor(
@@ -156,6 +158,7 @@ export class Sessions implements SessionHost, SessionHolder {
     const saved = options?.resume === undefined ? null : checkedId(options.resume);
     if (!settings.transparentFailover)
       return saved === null ? this.#create(this.#newId(), settings, signal) : this.#resume(saved, settings, signal);
+    if (this.#transparentOpens >= this.#options.maxOutstanding) return Promise.reject(overloaded());
     const steps: OpenSteps<LocalSession> = {
       refusal: () => this.#refusal(signal),
       ready: () => this.#ready.ask({ signal }, () => this.#refusal(signal)),
@@ -163,7 +166,8 @@ export class Sessions implements SessionHost, SessionHolder {
       create: (id) => this.#create(id, settings, signal),
       resume: (id) => this.#resume(id, settings, signal),
     };
-    return openAcrossFailovers(steps, saved, signal);
+    this.#transparentOpens++;
+    return openAcrossFailovers(steps, saved, signal).finally(() => this.#transparentOpens--);
   }
 
   /** Why no session can be opened now; null if one can. */

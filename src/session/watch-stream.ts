@@ -5,12 +5,15 @@ import type { EventSink } from './watches.ts';
 /** How many events an iterator keeps for a slow consumer by default. */
 export const DEFAULT_CAPACITY = 10_000;
 
+/** The waiting events' paths may have so many characters for each event of the capacity, or of the default one if that is more. */
+const CHARACTERS_PER_EVENT = 1024;
+
 type Next = IteratorResult<WatchEvent, undefined>;
 
 /**
- * A watch as an async iterator. If a consumer falls behind by more than `capacity` events, all of
- * them are dropped and one `overflow` event takes their place. State that the consumer reads after
- * it is newer than the dropped events, and later events are complete.
+ * A watch as an async iterator. If a consumer falls behind by more than `capacity` events, or by
+ * fewer with very long paths, all of them are dropped and one `overflow` event takes their place. State
+ * that the consumer reads after it is newer than the dropped events, and later events are complete.
  */
 export class WatchStream implements AsyncIterableIterator<WatchEvent, undefined>, EventSink {
   readonly #path: string;
@@ -19,6 +22,8 @@ export class WatchStream implements AsyncIterableIterator<WatchEvent, undefined>
   readonly #events: WatchEvent[] = [];
   /** Events before this index have been taken. */
   #taken = 0;
+  /** The total length of the paths of the waiting events. */
+  #characters = 0;
   /** Calls of `next` that wait for an event; empty while there are events. */
   #waiting: ((next: Next) => void)[] = [];
   #ended = false;
@@ -38,13 +43,21 @@ export class WatchStream implements AsyncIterableIterator<WatchEvent, undefined>
     if (this.#ended) return;
     const waiting = this.#waiting.shift();
     if (waiting !== undefined) return waiting({ done: false, value: copyOfEvent(event) });
-    if (this.#events.length - this.#taken < this.#capacity) {
-      this.#events.push(event);
-      return;
-    }
+    const hasRoom = this.#characters <= Math.max(this.#capacity, DEFAULT_CAPACITY) * CHARACTERS_PER_EVENT;
+    if (hasRoom && this.#events.length - this.#taken < this.#capacity) return this.#keep(event);
+    this.#clear();
+    this.#keep({ type: 'overflow', path: this.#path, zxid: event.zxid });
+  }
+
+  #keep(event: WatchEvent): void {
+    this.#events.push(event);
+    this.#characters += event.path.length;
+  }
+
+  #clear(): void {
     this.#events.length = 0;
     this.#taken = 0;
-    this.#events.push({ type: 'overflow', path: this.#path, zxid: event.zxid });
+    this.#characters = 0;
   }
 
   next(): Promise<Next> {
@@ -55,10 +68,9 @@ export class WatchStream implements AsyncIterableIterator<WatchEvent, undefined>
 
   #take(): WatchEvent {
     const event = this.#events[this.#taken++];
-    if (this.#taken === this.#events.length) {
-      this.#events.length = 0;
-      this.#taken = 0;
-    } else if (this.#taken >= 1024 && this.#taken * 2 >= this.#events.length) {
+    this.#characters -= event.path.length;
+    if (this.#taken === this.#events.length) this.#clear();
+    else if (this.#taken >= 1024 && this.#taken * 2 >= this.#events.length) {
       this.#events.splice(0, this.#taken);
       this.#taken = 0;
     }
@@ -75,8 +87,7 @@ export class WatchStream implements AsyncIterableIterator<WatchEvent, undefined>
 
   /** Ends the watch and drops the remaining events, because the consumer has left its loop. */
   return(): Promise<Next> {
-    this.#events.length = 0;
-    this.#taken = 0;
+    this.#clear();
     this.end();
     return Promise.resolve({ done: true, value: undefined });
   }

@@ -229,3 +229,17 @@ test('maxOutstanding admits idle sessions up to twice the limit', async () => {
   replica.stepAll();
   await Promise.all(calls);
 });
+
+test('no more than maxOutstanding calls of openSession wait for a leader', async () => {
+  const { node, replica } = await startRig({ maxOutstanding: 3 });
+  replica.serve(false);
+  const abort = new AbortController();
+  const aborted = failure(node.openSession({ transparentFailover, signal: abort.signal }));
+  const waiting = [node.openSession({ transparentFailover }), node.openSession({ transparentFailover })];
+  expect(await failure(node.openSession({ transparentFailover }))).toMatchObject({ code: 'OVERLOADED', outcome: 'not-done' });
+  abort.abort();
+  expect(await aborted).toMatchObject({ code: 'ABORTED' });
+  waiting.push(node.openSession({ transparentFailover }));
+  replica.serve(true);
+  expect((await Promise.all(waiting)).map(({ state }) => state)).toEqual(['connected', 'connected', 'connected']);
+});

@@ -344,6 +344,26 @@ test('a slow iterator gets one overflow in place of what it lost, and is complet
   for (const capacity of [0, 1.5, Number.NaN]) expect(() => node.watch('/a', { capacity })).toThrow(/capacity/);
 });
 
+test('an iterator overflows below its capacity when the waiting paths are very long, and not when they are read', async () => {
+  const { node, replica } = await startRig();
+  const path = `/${'x'.repeat(500_000)}`;
+  replica.elsewhere(create(path));
+  const events = node.watch('/', { recursive: true });
+  const change = (times: number) => {
+    for (let i = 0; i < times; i++) replica.elsewhere(setData(path, ''));
+  };
+  const take = async () => (await events.next()).value?.type;
+  change(20);
+  for (let i = 0; i < 20; i++) {
+    change(1);
+    expect(await take()).toBe('dataChanged');
+  }
+  change(2);
+  expect(await take()).toBe('overflow');
+  change(1);
+  expect(await take()).toBe('dataChanged');
+});
+
 test('an iterator ends by its signal at once, and by the node’s stop after what it has', async () => {
   const { node, replica } = await startRig();
   const stop = new AbortController();
