@@ -86,6 +86,20 @@ describe.each(Object.entries(EXCLUSIVE))('%s', (_name, make) => {
     }
   });
 
+  it('gives no hold to a waiter that was deleted together with the holder', async () => {
+    await sim.run(of(a, 'a').acquire());
+    const second = of(await sim.connect(), 'b').acquire();
+    expect(await waits(second)).toBe(true);
+    const paths = [pathOf('a')!, pathOf('b')!];
+    // The event of the holder's znode arrives before that of the waiter's.
+    sim.network.segment = 16;
+    await sim.run(c.multi(paths.map((path) => ({ type: 'delete', path }))));
+    const hold = await sim.run(second);
+    await sim.advance(500);
+    expect(hold.signal.aborted).toBe(false);
+    expect(pathOf('b')).toBeDefined();
+  });
+
   it('leaves no directory behind, but keeps one that it has not created', async () => {
     await sim.run(a.create('/kept', 'data'));
     for (const path of ['/gone/1/x', '/gone/2/x', '/kept']) await sim.run(make(a, path, options).run(() => {}));

@@ -13,6 +13,8 @@ export interface Deleted {
 export interface OperatorOptions {
   /** The shortest and the longest pause between two deletions, ms. */
   readonly pause?: readonly [number, number];
+  /** How likely the operator goes one level further down before choosing what to delete, 0 to 1. */
+  readonly descent?: number;
 }
 
 /**
@@ -27,7 +29,7 @@ export class Operator {
   #isStopped = false;
   #isBusy = false;
 
-  constructor(sim: Simulation, roots: readonly string[], { pause = [100, 1500] }: OperatorOptions = {}) {
+  constructor(sim: Simulation, roots: readonly string[], { pause = [100, 1500], descent = 0.8 }: OperatorOptions = {}) {
     this.#sim = sim;
     if (sim.chance.chance(0.5)) return;
     // The znode at a path can be replaced while the request is in flight.
@@ -41,7 +43,7 @@ export class Operator {
           const session = await kept.ready();
           await session.sync();
           this.#targets.clear();
-          if (!this.#isStopped) await this.#deleteOne(session, roots, chance);
+          if (!this.#isStopped) await this.#deleteOne(session, chance.pick(roots), descent, chance);
         } catch (error) {
           if (!(error instanceof ZabError)) throw error;
         }
@@ -61,9 +63,9 @@ export class Operator {
     await this.#sim.until(() => !this.#isBusy);
   }
 
-  async #deleteOne(session: Session, roots: readonly string[], chance: Chance): Promise<void> {
-    let path = chance.pick(roots);
-    while (chance.chance(0.8)) {
+  async #deleteOne(session: Session, root: string, descent: number, chance: Chance): Promise<void> {
+    let path = root;
+    while (chance.chance(descent)) {
       const { children } = await session.getChildren(path);
       if (children.length === 0) break;
       path = `${path}/${chance.pick(children)}`;

@@ -161,11 +161,11 @@ const inRecovery: readonly LockMutant[] = [
   {
     name: 'lock: a deletion ahead proves that the own znode exists',
     why: 'one transaction may have deleted both',
-    rule: 'lock',
+    rule: 'quietLock',
     file: line,
     find: '    this.presence.recheck();\n',
     replace: '',
-    seeds: 150,
+    seeds: 25,
   },
   {
     name: 'lock: a hand-over in the session skips those in between',

@@ -1,7 +1,7 @@
 import { compareZxid, type Session, ZabError } from 'zab-ensemble';
 import { type Acquirable, Election, type Held, type Layout, Lock, MultiLock, ReadWriteLock, Semaphore } from 'zab-ensemble/recipes';
 import type { Chance, ExploreOptions, Simulation } from 'zab-ensemble/testing';
-import { type Client, contest, Departed, type Eventually, KINDS, type Operate, type Rule } from '../contest.ts';
+import { type Client, type Contender, contest, Departed, type Eventually, KINDS, type Operate, type Rule } from '../contest.ts';
 import type { Operator } from '../operator.ts';
 import { ClearSignals } from '../signals.ts';
 
@@ -148,29 +148,43 @@ const RESTLESS: Partial<ExploreOptions> = {
 
 const ANY_LOCK = /lock-|__lock__/;
 
+/** Each client has `tasks` tasks, which wait up to `pause` ms before an attempt. */
+function lockContender(sim: Simulation, eventually: Eventually, operator: (path: string) => Operator, tasks: number, pause = 0): Contender {
+  const path = '/locks/a';
+  const line = new Departed(sim, path);
+  const attempts = new Attempts(sim, [line], eventually, operator(path));
+  const deleted = new DeletedWaiters(sim, path, attempts.over);
+  const tokens = new Tokens();
+  const layout = layoutOf(sim.seed);
+  const attempt = async (client: Client, label: string): Promise<void> => {
+    if (pause > 0) await client.sleep(client.chance.between(0, pause));
+    const hold = await take(new Lock(client.source, path, { clock: client.clock, label, layout }), client.chance);
+    if (hold === undefined) return;
+    line.mustBeGone(hold.token, ANY_LOCK, 'OneHolder', attempts.over);
+    tokens.give(hold.token);
+    deleted.check(hold.token);
+    attempts.holds(client, path, hold.signal, label);
+    await attempts.use(hold, label, [line], client);
+  };
+  return (client) => attempts.make(client, (label) => attempt(client, label), tasks);
+}
+
 /** A lock has one holder for each token, and everyone gets it. */
 export const lock: Rule = (options) =>
-  contest(
-    (sim, eventually, operate) => {
-      const path = '/locks/a';
-      const line = new Departed(sim, path);
-      const attempts = new Attempts(sim, [line], eventually, operatorAt(operate, path));
-      const deleted = new DeletedWaiters(sim, path, attempts.over);
-      const tokens = new Tokens();
-      const layout = layoutOf(sim.seed);
-      return (client) =>
-        attempts.make(client, async (label) => {
-          const hold = await take(new Lock(client.source, path, { clock: client.clock, label, layout }), client.chance);
-          if (hold === undefined) return;
-          line.mustBeGone(hold.token, ANY_LOCK, 'OneHolder', attempts.over);
-          tokens.give(hold.token);
-          deleted.check(hold.token);
-          attempts.holds(client, path, hold.signal, label);
-          await attempts.use(hold, label, [line], client);
-        });
-    },
-    { ...RESTLESS, ...options },
-  );
+  contest((sim, eventually, operate) => lockContender(sim, eventually, (path) => operatorAt(operate, path), 2), {
+    ...RESTLESS,
+    ...options,
+  });
+
+/**
+ * The same with little contention, where a waiter often has only the holder before it. The operator deletes the whole
+ * line, and the segments are so small that the events of that transaction arrive one at a time.
+ */
+export const quietLock: Rule = (options) =>
+  contest((sim, eventually, operate) => {
+    sim.network.segment = 64;
+    return lockContender(sim, eventually, (path) => operate([path], { pause: [20, 200], descent: 0 }), 1, 300);
+  }, options);
 
 /** No reader holds a read-write lock beside a writer, no two writers hold it, and everyone gets it. */
 export const readWriteLock: Rule = (options) =>
