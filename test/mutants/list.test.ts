@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { buildWith, type Change, mutated } from './build.ts';
 import { hunt } from './hunt.ts';
 import { mutants } from './list.ts';
+import { unknownNames } from './unknown-names.ts';
 import { verdictOf } from './verdict.ts';
 
 /* The list fits the code, and the machinery works: the whole hunt is `npm run mutants`. */
@@ -33,6 +34,16 @@ describe('the list', () => {
   it.each(mutants.map((mutant) => [mutant.name, mutant] as const))('%s: finds its place once and changes it', (_name, mutant) => {
     const source = readFileSync(mutant.file, 'utf8');
     expect(mutated(mutant)).not.toBe(source);
+  });
+
+  // A mutant that throws a ReferenceError is killed for the wrong reason, or survives where the error is caught.
+  it('has no mutant that uses a name which its file lacks', { timeout: 3 * MINUTES }, () => {
+    const files = new Set(mutants.map(({ file }) => file));
+    const before = new Map([...files].map((file) => [file, unknownNames(readFileSync(file, 'utf8'))]));
+    const stale = mutants.flatMap((mutant) =>
+      [...unknownNames(mutated(mutant))].filter((name) => !before.get(mutant.file)!.has(name)).map((name) => `${mutant.name}: ${name}`),
+    );
+    expect(stale).toEqual([]);
   });
 
   it('does not take a place that is not there, or is there twice', () => {

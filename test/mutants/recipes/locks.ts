@@ -214,7 +214,7 @@ const inCommonGround: readonly LockMutant[] = [
     file: own,
     find: '        if (isLost) removeLater(session, path, options);\n',
     replace: '',
-    seeds: 10,
+    seeds: 45,
   },
   {
     name: 'waits: a lost connection ends a call',
@@ -231,7 +231,7 @@ const inCommonGround: readonly LockMutant[] = [
     rule: 'lock',
     file: kept,
     find: "        if (!signal.aborted) this.emit('lost', session);\n",
-    replace: '        if (isOver(session)) return;\n',
+    replace: '        return;\n',
     seeds: 10,
   },
 ];
