@@ -25,6 +25,18 @@ export interface CallSpec {
 
 const BARRIER: Draft = Object.freeze({ op: Op.sync, auth: [], record: { op: Op.sync, path: '/' }, body: null });
 
+/** Every leader accepts a packet of this size, whatever its `maxRequestBytes`. */
+const SMALL_REQUEST_BYTES = 65_536;
+
+/**
+ * How often a call may be sent and lost. A request can itself be the cause of the loss: a slow procedure
+ * deposes each leader in turn, and a leader closes the link on a packet over its limit.
+ */
+function sendLimitOf({ kind, bytes }: CallSpec): number {
+  if (kind === CallKind.procedure) return 3;
+  return bytes > SMALL_REQUEST_BYTES ? 10 : Number.POSITIVE_INFINITY;
+}
+
 /** The parts of a session that its {@link Failover} uses. */
 export interface FailoverSession {
   readonly control: ReplicaControl;
@@ -42,6 +54,8 @@ export interface FailoverSession {
 /** A call that keeps its request, so that it can be sent later or again. Its `cxid` is 0 while it is not in flight. */
 class RetainedCall extends Call {
   wasAborted = false;
+  /** How often it was sent and not done. */
+  losses = 0;
 
   constructor(
     readonly failover: Failover,
@@ -148,6 +162,12 @@ export class Failover {
       else this.#end(call).runLocal();
       return true;
     }
+    if (call.losses >= sendLimitOf(call.spec)) {
+      // Errors keep the order of the calls too.
+      if (calls.length !== 0) return false;
+      this.#end(call).fail(lostRepeatedly(call));
+      return true;
+    }
     // The leader accepts a close from any link. It could overtake earlier writes that it refuses
     // because their link was replaced.
     if (call.kind === CallKind.close && calls.length !== 0) return false;
@@ -244,6 +264,7 @@ export class Failover {
     for (const call of unanswered) {
       call.cxid = 0;
       call.done = false;
+      call.losses++;
       if (call.settled) this.#session.release(call);
     }
     this.#waiting = new Set([...unanswered.filter((call) => !call.settled), ...this.#waiting]);
@@ -272,3 +293,9 @@ export class Failover {
 /** A replica that serves refuses a request only while a procedure runs. */
 const fromProcedure = (path: string): ZabError =>
   new ZabError('CONNECTION_LOSS', 'CONNECTION_LOSS: a procedure must not use a session; nothing was sent', 'not-done', path);
+
+function lostRepeatedly({ kind, path, losses }: RetainedCall): ZabError {
+  const cause = kind === CallKind.procedure ? 'the procedure may block the leader' : "it may exceed the leader's maxRequestBytes";
+  const message = `CONNECTION_LOSS ${path}: the leader was lost each of the ${losses} times that the call was sent, and it was not done; ${cause}`;
+  return new ZabError('CONNECTION_LOSS', message, 'not-done', path);
+}

@@ -6,6 +6,7 @@ import type { Done } from '../seams/storage.ts';
 import type { QuorumLink, QuorumLinkHandler, TransportHandler } from '../seams/transport.ts';
 import type { Role } from '../session/api.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
+import { LogThrottle } from '../util/log-throttle.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import { EnsembleConfig } from '../zab/ensemble-config.ts';
 import type { LogEntry } from '../zab/entry.ts';
@@ -57,6 +58,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   readonly #streams: SnapshotStreams;
   readonly #schedule: SnapshotSchedule;
   readonly #persistence: Persistence;
+  readonly #warnings = new LogThrottle();
   /** The writes that the protocol waits for. */
   readonly #writes: DiskWatch;
   /** Snapshots that are written beside them. */
@@ -371,6 +373,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   }
 
   linkClosed(link: QuorumLink, reason: string): void {
+    if (reason.startsWith('bad input') && this.#warnings.admits('bad input', this.#peer.now))
+      this.#log('warn', `closed the quorum link with ${link.remote}: ${reason}`);
     this.#forget(link);
     this.#counts.linksClosed++;
     this.#step((peer) => peer.linkClosed(link, reason));

@@ -1,6 +1,7 @@
 import type { SyncRequest, WriteRequest } from '../model/records.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import type { QuorumLink, QuorumLinkHandler } from '../seams/transport.ts';
+import { oversizedPacket } from '../wire/quorum.ts';
 import { Packet, type QuorumMessage } from '../zab/messages.ts';
 
 /** What links and pipes use of their memory network. */
@@ -200,7 +201,7 @@ export class MemoryLink implements QuorumLink {
     if (tooLarge !== 0) this.#handler?.messages(tooLarge < 0 ? batch : batch.slice(0, tooLarge));
     if (tooLarge < 0 || this.#closed) return;
     this.#peer?.fail('closed by the other side');
-    this.fail(`bad input: packet data of ${packetData(batch[tooLarge])} bytes, limit ${this.#maxPacket}`);
+    this.fail(`bad input: ${oversizedPacket(packetData(batch[tooLarge]), this.#maxPacket)}`);
   }
 
   send(message: QuorumMessage): void {

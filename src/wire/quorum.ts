@@ -278,7 +278,7 @@ export class QuorumDecoder {
     if (this.#scanned === 0) {
       if (end - pos < HEAD_BYTES) return -1;
       const length = readInt(buf, pos + 12);
-      if (length < -1 || length > this.#maxPacket) throw this.#error(`packet data of ${length} bytes, limit ${this.#maxPacket}`, pos);
+      if (length < -1 || length > this.#maxPacket) throw this.#error(oversizedPacket(length, this.#maxPacket), pos);
       this.#scanned = HEAD_BYTES + (length === -1 ? 0 : length);
     }
     let at = pos + this.#scanned;
@@ -471,3 +471,7 @@ function readLong(b: Uint8Array, at: number): Long {
 function readLongNumber(b: Uint8Array, at: number): number {
   return readInt(b, at) * 4294967296 + (readInt(b, at + 4) >>> 0);
 }
+
+/** Why a link refuses a packet with `length` bytes of data. */
+export const oversizedPacket = (length: number, limit: number): string =>
+  `packet data of ${length} bytes, limit ${limit} (derived from maxRequestBytes)`;

@@ -111,6 +111,28 @@ test('a write is not sent again behind a later one that was done', async () => {
   expect(replica.tree.getData('/a')?.text()).toBe('2');
 });
 
+test.each([
+  ['a procedure call', 3, 'may block the leader', (session: Session) => session.call('slow', null)],
+  ['a large write', 10, 'maxRequestBytes', (session: Session) => session.setData('/a', new Uint8Array(70_000))],
+])('%s that is lost %i times is given up, in its place among the other calls', async (_what, limit, cause, call) => {
+  const { node, session, replica } = await open();
+  const ended: string[] = [];
+  const calls = [session.create('/b'), call(session).catch((error) => error), session.create('/c')];
+  for (const [i, one] of calls.entries()) one.then(() => ended.push(`call ${i}`));
+  for (let losses = 0; losses < limit; losses++) {
+    expect(ended).toEqual([]);
+    replica.jobs.length = 0;
+    replica.serve(false);
+    replica.serve(true);
+    replica.step(2);
+    await session.ready();
+  }
+  while (!(await isSettled(calls[2]))) replica.step();
+  const [, error] = await Promise.all(calls);
+  expect(error).toMatchObject({ code: 'CONNECTION_LOSS', outcome: 'not-done', message: expect.stringContaining(cause) });
+  expect([ended, node.metrics().callsUnderWay]).toEqual([['call 0', 'call 1', 'call 2'], 0]);
+});
+
 test('a snapshot leaves only the writes in flight unknown', async () => {
   const { session, replica } = await open();
   const [first, between, second, after] = [session.create('/b'), session.exists('/b'), session.create('/c'), session.exists('/b')];
