@@ -1,6 +1,7 @@
 import type { SnapshotSource } from '../model/records.ts';
 import { Fifo } from '../util/fifo.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
 import { writeTimeoutOf } from '../zab/withdrawal.ts';
 import type { ResolvedOptions } from './options.ts';
 
@@ -28,6 +29,15 @@ export class DiskWatch {
   constructor(options: ResolvedOptions, now: () => number) {
     this.#options = options;
     this.#now = now;
+  }
+
+  /**
+   * Whether more than `maxLearnerBacklog` of committed transactions wait: the others go on without this
+   * disk, and memory grows as fast as they write. The allowance is what a leader keeps uncommitted at most.
+   */
+  get isOverrun(): boolean {
+    const { maxLearnerBacklog, maxRequestBytes } = this.#options;
+    return this.bytes > maxLearnerBacklog + THRESHOLDS.proposalWindowBytes + 2 * maxRequestBytes;
   }
 
   begin(what: string, bytes = 0): void {
@@ -66,7 +76,7 @@ export class DiskWatch {
     const oldest = this.#pending.peek();
     const age = oldest === undefined ? 0 : Math.round(now - Math.max(oldest.since, this.#progressAt));
     const before = this.overdue;
-    this.overdue = age >= writeTimeoutOf(this.#options) ? age : 0;
+    this.overdue = age >= (this.isOverrun ? this.#options.tickTime / 2 : writeTimeoutOf(this.#options)) ? age : 0;
     if (oldest !== undefined && this.overdue > 0) {
       metrics.overdueWriteTime.add(Math.max(0, age - before));
       if (this.#warnings.admits('overdue', now))

@@ -438,7 +438,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     const writes = this.#writes;
     writes.check();
     this.#snapshots.check();
-    this.#peer.diskChecked(writes.overdue > 0, writes.bytes > this.#options.maxLearnerBacklog);
+    this.#peer.diskChecked(writes.overdue > 0, writes.bytes > this.#options.maxLearnerBacklog, writes.isOverrun);
   }
 
   #openSavedSnapshot(): SnapshotSource {

@@ -124,7 +124,7 @@ export interface PortableNodeOptions {
    * @default 536870912
    */
   readonly maxOutstandingBytes?: number;
-  /** Bytes that may wait for one learner before it is disconnected. @default 268435456 */
+  /** Bytes that may wait for one learner before it is disconnected, or for a server's own disk. @default 268435456 */
   readonly maxLearnerBacklog?: number;
   /** A write to the log that takes this long is logged as a warning, ms. @default 1000 */
   readonly fsyncWarningThreshold?: number;

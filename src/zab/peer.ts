@@ -184,16 +184,16 @@ export class Peer implements ZabContext {
 
   /**
    * Must be called regularly. A learner with an overdue write keeps serving, unless its memory
-   * `isFull` of transactions that wait for the disk.
+   * `isFull` of transactions that wait for the disk. `isOverrun`: that many of them are committed.
    */
-  diskChecked(isOverdue: boolean, isFull: boolean): void {
+  diskChecked(isOverdue: boolean, isFull: boolean, isOverrun: boolean): void {
     const role = this.#role;
     const hasChanged = isOverdue !== this.#isDiskOverdue;
     this.#isDiskOverdue = isOverdue;
     if (role.kind === 'looking') {
       if (hasChanged) this.lookAgain('the state of the disk has changed');
     } else if (role.kind === 'leading') {
-      if (this.#slowLeadership.mustYield(role, isOverdue)) this.lookAgain('a write to its disk is overdue');
+      if (this.#slowLeadership.mustYield(role, isOverdue, isOverrun)) this.lookAgain('a write to its disk is overdue');
       else if (this.#slowLeadership.isHeldUp(role)) this.lookAgain('no quorum has acknowledged a proposal within syncLimit');
     } else if (role.kind !== 'stopped' && isOverdue && isFull) this.lookAgain('more than maxLearnerBacklog waits for its disk');
     this.#settle();

@@ -85,7 +85,7 @@ export class SlowLeadership {
   }
 
   /** Must be asked regularly while this server leads. */
-  mustYield(leader: Leader, isOverdue: boolean): boolean {
+  mustYield(leader: Leader, isOverdue: boolean, isOverrun: boolean): boolean {
     const { config, now, out } = this.#ctx;
     const self = config.quorum.bit(config.id);
     let active = self;
@@ -99,7 +99,7 @@ export class SlowLeadership {
     if (!isOverdue || !config.quorum.isQuorum(~self)) return false;
     if (leader.serving) {
       const isOutpaced = this.#atFollower.seq > this.durableSeq && now - this.#atFollower.since >= writeTimeoutOf(config);
-      return isOutpaced || !config.quorum.isQuorum(active);
+      return isOverrun || isOutpaced || !config.quorum.isQuorum(active);
     }
     const isFirstAttempt = !this.#hasYielded;
     this.#hasYielded = true;

@@ -374,7 +374,7 @@ export const protocolMutants: readonly Mutant[] = [
     name: 'gray: a leader with a hung disk stays while it hears a quorum',
     why: 'that quorum cannot commit without its disk (docs/failures.md#hung-and-slow-disks)',
     file: withdrawal,
-    find: 'return isOutpaced || !config',
+    find: 'return isOverrun || isOutpaced || !config',
     replace: 'return !config',
     plan: 'hung-leaders',
     seeds: 6,

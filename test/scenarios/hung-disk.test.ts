@@ -81,6 +81,29 @@ test('a follower leaves when more than maxLearnerBacklog waits for its hung disk
   await finale(sim);
 });
 
+test.each([
+  ['follower', 1],
+  ['leader', 3],
+])('a %s with a hung disk leaves within two ticks when the others commit too much', async (_role, hung) => {
+  const sim = await ledBy3({ maxLearnerBacklog: 1 << 20, syncLimit: 100, initLimit: 200 });
+  const session = await sim.openSession(2);
+  await create(session, '/a');
+  sim.disk(hung).hang();
+  const write = async (megabytes: number) => {
+    for (let i = 0; i < 2 * megabytes; i++) await session.setData('/a', new Uint8Array(1 << 19)).catch(() => {});
+  };
+  // So much may be uncommitted, which is no reason to leave.
+  await write(6);
+  await sim.advance(5 * TICK);
+  expect(sim.node(hung).serving).toBe(true);
+  await write(2);
+  await sim.until(() => !sim.node(hung).serving, 2 * TICK);
+  await sim.advance(10 * TICK);
+  expect([sim.node(hung).role, sim.node(2).serving]).toEqual(['looking', true]);
+  sim.disk(hung).resume();
+  await finale(sim);
+});
+
 test('a hung snapshot is reported, and deposes nobody', async () => {
   const sim = await ledBy3({ snapCount: 4 });
   sim.disk(3).hang(/tmp\./);
