@@ -3,10 +3,13 @@ import type { ZnodeTree } from '../tree/tree.ts';
 
 /** For the deletion of one ephemeral znode, with a margin for a busy machine, ms. */
 const TIME_PER_EPHEMERAL = 0.025;
+/** For one name in a list of children, with the same margin, ms. */
+const TIME_PER_CHILD = 0.002;
 
 /**
  * The end of a session deletes all its ephemeral znodes in one turn of the event loop. If that counted as
- * silence, each leader would be deposed before it could commit the transaction.
+ * silence, each leader would be deposed before it could commit the transaction. A list of children
+ * takes one turn too, and a read must not depose a leader.
  */
 export class StallEstimate {
   readonly #memory: number;
@@ -28,7 +31,7 @@ export class StallEstimate {
   longest(tree: ZnodeTree, now: number): number {
     let most = this.#lately(now);
     for (const owned of tree.owners.sets()) most = Math.max(most, owned.size);
-    return most * TIME_PER_EPHEMERAL;
+    return Math.max(most * TIME_PER_EPHEMERAL, tree.table.mostChildren * TIME_PER_CHILD);
   }
 
   #lately(now: number): number {

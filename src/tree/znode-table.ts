@@ -27,6 +27,8 @@ export const CRC = STAT_WORDS + 6;
 const WORDS = STAT_WORDS + 7;
 /** The parent of a slot whose znode was deleted. */
 const NOBODY = -1;
+/** Fewer children are listed in a few milliseconds. */
+const MANY_CHILDREN = 10_000;
 
 /** Where a znode's row has the row of its Stat; 0 while the znode is as it was created. */
 const STAT = 0;
@@ -58,6 +60,8 @@ export class ZnodeTable {
   readonly #texts = new ZnodeTexts();
   readonly #index = new PathIndex((slot, path) => this.#texts.isPath(this.#textsOf(slot), path));
   readonly #walks: Walk[] = [];
+  /** The znodes with at least {@link MANY_CHILDREN}. */
+  readonly #largeParents = new Set<number>();
   #end = 1;
   /** First of the deleted slots, chained by NEXT. */
   #free = 0;
@@ -316,7 +320,7 @@ export class ZnodeTable {
     this.set(slot, NEXT, first);
     if (first !== 0) this.set(first, PREVIOUS, slot);
     page[at + NEWEST] = slot;
-    page[at + COUNT]++;
+    if (++page[at + COUNT] === MANY_CHILDREN) this.#largeParents.add(parent);
     this.#countAbove(slot, 1, this.dataLength(slot));
   }
 
@@ -337,6 +341,13 @@ export class ZnodeTable {
     return row === 0 ? 0 : this.stats.page(row)[this.stats.at(row) + BELOW];
   }
 
+  /** The largest number of children that a znode has; 0 if none has many. */
+  get mostChildren(): number {
+    let most = 0;
+    for (const slot of this.#largeParents) most = Math.max(most, this.get(slot, CHILDREN));
+    return most;
+  }
+
   /** How much data they have. */
   bytesBelow(slot: number): number {
     const row = this.#statRow(slot);
@@ -355,7 +366,7 @@ export class ZnodeTable {
     const page = this.stats.page(row);
     const at = this.stats.at(row);
     if (previous === 0) page[at + NEWEST] = next;
-    page[at + COUNT]--;
+    if (page[at + COUNT]-- === MANY_CHILDREN) this.#largeParents.delete(parent);
   }
 
   /** Removes a znode that has no children. Walks that stand on it move on. */

@@ -18,7 +18,7 @@ export interface StateMachine {
   prepare(request: Request, zxid: Long, from: LinkToken | null): LogEntry;
   /** Leader: how many znodes the committed tree has. */
   readonly znodes: number;
-  /** How long one transaction may block a healthy server with the present state, ms. */
+  /** How long one request may block a healthy server with the present state, ms. */
   longestStall(): number;
   /** Leader: sessions were active on a learner. */
   touch(touches: readonly SessionTouch[]): void;

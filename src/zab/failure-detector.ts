@@ -76,7 +76,9 @@ export class FailureDetector {
 
   /** A server that joins announces its timeout before it is a member, and perhaps never again. */
   #remember(from: number, timeout: number): void {
-    const { serverIds } = this.#ctx.config;
+    const { serverIds, quorum, leaderTimeout } = this.#ctx.config;
+    if (timeout === 0 && leaderTimeout !== 0 && quorum.isVoter(from) && this.#timeouts.get(from) !== 0)
+      this.#ctx.out.log('info', `server ${from} has no leaderTimeout, so only syncLimit detects a silent leader`);
     this.#timeouts.set(from, timeout);
     for (const id of this.#timeouts.keys()) {
       if (this.#timeouts.size <= serverIds.size + MAX_NON_MEMBERS) return;

@@ -147,6 +147,32 @@ test('the timeout grows with the ephemerals of the largest session, whose end bl
   expect(await stall()).toBeGreaterThan(epoch);
 });
 
+test('the timeout grows with the children of the largest parent, whose list blocks a leader', async () => {
+  const sim = simulation({ ensemble: { leaderTimeout: 50 } });
+  await sim.start();
+  const [leader, { epoch }] = [sim.leader!, sim.node(1)];
+  const session = await sim.openSession(leader);
+  await session.create('/p');
+  const change = async (type: 'create' | 'delete') => {
+    for (let batch = 0; batch < 6; batch++)
+      await session.multi(Array.from({ length: 10_000 }, (_, i) => ({ type, path: `/p/${batch}-${i}` })));
+    await sim.advance(100);
+    sim.pause(leader, 100);
+    await sim.advance(1000);
+    return sim.node(1).epoch;
+  };
+  expect(await change('create')).toBe(epoch);
+  expect(await change('delete')).toBeGreaterThan(epoch);
+});
+
+test('a server logs once that a voter lacks the option', async () => {
+  const sim = simulation({ story: 10_000 });
+  announce(sim, 3, undefined);
+  await sim.start();
+  await sim.advance(5 * TIMEOUT);
+  expect(sim.story(10_000).match(/server 1 .*server \d has no leaderTimeout/g)).toEqual([expect.stringContaining('server 3 has')]);
+});
+
 test('a voter without the option turns it off, also if it was no member when it said so', async () => {
   const sim = simulation({ servers: 4, ensemble: { leaderTimeout: TIMEOUT, reconfigEnabled: true } });
   await sim.start();
