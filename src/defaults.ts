@@ -77,7 +77,7 @@ export interface EnsembleNodeOptions
   readonly sockets?: PortableNodeOptions['sockets'];
   /**
    * Runs the replica in a thread of its own: its protocol, disk and ports go on while the application
-   * blocks its event loop. See docs/threads.md. @default false
+   * blocks its event loop. See docs/guides/threads.md. @default false
    */
   readonly thread?: boolean | ThreadOptions;
   /** The hash for ids of scheme `digest`, by its name in Java, such as `SHA-256`. Every server needs the same one. @default 'SHA1' */

@@ -10,7 +10,7 @@ import type { Caller } from './caller.ts';
 import type { Json } from './json.ts';
 import { visibleEphemerals, visibleWatches } from './visible-paths.ts';
 
-/* The commands of ZooKeeper's admin server (docs/protocol/configuration.md#admin-server). */
+/* The commands of ZooKeeper's admin server (docs/internals/protocol/configuration.md#admin-server). */
 
 type Fields = Readonly<Record<string, Json>>;
 

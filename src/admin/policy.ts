@@ -3,7 +3,7 @@ import type { Acl } from '../model/records.ts';
 import type { ServiceHost } from '../node/service.ts';
 import type { Caller } from './caller.ts';
 
-/* Who may use a route of an HTTP port (docs/security.md#the-admin-port). */
+/* Who may use a route of an HTTP port (docs/operations/security.md#the-admin-port). */
 
 /** Why a request is not answered. */
 export interface Refusal {

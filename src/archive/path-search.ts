@@ -26,7 +26,7 @@ export interface ZnodeChange {
   readonly acl?: readonly Acl[];
 }
 
-/** Where a transaction has its type, and the length and the bytes of its first path (docs/protocol/transactions.md). */
+/** Where a transaction has its type, and the length and the bytes of its first path (docs/internals/protocol/transactions.md). */
 const TYPE_AT = 28;
 const LENGTH_AT = 32;
 const PATH_AT = 36;

@@ -37,7 +37,7 @@ export interface Exchange {
 
 /**
  * The proof that its sender knows the password: of the client (`response`) or of the server
- * (`rspauth`). See docs/protocol/client-port.md#sasl.
+ * (`rspauth`). See docs/internals/protocol/client-port.md#sasl.
  */
 export function proofOf(exchange: Exchange, side: 'client' | 'server'): Octets {
   const { username, password, realm, digestUri, nonce, cnonce, authzid } = exchange;

@@ -18,7 +18,7 @@ const TEXT_TAGS: ReadonlySet<number> = new Set([12, 19, 20, 22, 27, 30]);
 
 /**
  * The subject of a certificate in DER as ZooKeeper writes it: Java's text of RFC 2253, the last
- * part first (docs/protocol/access.md#x509). Throws a RangeError if the certificate is cut off.
+ * part first (docs/internals/protocol/access.md#x509). Throws a RangeError if the certificate is cut off.
  */
 export function subjectOf(certificate: Uint8Array): string {
   const fields = readDer(derAt(asBytes(certificate), 0, 0).content);

@@ -10,7 +10,7 @@ import { JuteError, type JuteReader } from '../wire/jute.ts';
 /** The user could not log in. The message is the reason. */
 export class LoginFailed extends Error {}
 
-/** Logs in to a server by SASL (docs/protocol/client-port.md#sasl). */
+/** Logs in to a server by SASL (docs/internals/protocol/client-port.md#sasl). */
 export class Login {
   readonly #username: string;
   readonly #client: SaslClient;

@@ -38,7 +38,7 @@ interface Persistent {
  * and which listeners get its events. Paths are the session's.
  *
  * A 3.8.0 server keeps one mode per path and connection, and the last request wins
- * (docs/protocol/watches.md). So there is at most one registration for a path, in the mode that
+ * (docs/internals/protocol/watches.md). So there is at most one registration for a path, in the mode that
  * covers all local watches there: `recursive` if one of them is, else `persistent`.
  *
  * While a path is registered, a read does not ask for its one-shot watch. The request would end the
@@ -216,7 +216,7 @@ export class RemoteWatches implements WatchRegistry {
 
   /**
    * Asks the server of a new connection for all watches. The server fires at once the one-shot
-   * watches that have missed a change (docs/protocol/watches.md). Persistent watches get an
+   * watches that have missed a change (docs/internals/protocol/watches.md). Persistent watches get an
    * `overflow` event if any transaction was committed meanwhile.
    */
   restore(): void {

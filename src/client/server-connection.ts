@@ -53,7 +53,7 @@ const isRead = (record: ClientRequest): record is ReadRequest => isReadOp(record
 
 /**
  * One connection to one server: frames in both directions, beginning with the handshake
- * (docs/protocol/encoding.md, docs/protocol/client-port.md#handshake). All requests of one turn of
+ * (docs/internals/protocol/encoding.md, docs/internals/protocol/client-port.md#handshake). All requests of one turn of
  * the event loop leave in one write. Any breach of the protocol ends the connection.
  */
 export class ServerConnection implements SocketHandler {

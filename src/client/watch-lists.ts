@@ -6,7 +6,7 @@ import { type SetWatchesRequest, WatchMode } from '../wire/client-requests.ts';
 type List = keyof SetWatchesRequest['lists'];
 
 /**
- * The requests that restore the watches of a session (docs/protocol/watches.md): setWatches, or
+ * The requests that restore the watches of a session (docs/internals/protocol/watches.md): setWatches, or
  * setWatches2 if there are persistent watches. `since` is the zxid up to which no event was missed.
  * Persistent watches come last, because a 3.8.0 server keeps only the last mode requested on a
  * path.

@@ -8,7 +8,7 @@ const RECENT = 300_000;
 type Instrument = Counter | Summary | Keyed<Counter> | Keyed<Summary>;
 
 /**
- * What a server counts and measures, under ZooKeeper's names (docs/operations.md#metrics). Times are in ms.
+ * What a server counts and measures, under ZooKeeper's names (docs/operations/deployment.md#metrics). Times are in ms.
  * Values that can be looked up at any moment are not here: reports ask for them.
  */
 export class ServerMetrics {

@@ -1,4 +1,4 @@
-/* Where the fields after the data are, and how many bytes they have (docs/protocol/files.md#snapshots). */
+/* Where the fields after the data are, and how many bytes they have (docs/internals/protocol/files.md#snapshots). */
 const CZXID = 8;
 const MZXID = 16;
 const CTIME = 24;

@@ -90,7 +90,7 @@ export interface DeleteContainerRequest {
   readonly path: string;
 }
 /**
- * Other members for the ensemble (docs/protocol/configuration.md#changing-the-members): servers that
+ * Other members for the ensemble (docs/internals/protocol/configuration.md#changing-the-members): servers that
  * join and leave, or the list of all. `version` is that of the configuration to change, -1 for any.
  */
 export interface ReconfigRequest {

@@ -93,7 +93,7 @@ class RetainedCall extends Call {
 
 /**
  * Carries the calls of a session with `transparentFailover` across the loss of the leader
- * (docs/protocol/sessions.md#transparent-failover).
+ * (docs/internals/protocol/sessions.md#transparent-failover).
  *
  * Calls in flight stay in the session's queue, where the transactions of the new history answer
  * them as usual. New calls wait here. When the replica serves again, the session is revalidated and

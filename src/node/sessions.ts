@@ -63,7 +63,7 @@ class Opening implements Abortable {
   }
 }
 
-/** The number of the createSession request (docs/protocol/transactions.md). */
+/** The number of the createSession request (docs/internals/protocol/transactions.md). */
 const OPENING_CXID = 0;
 
 /** All sessions that the application has opened in this process. */

@@ -22,14 +22,14 @@ import { ConnectionStats } from './stats.ts';
  * frame ends the connection, bytes.
  */
 const MAX_SKIPPED = 64 << 20;
-/** The state in every event of a server (docs/protocol/encoding.md#events-and-states). */
+/** The state in every event of a server (docs/internals/protocol/encoding.md#events-and-states). */
 const SYNC_CONNECTED = 3;
 const NO_PASSWORD = new Uint8Array(16);
 /** The zxid of an event that a watch missed while its client was not connected: -1. */
 const MINUS_ONE = Long.MAX_UNSIGNED_VALUE;
 
 /**
- * One client's connection: its frames and its handshake (docs/protocol/client-port.md#handshake).
+ * One client's connection: its frames and its handshake (docs/internals/protocol/client-port.md#handshake).
  * {@link RequestQueue} has its requests.
  */
 export class ClientConnection implements SocketHandler, RequestingClient, OutputOwner {

@@ -14,7 +14,7 @@ import { Reads } from './reads.ts';
 
 /**
  * Answers the reads of clients from the local tree, and sends them the events of their watches
- * (docs/protocol/watches.md).
+ * (docs/internals/protocol/watches.md).
  */
 export class ClientReads implements ReadService, TreeWatcher {
   readonly watches = new WatchTable<Client>();

@@ -42,7 +42,7 @@ export interface SessionsHost {
 }
 
 /**
- * The sessions of the port's clients (docs/protocol/sessions.md): opens and continues them, hands
+ * The sessions of the port's clients (docs/internals/protocol/sessions.md): opens and continues them, hands
  * their requests to the leader, and passes the replica's answers to their connections. When the
  * replica loses its ensemble all connections are closed, as with ZooKeeper, and the clients look
  * for another server.
@@ -106,7 +106,7 @@ export class ClientSessions implements SessionHolder, SessionService {
     this.#port.readOnlyChanged(readOnly);
   }
 
-  // ---- the first frame (docs/protocol/client-port.md#handshake) ----
+  // ---- the first frame (docs/internals/protocol/client-port.md#handshake) ----
 
   connect(client: Client, request: ConnectRequest): void {
     this.#port.stats.handshakes++;

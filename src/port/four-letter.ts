@@ -5,7 +5,7 @@ import type { DiskUsage } from '../seams/storage.ts';
 import type { ConnectionView, PortView, SettingsView } from './port-view.ts';
 
 /**
- * Four-letter words (docs/protocol/configuration.md#four-letter-words): what monitoring asks a
+ * Four-letter words (docs/internals/protocol/configuration.md#four-letter-words): what monitoring asks a
  * server on its client port, without a session. The texts are those of ZooKeeper 3.8.0, because
  * programs parse them.
  */

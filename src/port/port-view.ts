@@ -67,7 +67,7 @@ export interface SettingsView {
   readonly electionPort: number;
   readonly quorumPort: number;
   readonly role: 'participant' | 'observer';
-  /** The servers in ZooKeeper's text (docs/protocol/configuration.md#dynamic-configuration). */
+  /** The servers in ZooKeeper's text (docs/internals/protocol/configuration.md#dynamic-configuration). */
   readonly membership: string;
 }
 
@@ -102,7 +102,7 @@ export interface PortView {
   allSessions(): readonly { readonly id: Long; readonly timeout: number }[];
   /** Each session that has ephemeral znodes, with their paths. */
   ephemerals(): readonly (readonly [owner: Long, paths: readonly string[]])[];
-  /** Each path with data watches (docs/protocol/watches.md), with the sessions that watch it. */
+  /** Each path with data watches (docs/internals/protocol/watches.md), with the sessions that watch it. */
   watches(): readonly (readonly [path: string, sessions: readonly Long[]])[];
   /** All metrics, under ZooKeeper's names. They must be read at once. */
   families(): Iterable<Family>;

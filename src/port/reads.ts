@@ -40,7 +40,7 @@ export interface Reader {
 
 /**
  * Answers reads from the local tree, with the checks of
- * docs/protocol/znodes.md#checks-of-a-request. Paths are not validated, because no znode has an
+ * docs/internals/protocol/znodes.md#checks-of-a-request. Paths are not validated, because no znode has an
  * invalid one.
  */
 export class Reads<W extends Reader> {
@@ -85,7 +85,7 @@ export class Reads<W extends Reader> {
         return this.#watches.remove(record.path, record.kind, reader) ? Err.ok : Err.noWatcher;
       case Op.addWatch:
         this.#watches.addPersistent(record.path, reader, record.mode === 1);
-        // An ErrorResponse (docs/protocol/encoding.md#operation-codes).
+        // An ErrorResponse (docs/internals/protocol/encoding.md#operation-codes).
         w.int(Err.ok);
         return Err.ok;
       default:

@@ -34,7 +34,7 @@ export interface RequestingClient extends Client {
 
 /**
  * The requests of one connection. They are answered in the order in which they came
- * (docs/protocol/client-port.md#requests-and-replies).
+ * (docs/internals/protocol/client-port.md#requests-and-replies).
  */
 export class RequestQueue {
   /** The identities that the client's next requests have. */
@@ -81,7 +81,7 @@ export class RequestQueue {
     if (isWriteOp(op)) return this.#write(xid, op, r, end);
     if (op === Op.sync) return this.#sync(xid, r);
     // A check outside a multi must not reach the leader: Apache ZooKeeper would write it to its
-    // log, which it can then not read (docs/protocol/transactions.md).
+    // log, which it can then not read (docs/internals/protocol/transactions.md).
     if (op === Op.check) return this.fixed(xid, Err.unimplemented);
     this.#header(xid, MINUS_ONE, Err.unimplemented);
     this.#client.finish();
@@ -153,7 +153,7 @@ export class RequestQueue {
     this.#client.finish();
   }
 
-  /** Answers one message of a login by SASL (docs/protocol/client-port.md#sasl). */
+  /** Answers one message of a login by SASL (docs/internals/protocol/client-port.md#sasl). */
   #logIn(xid: number, r: JuteReader): void {
     const { token } = decodeReadRequest(Op.sasl, r) as SaslRequest;
     this.#login ??= this.#host.authentication.login();
@@ -192,7 +192,7 @@ export class RequestQueue {
     this.#out.end();
   }
 
-  /** Replies like a ZooKeeper server without SASL (docs/protocol/client-port.md#sasl). */
+  /** Replies like a ZooKeeper server without SASL (docs/internals/protocol/client-port.md#sasl). */
   #withoutSasl(xid: number): void {
     const client = shownAddress(this.#client.remote);
     this.#host.log(
@@ -313,7 +313,7 @@ export class RequestQueue {
     const { sessions, reads } = this.#host;
     const zxid = sessions.lastZxid;
     if (record.op === Op.ping) return this.#header(Xid.ping, zxid, Err.ok);
-    // Events that the watches have missed leave before the reply (docs/protocol/watches.md).
+    // Events that the watches have missed leave before the reply (docs/internals/protocol/watches.md).
     if (record.op === Op.setWatches || record.op === Op.setWatches2) {
       reads.restoreWatches(this.#client, record);
       return this.#header(xid, zxid, Err.ok);

@@ -21,7 +21,7 @@ const WRITES: ReadonlySet<number> = new Set([
 export const isWriteOp = (op: number): boolean => WRITES.has(op);
 
 /**
- * Writes the body of the reply to a successful write (docs/protocol/client-port.md): of the
+ * Writes the body of the reply to a successful write (docs/internals/protocol/client-port.md): of the
  * operation `op`, which became the transaction `body`. `parts` are the operations of a multi that
  * contains a create2.
  */

@@ -3,7 +3,7 @@ import { THRESHOLDS } from '../util/thresholds.ts';
 
 /**
  * Finds the znodes that the leader must delete: empty containers and expired TTL znodes
- * (docs/protocol/znodes.md#types). There may be millions, so each call goes on where the last one
+ * (docs/internals/protocol/znodes.md#types). There may be millions, so each call goes on where the last one
  * ended.
  */
 export class Cleaner {

@@ -32,7 +32,7 @@ export type NextConfig = { readonly text: string } | { readonly err: number; rea
 /**
  * The configuration that a request for other members makes of the present one. `zxid` is that of its
  * transaction and becomes the version. What is wrong is found in ZooKeeper's order
- * (docs/protocol/configuration.md#changing-the-members); only the requester's rights are checked
+ * (docs/internals/protocol/configuration.md#changing-the-members); only the requester's rights are checked
  * later, where the znode is changed.
  */
 export function nextConfig(request: ReconfigRequest, terms: ChangeTerms, zxid: Long): NextConfig {

@@ -280,7 +280,7 @@ export class ReplicaState implements StateMachine {
 
   /**
    * This server begins to lead: every session gets its full timeout again
-   * (docs/protocol/sessions.md).
+   * (docs/internals/protocol/sessions.md).
    */
   startLeading(): void {
     const options = this.#options;
@@ -426,7 +426,7 @@ const mustOwn = ({ sessionId, cxid, op }: Request): boolean => !sessionId.isZero
 
 /**
  * The record of a request. One that can't be decoded becomes a write that fails
- * (docs/protocol/znodes.md#checks-of-a-request): it uses up a zxid and gets MARSHALLING_ERROR.
+ * (docs/internals/protocol/znodes.md#checks-of-a-request): it uses up a zxid and gets MARSHALLING_ERROR.
  */
 function recordOf(request: Request): LeaderRequest {
   if (request.record !== null && request.record.op !== Op.sync) return request.record;

@@ -8,7 +8,7 @@ import { restorePoint } from '../tree/tree-diff.ts';
 import { EPOCH_LEAP, LAST_EPOCH } from '../zab/messages.ts';
 
 /*
- * What offline and live restores share (docs/backups.md#zxids-and-fencing-tokens). A backup cannot
+ * What offline and live restores share (docs/operations/backups.md#zxids-and-fencing-tokens). A backup cannot
  * know which zxids were issued after it, by its ensemble or by an earlier restore. Only time orders
  * those ensembles, so the first epoch after a restore comes from the wall clock.
  */

@@ -12,7 +12,7 @@ export interface ServerLine {
 const FORM = 'must be host:quorumPort:electionPort[:participant|observer][;[clientHost:]clientPort]';
 
 /**
- * Reads the value of a `server.N` line (docs/protocol/configuration.md#dynamic-configuration). IPv6
+ * Reads the value of a `server.N` line (docs/internals/protocol/configuration.md#dynamic-configuration). IPv6
  * addresses are in brackets. Throws a RangeError with the rule that the line breaks.
  */
 export function readServerLine(id: number, value: string): ServerLine {

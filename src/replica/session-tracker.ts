@@ -12,7 +12,7 @@ interface Tracked {
 }
 
 /**
- * The leader's record of live sessions (docs/protocol/sessions.md). Deadlines are rounded up to the
+ * The leader's record of live sessions (docs/internals/protocol/sessions.md). Deadlines are rounded up to the
  * next multiple of a tick, so sessions expire in buckets and most touches change nothing. Times are
  * ms of one monotonic clock.
  */

@@ -14,7 +14,7 @@ export interface SnapshotState {
 /**
  * Decides when this server writes a snapshot: after a random share between half and all of `snapCount`
  * transactions or of `snapSizeLimitInKb`, so that the servers of an ensemble don't all write one at once
- * (docs/protocol/files.md#transaction-log). Old snapshots and logs are purged after each, unless
+ * (docs/internals/protocol/files.md#transaction-log). Old snapshots and logs are purged after each, unless
  * all are kept.
  */
 export class SnapshotSchedule {

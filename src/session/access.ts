@@ -7,7 +7,7 @@ import type { ZnodeTree } from '../tree/tree.ts';
 import { ACL_KEY } from '../tree/znode-table.ts';
 
 /**
- * Checks the permissions of reads on the local tree (docs/protocol/access.md). The leader checks
+ * Checks the permissions of reads on the local tree (docs/internals/protocol/access.md). The leader checks
  * writes.
  */
 export class Access {
@@ -54,7 +54,7 @@ export class Access {
 
   /**
    * The ACL of a row as `ids` may see it: without ADMIN permission the hashes of digest ids are
-   * hidden (docs/protocol/znodes.md#checks-of-a-request).
+   * hidden (docs/internals/protocol/znodes.md#checks-of-a-request).
    */
   shownAcl(slot: number, ids: readonly Id[]): readonly Acl[] {
     const acl = this.#tree().aclOf(slot);

@@ -24,7 +24,7 @@ brand(MultiError, 'MultiError');
 
 /**
  * The results of a multi that was applied, one for each operation
- * (docs/protocol/client-port.md#multi).
+ * (docs/internals/protocol/client-port.md#multi).
  */
 export function multiResults(results: readonly OpResult[]): MultiResult[] {
   return results.map(({ type, path, stat }) => {

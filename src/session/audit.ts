@@ -13,7 +13,7 @@ import { type AuditEntry, type AuditLog, aclText, auditLine, usersIn, znodeType 
 type Deed = Pick<AuditEntry, 'operation' | 'znode' | 'znode_type' | 'acl'>;
 
 /**
- * Tells who has changed what (docs/security.md#audit-log): the sessions of this server and its
+ * Tells who has changed what (docs/operations/security.md#audit-log): the sessions of this server and its
  * clients, when their changes are applied here.
  */
 export class Audit {

@@ -27,7 +27,7 @@ export interface AuthenticationOptions {
   readonly enforceAuthSchemes: readonly string[];
 }
 
-/** Finds out who a requester is (docs/protocol/access.md). */
+/** Finds out who a requester is (docs/internals/protocol/access.md). */
 export class Authentication {
   readonly #options: AuthenticationOptions;
   readonly #random: Random;
@@ -110,7 +110,7 @@ const hasId = (ids: readonly Id[], { scheme, id }: Id): boolean =>
 
 /**
  * Identities as their owner sees them: a digest is reduced to the user's name
- * (docs/protocol/client-port.md#requests-and-replies, whoAmI).
+ * (docs/internals/protocol/client-port.md#requests-and-replies, whoAmI).
  */
 export const namesOf = (ids: readonly Id[]): Id[] =>
   ids.map((id) => (id.scheme === 'digest' ? { ...id, id: id.id.replace(/:.*/s, '') } : id));

@@ -5,7 +5,7 @@ import type { Answers } from './settling.ts';
 
 /**
  * The request number after `cxid`. After the highest comes 1, because 0 and negative numbers have
- * other meanings (docs/protocol/encoding.md#events-and-states, docs/protocol/transactions.md).
+ * other meanings (docs/internals/protocol/encoding.md#events-and-states, docs/internals/protocol/transactions.md).
  */
 export const nextCxid = (cxid: number): number => (cxid === 0x7fffffff ? 1 : cxid + 1);
 

@@ -75,7 +75,7 @@ const FOREIGN_MODES = ['ephemeral', 'sequence', 'sequential', 'container', 'flag
 /**
  * `plainOp` is the op code of a plain create. It is 15 for a single request, whose result then has
  * a Stat, and must be 1 in a multi. Both make the same transaction
- * (docs/protocol/client-port.md#multi, docs/protocol/versions.md).
+ * (docs/internals/protocol/client-port.md#multi, docs/internals/protocol/versions.md).
  */
 export function createRequest(
   path: string,

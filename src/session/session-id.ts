@@ -3,7 +3,7 @@ import type { Clock } from '../seams/clock.ts';
 import type { Random } from '../seams/random.ts';
 import { allocBytes } from '../util/bytes.ts';
 
-/** XORed with the session id to seed the generator (docs/protocol/client-port.md#handshake). */
+/** XORed with the session id to seed the generator (docs/internals/protocol/client-port.md#handshake). */
 const PASSWORD_SALT = 0xb3415c00;
 
 /*
@@ -17,7 +17,7 @@ const TWO_24 = 0x1000000;
 
 /**
  * The 16 bytes that give the right to a session. Every server derives them from the id, so a client
- * may move between servers (docs/protocol/client-port.md#handshake).
+ * may move between servers (docs/internals/protocol/client-port.md#handshake).
  */
 export function sessionPassword(sessionId: Long): Uint8Array {
   const seedLow = (sessionId.low ^ PASSWORD_SALT) >>> 0;
@@ -52,7 +52,7 @@ export function isSessionPassword(sessionId: Long, password: Uint8Array): boolea
 
 /**
  * The stored owner of a container znode. No session may have this id
- * (docs/protocol/client-port.md#handshake, docs/protocol/znodes.md#types).
+ * (docs/internals/protocol/client-port.md#handshake, docs/internals/protocol/znodes.md#types).
  */
 const CONTAINER_OWNER_HIGH = 0x80000000 | 0;
 
@@ -67,7 +67,7 @@ export type SessionIdShare = 'all' | 'even' | 'odd';
 
 /**
  * Makes session ids as ZooKeeper does: the low byte of the server's id in the top 8 bits, 40 bits
- * of milliseconds, then a counter that may run into them (docs/protocol/client-port.md#handshake).
+ * of milliseconds, then a counter that may run into them (docs/internals/protocol/client-port.md#handshake).
  * The milliseconds come from the wall clock and the counter begins at random. So a restarted server
  * does not repeat ids, even if its clock was set back.
  *

@@ -7,7 +7,7 @@ import type { Steps } from './steps.ts';
 import { type ConfigMark, lossOf, type Marks } from './watermark.ts';
 
 /*
- * The files that describe the ensemble: its identity and its configuration (docs/protocol/files.md).
+ * The files that describe the ensemble: its identity and its configuration (docs/internals/protocol/files.md).
  */
 
 const identityText = (identity: string): string => `${identity}\n${checksumOf(identity).toString(16).padStart(8, '0')}\n`;

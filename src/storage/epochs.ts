@@ -5,7 +5,7 @@ import type { Disk } from './disk.ts';
 import type { Steps } from './steps.ts';
 
 /*
- * The two epoch files (docs/protocol/files.md#epochs): a decimal number, then a line with its checksum
+ * The two epoch files (docs/internals/protocol/files.md#epochs): a decimal number, then a line with its checksum
  * in spaces and tabs. ZooKeeper reads only the first line and earlier releases trim white space, so
  * both accept it. Neither writes it, which shows that one of them has used the directory.
  */

@@ -44,7 +44,7 @@ export interface FileStorageOptions {
 
 /**
  * Storage in a ZooKeeper data directory, which Apache ZooKeeper can open too
- * (docs/protocol/files.md#transaction-log, docs/protocol/files.md#snapshots). Only one server at a
+ * (docs/internals/protocol/files.md#transaction-log, docs/internals/protocol/files.md#snapshots). Only one server at a
  * time can open a directory.
  */
 export function fileStorage(options: FileStorageOptions): Storage {

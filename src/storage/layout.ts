@@ -4,8 +4,8 @@ import type { Disk } from './disk.ts';
 import type { Steps } from './steps.ts';
 
 /*
- * File names in a ZooKeeper data directory (docs/protocol/files.md#transaction-log,
- * docs/protocol/files.md#snapshots). Two kinds are our own, and ZooKeeper ignores them: `tmp.*` is
+ * File names in a ZooKeeper data directory (docs/internals/protocol/files.md#transaction-log,
+ * docs/internals/protocol/files.md#snapshots). Two kinds are our own, and ZooKeeper ignores them: `tmp.*` is
  * a file that is being written, and `install.<zxid>` is a complete snapshot that is about to
  * replace the whole history.
  */

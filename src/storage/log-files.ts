@@ -116,7 +116,7 @@ interface Place {
 
 /**
  * Passes every record after `base` to `sink`, in order. Records that do not increase are skipped,
- * because ZooKeeper 3.8 can write the same ones twice (docs/protocol/versions.md). A missing
+ * because ZooKeeper 3.8 can write the same ones twice (docs/internals/protocol/versions.md). A missing
  * transaction is an error. Damage is an error too, except a torn write at the end of the newest
  * file with records. The result says which zxids of `meet` are in the logs. Ends early when `sink`
  * returns false. Changes no file.

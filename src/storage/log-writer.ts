@@ -13,7 +13,7 @@ import { Cancelled, type Running, run, type Steps } from './steps.ts';
 
 /**
  * ZooKeeper extends a file when less than this is left in it
- * (docs/protocol/files.md#transaction-log).
+ * (docs/internals/protocol/files.md#transaction-log).
  */
 const SPARE_BYTES = 4096;
 /**

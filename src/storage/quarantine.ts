@@ -4,7 +4,7 @@ import { writeRecord } from './log-record.ts';
 import type { Steps } from './steps.ts';
 
 /*
- * Histories that are set aside instead of deleted (docs/protocol/files.md#quarantine). Each is a data
+ * Histories that are set aside instead of deleted (docs/internals/protocol/files.md#quarantine). Each is a data
  * directory of its own, `quarantine/<reason>-<number>` below the directory that its files come from,
  * so a rename is enough. A marker file names it while the files move.
  */

@@ -224,7 +224,7 @@ export function* truncateHistory(disk: Disk, folders: Folders, plan: Truncation)
 /**
  * Keeps the newest `keep` intact snapshots and deletes all older ones. Deletes the log files that
  * only those needed: all before the last file that begins at or before the oldest kept snapshot
- * (docs/protocol/files.md#snapshots). Snapshots are deleted first, durably, so that no snapshot
+ * (docs/internals/protocol/files.md#snapshots). Snapshots are deleted first, durably, so that no snapshot
  * ever lacks its logs. `current` is never deleted.
  */
 export function* purgeHistory(disk: Disk, folders: Folders, keep: number, current: () => string | null): Steps<void> {

@@ -11,7 +11,7 @@ import { type Folders, WATERMARK_FILE } from './layout.ts';
 import type { Steps } from './steps.ts';
 
 /*
- * The watermark is a lower bound of what a data directory holds (docs/protocol/files.md#watermark).
+ * The watermark is a lower bound of what a data directory holds (docs/internals/protocol/files.md#watermark).
  * Checksums cannot show that a file is missing or has lost its end; the watermark can. It rises only
  * after the data is durable, so it may lag. It is lowered durably before data is removed on purpose.
  */

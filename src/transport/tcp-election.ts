@@ -126,7 +126,7 @@ class ElectionConnection implements SocketHandler {
 }
 
 /**
- * Follows ZooKeeper's rules for election connections (docs/protocol/election.md#connections). Each
+ * Follows ZooKeeper's rules for election connections (docs/internals/protocol/election.md#connections). Each
  * pair of servers has one connection, opened by the server with the larger id. If a server with a
  * smaller id needs one, it knocks: it connects, sends its header and closes. The server with the
  * larger id then drops its old connection and connects back.

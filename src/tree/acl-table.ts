@@ -5,7 +5,7 @@ import { isOpenList, OPEN_ACL, worldPerms } from './acl.ts';
 
 /**
  * The key for world:anyone with all permissions, which has no table entry
- * (docs/protocol/files.md#snapshots). Only built-in znodes have it.
+ * (docs/internals/protocol/files.md#snapshots). Only built-in znodes have it.
  */
 export const OPEN_KEY = -1;
 

@@ -27,7 +27,7 @@ export function worldPerms(acl: readonly Acl[]): number {
 }
 
 /**
- * Whether one of `ids` has a permission of the mask `perm` under `acl` (docs/protocol/access.md).
+ * Whether one of `ids` has a permission of the mask `perm` under `acl` (docs/internals/protocol/access.md).
  * An id of scheme `super`, or the digest id `superDigest`, has all. An empty list allows
  * everything, as in ZooKeeper.
  */
@@ -73,7 +73,7 @@ export interface AclRoom {
 }
 
 /**
- * A requested list as it is stored (docs/protocol/access.md): without duplicates, with the
+ * A requested list as it is stored (docs/internals/protocol/access.md): without duplicates, with the
  * requester's own ids in place of `auth`. Null if the list is malformed (-114) or exceeds `room`.
  * The result shares nothing with `requested`.
  */
@@ -135,7 +135,7 @@ export function isValidId(scheme: string, id: string, { schemes }: AclRules): bo
 
 /**
  * The list as a client without ADMIN may see it, with the hashes of digest ids hidden
- * (docs/protocol/znodes.md#checks-of-a-request).
+ * (docs/internals/protocol/znodes.md#checks-of-a-request).
  */
 export function hideDigests(acl: readonly Acl[]): readonly Acl[] {
   return acl.map((entry) => {

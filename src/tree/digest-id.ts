@@ -1,7 +1,7 @@
 import { octetsFromText, octetsToBytes } from '../util/bytes.ts';
 import { base64, sha1 } from './sha1.ts';
 
-/* Ids of the scheme `digest` (docs/protocol/access.md). */
+/* Ids of the scheme `digest` (docs/internals/protocol/access.md). */
 
 export type Hash = (bytes: Uint8Array) => Uint8Array;
 

@@ -3,7 +3,7 @@ import { allocBytes, hostCrc32, type Octets, writeOctets, writeUtf8 } from '../u
 import { THRESHOLDS } from '../util/thresholds.ts';
 import { STAT_WORDS } from './row.ts';
 
-/** The only version of the digest (docs/protocol/transactions.md#digest). */
+/** The only version of the digest (docs/internals/protocol/transactions.md#digest). */
 export const DIGEST_VERSION = 2;
 
 /** Sixteen tables of 256: entry `k * 256 + b` is the CRC-32 of byte b followed by k zero bytes. */
@@ -61,7 +61,7 @@ export class NodeDigester {
   #view = viewOf(this.#bytes);
 
   /**
-   * The node digest (docs/protocol/transactions.md#digest) as an int32: path ("" for the root),
+   * The node digest (docs/internals/protocol/transactions.md#digest) as an int32: path ("" for the root),
    * data and the stat words at `at`. Not for paths that don't count.
    */
   digest(path: string, data: Octets | null, words: Int32Array, at: number): number {

@@ -52,7 +52,7 @@ export class Change {
 /**
  * The changes that are proposed and not applied, laid over the tree. The leader checks a request
  * against the state that it will meet, not the current one
- * (docs/protocol/znodes.md#checks-of-a-request). Paths are in inner form.
+ * (docs/internals/protocol/znodes.md#checks-of-a-request). Paths are in inner form.
  */
 export class Outstanding {
   readonly #tree: ZnodeTree;

@@ -20,10 +20,10 @@ export const CONFIG_PATH = '/zookeeper/config';
 /** The znodes that every tree has, besides the root. */
 export const BUILT_IN = ['/zookeeper', '/zookeeper/quota', CONFIG_PATH];
 
-/** A znode that no request may delete (docs/protocol/znodes.md#checks-of-a-request). */
+/** A znode that no request may delete (docs/internals/protocol/znodes.md#checks-of-a-request). */
 export const isSpecial = (path: string): boolean => path === '/' || BUILT_IN.includes(path);
 
-/** Whether a UTF-16 unit may not stand in a path (docs/protocol/znodes.md#paths). */
+/** Whether a UTF-16 unit may not stand in a path (docs/internals/protocol/znodes.md#paths). */
 const isForbiddenUnit = (c: number): boolean => c <= 0x1f || (c >= 0x7f && c <= 0x9f) || (c >= 0xd800 && c <= 0xf8ff) || c >= 0xfff0;
 
 const SLASH = 0x2f;
@@ -56,7 +56,7 @@ const codePoint = (text: string, at: number): string => `U+${text.codePointAt(at
 
 /**
  * The suffix of a sequential znode's name: ten characters, a minus sign included
- * (docs/protocol/znodes.md#sequence-numbers).
+ * (docs/internals/protocol/znodes.md#sequence-numbers).
  */
 export function sequenceSuffix(counter: number): string {
   return counter >= 0 ? String(counter).padStart(10, '0') : `-${String(-counter).padStart(9, '0')}`;

@@ -83,7 +83,7 @@ interface SessionChange {
   readonly zxid: Long;
 }
 
-/** Whether an operation may stand in a multi (docs/protocol/client-port.md#multi). */
+/** Whether an operation may stand in a multi (docs/internals/protocol/client-port.md#multi). */
 const isMultiOp = (op: number): boolean =>
   op === Op.create ||
   op === Op.delete ||
@@ -95,9 +95,9 @@ const isMultiOp = (op: number): boolean =>
 
 /**
  * The leader's first step: turns a request into a transaction that can be applied twice. It checks
- * the request (docs/protocol/znodes.md#checks-of-a-request) against the tree as it will be when
+ * the request (docs/internals/protocol/znodes.md#checks-of-a-request) against the tree as it will be when
  * everything prepared before has been applied. No request makes it throw: one that fails becomes a
- * transaction with its error (docs/protocol/transactions.md).
+ * transaction with its error (docs/internals/protocol/transactions.md).
  */
 export class Preparer {
   readonly #tree: ZnodeTree;
@@ -335,7 +335,7 @@ export class Preparer {
     return { type, path, data, acl, ephemeral, parentCVersion, ttl };
   }
 
-  /** The flags and TTL of a create (docs/protocol/znodes.md#types): 0 when they are in order. */
+  /** The flags and TTL of a create (docs/internals/protocol/znodes.md#types): 0 when they are in order. */
   #createModeProblem(record: CreateRequest, type: number): number {
     const { flags } = record;
     if (!Number.isInteger(flags) || flags < 0 || flags > 6) return Err.badArguments;
@@ -402,7 +402,7 @@ export class Preparer {
   }
 
   /**
-   * The cleaner's deletion (docs/protocol/znodes.md#types). Unlike in ZooKeeper, only the server
+   * The cleaner's deletion (docs/internals/protocol/znodes.md#types). Unlike in ZooKeeper, only the server
    * itself may ask for it, and the znode must still be removable: it may have changed since the
    * cleaner chose it.
    */
@@ -462,7 +462,7 @@ export class Preparer {
 
   /**
    * All parts or none. A failed multi is a transaction too: the parts before the failure stay, the
-   * failed one and those after it become errors (docs/protocol/transactions.md).
+   * failed one and those after it become errors (docs/internals/protocol/transactions.md).
    */
   #multi(record: MultiRequest): TxnBody {
     let size = 0;

@@ -4,7 +4,7 @@ import type { Octets } from '../util/bytes.ts';
 import { OPEN_ACL } from './acl.ts';
 
 /*
- * How a call of a procedure travels (docs/recipes/procedures.md#on-the-wire): in requests and
+ * How a call of a procedure travels (docs/guides/recipes/procedures.md#on-the-wire): in requests and
  * transactions that every ZooKeeper server can read. What belongs to a call is the path of a check
  * that does not begin with a slash. No znode has such a path, so a leader that knows no procedures
  * refuses the request as a whole, and a transaction with it changes nothing more.

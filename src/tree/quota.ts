@@ -2,7 +2,7 @@ import { type Octets, octetsFromText } from '../util/bytes.ts';
 import type { ZnodeTable } from './znode-table.ts';
 
 /*
- * Quotas (docs/protocol/configuration.md#quotas): /zookeeper/quota<path>/zookeeper_limits sets one
+ * Quotas (docs/internals/protocol/configuration.md#quotas): /zookeeper/quota<path>/zookeeper_limits sets one
  * on <path>, zookeeper_stats beside it holds what is used. Each server keeps the stats up to date
  * by itself, without transactions.
  */

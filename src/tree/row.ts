@@ -5,9 +5,9 @@ import { ZXID_NONE } from '../model/zxid.ts';
 /*
  * A znode's metadata as int32 words, so that a tree of millions of znodes has few objects for the
  * garbage collector. The tree's table and the leader's outstanding changes have the first
- * STAT_WORDS words in common, so the rules below (docs/protocol/znodes.md#stat-fields) exist once,
+ * STAT_WORDS words in common, so the rules below (docs/internals/protocol/znodes.md#stat-fields) exist once,
  * and the leader foresees what every replica computes. The order is that of the node digest
- * (docs/protocol/transactions.md#digest).
+ * (docs/internals/protocol/transactions.md#digest).
  */
 export const CZXID = 0;
 export const MZXID = 2;
@@ -105,7 +105,7 @@ export function dataSet(words: Int32Array, at: number, version: number, zxid: Lo
   words[at + VERSION] = version;
 }
 
-// ---- the owner field (docs/protocol/znodes.md#types) ----
+// ---- the owner field (docs/internals/protocol/znodes.md#types) ----
 
 export const OwnerKind = { none: 0, session: 1, container: 2, ttl: 3 } as const;
 
@@ -128,7 +128,7 @@ export const ttlOf = (high: number, low: number): number => (high & 0xff) * TWO_
 
 /**
  * Whether the leader's cleaner may delete the znode once it has no children: a container that had
- * some, or a TTL that has run out (docs/protocol/znodes.md#types).
+ * some, or a TTL that has run out (docs/internals/protocol/znodes.md#types).
  */
 export function isDisposable(words: Int32Array, now: number): boolean {
   const high = words[OWNER];
@@ -153,7 +153,7 @@ export function ownerLow(type: number, ephemeral: boolean, session: Long, ttl: n
 }
 
 /**
- * The Stat that a client sees (docs/protocol/znodes.md#stat-fields) of the stat words that stand in
+ * The Stat that a client sees (docs/internals/protocol/znodes.md#stat-fields) of the stat words that stand in
  * `w` from `at` on: cversion counts deletions too, and only a session is shown as owner.
  */
 export function statOf(w: Int32Array, at: number, dataLength: number, numChildren: number): Stat {

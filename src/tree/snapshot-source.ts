@@ -7,7 +7,7 @@ import { AVERSION, CTIME, CVERSION, CZXID, longAt, MTIME, MZXID, numberAt, OWNER
 import { ACL_KEY, type Walk, type ZnodeTable } from './znode-table.ts';
 
 const long = (word: number): number[] => [word, word + 1];
-/** The stat words as a snapshot has them (docs/protocol/files.md#snapshots). */
+/** The stat words as a snapshot has them (docs/internals/protocol/files.md#snapshots). */
 const STORED_ORDER = [...[CZXID, MZXID, CTIME, MTIME].flatMap(long), VERSION, CVERSION, AVERSION, ...[OWNER, PZXID].flatMap(long)];
 
 /** A walk over the table in slices, while transactions go on. */

@@ -32,7 +32,7 @@ import type { ZnodeData } from './znode-data.ts';
 import { ACL_KEY, CHILDREN, CRC, FIRST_CHILD, ZnodeTable } from './znode-table.ts';
 
 /**
- * What became of one part of a multi (docs/protocol/client-port.md#multi). `type` is that of the
+ * What became of one part of a multi (docs/internals/protocol/client-port.md#multi). `type` is that of the
  * result: -1 for an error, 1, 15, 2, 5 or 13 otherwise.
  */
 export interface OpResult {
@@ -62,7 +62,7 @@ export interface SessionInfo {
 }
 
 export interface TreeOptions {
-  /** Whether to keep the tree's digest (docs/protocol/transactions.md#digest). @default false */
+  /** Whether to keep the tree's digest (docs/internals/protocol/transactions.md#digest). @default false */
   readonly digest?: boolean;
   /** Leaves the built-in znodes out: for a snapshot to be loaded. @default false */
   readonly blank?: boolean;
@@ -71,7 +71,7 @@ export interface TreeOptions {
 }
 
 /**
- * Called for each change as it applies, in ZooKeeper's order (docs/protocol/watches.md). Must not
+ * Called for each change as it applies, in ZooKeeper's order (docs/internals/protocol/watches.md). Must not
  * throw and must not change the tree. `path` is "/" for the root; `acl` is the znode's.
  */
 export type TreeListener = (type: EventTypeCode, path: string, zxid: Long, acl: readonly Acl[]) => void;
@@ -79,7 +79,7 @@ export type TreeListener = (type: EventTypeCode, path: string, zxid: Long, acl: 
 const sizeOf = (data: Octets | null): number => (data === null ? 0 : data.length);
 
 /**
- * The replicated state: znodes, sessions and ACLs (docs/protocol/znodes.md). Everything is
+ * The replicated state: znodes, sessions and ACLs (docs/internals/protocol/znodes.md). Everything is
  * synchronous. Only {@link apply} changes it. It never refuses a transaction and may get one again:
  * replaying the log over a fuzzy snapshot gives exactly the tree that the log alone gives, Stat
  * fields included.
@@ -115,8 +115,8 @@ export class ZnodeTree {
 
   /**
    * A tree as a new server has it: the root, /zookeeper, /zookeeper/quota and /zookeeper/config,
-   * all of zxid 0 (docs/protocol/znodes.md#stat-fields,
-   * docs/protocol/configuration.md#dynamic-configuration).
+   * all of zxid 0 (docs/internals/protocol/znodes.md#stat-fields,
+   * docs/internals/protocol/configuration.md#dynamic-configuration).
    */
   constructor(options: TreeOptions = {}) {
     this.digestOn = options.digest ?? false;
@@ -149,7 +149,7 @@ export class ZnodeTree {
 
   /**
    * Sets the text of /zookeeper/config, which each server does by itself when it starts, without a
-   * transaction (docs/protocol/configuration.md#dynamic-configuration). `version` is the
+   * transaction (docs/internals/protocol/configuration.md#dynamic-configuration). `version` is the
    * configuration's, `time` in ms.
    */
   setConfig(text: Octets, version: Long, time: number): void {
@@ -255,7 +255,7 @@ export class ZnodeTree {
   }
 
   /**
-   * Znodes that the leader's cleaner should delete (docs/protocol/znodes.md#types): containers that
+   * Znodes that the leader's cleaner should delete (docs/internals/protocol/znodes.md#types): containers that
    * had children and have none, expired TTL znodes. `now` as the leader's wall clock, ms.
    */
   cleanupCandidates(now: number): string[] {
@@ -489,7 +489,7 @@ export class ZnodeTree {
   }
 
   /**
-   * Sum of the node digests (docs/protocol/transactions.md#digest); meaningless when digests are
+   * Sum of the node digests (docs/internals/protocol/transactions.md#digest); meaningless when digests are
    * off.
    */
   digest(): Long {

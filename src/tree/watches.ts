@@ -5,7 +5,7 @@ import { getOrAdd } from '../util/get-or-add.ts';
 import { outer } from './paths.ts';
 import type { ZnodeTree } from './tree.ts';
 
-/** What checkWatches and removeWatches ask for (docs/protocol/encoding.md#events-and-states). */
+/** What checkWatches and removeWatches ask for (docs/internals/protocol/encoding.md#events-and-states). */
 export const WatchKind = { children: 1, data: 2, any: 3, persistent: 4, persistentRecursive: 5 } as const;
 export type WatchKindCode = (typeof WatchKind)[keyof typeof WatchKind];
 
@@ -39,7 +39,7 @@ export interface WatchLists {
 export type Deliver<W> = (watcher: W, type: EventTypeCode, path: string) => void;
 
 /**
- * Who waits for which znodes (docs/protocol/watches.md). A watcher is a session's connection; the
+ * Who waits for which znodes (docs/internals/protocol/watches.md). A watcher is a session's connection; the
  * table compares watchers by identity. Modes are kept apart: a watcher may hold a one-shot and both
  * persistent watches on a path and still gets one event per trigger. Paths are as clients write
  * them, "/" is the root.

@@ -3,7 +3,7 @@ import { OPEN_ACL } from '../tree/acl.ts';
 import { JuteError, type JuteReader, JuteWriter } from './jute.ts';
 
 /**
- * Writes a vector<ACL> (docs/protocol/client-port.md#requests-and-replies); null is a null vector.
+ * Writes a vector<ACL> (docs/internals/protocol/client-port.md#requests-and-replies); null is a null vector.
  */
 export function writeAcls(w: JuteWriter, acls: readonly Acl[] | null): void {
   if (acls === null) return w.int(-1);
@@ -47,7 +47,7 @@ function readAcl(r: JuteReader): Acl {
 
 /**
  * Writes a vector<Id>. An empty list goes out as a null vector, as ZooKeeper's learners send it
- * (docs/protocol/quorum-port.md#packets, authinfo).
+ * (docs/internals/protocol/quorum-port.md#packets, authinfo).
  */
 export function writeIds(w: JuteWriter, ids: readonly Id[]): void {
   if (ids.length === 0) return w.int(-1);

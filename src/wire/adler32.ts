@@ -1,7 +1,7 @@
 import { THRESHOLDS } from '../util/thresholds.ts';
 
 /*
- * Adler-32, the checksum of logs and snapshots (docs/protocol/files.md). Below, `a` is the sum of
+ * Adler-32, the checksum of logs and snapshots (docs/internals/protocol/files.md). Below, `a` is the sum of
  * all bytes and `b` the sum of all values that `a` has had. With `| 0` at each step V8 stays in
  * 32-bit integers.
  */

@@ -2,7 +2,7 @@ import type Long from 'long';
 import { allocBytes } from '../util/bytes.ts';
 import type { JuteReader, JuteWriter } from './jute.ts';
 
-/** The first frame of a client (docs/protocol/client-port.md#handshake). */
+/** The first frame of a client (docs/internals/protocol/client-port.md#handshake). */
 export interface ConnectRequest {
   readonly protocolVersion: number;
   /** The newest zxid that the client has seen: a server that is behind must not serve it. */
@@ -20,7 +20,7 @@ export interface ConnectRequest {
 }
 
 /**
- * The first frame of a server (docs/protocol/client-port.md#handshake). A timeout of 0 says that
+ * The first frame of a server (docs/internals/protocol/client-port.md#handshake). A timeout of 0 says that
  * there is no such session; then the server closes the connection.
  */
 export interface ConnectResponse {

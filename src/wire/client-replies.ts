@@ -9,7 +9,7 @@ import { JuteError, type JuteReader, type JuteWriter } from './jute.ts';
 
 /*
  * What a server sends to its clients after the first frame: headers, events and the bodies of
- * replies that are more than one primitive (docs/protocol/client-port.md#requests-and-replies).
+ * replies that are more than one primitive (docs/internals/protocol/client-port.md#requests-and-replies).
  */
 
 /** Bytes of a ReplyHeader. */
@@ -17,7 +17,7 @@ export const REPLY_HEADER_BYTES = 16;
 
 /**
  * Stands before every reply and event. A reply with an `err` ends after it
- * (docs/protocol/client-port.md#requests-and-replies).
+ * (docs/internals/protocol/client-port.md#requests-and-replies).
  */
 export interface ReplyHeader {
   readonly xid: number;
@@ -37,7 +37,7 @@ export function readReplyHeader(r: JuteReader): ReplyHeader {
 }
 
 /**
- * What a watch saw. `type` and `state` are numbers of docs/protocol/encoding.md#events-and-states.
+ * What a watch saw. `type` and `state` are numbers of docs/internals/protocol/encoding.md#events-and-states.
  */
 export interface WatcherEvent {
   readonly type: number;
@@ -149,7 +149,7 @@ export function readClientInfos(r: JuteReader): readonly Id[] {
   return readIds(r);
 }
 
-// ---- multi and multiRead (docs/protocol/client-port.md#multi) ----
+// ---- multi and multiRead (docs/internals/protocol/client-port.md#multi) ----
 
 function writeResultHeader(w: JuteWriter, type: number, done: boolean, err: number): void {
   w.int(type);

@@ -7,13 +7,13 @@ import { writeMultiHeader } from './requests.ts';
 /*
  * What a client asks of the server that it is connected to, beside writes and sync (requests.ts),
  * which go to the leader: bodies behind the request header,
- * docs/protocol/client-port.md#requests-and-replies.
+ * docs/internals/protocol/client-port.md#requests-and-replies.
  */
 
-/** Numbers of requests that are not counted (docs/protocol/encoding.md#events-and-states). */
+/** Numbers of requests that are not counted (docs/internals/protocol/encoding.md#events-and-states). */
 export const Xid = { notification: -1, ping: -2, auth: -4, setWatches: -8 } as const;
 
-/** AddWatch.mode (docs/protocol/encoding.md#events-and-states). */
+/** AddWatch.mode (docs/internals/protocol/encoding.md#events-and-states). */
 export const WatchMode = { persistent: 0, persistentRecursive: 1 } as const;
 
 /** exists, getData, getChildren and getChildren2. */
@@ -112,7 +112,7 @@ export function isReadOp(op: number): op is ReadRequest['op'] {
 }
 
 /**
- * RequestHeader (docs/protocol/client-port.md#requests-and-replies): stands before every body but
+ * RequestHeader (docs/internals/protocol/client-port.md#requests-and-replies): stands before every body but
  * the first of a connection.
  */
 export function writeRequestHeader(w: JuteWriter, xid: number, op: number): void {
@@ -180,7 +180,7 @@ function encodeSetWatches(w: JuteWriter, { op, since, lists }: SetWatchesRequest
  * Reads the body of a request with operation code `op`. Throws {@link JuteError} for what ZooKeeper
  * answers with -5: a body that can't be read, a null path or list, an unknown watch kind or mode,
  * and a multiRead with another operation inside. Bytes after a complete body are ignored
- * (docs/protocol/encoding.md).
+ * (docs/internals/protocol/encoding.md).
  */
 export function decodeReadRequest(op: ReadRequest['op'], r: JuteReader): ReadRequest {
   switch (op) {

@@ -2,7 +2,7 @@ import { CreateFlag, Op } from '../model/codes.ts';
 import { JuteError, type JuteReader } from './jute.ts';
 
 /*
- * The bodies of a client's writes (docs/protocol/client-port.md), read over without decoding them:
+ * The bodies of a client's writes (docs/internals/protocol/client-port.md), read over without decoding them:
  * so a server that only forwards them to its leader knows that they can be read.
  */
 

@@ -6,7 +6,7 @@ import { JuteError, JuteReader, JuteUnderflow, JuteWriter } from './jute.ts';
 
 /**
  * The first field of a header with one address, and of one with several
- * (docs/protocol/election.md#connections).
+ * (docs/internals/protocol/election.md#connections).
  */
 const HEADER_ONE_ADDRESS = -65536;
 const HEADER_ADDRESSES = -65535;
@@ -15,12 +15,12 @@ const MAX_ADDRESS = 2048;
 const MAX_FRAME = 512 * 1024;
 
 /**
- * Bodies of the legacy forms of a notification (docs/protocol/election.md#notifications): without
+ * Bodies of the legacy forms of a notification (docs/internals/protocol/election.md#notifications): without
  * peerEpoch, and with it and four bytes that nobody reads.
  */
 const LEGACY_BODY = 28;
 const LEGACY_EPOCH_BODY = 40;
-/** Bodies of the basic election (docs/protocol/election.md#basic-election). */
+/** Bodies of the basic election (docs/internals/protocol/election.md#basic-election). */
 const VOTE_REQUEST_BODY = 4;
 const VOTE_RESPONSE_BODY = 28;
 
@@ -40,7 +40,7 @@ export interface ElectionHeader {
 }
 
 /**
- * The bytes of a header (docs/protocol/election.md#connections); without an address it takes the
+ * The bytes of a header (docs/internals/protocol/election.md#connections); without an address it takes the
  * old form, the id alone.
  */
 export function encodeElectionHeader(header: ElectionHeader): Uint8Array {
@@ -74,8 +74,8 @@ export function readElectionHeader(r: JuteReader): ElectionHeader {
 }
 
 /**
- * Appends a message as a frame: length and body (docs/protocol/election.md#notifications,
- * docs/protocol/election.md#basic-election).
+ * Appends a message as a frame: length and body (docs/internals/protocol/election.md#notifications,
+ * docs/internals/protocol/election.md#basic-election).
  */
 export function encodeElectionMessage(w: JuteWriter, m: ElectionMessage): void {
   w.int(0);

@@ -1,7 +1,7 @@
 import type { Extension } from '../zab/extension.ts';
 import { isEnsembleId } from '../zab/identity.ts';
 
-/** Marks an extension on the wire (docs/protocol/extension.md). */
+/** Marks an extension on the wire (docs/internals/protocol/extension.md). */
 export const EXTENSION_SCHEME = 'zab-ensemble';
 const MAX_LENGTH = 4096;
 

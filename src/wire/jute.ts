@@ -20,7 +20,7 @@ export class JuteUnderflow extends JuteError {}
 
 const TWO_32 = 4294967296;
 
-/** Appends jute primitives (docs/protocol/encoding.md) to one growing buffer. */
+/** Appends jute primitives (docs/internals/protocol/encoding.md) to one growing buffer. */
 export class JuteWriter {
   buf: Uint8Array;
   pos = 0;

@@ -1,6 +1,6 @@
 import { JuteReader, JuteWriter } from './jute.ts';
 
-/** Where a login between servers stands (docs/protocol/quorum-port.md#logins). */
+/** Where a login between servers stands (docs/internals/protocol/quorum-port.md#logins). */
 export const AuthStatus = { inProgress: 0, success: 1, error: -1 } as const;
 
 export interface AuthPacket {

@@ -15,7 +15,7 @@ import { TXN_HEADER_BYTES, TXN_ZXID_OFFSET } from './txn.ts';
 
 /**
  * The text after the snapshot in the stream that follows SNAP
- * (docs/protocol/quorum-port.md#joining).
+ * (docs/internals/protocol/quorum-port.md#joining).
  */
 const SNAPSHOT_SIGNATURE = 'BenWasHere';
 /** The flag behind the fields of LearnerInfo. ZooKeeper's servers do not read so far. */
@@ -24,7 +24,7 @@ const TAKES_LEADER_ACKS = 1;
 // ---- encoding ----
 
 /**
- * Appends one message as it stands on the quorum port (docs/protocol/quorum-port.md#packets), the
+ * Appends one message as it stands on the quorum port (docs/internals/protocol/quorum-port.md#packets), the
  * parts of the snapshot stream too.
  */
 export function encodeQuorumMessage(w: JuteWriter, m: QuorumMessage): void {
@@ -451,7 +451,7 @@ export class QuorumDecoder {
 
 /**
  * Older servers send only the first 8 or 12 bytes, an anonymous observer none: it gets the id -1
- * (docs/protocol/quorum-port.md#packets).
+ * (docs/internals/protocol/quorum-port.md#packets).
  */
 function learnerInfo(buf: Uint8Array, type: LearnerInfoMessage['type'], zxid: Long, data: number, length: number): LearnerInfoMessage {
   return {

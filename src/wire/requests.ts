@@ -6,7 +6,7 @@ import { JuteError, JuteReader, JuteWriter } from './jute.ts';
 
 /**
  * Appends a request's body as it travels from a client, and in a REQUEST packet to the leader
- * (docs/protocol/client-port.md#requests-and-replies, docs/protocol/quorum-port.md#packets).
+ * (docs/internals/protocol/client-port.md#requests-and-replies, docs/internals/protocol/quorum-port.md#packets).
  */
 export function encodeRequestBody(w: JuteWriter, record: LeaderRequest | SyncRequest): void {
   switch (record.op) {
@@ -29,7 +29,7 @@ export function encodeRequestBody(w: JuteWriter, record: LeaderRequest | SyncReq
       for (const text of [record.joining, record.leaving, record.newMembers]) w.string(text);
       return w.long(record.version);
     case Op.deleteContainer:
-      // The bytes of the path without a length, as in 3.8.0 (docs/protocol/versions.md).
+      // The bytes of the path without a length, as in 3.8.0 (docs/internals/protocol/versions.md).
       w.reserve(3 * record.path.length);
       w.pos += writeUtf8(w.buf, record.path, w.pos);
       return;
@@ -76,7 +76,7 @@ function encodeMulti(w: JuteWriter, record: MultiRequest): void {
   writeMultiHeader(w, -1, true);
 }
 
-/** MultiHeader (docs/protocol/client-port.md#multi) of a request: its error field is always -1. */
+/** MultiHeader (docs/internals/protocol/client-port.md#multi) of a request: its error field is always -1. */
 export function writeMultiHeader(w: JuteWriter, type: number, done: boolean): void {
   w.int(type);
   w.bool(done);
@@ -174,7 +174,7 @@ function readMulti(r: JuteReader): MultiRequest | InvalidRequest {
   }
 }
 
-/** Operations that ZooKeeper allows in a multi (docs/protocol/client-port.md#multi). */
+/** Operations that ZooKeeper allows in a multi (docs/internals/protocol/client-port.md#multi). */
 function isMultiOp(op: number): op is MultiOp['op'] {
   switch (op) {
     case Op.create:

@@ -8,7 +8,7 @@ import { JuteError, type JuteReader, JuteUnderflow, type JuteWriter } from './ju
 
 /*
  * The part that a snapshot file and the stream after SNAP have in common
- * (docs/protocol/quorum-port.md#joining, docs/protocol/files.md#snapshots): sessions, ACL table,
+ * (docs/internals/protocol/quorum-port.md#joining, docs/internals/protocol/files.md#snapshots): sessions, ACL table,
  * znodes, the path "/".
  */
 

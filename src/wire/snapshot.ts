@@ -9,7 +9,7 @@ import { JuteError, JuteReader, JuteWriter } from './jute.ts';
 import { encodeSnapshotEnd, encodeSnapshotHead, encodeZnode, SnapshotBodyDecoder } from './snapshot-body.ts';
 
 /*
- * Snapshot files (docs/protocol/files.md#snapshots): header, body, seal, and where digests are on a
+ * Snapshot files (docs/internals/protocol/files.md#snapshots): header, body, seal, and where digests are on a
  * digest block and a second seal. A seal is the Adler-32 of all bytes before it and the string "/".
  */
 

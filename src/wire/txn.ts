@@ -3,19 +3,19 @@ import type { CreateTxn, MultiTxn, Txn, TxnBody, TxnDigest, TxnHeader } from '..
 import { readAclsNotNull, writeAcls } from './acl.ts';
 import { JuteError, JuteReader, type JuteWriter } from './jute.ts';
 
-/** Bytes of a TxnHeader (docs/protocol/transactions.md). */
+/** Bytes of a TxnHeader (docs/internals/protocol/transactions.md). */
 export const TXN_HEADER_BYTES = 32;
 /** Where the zxid stands in a TxnHeader. */
 export const TXN_ZXID_OFFSET = 12;
 /**
  * Bytes of a TxnDigest: a reader knows it by what is left after the record
- * (docs/protocol/transactions.md#digest).
+ * (docs/internals/protocol/transactions.md#digest).
  */
 const DIGEST_BYTES = 12;
 
 /**
  * Appends a transaction as it stands in the log, in PROPOSAL and in INFORM: TxnHeader, record,
- * optional digest (docs/protocol/transactions.md).
+ * optional digest (docs/internals/protocol/transactions.md).
  */
 export function encodeTxn(w: JuteWriter, txn: Txn): void {
   const { header, digest } = txn;
@@ -171,7 +171,7 @@ function readCreate(r: JuteReader, type: CreateTxn['type']): CreateTxn {
   const acl = readAclsNotNull(r);
   const ephemeral = type === Op.create || type === Op.create2 ? r.bool() : false;
   // CreateTxnV0 ends here; it is older than digests, so nothing can follow it
-  // (docs/protocol/transactions.md).
+  // (docs/internals/protocol/transactions.md).
   const isV0 = type === Op.create && r.remaining === 0;
   const parentCVersion = isV0 ? -1 : r.int();
   const ttl = type === Op.createTtl ? r.longNumber() : 0;
@@ -202,7 +202,7 @@ function readPart(r: JuteReader): TxnBody {
 
 /**
  * The list of a CloseSessionTxn; null where an old server wrote none
- * (docs/protocol/transactions.md).
+ * (docs/internals/protocol/transactions.md).
  */
 function readClosedPaths(r: JuteReader): string[] | null {
   if (r.remaining === 0) return null;

@@ -4,7 +4,7 @@ import { adler32 } from './adler32.ts';
 import type { JuteWriter } from './jute.ts';
 
 /*
- * Transaction log files (docs/protocol/files.md#transaction-log): a 16-byte header, then records of
+ * Transaction log files (docs/internals/protocol/files.md#transaction-log): a 16-byte header, then records of
  * checksum, length, payload and an end byte, then zeros up to the size that was allocated ahead.
  * The payload is opaque here but for its zxid.
  */
@@ -15,7 +15,7 @@ export const RECORD_OVERHEAD = 13;
 const LOG_MAGIC = 0x5a4b4c47;
 const LOG_VERSION = 2;
 const END_OF_RECORD = 0x42;
-/** A TxnHeader has 32 bytes; its zxid stands at 12, its time at 20 (docs/protocol/transactions.md). */
+/** A TxnHeader has 32 bytes; its zxid stands at 12, its time at 20 (docs/internals/protocol/transactions.md). */
 const MIN_PAYLOAD = 32;
 const ZXID_AT = 12;
 const TIME_AT = 20;

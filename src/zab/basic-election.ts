@@ -23,7 +23,7 @@ export function claimOf(history: History): Long {
 }
 
 /**
- * The basic, Paxos-style election (docs/protocol/election.md#basic-election). It asks every voter
+ * The basic, Paxos-style election (docs/internals/protocol/election.md#basic-election). It asks every voter
  * for its vote, counts, adopts the best vote and asks again until one vote has a quorum. Discovery
  * refuses a leader that is behind, because the messages have no epoch.
  *

@@ -23,7 +23,7 @@ function serverLine({ id, host, quorumPort, electionPort, role = 'participant', 
 }
 
 /**
- * ZooKeeper's text of an ensemble (docs/protocol/configuration.md#dynamic-configuration). Version 0
+ * ZooKeeper's text of an ensemble (docs/internals/protocol/configuration.md#dynamic-configuration). Version 0
  * means that it comes from a file and the ensemble has not agreed on it.
  */
 export function configText(servers: readonly ConfigServer[], version: Long = ZXID_NONE): string {

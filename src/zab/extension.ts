@@ -10,7 +10,7 @@ export type EmptyMode = 'new' | 'wait' | 'vote' | 'restored';
 
 /**
  * What this library adds to votes and to the handshake of the quorum port
- * (docs/protocol/extension.md). Apache ZooKeeper and earlier releases neither send nor read it. It
+ * (docs/internals/protocol/extension.md). Apache ZooKeeper and earlier releases neither send nor read it. It
  * is plain JSON data: zxids are hexadecimal text.
  */
 export interface Extension {

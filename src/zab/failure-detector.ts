@@ -12,7 +12,7 @@ const MAX_NON_MEMBERS = 64;
 
 /**
  * Detects a silent leader, or a leader's silent quorum, within `leaderTimeout`
- * (docs/protocol/extension.md#failure-detection).
+ * (docs/internals/protocol/extension.md#failure-detection).
  *
  * Heartbeats travel on the election port, so they wait neither behind proposals and snapshots nor for
  * a disk. Silence is counted in this server's own heartbeats, so its own pause counts as one at most.

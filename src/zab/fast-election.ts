@@ -15,7 +15,7 @@ interface SettledVote extends Vote {
 }
 
 /**
- * Fast leader election (docs/protocol/election.md#fast-election). Every looking server sends the
+ * Fast leader election (docs/internals/protocol/election.md#fast-election). Every looking server sends the
  * best vote that it knows to all voters, in numbered rounds. It decides when a quorum of its round
  * has the same vote, or when settled servers name their leader.
  *
@@ -274,7 +274,7 @@ export class FastElection implements Election {
   }
 }
 
-/** This server's notification (docs/protocol/election.md#notifications). */
+/** This server's notification (docs/internals/protocol/election.md#notifications). */
 export function notification(ctx: ZabContext, to: number, state: PeerStateCode, vote: Vote, round: number): Notification {
   return {
     kind: 'notification',

@@ -56,7 +56,7 @@ function* asCommitted(after: Long, ...parts: Iterable<LogEntry>[]): Generator<Qu
 }
 
 /**
- * The leader, from the election to its end. Its phases (docs/protocol/quorum-port.md#joining):
+ * The leader, from the election to its end. Its phases (docs/internals/protocol/quorum-port.md#joining):
  * - discovery: waits for a quorum of FOLLOWERINFO, then chooses the new epoch;
  * - epochAck: waits for a quorum of ACKEPOCH, and resigns if one of them has a longer history;
  * - synchronisation: brings each learner to its own history, and waits for a quorum of ACKs to

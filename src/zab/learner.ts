@@ -57,7 +57,7 @@ function describeHistory({ history, identity }: ZabContext): Extension {
 
 /**
  * A learner, from the election to the loss of its leader. Its phases
- * (docs/protocol/quorum-port.md#joining):
+ * (docs/internals/protocol/quorum-port.md#joining):
  *
  *     connecting -> discovery -> synchronisation -> newLeader -> active
  *        (link)    LEADERINFO   DIFF/TRUNC/SNAP     NEWLEADER    UPTODATE

@@ -4,7 +4,7 @@ import type { LogEntry } from './entry.ts';
 import type { Extension } from './extension.ts';
 
 /**
- * Packet types of the quorum port (docs/protocol/quorum-port.md#packets). The negative ones are the
+ * Packet types of the quorum port (docs/internals/protocol/quorum-port.md#packets). The negative ones are the
  * parts of the snapshot stream that follows SNAP.
  */
 export const Packet = Object.freeze({
@@ -154,7 +154,7 @@ export type QuorumMessage =
   | SnapshotNodesMessage
   | SnapshotEndMessage;
 
-/** The states that a server reports in an election (docs/protocol/election.md#notifications). */
+/** The states that a server reports in an election (docs/internals/protocol/election.md#notifications). */
 export const PeerState = Object.freeze({ LOOKING: 0, FOLLOWING: 1, LEADING: 2, OBSERVING: 3 } as const);
 export type PeerStateCode = (typeof PeerState)[keyof typeof PeerState];
 
@@ -165,7 +165,7 @@ export type PeerStateCode = (typeof PeerState)[keyof typeof PeerState];
 export const NON_VOTER = -(2 ** 63);
 
 /**
- * A vote as it is sent (docs/protocol/election.md#notifications). Ids, rounds and epochs have 64
+ * A vote as it is sent (docs/internals/protocol/election.md#notifications). Ids, rounds and epochs have 64
  * bits on the wire and are numbers here. `version` is 0 and `config` null for the old bodies of 28
  * bytes (`peerEpoch` undefined) and 40 bytes.
  */
@@ -181,7 +181,7 @@ export interface Notification extends Extensible {
   readonly config: string | null;
 }
 
-/** The question of the basic election (docs/protocol/election.md#basic-election): 4 bytes. */
+/** The question of the basic election (docs/internals/protocol/election.md#basic-election): 4 bytes. */
 export interface VoteRequest {
   readonly kind: 'voteRequest';
   readonly xid: number;

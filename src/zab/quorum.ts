@@ -14,7 +14,7 @@ export type VoterSet = number;
 export const MAX_PARTICIPANTS = 31;
 
 /**
- * Which sets of participants are a quorum (docs/protocol/election.md#quorums). Majority: more than
+ * Which sets of participants are a quorum (docs/internals/protocol/election.md#quorums). Majority: more than
  * half of the participants. Hierarchical: more than half of the groups that have any weight, each
  * with more than half of its weight. Observers are not in here, so they never count: a commit that
  * rests on an observer's disk could be unknown to the next leader (ZOOKEEPER-2959).

@@ -4,7 +4,7 @@ import type { ZabContext } from './context.ts';
 export const REACH_TIME = 5000;
 
 /**
- * Which voters a looking server hears (docs/failures.md#partial-partitions). If they are no quorum, it cannot lead. They
+ * Which voters a looking server hears (docs/operations/failures.md#partial-partitions). If they are no quorum, it cannot lead. They
  * would still pass its vote on, and a majority that it does not reach would elect it again and again.
  */
 export class Reach {

@@ -17,7 +17,7 @@ export type SyncPlan =
   | { readonly kind: 'snap'; readonly upTo: Long };
 
 /**
- * Chooses the synchronisation (docs/protocol/quorum-port.md#choosing-the-synchronisation). `upTo`
+ * Chooses the synchronisation (docs/internals/protocol/quorum-port.md#choosing-the-synchronisation). `upTo`
  * is the end of the leader's history, `peer` the last zxid in the learner's log.
  *
  * DIFF is chosen only if `peer` is a position in the leader's history. A learner with anything else

@@ -13,7 +13,7 @@ export interface Vote {
 export const NO_VOTE: Vote = { leader: NON_VOTER, zxid: makeZxid(0x80000000, 0), peerEpoch: NON_VOTER };
 
 /**
- * The order of votes (docs/protocol/election.md#fast-election): epoch, then zxid, then server id.
+ * The order of votes (docs/internals/protocol/election.md#fast-election): epoch, then zxid, then server id.
  * Positive when `a` is better.
  */
 export function compareVotes(a: Vote, b: Vote): number {

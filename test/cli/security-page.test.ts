@@ -7,10 +7,10 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
 
-/* The commands of docs/security.md do what the page says, on ports that are free. */
+/* The commands of docs/operations/security.md do what the page says, on ports that are free. */
 
 const fromRoot = (path: string): string => fileURLToPath(new URL(`../../${path}`, import.meta.url));
-const page = readFileSync(fromRoot('docs/security.md'), 'utf8');
+const page = readFileSync(fromRoot('docs/operations/security.md'), 'utf8');
 const chapter = /^## Three servers over TLS$([\s\S]+?)^## /m.exec(page)![1];
 const commands = [...chapter.matchAll(/^```sh\n([\s\S]+?)^```$/gm)].map(([, command]) => command);
 

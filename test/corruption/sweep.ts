@@ -18,7 +18,7 @@ export const ENDINGS = {
     await sim.advance(1100);
     sim.crash(VICTIM, { power: true, remains: 'nothing' });
   },
-  /** The watermark has not been synced: see docs/protocol/files.md#what-cannot-be-detected. */
+  /** The watermark has not been synced: see docs/internals/protocol/files.md#what-cannot-be-detected. */
   'power-at-once': async (sim: Simulation): Promise<void> => sim.crash(VICTIM, { power: true, remains: 'nothing' }),
 };
 export type Ending = keyof typeof ENDINGS;

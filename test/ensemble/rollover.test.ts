@@ -6,7 +6,7 @@ import { Rig } from './rig.ts';
 
 /*
  * Every election starts an epoch at counter 0, so the end of a counter is four thousand million writes away. Here the counter of one epoch jumps once, as it does
- * with ZooKeeper's property for such tests (docs/protocol/quorum-port.md#broadcast); or the last counter is an early one.
+ * with ZooKeeper's property for such tests (docs/internals/protocol/quorum-port.md#broadcast); or the last counter is an early one.
  */
 const counter = vi.hoisted(() => ({ jump: null as { epoch: number; from: number; to: number } | null }));
 

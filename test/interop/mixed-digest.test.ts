@@ -24,7 +24,7 @@ function adler32(bytes: Uint8Array): number {
   return b * 65536 + a;
 }
 
-/** Puts one text for another of the same length into every record of a server's log, and makes the checksums right again (docs/protocol/files.md#transaction-log). */
+/** Puts one text for another of the same length into every record of a server's log, and makes the checksums right again (docs/internals/protocol/files.md#transaction-log). */
 function rewriteLog({ dataDir }: Member, from: string, to: string): void {
   const folder = join(dataDir, 'version-2');
   for (const name of readdirSync(folder).filter((file) => file.startsWith('log.'))) {

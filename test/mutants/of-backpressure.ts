@@ -8,7 +8,7 @@ const window = 'src/replica/request-window.ts';
 export const backpressureMutants: readonly Mutant[] = [
   {
     name: 'backpressure: first come, first served',
-    why: 'a flood delays another session by one round (docs/operations.md#load)',
+    why: 'a flood delays another session by one round (docs/operations/deployment.md#load)',
     file: queue,
     find: '    flow.round += Math.floor(flow.used / THRESHOLDS.fairShareBytes);\n',
     replace: '',

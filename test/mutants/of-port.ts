@@ -12,7 +12,7 @@ const watches = 'src/client/remote-watches.ts';
 const inPort: readonly Mutant[] = [
   {
     name: 'port: the reply before the event',
-    why: 'who is shown a change has been told of it before (docs/protocol/client-port.md#requests-and-replies)',
+    why: 'who is shown a change has been told of it before (docs/internals/protocol/client-port.md#requests-and-replies)',
     file: reads,
     find: '    client.event(type, path, zxid);\n',
     replace: '    queueMicrotask(() => client.event(type, path, zxid));\n',
@@ -36,7 +36,7 @@ const inPort: readonly Mutant[] = [
   },
   {
     name: 'port: a read overtakes the writes before it',
-    why: 'replies come in the order of the requests (docs/protocol/client-port.md#requests-and-replies)',
+    why: 'replies come in the order of the requests (docs/internals/protocol/client-port.md#requests-and-replies)',
     file: requests,
     find: '    if (this.#queue.length === 0) {\n',
     replace: '    if (this.#queue.length >= 0) {\n',
@@ -53,7 +53,7 @@ const inPort: readonly Mutant[] = [
   },
   {
     name: 'port: what a client has seen is ignored',
-    why: 'a server that is behind turns the client away (docs/protocol/client-port.md#handshake)',
+    why: 'a server that is behind turns the client away (docs/internals/protocol/client-port.md#handshake)',
     file: sessions,
     find: 'if (compareZxid(request.lastZxidSeen, lastZxid) > 0) {',
     replace: 'if (lastZxid === null) {',
@@ -62,7 +62,7 @@ const inPort: readonly Mutant[] = [
   },
   {
     name: 'port: a session goes on without the leader’s word',
-    why: 'only the leader knows whether a session lives, and through which server it writes (docs/protocol/sessions.md, REVALIDATE)',
+    why: 'only the leader knows whether a session lives, and through which server it writes (docs/internals/protocol/sessions.md, REVALIDATE)',
     file: sessions,
     find: '    if (!control.revalidate(id, timeout)) return client.close(NOT_SERVING);\n',
     replace: `    if (control.tree.sessions.has(id)) {
@@ -92,7 +92,7 @@ const inPort: readonly Mutant[] = [
   },
   {
     name: 'port: what watches have missed is not told',
-    why: 'setWatches tells what has changed since (docs/protocol/watches.md)',
+    why: 'setWatches tells what has changed since (docs/internals/protocol/watches.md)',
     file: reads,
     find: 'this.watches.catchUp(this.#control.tree, since, lists',
     replace: 'this.watches.catchUp(this.#control.tree, this.#control.tree.lastZxid, lists',
@@ -109,7 +109,7 @@ const inPort: readonly Mutant[] = [
   },
   {
     name: 'port: the leader is not told that clients live',
-    why: 'touches of sessions come with the answer to PING (docs/protocol/sessions.md)',
+    why: 'touches of sessions come with the answer to PING (docs/internals/protocol/sessions.md)',
     file: sessions,
     find: 'touches.push({ sessionId: client.sessionId, timeout: client.timeout });',
     replace: 'continue;',
@@ -157,7 +157,7 @@ const inPort: readonly Mutant[] = [
 const inClient: readonly Mutant[] = [
   {
     name: 'client: says nothing of what it has seen',
-    why: 'a session never sees time go back, on another server neither (docs/protocol/client-port.md#handshake)',
+    why: 'a session never sees time go back, on another server neither (docs/internals/protocol/client-port.md#handshake)',
     file: keeper,
     find: '      lastZxidSeen: this.lastZxid,\n',
     replace: '      lastZxidSeen: ZXID_NONE,\n',
@@ -196,7 +196,7 @@ const inClient: readonly Mutant[] = [
   },
   {
     name: 'client: watches are not asked for again',
-    why: 'watches vanish with the connection (docs/protocol/watches.md)',
+    why: 'watches vanish with the connection (docs/internals/protocol/watches.md)',
     file: session,
     find: '    this.#remoteWatches.restore();\n',
     replace: '',
@@ -212,7 +212,7 @@ const inClient: readonly Mutant[] = [
   },
   {
     name: 'client: who waits for a znode is asked for as if it were there',
-    why: 'setWatches has a list of its own for what was not there (docs/protocol/watches.md)',
+    why: 'setWatches has a list of its own for what was not there (docs/internals/protocol/watches.md)',
     file: watches,
     find: '    if (absent === false) this.#absent.delete(path);\n',
     replace: '    if (!absent) this.#absent.delete(path);\n',
@@ -232,7 +232,7 @@ const inClient: readonly Mutant[] = [
   },
   {
     name: 'client: no pings',
-    why: 'a session that has nothing to say lives (docs/protocol/sessions.md)',
+    why: 'a session that has nothing to say lives (docs/internals/protocol/sessions.md)',
     file: 'src/client/liveness.ts',
     find: '    if (isIdle) connection.send(Xid.ping, { op: Op.ping });\n',
     replace: '',

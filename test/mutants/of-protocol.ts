@@ -9,7 +9,7 @@ const withdrawal = 'src/zab/withdrawal.ts';
 export const protocolMutants: readonly Mutant[] = [
   {
     name: 'acknowledge before fsync: everything',
-    why: 'what is bound to a write to disk leaves when that is durable (docs/protocol/quorum-port.md#broadcast)',
+    why: 'what is bound to a write to disk leaves when that is durable (docs/internals/protocol/quorum-port.md#broadcast)',
     file: 'src/replica/durable-sends.ts',
     find: 'next !== undefined && next.seq <= this.#durableSeq',
     replace: 'next !== undefined',
@@ -33,7 +33,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'acknowledge before fsync: ACKEPOCH',
-    why: 'acceptedEpoch is durable before ACKEPOCH leaves (docs/protocol/quorum-port.md#joining)',
+    why: 'acceptedEpoch is durable before ACKEPOCH leaves (docs/internals/protocol/quorum-port.md#joining)',
     file: learner,
     find: 'out.sendDurable(this.link, { type: Packet.ACKEPOCH',
     replace: 'out.send(this.link, { type: Packet.ACKEPOCH',
@@ -57,7 +57,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'the leader acknowledges before its disk has it',
-    why: 'a follower commits what both disks have (docs/protocol/quorum-port.md#broadcast)',
+    why: 'a follower commits what both disks have (docs/internals/protocol/quorum-port.md#broadcast)',
     file: leader,
     find: `    this.#commitReady();
     this.#acknowledge();`,
@@ -137,7 +137,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'votes: the epoch is ignored',
-    why: 'a longer history of an earlier epoch is worth less (docs/protocol/election.md#fast-election)',
+    why: 'a longer history of an earlier epoch is worth less (docs/internals/protocol/election.md#fast-election)',
     file: 'src/zab/vote.ts',
     find: '  if (a.peerEpoch !== b.peerEpoch) return a.peerEpoch - b.peerEpoch;\n',
     replace: '',
@@ -146,7 +146,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'votes: the zxid is ignored',
-    why: 'whoever has the longest history must lead (docs/protocol/election.md#fast-election)',
+    why: 'whoever has the longest history must lead (docs/internals/protocol/election.md#fast-election)',
     file: 'src/zab/vote.ts',
     find: 'compareZxid(a.zxid, b.zxid) || a.leader - b.leader',
     replace: 'a.leader - b.leader',
@@ -172,7 +172,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'whoever has accepted the epoch before promises it again',
-    why: 'a server promises an epoch to one leader only; -1 says that it has done so (docs/protocol/quorum-port.md#joining)',
+    why: 'a server promises an epoch to one leader only; -1 says that it has done so (docs/internals/protocol/quorum-port.md#joining)',
     file: leader,
     find: "h.phase !== 'epochAcked' || h.currentEpoch === -1",
     replace: "h.phase !== 'epochAcked'",
@@ -198,7 +198,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'a quorum is half of the votes',
-    why: 'two quorums have a server in common (docs/protocol/election.md#quorums)',
+    why: 'two quorums have a server in common (docs/internals/protocol/election.md#quorums)',
     file: 'src/zab/quorum.ts',
     find: 'popCount(set & this.#all) * 2 > this.#count',
     replace: 'popCount(set & this.#all) * 2 >= this.#count',
@@ -207,7 +207,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'a quorum is half of the groups',
-    why: 'two quorums have a server in common (docs/protocol/election.md#quorums)',
+    why: 'two quorums have a server in common (docs/internals/protocol/election.md#quorums)',
     file: 'src/zab/quorum.ts',
     find: 'groups > Math.floor(this.#groups.length / 2)',
     replace: 'groups >= Math.floor(this.#groups.length / 2)',
@@ -216,7 +216,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'weights are ignored',
-    why: 'a group counts with more than half of its weight (docs/protocol/election.md#quorums)',
+    why: 'a group counts with more than half of its weight (docs/internals/protocol/election.md#quorums)',
     file: 'src/zab/quorum.ts',
     find: 'if (weight > group.need) groups++;',
     replace: 'if (weight > 0) groups++;',
@@ -354,7 +354,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: a server with an overdue write stands for election',
-    why: 'it would win each election and establish no epoch (docs/failures.md#hung-and-slow-disks)',
+    why: 'it would win each election and establish no epoch (docs/operations/failures.md#hung-and-slow-disks)',
     file: 'src/zab/peer.ts',
     find: '    if (this.#isDiskOverdue) return this.#withdraw(isFast);\n',
     replace: '',
@@ -363,7 +363,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: a server stays out of elections after its write has ended',
-    why: 'it takes part again (docs/failures.md#hung-and-slow-disks)',
+    why: 'it takes part again (docs/operations/failures.md#hung-and-slow-disks)',
     file: 'src/zab/peer.ts',
     find: 'if (hasChanged) this.lookAgain(',
     replace: 'if (hasChanged && isOverdue) this.lookAgain(',
@@ -372,7 +372,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: a leader with a hung disk stays while it hears a quorum',
-    why: 'that quorum cannot commit without its disk (docs/failures.md#hung-and-slow-disks)',
+    why: 'that quorum cannot commit without its disk (docs/operations/failures.md#hung-and-slow-disks)',
     file: withdrawal,
     find: 'return isOverrun || isOutpaced || !config',
     replace: 'return !config',
@@ -381,7 +381,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: a server that hears no quorum stands for election',
-    why: 'the majority that it does not reach would elect it for ever (docs/failures.md#partial-partitions)',
+    why: 'the majority that it does not reach would elect it for ever (docs/operations/failures.md#partial-partitions)',
     file: 'src/zab/reach.ts',
     find: 'return others.length > 0 &&',
     replace: 'return false &&',
@@ -390,7 +390,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: a leader stays while a follower with a hung disk completes its quorum',
-    why: 'it commits nothing, and keeps a follower from a majority that could (docs/failures.md#partial-partitions)',
+    why: 'it commits nothing, and keeps a follower from a majority that could (docs/operations/failures.md#partial-partitions)',
     file: withdrawal,
     find: 'return stalled !== 0 &&',
     replace: 'return false &&',
@@ -399,7 +399,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: a new leader always gives up for an overdue write',
-    why: 'servers whose disks are all slow must still establish an epoch (docs/failures.md#hung-and-slow-disks)',
+    why: 'servers whose disks are all slow must still establish an epoch (docs/operations/failures.md#hung-and-slow-disks)',
     file: withdrawal,
     find: 'return isFirstAttempt;',
     replace: 'return true;',
@@ -408,7 +408,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: one follower leaves a leader that a quorum hears',
-    why: 'its suspicion alone must not disturb anybody (docs/failures.md#silent-leader)',
+    why: 'its suspicion alone must not disturb anybody (docs/operations/failures.md#silent-leader)',
     file: detector,
     find: '    if (!quorum.isQuorum(doubters)) return;\n',
     replace: '',
@@ -417,7 +417,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: a pause counts as the silence of others',
-    why: 'a server that stood still could not have heard them (docs/failures.md#silent-leader)',
+    why: 'a server that stood still could not have heard them (docs/operations/failures.md#silent-leader)',
     file: detector,
     find: '    this.#beat++;\n    const silent',
     replace:
@@ -427,7 +427,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: the election waits for the silent leader',
-    why: 'its election link stays up, and no vote will come (docs/failures.md#silent-leader)',
+    why: 'its election link stays up, and no vote will come (docs/operations/failures.md#silent-leader)',
     file: detector,
     find: '    if (!isRecent(leaderId)) this.silentLeader = leaderId;\n',
     replace: '',
@@ -436,7 +436,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: a leader ignores the silence of its quorum',
-    why: 'it steps down within leaderTimeout (docs/failures.md#silent-leader)',
+    why: 'it steps down within leaderTimeout (docs/operations/failures.md#silent-leader)',
     file: detector,
     find: 'if (silent.length === 0 || quorum.isQuorum(alive)) return;',
     replace: 'if (silent.length >= 0) return;',

@@ -8,7 +8,7 @@ const watches = 'src/tree/watches.ts';
 export const sessionMutants: readonly Mutant[] = [
   {
     name: 'sessions expire after a tick',
-    why: 'a session that is heard from within its timeout lives (docs/protocol/sessions.md)',
+    why: 'a session that is heard from within its timeout lives (docs/internals/protocol/sessions.md)',
     file: 'src/replica/session-tracker.ts',
     find: 'Math.floor((now + timeout) / this.#tick)',
     replace: 'Math.floor(now / this.#tick)',
@@ -17,7 +17,7 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     name: 'sessions never expire',
-    why: 'a session that nobody has ends after its timeout (docs/protocol/sessions.md)',
+    why: 'a session that nobody has ends after its timeout (docs/internals/protocol/sessions.md)',
     file: state,
     find: 'tracker.expired(now).map',
     replace: 'tracker.expired(0).map',
@@ -25,7 +25,7 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     name: 'learners don’t tell who is alive',
-    why: 'touches of sessions come with the answer to PING (docs/protocol/sessions.md)',
+    why: 'touches of sessions come with the answer to PING (docs/internals/protocol/sessions.md)',
     file: 'src/zab/learner.ts',
     find: 'touches: this.ctx.app.touches() }',
     replace: 'touches: [] }',
@@ -41,7 +41,7 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     name: 'a new leader knows no sessions',
-    why: 'a new leader gives every session its full timeout (docs/protocol/sessions.md)',
+    why: 'a new leader gives every session its full timeout (docs/internals/protocol/sessions.md)',
     file: state,
     find: '    for (const { id, timeout } of this.tree.sessions.values()) this.#tracker.touch(id, timeout, now);\n',
     replace: '',
@@ -67,7 +67,7 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     name: 'a session that has moved writes through its old server',
-    why: 'SESSION_MOVED: a session’s requests come through one server (docs/protocol/sessions.md)',
+    why: 'SESSION_MOVED: a session’s requests come through one server (docs/internals/protocol/sessions.md)',
     file: state,
     find: 'mustOwn(request) && !tracker.checkOwner(request.sessionId, from ?? this.#here)',
     replace: 'mustOwn(request) && request.cxid < 0',
@@ -84,7 +84,7 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     name: 'a session that is over still writes',
-    why: 'a request of a session that is not open fails with SESSION_EXPIRED (docs/protocol/znodes.md#checks-of-a-request)',
+    why: 'a request of a session that is not open fails with SESSION_EXPIRED (docs/internals/protocol/znodes.md#checks-of-a-request)',
     file: 'src/tree/prepare.ts',
     find: `    if (!this.#sessionOk()) return this.#fail(Err.sessionExpired);
     if (record.op === Op.reconfig)`,
@@ -144,7 +144,7 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     name: 'a watch is told after the answer',
-    why: 'nobody sees a change before its event (docs/protocol/watches.md)',
+    why: 'nobody sees a change before its event (docs/internals/protocol/watches.md)',
     file: 'src/node/ensemble-node.ts',
     find: `    this.#watches.flush();
     // While the replica catches up the events are held back, and the waits with them.
@@ -181,7 +181,7 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     name: 'recursive watches hear of children too',
-    why: 'a recursive watch gets no childrenChanged (docs/protocol/watches.md)',
+    why: 'a recursive watch gets no childrenChanged (docs/internals/protocol/watches.md)',
     file: watches,
     find: 'if (type !== EventType.nodeChildrenChanged) hit = this.#collectRecursive(path, hit);',
     replace: 'hit = this.#collectRecursive(path, hit);',

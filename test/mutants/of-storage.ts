@@ -89,7 +89,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     name: 'checksums of log records are not checked',
-    why: 'a damaged record is not a transaction (docs/protocol/files.md#transaction-log)',
+    why: 'a damaged record is not a transaction (docs/internals/protocol/files.md#transaction-log)',
     file: 'src/wire/txnlog.ts',
     find: "if (int(b, at) !== 0 || int(b, at + 4) >>> 0 !== adler32(b, at + 12, end)) return 'a wrong checksum';",
     replace: '',
@@ -107,7 +107,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     name: 'a flipped bit passes for a torn write',
-    why: 'only what an interrupted write explains is truncated (docs/protocol/files.md#torn-writes)',
+    why: 'only what an interrupted write explains is truncated (docs/internals/protocol/files.md#torn-writes)',
     file: 'src/wire/txnlog.ts',
     find: "offset === 0 ? '' : whyNotTorn(bytes.subarray(0, end), offset);",
     replace: "'';",

@@ -9,7 +9,7 @@ const loader = 'src/tree/tree-loader.ts';
 export const treeMutants: readonly Mutant[] = [
   {
     name: 'requests are checked against the tree as it stands',
-    why: 'a request meets what is proposed before it (docs/protocol/znodes.md#checks-of-a-request)',
+    why: 'a request meets what is proposed before it (docs/internals/protocol/znodes.md#checks-of-a-request)',
     file: 'src/tree/outstanding.ts',
     find: 'if (change !== undefined) return change.exists ? change : null;',
     replace: '',
@@ -25,7 +25,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'a failed multi is applied in part',
-    why: 'all parts or none (docs/protocol/transactions.md)',
+    why: 'all parts or none (docs/internals/protocol/transactions.md)',
     file: tree,
     find: 'else err = failed ? 0 : this.#applyPart(header, part);',
     replace: 'else err = this.#applyPart(header, part);',
@@ -41,7 +41,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'a multi answers setData without a Stat',
-    why: 'the result of each part (docs/protocol/client-port.md#multi)',
+    why: 'the result of each part (docs/internals/protocol/client-port.md#multi)',
     file: tree,
     find: 'const withStat = type === 1 || type === 15 || type === 5;',
     replace: 'const withStat = type === 1 || type === 15;',
@@ -49,7 +49,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'a multi’s setData answers with another Stat',
-    why: 'the Stat of each part is that right behind it, whatever the parts after it do (docs/protocol/client-port.md#multi)',
+    why: 'the Stat of each part is that right behind it, whatever the parts after it do (docs/internals/protocol/client-port.md#multi)',
     file: tree,
     find: '    return { type, err, path, stat: withStat && this.#touched !== 0 ? this.stat(this.#touched) : null };',
     replace: `    const [tree, slot] = [this, this.#touched];
@@ -65,7 +65,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'versions are not checked',
-    why: 'setData, delete and check are conditional (docs/protocol/znodes.md#checks-of-a-request)',
+    why: 'setData, delete and check are conditional (docs/internals/protocol/znodes.md#checks-of-a-request)',
     file: prepare,
     find: 'if (expected === -1 || expected === version) return true;',
     replace: 'if (expected >= -1) return true;',
@@ -73,7 +73,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'delete does not check the version',
-    why: 'a delete is conditional (docs/protocol/znodes.md#checks-of-a-request)',
+    why: 'a delete is conditional (docs/internals/protocol/znodes.md#checks-of-a-request)',
     file: prepare,
     find: `    if (!this.#versionOk(change.words[VERSION], record.version)) return null;
     if (change.children`,
@@ -82,7 +82,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'a check in a multi always holds',
-    why: 'check is the condition of a multi (docs/protocol/znodes.md#checks-of-a-request)',
+    why: 'check is the condition of a multi (docs/internals/protocol/znodes.md#checks-of-a-request)',
     file: prepare,
     find: 'change === null || !this.#versionOk(change.words[VERSION], record.version)) return null;\n        return',
     replace: 'change === null) return null;\n        return',
@@ -90,7 +90,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'setAcl checks the version of the data',
-    why: 'setAcl is conditional on aversion (docs/protocol/znodes.md#checks-of-a-request)',
+    why: 'setAcl is conditional on aversion (docs/internals/protocol/znodes.md#checks-of-a-request)',
     file: prepare,
     find: 'change === null || !this.#versionOk(change.words[AVERSION], record.version)',
     replace: 'change === null || !this.#versionOk(change.words[VERSION], record.version)',
@@ -98,7 +98,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'a znode with children can be deleted',
-    why: 'NOT_EMPTY (docs/protocol/znodes.md#checks-of-a-request)',
+    why: 'NOT_EMPTY (docs/internals/protocol/znodes.md#checks-of-a-request)',
     file: prepare,
     find: `    if (change.children > 0) return this.#fail(Err.notEmpty);
     this.#remove(change, parent);`,
@@ -107,7 +107,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'ephemeral znodes have children',
-    why: 'NO_CHILDREN_FOR_EPHEMERALS (docs/protocol/znodes.md#checks-of-a-request)',
+    why: 'NO_CHILDREN_FOR_EPHEMERALS (docs/internals/protocol/znodes.md#checks-of-a-request)',
     file: prepare,
     find: 'if (ownerKind(parent.words[OWNER], parent.words[OWNER + 1]) === OwnerKind.session) return this.#fail(Err.noChildrenForEphemerals);',
     replace: '',
@@ -115,7 +115,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'sequence numbers come back',
-    why: 'the number is the parent’s count of creations (docs/protocol/znodes.md#types)',
+    why: 'the number is the parent’s count of creations (docs/internals/protocol/znodes.md#types)',
     file: prepare,
     find: 'record.path + sequenceSuffix(counter)',
     replace: 'record.path + sequenceSuffix(parent.children)',
@@ -123,7 +123,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'a container goes before it had children',
-    why: 'a container is for removal when it had children and has none (docs/protocol/znodes.md#types)',
+    why: 'a container is for removal when it had children and has none (docs/internals/protocol/znodes.md#types)',
     file: row,
     find: 'return words[CVERSION] > 0;',
     replace: 'return words[CVERSION] >= 0;',
@@ -131,7 +131,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'a TTL znode goes too early',
-    why: 'it goes when nothing has changed it for its TTL (docs/protocol/znodes.md#types)',
+    why: 'it goes when nothing has changed it for its TTL (docs/internals/protocol/znodes.md#types)',
     file: row,
     find: 'now - numberAt(words, MTIME) > ttlOf(high, low)',
     replace: 'now - numberAt(words, MTIME) > ttlOf(high, low) / 2',
@@ -139,7 +139,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'the cleaner takes znodes with children',
-    why: 'it takes what has no children (docs/protocol/znodes.md#types)',
+    why: 'it takes what has no children (docs/internals/protocol/znodes.md#types)',
     file: prepare,
     find: `    if (change.children > 0) return this.#fail(Err.notEmpty);
     if (!isDisposable`,
@@ -149,7 +149,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'containers are never removed',
-    why: 'the cleaner removes empty containers (docs/protocol/znodes.md#types)',
+    why: 'the cleaner removes empty containers (docs/internals/protocol/znodes.md#types)',
     file: 'src/tree/owners.ts',
     find: '    yield* this.#containers;\n',
     replace: '',
@@ -157,7 +157,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'ACLs are ignored by writes',
-    why: 'NO_AUTH (docs/protocol/access.md)',
+    why: 'NO_AUTH (docs/internals/protocol/access.md)',
     file: prepare,
     find: 'if (this.#skipAcl || (this.#out.worldPerms(change) & perm) !== 0) return true;',
     replace: 'if (this.#skipAcl || perm !== 0) return true;',
@@ -165,7 +165,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'ACLs are ignored by reads',
-    why: 'NO_AUTH (docs/protocol/access.md)',
+    why: 'NO_AUTH (docs/internals/protocol/access.md)',
     file: 'src/session/access.ts',
     find: 'if (this.#skipAcl || (tree.acls.worldPerms(tree.table.get(slot, ACL_KEY)) & perm) !== 0) return true;',
     replace: 'if (this.#skipAcl || perm !== 0) return true;',
@@ -173,7 +173,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'Stat: cversion counts double',
-    why: 'cversion counts creations and deletions of children (docs/protocol/znodes.md#stat-fields)',
+    why: 'cversion counts creations and deletions of children (docs/internals/protocol/znodes.md#stat-fields)',
     file: row,
     find: 'cversion: (2 * w[at + CVERSION] - numChildren) | 0,',
     replace: 'cversion: (2 * w[at + CVERSION]) | 0,',
@@ -181,7 +181,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'Stat: pzxid stays at a creation',
-    why: 'pzxid is the last creation or deletion of a child (docs/protocol/znodes.md#stat-fields)',
+    why: 'pzxid is the last creation or deletion of a child (docs/internals/protocol/znodes.md#stat-fields)',
     file: row,
     find: `  words[at + CVERSION] = next;
   putLong(words, at + PZXID, zxid);`,
@@ -198,7 +198,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'Stat: mzxid stays',
-    why: 'mzxid is the last change of the data (docs/protocol/znodes.md#stat-fields)',
+    why: 'mzxid is the last change of the data (docs/internals/protocol/znodes.md#stat-fields)',
     file: row,
     find: `  putLong(words, at + MZXID, zxid);
   putNumber(words, at + MTIME, time);`,
@@ -207,7 +207,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'Stat: a container shows an owner',
-    why: 'ephemeralOwner is a session or 0 (docs/protocol/znodes.md#stat-fields)',
+    why: 'ephemeralOwner is a session or 0 (docs/internals/protocol/znodes.md#stat-fields)',
     file: row,
     find: 'ownerKind(high, low) === OwnerKind.session ? new Long(low, high, true) : ZXID_NONE',
     replace: 'new Long(low, high, true)',
@@ -248,7 +248,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'Stat from a snapshot: cversion',
-    why: 'a snapshot has every field (docs/protocol/files.md#snapshots)',
+    why: 'a snapshot has every field (docs/internals/protocol/files.md#snapshots)',
     file: row,
     find: '  words[at + CVERSION] = stat.cversion;\n',
     replace: '',
@@ -256,7 +256,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'Stat from a snapshot: pzxid',
-    why: 'a snapshot has every field (docs/protocol/files.md#snapshots)',
+    why: 'a snapshot has every field (docs/internals/protocol/files.md#snapshots)',
     file: row,
     find: '  putLong(words, at + PZXID, stat.pzxid);\n',
     replace: '',
@@ -264,7 +264,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'Stat from a snapshot: version',
-    why: 'a snapshot has every field (docs/protocol/files.md#snapshots)',
+    why: 'a snapshot has every field (docs/internals/protocol/files.md#snapshots)',
     file: row,
     find: '  words[at + VERSION] = stat.version;\n',
     replace: '',
@@ -272,7 +272,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'Stat in a snapshot: mtime',
-    why: 'a snapshot has every field (docs/protocol/files.md#snapshots)',
+    why: 'a snapshot has every field (docs/internals/protocol/files.md#snapshots)',
     file: 'src/tree/snapshot-source.ts',
     find: 'mtime: numberAt(words, MTIME),',
     replace: 'mtime: numberAt(words, CTIME),',
@@ -280,7 +280,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'a snapshot is read without its sessions',
-    why: 'sessions are part of the state (docs/protocol/files.md#snapshots)',
+    why: 'sessions are part of the state (docs/internals/protocol/files.md#snapshots)',
     file: loader,
     find: '    for (const { id, timeout } of head.sessions) tree.sessions.set(id, { id, timeout });\n',
     replace: '',
@@ -296,7 +296,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'a snapshot’s ACLs are dropped',
-    why: 'ACLs are part of the state (docs/protocol/files.md#snapshots)',
+    why: 'ACLs are part of the state (docs/internals/protocol/files.md#snapshots)',
     file: loader,
     find: '  tree.acls.retain(record.aclKey);\n',
     replace: '',
@@ -304,7 +304,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'a deleted znode stays in the digest',
-    why: 'the digest is the sum over all znodes (docs/protocol/transactions.md#digest)',
+    why: 'the digest is the sum over all znodes (docs/internals/protocol/transactions.md#digest)',
     file: tree,
     find: 'if (this.digestOn) this.sum.subtract(table.get(slot, CRC));',
     replace: '',
@@ -320,7 +320,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'closeSession keeps the ephemerals',
-    why: 'ephemerals go with their session (docs/protocol/znodes.md#types)',
+    why: 'ephemerals go with their session (docs/internals/protocol/znodes.md#types)',
     file: tree,
     find: '    this.sessions.delete(header.clientId);\n',
     replace: '    this.sessions.delete(header.clientId);\n    if (header.zxid.low % 2 === 0) return;\n',

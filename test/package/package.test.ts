@@ -81,7 +81,7 @@ test('the links of its pages lead to files that are in it', () => {
       .filter((target) => !names.has(target))
       .map((target) => `${page}: ${target}`),
   );
-  expect(pages).toContain('docs/options.md');
+  expect(pages).toContain('docs/reference/options.md');
   expect(dead).toEqual([]);
 });
 
@@ -287,7 +287,7 @@ test('a CommonJS module can simulate an ensemble', () => {
 });
 
 test('the tests in the manual run as they stand there, as TypeScript and as plain JavaScript', () => {
-  const page = readFileSync(join(installed, 'docs', 'testing.md'), 'utf8');
+  const page = readFileSync(join(installed, 'docs', 'guides', 'testing.md'), 'utf8');
   const blocks = [...page.matchAll(/^```ts\n(.*?)^```$/gms)].map((match) => match[1]);
   expect(blocks.length).toBeGreaterThan(2);
   symlinkSync(join(root, 'node_modules', 'vitest'), join(project, 'node_modules', 'vitest'));

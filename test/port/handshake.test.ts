@@ -57,7 +57,7 @@ it('lets a client go on at another server, with its watches gone and its old con
   ok(await first.call({ op: 1, path: '/moves', data: null, acl: [{ perms: 31, scheme: 'world', id: 'anyone' }], flags: 1, ttl: 0 }));
   const second = await rig.client(3, { sessionId: first.sessionId, password: first.password });
   expect(second.sessionId).toEqual(first.sessionId);
-  // The old server learns of it by a write that comes too late, and ends the connection (docs/protocol/sessions.md).
+  // The old server learns of it by a write that comes too late, and ends the connection (docs/internals/protocol/sessions.md).
   const late = await first.send(2, bodyOf({ op: 2, path: '/moves', version: -1 }));
   expect(late).toBe('closed');
   expect(ok(await second.call({ op: 3, path: '/moves', watch: false })).body).toHaveLength(68);

@@ -130,17 +130,17 @@ test.each([
   ['src/session/api.ts', 'SessionOptions'],
   ['src/defaults.ts', 'EnsembleNodeOptions'],
   ['src/client/options.ts', 'ConnectOptions'],
-])('every option of %s %s is in docs/options.md', (path, name) => {
-  const page = read('docs/options.md');
+])('every option of %s %s is in docs/reference/options.md', (path, name) => {
+  const page = read('docs/reference/options.md');
   const options = propertiesOf(path, name);
   expect(options.length).toBeGreaterThan(2);
   expect(options.filter((option) => !page.includes(`\`${option}\``))).toEqual([]);
 });
 
-test('every metric of a node is in docs/operations.md', async () => {
+test('every metric of a node is in docs/operations/deployment.md', async () => {
   const sim = createSimulation({ seed: 1 });
   await sim.start();
-  const manual = read('docs/operations.md');
+  const manual = read('docs/operations/deployment.md');
   expect(Object.keys(sim.node(1).metrics()).filter((name) => !manual.includes(`\`${name}\``))).toEqual([]);
 });
 
@@ -150,14 +150,14 @@ describe('these checks can fail', () => {
   });
 
   test('of links and files', () => {
-    expect(deadLinks('README.md', '# One\n[a](nowhere.md) [b](#two) [c](#one) [d](docs/options.md#none)')).toEqual([
+    expect(deadLinks('README.md', '# One\n[a](nowhere.md) [b](#two) [c](#one) [d](docs/reference/options.md#none)')).toEqual([
       'nowhere.md',
       '#two',
-      'docs/options.md#none',
+      'docs/reference/options.md#none',
     ]);
-    expect(deadCitations('see docs/nowhere.md, docs/options.md#none and docs/options.md#connect')).toEqual([
+    expect(deadCitations('see docs/nowhere.md, docs/reference/options.md#none and docs/reference/options.md#connect')).toEqual([
       'docs/nowhere.md',
-      'docs/options.md#none',
+      'docs/reference/options.md#none',
     ]);
     expect(missingFiles('`zab/leader.ts` and `zab/nothing.ts`')).toEqual(['zab/nothing.ts']);
   });

@@ -191,7 +191,7 @@ describe('a snapshot that cannot be unpacked here', () => {
   });
 });
 
-describe('records that ZooKeeper 3.8 has written twice (docs/protocol/versions.md)', () => {
+describe('records that ZooKeeper 3.8 has written twice (docs/internals/protocol/versions.md)', () => {
   const twice = { 'log.100000001': logFile(sampleEntries(1, 1, 7)), 'log.100000006': logFile(sampleEntries(1, 6, 9), 100) };
 
   it('are passed over', async () => {

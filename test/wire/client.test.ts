@@ -167,9 +167,9 @@ describe.each(['client-session.jsonl', 'edge-cversion-overflow.jsonl'])('%s', (f
 
   it('decodes and encodes every frame to the same bytes', () => {
     for (const { row, body, result } of results) {
-      // The leader's own request (docs/protocol/versions.md): its body is the bytes of a path, whatever a client puts there.
+      // The leader's own request (docs/internals/protocol/versions.md): its body is the bytes of a path, whatever a client puts there.
       if ('refused' in result || row.decoded.op === 'deleteContainer') continue;
-      // What stands behind a complete body is not kept (docs/protocol/encoding.md); an ErrorResponse of addWatch is known here and not to the capture's reader.
+      // What stands behind a complete body is not kept (docs/internals/protocol/encoding.md); an ErrorResponse of addWatch is known here and not to the capture's reader.
       const ignored = row.step === 'raw: trailing bytes after body' ? fromHex(row.decoded.trailing ?? '') : fromHex('');
       expect(`${row.seq} ${toHex(result.bytes)}`).toBe(`${row.seq} ${toHex(body.subarray(0, body.length - ignored.length))}`);
     }
@@ -185,7 +185,7 @@ describe.each(['client-session.jsonl', 'edge-cversion-overflow.jsonl'])('%s', (f
       if (err === Err.marshallingError) return [[row.seq, row.step, err]];
       // Operations that nobody has, which close the connection.
       if (row.decoded.op === '?') return [[row.seq, row.step, Err.marshallingError]];
-      // 3.8.0 never answers a check outside a multi and spoils its log with it (docs/protocol/transactions.md).
+      // 3.8.0 never answers a check outside a multi and spoils its log with it (docs/internals/protocol/transactions.md).
       return row.decoded.op === 'check' ? [[row.seq, row.step, Err.unimplemented]] : [];
     });
     expect(refused).toEqual(expected);

@@ -155,7 +155,7 @@ describe('a snapshot file', () => {
     const plain = write({ zxid: bare.zxid, head: bare.head, next: (n) => bare.next(n), digest: () => null, close() {} });
     expect(plain.length).toBe(file.length - 33);
     expect(read(plain).ended).toBe(null);
-    // Newer servers put the last zxid and a third seal there (docs/protocol/files.md#snapshots).
+    // Newer servers put the last zxid and a third seal there (docs/internals/protocol/files.md#snapshots).
     expect(read(Buffer.concat([file, Buffer.alloc(21, 7)])).ended?.value.low).toBe(5);
     expect(read(Buffer.concat([plain, Buffer.alloc(21, 7)]), 10).ended).toBe(null);
     expect(read(Buffer.concat([file, Buffer.alloc(5000, 7)]), 10).all.length).toBe(300);

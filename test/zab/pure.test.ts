@@ -185,7 +185,7 @@ describe('quorums', () => {
   });
 });
 
-describe('the sync plan (docs/protocol/quorum-port.md#choosing-the-synchronisation)', () => {
+describe('the sync plan (docs/internals/protocol/quorum-port.md#choosing-the-synchronisation)', () => {
   const committed = [z(4, 1), z(4, 2), z(4, 3), z(6, 1), z(6, 2)];
   const small = () => historyOf(committed, { recentLimit: 3 });
   it.each([
@@ -330,7 +330,7 @@ describe('LongMap', () => {
   });
 });
 
-it('the configuration text has servers, groups, weights and the version (docs/protocol/configuration.md#dynamic-configuration)', () => {
+it('the configuration text has servers, groups, weights and the version (docs/internals/protocol/configuration.md#dynamic-configuration)', () => {
   const at = (id: number) => ({ id, host: `h${id}`, quorumPort: 2000 + id, electionPort: 3000 + id });
   expect(configText([at(1), { ...at(2), role: 'observer' as const }])).toBe(
     'server.1=h1:2001:3001:participant\nserver.2=h2:2002:3002:observer\nversion=0',

@@ -2,7 +2,7 @@ import type { Session } from '../../index.ts';
 import { UsageError } from './words.ts';
 
 /*
- * Quotas are znodes below /zookeeper/quota (docs/protocol/configuration.md#quotas): clients write the limits,
+ * Quotas are znodes below /zookeeper/quota (docs/internals/protocol/configuration.md#quotas): clients write the limits,
  * and the servers count what is there.
  */
 

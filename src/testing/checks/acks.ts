@@ -25,7 +25,7 @@ class Link {
 
 /**
  * DurableBeforeAck: what is acknowledged was durable before, as reported by the sender's store
- * (docs/protocol/quorum-port.md#joining, ZOOKEEPER-3023, ZOOKEEPER-4643, ZOOKEEPER-4646,
+ * (docs/internals/protocol/quorum-port.md#joining, ZOOKEEPER-3023, ZOOKEEPER-4643, ZOOKEEPER-4646,
  * ZOOKEEPER-4685).
  *
  * - NEWLEADER leaves with the leader's own promise, the accepted epoch, on disk.

@@ -21,7 +21,7 @@ import { CHILDREN } from '../../tree/znode-table.ts';
 
 /**
  * Each server writes this znode by itself, so it says nothing about replication
- * (docs/protocol/configuration.md#dynamic-configuration).
+ * (docs/internals/protocol/configuration.md#dynamic-configuration).
  */
 const LOCAL = '/zookeeper/config';
 

@@ -9,7 +9,7 @@ import type { Proposal } from './proposal.ts';
 
 /**
  * EqualDigest: after the same transaction all visible trees have the same digest
- * (docs/protocol/transactions.md#digest), which is the one that the leader foresaw. Servers without
+ * (docs/internals/protocol/transactions.md#digest), which is the one that the leader foresaw. Servers without
  * digests are skipped.
  */
 export class Digests extends Blind {

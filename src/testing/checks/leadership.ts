@@ -12,7 +12,7 @@ import type { Ledger } from './ledger.ts';
  *
  * - Leadership1: an epoch has at most one leader, from its NEWLEADER on. Before that a quorum of
  *   participants has promised the epoch to it, and to no other server
- *   (docs/protocol/quorum-port.md#joining). Followers of an epoch follow that leader.
+ *   (docs/internals/protocol/quorum-port.md#joining). Followers of an epoch follow that leader.
  * - Leadership2: when a leader begins to serve, a quorum of participants has durably made its epoch
  *   the current one.
  *

@@ -10,7 +10,7 @@ import type { Proposal } from './proposal.ts';
 import { type EphemeralSpan, isThere, SessionModel } from './session-model.ts';
 
 /**
- * Sessions and what they own, compared with the history (docs/protocol/sessions.md):
+ * Sessions and what they own, compared with the history (docs/internals/protocol/sessions.md):
  *
  * - TreeComplete: a tree that becomes visible has exactly the sessions and ephemeral znodes of its
  *   place in history, and each ephemeral znode belongs to one of these sessions (ZOOKEEPER-3144,

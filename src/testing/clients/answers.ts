@@ -224,7 +224,7 @@ export class AnswerChecks {
     if (kind === 'delete') return null;
     if (kind === 'create' && parts[0].mode.includes('Sequential')) {
       const parent = this.#committed.reference.at(parentOf(parts[0].path), entry.position - 1);
-      // The number of children created so far (docs/protocol/znodes.md#types).
+      // The number of children created so far (docs/internals/protocol/znodes.md#types).
       const number = parent === null ? 0 : (parent.stat.cversion + parent.stat.numChildren) / 2;
       if (answer.path !== parts[0].path + String(number).padStart(10, '0')) return `the sequence number is ${number}`;
     }
@@ -238,7 +238,7 @@ export class AnswerChecks {
 
   /**
    * The error that a request must have at a position; null when it must succeed
-   * (docs/protocol/znodes.md#checks-of-a-request).
+   * (docs/internals/protocol/znodes.md#checks-of-a-request).
    */
   #codeOf({ type, path, version, mode }: Part, position: number, ids: readonly Id[]): ErrorCode | null {
     const { reference } = this.#committed;

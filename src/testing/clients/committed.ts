@@ -337,7 +337,7 @@ export class CommittedHistory extends Blind implements ApplicationProbe {
     this.entries.push(entry);
     this.#byZxid.set(zxidHex(zxid), entry);
     // createSession and the server's own requests, such as the expiry of a session, have no request
-    // number (docs/protocol/sessions.md, docs/protocol/transactions.md).
+    // number (docs/internals/protocol/sessions.md, docs/internals/protocol/transactions.md).
     if (cxid !== 0) {
       const request = `${zxidHex(clientId)}/${cxid}`;
       const other = this.#byRequest.get(request);

@@ -25,7 +25,7 @@ export type TreeEvent = Pick<WatchEvent, 'type' | 'path'>;
 
 /** The effect of one transaction. */
 export interface Change {
-  /** In the order of docs/protocol/watches.md. */
+  /** In the order of docs/internals/protocol/watches.md. */
   readonly events: readonly TreeEvent[];
   /** Paths of all znodes that were created, changed or deleted. */
   readonly touched: ReadonlySet<string>;
@@ -76,7 +76,7 @@ export const sameAcl = (a: readonly Acl[], b: readonly Acl[]): boolean =>
 
 /**
  * Whether the ACL of the znode gives a permission to a client with these identities
- * (docs/protocol/access.md).
+ * (docs/internals/protocol/access.md).
  */
 export const allows = ({ acl }: Znode, perm: number, ids: readonly Id[]): boolean =>
   acl.some(
@@ -89,8 +89,8 @@ export type Complain = (rule: string, what: string) => void;
 
 /**
  * The tree that results from the committed transactions, at every point of their history. It was
- * written only from docs/protocol/znodes.md#types, docs/protocol/znodes.md#stat-fields,
- * docs/protocol/watches.md and docs/protocol/sessions.md, and shares no code with the tree that it
+ * written only from docs/internals/protocol/znodes.md#types, docs/internals/protocol/znodes.md#stat-fields,
+ * docs/internals/protocol/watches.md and docs/internals/protocol/sessions.md, and shares no code with the tree that it
  * checks. Position n is the state after n transactions. The Stat of the root and everything below
  * /zookeeper are omitted.
  */
@@ -241,7 +241,7 @@ export class ReferenceTree {
 
   /**
    * A transaction of a session that is not open must not succeed
-   * (docs/protocol/znodes.md#checks-of-a-request). But a session may be closed twice: by its client
+   * (docs/internals/protocol/znodes.md#checks-of-a-request). But a session may be closed twice: by its client
    * and because it has expired.
    */
   #checkSession({ header }: Txn, { type }: TxnBody): void {
@@ -310,7 +310,7 @@ export class ReferenceTree {
 
   /**
    * The cleaner may delete only containers that have had children, and TTL znodes whose time is
-   * over (docs/protocol/znodes.md#types).
+   * over (docs/internals/protocol/znodes.md#types).
    */
   #checkCleanup(path: string, txn: Txn): void {
     const znode = this.#now(path);

@@ -191,7 +191,7 @@ export class SessionChecks {
     const key = zxidHex(header.clientId);
     if (header.type === Op.createSession && !this.#handles.has(key)) this.#freeSince.set(key, this.#now());
     // Only the leader's own closeSession, after an expiry, has no request number
-    // (docs/protocol/sessions.md).
+    // (docs/internals/protocol/sessions.md).
     if (header.type !== Op.closeSession || header.cxid !== 0) return;
     this.expired++;
     const session = this.#committed.reference.sessions.get(key);

@@ -56,7 +56,7 @@ const isNone = (zxid: Long): boolean => zxid.isZero() || zxidHex(zxid) === 'ffff
 /**
  * Records the requests and replies of a session. It gives each call its xid and the position of the
  * history that its answer shows, which is in the header of every reply
- * (docs/protocol/client-port.md#requests-and-replies). So the checks know exactly which state an
+ * (docs/internals/protocol/client-port.md#requests-and-replies). So the checks know exactly which state an
  * answer shows.
  */
 export class WireLog implements WireProbe {

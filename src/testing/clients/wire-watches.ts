@@ -469,7 +469,7 @@ export class WireOneShotCheck implements WireWatch {
 
   /**
    * The event for a watch that was not set since `#since`. It follows from the state at `position`
-   * (docs/protocol/watches.md, setWatches).
+   * (docs/internals/protocol/watches.md, setWatches).
    */
   #missed(position: number): WatchEvent['type'] | null {
     const znode = this.#committed.reference.at(this.#path, position);

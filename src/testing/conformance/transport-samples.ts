@@ -146,7 +146,7 @@ export function snapshotStream(epoch: number, count: number, dataBytes: number):
 
 // ---- the election port ----
 
-/** Notifications in all their forms (docs/protocol/election.md#notifications). */
+/** Notifications in all their forms (docs/internals/protocol/election.md#notifications). */
 export const notifications = (): ElectionMessage[] => {
   const kind = 'notification';
   const config = 'version=0';
@@ -169,7 +169,7 @@ export const notifications = (): ElectionMessage[] => {
   ];
 };
 
-/** What the basic election says (docs/protocol/election.md#basic-election). */
+/** What the basic election says (docs/internals/protocol/election.md#basic-election). */
 export const basicMessages = (): ElectionMessage[] => [
   { kind: 'voteRequest', xid: 0x7fffffff },
   { kind: 'voteRequest', xid: -5 },

@@ -55,7 +55,7 @@ export const DIFFERENCES: readonly Difference[] = [
   },
   {
     what: 'characters beyond 16 bits in a path that is echoed, by sync or in an event',
-    why: '3.8.0 writes each half of the pair by itself, which is no UTF-8 (docs/protocol/encoding.md); no znode can have such a path',
+    why: '3.8.0 writes each half of the pair by itself, which is no UTF-8 (docs/internals/protocol/encoding.md); no znode can have such a path',
     frame: (_request, apache, ours) => JSON.stringify(apache) === JSON.stringify(ours).replace(/[\ud800-\udfff]/g, '\ufffd\ufffd\ufffd'),
   },
   {
@@ -110,7 +110,7 @@ export const LEFT_OUT: readonly { readonly what: string; readonly why: string }[
   },
   {
     what: 'watches of different kinds of one connection on one path, and halves of a persistent watch removed',
-    why: '3.8.0 keeps one mode per path and table (docs/protocol/watches.md); ours keeps them apart, as later versions do',
+    why: '3.8.0 keeps one mode per path and table (docs/internals/protocol/watches.md); ours keeps them apart, as later versions do',
   },
   { what: 'watches on the path ""', why: 'in 3.8.0 they never fire; ours are watches on the root, whose other name it is' },
   {
@@ -123,6 +123,6 @@ export const LEFT_OUT: readonly { readonly what: string; readonly why: string }[
     what: 'limits set where there are statistics already',
     why: 'ours counts anew then, 3.8.0 goes on from whatever the statistics say',
   },
-  { what: 'a check outside a multi', why: '3.8.0 never answers it and spoils its log with it (docs/protocol/transactions.md)' },
+  { what: 'a check outside a multi', why: '3.8.0 never answers it and spoils its log with it (docs/internals/protocol/transactions.md)' },
   { what: 'the order in which the end of a session deletes its znodes', why: 'in 3.8.0 it is that of a hash table' },
 ];

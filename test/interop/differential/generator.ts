@@ -239,7 +239,7 @@ export class Generator {
 
   // ---- watches ----
 
-  /** ZooKeeper 3.8.0 keeps one mode per path and connection (docs/protocol/watches.md): a session uses each path for one kind of watch only. */
+  /** ZooKeeper 3.8.0 keeps one mode per path and connection (docs/internals/protocol/watches.md): a session uses each path for one kind of watch only. */
   #use(slot: number, path: string): WatchUse {
     let hash = slot + 1;
     for (let i = 0; i < path.length; i++) hash = (Math.imul(hash, 31) + path.charCodeAt(i)) >>> 0;

@@ -1,7 +1,7 @@
 import type { AclEntry } from './values.ts';
 
 /*
- * ZooKeeper's rules for one request, written down again from docs/protocol/znodes.md#types, docs/protocol/znodes.md#checks-of-a-request, docs/protocol/znodes.md#paths, docs/protocol/access.md: what a server must answer when the tree has `/h`, `/h/t` and the built-in znodes and nothing else
+ * ZooKeeper's rules for one request, written down again from docs/internals/protocol/znodes.md#types, docs/internals/protocol/znodes.md#checks-of-a-request, docs/internals/protocol/znodes.md#paths, docs/internals/protocol/access.md: what a server must answer when the tree has `/h`, `/h/t` and the built-in znodes and nothing else
  * that a case names. Fields are named as in the description of the operations.
  */
 
@@ -145,7 +145,7 @@ export function rule(op: number, fields: Fields, inMulti: boolean): number {
       return path === null ? MARSHALLING : exists(path);
     case 17:
     case 18:
-      // 4 and 5 are of versions after 3.8.0 (docs/protocol/encoding.md#events-and-states).
+      // 4 and 5 are of versions after 3.8.0 (docs/internals/protocol/encoding.md#events-and-states).
       return path === null || ![1, 2, 3, 4, 5].includes(fields.kind ?? 0) ? MARSHALLING : NO_WATCHER;
     case 106:
       return path === null || ![0, 1].includes(fields.mode ?? 0) ? MARSHALLING : OK;
