@@ -4,7 +4,7 @@ import { defineConfig, type Options } from 'tsup';
 // Both builds write there at the same time, so neither may clean it.
 rmSync('dist', { recursive: true, force: true });
 cpSync('src/admin/page/index.html', 'dist/page/index.html');
-cpSync('src/transport/node-load-forge.cjs', 'dist/node-load-forge.cjs');
+cpSync('src/tls/load-forge.cjs', 'dist/load-forge.cjs');
 
 /**
  * Gives every file of types the names that not every project has: `Disposable` comes with a `lib`, `AbortSignal` with the DOM or with Node's types. Where
@@ -44,7 +44,7 @@ const external = (filter: RegExp, path: string): Plugin => ({
 });
 
 /** It stays a CommonJS file, so that node-forge is read only when a PKCS12 store is. */
-const forgeLoader = external(/\/node-load-forge\.cjs$/, './node-load-forge.cjs');
+const forgeLoader = external(/\/load-forge\.cjs$/, './load-forge.cjs');
 
 const common: Options = { target: 'node20', platform: 'node', removeNodeProtocol: false, esbuildPlugins: [forgeLoader] };
 
@@ -77,7 +77,7 @@ export default defineConfig([
     esbuildPlugins: [forgeLoader, external(/^(?:\.\.?\/)+index\.ts$/, './index.js')],
   },
   {
-    entry: { 'node-forge': 'src/transport/node-forge.cjs' },
+    entry: { 'node-forge': 'src/tls/node-forge.cjs' },
     target: 'node20',
     // Leaves out its `require('crypto')`, which fails in an application that is bundled as an ES module.
     platform: 'browser',

@@ -6,7 +6,7 @@ import type { FileCommand } from './cli/files/command.ts';
 import { checkData, dryRunLogger, dryRunStorage, hasLockFile } from './cli/inspect.ts';
 import { LineFile } from './cli/line-file.ts';
 import { forceMembers } from './config/forced-members.ts';
-import { findFileTroubles, findFolderTroubles } from './config/node-folders.ts';
+import { findFileTroubles, findFolderTroubles } from './host/config/directories.ts';
 import {
   type AuditLog,
   configFromZooCfg,

@@ -1,12 +1,14 @@
 import { parentPort, workerData } from 'node:worker_threads';
-import { checkedNodeOptions, type EnsembleNodeOptions, markReplicaThread, servicesOf, withDefaults } from './defaults.ts';
+import { checkedNodeOptions, servicesOf, withDefaults } from './host/defaults.ts';
+import { markReplicaThread } from './host/file-storage.ts';
+import type { EnsembleNodeOptions } from './host/options.ts';
+import type { OptionWarning, ThreadStart } from './host/thread/replica-thread.ts';
 import { ZabError } from './model/errors.ts';
 import { MemberSearch, type SearchParts, type SearchTarget } from './node/member-search.ts';
 import { resolveOptions } from './replica/options.ts';
 import { Replica } from './replica/replica.ts';
 import { errorRecord } from './thread/error-record.ts';
 import type { ApplicationLink, ToApplication } from './thread/link.ts';
-import type { OptionWarning, ThreadStart } from './thread/node-thread.ts';
 import { PostedLines } from './thread/posted-lines.ts';
 import { ReplicaHost } from './thread/replica-host.ts';
 import { exportedOptions } from './thread/sendable-options.ts';

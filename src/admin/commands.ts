@@ -1,11 +1,11 @@
 import type Long from 'long';
+import type { ServerSpec } from '../api/members.ts';
 import { monitored } from '../metrics/mntr.ts';
 import { counterOf, epochOf, formatZxid, zxidHex } from '../model/zxid.ts';
 import type { ServiceHost } from '../node/service.ts';
 import { fullVersion } from '../port/four-letter.ts';
 import type { ConnectionView, PortView } from '../port/port-view.ts';
 import type { DiskUsage } from '../seams/storage.ts';
-import type { ServerSpec } from '../session/api.ts';
 import type { Caller } from './caller.ts';
 import type { Json } from './json.ts';
 import { visibleEphemerals, visibleWatches } from './visible-paths.ts';

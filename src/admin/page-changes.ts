@@ -1,8 +1,8 @@
+import type { Session } from '../api/session.ts';
 import { Perms } from '../model/codes.ts';
 import { type ErrorCode, ZabError } from '../model/errors.ts';
 import type { Acl, Id } from '../model/records.ts';
 import type { ServiceHost } from '../node/service.ts';
-import type { Session } from '../session/api.ts';
 import { PageError } from './page-error.ts';
 
 /** What the page asks to be changed. `data` is in base64, `version` the one that the page shows. */

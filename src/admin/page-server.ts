@@ -1,7 +1,7 @@
+import type { ServerSpec } from '../api/members.ts';
 import { monitored } from '../metrics/mntr.ts';
 import { formatZxid } from '../model/zxid.ts';
 import type { ServiceHost } from '../node/service.ts';
-import type { ServerSpec } from '../session/api.ts';
 import type { Caller } from './caller.ts';
 import { operators } from './policy.ts';
 import { visibleEphemerals, visibleWatches } from './visible-paths.ts';

@@ -1,7 +1,7 @@
+import type { TreeReader } from '../api/tree.ts';
 import { Perms } from '../model/codes.ts';
 import type { Acl, Stat } from '../model/records.ts';
 import { compareZxid, zxidEquals } from '../model/zxid.ts';
-import type { TreeReader } from '../session/api.ts';
 import type { Caller } from './caller.ts';
 import type { PageArchive } from './page-archive.ts';
 

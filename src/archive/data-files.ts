@@ -7,7 +7,7 @@ import { badArgument } from '../session/arguments.ts';
 import { corrupt } from '../storage/checksums.ts';
 import { Disk } from '../storage/disk.ts';
 import { type Folders, folderOf, type LogFile, listLogs, listSnapshots, type SnapshotFile, WAIT_FILE } from '../storage/layout.ts';
-import { ownsRecordedLog, readLogId, readRecord } from '../storage/log-record.ts';
+import { ownsRecordedLog, readLogId, readRecord } from '../storage/log-dir-marker.ts';
 import { isMarker } from '../storage/quarantine.ts';
 import type { Steps } from '../storage/steps.ts';
 import { readWatermark, type Watermark } from '../storage/watermark.ts';

@@ -1,8 +1,8 @@
 import Long from 'long';
 import type { SnapshotSink } from '../model/records.ts';
 import { compareZxid, formatZxid, type LongInput, maxZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
-import { TreeView } from '../node/local-tree.ts';
 import { badArgument, checkedLong, show } from '../session/arguments.ts';
+import { TreeView } from '../session/local-tree.ts';
 import { corrupt } from '../storage/checksums.ts';
 import { DiskError } from '../storage/disk.ts';
 import type { SnapshotFile } from '../storage/layout.ts';

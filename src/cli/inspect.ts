@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { checkLogless } from '../archive/completeness.ts';
 import { findFiles, locateLog, marksReplacement } from '../archive/data-files.ts';
 import { finished, READ_ATTEMPTS } from '../archive/reading.ts';
-import { DryRunFileSystem } from '../config/node-dry-run.ts';
+import { DryRunFileSystem } from '../host/config/dry-run.ts';
 import { type EnsembleNodeOptions, fileStorage, systemClock } from '../index.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { Recovered, Storage } from '../seams/storage.ts';

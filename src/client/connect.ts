@@ -1,6 +1,6 @@
+import type { Session } from '../api/session.ts';
 import { type Outcome, TlsError, ZabError } from '../model/errors.ts';
 import { type Abortable, forgetAbort, listenToAbort } from '../session/abort.ts';
-import type { Session } from '../session/api.ts';
 import { checkOptions } from '../session/arguments.ts';
 import { abortError } from '../session/calls.ts';
 import { fail } from '../session/settling.ts';

@@ -1,4 +1,5 @@
 import type Long from 'long';
+import type { SessionOptions } from '../api/session.ts';
 import type { SaslLogin } from '../auth/sasl-client.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Acl } from '../model/records.ts';
@@ -6,7 +7,6 @@ import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { Random } from '../seams/random.ts';
 import type { Sockets } from '../seams/sockets.ts';
-import type { SessionOptions } from '../session/api.ts';
 import { badArgument, checkedTimeout } from '../session/arguments.ts';
 import { copyOfData } from '../session/copies.ts';
 import { checkedDefaultAcl } from '../session/default-acl.ts';

@@ -1,7 +1,7 @@
+import type { Watcher } from '../api/watches.ts';
 import { Err, Op } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
 import { refusal } from '../session/answers.ts';
-import type { Watcher } from '../session/api.ts';
 import { Call, CallKind, type CallKindCode, lostError } from '../session/calls.ts';
 import type { Answers } from '../session/settling.ts';
 import { Fifo } from '../util/fifo.ts';

@@ -1,30 +1,24 @@
 import type Long from 'long';
+import type { Members, MembersChange, ReconfigureOptions } from '../api/members.ts';
+import type {
+  CallOptions,
+  CreateOptions,
+  DataInput,
+  MultiOperation,
+  MultiResult,
+  ReadOperation,
+  ReadOptions,
+  ReadResult,
+  VersionOptions,
+} from '../api/operations.ts';
+import type { ProcedureResult } from '../api/procedures.ts';
+import type { Session, SessionEvents, SessionState } from '../api/session.ts';
+import type { WatchEvent, WatchKind, WatchOptions } from '../api/watches.ts';
 import { Err, Op } from '../model/codes.ts';
 import { TlsError, type TlsFault, ZabError } from '../model/errors.ts';
 import type { Acl, Id, LeaderRequest, Stat, SyncRequest } from '../model/records.ts';
 import { frozenLong } from '../model/zxid.ts';
 import type { Logger } from '../seams/logger.ts';
-import type {
-  CallOptions,
-  CreateOptions,
-  DataInput,
-  Members,
-  MembersChange,
-  MultiOperation,
-  MultiResult,
-  ProcedureResult,
-  ReadOperation,
-  ReadOptions,
-  ReadResult,
-  ReconfigureOptions,
-  Session,
-  SessionEvents,
-  SessionState,
-  VersionOptions,
-  WatchEvent,
-  WatchKind,
-  WatchOptions,
-} from '../session/api.ts';
 import {
   type CallName,
   checkedKind,

@@ -1,8 +1,8 @@
 import type Long from 'long';
+import type { WatchEvent, Watcher } from '../api/watches.ts';
 import { EventType, type EventTypeCode, Op } from '../model/codes.ts';
 import { compareZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import type { Logger } from '../seams/logger.ts';
-import type { WatchEvent, Watcher } from '../session/api.ts';
 import { type EventSink, type Gate, type OneShotWatches, type PersistentWatch, typeName, type WatchRegistry } from '../session/watches.ts';
 import { outer, parentOf } from '../tree/paths.ts';
 import { WatchKind, type WatchKindCode } from '../tree/watches.ts';

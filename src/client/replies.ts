@@ -1,8 +1,8 @@
+import type { ReadOperation, ReadResult } from '../api/operations.ts';
 import { Op } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
 import type { MultiOp } from '../model/records.ts';
 import { multiError, multiResults } from '../session/answers.ts';
-import type { ReadOperation, ReadResult } from '../session/api.ts';
 import { procedureResult } from '../session/procedures.ts';
 import { copyOfAcl } from '../tree/acl.ts';
 import { ZnodeData } from '../tree/znode-data.ts';

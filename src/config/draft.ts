@@ -1,8 +1,8 @@
 import type Long from 'long';
+import type { PortableNodeOptions } from '../api/node-options.ts';
 import type { AdminOptions, PrometheusOptions } from '../seams/http.ts';
 import type { QuorumSecurity } from '../seams/quorum-security.ts';
 import type { ClientSecurity, TlsOptions } from '../seams/tls.ts';
-import type { PortableNodeOptions } from '../session/api.ts';
 
 /** Options read from a configuration file, for `createEnsembleNode`. */
 export interface ZooCfgOptions

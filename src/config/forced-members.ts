@@ -1,8 +1,8 @@
+import type { PortableNodeOptions } from '../api/node-options.ts';
 import { formatZxid, longOf, maxZxid, nextZxid } from '../model/zxid.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { Recovered, RecoverySink, Storage } from '../seams/storage.ts';
-import type { PortableNodeOptions } from '../session/api.ts';
 import { sha1 } from '../tree/sha1.ts';
 import { toHex } from '../util/bytes.ts';
 import { configText, EnsembleConfig } from '../zab/ensemble-config.ts';

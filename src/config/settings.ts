@@ -1,5 +1,5 @@
+import { readRole } from '../membership/server-line.ts';
 import { parseZxidHex } from '../model/zxid.ts';
-import { readRole } from '../replica/server-line.ts';
 import { closest } from '../util/closest.ts';
 import { MAX_INT, whole } from '../util/whole.ts';
 import { ADMIN_SETTINGS } from './admin-settings.ts';

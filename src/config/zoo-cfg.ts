@@ -1,6 +1,6 @@
+import { MemberLines } from '../membership/member-lines.ts';
+import type { ServerLine } from '../membership/server-line.ts';
 import { ZabError } from '../model/errors.ts';
-import { MemberLines } from '../replica/member-lines.ts';
-import type { ServerLine } from '../replica/server-line.ts';
 import { MAX_SERVER_ID } from '../session/session-id.ts';
 import { readServerId } from '../storage/layout.ts';
 import { finishAdmin, newAdminSettings } from './admin-settings.ts';

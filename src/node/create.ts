@@ -1,6 +1,7 @@
+import type { EnsembleNode } from '../api/node.ts';
+import type { PortableNodeOptions } from '../api/node-options.ts';
 import { resolveOptions } from '../replica/options.ts';
 import { Replica } from '../replica/replica.ts';
-import type { EnsembleNode, PortableNodeOptions } from '../session/api.ts';
 import { checkedOptions, warnerOf } from '../session/option-rules.ts';
 import { LocalNode } from './ensemble-node.ts';
 import { NODE_RULES } from './option-tables.ts';

@@ -1,4 +1,10 @@
 import type Long from 'long';
+import type { Members, MembersChange, ReconfigureOptions } from '../api/members.ts';
+import type { EnsembleNode, NodeEvents, Role } from '../api/node.ts';
+import type { CallOptions } from '../api/operations.ts';
+import type { Session, SessionOptions } from '../api/session.ts';
+import type { TreeReader } from '../api/tree.ts';
+import type { WatchEvent, WatchOptions } from '../api/watches.ts';
 import { Op } from '../model/codes.ts';
 import type { ZabError } from '../model/errors.ts';
 import type { Id, Request, Txn } from '../model/records.ts';
@@ -8,24 +14,11 @@ import type { HolderHost, ReplicaControl, ReplicaHooks, SessionHolder } from '..
 import type { ResolvedOptions } from '../replica/options.ts';
 import type { SavedState } from '../replica/restore.ts';
 import { Access } from '../session/access.ts';
-import type {
-  CallOptions,
-  EnsembleNode,
-  Members,
-  MembersChange,
-  NodeEvents,
-  ReconfigureOptions,
-  Role,
-  Session,
-  SessionOptions,
-  TreeReader,
-  WatchEvent,
-  WatchOptions,
-} from '../session/api.ts';
 import { Authentication } from '../session/authentication.ts';
 import { abortError, Call, CallKind, lostError, nextCxid, notServing, stoppedError } from '../session/calls.ts';
 import { copyOfServers } from '../session/copies.ts';
 import { GuardedEmitter, logListenerErrors } from '../session/listeners.ts';
+import { LocalTree } from '../session/local-tree.ts';
 import { copyOfChange, copyOfOptions } from '../session/members.ts';
 import { ReadyCalls } from '../session/ready.ts';
 import { SessionIds } from '../session/session-id.ts';
@@ -37,7 +30,6 @@ import { Watches } from '../session/watches.ts';
 import type { TxnResult, ZnodeTree } from '../tree/tree.ts';
 import { configText, serversIn } from '../zab/ensemble-config.ts';
 import type { SessionTouch } from '../zab/messages.ts';
-import { LocalTree } from './local-tree.ts';
 import { changeMembers, leaveEnsemble } from './members.ts';
 import type { Service, ServiceHost } from './service.ts';
 import { Sessions } from './sessions.ts';

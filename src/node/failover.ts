@@ -1,9 +1,9 @@
+import type { Watcher } from '../api/watches.ts';
 import { Err, Op } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
 import type { MultiOp, Request } from '../model/records.ts';
 import { zxidEquals } from '../model/zxid.ts';
 import type { ReplicaControl } from '../replica/hooks.ts';
-import type { Watcher } from '../session/api.ts';
 import { Call, CallKind, type CallKindCode, lostError } from '../session/calls.ts';
 import type { Answers } from '../session/settling.ts';
 import type { ZnodeTree } from '../tree/tree.ts';

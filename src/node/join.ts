@@ -1,8 +1,11 @@
+import type { Members, MembersChange, ServerSpec } from '../api/members.ts';
+import type { EnsembleNode } from '../api/node.ts';
+import type { PortableNodeOptions } from '../api/node-options.ts';
 import { parseConnectString } from '../client/address.ts';
 import { Timer } from '../client/timer.ts';
+import { resolveServer } from '../membership/resolve-servers.ts';
 import { ZabError } from '../model/errors.ts';
-import { resolveOptions, resolveServer } from '../replica/options.ts';
-import type { EnsembleNode, Members, MembersChange, PortableNodeOptions, ServerSpec } from '../session/api.ts';
+import { resolveOptions } from '../replica/options.ts';
 import { silent } from '../session/listeners.ts';
 import { isDone } from '../session/members.ts';
 import { badOption } from '../session/options.ts';

@@ -1,8 +1,8 @@
+import type { ServerSpec } from '../api/members.ts';
 import type { Server } from '../client/server-list.ts';
 import type { TlsFault } from '../model/errors.ts';
 import type { Random } from '../seams/random.ts';
 import type { ByteSocket, SocketHandler } from '../seams/sockets.ts';
-import type { ServerSpec } from '../session/api.ts';
 import { NO_ANSWER, QuorumLogin } from '../transport/quorum-login.ts';
 import type { Dialer } from '../transport/tcp.ts';
 import { headerOf } from '../transport/tcp-election.ts';

@@ -1,3 +1,4 @@
+import type { Members, ServerSpec } from '../api/members.ts';
 import type { ClientAddress } from '../client/address.ts';
 import { type Server, ServerList } from '../client/server-list.ts';
 import { Timer } from '../client/timer.ts';
@@ -9,7 +10,6 @@ import type { Random } from '../seams/random.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import type { Transport } from '../seams/transport.ts';
 import { type Abortable, forgetAbort, listenToAbort } from '../session/abort.ts';
-import type { Members, ServerSpec } from '../session/api.ts';
 import { abortError } from '../session/calls.ts';
 import { dialerOf } from '../transport/tcp.ts';
 import { emitHostWarning } from '../util/host-warning.ts';

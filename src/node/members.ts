@@ -1,7 +1,10 @@
 import type Long from 'long';
+import type { Members, MembersChange, ReconfigureOptions } from '../api/members.ts';
+import type { EnsembleNode } from '../api/node.ts';
+import type { CallOptions } from '../api/operations.ts';
+import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import { zxidEquals } from '../model/zxid.ts';
-import type { CallOptions, EnsembleNode, Members, MembersChange, ReconfigureOptions, Session } from '../session/api.ts';
 import { isDone } from '../session/members.ts';
 
 /** The parts of a node that a change of members uses. */

@@ -1,10 +1,12 @@
+import type { ServerSpec } from '../api/members.ts';
+import type { PortableNodeOptions } from '../api/node-options.ts';
+import type { SessionOptions } from '../api/session.ts';
 import type { SaslLogin } from '../auth/sasl-client.ts';
 import type { ConnectOptions, Credential } from '../client/options.ts';
 import type { Id } from '../model/records.ts';
 import type { AdminOptions, HttpAddress, PrometheusOptions } from '../seams/http.ts';
 import type { QuorumSaslOptions, QuorumSecurity, QuorumTlsOptions } from '../seams/quorum-security.ts';
 import type { TlsClientOptions, TlsOptions, TlsServerOptions } from '../seams/tls.ts';
-import type { PortableNodeOptions, ServerSpec, SessionOptions } from '../session/api.ts';
 import {
   boolean,
   callback,

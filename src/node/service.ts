@@ -1,10 +1,12 @@
 import type Long from 'long';
+import type { EnsembleNode } from '../api/node.ts';
+import type { CallOptions } from '../api/operations.ts';
+import type { Session } from '../api/session.ts';
 import type { Id } from '../model/records.ts';
 import type { PortView } from '../port/port-view.ts';
 import type { SavedState } from '../replica/restore.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { Access } from '../session/access.ts';
-import type { CallOptions, EnsembleNode, Session } from '../session/api.ts';
 import type { Audit } from '../session/audit.ts';
 import type { Authentication } from '../session/authentication.ts';
 

@@ -1,4 +1,19 @@
 import type Long from 'long';
+import type { Members, MembersChange, ReconfigureOptions } from '../api/members.ts';
+import type {
+  CallOptions,
+  CreateOptions,
+  DataInput,
+  MultiOperation,
+  MultiResult,
+  ReadOperation,
+  ReadOptions,
+  ReadResult,
+  VersionOptions,
+} from '../api/operations.ts';
+import type { ProcedureResult } from '../api/procedures.ts';
+import type { Session, SessionEvents, SessionState } from '../api/session.ts';
+import type { WatchEvent, Watcher, WatchKind, WatchOptions } from '../api/watches.ts';
 import { Err, Op, Perms } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Acl, Id, LeaderRequest, Request, Stat, SyncRequest, Txn } from '../model/records.ts';
@@ -6,28 +21,6 @@ import { frozenLong } from '../model/zxid.ts';
 import type { ReplicaControl } from '../replica/hooks.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Access } from '../session/access.ts';
-import type {
-  CallOptions,
-  CreateOptions,
-  DataInput,
-  Members,
-  MembersChange,
-  MultiOperation,
-  MultiResult,
-  ProcedureResult,
-  ReadOperation,
-  ReadOptions,
-  ReadResult,
-  ReconfigureOptions,
-  Session,
-  SessionEvents,
-  SessionState,
-  VersionOptions,
-  WatchEvent,
-  Watcher,
-  WatchKind,
-  WatchOptions,
-} from '../session/api.ts';
 import {
   type CallName,
   checkedKind,

@@ -1,4 +1,5 @@
 import type Long from 'long';
+import type { SavedSession, SessionOptions, SessionState } from '../api/session.ts';
 import { Op } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Request, Txn, TxnHeader } from '../model/records.ts';
@@ -7,7 +8,6 @@ import type { ResolvedOptions } from '../replica/options.ts';
 import type { Clock } from '../seams/clock.ts';
 import { type Abortable, forgetAbort, listenToAbort } from '../session/abort.ts';
 import type { Access } from '../session/access.ts';
-import type { SavedSession, SessionOptions, SessionState } from '../session/api.ts';
 import { checkedTimeout, checkOptions } from '../session/arguments.ts';
 import type { Audit } from '../session/audit.ts';
 import type { Authentication } from '../session/authentication.ts';

@@ -1,9 +1,9 @@
+import type { ServerSpec } from '../api/members.ts';
 import { formatZxid } from '../model/zxid.ts';
 import type { HolderHost } from '../replica/hooks.ts';
 import type { PortAddress, ResolvedOptions, ResolvedPort } from '../replica/options.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import type { ByteSocket, SocketHandler } from '../seams/sockets.ts';
-import type { ServerSpec } from '../session/api.ts';
 import type { Authentication } from '../session/authentication.ts';
 import type { TreeEvents } from '../session/tree-events.ts';
 import { LogThrottle } from '../util/log-throttle.ts';

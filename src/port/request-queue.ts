@@ -1,9 +1,9 @@
 import Long from 'long';
+import type { ConnectedClient } from '../api/auth-provider.ts';
 import { SaslError } from '../auth/sasl-message.ts';
 import type { SaslServer } from '../auth/sasl-server.ts';
 import { Err, Op } from '../model/codes.ts';
 import type { Id, Request, Txn, TxnBody } from '../model/records.ts';
-import type { ConnectedClient } from '../session/auth-provider.ts';
 import type { TxnResult } from '../tree/tree.ts';
 import { octetsFromBytes } from '../util/bytes.ts';
 import { Fifo } from '../util/fifo.ts';

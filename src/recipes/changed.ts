@@ -1,4 +1,5 @@
-import type { Session, WatchEvent } from '../session/api.ts';
+import type { Session } from '../api/session.ts';
+import type { WatchEvent } from '../api/watches.ts';
 import { abortable, endOf, onEnd } from './waits.ts';
 
 /** The type of an event. */

@@ -1,5 +1,6 @@
+import type { Session } from '../api/session.ts';
+import type { WatchEvent, Watcher } from '../api/watches.ts';
 import { ZabError } from '../model/errors.ts';
-import type { Session, WatchEvent, Watcher } from '../session/api.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
 import { abortable, endOf, onEnd, steadily } from './waits.ts';

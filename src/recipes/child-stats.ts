@@ -1,5 +1,5 @@
+import type { Session } from '../api/session.ts';
 import type { Stat } from '../model/records.ts';
-import type { Session } from '../session/api.ts';
 import { inFolder } from './own-znode.ts';
 import { steadily } from './waits.ts';
 

@@ -1,6 +1,6 @@
+import type { Session } from '../api/session.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import { forgetAbort, listenToAbort } from '../session/abort.ts';
-import type { Session } from '../session/api.ts';
 import { internalsOf } from '../session/internals.ts';
 import { abortable, clockOf, onState } from './waits.ts';
 

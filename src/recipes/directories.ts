@@ -1,5 +1,7 @@
+import type { CreateMode, DataInput, MultiOperation } from '../api/operations.ts';
+import type { Session } from '../api/session.ts';
+import type { WatchEvent } from '../api/watches.ts';
 import { ZabError } from '../model/errors.ts';
-import type { CreateMode, DataInput, MultiOperation, Session, WatchEvent } from '../session/api.ts';
 import { inFolder, split } from './own-znode.ts';
 import { steadily } from './waits.ts';
 

@@ -1,9 +1,10 @@
+import type { DataInput, MultiOperation, MultiResult } from '../api/operations.ts';
+import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Stat } from '../model/records.ts';
 import { compareZxid } from '../model/zxid.ts';
 import type { Clock } from '../seams/clock.ts';
 import { MultiError } from '../session/answers.ts';
-import type { DataInput, MultiOperation, MultiResult, Session } from '../session/api.ts';
 import { confirming } from './lease.ts';
 import { type Mark, type MarkPlace, Marks } from './marks.ts';
 import { connected, steadily, unlessGivenUp } from './waits.ts';

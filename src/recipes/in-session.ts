@@ -1,5 +1,5 @@
+import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
-import type { Session } from '../session/api.ts';
 import { type KeptSession, sessionOf } from './kept-session.ts';
 import { isUnusable } from './waits.ts';
 

@@ -1,9 +1,9 @@
 import type { EventEmitter } from 'eventemitter3';
+import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
-import { systemClock } from '../node/system-clock.ts';
 import type { Clock } from '../seams/clock.ts';
+import { systemClock } from '../seams/system-clock.ts';
 import { forgetAbort, listenToAbort } from '../session/abort.ts';
-import type { Session } from '../session/api.ts';
 import { badArgument, show } from '../session/arguments.ts';
 import { INTERNALS, internalsOf } from '../session/internals.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../session/listeners.ts';

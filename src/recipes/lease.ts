@@ -1,6 +1,6 @@
+import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
-import type { Session } from '../session/api.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
 import { clockOf, connected, endOf, isUnusable, onState, unlessGivenUp, until } from './waits.ts';
 

@@ -1,7 +1,8 @@
 import type Long from 'long';
+import type { DataInput } from '../api/operations.ts';
+import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
-import type { DataInput, Session } from '../session/api.ts';
 import { octetsFromText } from '../util/bytes.ts';
 import { Fifo } from '../util/fifo.ts';
 import { getOrAdd } from '../util/get-or-add.ts';

@@ -1,7 +1,8 @@
 import type Long from 'long';
+import type { CreateMode, CreateOptions, DataInput, MultiOperation } from '../api/operations.ts';
+import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Stat } from '../model/records.ts';
-import type { CreateMode, CreateOptions, DataInput, MultiOperation, Session } from '../session/api.ts';
 import { confirming } from './lease.ts';
 import { connected, isOver, steadily, unlessGivenUp } from './waits.ts';
 

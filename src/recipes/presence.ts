@@ -1,5 +1,5 @@
+import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
-import type { Session } from '../session/api.ts';
 import { znodeWhen } from './changes.ts';
 import { confirmed } from './lease.ts';
 import { firstOf, onState, steadily } from './waits.ts';

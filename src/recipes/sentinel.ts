@@ -1,5 +1,6 @@
+import type { Session } from '../api/session.ts';
+import type { Watcher } from '../api/watches.ts';
 import type { Stat } from '../model/records.ts';
-import type { Session, Watcher } from '../session/api.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
 import type { EventType } from './changed.ts';
 import { abortable, endOf, onEnd, steadily } from './waits.ts';

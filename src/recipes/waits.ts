@@ -1,8 +1,8 @@
+import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
-import { systemClock } from '../node/system-clock.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
+import { systemClock } from '../seams/system-clock.ts';
 import { type Abortable, forgetAbort, listenToAbort } from '../session/abort.ts';
-import type { Session } from '../session/api.ts';
 import { badArgument, isSignal, show } from '../session/arguments.ts';
 import { internalsOf } from '../session/internals.ts';
 import { checkedOptions, refuseLookalikes } from './options.ts';

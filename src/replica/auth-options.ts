@@ -1,8 +1,8 @@
+import type { PortableNodeOptions } from '../api/node-options.ts';
 import type { SaslUsers } from '../auth/sasl-server.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Id } from '../model/records.ts';
 import type { Logger } from '../seams/logger.ts';
-import type { PortableNodeOptions } from '../session/api.ts';
 import type { AuthenticationOptions } from '../session/authentication.ts';
 import { badOption, flag } from '../session/options.ts';
 import { OwnScheme } from '../session/own-scheme.ts';

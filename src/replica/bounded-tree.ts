@@ -1,9 +1,9 @@
+import type { ProcedureTree } from '../api/procedures.ts';
 import { Err, Perms } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Acl, Id, Stat } from '../model/records.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Access } from '../session/access.ts';
-import type { ProcedureTree } from '../session/api.ts';
 import { checkedPath } from '../session/arguments.ts';
 import { hideDigests } from '../tree/acl.ts';
 import { inner } from '../tree/paths.ts';

@@ -1,9 +1,9 @@
 import type Long from 'long';
+import type { Role } from '../api/node.ts';
 import type { DataError } from '../model/errors.ts';
 import type { Request, Txn, TxnHeader } from '../model/records.ts';
 import type { ServerAddress } from '../seams/transport.ts';
 import type { Access } from '../session/access.ts';
-import type { Role } from '../session/api.ts';
 import type { Audit } from '../session/audit.ts';
 import type { Authentication } from '../session/authentication.ts';
 import type { SessionIds } from '../session/session-id.ts';

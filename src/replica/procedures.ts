@@ -1,8 +1,9 @@
+import type { MultiOperation } from '../api/operations.ts';
+import type { ProcedureCaller } from '../api/procedures.ts';
 import { Err, Op } from '../model/codes.ts';
 import type { MultiOp } from '../model/records.ts';
 import { copyOfLong } from '../model/zxid.ts';
 import { Access } from '../session/access.ts';
-import type { MultiOperation, ProcedureCaller } from '../session/api.ts';
 import { show } from '../session/arguments.ts';
 import { checkSize, multiOps } from '../session/operations.ts';
 import type { PendingTree } from '../tree/pending-tree.ts';

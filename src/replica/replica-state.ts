@@ -1,4 +1,5 @@
 import Long from 'long';
+import { nextConfig } from '../membership/next-config.ts';
 import { Err, Op } from '../model/codes.ts';
 import type {
   LeaderRequest,
@@ -33,7 +34,6 @@ import type { LinkToken } from '../zab/outbox.ts';
 import { Cleaner } from './cleaner.ts';
 import { REQUEST_OVERHEAD } from './fair-queue.ts';
 import type { LearnerReport, ReplicaReport } from './hooks.ts';
-import { nextConfig } from './next-config.ts';
 import type { ResolvedOptions } from './options.ts';
 import { Procedures } from './procedures.ts';
 import { markRestored } from './restored-state.ts';

@@ -1,10 +1,10 @@
 import type Long from 'long';
+import type { Role } from '../api/node.ts';
 import { DataError, ZabError } from '../model/errors.ts';
 import type { Request, SnapshotSource, TxnHeader } from '../model/records.ts';
 import type { LogLevel } from '../seams/logger.ts';
 import type { Done } from '../seams/storage.ts';
 import type { QuorumLink, QuorumLinkHandler, TransportHandler } from '../seams/transport.ts';
-import type { Role } from '../session/api.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';

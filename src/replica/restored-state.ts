@@ -2,7 +2,7 @@ import type Long from 'long';
 import { Op } from '../model/codes.ts';
 import { epochOf, zxidEquals } from '../model/zxid.ts';
 import { CONFIG_PATH } from '../tree/paths.ts';
-import { PZXID } from '../tree/row.ts';
+import { PZXID } from '../tree/store/row.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import { restorePoint } from '../tree/tree-diff.ts';
 import { EPOCH_LEAP, LAST_EPOCH } from '../zab/messages.ts';

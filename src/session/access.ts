@@ -3,8 +3,8 @@ import type { Acl, Id } from '../model/records.ts';
 import { checkAcl, hideDigests, worldPerms } from '../tree/acl.ts';
 import type { AclRules } from '../tree/acl-schemes.ts';
 import { CONFIG_PATH, inner } from '../tree/paths.ts';
+import { ACL_KEY } from '../tree/store/znode-table.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
-import { ACL_KEY } from '../tree/znode-table.ts';
 
 /**
  * Checks the permissions of reads on the local tree (docs/internals/protocol/access.md). The leader checks

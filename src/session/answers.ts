@@ -1,10 +1,10 @@
+import type { MultiErrorResults, MultiResult } from '../api/operations.ts';
 import { Err, Op } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
 import type { MultiOp } from '../model/records.ts';
 import { outer, parentOf } from '../tree/paths.ts';
 import type { OpResult } from '../tree/tree.ts';
 import { brand } from '../util/brand.ts';
-import type { MultiErrorResults, MultiResult } from './api.ts';
 
 /**
  * The error of a multi: the code and path of the operation at fault, and the error of each

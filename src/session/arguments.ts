@@ -1,10 +1,11 @@
 import type Long from 'long';
+import type { CallOptions, ReadOptions } from '../api/operations.ts';
+import type { WatchKind } from '../api/watches.ts';
 import { Err } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
 import { type LongInput, longOf } from '../model/zxid.ts';
 import { pathProblem } from '../tree/paths.ts';
 import { detached } from '../util/bytes.ts';
-import type { CallOptions, ReadOptions, WatchKind } from './api.ts';
 
 /*
  * Checks of the arguments of the public calls. They throw BAD_ARGUMENTS before anything is sent,

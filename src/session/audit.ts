@@ -1,4 +1,5 @@
 import type Long from 'long';
+import type { AuditEntry, AuditLog } from '../api/audit.ts';
 import { Err, Op } from '../model/codes.ts';
 import type { Id, LeaderRequest, Request, SyncRequest, Txn, TxnHeader } from '../model/records.ts';
 import { formatZxid } from '../model/zxid.ts';
@@ -7,7 +8,7 @@ import { Fifo } from '../util/fifo.ts';
 import { LongMap } from '../util/long-map.ts';
 import { JuteError } from '../wire/jute.ts';
 import { decodeRequestBody } from '../wire/requests.ts';
-import { type AuditEntry, type AuditLog, aclText, auditLine, usersIn, znodeType } from './audit-entry.ts';
+import { aclText, auditLine, usersIn, znodeType } from './audit-entry.ts';
 
 /** What a line says of the operation itself. */
 type Deed = Pick<AuditEntry, 'operation' | 'znode' | 'znode_type' | 'acl'>;

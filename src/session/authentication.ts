@@ -1,3 +1,4 @@
+import type { ConnectedClient } from '../api/auth-provider.ts';
 import { CLIENT_SERVICE } from '../auth/digest-md5.ts';
 import { SaslServer, type SaslUsers } from '../auth/sasl-server.ts';
 import { subjectOf } from '../auth/x509-subject.ts';
@@ -6,7 +7,6 @@ import type { Random } from '../seams/random.ts';
 import { digestIdBy, type Hash } from '../tree/digest-id.ts';
 import { type Octets, octetsToText } from '../util/bytes.ts';
 import { isSameSecret } from '../util/same-secret.ts';
-import type { ConnectedClient } from './auth-provider.ts';
 import type { OwnScheme } from './own-scheme.ts';
 
 /** Limits on the identities of one requester: their number, and their length in all. */

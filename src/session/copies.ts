@@ -1,6 +1,8 @@
+import type { ServerSpec } from '../api/members.ts';
+import type { CreateOptions, DataInput, MultiOperation } from '../api/operations.ts';
+import type { WatchEvent } from '../api/watches.ts';
 import type { Acl } from '../model/records.ts';
 import { copyOfLong } from '../model/zxid.ts';
-import type { CreateOptions, DataInput, MultiOperation, ServerSpec, WatchEvent } from './api.ts';
 
 /*
  * Copies of values that cross the public API, so that neither side sees later changes by the other.

@@ -1,9 +1,11 @@
+import type { Members, MembersChange, ReconfigureOptions, ServerSpec } from '../api/members.ts';
+import type { CallOptions } from '../api/operations.ts';
+import type { Session } from '../api/session.ts';
 import { Op } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
 import type { ReconfigRequest } from '../model/records.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
 import { configText, serversIn, versionOf } from '../zab/ensemble-config.ts';
-import type { CallOptions, Members, MembersChange, ReconfigureOptions, ServerSpec, Session } from './api.ts';
 import { badArgument, checkedLong, checkOptions } from './arguments.ts';
 import { copyOfServers } from './copies.ts';
 

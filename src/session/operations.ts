@@ -1,3 +1,4 @@
+import type { CallOptions, CreateMode, CreateOptions, DataInput, MultiOperation, VersionOptions } from '../api/operations.ts';
 import { CreateFlag, isSequential, Op } from '../model/codes.ts';
 import type {
   Acl,
@@ -13,7 +14,6 @@ import { OPEN_ACL } from '../tree/acl.ts';
 import { detached, type Octets, octetsFromBytes, octetsFromText } from '../util/bytes.ts';
 import { emitHostWarning } from '../util/host-warning.ts';
 import { requestBody } from '../wire/requests.ts';
-import type { CallOptions, CreateMode, CreateOptions, DataInput, MultiOperation, VersionOptions } from './api.ts';
 import { badArgument, checkedList, checkedTarget, checkedText, checkOptions, refuseForeign, show } from './arguments.ts';
 
 /*

@@ -1,7 +1,7 @@
+import type { AuthProvider, ConnectedClient } from '../api/auth-provider.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { AclScheme } from '../tree/acl-schemes.ts';
 import { type Octets, octetsFromBytes, octetsToBytes } from '../util/bytes.ts';
-import type { AuthProvider, ConnectedClient } from './auth-provider.ts';
 
 /**
  * A scheme of the application. A provider that throws, or returns what it should not, has proven

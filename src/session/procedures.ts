@@ -1,3 +1,5 @@
+import type { CallOptions } from '../api/operations.ts';
+import type { ProcedureResult } from '../api/procedures.ts';
 import { Err } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Acl, MultiRequest } from '../model/records.ts';
@@ -6,7 +8,6 @@ import { answerIn, callRequest, isAnswer } from '../tree/procedure-call.ts';
 import type { OpResult } from '../tree/tree.ts';
 import { octetsFromText } from '../util/bytes.ts';
 import { MultiError, multiResults, refusal } from './answers.ts';
-import type { CallOptions, ProcedureResult } from './api.ts';
 import { badArgument, checkOptions, show } from './arguments.ts';
 
 /* Calls of procedures: from the arguments of the public API to a request, and from its results. */

@@ -1,5 +1,5 @@
+import type { CallOptions } from '../api/operations.ts';
 import type { ZabError } from '../model/errors.ts';
-import type { CallOptions } from './api.ts';
 import { checkOptions, signalOf } from './arguments.ts';
 import { abortError, Call, CallKind } from './calls.ts';
 import { Answers } from './settling.ts';

@@ -1,5 +1,5 @@
 import type Long from 'long';
-import type { SavedSession } from './api.ts';
+import type { SavedSession } from '../api/session.ts';
 import { badArgument, checkedLong } from './arguments.ts';
 
 /** Checks a saved session, and copies its parts. Throws BAD_ARGUMENTS. */

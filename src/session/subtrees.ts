@@ -1,6 +1,7 @@
+import type { CallOptions, CreateOptions, DataInput, MultiOperation } from '../api/operations.ts';
+import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import { parentOf } from '../tree/paths.ts';
-import type { CallOptions, CreateOptions, DataInput, MultiOperation, Session } from './api.ts';
 import { badArgument, checkedTarget, checkOptions } from './arguments.ts';
 import { copyOfOperation } from './copies.ts';
 

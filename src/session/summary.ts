@@ -1,5 +1,6 @@
+import type { EnsembleNode } from '../api/node.ts';
+import type { Session } from '../api/session.ts';
 import { formatZxid } from '../model/zxid.ts';
-import type { EnsembleNode, Session } from './api.ts';
 
 /** The method that Node's `console.log` calls to show an object. */
 export const INSPECT: unique symbol = Symbol.for('nodejs.util.inspect.custom');

@@ -1,7 +1,7 @@
 import type Long from 'long';
+import type { WatchEvent, Watcher, WatchKind, WatchOptions } from '../api/watches.ts';
 import { outer } from '../tree/paths.ts';
 import { type Abortable, forgetAbort, listenToAbort } from './abort.ts';
-import type { WatchEvent, Watcher, WatchKind, WatchOptions } from './api.ts';
 import { badArgument, checkedPath, checkOptions, show } from './arguments.ts';
 import type { ListenerErrors } from './listeners.ts';
 import { DEFAULT_CAPACITY, WatchStream } from './watch-stream.ts';

@@ -1,4 +1,4 @@
-import type { WatchEvent } from './api.ts';
+import type { WatchEvent } from '../api/watches.ts';
 import { copyOfEvent } from './copies.ts';
 import type { EventSink } from './watches.ts';
 

@@ -1,4 +1,5 @@
 import type Long from 'long';
+import type { WatchEvent, Watcher } from '../api/watches.ts';
 import { EventType, type EventTypeCode } from '../model/codes.ts';
 import { outer } from '../tree/paths.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
@@ -6,7 +7,6 @@ import { TreeComparison } from '../tree/tree-comparison.ts';
 import { diffZnode } from '../tree/tree-diff.ts';
 import { WatchKind, WatchTable } from '../tree/watches.ts';
 import { detached } from '../util/bytes.ts';
-import type { WatchEvent, Watcher } from './api.ts';
 import { copyOfEvent } from './copies.ts';
 import { callListener, type ListenerErrors } from './listeners.ts';
 import type { TreeEvents, TreeWatcher } from './tree-events.ts';

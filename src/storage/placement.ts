@@ -21,7 +21,6 @@ import {
   WAIT_FILE,
   WATERMARK_FILE,
 } from './layout.ts';
-import { holdsRecord, lastRecord } from './log-files.ts';
 import {
   endOfCopy,
   type LogRecord,
@@ -33,7 +32,8 @@ import {
   recordPath,
   writeOwner,
   writeRecord,
-} from './log-record.ts';
+} from './log-dir-marker.ts';
+import { holdsRecord, lastRecord } from './log-files.ts';
 import { isMarker } from './quarantine.ts';
 import { finishInstall } from './snapshots.ts';
 import type { Steps } from './steps.ts';

@@ -1,6 +1,6 @@
 import type { Disk } from './disk.ts';
 import { type Folders, listLogs, listSnapshots, nameOf, removeLeftovers } from './layout.ts';
-import { writeRecord } from './log-record.ts';
+import { writeRecord } from './log-dir-marker.ts';
 import type { Steps } from './steps.ts';
 
 /*

@@ -1,8 +1,8 @@
+import type { Session } from '../api/session.ts';
 import { connectSession } from '../client/connect.ts';
 import type { ConnectOptions } from '../client/options.ts';
 import { CONNECT_SESSION_RULES } from '../node/option-tables.ts';
 import type { Sockets } from '../seams/sockets.ts';
-import type { Session } from '../session/api.ts';
 import { LISTENER_FAILED } from '../session/listeners.ts';
 import { checkedOptions, warnerOf } from '../session/option-rules.ts';
 import { awaitable } from './awaitable.ts';

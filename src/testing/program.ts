@@ -1,5 +1,5 @@
+import type { EnsembleNode } from '../api/node.ts';
 import type { Clock } from '../seams/clock.ts';
-import type { EnsembleNode } from '../session/api.ts';
 import type { Chance } from './time/chance.ts';
 import type { Machine } from './time/machine.ts';
 

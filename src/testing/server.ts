@@ -1,3 +1,6 @@
+import type { ServerSpec } from '../api/members.ts';
+import type { EnsembleNode } from '../api/node.ts';
+import type { PortableNodeOptions } from '../api/node-options.ts';
 import { type Engine, LocalNode } from '../node/ensemble-node.ts';
 import type { ReplicaHooks } from '../replica/hooks.ts';
 import type { Slicing } from '../replica/link-pacer.ts';
@@ -5,7 +8,6 @@ import { type ResolvedOptions, resolveOptions } from '../replica/options.ts';
 import { Replica } from '../replica/replica.ts';
 import type { Storage } from '../seams/storage.ts';
 import type { Transport } from '../seams/transport.ts';
-import type { EnsembleNode, PortableNodeOptions, ServerSpec } from '../session/api.ts';
 import { LISTENER_FAILED } from '../session/listeners.ts';
 import { applicationOptions } from '../thread/application-options.ts';
 import type { ZnodeTree } from '../tree/tree.ts';

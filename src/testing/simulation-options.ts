@@ -1,11 +1,12 @@
 import type Long from 'long';
+import type { ServerSpec } from '../api/members.ts';
+import type { PortableNodeOptions } from '../api/node-options.ts';
 import { NODE_RULES } from '../node/option-tables.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { FileSystem } from '../seams/file-system.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import type { Storage } from '../seams/storage.ts';
 import type { Transport } from '../seams/transport.ts';
-import type { PortableNodeOptions, ServerSpec } from '../session/api.ts';
 import { checkedOptions, warnerOf } from '../session/option-rules.ts';
 import type { Chance } from './time/chance.ts';
 

@@ -1,7 +1,9 @@
+import type { Members, ServerSpec } from '../api/members.ts';
+import type { EnsembleNode } from '../api/node.ts';
+import type { Session, SessionOptions } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import { formatZxid } from '../model/zxid.ts';
 import type { Clock } from '../seams/clock.ts';
-import type { EnsembleNode, Members, ServerSpec, Session, SessionOptions } from '../session/api.ts';
 import { fileStorage } from '../storage/file-storage.ts';
 import { tcpTransport } from '../transport/tcp.ts';
 import type { ZnodeTree } from '../tree/tree.ts';

@@ -1,7 +1,7 @@
 import type Long from 'long';
+import type { AuditEntry } from '../api/audit.ts';
+import type { Role } from '../api/node.ts';
 import type { LogLevel } from '../seams/logger.ts';
-import type { Role } from '../session/api.ts';
-import type { AuditEntry } from '../session/audit-entry.ts';
 import type { Octets } from '../util/bytes.ts';
 import type { ConfigServer } from '../zab/ensemble-config.ts';
 import type { ErrorRecord } from './error-record.ts';

@@ -1,5 +1,5 @@
+import type { AuditLog } from '../api/audit.ts';
 import type { Logger } from '../seams/logger.ts';
-import type { AuditLog } from '../session/audit-entry.ts';
 import { Fifo } from '../util/fifo.ts';
 import { sentFields } from './error-record.ts';
 import type { ToApplication } from './link.ts';

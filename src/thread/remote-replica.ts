@@ -1,4 +1,6 @@
 import Long from 'long';
+import type { AuditLog } from '../api/audit.ts';
+import type { Role } from '../api/node.ts';
 import { Op } from '../model/codes.ts';
 import { type DataError, ZabError } from '../model/errors.ts';
 import type { Request, Txn } from '../model/records.ts';
@@ -9,8 +11,6 @@ import type { ResolvedOptions } from '../replica/options.ts';
 import { RequestWindow } from '../replica/request-window.ts';
 import type { RestoreDone, SavedState } from '../replica/restore.ts';
 import { SizeRange } from '../replica/size-range.ts';
-import type { Role } from '../session/api.ts';
-import type { AuditLog } from '../session/audit-entry.ts';
 import { CONFIG_PATH } from '../tree/paths.ts';
 import { ZnodeTree } from '../tree/tree.ts';
 import { TreeLoader } from '../tree/tree-loader.ts';

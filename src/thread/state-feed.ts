@@ -1,9 +1,9 @@
 import type Long from 'long';
+import type { Role } from '../api/node.ts';
 import type { SnapshotSource, Txn } from '../model/records.ts';
 import { ZXID_NONE } from '../model/zxid.ts';
 import type { ReplicaControl, ReplicaHooks } from '../replica/hooks.ts';
 import type { Clock } from '../seams/clock.ts';
-import type { Role } from '../session/api.ts';
 import { CONFIG_PATH } from '../tree/paths.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import { JuteWriter } from '../wire/jute.ts';

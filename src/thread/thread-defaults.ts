@@ -1,4 +1,4 @@
-import type { PortableNodeOptions } from '../session/api.ts';
+import type { PortableNodeOptions } from '../api/node-options.ts';
 
 const LEADER_TIMEOUT = 600;
 

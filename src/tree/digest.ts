@@ -1,7 +1,7 @@
 import Long from 'long';
 import { allocBytes, hostCrc32, type Octets, writeOctets, writeUtf8 } from '../util/bytes.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
-import { STAT_WORDS } from './row.ts';
+import { STAT_WORDS } from './store/row.ts';
 
 /** The only version of the digest (docs/internals/protocol/transactions.md#digest). */
 export const DIGEST_VERSION = 2;

@@ -4,10 +4,10 @@ import type { SnapshotDigest, SnapshotHead, SnapshotSource, Txn, ZnodeRecord } f
 import { compareZxid } from '../model/zxid.ts';
 import { DIGEST_VERSION, isDigested, NodeDigester, Sum64 } from './digest.ts';
 import { inner } from './paths.ts';
-import { CZXID, longAt, putStat, STAT_WORDS } from './row.ts';
 import { recordOf } from './snapshot-source.ts';
+import { CZXID, longAt, putStat, STAT_WORDS } from './store/row.ts';
+import type { Walk } from './store/znode-table.ts';
 import type { ZnodeTree } from './tree.ts';
-import type { Walk } from './znode-table.ts';
 
 const OPEN = new WeakMap<ZnodeTree, Set<ExactSnapshot>>();
 

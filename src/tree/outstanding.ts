@@ -7,9 +7,9 @@ import { THRESHOLDS } from '../util/thresholds.ts';
 import { CLOSED_ACL, isOpenList, worldPerms } from './acl.ts';
 import { isDigested, NodeDigester, Sum64 } from './digest.ts';
 import { parentOf } from './paths.ts';
-import { OWNER, STAT_WORDS } from './row.ts';
+import { OWNER, STAT_WORDS } from './store/row.ts';
+import { ACL_KEY, CRC } from './store/znode-table.ts';
 import type { ZnodeTree } from './tree.ts';
-import { ACL_KEY, CRC } from './znode-table.ts';
 
 /**
  * A znode as it will be once everything proposed has been applied. Objects are reused, because each

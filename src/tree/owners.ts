@@ -1,8 +1,8 @@
 import type Long from 'long';
 import { LongMap } from '../util/long-map.ts';
-import { longAt, OWNER, OwnerKind, ownerKind } from './row.ts';
-import { SlotSet } from './slot-set.ts';
-import type { ZnodeTable } from './znode-table.ts';
+import { longAt, OWNER, OwnerKind, ownerKind } from './store/row.ts';
+import { SlotSet } from './store/slot-set.ts';
+import type { ZnodeTable } from './store/znode-table.ts';
 
 /** Which znodes (by slot) belong to a session, are containers or have a TTL. */
 export class Owners {

@@ -2,7 +2,7 @@ import type { Acl, Stat } from '../model/records.ts';
 import { copyOfAcl } from './acl.ts';
 import type { Change, Outstanding } from './outstanding.ts';
 import { inner } from './paths.ts';
-import { statOf } from './row.ts';
+import { statOf } from './store/row.ts';
 import type { ZnodeTree } from './tree.ts';
 import { ZnodeData } from './znode-data.ts';
 

@@ -47,7 +47,7 @@ import {
   ownerKind,
   ownerLow,
   VERSION,
-} from './row.ts';
+} from './store/row.ts';
 import type { ZnodeTree } from './tree.ts';
 
 export interface PrepareOptions {

@@ -1,5 +1,5 @@
 import { type Octets, octetsFromText } from '../util/bytes.ts';
-import type { ZnodeTable } from './znode-table.ts';
+import type { ZnodeTable } from './store/znode-table.ts';
 
 /*
  * Quotas (docs/internals/protocol/configuration.md#quotas): /zookeeper/quota<path>/zookeeper_limits sets one

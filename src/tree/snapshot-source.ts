@@ -3,8 +3,22 @@ import { STAT_BYTES } from '../model/encoded-znode.ts';
 import type { SnapshotDigest, SnapshotHead, SnapshotSource, ZnodeRecord } from '../model/records.ts';
 import { ZXID_NONE } from '../model/zxid.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
-import { AVERSION, CTIME, CVERSION, CZXID, longAt, MTIME, MZXID, numberAt, OWNER, PZXID, STAT_WORDS, sharedLong, VERSION } from './row.ts';
-import { ACL_KEY, type Walk, type ZnodeTable } from './znode-table.ts';
+import {
+  AVERSION,
+  CTIME,
+  CVERSION,
+  CZXID,
+  longAt,
+  MTIME,
+  MZXID,
+  numberAt,
+  OWNER,
+  PZXID,
+  STAT_WORDS,
+  sharedLong,
+  VERSION,
+} from './store/row.ts';
+import { ACL_KEY, type Walk, type ZnodeTable } from './store/znode-table.ts';
 
 const long = (word: number): number[] => [word, word + 1];
 /** The stat words as a snapshot has them (docs/internals/protocol/files.md#snapshots). */

@@ -1,7 +1,7 @@
 import { EventType, type EventTypeCode } from '../model/codes.ts';
 import { BUILT_IN, inner, outer, parentOf } from './paths.ts';
+import type { ZnodeTable } from './store/znode-table.ts';
 import { hasSameData, isSame } from './tree-diff.ts';
-import type { ZnodeTable } from './znode-table.ts';
 
 /**
  * Compares a whole tree with the one that will replace it, a znode at a time while that one is being

@@ -2,8 +2,8 @@ import type Long from 'long';
 import { EventType, type EventTypeCode } from '../model/codes.ts';
 import { zxidEquals } from '../model/zxid.ts';
 import { CONFIG_PATH, inner, outer } from './paths.ts';
-import { CZXID, longAt, MZXID, PZXID } from './row.ts';
-import { CHILDREN, type ZnodeTable } from './znode-table.ts';
+import { CZXID, longAt, MZXID, PZXID } from './store/row.ts';
+import { CHILDREN, type ZnodeTable } from './store/znode-table.ts';
 
 /**
  * The events for a watch on the znode at `path` alone when a snapshot of the leader replaces the whole

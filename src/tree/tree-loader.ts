@@ -4,8 +4,8 @@ import type { SnapshotDigest, SnapshotHead, SnapshotSink, ZnodeRecord } from '..
 import { setErrorName } from '../util/error-name.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import { isBelowRoot } from './paths.ts';
+import { ACL_KEY } from './store/znode-table.ts';
 import { type TreeOptions, ZnodeTree } from './tree.ts';
-import { ACL_KEY } from './znode-table.ts';
 
 /** A snapshot does not describe a tree. */
 export class SnapshotError extends Error {}

@@ -25,11 +25,11 @@ import { Owners } from './owners.ts';
 import { CONFIG_PATH, inner, isBelowRoot, outer } from './paths.ts';
 import { isAnswer } from './procedure-call.ts';
 import { Quotas } from './quota.ts';
-import { AVERSION, childCreated, childDeleted, dataSet, isDisposable, ownerHigh, ownerLow } from './row.ts';
 import { TreeSnapshot } from './snapshot-source.ts';
+import { AVERSION, childCreated, childDeleted, dataSet, isDisposable, ownerHigh, ownerLow } from './store/row.ts';
+import { ACL_KEY, CHILDREN, CRC, FIRST_CHILD, ZnodeTable } from './store/znode-table.ts';
 import { TreeComparison } from './tree-comparison.ts';
 import type { ZnodeData } from './znode-data.ts';
-import { ACL_KEY, CHILDREN, CRC, FIRST_CHILD, ZnodeTable } from './znode-table.ts';
 
 /**
  * What became of one part of a multi (docs/internals/protocol/client-port.md#multi). `type` is that of the

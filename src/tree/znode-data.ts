@@ -1,7 +1,20 @@
 import Long from 'long';
 import type { Stat } from '../model/records.ts';
 import { type Octets, octetsToBytes, octetsToText } from '../util/bytes.ts';
-import { AVERSION, CTIME, CVERSION, createdStat, joined, MTIME, MZXID, OWNER, PZXID, sharedLong, shownOwner, VERSION } from './row.ts';
+import {
+  AVERSION,
+  CTIME,
+  CVERSION,
+  createdStat,
+  joined,
+  MTIME,
+  MZXID,
+  OWNER,
+  PZXID,
+  sharedLong,
+  shownOwner,
+  VERSION,
+} from './store/row.ts';
 
 /** Stands for the number of children of a znode that is as it was created. */
 export const AS_CREATED = -1;

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect as dial } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
-import { HttpService } from '../../src/admin/node-http.ts';
+import { HttpService } from '../../src/host/http/server.ts';
 import { digestId, READ_ACL } from '../../src/index.ts';
 import type { ServiceHost } from '../../src/node/service.ts';
 import { eventually } from '../ensemble/client.ts';

@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { loopbackServers } from '../../examples/support/ports.ts';
-import { createEnsembleNode, type EnsembleNode, type ServerSpec } from '../../src/index.ts';
+import type { EnsembleNode, ServerSpec } from '../../src/index.ts';
+import { createEnsembleNode } from '../../src/index.ts';
 import { run } from './server-process.ts';
 
 /* Servers that are left when most of an ensemble is lost. */

@@ -1,7 +1,7 @@
 import Long from 'long';
 import { expect, test } from 'vitest';
+import type { WatchEvent } from '../../src/api/watches.ts';
 import { Err, EventType, Op } from '../../src/model/codes.ts';
-import type { WatchEvent } from '../../src/session/api.ts';
 import { writeNames } from '../../src/wire/client-replies.ts';
 import { failure, Lab, settled, statBody } from './fake-servers.ts';
 

@@ -1,4 +1,5 @@
 import Long from 'long';
+import type { Session, SessionState } from '../../src/api/session.ts';
 import { connectSession } from '../../src/client/connect.ts';
 import type { ConnectOptions } from '../../src/client/options.ts';
 import { Op } from '../../src/model/codes.ts';
@@ -6,7 +7,6 @@ import { ZabError } from '../../src/model/errors.ts';
 import { makeZxid } from '../../src/model/zxid.ts';
 import type { Clock } from '../../src/seams/clock.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../../src/seams/sockets.ts';
-import type { Session, SessionState } from '../../src/session/api.ts';
 import { type ConnectRequest, type ConnectResponse, decodeConnectRequest, encodeConnectResponse } from '../../src/wire/client-connect.ts';
 import { encodeWatcherEvent, writeReplyHeader } from '../../src/wire/client-replies.ts';
 import { decodeReadRequest, isReadOp } from '../../src/wire/client-requests.ts';

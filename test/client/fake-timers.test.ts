@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
-import { connect, createEnsembleNode, type EnsembleNode } from '../../src/index.ts';
+import type { EnsembleNode } from '../../src/index.ts';
+import { connect, createEnsembleNode } from '../../src/index.ts';
 
 let dataDir: string;
 let port: number;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import type { WatchEvent } from '../../src/api/watches.ts';
 import { Err, EventType, Op } from '../../src/model/codes.ts';
 import { formatZxid, makeZxid } from '../../src/model/zxid.ts';
-import type { WatchEvent } from '../../src/session/api.ts';
 import { writeNames } from '../../src/wire/client-replies.ts';
 import type { SetWatchesRequest } from '../../src/wire/client-requests.ts';
 import { type FakeConnection, type FakeRequest, Lab, statBody } from './fake-servers.ts';

@@ -2,7 +2,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import { expect, test } from 'vitest';
-import { readKeyStore, readTrustStore } from '../../src/config/node-key-store.ts';
+import { readKeyStore, readTrustStore } from '../../src/tls/key-store.ts';
 import { certificateBlocks } from '../../src/util/pem.ts';
 import { pkcs12 } from '../tls/certificates.ts';
 

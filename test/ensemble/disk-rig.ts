@@ -2,9 +2,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { loopbackServers } from '../../examples/support/ports.ts';
+import { nodeFileSystem } from '../../src/host/disk/file-system.ts';
 import { fileStorage, type ServerSpec, type Storage, type Transport, tcpTransport } from '../../src/index.ts';
 import type { FileDone, FileSystem, OpenFile } from '../../src/seams/file-system.ts';
-import { nodeFileSystem } from '../../src/storage/node-file-system.ts';
 import { Rig, type RigOptions } from './rig.ts';
 
 /** Names an operation on a path that shall fail, by the system's code for the error; null lets it be done. */

@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
-import { connect, createEnsembleNode, type EnsembleNode, type JoinOptions, type ServerSpec } from '../../src/index.ts';
+import type { EnsembleNode, ServerSpec } from '../../src/index.ts';
+import { connect, createEnsembleNode, type JoinOptions } from '../../src/index.ts';
 import { eventually, failureOf, within } from './client.ts';
 
 /* Servers that know one member and their own addresses join its ensemble, on real sockets and disks. */

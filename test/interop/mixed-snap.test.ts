@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
-import { connect, type Session } from '../../src/index.ts';
+import type { Session } from '../../src/index.ts';
+import { connect } from '../../src/index.ts';
 import { within } from '../ensemble/client.ts';
 import type { Member } from './members.ts';
 import { MixedEnsemble, SUPER } from './mixed.ts';

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
-import { connect, type TlsClientOptions } from '../../src/index.ts';
+import type { TlsClientOptions } from '../../src/index.ts';
+import { connect } from '../../src/index.ts';
 import { Authority } from '../tls/certificates.ts';
 import { PemFolder } from '../tls/pem-folder.ts';
 import { type ApacheServer, apacheServer } from './apache.ts';

@@ -7,7 +7,8 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
-import { createEnsembleNode, type EnsembleNode } from '../../src/index.ts';
+import type { EnsembleNode } from '../../src/index.ts';
+import { createEnsembleNode } from '../../src/index.ts';
 import { type ApacheServer, apacheClassPath, apacheServer, ask, requirePackages } from './apache.ts';
 
 /* Four-letter words: what ZooKeeper's own tools make of our answers, and how these stand beside those of Apache's server after the same story. */

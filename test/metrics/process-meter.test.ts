@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { nodeProcessMeter } from '../../src/config/node-process-meter.ts';
+import { nodeProcessMeter } from '../../src/host/process-meter.ts';
 
 it('tells how long the event loop was blocked, and nothing after it was stopped', async () => {
   const meter = nodeProcessMeter();

@@ -115,7 +115,7 @@ const faults: readonly Mutant[] = [
   {
     name: 'members: a change needs no quorum of the new ones that is there',
     why: 'without it nothing can be committed any more, not even a way back',
-    file: 'src/replica/next-config.ts',
+    file: 'src/membership/next-config.ts',
     find: 'if (!quorum.isQuorum(terms.present.reduce(',
     replace: 'if (voters.length === 0 && !quorum.isQuorum(terms.present.reduce(',
     seeds: 10,

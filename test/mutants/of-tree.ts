@@ -2,7 +2,7 @@ import type { Mutant } from './mutant.ts';
 
 const tree = 'src/tree/tree.ts';
 const prepare = 'src/tree/prepare.ts';
-const row = 'src/tree/row.ts';
+const row = 'src/tree/store/row.ts';
 const loader = 'src/tree/tree-loader.ts';
 
 /** Faults in the replicated state: transactions, Stat fields, snapshots of the tree. */

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
+import type { PortableNodeOptions } from '../../src/api/node-options.ts';
+import type { Session } from '../../src/api/session.ts';
 import { Err, Op } from '../../src/model/codes.ts';
 import type { Request, WriteRequest } from '../../src/model/records.ts';
-import type { PortableNodeOptions, Session } from '../../src/session/api.ts';
 import { TreeLoader } from '../../src/tree/tree-loader.ts';
 import { type FakeReplica, failure, isSettled, makeRig, type Rig, startRig } from './fake-replica.ts';
 

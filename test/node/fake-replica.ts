@@ -1,14 +1,16 @@
 import Long from 'long';
+import type { Role } from '../../src/api/node.ts';
+import type { PortableNodeOptions } from '../../src/api/node-options.ts';
+import type { Session } from '../../src/api/session.ts';
 import { Op } from '../../src/model/codes.ts';
 import type { Request, WriteRequest } from '../../src/model/records.ts';
 import { makeZxid, nextZxid } from '../../src/model/zxid.ts';
 import { type Engine, LocalNode } from '../../src/node/ensemble-node.ts';
-import { systemClock, systemRandom } from '../../src/node/system-clock.ts';
 import type { ReplicaHooks, ReplicaReport } from '../../src/replica/hooks.ts';
 import { resolveOptions } from '../../src/replica/options.ts';
 import { SizeRange } from '../../src/replica/size-range.ts';
 import type { LogLevel } from '../../src/seams/logger.ts';
-import type { PortableNodeOptions, Role, Session } from '../../src/session/api.ts';
+import { systemClock, systemRandom } from '../../src/seams/system-clock.ts';
 import { Preparer } from '../../src/tree/prepare.ts';
 import { ZnodeTree } from '../../src/tree/tree.ts';
 import { decodeRequestBody } from '../../src/wire/requests.ts';

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createEnsembleNode, MemoryNetwork, memoryStorage, systemClock } from '../../src/index.ts';
-import { ZnodeTable } from '../../src/tree/znode-table.ts';
+import { ZnodeTable } from '../../src/tree/store/znode-table.ts';
 import { THRESHOLDS } from '../../src/util/thresholds.ts';
 
 test.each([

@@ -1,7 +1,7 @@
 import Long from 'long';
 import { expect, test } from 'vitest';
+import type { SessionState } from '../../src/api/session.ts';
 import { Op } from '../../src/model/codes.ts';
-import type { SessionState } from '../../src/session/api.ts';
 import { sessionPassword } from '../../src/session/session-id.ts';
 import { OPEN_ACL } from '../../src/tree/acl.ts';
 import { failure, isSettled, openRig as open } from './fake-replica.ts';

@@ -1,10 +1,10 @@
 import Long from 'long';
 import { expect, test, vi } from 'vitest';
-import { digestId } from '../../src/config/node-digest.ts';
+import type { Session } from '../../src/api/session.ts';
+import { digestId } from '../../src/host/digest.ts';
 import { Op } from '../../src/model/codes.ts';
 import { makeZxid } from '../../src/model/zxid.ts';
 import { CREATOR_ALL_ACL } from '../../src/session/acl.ts';
-import type { Session } from '../../src/session/api.ts';
 import { sessionPassword } from '../../src/session/session-id.ts';
 import { OPEN_ACL, READ_ACL } from '../../src/tree/acl.ts';
 import { octetsFromText } from '../../src/util/bytes.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
-import { systemClock, systemRandom } from '../../src/node/system-clock.ts';
+import { systemClock, systemRandom } from '../../src/seams/system-clock.ts';
 
 /** A host whose event loop turns when told to. */
 async function fakeLoop() {
@@ -9,7 +9,7 @@ async function fakeLoop() {
     ...(await original<object>()),
     afterTurn: (fn: () => void) => () => immediates.push(fn),
   }));
-  const clock = (await import('../../src/node/system-clock.ts')).systemClock();
+  const clock = (await import('../../src/seams/system-clock.ts')).systemClock();
   vi.doUnmock('../../src/util/host-timers.ts');
   return { clock, turn: () => immediates.shift()?.(), waiting: () => immediates.length };
 }

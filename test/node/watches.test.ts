@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import type { WatchEvent } from '../../src/api/watches.ts';
 import { Op } from '../../src/model/codes.ts';
 import type { SetDataRequest } from '../../src/model/records.ts';
 import { makeZxid } from '../../src/model/zxid.ts';
-import type { WatchEvent } from '../../src/session/api.ts';
 import { OPEN_ACL } from '../../src/tree/acl.ts';
 import { Preparer } from '../../src/tree/prepare.ts';
 import type { ZnodeTree } from '../../src/tree/tree.ts';

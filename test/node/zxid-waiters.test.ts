@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { makeZxid } from '../../src/model/zxid.ts';
-import { ZxidWaiters } from '../../src/node/zxid-waiters.ts';
+import { ZxidWaiters } from '../../src/session/zxid-waiters.ts';
 
 test('removing most waiters takes linear work, and the others are reached in order', () => {
   const waiters = new ZxidWaiters();

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { connect, type MultiError, type Procedure, type Session, type ZabError } from '../../src/index.ts';
+import type { MultiError, Procedure, Session, ZabError } from '../../src/index.ts';
+import { connect } from '../../src/index.ts';
 import { within } from '../ensemble/client.ts';
 import { PortRig } from '../port/rig.ts';
 import { transfer } from './bank.ts';

@@ -3,7 +3,8 @@ import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { loopbackServers } from '../../examples/support/ports.ts';
-import { backup, createEnsembleNode, type SavedSession, type ServerSpec } from '../../src/index.ts';
+import type { SavedSession, ServerSpec } from '../../src/index.ts';
+import { backup, createEnsembleNode } from '../../src/index.ts';
 import { writeRecipes } from './recipes.ts';
 import { type Expected, treeOf } from './release.ts';
 

@@ -1,4 +1,5 @@
-import { createEnsembleNode, type EnsembleNode, type EnsembleNodeOptions } from '../../src/index.ts';
+import type { EnsembleNode, EnsembleNodeOptions } from '../../src/index.ts';
+import { createEnsembleNode } from '../../src/index.ts';
 
 /** What a release has written, as it showed it itself: `expected.json` beside its `data`. */
 export interface Expected {

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { type ChangeTerms, nextConfig } from '../../src/membership/next-config.ts';
 import { Err, Op } from '../../src/model/codes.ts';
 import type { ReconfigRequest } from '../../src/model/records.ts';
 import { longOf, makeZxid } from '../../src/model/zxid.ts';
-import { type ChangeTerms, nextConfig } from '../../src/replica/next-config.ts';
 
 const ANY = longOf(-1n)!;
 const VERSION = makeZxid(1, 0);

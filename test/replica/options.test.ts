@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
-import { digestId } from '../../src/config/node-digest.ts';
+import type { ServerSpec } from '../../src/api/members.ts';
+import type { PortableNodeOptions } from '../../src/api/node-options.ts';
+import { digestId } from '../../src/host/digest.ts';
+import { nodeSockets } from '../../src/host/net/sockets.ts';
 import { ZabError } from '../../src/model/errors.ts';
 import { ZXID_NONE } from '../../src/model/zxid.ts';
 import { resolveOptions } from '../../src/replica/options.ts';
-import type { PortableNodeOptions, ServerSpec } from '../../src/session/api.ts';
-import { nodeSockets } from '../../src/transport/node-sockets.ts';
 import { nodeOptions } from '../node/fake-replica.ts';
 
 const server = (id: number, more: Partial<ServerSpec> = {}): ServerSpec => ({

@@ -1,9 +1,9 @@
 import Long from 'long';
 import { beforeEach, expect, test } from 'vitest';
 import type { SnapshotSource, ZnodeRecord } from '../../src/model/records.ts';
-import { systemClock } from '../../src/node/system-clock.ts';
 import { LinkPacer, usualSlicing } from '../../src/replica/link-pacer.ts';
 import { SnapshotStreams, type StreamHost } from '../../src/replica/snapshot-streams.ts';
+import { systemClock } from '../../src/seams/system-clock.ts';
 import type { QuorumLink } from '../../src/seams/transport.ts';
 import { Packet, type QuorumMessage } from '../../src/zab/messages.ts';
 import { eventually } from '../ensemble/client.ts';

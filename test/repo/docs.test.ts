@@ -125,10 +125,10 @@ function propertiesOf(path: string, name: string): string[] {
 }
 
 test.each([
-  ['src/session/api.ts', 'PortableNodeOptions'],
-  ['src/session/api.ts', 'ServerSpec'],
-  ['src/session/api.ts', 'SessionOptions'],
-  ['src/defaults.ts', 'EnsembleNodeOptions'],
+  ['src/api/node-options.ts', 'PortableNodeOptions'],
+  ['src/api/members.ts', 'ServerSpec'],
+  ['src/api/session.ts', 'SessionOptions'],
+  ['src/host/options.ts', 'EnsembleNodeOptions'],
   ['src/client/options.ts', 'ConnectOptions'],
 ])('every option of %s %s is in docs/reference/options.md', (path, name) => {
   const page = read('docs/reference/options.md');

@@ -13,25 +13,28 @@ const RANKS: Readonly<Record<string, number>> = {
   tree: 2,
   metrics: 2,
   seams: 3,
+  api: 4,
   wire: 4,
   auth: 4,
+  tls: 4,
   transport: 5,
   storage: 5,
   session: 6,
-  replica: 7,
+  membership: 7,
   client: 7,
-  port: 8,
-  node: 9,
-  thread: 10,
-  archive: 10,
-  config: 10,
-  recipes: 10,
-  admin: 11,
-  defaults: 12,
-  index: 13,
-  worker: 13,
-  cli: 14,
-  testing: 14,
+  recipes: 7,
+  replica: 8,
+  port: 9,
+  node: 10,
+  thread: 11,
+  archive: 11,
+  config: 11,
+  admin: 12,
+  host: 13,
+  index: 14,
+  worker: 14,
+  cli: 15,
+  testing: 15,
 };
 
 const ENTRIES = [
@@ -47,7 +50,7 @@ const ENTRIES = [
 const PART_OF_ENTRY = /^src\/recipes\/[^/]+\/index\.ts$/;
 
 function layerOf(path: string): string | undefined {
-  const [, entry] = /^src\/(defaults|index|worker|cli)\.ts$/.exec(path) ?? [];
+  const [, entry] = /^src\/(index|worker|cli)\.ts$/.exec(path) ?? [];
   return entry ?? /^src\/([^/]+)\/./.exec(path)?.[1];
 }
 
@@ -91,12 +94,11 @@ export const noCycles: Rule = (files) => {
 
 const isBuiltin = (specifier: string): boolean => specifier.startsWith('node:') || builtinModules.includes(specifier);
 
-/** What a browser must be able to run: all but the entry for Node and the files that hold its built-ins, and whatever these import. */
-const PORTABLE =
-  /^src\/(?:util|model|metrics|zab|tree|seams|wire|auth|session|replica|port|node|client|archive|recipes|testing)\/|^src\/(?:admin|config|thread)\/(?!node-)|^src\/storage\/(?!node-|process-lock\.ts)|^src\/transport\/(?!node-)/;
+/** The layers that may use Node.js. All others, and whatever they import, must run in any JavaScript runtime. */
+const NODE_JS_LAYERS = new Set(['tls', 'host', 'index', 'worker', 'cli']);
 
 export const portable: Rule = (files) => {
-  const roots = [...files.keys()].filter((path) => isSource(path) && PORTABLE.test(path));
+  const roots = [...files.keys()].filter((path) => isSource(path) && !NODE_JS_LAYERS.has(layerOf(path) ?? ''));
   return [...reachable(files, roots)].flatMap((path) => {
     const text = files.get(path) ?? '';
     const builtins = importsOf(path, text).filter(({ specifier }) => isBuiltin(specifier));
@@ -146,6 +148,12 @@ export const noBarrels: Rule = (files) =>
       return statements.length > 0 && statements.every((s) => ts.isExportDeclaration(s) && s.moduleSpecifier !== undefined);
     })
     .map(([path]) => `${path}: only re-exports`);
+
+export const entriesOnlyExport: Rule = (files) =>
+  [...files]
+    .filter(([path]) => isSource(path) && path.endsWith('/index.ts'))
+    .filter(([path, text]) => !parse(path, text).statements.every(ts.isExportDeclaration))
+    .map(([path]) => `${path}: contains more than exports`);
 
 export const noModuleState: Rule = (files) =>
   [...files]
@@ -216,6 +224,7 @@ const TOP_LEVEL = new Set([
   'examples',
   'docs',
   '.ci',
+  '.gitattributes',
   '.gitignore',
   'CHANGELOG.md',
   'LICENSE',

@@ -24,12 +24,12 @@ const repository = readRepository();
 
 const good: Record<string, string> = {
   'package.json': '{ "dependencies": { "long": "^5.0.0" } }',
-  'src/index.ts': "export { a } from './util/a.ts';\nexport { run } from './zab/run.ts';\nexport { open } from './storage/node-file.ts';",
+  'src/index.ts': "export { a } from './util/a.ts';\nexport { run } from './zab/run.ts';\nexport { open } from './host/file.ts';",
   'src/testing/index.ts': "export { a } from '../util/a.ts';",
   'src/util/a.ts': "import Long from 'long';\nexport const a = Long.ZERO; // Date.now() in a comment is no use of it",
   'src/zab/run.ts':
     "import { a } from '../util/a.ts';\nexport const run = (time: number, o: { process: number }) => time + o.process + Number(a);",
-  'src/storage/node-file.ts': "import { open } from 'node:fs';\nexport { open };\nexport const n = 1;",
+  'src/host/file.ts': "import { open } from 'node:fs';\nexport { open };\nexport const n = 1;",
   'README.md': 'Fine.',
 };
 
@@ -79,8 +79,8 @@ const cases: Record<string, Case> = {
   },
   'no Node built-in behind a portable file': {
     rule: rules.portable,
-    bad: { 'src/storage/memory-storage.ts': "import { n } from './node-file.ts';\nexport const m = n;" },
-    says: /src\/storage\/node-file\.ts: imports node:fs/,
+    bad: { 'src/storage/memory-storage.ts': "import { n } from '../host/file.ts';\nexport const m = n;" },
+    says: /src\/host\/file\.ts: imports node:fs/,
   },
   'no Node global in a portable layer': {
     rule: rules.portable,
@@ -126,6 +126,11 @@ const cases: Record<string, Case> = {
     rule: rules.noBarrels,
     bad: { 'src/zab/index.ts': "export * from './run.ts';" },
     says: /src\/zab\/index\.ts: only re-exports/,
+  },
+  'an index.ts only exports': {
+    rule: rules.entriesOnlyExport,
+    bad: { 'src/testing/index.ts': line },
+    says: /testing\/index\.ts: contains more than exports/,
   },
   'no module-level mutable state': {
     rule: rules.noModuleState,

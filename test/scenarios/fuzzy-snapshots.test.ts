@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import type { Session } from '../../src/api/session.ts';
 import type { Stat, ZnodeRecord } from '../../src/model/records.ts';
 import { compareZxid } from '../../src/model/zxid.ts';
-import type { Session } from '../../src/session/api.ts';
 import { compareTrees } from '../../src/testing/checks/compare.ts';
 import type { RecoveredDisk } from '../../src/testing/explore/disk-check.ts';
 import { finale } from '../../src/testing/explore/finale.ts';

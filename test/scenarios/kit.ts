@@ -1,5 +1,5 @@
+import type { Session } from '../../src/api/session.ts';
 import { formatZxid } from '../../src/model/zxid.ts';
-import type { Session } from '../../src/session/api.ts';
 import { type RecoveredDisk, recoverFrom } from '../../src/testing/explore/disk-check.ts';
 import { packetName } from '../../src/testing/probes/describe.ts';
 import { createSimulation, type Simulation, type SimulationOptions } from '../../src/testing/simulation.ts';

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import type { MultiOperation, Session } from '../../src/session/api.ts';
+import type { MultiOperation } from '../../src/api/operations.ts';
+import type { Session } from '../../src/api/session.ts';
 import { finale } from '../../src/testing/explore/finale.ts';
 import { Blind } from '../../src/testing/probes/probe.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';

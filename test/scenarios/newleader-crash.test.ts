@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import type { Session } from '../../src/api/session.ts';
 import { epochOf } from '../../src/model/zxid.ts';
-import type { Session } from '../../src/session/api.ts';
 import type { Remains as DiskRemains } from '../../src/testing/disk/disk.ts';
 import type { CrashMoment } from '../../src/testing/disk/disk-faults.ts';
 import { finale } from '../../src/testing/explore/finale.ts';

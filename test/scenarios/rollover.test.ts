@@ -1,6 +1,6 @@
 import { beforeEach, expect, test, vi } from 'vitest';
+import type { Session } from '../../src/api/session.ts';
 import { counterOf, epochOf, formatZxid, makeZxid } from '../../src/model/zxid.ts';
-import type { Session } from '../../src/session/api.ts';
 import { finale } from '../../src/testing/explore/finale.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';
 import { begin, bring, create, level, linesOf, onDisk, stage } from './kit.ts';

@@ -1,9 +1,9 @@
 import type Long from 'long';
 import { expect } from 'vitest';
+import type { Role } from '../../src/api/node.ts';
 import type { Txn } from '../../src/model/records.ts';
 import { formatZxid } from '../../src/model/zxid.ts';
 import type { Recovered } from '../../src/seams/storage.ts';
-import type { Role } from '../../src/session/api.ts';
 import { describeMessage, describeTxn } from '../../src/testing/probes/describe.ts';
 import { Blind, type Deed } from '../../src/testing/probes/probe.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';

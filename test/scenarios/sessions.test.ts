@@ -1,6 +1,6 @@
 import type Long from 'long';
 import { expect, test } from 'vitest';
-import type { Session, SessionOptions } from '../../src/session/api.ts';
+import type { Session, SessionOptions } from '../../src/api/session.ts';
 import { sessionPassword } from '../../src/session/session-id.ts';
 import { finale } from '../../src/testing/explore/finale.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Session } from '../../src/session/api.ts';
+import type { Session } from '../../src/api/session.ts';
 import { finale } from '../../src/testing/explore/finale.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';
 import { bring, bringLedBy3, level, linesOf, stage } from './kit.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import type { Session } from '../../src/api/session.ts';
 import { formatZxid } from '../../src/model/zxid.ts';
-import type { Session } from '../../src/session/api.ts';
 import { finale } from '../../src/testing/explore/finale.ts';
 import { begin, bring, create, isPacket, level, linesOf, names, onDisk, stage } from './kit.ts';
 

@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
+import type { SessionEvents } from '../../src/api/session.ts';
 import type { Logger } from '../../src/seams/logger.ts';
-import type { SessionEvents } from '../../src/session/api.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../src/session/listeners.ts';
 
 afterEach(() => vi.restoreAllMocks());

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import Long from 'long';
 import { describe, expect, test } from 'vitest';
-import { systemClock } from '../../src/node/system-clock.ts';
 import type { Clock } from '../../src/seams/clock.ts';
+import { systemClock } from '../../src/seams/system-clock.ts';
 import { isSessionPassword, SessionIds, sessionPassword } from '../../src/session/session-id.ts';
-import { OwnerKind, ownerKind } from '../../src/tree/row.ts';
+import { OwnerKind, ownerKind } from '../../src/tree/store/row.ts';
 
 /** Every handshake of the captured client sessions that ZooKeeper granted. */
 function handshakes(): { id: string; password: string }[] {

@@ -1,4 +1,4 @@
-import type { Session } from '../../src/session/api.ts';
+import type { Session } from '../../src/api/session.ts';
 import { Violation } from '../../src/testing/probes/probe.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';
 import { Chance } from '../../src/testing/time/chance.ts';

@@ -1,4 +1,5 @@
-import type { EnsembleNode, ServerSpec } from '../../src/session/api.ts';
+import type { ServerSpec } from '../../src/api/members.ts';
+import type { EnsembleNode } from '../../src/api/node.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';
 import { narrow, only, reboot, rounds, TICK } from './plan-kit.ts';
 import type { Plan, Variation } from './proof.ts';

@@ -1,8 +1,10 @@
+import type { ServerSpec } from '../../src/api/members.ts';
+import type { EnsembleNode } from '../../src/api/node.ts';
+import type { PortableNodeOptions } from '../../src/api/node-options.ts';
 import { LocalNode } from '../../src/node/ensemble-node.ts';
 import { resolveOptions } from '../../src/replica/options.ts';
 import { Replica } from '../../src/replica/replica.ts';
 import type { Sockets } from '../../src/seams/sockets.ts';
-import type { EnsembleNode, PortableNodeOptions, ServerSpec } from '../../src/session/api.ts';
 import { fileStorage } from '../../src/storage/file-storage.ts';
 import { SimDisk } from '../../src/testing/disk/disk.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';

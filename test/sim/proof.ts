@@ -1,9 +1,9 @@
+import type { ServerSpec } from '../../src/api/members.ts';
 import { Op } from '../../src/model/codes.ts';
 import { ZabError } from '../../src/model/errors.ts';
 import { compareZxid, followsInHistory, formatZxid, type Zxid } from '../../src/model/zxid.ts';
 import { txnOf } from '../../src/replica/replica-state.ts';
 import type { Storage } from '../../src/seams/storage.ts';
-import type { ServerSpec } from '../../src/session/api.ts';
 import { fileStorage } from '../../src/storage/file-storage.ts';
 import { drawPlan, type WorkloadPlan } from '../../src/testing/clients/plan.ts';
 import { Workload, type WorkloadStatistics } from '../../src/testing/clients/workload.ts';

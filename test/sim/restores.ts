@@ -1,9 +1,10 @@
 import type Long from 'long';
+import type { Session } from '../../src/api/session.ts';
+import type { TreeReader } from '../../src/api/tree.ts';
 import { StateSink } from '../../src/archive/state-sink.ts';
 import { ZabError } from '../../src/model/errors.ts';
 import { epochOf, formatZxid, makeZxid, maxZxid, ZXID_NONE } from '../../src/model/zxid.ts';
 import type { SavedState } from '../../src/replica/restore.ts';
-import type { Session, TreeReader } from '../../src/session/api.ts';
 import type { FaultKind } from '../../src/testing/explore/faults.ts';
 import { finale } from '../../src/testing/explore/finale.ts';
 import type { RunControl, RunOptions } from '../../src/testing/explore/run.ts';

@@ -1,6 +1,6 @@
 import { fileStorage } from '../../src/index.ts';
 import { makeZxid } from '../../src/model/zxid.ts';
-import { systemClock } from '../../src/node/system-clock.ts';
+import { systemClock } from '../../src/seams/system-clock.ts';
 import { SampleSource, StorageCalls, sampleEntry } from '../../src/testing/conformance/storage-kit.ts';
 
 /*

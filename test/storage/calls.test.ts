@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { systemClock } from '../../src/node/system-clock.ts';
+import { systemClock } from '../../src/seams/system-clock.ts';
 import { Calls, type Log } from '../../src/storage/calls.ts';
 import { type Steps, step } from '../../src/storage/steps.ts';
 import { sampleEntries } from '../../src/testing/conformance/storage-kit.ts';

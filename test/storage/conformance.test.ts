@@ -2,10 +2,10 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'vitest';
+import { threadedFileSystem } from '../../src/host/disk/file-system.ts';
 import { type FileStorageOptions, fileStorage } from '../../src/index.ts';
-import { systemClock } from '../../src/node/system-clock.ts';
+import { systemClock } from '../../src/seams/system-clock.ts';
 import { memoryStorage } from '../../src/storage/memory-storage.ts';
-import { threadedFileSystem } from '../../src/storage/node-file-system.ts';
 import { type StorageHarness, storageConformance } from '../../src/testing/conformance/storage-conformance.ts';
 
 const clock = systemClock();

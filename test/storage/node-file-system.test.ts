@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { finished } from '../../src/archive/reading.ts';
-import { systemClock } from '../../src/node/system-clock.ts';
+import { nodeFileSystem, threadedFileSystem } from '../../src/host/disk/file-system.ts';
 import type { OpenFile } from '../../src/seams/file-system.ts';
+import { systemClock } from '../../src/seams/system-clock.ts';
 import { Disk } from '../../src/storage/disk.ts';
-import { nodeFileSystem, threadedFileSystem } from '../../src/storage/node-file-system.ts';
 
 let folder: string;
 const synced: string[] = [];

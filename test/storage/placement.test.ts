@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { fileStorage } from '../../src/index.ts';
 import { makeZxid } from '../../src/model/zxid.ts';
-import { systemClock } from '../../src/node/system-clock.ts';
+import { systemClock } from '../../src/seams/system-clock.ts';
 import { type RecoveredHistory, SampleSource, StorageCalls, sampleEntries, showEntry } from '../../src/testing/conformance/storage-kit.ts';
 import type { DiskFault } from '../../src/testing/disk/disk-faults.ts';
 import type { LogEntry } from '../../src/zab/entry.ts';

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { type LockTimes, takeLock } from '../../src/host/disk/process-lock.ts';
 import type { FileDone, LockNotes } from '../../src/seams/file-system.ts';
-import { type LockTimes, takeLock } from '../../src/storage/process-lock.ts';
 
 const HOLDER = fileURLToPath(new URL('lock-holder.ts', import.meta.url));
 

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { nodeFileSystem } from '../../src/host/disk/file-system.ts';
 import { fileStorage } from '../../src/index.ts';
-import { systemClock } from '../../src/node/system-clock.ts';
 import type { FileDone, FileSystem } from '../../src/seams/file-system.ts';
-import { nodeFileSystem } from '../../src/storage/node-file-system.ts';
+import { systemClock } from '../../src/seams/system-clock.ts';
 import { StorageCalls, sampleEntry, showEntry } from '../../src/testing/conformance/storage-kit.ts';
 
 const clock = systemClock();

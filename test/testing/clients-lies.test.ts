@@ -1,7 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import type { EnsembleNode } from '../../src/api/node.ts';
+import type { Session } from '../../src/api/session.ts';
+import type { WatchEvent, Watcher } from '../../src/api/watches.ts';
 import { ZabError } from '../../src/model/errors.ts';
 import { ZXID_NONE } from '../../src/model/zxid.ts';
-import type { EnsembleNode, Session, WatchEvent, Watcher } from '../../src/session/api.ts';
 import type { Call } from '../../src/testing/clients/call-history.ts';
 import type { Handle } from '../../src/testing/clients/handle.ts';
 import { LostWatch } from '../../src/testing/clients/lost-watch.ts';

@@ -1,4 +1,5 @@
-import type { EnsembleNode, Session } from '../../src/session/api.ts';
+import type { EnsembleNode } from '../../src/api/node.ts';
+import type { Session } from '../../src/api/session.ts';
 import type { ClientOptions } from '../../src/testing/client.ts';
 import type { WorkloadPlan } from '../../src/testing/clients/plan.ts';
 import { Workload, type WorkloadOptions, type WorkloadStatistics } from '../../src/testing/clients/workload.ts';

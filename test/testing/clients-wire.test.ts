@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import type { Session } from '../../src/api/session.ts';
+import type { WatchEvent, Watcher, WatchOptions } from '../../src/api/watches.ts';
 import { ZabError } from '../../src/model/errors.ts';
-import type { Session, WatchEvent, Watcher, WatchOptions } from '../../src/session/api.ts';
 import { type ClientRun, type ClientRunOptions, clientRun, conclude, PLAN } from './clients-rig.ts';
 
 /*

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { systemClock } from '../../src/node/system-clock.ts';
+import { systemClock } from '../../src/seams/system-clock.ts';
 import { type ClockHarness, clockConformance } from '../../src/testing/conformance/clock-conformance.ts';
 import { Kernel } from '../../src/testing/time/kernel.ts';
 import { Machine } from '../../src/testing/time/machine.ts';

@@ -1,4 +1,4 @@
-import type { Session } from '../../src/session/api.ts';
+import type { Session } from '../../src/api/session.ts';
 import { runSeed } from '../../src/testing/explore/run.ts';
 import { createSimulation, type Simulation, type SimulationOptions } from '../../src/testing/simulation.ts';
 

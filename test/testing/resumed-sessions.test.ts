@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Session } from '../../src/session/api.ts';
+import type { Session } from '../../src/api/session.ts';
 import { createSimulation } from '../../src/testing/simulation.ts';
 
 /*

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { nodeSockets } from '../../src/host/net/sockets.ts';
 import { TransportBench, type TransportHarness } from '../../src/testing/conformance/transport-bench.ts';
 import { type TransportAbilities, transportConformance } from '../../src/testing/conformance/transport-conformance.ts';
 import { acks } from '../../src/testing/conformance/transport-samples.ts';
@@ -6,7 +7,6 @@ import { Kernel } from '../../src/testing/time/kernel.ts';
 import { Machine } from '../../src/testing/time/machine.ts';
 import { Trace } from '../../src/testing/time/trace.ts';
 import { MemoryNetwork } from '../../src/transport/memory.ts';
-import { nodeSockets } from '../../src/transport/node-sockets.ts';
 import { tcpTransport } from '../../src/transport/tcp.ts';
 import { Cuts } from './cuttable.ts';
 import { addresses, clock } from './rig.ts';

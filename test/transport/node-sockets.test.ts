@@ -2,10 +2,10 @@ import { isIP, type LookupFunction } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
+import { nodeSockets } from '../../src/host/net/sockets.ts';
 import type { ByteSocket, Listener } from '../../src/seams/sockets.ts';
 import type { SocketsHarness } from '../../src/testing/conformance/sockets-bench.ts';
 import { socketsConformance } from '../../src/testing/conformance/sockets-conformance.ts';
-import { nodeSockets } from '../../src/transport/node-sockets.ts';
 import { until } from './rig.ts';
 
 /** As the machine's own one, it has an answer for `localhost` and for no name at all. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { systemClock } from '../../src/node/system-clock.ts';
 import type { Listener, Sockets } from '../../src/seams/sockets.ts';
+import { systemClock } from '../../src/seams/system-clock.ts';
 import { openPort, type PortOptions } from '../../src/transport/open-port.ts';
 
 const listener = {} as Listener;

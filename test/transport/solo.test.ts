@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { systemClock } from '../../src/node/system-clock.ts';
+import { systemClock } from '../../src/seams/system-clock.ts';
 import type { OpenTransport, QuorumLinkHandler, TransportHandler } from '../../src/seams/transport.ts';
 import { soloTransport } from '../../src/transport/solo.ts';
 

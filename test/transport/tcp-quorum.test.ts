@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
-import { systemClock } from '../../src/node/system-clock.ts';
 import type { ByteSocket } from '../../src/seams/sockets.ts';
+import { systemClock } from '../../src/seams/system-clock.ts';
 import { sampleEntries } from '../../src/testing/conformance/storage-kit.ts';
 import { TcpQuorumLink } from '../../src/transport/tcp-quorum.ts';
 import { JuteWriter } from '../../src/wire/jute.ts';

@@ -1,8 +1,8 @@
 import { describe, it } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
+import { nodeSockets } from '../../src/host/net/sockets.ts';
 import type { SocketsHarness } from '../../src/testing/conformance/sockets-bench.ts';
 import { socketsConformance } from '../../src/testing/conformance/sockets-conformance.ts';
-import { nodeSockets } from '../../src/transport/node-sockets.ts';
 import { Authority } from '../tls/certificates.ts';
 
 const authority = new Authority('authority');

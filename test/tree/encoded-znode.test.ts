@@ -2,10 +2,10 @@ import Long from 'long';
 import { expect, test, vi } from 'vitest';
 import { makeZxid } from '../../src/model/zxid.ts';
 import { compareTrees } from '../../src/testing/checks/compare.ts';
-import { STAT_WORDS } from '../../src/tree/row.ts';
+import { STAT_WORDS } from '../../src/tree/store/row.ts';
+import { ACL_KEY } from '../../src/tree/store/znode-table.ts';
 import { ZnodeTree } from '../../src/tree/tree.ts';
 import { TreeLoader } from '../../src/tree/tree-loader.ts';
-import { ACL_KEY } from '../../src/tree/znode-table.ts';
 import { SnapshotFileReader, SnapshotFileWriter } from '../../src/wire/snapshot.ts';
 import { create, del, Rig, session, set, text } from './support.ts';
 

@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { PathIndex } from '../../src/tree/path-index.ts';
+import { PathIndex } from '../../src/tree/store/path-index.ts';
 import * as hashes from '../../src/util/text-hash.ts';
 
 vi.mock('../../src/util/text-hash.ts', { spy: true });

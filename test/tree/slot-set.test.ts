@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { Chance } from '../../src/testing/time/chance.ts';
-import { SlotSet } from '../../src/tree/slot-set.ts';
+import { SlotSet } from '../../src/tree/store/slot-set.ts';
 
 test('holds what a Set holds', () => {
   const chance = new Chance(1, 'slots');

@@ -4,7 +4,7 @@ import type { Acl, CreateRequest, Id, Stat, Txn, TxnBody, WriteRequest } from '.
 import { makeZxid, parseZxidHex } from '../../src/model/zxid.ts';
 import { OPEN_ACL } from '../../src/tree/acl.ts';
 import { type PrepareOptions, Preparer } from '../../src/tree/prepare.ts';
-import { longAt, STAT_WORDS } from '../../src/tree/row.ts';
+import { longAt, STAT_WORDS } from '../../src/tree/store/row.ts';
 import { type TxnResult, ZnodeTree } from '../../src/tree/tree.ts';
 import { TreeLoader } from '../../src/tree/tree-loader.ts';
 import { type Octets, octetsFromBytes, octetsFromText } from '../../src/util/bytes.ts';

@@ -1,6 +1,6 @@
 import type Long from 'long';
 import { describe, expect, it } from 'vitest';
-import { digestId } from '../../src/config/node-digest.ts';
+import { digestId } from '../../src/host/digest.ts';
 import type { Id, Txn, TxnBody, WriteRequest } from '../../src/model/records.ts';
 import { checkAcl, hideDigests } from '../../src/tree/acl.ts';
 import { Preparer } from '../../src/tree/prepare.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { makeZxid } from '../../src/model/zxid.ts';
 import { pathProblem, sequenceSuffix } from '../../src/tree/paths.ts';
-import { dataSet, joined, MTIME, numberAt, ownerKind, putNumber, statOf, VERSION } from '../../src/tree/row.ts';
-import { CHILDREN, FIRST_CHILD, NEXT, ZnodeTable } from '../../src/tree/znode-table.ts';
+import { dataSet, joined, MTIME, numberAt, ownerKind, putNumber, statOf, VERSION } from '../../src/tree/store/row.ts';
+import { CHILDREN, FIRST_CHILD, NEXT, ZnodeTable } from '../../src/tree/store/znode-table.ts';
 import { text } from './support.ts';
 
 const ZERO = makeZxid(0, 0);

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { MOST_BLOCK, Slabs } from '../../src/tree/slabs.ts';
-import { ZnodeTexts } from '../../src/tree/znode-texts.ts';
+import { MOST_BLOCK, Slabs } from '../../src/tree/store/slabs.ts';
+import { ZnodeTexts } from '../../src/tree/store/znode-texts.ts';
 import { mulberry } from './monkey.ts';
 import type { text } from './support.ts';
 

@@ -3,7 +3,7 @@ import { Err, Op, Perms } from '../../src/model/codes.ts';
 import type { Acl } from '../../src/model/records.ts';
 import { formatZxid } from '../../src/model/zxid.ts';
 import { OPEN_ACL } from '../../src/tree/acl.ts';
-import { STAT_WORDS, statOf } from '../../src/tree/row.ts';
+import { STAT_WORDS, statOf } from '../../src/tree/store/row.ts';
 import { asBytes } from '../../src/util/bytes.ts';
 import { decodeConnectRequest, decodeConnectResponse, encodeConnectRequest, encodeConnectResponse } from '../../src/wire/client-connect.ts';
 import {

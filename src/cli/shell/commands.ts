@@ -8,7 +8,7 @@ import {
   type WatchEvent,
   ZabError,
 } from '../../index.ts';
-import { readServerLine } from '../../replica/server-line.ts';
+import { readServerLine } from '../../membership/server-line.ts';
 import { printable } from '../../util/printable.ts';
 import { deleteQuota, type Limits, limitsText, quotaOf, setQuota } from './quotas.ts';
 import { aclLines, dataText, listText, readAcl, statLines } from './text.ts';

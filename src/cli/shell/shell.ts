@@ -3,9 +3,9 @@ import { parseArgs } from 'node:util';
 import { type ConnectOptions, connect, type Session, TlsError, type WatchEvent, ZabError } from '../../index.ts';
 import { printableLines } from '../../util/printable.ts';
 import { type Answer, COMMANDS, type Place } from './commands.ts';
-import { loginOf } from './node-login.ts';
-import { TLS_OPTIONS, tlsOf } from './node-tls.ts';
+import { loginOf } from './sasl-options.ts';
 import { errorText, jsonText } from './text.ts';
+import { TLS_OPTIONS, tlsOf } from './tls-options.ts';
 import { Arguments, UsageError, wordsOf } from './words.ts';
 
 const USAGE = `Usage: zab-ensemble shell [host:port,...[/chroot]] [options] [command ...]

@@ -1,7 +1,7 @@
 import type Long from 'long';
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { compareZxid } from '../../model/zxid.ts';
-import type { Session } from '../../session/api.ts';
 import { checkedTarget } from '../../session/arguments.ts';
 import { znodeWhen } from '../changes.ts';
 import type { KeptSession } from '../kept-session.ts';

@@ -1,5 +1,6 @@
+import type { MultiOperation } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
-import type { MultiOperation, Session } from '../../session/api.ts';
 import { badArgument, checkedTarget, show } from '../../session/arguments.ts';
 import { makeFolder } from '../directories.ts';
 import type { KeptSession } from '../kept-session.ts';

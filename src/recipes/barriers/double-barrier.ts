@@ -1,5 +1,6 @@
 import type Long from 'long';
-import type { DataInput, Session } from '../../session/api.ts';
+import type { DataInput } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
 import { badArgument, checkedPath, show } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
 import type { KeptSession } from '../kept-session.ts';

@@ -1,8 +1,9 @@
 import type Long from 'long';
+import type { DataInput, MultiOperation } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Stat } from '../../model/records.ts';
 import { compareZxid } from '../../model/zxid.ts';
-import type { DataInput, MultiOperation, Session } from '../../session/api.ts';
 import { badArgument } from '../../session/arguments.ts';
 import { gone } from '../changes.ts';
 import { childStats, isEphemeral } from '../child-stats.ts';

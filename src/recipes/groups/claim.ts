@@ -1,6 +1,7 @@
+import type { DataInput } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Stat } from '../../model/records.ts';
-import type { DataInput, Session } from '../../session/api.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
 import { inContainers } from '../directories.ts';

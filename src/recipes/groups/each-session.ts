@@ -1,6 +1,6 @@
+import type { Session } from '../../api/session.ts';
 import { type ErrorCode, ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
-import type { Session } from '../../session/api.ts';
 import { type KeptSession, sessionOf } from '../kept-session.ts';
 import { abortable, endOf, isOver, onEnd } from '../waits.ts';
 

@@ -1,6 +1,7 @@
+import type { Session } from '../../api/session.ts';
+import type { WatchEvent } from '../../api/watches.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
-import type { Session, WatchEvent } from '../../session/api.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { inFolder } from '../own-znode.ts';
 import { abortable, connected, onState, steadily } from '../waits.ts';

@@ -1,4 +1,4 @@
-import type { Session } from '../../session/api.ts';
+import type { Session } from '../../api/session.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { LiveList } from './live-list.ts';

@@ -1,7 +1,8 @@
+import type { DataInput } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
 import { type ErrorCode, ZabError } from '../../model/errors.ts';
-import { systemClock } from '../../node/system-clock.ts';
 import type { Clock } from '../../seams/clock.ts';
-import type { DataInput, Session } from '../../session/api.ts';
+import { systemClock } from '../../seams/system-clock.ts';
 import { badArgument } from '../../session/arguments.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
 import { znodeWhen } from '../changes.ts';

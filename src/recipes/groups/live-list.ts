@@ -1,7 +1,7 @@
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
-import { systemClock } from '../../node/system-clock.ts';
 import type { Clock } from '../../seams/clock.ts';
-import type { Session } from '../../session/api.ts';
+import { systemClock } from '../../seams/system-clock.ts';
 import { badArgument, checkedPath } from '../../session/arguments.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';

@@ -1,5 +1,6 @@
-import { systemClock } from '../../node/system-clock.ts';
-import type { DataInput, Session } from '../../session/api.ts';
+import type { DataInput } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
+import { systemClock } from '../../seams/system-clock.ts';
 import { badArgument, checkedTarget, show } from '../../session/arguments.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { inFolder, uniqueId } from '../own-znode.ts';

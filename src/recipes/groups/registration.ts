@@ -1,4 +1,5 @@
-import type { DataInput, Session } from '../../session/api.ts';
+import type { DataInput } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
 import { checkedTarget } from '../../session/arguments.ts';
 import type { KeptSession } from '../kept-session.ts';
 import type { WaitOptions } from '../waits.ts';

@@ -1,6 +1,6 @@
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
-import { systemClock } from '../../node/system-clock.ts';
-import type { Session } from '../../session/api.ts';
+import { systemClock } from '../../seams/system-clock.ts';
 import { badArgument, checkedPath } from '../../session/arguments.ts';
 import { type KeptSession, sessionOf } from '../kept-session.ts';
 import { steadily, type WaitOptions, within } from '../waits.ts';

@@ -1,6 +1,6 @@
-import { systemRandom } from '../../node/system-clock.ts';
+import type { Session } from '../../api/session.ts';
 import type { Random } from '../../seams/random.ts';
-import type { Session } from '../../session/api.ts';
+import { systemRandom } from '../../seams/system-clock.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import type { KeptSession } from '../kept-session.ts';

@@ -1,7 +1,7 @@
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
-import { systemClock } from '../../node/system-clock.ts';
 import type { Clock } from '../../seams/clock.ts';
-import type { Session } from '../../session/api.ts';
+import { systemClock } from '../../seams/system-clock.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
 import { type KeptSession, sessionOf } from '../kept-session.ts';
 import { DeletedError } from '../presence.ts';

@@ -1,7 +1,7 @@
 import type Long from 'long';
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { compareZxid } from '../../model/zxid.ts';
-import type { Session } from '../../session/api.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { fencingToken } from '../fencing-token.ts';
 import { inFolder } from '../own-znode.ts';

@@ -1,5 +1,6 @@
+import type { MultiOperation } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
-import type { MultiOperation, Session } from '../../session/api.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { isGoing, watchedZnode, znodeWhen } from '../changes.ts';
 import { remove } from '../own-znode.ts';

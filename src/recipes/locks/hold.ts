@@ -1,6 +1,6 @@
 import type Long from 'long';
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
-import type { Session } from '../../session/api.ts';
 import { gone } from '../changes.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import { fencingToken } from '../fencing-token.ts';

@@ -1,5 +1,5 @@
+import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
-import type { Session } from '../../session/api.ts';
 import { type KeptSession, sessionOf } from '../kept-session.ts';
 import { firstOf, isUnusable, onState, steadily, type WaitOptions, within } from '../waits.ts';
 import type { Contender } from './contenders.ts';

@@ -1,5 +1,6 @@
+import type { DataInput, MultiOperation } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
-import type { DataInput, MultiOperation, Session } from '../../session/api.ts';
 import { copyOfData } from '../../session/copies.ts';
 import { childrenWhen } from '../changes.ts';
 import { childStats, isEphemeral } from '../child-stats.ts';

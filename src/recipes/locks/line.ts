@@ -1,5 +1,6 @@
+import type { DataInput, MultiOperation } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
-import type { DataInput, MultiOperation, Session } from '../../session/api.ts';
 import { watchedZnode, znodeWhen } from '../changes.ts';
 import { childStats } from '../child-stats.ts';
 import { awaitCleanup } from '../cleanup.ts';

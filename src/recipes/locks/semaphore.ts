@@ -1,5 +1,5 @@
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
-import type { Session } from '../../session/api.ts';
 import { checkedPath } from '../../session/arguments.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import type { KeptSession } from '../kept-session.ts';

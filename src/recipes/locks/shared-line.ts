@@ -1,4 +1,4 @@
-import type { Session } from '../../session/api.ts';
+import type { Session } from '../../api/session.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import type { LineEntry } from './entries.ts';
 import { Listing } from './listing.ts';

@@ -1,4 +1,4 @@
-import type { Session } from '../../session/api.ts';
+import type { Session } from '../../api/session.ts';
 import { childrenWhen, znodeWhen } from '../changes.ts';
 import { childStats } from '../child-stats.ts';
 import { inFolder } from '../own-znode.ts';

@@ -1,7 +1,7 @@
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { LongInput } from '../../model/zxid.ts';
-import { LocalTree } from '../../node/local-tree.ts';
-import type { Session } from '../../session/api.ts';
+import { LocalTree } from '../../session/local-tree.ts';
 import { ReadyCalls } from '../../session/ready.ts';
 import { type KeptSession, sessionOf } from '../kept-session.ts';
 import { abortable, connected, isOver, onState, sleep, type WaitOptions, within } from '../waits.ts';

@@ -1,6 +1,8 @@
+import type { ReadOptions } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
+import type { WatchEvent } from '../../api/watches.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
-import type { ReadOptions, Session, WatchEvent } from '../../session/api.ts';
 import { outer, parentOf } from '../../tree/paths.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { inFolder } from '../own-znode.ts';

@@ -1,8 +1,8 @@
 import type { EventEmitter } from 'eventemitter3';
 import type Long from 'long';
+import type { TreeReader } from '../../api/tree.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { LongInput } from '../../model/zxid.ts';
-import type { TreeReader } from '../../session/api.ts';
 import { checkedPath } from '../../session/arguments.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
 import { inFolder } from '../own-znode.ts';

@@ -1,7 +1,8 @@
+import type { EnsembleNode } from '../../api/node.ts';
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
-import { systemClock } from '../../node/system-clock.ts';
 import type { Clock } from '../../seams/clock.ts';
-import type { EnsembleNode, Session } from '../../session/api.ts';
+import { systemClock } from '../../seams/system-clock.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { CopiedMirror } from './copied-mirror.ts';
 import type { TreeMirror } from './mirror-view.ts';

@@ -1,5 +1,7 @@
+import type { EnsembleNode } from '../../api/node.ts';
+import type { TreeReader } from '../../api/tree.ts';
+import type { WatchEvent } from '../../api/watches.ts';
 import type { Clock } from '../../seams/clock.ts';
-import type { EnsembleNode, TreeReader, WatchEvent } from '../../session/api.ts';
 import { type WaitOptions, within } from '../waits.ts';
 import { closed, MirrorView } from './mirror-view.ts';
 

@@ -1,5 +1,5 @@
+import type { Session } from '../../api/session.ts';
 import type { TimerHandle } from '../../seams/clock.ts';
-import type { Session } from '../../session/api.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { onState } from '../waits.ts';
 import { Delays } from './delays.ts';

@@ -1,7 +1,8 @@
 import type Long from 'long';
+import type { MultiOperation } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { MultiError } from '../../session/answers.ts';
-import type { MultiOperation, Session } from '../../session/api.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { znodeWhen } from '../changes.ts';
 import { refused } from '../exactly-once.ts';

@@ -1,4 +1,5 @@
-import type { DataInput, Session } from '../../session/api.ts';
+import type { DataInput } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
 import { abortable } from '../waits.ts';
 import { Backlog } from './backlog.ts';
 import type { Claim } from './claim.ts';

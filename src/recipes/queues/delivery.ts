@@ -1,5 +1,5 @@
+import type { MultiOperation } from '../../api/operations.ts';
 import { ZabError } from '../../model/errors.ts';
-import type { MultiOperation } from '../../session/api.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { copyOfOperation } from '../../session/copies.ts';
 import { awaitCleanup } from '../cleanup.ts';

@@ -1,4 +1,4 @@
-import type { MultiOperation } from '../../session/api.ts';
+import type { MultiOperation } from '../../api/operations.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { inFolder, remove } from '../own-znode.ts';
 import { steadily } from '../waits.ts';

@@ -1,5 +1,5 @@
+import type { WatchEvent } from '../../api/watches.ts';
 import { ZabError } from '../../model/errors.ts';
-import type { WatchEvent } from '../../session/api.ts';
 import { split } from '../own-znode.ts';
 import { steadily } from '../waits.ts';
 import { isMissing } from './layout.ts';

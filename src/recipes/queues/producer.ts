@@ -1,6 +1,7 @@
+import type { MultiOperation } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { forgetAbort, listenToAbort } from '../../session/abort.ts';
-import type { MultiOperation, Session } from '../../session/api.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { inFolder } from '../own-znode.ts';
 import { connected, steadily } from '../waits.ts';

@@ -1,5 +1,5 @@
+import type { DataInput } from '../../api/operations.ts';
 import { ZabError } from '../../model/errors.ts';
-import type { DataInput } from '../../session/api.ts';
 import { znodeWhen } from '../changes.ts';
 import { inFolder } from '../own-znode.ts';
 import { endOf, isOver, steadily } from '../waits.ts';

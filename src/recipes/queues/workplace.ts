@@ -1,5 +1,5 @@
+import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
-import type { Session } from '../../session/api.ts';
 import { ExactlyOnce } from '../exactly-once.ts';
 import type { QueueFolders } from './layout.ts';
 

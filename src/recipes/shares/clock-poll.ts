@@ -1,8 +1,9 @@
+import type { DataInput } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Stat } from '../../model/records.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import type { Clock } from '../../seams/clock.ts';
-import type { DataInput, Session } from '../../session/api.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { Changed } from '../changed.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';

@@ -1,5 +1,5 @@
+import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
-import type { Session } from '../../session/api.ts';
 import { octetsFromText } from '../../util/bytes.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
 import { Group } from '../groups/group.ts';

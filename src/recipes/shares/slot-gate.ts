@@ -1,7 +1,7 @@
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import type { Clock } from '../../seams/clock.ts';
-import type { Session } from '../../session/api.ts';
 import { gone } from '../changes.ts';
 import { awaitCleanup, awaitCleanupBriefly } from '../cleanup.ts';
 import { makeFolder } from '../directories.ts';

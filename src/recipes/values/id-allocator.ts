@@ -1,8 +1,8 @@
 import type Long from 'long';
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
-import { systemClock } from '../../node/system-clock.ts';
 import type { Clock } from '../../seams/clock.ts';
-import type { Session } from '../../session/api.ts';
+import { systemClock } from '../../seams/system-clock.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { inSession } from '../in-session.ts';
 import type { KeptSession } from '../kept-session.ts';

@@ -1,6 +1,6 @@
 import type { EventEmitter } from 'eventemitter3';
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
-import type { Session } from '../../session/api.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
 import { Changed } from '../changed.ts';
 import { inSession } from '../in-session.ts';

@@ -1,8 +1,8 @@
 import type Long from 'long';
+import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { ZXID_NONE } from '../../model/zxid.ts';
 import type { Clock } from '../../seams/clock.ts';
-import type { Session } from '../../session/api.ts';
 import { checkedPath } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
 import { type Octets, octetsFromBytes, octetsFromText, octetsToBytes } from '../../util/bytes.ts';

@@ -1,5 +1,5 @@
 import type Long from 'long';
-import type { ServerSpec } from '../../session/api.ts';
+import type { ServerSpec } from '../../api/members.ts';
 import type { LogEntry } from '../../zab/entry.ts';
 import { Panel } from '../probes/panel.ts';
 import { Acks } from './acks.ts';

@@ -15,9 +15,9 @@ import {
   ownerKind,
   PZXID,
   VERSION,
-} from '../../tree/row.ts';
+} from '../../tree/store/row.ts';
+import { CHILDREN } from '../../tree/store/znode-table.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
-import { CHILDREN } from '../../tree/znode-table.ts';
 
 /**
  * Each server writes this znode by itself, so it says nothing about replication

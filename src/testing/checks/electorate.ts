@@ -1,6 +1,6 @@
+import type { ServerSpec } from '../../api/members.ts';
 import { Op } from '../../model/codes.ts';
 import type { Txn } from '../../model/records.ts';
-import type { ServerSpec } from '../../session/api.ts';
 import { CONFIG_PATH } from '../../tree/paths.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import { octetsToText } from '../../util/bytes.ts';

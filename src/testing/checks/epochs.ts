@@ -1,5 +1,5 @@
+import type { Role } from '../../api/node.ts';
 import type { Recovered } from '../../seams/storage.ts';
-import type { Role } from '../../session/api.ts';
 import { Blind } from '../probes/probe.ts';
 import type { Ledger } from './ledger.ts';
 

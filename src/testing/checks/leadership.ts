@@ -1,5 +1,5 @@
+import type { Role } from '../../api/node.ts';
 import { counterOf, epochOf, formatZxid } from '../../model/zxid.ts';
-import type { Role } from '../../session/api.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import type { VoterSet } from '../../zab/quorum.ts';

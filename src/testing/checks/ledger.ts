@@ -1,7 +1,7 @@
 import type Long from 'long';
+import type { Role } from '../../api/node.ts';
 import { epochOf, followsInHistory, formatZxid, zxidEquals } from '../../model/zxid.ts';
 import type { Recovered } from '../../seams/storage.ts';
-import type { Role } from '../../session/api.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import type { LogEntry } from '../../zab/entry.ts';
 import type { QuorumMessage } from '../../zab/messages.ts';

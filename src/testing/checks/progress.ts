@@ -1,9 +1,9 @@
 import type Long from 'long';
+import type { Role } from '../../api/node.ts';
 import { Op } from '../../model/codes.ts';
 import type { Txn } from '../../model/records.ts';
 import { compareZxid, epochOf, formatZxid, makeZxid } from '../../model/zxid.ts';
 import { txnOf } from '../../replica/replica-state.ts';
-import type { Role } from '../../session/api.ts';
 import { octetsToText } from '../../util/bytes.ts';
 import { serversIn } from '../../zab/ensemble-config.ts';
 import type { LogEntry } from '../../zab/entry.ts';

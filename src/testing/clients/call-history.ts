@@ -1,8 +1,8 @@
 import type Long from 'long';
+import type { CreateMode, MultiResult } from '../../api/operations.ts';
 import type { ErrorCode } from '../../model/errors.ts';
 import type { Id, Stat } from '../../model/records.ts';
 import { zxidHex } from '../../model/zxid.ts';
-import type { CreateMode, MultiResult } from '../../session/api.ts';
 import type { Octets } from '../../util/bytes.ts';
 import type { Place } from './place.ts';
 

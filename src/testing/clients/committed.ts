@@ -1,8 +1,8 @@
 import type Long from 'long';
+import type { Role } from '../../api/node.ts';
 import type { Txn } from '../../model/records.ts';
 import { compareZxid, zxidEquals, zxidHex } from '../../model/zxid.ts';
 import type { Recovered } from '../../seams/storage.ts';
-import type { Role } from '../../session/api.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { decodeTxn } from '../../wire/txn.ts';

@@ -1,17 +1,11 @@
 import type Long from 'long';
+import type { EnsembleNode } from '../../api/node.ts';
+import type { CallOptions, MultiOperation } from '../../api/operations.ts';
+import type { Session, SessionState } from '../../api/session.ts';
+import type { WatchEvent, Watcher, WatchOptions } from '../../api/watches.ts';
 import { type ErrorCode, ZabError } from '../../model/errors.ts';
 import type { Acl, Id, Stat } from '../../model/records.ts';
 import { zxidHex } from '../../model/zxid.ts';
-import type {
-  CallOptions,
-  EnsembleNode,
-  MultiOperation,
-  Session,
-  SessionState,
-  WatchEvent,
-  Watcher,
-  WatchOptions,
-} from '../../session/api.ts';
 import { Violation } from '../probes/probe.ts';
 import { type Answer, type Call, type CallHistory, type CallKind, type CallOutcome, describeCall, type Part } from './call-history.ts';
 import type { CommittedHistory, NodeLife } from './committed.ts';

@@ -1,4 +1,4 @@
-import type { WatchEvent } from '../../session/api.ts';
+import type { WatchEvent } from '../../api/watches.ts';
 import type { Call } from './call-history.ts';
 import type { Handle } from './handle.ts';
 import type { Complain } from './reference.ts';

@@ -1,8 +1,8 @@
 import type Long from 'long';
+import type { WatchEvent } from '../../api/watches.ts';
 import { Perms } from '../../model/codes.ts';
 import type { Acl, CreateTxn, Id, Stat, Txn, TxnBody } from '../../model/records.ts';
 import { ZXID_NONE, zxidEquals, zxidHex } from '../../model/zxid.ts';
-import type { WatchEvent } from '../../session/api.ts';
 import type { Octets } from '../../util/bytes.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { THRESHOLDS } from '../../util/thresholds.ts';

@@ -1,5 +1,5 @@
 import type Long from 'long';
-import type { Session, SessionOptions } from '../../session/api.ts';
+import type { Session, SessionOptions } from '../../api/session.ts';
 import type { ClientOptions, ClientProgram } from '../client.ts';
 import { type Probe, Violation } from '../probes/probe.ts';
 import type { Program } from '../program.ts';

@@ -1,4 +1,4 @@
-import type { MembersChange, ServerSpec } from '../../session/api.ts';
+import type { MembersChange, ServerSpec } from '../../api/members.ts';
 import { QuorumRules } from '../../zab/quorum.ts';
 import type { DiskLatency } from '../disk/disk.ts';
 import type { Simulation } from '../simulation.ts';

@@ -1,8 +1,8 @@
 import type Long from 'long';
+import type { Role } from '../../api/node.ts';
 import type { Txn } from '../../model/records.ts';
 import { formatZxid } from '../../model/zxid.ts';
 import type { Recovered } from '../../seams/storage.ts';
-import type { Role } from '../../session/api.ts';
 import type { LogEntry } from '../../zab/entry.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import type { RunResult } from '../explore/run.ts';

@@ -1,9 +1,9 @@
 import type Long from 'long';
+import type { Role } from '../../api/node.ts';
 import { Op } from '../../model/codes.ts';
 import type { Txn } from '../../model/records.ts';
 import { compareZxid, counterOf } from '../../model/zxid.ts';
 import type { Recovered } from '../../seams/storage.ts';
-import type { Role } from '../../session/api.ts';
 import { CONFIG_PATH } from '../../tree/paths.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';

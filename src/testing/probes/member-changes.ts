@@ -1,4 +1,4 @@
-import type { ServerSpec } from '../../session/api.ts';
+import type { ServerSpec } from '../../api/members.ts';
 
 const KINDS = {
   participantAdded: 'a participant is added',

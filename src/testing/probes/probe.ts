@@ -1,7 +1,7 @@
 import type Long from 'long';
+import type { Role } from '../../api/node.ts';
 import type { Txn } from '../../model/records.ts';
 import type { Recovered } from '../../seams/storage.ts';
-import type { Role } from '../../session/api.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import { setErrorName } from '../../util/error-name.ts';
 import type { LogEntry } from '../../zab/entry.ts';

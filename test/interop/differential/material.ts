@@ -1,4 +1,4 @@
-import { digestId } from '../../../src/config/node-digest.ts';
+import { digestId } from '../../../src/host/digest.ts';
 import { Perms } from '../../../src/model/codes.ts';
 import type { Acl, Id } from '../../../src/model/records.ts';
 import { OPEN_ACL } from '../../../src/tree/acl.ts';

@@ -1,0 +1,52 @@
+import { readFileSync } from 'node:fs';
+import type { TlsClientOptions } from '../../index.ts';
+import { readKeyStore, readTrustStore } from '../../tls/key-store.ts';
+
+/** The options of the shell for TLS. */
+export const TLS_OPTIONS = {
+  tls: { type: 'boolean', default: false },
+  ca: { type: 'string' },
+  cert: { type: 'string' },
+  key: { type: 'string' },
+  'passphrase-file': { type: 'string' },
+  servername: { type: 'string' },
+  insecure: { type: 'boolean', default: false },
+} as const;
+
+/** The values of {@link TLS_OPTIONS}. */
+export interface TlsValues {
+  readonly tls: boolean;
+  readonly ca?: string;
+  readonly cert?: string;
+  readonly key?: string;
+  readonly 'passphrase-file'?: string;
+  readonly servername?: string;
+  readonly insecure: boolean;
+}
+
+/**
+ * What the options ask for; undefined for a connection without TLS. Files may be PEM or key stores
+ * of Java. Throws an error that names the option and the file if one cannot be used.
+ */
+export function tlsOf(values: TlsValues): TlsClientOptions | undefined {
+  const { tls, ca, cert, key, 'passphrase-file': secret, servername, insecure } = values;
+  if (!tls && [ca, cert, key, secret, servername].every((value) => value === undefined) && !insecure) return undefined;
+  if (key !== undefined && cert === undefined) throw new Error('--key needs --cert');
+  const passphrase = secret === undefined ? '' : readAt('passphrase-file', secret, (bytes) => bytes.toString().replace(/\r?\n$/, ''));
+  // One file may have both.
+  const keyBytes = key === undefined ? Buffer.alloc(0) : readAt('key', key, (bytes) => bytes);
+  return {
+    ...(cert !== undefined && readAt('cert', cert, (bytes) => readKeyStore(Buffer.concat([bytes, keyBytes]), passphrase))),
+    ...(ca !== undefined && { ca: readAt('ca', ca, (bytes) => readTrustStore(bytes, passphrase)) }),
+    ...(servername !== undefined && { servername }),
+    rejectUnauthorized: !insecure,
+  };
+}
+
+function readAt<T>(option: string, path: string, read: (bytes: Buffer) => T): T {
+  try {
+    return read(readFileSync(path));
+  } catch (error) {
+    throw new Error(`--${option} ${path}: ${(error as Error).message}`, { cause: error });
+  }
+}

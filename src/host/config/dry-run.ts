@@ -1,0 +1,125 @@
+import { closeSync, existsSync, openSync, readdirSync, readSync, realpathSync, statSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import type { FileDone, FileSystem, OpenFile, OpenMode } from '../../seams/file-system.ts';
+
+/** A file as the dry run sees it: the first `kept` bytes of the real file `origin`, and what was written over them. */
+interface Draft {
+  readonly origin?: string;
+  kept: number;
+  size: number;
+  writes: { readonly position: number; readonly bytes: Uint8Array }[];
+}
+
+/**
+ * A file system that reads the real one and keeps all changes in memory. A store that opens on it goes
+ * through every check and repair of a start, and leaves the disk as it is. It takes no locks.
+ */
+export class DryRunFileSystem implements FileSystem {
+  /** By real path. Null stands for a deleted file. */
+  readonly #files = new Map<string, Draft | null>();
+  readonly #folders = new Set<string>();
+
+  open(path: string, mode: OpenMode, done: (error: Error | null, file?: OpenFile) => void): void {
+    later(done, () => {
+      const isNew = mode === 'create' || mode === 'createDurable';
+      const draft = isNew ? { kept: 0, size: 0, writes: [] } : this.#existing(path);
+      if (mode !== 'read') this.#files.set(realPath(path), draft);
+      return opened(draft);
+    });
+  }
+
+  readdir(path: string, done: (error: Error | null, names?: readonly string[]) => void): void {
+    later(done, () => {
+      const folder = realPath(path);
+      const real = this.#folders.has(folder) ? [] : readdirSync(folder).map((name) => join(folder, name));
+      const all = [...new Set([...real, ...this.#files.keys(), ...this.#folders])];
+      return all.filter((entry) => dirname(entry) === folder && this.#files.get(entry) !== null).map((entry) => basename(entry));
+    });
+  }
+
+  stat(path: string, done: (error: Error | null, size?: number) => void): void {
+    later(done, () => (this.#folders.has(realPath(path)) ? 0 : (this.#find(path)?.size ?? -1)));
+  }
+
+  rename(from: string, to: string, done: FileDone): void {
+    later(done, () => this.#files.set(realPath(to), this.#existing(from)).set(realPath(from), null));
+  }
+
+  unlink(path: string, done: FileDone): void {
+    later(done, () => this.#files.set(realPath(path), null));
+  }
+
+  mkdir(path: string, done: FileDone): void {
+    later(done, () => {
+      for (let folder = realPath(path); !existsSync(folder); folder = dirname(folder)) this.#folders.add(folder);
+    });
+  }
+
+  fsyncDir(_path: string, done: FileDone): void {
+    succeed(done);
+  }
+
+  lock(_path: string, done: (error: Error | null, unlock?: (done: FileDone) => void) => void): void {
+    later(done, () => succeed);
+  }
+
+  #find(path: string): Draft | null {
+    const known = this.#files.get(realPath(path));
+    if (known !== undefined) return known;
+    const size = statSync(path, { throwIfNoEntry: false })?.size;
+    return size === undefined ? null : { origin: path, kept: size, size, writes: [] };
+  }
+
+  #existing(path: string): Draft {
+    const draft = this.#find(path);
+    if (draft === null) throw Object.assign(new Error('no such file'), { code: 'ENOENT' });
+    return draft;
+  }
+}
+
+/** Resolves the links in the part of a path that exists. */
+const realPath = (path: string): string => (existsSync(path) ? realpathSync(path) : join(realPath(dirname(resolve(path))), basename(path)));
+
+function opened(draft: Draft): OpenFile {
+  const fd = draft.origin === undefined ? undefined : openSync(draft.origin, 'r');
+  const read = (into: Uint8Array, from: number): number => {
+    into.fill(0);
+    if (fd !== undefined && from < draft.kept) readSync(fd, into, 0, Math.min(into.length, draft.kept - from), from);
+    for (const { position, bytes } of draft.writes) {
+      const [start, end] = [Math.max(from, position), Math.min(from + into.length, position + bytes.length)];
+      if (start < end) into.set(bytes.subarray(start - position, end - position), start - from);
+    }
+    return into.length;
+  };
+  return {
+    durableWrites: true,
+    read: (into, at, length, position, done) =>
+      later<number>(
+        (error, count = 0) => done(error, count),
+        () => read(into.subarray(at, at + Math.max(0, Math.min(length, draft.size - position))), position),
+      ),
+    write(bytes, length, position, done) {
+      draft.writes.push({ position, bytes: new Uint8Array(bytes.subarray(0, length)) });
+      draft.size = Math.max(draft.size, position + length);
+      succeed(done);
+    },
+    truncate(size, done) {
+      draft.writes = draft.writes.map(({ position, bytes }) => ({ position, bytes: bytes.subarray(0, Math.max(0, size - position)) }));
+      draft.kept = Math.min(draft.kept, size);
+      draft.size = size;
+      succeed(done);
+    },
+    datasync: succeed,
+    close: (done) => later(done, () => fd !== undefined && closeSync(fd)),
+  };
+}
+
+const succeed = (done: FileDone): void => void setImmediate(done, null);
+
+function later<T>(done: (error: Error | null, value?: T) => void, work: () => T): void {
+  try {
+    setImmediate(done, null, work());
+  } catch (error) {
+    setImmediate(done, error as Error);
+  }
+}

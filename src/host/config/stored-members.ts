@@ -1,0 +1,38 @@
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { JoinMemory } from '../../node/join.ts';
+import { CONFIG_FILE, PROPOSED_ID_FILE, readServerId } from '../../storage/layout.ts';
+import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
+
+/** What an earlier start has left in a data directory. The server's id is in `myid`, as ZooKeeper's. */
+export function keptMembers(dataDir: string): JoinMemory {
+  const myid = join(dataDir, 'myid');
+  const proposed = join(dataDir, PROPOSED_ID_FILE);
+  const proposeId = async (id: number): Promise<void> => {
+    if (readServerId(await textOf(proposed)) !== id) await writeFile(proposed, `${id}\n`, { flush: true });
+  };
+  return {
+    async read() {
+      const text = await textOf(join(dataDir, CONFIG_FILE));
+      const servers = serversIn(text);
+      const version = versionOf(text);
+      const members = servers === null || version === undefined ? undefined : { version, servers };
+      return { id: readServerId(await textOf(myid)), proposedId: readServerId(await textOf(proposed)), members };
+    },
+    proposeId,
+    async commitId(id) {
+      await proposeId(id);
+      await rename(proposed, myid);
+    },
+  };
+}
+
+/** Empty if there is no such file. */
+async function textOf(path: string): Promise<string> {
+  try {
+    return await readFile(path, 'utf8');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return '';
+    throw error;
+  }
+}

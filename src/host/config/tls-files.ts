@@ -1,0 +1,104 @@
+import { readFileSync, statSync } from 'node:fs';
+import { checkServerIdentity, type PeerCertificate } from 'node:tls';
+import type { StoreSettings, TlsSettings } from '../../config/draft.ts';
+import { ZabError } from '../../model/errors.ts';
+import type { QuorumTlsOptions } from '../../seams/quorum-security.ts';
+import type { Renewable } from '../../seams/tls.ts';
+import { readKeyStore, readTrustStore } from '../../tls/key-store.ts';
+import { withAbsolutePaths } from '../disk/absolute-path.ts';
+
+/** The beginning of the keys: for clients, or for TLS between servers. */
+type Prefix = 'ssl' | 'ssl.quorum';
+
+/** How long unchanged stores that could not be used are not read again, in ms. Deriving their keys is too slow for every connection. */
+const RETRY_DELAY = 10_000;
+
+function readTlsFiles(settings: TlsSettings, prefix: Prefix): QuorumTlsOptions {
+  const { keyStore, trustStore, clientAuth, protocol, enabledProtocols = protocol, ciphers } = settings;
+  const errors: string[] = [];
+  const open = <T>(name: string, store: StoreSettings, read: (bytes: Buffer, password: string) => T): T | undefined => {
+    try {
+      return openStore(`${prefix}.${name}`, store, read);
+    } catch (error) {
+      errors.push((error as Error).message);
+      return undefined;
+    }
+  };
+  const own = open('keyStore', keyStore, readKeyStore);
+  // Without a trust store a server dials with the public CAs, and only the check of names keeps out everybody with such a certificate.
+  const dialsAnyName = prefix === 'ssl.quorum' && settings.hostnameVerification === false;
+  const needsTrust = trustStore.location !== undefined || clientAuth !== 'none' || dialsAnyName;
+  const ca = needsTrust ? open('trustStore', trustStore, readTrustStore) : undefined;
+  if (errors.length > 0) throw new ZabError('BAD_OPTIONS', errors.join('\n'));
+  const versions = { minVersion: enabledProtocols?.at(0), maxVersion: enabledProtocols?.at(-1) };
+  return { ...own, ca, ciphers, ...versions, clientAuth, ...nameChecks(settings, prefix) };
+}
+
+/** Between servers names are checked unless that is turned off, those of clients only on request. */
+function nameChecks({ hostnameVerification = true, clientHostnameVerification }: TlsSettings, prefix: Prefix): Partial<QuorumTlsOptions> {
+  const unchecked = (): undefined => undefined;
+  if (prefix === 'ssl.quorum') {
+    const checksClients = hostnameVerification && clientHostnameVerification !== false;
+    return { ...(!hostnameVerification && { checkServerIdentity: unchecked }), ...(!checksClients && { checkClientIdentity: unchecked }) };
+  }
+  if (!hostnameVerification || clientHostnameVerification !== true) return {};
+  return { checkClientIdentity: (address, certificate) => checkServerIdentity(address, certificate as PeerCertificate) };
+}
+
+function openStore<T>(key: string, store: StoreSettings, read: (bytes: Buffer, password: string) => T): T {
+  const { location, passwordPath, password = '' } = store;
+  if (location === undefined) throw new Error(`${key}.location: must be set`);
+  // As ZooKeeper reads it: without one line break at the end.
+  const passwordIn = (bytes: Buffer): string => bytes.toString().replace(/\r?\n$/, '');
+  const secret = passwordPath === undefined ? password : readAt(`${key}.passwordPath`, passwordPath, passwordIn);
+  return readAt(`${key}.location`, location, (bytes) => read(bytes, secret));
+}
+
+/** Errors begin with the key and the file. */
+function readAt<T>(key: string, path: string, read: (bytes: Buffer) => T): T {
+  try {
+    return read(readFileSync(path));
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    throw new Error(`${key}=${path}: ${code === 'ENOENT' ? 'there is no such file' : message}`, { cause: error });
+  }
+}
+
+/**
+ * The options that the keys of a configuration file ask for, with the content of both stores. With
+ * `reload` they are read again when a file has changed. The certificates of a Kubernetes secret
+ * change by a link above them, so what the path leads to is compared.
+ *
+ * Throws a ZabError with code BAD_OPTIONS that has a line for each store that cannot be used, with
+ * its key and the reason.
+ */
+export function tlsFromFiles(settings: TlsSettings, prefix: Prefix): Renewable<QuorumTlsOptions> {
+  const [keyStore, trustStore] = [settings.keyStore, settings.trustStore].map((store) =>
+    withAbsolutePaths(store, 'location', 'passwordPath'),
+  );
+  const files = [keyStore, trustStore].flatMap(({ location, passwordPath }) => [location, passwordPath]);
+  const state = (): string => files.map((file) => (file === undefined ? '' : stampOf(file))).join();
+  // Before the files are read: one that changes meanwhile is read again.
+  let last = settings.reload ? state() : '';
+  let options = readTlsFiles(settings, prefix);
+  if (!settings.reload) return options;
+  let failure: { readonly state: string; readonly retryAt: number; readonly error: unknown } | undefined;
+  return () => {
+    const now = state();
+    if (now === last) return options;
+    if (now === failure?.state && Date.now() < failure.retryAt) throw failure.error;
+    try {
+      options = readTlsFiles({ ...settings, keyStore, trustStore }, prefix);
+    } catch (error) {
+      failure = { state: now, retryAt: Date.now() + RETRY_DELAY, error };
+      throw error;
+    }
+    last = now;
+    return options;
+  };
+}
+
+function stampOf(file: string): string {
+  const { ino, size, mtimeMs } = statSync(file);
+  return `${ino} ${size} ${mtimeMs}`;
+}

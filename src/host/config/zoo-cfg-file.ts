@@ -1,0 +1,105 @@
+import { readFile, stat } from 'node:fs/promises';
+import { clientUsersFrom } from '../../config/client-auth.ts';
+import type { ClientAuthSettings, SaslSettings, ZooCfgOptions } from '../../config/draft.ts';
+import { readProperties } from '../../config/properties.ts';
+import { quorumSaslFrom } from '../../config/quorum-sasl.ts';
+import { parseZooCfg } from '../../config/zoo-cfg.ts';
+import { ZabError } from '../../model/errors.ts';
+import { readTextFile, type TextFile } from '../../util/text-file.ts';
+import { adminTlsFromFiles } from './admin-tls.ts';
+import { loadAuthProviders } from './auth-modules.ts';
+import { fromJaasFile } from './jaas-file.ts';
+import { tlsFromFiles } from './tls-files.ts';
+
+type Logins = Pick<ZooCfgOptions, 'saslUsers' | 'quorumSasl'>;
+
+/** The result of `configFromZooCfg`. */
+export interface ZooCfgFile {
+  /** For `createEnsembleNode`. */
+  readonly options: ZooCfgOptions;
+  /** Where the server behaves differently than the file says, one line each. */
+  readonly warnings: string[];
+}
+
+/**
+ * Reads a ZooKeeper configuration file, `myid` in its data directory, and the dynamic file if the
+ * configuration names one. Rejects with a ZabError with code BAD_OPTIONS if a file cannot be read
+ * or has errors. Its message names the file and every error. {@link parseZooCfg} describes which
+ * settings are applied, cause a warning or are errors.
+ */
+export async function configFromZooCfg(path: string): Promise<ZooCfgFile> {
+  const file = await contentOf(path);
+  if (file === undefined) throw new ZabError('BAD_OPTIONS', `${path}: there is no such file`);
+  const { text } = file;
+  const dataDir = settingIn(text, 'dataDir');
+  const dynamicFile = settingIn(text, 'dynamicConfigFile');
+  const myid = dataDir === undefined ? undefined : await contentOf(`${dataDir}/myid`);
+  const dynamic = dynamicFile === undefined ? undefined : await contentOf(dynamicFile);
+  const forms = [formWarning('this file', file), formWarning('myid', myid), formWarning('the dynamic file', dynamic)];
+  try {
+    const { options, warnings, autocreate, tls, sasl, auth, admin } = parseZooCfg(text, { myid: myid?.text, dynamicText: dynamic?.text });
+    if (!autocreate) await mustExist(options);
+    const usesTls = !options.standalone && (options.sslQuorum || options.portUnification);
+    const quorumTls = usesTls ? tlsFromFiles(tls.quorum, 'ssl.quorum') : undefined;
+    const usesClientTls = options.secureClientPort !== undefined || options.clientPortUnification;
+    const clientTls = usesClientTls ? tlsFromFiles(tls.client, 'ssl') : undefined;
+    const https = options.admin && { admin: { ...options.admin, ...adminTlsFromFiles(admin, tls, clientTls !== undefined) } };
+    const logins = sasl.jaasFile === undefined ? {} : await loginsFrom(sasl.jaasFile, sasl, auth, options);
+    if (sasl.jaasFile !== undefined && logins.saslUsers === undefined && !sasl.quorum.enableSasl) {
+      warnings.push(`java.security.auth.login.config: there is no section ${auth.section} in the file, so clients cannot log in`);
+    }
+    const authProviders = await loadAuthProviders(auth.providers);
+    return { options: { ...options, quorumTls, clientTls, ...https, ...logins, authProviders }, warnings: [...forms.flat(), ...warnings] };
+  } catch (error) {
+    if (!(error instanceof ZabError)) throw error;
+    const lines = error.message.split('\n').map((line) => `${path}: ${line}`);
+    throw new ZabError('BAD_OPTIONS', lines.join('\n'));
+  }
+}
+
+/** Who may log in, as the JAAS file says. */
+function loginsFrom(path: string, { quorum }: SaslSettings, auth: ClientAuthSettings, options: ZooCfgOptions): Promise<Logins> {
+  return fromJaasFile(path, (jaas) => {
+    const saslUsers = clientUsersFrom(jaas, auth);
+    if (saslUsers === undefined && options.enforceAuthSchemes?.join() === 'sasl') {
+      throw new RangeError(`there is no section ${auth.section}, with the users that may log in, and clients must log in`);
+    }
+    const usesQuorum = !options.standalone && quorum.enableSasl;
+    return { saslUsers, quorumSasl: usesQuorum ? quorumSaslFrom(jaas, quorum) : undefined };
+  });
+}
+
+/** ZooKeeper reads a byte-order mark as a part of the first key, and cannot read UTF-16 at all. */
+function formWarning(name: string, file: TextFile | undefined): string[] {
+  if (file === undefined || file.form === 'plain') return [];
+  return [`${name} is ${file.form}: this server reads it, but ZooKeeper does not. Save it as ASCII`];
+}
+
+/** Undefined if the file does not exist. */
+async function contentOf(path: string): Promise<TextFile | undefined> {
+  try {
+    return readTextFile(await readFile(path));
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    throw new ZabError('BAD_OPTIONS', `${path}: ${(error as Error).message}`, undefined, undefined, { cause: error });
+  }
+}
+
+/**
+ * A value that is needed before the whole file is parsed. Errors in the file are reported by the
+ * parser.
+ */
+function settingIn(text: string, key: string): string | undefined {
+  try {
+    return readProperties(text).findLast((property) => property.key === key)?.value;
+  } catch {
+    return undefined;
+  }
+}
+
+async function mustExist({ dataDir, dataLogDir = dataDir }: ZooCfgOptions): Promise<void> {
+  for (const folder of new Set([dataDir, dataLogDir])) {
+    const found = await stat(folder).catch(() => undefined);
+    if (!found?.isDirectory()) throw new ZabError('BAD_OPTIONS', `${folder}: there is no such folder, and datadir.autocreate=false`);
+  }
+}

@@ -1,0 +1,130 @@
+import type { PortableNodeOptions } from '../api/node-options.ts';
+import { ZabError } from '../model/errors.ts';
+import type { JoinPlace, LearntOptions } from '../node/join.ts';
+import { ENSEMBLE_NODE_RULES } from '../node/option-tables.ts';
+import type { Service } from '../node/service.ts';
+import { systemClock, systemRandom } from '../seams/system-clock.ts';
+import { checkedOptions, type Warn, warnIneffective } from '../session/option-rules.ts';
+import { memoryStorage } from '../storage/memory-storage.ts';
+import { soloTransport } from '../transport/solo.ts';
+import { pageArchive } from './archive.ts';
+import { hashOf } from './digest.ts';
+import { withAbsolutePaths } from './disk/absolute-path.ts';
+import { nodeEnvironment } from './environment.ts';
+import { fileStorage } from './file-storage.ts';
+import { adminService, prometheusService, type Surroundings } from './http/services.ts';
+import { nodeSockets as uncheckedSockets } from './net/sockets.ts';
+import type { EnsembleNodeOptions } from './options.ts';
+import { nodeProcessMeter } from './process-meter.ts';
+import { QUORUM_TLS, uncheckedTransport } from './tcp-transport.ts';
+
+/**
+ * A checked copy of the options of `createEnsembleNode`, with absolute paths. Throws BAD_OPTIONS for a
+ * value of a wrong type, and warns of options that are unknown or have no effect.
+ */
+export function checkedNodeOptions<T extends Partial<EnsembleNodeOptions & JoinPlace>>(given: T, warn: Warn): T {
+  const required = given?.join === undefined ? [] : (['self'] as const);
+  const options = checkedOptions<Partial<EnsembleNodeOptions & JoinPlace>>(given, ENSEMBLE_NODE_RULES, warn, required);
+  const { transport, standalone, join, reconfigEnabled } = options;
+  const security = [...QUORUM_TLS, 'quorumSasl'] as const;
+  if (transport) warnIneffective(options, [...security, 'listenHost'], 'with the option transport: pass it to tcpTransport', warn);
+  else if (standalone === true) warnIneffective(options, security, 'on a standalone server, which has no port for other servers', warn);
+  if (options.leaderTimeout && options.election === 'basic' && !reconfigEnabled && join === undefined)
+    warn("option leaderTimeout has no effect with election: 'basic'");
+  if (join !== undefined && reconfigEnabled === false) warn('option reconfigEnabled has no effect with join, which switches it on');
+  return withAbsolutePaths(options, 'dataDir', 'dataLogDir') as T;
+}
+
+/** The ports for administrators and for Prometheus, as far as they are wanted. */
+export function servicesOf(options: Partial<EnsembleNodeOptions>): Service[] {
+  const { admin, prometheus, dataDir, dataLogDir } = options;
+  const archive = dataDir === undefined ? undefined : pageArchive(dataDir, dataLogDir);
+  const surroundings: Surroundings = { archive, needsCertificate: () => needsCertificate(options) };
+  const services: Service[] = [];
+  if (admin !== undefined) services.push(adminService(admin, surroundings));
+  if (prometheus !== undefined) services.push(prometheusService(prometheus, surroundings));
+  return services;
+}
+
+/** Whether the only client port is one that requires a client certificate. */
+function needsCertificate({ clientPort, clientTls }: Partial<EnsembleNodeOptions>): boolean {
+  if (clientPort !== undefined || clientTls === undefined) return false;
+  try {
+    return ((typeof clientTls === 'function' ? clientTls() : clientTls).clientAuth ?? 'need') === 'need';
+  } catch {
+    // The certificates are being replaced.
+    return true;
+  }
+}
+
+/** Fills in the parts that Node has, for options that were checked. */
+export function withDefaults<T extends Omit<EnsembleNodeOptions, LearntOptions>>(options: T, isStandalone: boolean) {
+  const {
+    dataDir,
+    dataLogDir,
+    listenHost,
+    quorumTls,
+    sslQuorum,
+    portUnification,
+    quorumSasl,
+    clientTls,
+    digestAlg,
+    clientPortUnification = false,
+    admin: _admin,
+    prometheus: _prometheus,
+    thread: _thread,
+    ...rest
+  } = options;
+  checkClientTls(options);
+  return {
+    ...rest,
+    digestAlg: hashOf(digestAlg),
+    transport:
+      options.transport ??
+      (isStandalone ? soloTransport() : uncheckedTransport({ listenHost, quorumTls, sslQuorum, portUnification, quorumSasl })),
+    storage: options.storage ?? dataStorage(dataDir, dataLogDir),
+    clock: options.clock ?? systemClock(),
+    random: options.random ?? systemRandom(),
+    sockets: options.sockets ?? uncheckedSockets(clientPortUnification ? { listenTls: clientTls, portUnification: true } : {}),
+    secureSockets: clientTls && uncheckedSockets({ listenTls: clientTls }),
+    environment: options.environment ?? nodeEnvironment,
+    processMeter: options.processMeter ?? nodeProcessMeter(),
+  };
+}
+
+/**
+ * The options for the application's side of a node whose thread has a module. The module may export
+ * what these options lack, so only the thread can tell whether it is missing. This side uses none of it.
+ */
+export function withoutModuleParts<T extends Partial<EnsembleNodeOptions>>(options: T): T {
+  const { storage, dataDir, quorumTls, clientTls } = options;
+  return {
+    ...options,
+    ...(storage === undefined && dataDir === undefined && { storage: memoryStorage(), selfRepair: undefined }),
+    ...(quorumTls === undefined && { sslQuorum: undefined, portUnification: undefined }),
+    ...(clientTls === undefined && { secureClientPort: undefined, clientPortUnification: undefined }),
+  };
+}
+
+/** A port must not be plainer than its options look. */
+function checkClientTls(options: Partial<EnsembleNodeOptions>): void {
+  const { clientTls, clientPort, secureClientPort, clientPortUnification, sockets } = options;
+  const bad = (option: string, rule: string): ZabError => new ZabError('BAD_OPTIONS', `option ${option}: ${rule}`);
+  if (clientPortUnification && clientPort === undefined) throw bad('clientPortUnification', 'needs clientPort');
+  if (clientTls === undefined) {
+    if (secureClientPort !== undefined) throw bad('secureClientPort', 'needs clientTls');
+    if (clientPortUnification) throw bad('clientPortUnification', 'needs clientTls');
+  } else if (secureClientPort === undefined && !clientPortUnification) {
+    throw bad('clientTls', 'needs secureClientPort or clientPortUnification');
+  }
+  if (clientPortUnification && sockets !== undefined) throw bad('clientPortUnification', 'has no effect on your own sockets');
+}
+
+function dataStorage(dataDir: string | undefined, dataLogDir = dataDir): PortableNodeOptions['storage'] {
+  for (const [name, folder] of Object.entries({ dataDir, dataLogDir })) {
+    if (typeof folder !== 'string' || folder === '') {
+      throw new ZabError('BAD_OPTIONS', `option ${name}: must be the path of a folder, unless storage is given`);
+    }
+  }
+  return fileStorage({ dataDir: dataDir as string, dataLogDir });
+}

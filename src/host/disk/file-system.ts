@@ -1,0 +1,161 @@
+import * as fs from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import type { FileDone, FileSystem, OpenFile, OpenMode } from '../../seams/file-system.ts';
+import { setImmediate } from '../../util/host-timers.ts';
+import type { FileCalls } from './file-calls.ts';
+import { startIoThread } from './io-thread.ts';
+import { takeLock } from './process-lock.ts';
+
+/**
+ * O_DSYNC where it makes each write durable. On macOS only F_FULLFSYNC does, which `fsync` uses
+ * there. Windows has no such flag.
+ */
+const DSYNC = process.platform === 'linux' || process.platform === 'freebsd' ? (fs.constants.O_DSYNC ?? 0) : 0;
+
+/** Node reports success as null, Deno as undefined. */
+const told =
+  (done: FileDone) =>
+  (error?: Error | null): void =>
+    done(error ?? null);
+
+/** Who makes the calls. A file stays with the one that has opened it. */
+interface Lanes {
+  /** The log, the epochs and directories: what acknowledgements wait for. */
+  readonly urgent: FileCalls;
+  /** What may take long: snapshots, reads and deletions. */
+  readonly bulk: FileCalls;
+}
+
+/** The real file system. */
+export const nodeFileSystem = (): FileSystem => fileSystemOn(() => ({ urgent: fs, bulk: fs }));
+
+/**
+ * The real file system, independent of the work that the application gives to libuv's thread pool.
+ * Both of its threads start with the first call: later there may be no file descriptors for one.
+ */
+export function threadedFileSystem(): FileSystem {
+  let lanes: Lanes | undefined;
+  return fileSystemOn(() => (lanes ??= { urgent: startIoThread('log I/O'), bulk: startIoThread('snapshot I/O') }));
+}
+
+function fileSystemOn(lanes: () => Lanes): FileSystem {
+  const unsynced = new Map<string, string>();
+  return {
+    open(path, mode, done) {
+      const calls = mode === 'createDurable' ? lanes().urgent : lanes().bulk;
+      calls.open(path, flagsOf(mode), 0o644, (error, fd) => {
+        if (error) done(error);
+        else done(null, new NodeFile(calls, fd, mode === 'createDurable' && DSYNC !== 0));
+      });
+    },
+    readdir: (path, done) => lanes().urgent.readdir(path, (error, names) => done(error ?? null, names)),
+    stat(path, done) {
+      lanes().urgent.stat(path, (error: NodeJS.ErrnoException | null, stats) => {
+        if (!error) done(null, stats.size);
+        else if (error.code === 'ENOENT') done(null, -1);
+        else done(error);
+      });
+    },
+    rename: (from, to, done) => lanes().urgent.rename(from, to, told(done)),
+    unlink: (path, done) => lanes().bulk.unlink(path, told(done)),
+    mkdir: (path, done) => mkdir(lanes().urgent, path, unsynced, done),
+    rmdir: (path, done) => lanes().bulk.rmdir(path, told(done)),
+    fsyncDir: (path, done) => fsyncDir(lanes().urgent, path, done),
+    lock: (path, done, notes) => takeLock(path, done, notes, undefined, lanes().urgent),
+  };
+}
+
+function flagsOf(mode: OpenMode): number {
+  const { O_RDONLY, O_RDWR, O_CREAT, O_EXCL } = fs.constants;
+  switch (mode) {
+    case 'read':
+      return O_RDONLY;
+    case 'modify':
+      return O_RDWR;
+    case 'create':
+      return O_RDWR | O_CREAT | O_EXCL;
+    case 'createDurable':
+      return O_RDWR | O_CREAT | O_EXCL | DSYNC;
+  }
+}
+
+/** `unsynced` has the first directory that a failed call has created, by its path. The next call syncs from there. */
+function mkdir(calls: FileCalls, path: string, unsynced: Map<string, string>, done: FileDone): void {
+  calls.mkdir(path, { recursive: true }, (error, created) => {
+    const first = created ?? unsynced.get(path);
+    if (error || first === undefined) return done(error ?? null);
+    unsynced.delete(path);
+    const top = resolve(first);
+    const syncAbove = (made: string): void =>
+      fsyncDir(calls, dirname(made), (syncError) => {
+        if (syncError) unsynced.set(path, first);
+        const above = dirname(made);
+        if (syncError || made === top || made === above) done(syncError);
+        else syncAbove(above);
+      });
+    syncAbove(resolve(path));
+  });
+}
+
+/**
+ * Windows cannot open a folder to sync it. There a rename is durable with the next flush of the
+ * volume.
+ */
+function fsyncDir(calls: FileCalls, path: string, done: FileDone): void {
+  if (process.platform === 'win32') {
+    setImmediate(done, null);
+    return;
+  }
+  calls.open(path, fs.constants.O_RDONLY, 0, (openError, fd) => {
+    if (openError) return done(openError);
+    calls.fsync(fd, (syncError) => calls.close(fd, (closeError) => done(syncError ?? closeError ?? null)));
+  });
+}
+
+class NodeFile implements OpenFile {
+  readonly #calls: FileCalls;
+  readonly #fd: number;
+
+  constructor(
+    calls: FileCalls,
+    fd: number,
+    readonly durableWrites: boolean,
+  ) {
+    this.#calls = calls;
+    this.#fd = fd;
+  }
+
+  read(into: Uint8Array, at: number, length: number, position: number, done: (error: Error | null, count: number) => void): void {
+    const next = (from: number): void => {
+      this.#calls.read(this.#fd, into, at + from, length - from, position + from, (error, n) => {
+        if (error) done(error, 0);
+        else if (n === 0 || from + n === length) done(null, from + n);
+        else next(from + n);
+      });
+    };
+    next(0);
+  }
+
+  write(bytes: Uint8Array, length: number, position: number, done: FileDone): void {
+    const next = (from: number): void => {
+      this.#calls.write(this.#fd, bytes, from, length - from, position + from, (error, n) => {
+        if (error) done(error);
+        else if (from + n < length) next(from + n);
+        else done(null);
+      });
+    };
+    next(0);
+  }
+
+  truncate(size: number, done: FileDone): void {
+    this.#calls.ftruncate(this.#fd, size, told(done));
+  }
+
+  datasync(done: FileDone): void {
+    this.#calls.fdatasync(this.#fd, told(done));
+  }
+
+  close(done: FileDone): void {
+    this.#calls.close(this.#fd, told(done));
+  }
+}

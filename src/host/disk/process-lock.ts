@@ -1,0 +1,325 @@
+import { createHash, randomBytes } from 'node:crypto';
+import * as pooled from 'node:fs';
+import { existsSync, readFileSync, readlinkSync } from 'node:fs';
+import * as fs from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { basename, dirname } from 'node:path';
+import type { FileDone, LockNotes } from '../../seams/file-system.ts';
+import { lacksDescriptor } from '../../storage/descriptor-wait.ts';
+import { clearTimeout, monotonicNow, setTimeout } from '../../util/host-timers.ts';
+import type { FileCalls } from './file-calls.ts';
+import { isListening, type LifeSocket, openLifeSocket } from './liveness-socket.ts';
+
+/*
+ * A lock is a file whose name identifies its holder. A process first creates its own file and then
+ * looks for files of living holders. If two processes do this at the same time, at least one sees
+ * the other and withdraws. Each file has a name of its own, so removing the file of a dead holder
+ * can never remove a new lock.
+ *
+ * Whether a holder is alive is decided by the first of these that is conclusive:
+ *
+ * - its socket (see LifeSocket), between all containers of one machine, and across a reboot on a
+ *   disk that only one machine can use;
+ * - its process id, between processes of the same pid namespace;
+ * - its heartbeat, a regular write to its file. This works between machines that share a volume,
+ *   but takes time.
+ *
+ * Another boot id proves nothing: a sandbox may hide it or show one of its own.
+ */
+
+/** Times of the heartbeat, ms. */
+export interface LockTimes {
+  /** Between two writes of a holder. */
+  readonly beat: number;
+  /**
+   * How long a holder may write nothing before it counts as dead. Longer than a busy event loop is
+   * blocked.
+   */
+  readonly patience: number;
+}
+
+const TIMES: LockTimes = { beat: 2000, patience: 20_000 };
+
+/**
+ * File systems (magic numbers of statfs) that only one machine can use: ext, xfs, btrfs, tmpfs,
+ * overlay, f2fs, zfs.
+ */
+const OWN_DISKS = new Set([0xef53, 0x58465342, 0x9123683e, 0x01021994, 0x794c7630, 0xf2f52010, 0x2fc12fc1]);
+
+/** What the name of a lock file says. */
+interface Holder {
+  readonly file: string;
+  readonly pid: number;
+  /** When the process started, in ticks since boot; UNKNOWN if the system does not say. */
+  readonly started: string;
+  /** The boot of the machine: its boot id, or a hash of the host name. */
+  readonly boot: string;
+  /** Null for a holder of an early version, which has no socket and no heartbeat. */
+  readonly life: { readonly pidNamespace: string; readonly isOwnDisk: boolean; readonly socket: string } | null;
+}
+
+const UNKNOWN = '0';
+/** A zombie: the process has ended, but its parent has not read its exit status. */
+const GONE = 'gone';
+
+/** Takes the lock `path`, or fails with an error that names the holder. `calls` write the heartbeat. */
+export function takeLock(
+  path: string,
+  done: (error: Error | null, unlock?: (done: FileDone) => void) => void,
+  notes?: LockNotes,
+  times = TIMES,
+  calls: FileCalls = pooled,
+): void {
+  const lock = new ProcessLock(path, notes, times, calls);
+  lock.take().then(
+    () => done(null, (unlocked) => lock.release().then(() => unlocked(null), unlocked)),
+    (error) => done(error),
+  );
+}
+
+class ProcessLock {
+  readonly #path: string;
+  readonly #notes: LockNotes | undefined;
+  readonly #times: LockTimes;
+  readonly #calls: FileCalls;
+  #own: Holder | null = null;
+  #socket: LifeSocket | null = null;
+  #beats = 0;
+  #beating: ReturnType<typeof setTimeout> | undefined;
+  #lastBeat = 0;
+  /** Ends the wait for the heartbeats of other holders. */
+  readonly #givenUp = new AbortController();
+
+  constructor(path: string, notes: LockNotes | undefined, times: LockTimes, calls: FileCalls) {
+    this.#path = path;
+    this.#notes = notes;
+    this.#times = times;
+    this.#calls = calls;
+  }
+
+  async take(): Promise<void> {
+    const own = newHolder(this.#path, await isOwnDisk(dirname(this.#path)));
+    this.#own = own;
+    try {
+      this.#socket = await openLifeSocket(own.life!.socket);
+      await fs.writeFile(own.file, this.#mark(), { flag: 'wx' });
+      this.#planBeat();
+      const other = await this.#findHolder(own);
+      if (other !== null) throw new Error(`${this.#path}: the data directory is in use by ${describe(other, own)}`);
+    } catch (error) {
+      this.#givenUp.abort();
+      await this.release().catch(() => {});
+      throw error;
+    }
+  }
+
+  async release(): Promise<void> {
+    const own = this.#own;
+    this.#own = null;
+    clearTimeout(this.#beating);
+    try {
+      // The file first: without its socket, another process would have to wait for its heartbeat.
+      if (own !== null) await fs.unlink(own.file);
+    } finally {
+      await this.#socket?.end();
+    }
+  }
+
+  // ---- the own heartbeat ----
+
+  /** Always the same length, so that a concurrent read never gets a part. */
+  #mark = (): string => `${String(this.#beats++).padStart(12, '0')}\n`;
+
+  #planBeat(): void {
+    this.#lastBeat = monotonicNow();
+    this.#beating = setTimeout(() => void this.#beat(), this.#times.beat);
+    this.#beating.unref?.();
+  }
+
+  async #beat(): Promise<void> {
+    const own = this.#own!;
+    try {
+      // After a long standstill another process may have taken over, so check the file
+      // synchronously, without a further delay.
+      if (monotonicNow() - this.#lastBeat > this.#times.patience / 2 && !existsSync(own.file)) return this.#lost(own);
+      await this.#touch(own.file);
+    } catch (error) {
+      // Other errors are retried at the next heartbeat: a full or slow disk does not release the
+      // lock.
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return this.#lost(own);
+    }
+    if (this.#own === own) this.#planBeat();
+  }
+
+  /** Without a free file descriptor only the time of the file changes, which needs none. */
+  #touch(file: string): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const settle = (error: Error | null): void => (error ? reject(error) : resolve());
+      this.#calls.writeFile(file, this.#mark(), { flag: 'r+' }, (error) => {
+        if (lacksDescriptor(error)) this.#calls.utimes(file, new Date(), new Date(), settle);
+        else settle(error);
+      });
+    });
+  }
+
+  #lost(own: Holder): void {
+    if (this.#own !== own) return;
+    this.#own = null;
+    this.#notes?.lost(new Error(`${own.file} was removed: another process may have opened the data directory`));
+  }
+
+  // ---- other holders ----
+
+  /** Looks for a living holder other than `own`, and removes the files of dead ones. */
+  async #findHolder(own: Holder): Promise<Holder | null> {
+    const names = await fs.readdir(dirname(this.#path));
+    const others = names.map((name) => parse(this.#path, name)).filter((holder) => holder !== null && holder.file !== own.file) as Holder[];
+    return new Promise((resolve, reject) => {
+      const looks = others.map(async (other) => {
+        if (await this.#isAlive(other, own)) return resolve(other);
+        // If this fails, the next process that looks for holders tries again.
+        if (other.life !== null) await fs.rm(other.life.socket, { force: true }).catch(() => {});
+        await fs.rm(other.file, { force: true }).catch(() => {});
+      });
+      Promise.all(looks).then(() => resolve(null), reject);
+    });
+  }
+
+  async #isAlive(other: Holder, own: Holder): Promise<boolean> {
+    const isSameBoot = other.boot === own.boot;
+    if (other.life === null) {
+      if (isSameBoot || other.boot === UNKNOWN) return isRunning(other);
+      return other.started !== UNKNOWN && other.pid !== own.pid && startOf(other.pid) === other.started;
+    }
+    const listens = await isListening(other.life.socket);
+    if (listens === true) return true;
+    const isOwnDisk = other.life.isOwnDisk && own.life!.isOwnDisk;
+    const seesIt = isSameBoot && other.life.pidNamespace === own.life!.pidNamespace;
+    // Without an own disk a refused connection proves nothing: two mounts of a network file
+    // system do not share their sockets.
+    if (listens === false && (isOwnDisk || (seesIt && other.pid === own.pid))) return false;
+    if (seesIt && !isRunning(other)) return false;
+    return this.#hasHeartbeat(other);
+  }
+
+  /** Waits for the holder's file to change. */
+  async #hasHeartbeat({ file }: Holder): Promise<boolean> {
+    const { beat, patience } = this.#times;
+    const { signal } = this.#givenUp;
+    const first = await look(file);
+    if (first === null) return false;
+    const end = monotonicNow() + patience;
+    this.#notes?.waiting(`${file}: waiting up to ${patience / 1000} s to see whether its process is alive`, () => this.#givenUp.abort());
+    while (monotonicNow() < end) {
+      await new Promise((resolve) => setTimeout(resolve, beat / 2));
+      if (signal.aborted) throw new Error(`${this.#path}: gave up waiting for the lock`);
+      const now = await look(file);
+      if (now === null) return false;
+      if (now !== first) return true;
+    }
+    return false;
+  }
+}
+
+/**
+ * A text that changes with every heartbeat; null if the file does not exist. It includes the
+ * content, because network file systems cache old modification times.
+ */
+async function look(file: string): Promise<string | null> {
+  try {
+    const text = await fs.readFile(file, 'utf8').catch(() => '');
+    return `${(await fs.stat(file)).mtimeMs} ${text}`;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
+    throw error;
+  }
+}
+
+// ---- names ----
+
+function newHolder(path: string, isOwnDisk: boolean): Holder {
+  const { pid } = process;
+  const [started, boot, pidNamespace, token] = [startOf(pid), ownBoot(), ownPidNamespace(), randomBytes(6).toString('hex')];
+  const file = `${path}.${pid}.${started}.${boot}.${pidNamespace}${isOwnDisk ? 1 : 0}${token}`;
+  return { file, pid, started, boot, life: { pidNamespace, isOwnDisk, socket: socketOf(path, token) } };
+}
+
+function parse(path: string, name: string): Holder | null {
+  const lock = basename(path);
+  if (!name.startsWith(`${lock}.`)) return null;
+  const parts = /^(\d+)\.(\d+)\.([\da-f-]+)\.(?:([\da-f]{16})([01]))?([\da-f]{1,12})$/.exec(name.slice(lock.length + 1));
+  if (parts === null) return null;
+  const [, pid, started, boot, pidNamespace, disk, token] = parts;
+  const life = pidNamespace === undefined ? null : { pidNamespace, isOwnDisk: disk === '1', socket: socketOf(path, token) };
+  return { file: `${dirname(path)}/${name}`, pid: Number(pid), started, boot, life };
+}
+
+/** Short, because the path of a Unix socket is limited. */
+const socketOf = (path: string, token: string): string => `${path}.${token}.socket`;
+
+function describe({ pid, boot, life }: Holder, own: Holder): string {
+  if (boot !== own.boot && life?.isOwnDisk === false) return `process ${pid} of another machine`;
+  return life === null || life.pidNamespace === own.life!.pidNamespace ? `process ${pid}` : `process ${pid} of another container`;
+}
+
+// ---- what the system tells ----
+
+function isRunning(holder: Holder): boolean {
+  try {
+    process.kill(holder.pid, 0);
+  } catch (error) {
+    // EPERM: the process exists and belongs to another user.
+    if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false;
+  }
+  const started = startOf(holder.pid);
+  if (started === GONE) return false;
+  return started === UNKNOWN || holder.started === UNKNOWN || started === holder.started;
+}
+
+/**
+ * When a process started, in ticks since boot: field 22 of its stat line. Fields are counted after
+ * the name, which may contain spaces and parentheses.
+ */
+function startOf(pid: number): string {
+  const stat = tell(() => readFileSync(`/proc/${pid}/stat`, 'utf8'));
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  return fields[0] === 'Z' || fields[0] === 'X' ? GONE : (fields[19] ?? UNKNOWN);
+}
+
+/**
+ * The boot id of this machine. Without one a hash of the host name, which tells machines that share
+ * a volume apart.
+ */
+function ownBoot(): string {
+  return tell(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')).trim() || createHash('sha1').update(hostname()).digest('hex');
+}
+
+/**
+ * The pid namespace of this process, 16 hexadecimal digits. If Linux does not say it, a random one
+ * that equals no other.
+ */
+function ownPidNamespace(): string {
+  const link = tell(() => readlinkSync('/proc/self/ns/pid'));
+  const inode = /\d+/.exec(link)?.[0];
+  if (inode === undefined && process.platform === 'linux') return randomBytes(8).toString('hex');
+  return BigInt(inode ?? 0)
+    .toString(16)
+    .padStart(16, '0');
+}
+
+function tell(ask: () => string): string {
+  try {
+    return ask();
+  } catch {
+    return '';
+  }
+}
+
+async function isOwnDisk(folder: string): Promise<boolean> {
+  if (process.platform !== 'linux') return false;
+  try {
+    return OWN_DISKS.has((await fs.statfs(folder)).type);
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,59 @@
+import { answerCommand, COMMANDS, type Command, NOT_SERVING } from '../../admin/commands.ts';
+import { Turns } from '../../admin/pacing.ts';
+import { everybody, operators, readersOfAll } from '../../admin/policy.ts';
+import { snapshotFile } from '../../admin/snapshot-command.ts';
+import { formatZxid } from '../../model/zxid.ts';
+import type { AdminOptions } from '../../seams/http.ts';
+import { commandAnswer, commandRefusal } from './command-answer.ts';
+import { restoreRoute } from './restore.ts';
+import type { Exchange, Route } from './router.ts';
+import type { HttpAnswer } from './server.ts';
+
+const baseOf = ({ commandUrl = '/commands' }: AdminOptions): string => commandUrl;
+
+/** The commands of ZooKeeper's admin server, and the page with links to them. */
+export function commandRoutes(options: AdminOptions): Route[] {
+  const base = baseOf(options);
+  const links = COMMANDS.map(({ names }) => names[0])
+    .sort()
+    .map((name) => `<a href="${base}/${name}">${name}</a>\n<br/>\n`)
+    .join('');
+  const commands = [...COMMANDS.map(reportRoute), snapshotRoute(options, new Turns()), restoreRoute(options)];
+  return [
+    { paths: [base, `${base}/`], policy: everybody, isCrossSite: true, answer: () => ({ type: 'text/html; charset=utf-8', body: links }) },
+    ...commands.map((route) => ({ ...route, paths: route.paths.map((name) => `${base}/${name}`), format: commandRefusal(route.paths[0]) })),
+  ];
+}
+
+/** As in ZooKeeper, a wrong name has the status 200. Undefined for a path outside of the commands. */
+export function unknownCommand(path: string, options: AdminOptions): HttpAnswer | undefined {
+  const prefix = `${baseOf(options)}/`;
+  if (!path.startsWith(prefix)) return undefined;
+  const command = path.slice(prefix.length);
+  return commandAnswer({ command, error: `Unknown command: ${command}` });
+}
+
+const reportRoute = (command: Command): Route => ({
+  paths: command.names,
+  policy: command.word === null ? everybody : operators(command.word),
+  isCrossSite: command.isMonitoring,
+  answer: async ({ host, caller }) => commandAnswer(await answerCommand(command, host, caller)),
+});
+
+const SNAPSHOT_OFF = 'The command snapshot is switched off: admin.snapshot.enabled (option admin.snapshot) switches it on';
+
+const snapshotRoute = ({ snapshot = true }: AdminOptions, turns: Turns): Route => ({
+  paths: ['snapshot', 'snap'],
+  policy: readersOfAll,
+  disabled: snapshot ? undefined : { status: 503, error: SNAPSHOT_OFF },
+  refused: ({ host, caller }) => host.audit?.command('snapshot', caller.ids, 'failure'),
+  answer: (exchange) => download(exchange, turns),
+});
+
+/** Runs in the same turn as the policy, so the snapshot has the ACLs that were checked. */
+function download({ host: { report, audit }, caller }: Exchange, turns: Turns): HttpAnswer {
+  if (report.mode === null) return commandAnswer({ command: 'snapshot', error: NOT_SERVING }, 503);
+  const source = report.openSnapshot();
+  audit?.command('snapshot', caller.ids, 'success');
+  return { type: 'application/octet-stream', headers: { last_zxid: formatZxid(source.zxid) }, body: snapshotFile(source, turns) };
+}

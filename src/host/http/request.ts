@@ -1,0 +1,47 @@
+import { isUtf8 } from 'node:buffer';
+import type { IncomingMessage } from 'node:http';
+import { isIP } from 'node:net';
+import { hostname } from 'node:os';
+import { TLSSocket } from 'node:tls';
+import type { Credential, Evidence } from '../../admin/caller.ts';
+import type { Refusal } from '../../admin/policy.ts';
+import type { ServiceHost } from '../../node/service.ts';
+import { type Octets, octetsFromText } from '../../util/bytes.ts';
+
+/* What an HTTP request says about who sent it, and from which site. */
+
+export function evidenceOf({ socket, headersDistinct }: IncomingMessage): Evidence {
+  const isSecure = socket instanceof TLSSocket;
+  const client = {
+    address: (socket.remoteAddress ?? '').replace(/^::ffff:/, ''),
+    isSecure,
+    peerCertificate: isSecure ? socket.getPeerX509Certificate()?.raw : undefined,
+  };
+  return { client, credentials: (headersDistinct.authorization ?? []).map(credentialIn) };
+}
+
+/** Node decodes a header as Latin-1. curl and the page send UTF-8, and `fetch` sends Latin-1. */
+function credentialIn(header: string): Credential {
+  const [, scheme = '', text] = /^(\S+)(?: (.*))?$/s.exec(header) ?? [];
+  if (text === undefined) return { scheme, secret: null };
+  return { scheme, secret: isUtf8(Buffer.from(text, 'latin1')) ? (text as Octets) : octetsFromText(text) };
+}
+
+/**
+ * Refuses what a page of another site can make a browser send. Such a site can also resolve its own
+ * name to this server (DNS rebinding), so the name must be one of this server's. Over TLS the browser
+ * has checked the name against the certificate.
+ */
+export function crossSiteRefusal(request: IncomingMessage, names: readonly string[], { node }: ServiceHost): Refusal | undefined {
+  const { host = '', origin, 'sec-fetch-site': site = 'none' } = request.headers;
+  const name = host.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
+  const own = ['localhost', hostname(), ...node.members.servers.map((server) => server.host), ...names];
+  if (!(request.socket instanceof TLSSocket) && isIP(name) === 0 && !own.some((one) => one.toLowerCase() === name.toLowerCase())) {
+    const error = `The Host ${JSON.stringify(name)} is not a name of this server: add it to admin.allowedHosts, or use an address.`;
+    return { status: 403, error };
+  }
+  const isOwnOrigin = origin === undefined || (URL.canParse(origin) && new URL(origin).host === host.toLowerCase());
+  // A browser sends no Origin for an image or a link.
+  if (isOwnOrigin && (site === 'none' || site === 'same-origin')) return undefined;
+  return { status: 403, error: 'Requests from pages of other sites are refused.' };
+}

@@ -1,0 +1,119 @@
+import { getHeapStatistics } from 'node:v8';
+import { NOT_SERVING } from '../../admin/commands.ts';
+import { ownersOfAll } from '../../admin/policy.ts';
+import { readSnapshot, TooLarge } from '../../admin/restore-command.ts';
+import type { AuditEntry } from '../../api/audit.ts';
+import { ZabError } from '../../model/errors.ts';
+import { formatZxid } from '../../model/zxid.ts';
+import type { ServiceHost } from '../../node/service.ts';
+import type { AdminOptions } from '../../seams/http.ts';
+import { wholeOption } from '../../session/options.ts';
+import { monotonicNow } from '../../util/host-timers.ts';
+import { commandAnswer } from './command-answer.ts';
+import type { Exchange, Route } from './router.ts';
+import { bodyOf, type HttpAnswer } from './server.ts';
+
+const OFF = 'The command restore is switched off: admin.restore.enabled (option admin.restore) switches it on';
+
+/** Throws BAD_OPTIONS. */
+export function restoreRoute({ restore = false, restoreInterval = 300_000 }: AdminOptions): Route {
+  const command = new RestoreCommand(wholeOption('admin.restoreInterval', restoreInterval, 0));
+  return {
+    paths: ['restore', 'rest'],
+    method: 'POST',
+    policy: ownersOfAll,
+    disabled: restore ? undefined : { status: 503, error: OFF },
+    refused: (exchange) => audit(exchange, 'failure'),
+    answer: (exchange) => command.answer(exchange),
+  };
+}
+
+const audit = ({ host, caller }: Exchange, result: AuditEntry['result']): void => host.audit?.command('restore', caller.ids, result);
+
+/**
+ * The command that replaces the state of the ensemble by the snapshot in the request. Its statuses
+ * are those of ZooKeeper 3.9. Nothing changes before the whole snapshot was read and is sound.
+ */
+class RestoreCommand {
+  readonly #interval: number;
+  #isBusy = false;
+  #nextAt = Number.NEGATIVE_INFINITY;
+
+  constructor(interval: number) {
+    this.#interval = interval;
+  }
+
+  async answer(exchange: Exchange): Promise<HttpAnswer> {
+    const refused = this.#refusal(exchange.host);
+    if (refused !== undefined) {
+      audit(exchange, 'failure');
+      return refused;
+    }
+    this.#isBusy = true;
+    try {
+      return await this.#restore(exchange);
+    } finally {
+      this.#isBusy = false;
+    }
+  }
+
+  #refusal({ node, report }: ServiceHost): HttpAnswer | undefined {
+    if (report.mode === null) return failed(503, NOT_SERVING);
+    if (node.role !== 'leading') {
+      return failed(409, `Server ${node.leaderId} leads. Send the snapshot there, once: it replaces the state of every server`);
+    }
+    if (this.#isBusy) return failed(429, 'Another restore is under way');
+    const wait = Math.ceil((this.#nextAt - monotonicNow()) / 1000);
+    if (wait <= 0) return undefined;
+    const error = `The last restore was made less than ${this.#interval} ms ago (admin.rateLimiterIntervalInMS)`;
+    return { ...failed(429, error), headers: { 'Retry-After': `${wait}` } };
+  }
+
+  async #restore(exchange: Exchange): Promise<HttpAnswer> {
+    const { request, host, caller } = exchange;
+    const { logger, node, report } = host;
+    const fields = { server: node.id, client: caller.address };
+    try {
+      const limit = roomFor();
+      if (Number(request.headers['content-length'] ?? 0) > limit) throw new TooLarge(`there is memory for ${limit} bytes`);
+      const state = await readSnapshot(bodyOf(request), report.digest() !== null, limit);
+      // The ACLs may have changed during the upload.
+      const denied = ownersOfAll(caller, host);
+      if (denied !== undefined) {
+        audit(exchange, 'failure');
+        return failed(denied.status, denied.error);
+      }
+      // From here on the connection is silent until the ensemble has the state.
+      request.socket.setTimeout(0);
+      if (state.isExact === false)
+        logger('warn', 'restore: the snapshot was made while its tree changed, and may have parts of some changes', fields);
+      // Written first, so that a restore whose outcome stays unknown has a line too.
+      audit(exchange, 'invoked');
+      const zxid = await host.restore(state);
+      audit(exchange, 'success');
+      this.#nextAt = monotonicNow() + this.#interval;
+      logger(
+        'warn',
+        `restore: a snapshot with ${state.tree.nodeCount} znodes is the state of the ensemble, as ${formatZxid(zxid)}`,
+        fields,
+      );
+      return commandAnswer({ last_zxid: zxid, command: 'restore', error: null });
+    } catch (error) {
+      const { message } = error as Error;
+      const isUnknown = error instanceof ZabError && error.outcome === 'unknown';
+      logger('warn', `restore: ${message}`, fields);
+      if (!isUnknown) audit(exchange, 'failure');
+      if (error instanceof TooLarge) return failed(413, `The snapshot is too large: ${message}. Nothing was changed`);
+      if (!(error instanceof ZabError)) return failed(500, `The snapshot cannot be used: ${message}. Nothing was changed`);
+      return failed(isUnknown || error.code === 'BAD_ARGUMENTS' ? 500 : 503, message);
+    }
+  }
+}
+
+/** How large a snapshot may be, bytes. Paths and data take as much of the heap as of the file. */
+function roomFor(): number {
+  const { heap_size_limit: most, used_heap_size: used } = getHeapStatistics();
+  return Math.max(0, most - used);
+}
+
+const failed = (status: number, error: string): HttpAnswer => commandAnswer({ command: 'restore', error }, status);

@@ -1,0 +1,99 @@
+import type { IncomingMessage } from 'node:http';
+import { Caller } from '../../admin/caller.ts';
+import { Turns } from '../../admin/pacing.ts';
+import { everybody, type Policy, type Refusal } from '../../admin/policy.ts';
+import type { ServiceHost } from '../../node/service.ts';
+import { monotonicNow } from '../../util/host-timers.ts';
+import { LogThrottle } from '../../util/log-throttle.ts';
+import { crossSiteRefusal, evidenceOf } from './request.ts';
+import type { HttpAnswer, HttpHandler } from './server.ts';
+
+/** A request that has passed the checks of its route. */
+export interface Exchange {
+  readonly url: URL;
+  readonly request: IncomingMessage;
+  readonly host: ServiceHost;
+  readonly caller: Caller;
+  /** Aborted when the connection closes. */
+  readonly signal: AbortSignal;
+}
+
+export interface Route {
+  /** The path, then its aliases. */
+  readonly paths: readonly string[];
+  /** @default GET and HEAD */
+  readonly method?: 'POST';
+  readonly policy: Policy;
+  /** Skips the check of Host and Origin, for probes and monitoring, which use any name. @default false */
+  readonly isCrossSite?: boolean;
+  /** Set if the options switch the route off: the answer to everybody. */
+  readonly disabled?: Refusal;
+  /** Gets each refusal, for the audit log. */
+  refused?(exchange: Exchange): void;
+  /** The answer to a refused request. @default JSON with the field `error` */
+  format?(refusal: Refusal): HttpAnswer;
+  answer(exchange: Exchange): Promise<HttpAnswer> | HttpAnswer;
+}
+
+export interface RouterOptions {
+  /** Names of this server besides those of the members. */
+  readonly hosts: readonly string[];
+  /** Whether no client port accepts a connection without a client certificate. */
+  needsCertificate(): boolean;
+  /** The answer at a path without a route. It has no access to the server. */
+  missing?(path: string): HttpAnswer | undefined;
+}
+
+/** The only way to a route: checks the method, the site, the identity and the route's policy. */
+export function router(routes: readonly Route[], options: RouterOptions): HttpHandler {
+  const byPath = new Map(routes.flatMap((route) => route.paths.map((path) => [path, route] as const)));
+  const failedLogins = new LogThrottle();
+  const turns = new Turns();
+  return async (url, request, host) => {
+    const path = decoded(url.pathname);
+    if (path === undefined) return { status: 400, body: 'The path cannot be decoded.\n' };
+    const route = byPath.get(path);
+    const methods = route?.method === undefined ? ['GET', 'HEAD'] : [route.method];
+    if (!methods.includes(request.method ?? '')) return notAllowed(methods);
+    if (route === undefined) return options.missing?.(path) ?? { status: 404, body: `There is nothing at ${url.pathname}.\n` };
+
+    // Probes do not wait behind other requests.
+    if (route.policy !== everybody) await turns.take();
+    if (request.socket.destroyed) return { status: 503, body: '' };
+    const caller = new Caller(evidenceOf(request), host, options.needsCertificate());
+    const closed = new AbortController();
+    const exchange: Exchange = { url, request, host, caller, signal: closed.signal };
+    const refusal =
+      (route.isCrossSite ? undefined : crossSiteRefusal(request, options.hosts, host)) ?? route.disabled ?? route.policy(caller, host);
+    if (refusal !== undefined) {
+      const { address } = caller;
+      if (caller.isRejected && failedLogins.admits(address, monotonicNow()))
+        host.logger('warn', `the credentials of an HTTP request from ${address} were refused`, { server: host.node.id });
+      route.refused?.(exchange);
+      return (route.format ?? jsonRefusal)(refusal);
+    }
+    const abort = (): void => closed.abort();
+    request.socket.once('close', abort);
+    try {
+      return await route.answer(exchange);
+    } finally {
+      request.socket.off('close', abort);
+    }
+  };
+}
+
+function decoded(path: string): string | undefined {
+  try {
+    return decodeURIComponent(path);
+  } catch {
+    return undefined;
+  }
+}
+
+const jsonRefusal = ({ status, error }: Refusal): HttpAnswer => ({ status, type: 'application/json', body: JSON.stringify({ error }) });
+
+const notAllowed = (methods: readonly string[]): HttpAnswer => ({
+  status: 405,
+  headers: { Allow: methods.join(', ') },
+  body: `The methods are ${methods.join(', ')}.\n`,
+});

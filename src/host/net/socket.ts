@@ -1,0 +1,136 @@
+import type { Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
+import type { ByteSocket, SocketHandler } from '../../seams/sockets.ts';
+import { type Fault, type NodeError, textOf } from '../../tls/faults.ts';
+import { Fifo } from '../../util/fifo.ts';
+import { setImmediate } from '../../util/host-timers.ts';
+
+/** One connection of Node, with TLS or without. */
+export class NodeSocket implements ByteSocket {
+  readonly remote: string;
+  readonly isSecure: boolean;
+  readonly #socket: Socket;
+  readonly #explain: (error: NodeError, isOpen: boolean) => Fault;
+  /** Functions to call when the network has taken the written bytes, in the order of the writes. */
+  readonly #takers = new Fifo<() => void>();
+  /** Whether `end` was called, after which nothing more is sent. */
+  #ended = false;
+  /** Whether only `closed` may still be reported. */
+  #destroyed = false;
+  #fault: Fault | null = null;
+  #isOpen = false;
+  #isPaused = false;
+  /**
+   * Events that Node emits even while the socket is paused: the other side's end, and the close.
+   */
+  #heldEnd = false;
+  #heldClose = false;
+  #handler!: SocketHandler;
+
+  /** `explain` tells what an error of the connection means. */
+  constructor(socket: Socket, remote: string, explain: (error: NodeError, isOpen: boolean) => Fault = plainFault) {
+    this.#socket = socket;
+    this.remote = remote;
+    this.isSecure = socket instanceof TLSSocket;
+    this.#explain = explain;
+  }
+
+  get peerCertificate(): Uint8Array | undefined {
+    const socket = this.#socket;
+    return socket instanceof TLSSocket && socket.authorized ? socket.getPeerX509Certificate()?.raw : undefined;
+  }
+
+  /** Sets the handler. Call this in the turn that created the socket. */
+  tell(handler: SocketHandler): void {
+    const socket = this.#socket;
+    this.#handler = handler;
+    socket.on(this.isSecure ? 'secureConnect' : 'connect', () => {
+      // An earlier listener has refused the server's certificate.
+      if (socket.destroyed) return;
+      this.#isOpen = true;
+      if (!this.#destroyed) handler.opened();
+    });
+    socket.on('data', (chunk: Uint8Array) => {
+      if (!this.#destroyed) handler.data(chunk);
+    });
+    socket.on('end', () => {
+      this.#heldEnd = true;
+      // The alert that says why TLS was refused is reported behind the end.
+      if (this.isSecure) setImmediate(this.#tellEnd);
+      else this.#tellEnd();
+    });
+    socket.on('error', (error) => {
+      this.#fault = this.#explain(error, this.#isOpen);
+      this.#destroyed = true;
+      socket.destroy();
+    });
+    socket.on('close', () => {
+      // Without an error both sides have ended the connection. If the socket is paused, the handler
+      // must get the other side's end first.
+      this.#heldClose = true;
+      this.#tellEnd();
+    });
+    // A socket whose first bytes were looked at is paused.
+    if (!this.#isPaused) socket.resume();
+  }
+
+  /** Reports the held events, as far as that is allowed. */
+  readonly #tellEnd = (): void => {
+    if (this.#heldEnd && !this.#isPaused && !this.#destroyed) {
+      this.#heldEnd = false;
+      this.#handler.ended();
+    }
+    if (!this.#heldClose || (this.#heldEnd && !this.#destroyed)) return;
+    this.#heldClose = false;
+    this.#destroyed = true;
+    this.#handler.closed(this.#fault?.reason ?? '', this.#fault?.code);
+  };
+
+  get pending(): number {
+    return this.#socket.writableLength;
+  }
+
+  write(bytes: Uint8Array, taken?: () => void): void {
+    if (this.#ended || this.#destroyed) return;
+    if (taken === undefined) {
+      this.#socket.write(bytes);
+    } else {
+      this.#takers.push(taken);
+      this.#socket.write(bytes, this.#taken);
+    }
+  }
+
+  end(): void {
+    if (this.#ended || this.#destroyed) return;
+    this.#ended = true;
+    this.#socket.end();
+  }
+
+  pause(): void {
+    this.#isPaused = true;
+    this.#socket.pause();
+  }
+
+  resume(): void {
+    if (!this.#isPaused) return;
+    this.#isPaused = false;
+    this.#socket.resume();
+    if (this.#heldEnd) setImmediate(this.#tellEnd);
+  }
+
+  destroy(): void {
+    this.#destroyed = true;
+    this.#socket.destroy();
+    if (this.#heldClose) setImmediate(this.#tellEnd);
+  }
+
+  /**
+   * One function for all writes, because Node calls back in their order. After an error, 'close'
+   * follows.
+   */
+  readonly #taken = (error?: Error | null): void => {
+    if (!error && !this.#destroyed) this.#takers.shift()?.();
+  };
+}
+
+const plainFault = (error: NodeError): Fault => ({ reason: textOf(error) });

@@ -1,0 +1,160 @@
+import { lookup as defaultLookup } from 'node:dns';
+import { createServer, isIP, Socket, type SocketConstructorOpts } from 'node:net';
+import type { ByteSocket, Listener, SocketHandler, Sockets } from '../../seams/sockets.ts';
+import type { Renewable, TlsClientOptions, TlsServerOptions } from '../../seams/tls.ts';
+import { TlsClient } from '../../tls/client.ts';
+import { textOf } from '../../tls/faults.ts';
+import { type Door, Handshakes } from '../../tls/handshakes.ts';
+import { setImmediate } from '../../util/host-timers.ts';
+import { NodeSocket } from './socket.ts';
+
+/**
+ * `dns.lookup`, or a function with its signature. Declared here so that the published types do not
+ * need Node's.
+ */
+export type LookupFunction = (
+  hostname: string,
+  options: {
+    readonly all?: boolean;
+    readonly family?: number | 'IPv4' | 'IPv6';
+    readonly hints?: number;
+    readonly order?: 'ipv4first' | 'ipv6first' | 'verbatim';
+    readonly verbatim?: boolean;
+  },
+  callback: (error: Error | null, address: string | { address: string; family: number }[], family?: number) => void,
+) => void;
+
+/**
+ * The most connections that wait to be accepted. The clients of a failed server all come to the next
+ * one at once, and the system makes those for which there is no room wait for a second.
+ */
+const BACKLOG = 4096;
+
+export interface NodeSocketsOptions {
+  /**
+   * Resolves names, with the signature of `dns.lookup`.
+   * @default dns.lookup
+   */
+  readonly lookup?: LookupFunction;
+  /** Connections are opened over TLS. */
+  readonly connectTls?: Renewable<TlsClientOptions>;
+  /** Ports take connections over TLS. */
+  readonly listenTls?: Renewable<TlsServerOptions>;
+  /** Whether ports with `listenTls` take connections without TLS too. @default false */
+  readonly portUnification?: boolean;
+}
+
+/**
+ * `noDelay`: small messages leave at once. `keepAlive`: a dead host is noticed eventually.
+ * `allowHalfOpen`: answers can still be sent after the other side has ended.
+ */
+const SOCKET_OPTIONS = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 10_000 };
+
+/**
+ * TCP connections of Node, with TLS or without. Throws BAD_OPTIONS for TLS options that cannot be
+ * used.
+ */
+export function nodeSockets(options: NodeSocketsOptions = {}): Sockets {
+  const { lookup: resolve = defaultLookup, connectTls, listenTls, portUnification = false } = options;
+  const tls = connectTls === undefined ? null : new TlsClient(connectTls);
+  const handshakes = listenTls === undefined ? null : new Handshakes(listenTls, portUnification);
+  return {
+    handshakes: handshakes ?? undefined,
+    connect(host, port, handler, name = host) {
+      const socket = dial(host, port, resolve, tls, name);
+      const dialled = new NodeSocket(socket, `${host}:${port}`, tls?.explain);
+      dialled.tell(handler);
+      return dialled;
+    },
+    listen: (host, port, accept, done, trouble) => listen(host, port, handshakes, accept, done, trouble),
+    lookup: (host, done) => lookup(host, resolve, done),
+  };
+}
+
+function dial(host: string, port: number, lookup: LookupFunction, tls: TlsClient | null, name: string): Socket {
+  try {
+    // Node would take an empty host for this machine.
+    if (host === '') throw new Error('no host to connect to');
+    const target = { ...SOCKET_OPTIONS, host, port, lookup };
+    if (tls !== null) return tls.connect(target, name);
+    // Node's types are incomplete here: a socket takes the same options as a server.
+    return new Socket(SOCKET_OPTIONS as SocketConstructorOpts).connect(target);
+  } catch (error) {
+    // Node throws at once for an invalid port.
+    const none = new Socket();
+    setImmediate(() => none.destroy(error as Error));
+    return none;
+  }
+}
+
+function listen(
+  host: string,
+  port: number,
+  handshakes: Handshakes | null,
+  accept: (socket: ByteSocket) => SocketHandler,
+  done: (error: Error | null, listener?: Listener) => void,
+  trouble: (reason: string) => void,
+): void {
+  const door: Door = {
+    accept(socket) {
+      const accepted = new NodeSocket(socket, `${socket.remoteAddress ?? 'unknown'}:${socket.remotePort ?? 0}`);
+      accepted.tell(accept(accepted));
+    },
+    refused: trouble,
+  };
+  const server = createServer(SOCKET_OPTIONS, (socket) => {
+    if (handshakes === null) door.accept(socket);
+    else handshakes.begin(socket, door);
+  });
+  server.once('error', done);
+  try {
+    // Node would take an empty host for all addresses.
+    if (host === '') throw new Error('no address to listen on');
+    // Without a host Node listens on all addresses of both families, or on those of IPv4 if IPv6 is
+    // off.
+    server.listen({ port, backlog: BACKLOG, ...(host === '::' ? {} : { host }) }, () => {
+      server.off('error', done);
+      server.on('error', (error) => trouble(textOf(error)));
+      done(null, {
+        close(closed) {
+          // The callback of `close` would wait for all open connections. The port is free at the
+          // end of this turn or the next.
+          server.close();
+          handshakes?.end(door);
+          setImmediate(() => setImmediate(closed));
+        },
+      });
+    });
+  } catch (error) {
+    // Node throws at once for an invalid port.
+    server.off('error', done);
+    setImmediate(() => done(error as Error));
+  }
+}
+
+function lookup(
+  host: string,
+  resolve: LookupFunction,
+  done: (error: Error | null, address?: string, all?: readonly string[]) => void,
+): void {
+  let answered = false;
+  // A function of the application may answer at once, or twice.
+  const answer = (error: Error | null, all: readonly string[] = []): void => {
+    if (answered) return;
+    answered = true;
+    setImmediate(() => {
+      if (all.length > 0) done(null, all[0], all);
+      else done(error ?? new Error(`${host} has no address`));
+    });
+  };
+  if (isIP(host) !== 0) return answer(null, [host]);
+  if (host === '') return answer(new Error('no name to look up'));
+  try {
+    resolve(host, { all: true }, (error, found) => {
+      if (error) answer(error);
+      else answer(null, Array.isArray(found) ? found.map(({ address }) => address) : [found]);
+    });
+  } catch (error) {
+    answer(error as Error);
+  }
+}

@@ -1,0 +1,113 @@
+import { isAbsolute } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { Worker } from 'node:worker_threads';
+import { ZabError } from '../../model/errors.ts';
+import type { SearchTarget } from '../../node/member-search.ts';
+import type { Warn } from '../../session/option-rules.ts';
+import { badOption } from '../../session/options.ts';
+import type { ReplicaLink, ToApplication, ToReplica } from '../../thread/link.ts';
+import { type SendableOptions, sendableOptions, type ThreadOptions } from '../../thread/sendable-options.ts';
+import { transferred } from '../../thread/transferred.ts';
+
+/** The program of the thread, beside the built library. */
+const FILE = new URL('./worker.js', import.meta.url);
+/** The same among the sources, which need a loader: for the tests of this library. */
+const SOURCE = import.meta.url.endsWith('.ts')
+  ? `import('tsx/esm/api').then(({ register }) => (register(), import('${new URL('../../worker.ts', import.meta.url).href}')))`
+  : null;
+
+/** What the thread of a replica begins with. */
+export interface ThreadStart extends SendableOptions {
+  /** The URL of the module with the options that can't be sent. */
+  readonly module: string | null;
+  readonly hangTimeout: number | undefined;
+  /** Whether the application wants log lines. */
+  readonly logs: boolean;
+  /** Where entries of the audit log go. */
+  readonly audit: 'nowhere' | 'log' | 'application';
+  /** If set, the thread runs no replica: it searches for the members of an ensemble, and reports them as `config`. */
+  readonly search?: SearchTarget;
+}
+
+/** A warning about the options as the thread has them, with the exports of the module. */
+export interface OptionWarning {
+  readonly kind: 'optionWarning';
+  readonly text: string;
+}
+
+interface ThreadedOptions {
+  readonly thread?: boolean | ThreadOptions;
+  readonly logger?: unknown;
+  readonly audit?: unknown;
+}
+
+/** Throws BAD_OPTIONS for options that can't reach the thread. */
+export function threadStart(options: ThreadedOptions): ThreadStart {
+  const { thread, logger, audit = false } = options;
+  const module = moduleOf(thread);
+  return {
+    ...sendableOptions(options, module !== null),
+    module,
+    hangTimeout: hangTimeoutOf(thread),
+    logs: logger !== undefined,
+    audit: audit === false ? 'nowhere' : audit === true ? 'log' : 'application',
+  };
+}
+
+function hangTimeoutOf(thread: ThreadedOptions['thread']): number | undefined {
+  const ms = typeof thread === 'object' ? thread.hangTimeout : undefined;
+  if (ms === undefined || (typeof ms === 'number' && ms > 0)) return ms;
+  throw badOption('thread.hangTimeout', 'must be a number of ms above 0', ms);
+}
+
+function moduleOf(thread: unknown): string | null {
+  if (thread === true) return null;
+  if (typeof thread === 'object' && thread !== null) {
+    const { module } = thread as ThreadOptions;
+    if (module === undefined) return null;
+    const address = typeof module === 'object' && module !== null ? module.href : module;
+    if (typeof address === 'string' && isAbsolute(address)) return pathToFileURL(address).href;
+    if (typeof address === 'string' && URL.canParse(address)) return address;
+    throw badOption('thread.module', 'must be a URL or an absolute path', module);
+  }
+  throw badOption('thread', 'must be true, false or an object', thread);
+}
+
+/** Starts the thread of a replica. */
+export function startThread(name: string, start: ThreadStart, warn: Warn): ReplicaLink {
+  return new WorkerLink(new Worker(SOURCE ?? FILE, { workerData: start, name, eval: SOURCE !== null }), warn);
+}
+
+class WorkerLink implements ReplicaLink {
+  readonly #worker: Worker;
+  readonly #warn: Warn;
+
+  constructor(worker: Worker, warn: Warn) {
+    this.#worker = worker;
+    this.#warn = warn;
+  }
+
+  post(message: ToReplica): void {
+    this.#worker.postMessage(message, transferred(message));
+  }
+
+  listen(received: (message: ToApplication) => void, died: (error: Error) => void): void {
+    const worker = this.#worker;
+    worker.on('message', (message: ToApplication | OptionWarning) => {
+      if (message.kind === 'optionWarning') this.#warn(message.text);
+      else received(message);
+    });
+    worker.on('messageerror', (error) => died(endOf(error.message, error)));
+    worker.on('error', (error) => died(endOf(error.message, error)));
+    worker.on('exit', (code) => died(endOf(`exit code ${code}`)));
+  }
+
+  close(done: () => void): void {
+    this.#worker.removeAllListeners();
+    this.#worker.terminate().then(done, done);
+  }
+}
+
+function endOf(why: string, cause?: Error): ZabError {
+  return new ZabError('NODE_STOPPED', `NODE_STOPPED: the thread of the replica has ended: ${why}`, 'unknown', undefined, { cause });
+}

@@ -1,0 +1,44 @@
+import Long from 'long';
+import { TlsError, type TlsFault } from '../../model/errors.ts';
+import type { FoundEnsemble, SearchParts, SearchTarget } from '../../node/member-search.ts';
+import { type Abortable, forgetAbort, listenToAbort } from '../../session/abort.ts';
+import { abortError } from '../../session/calls.ts';
+import type { Warn } from '../../session/option-rules.ts';
+import { type ErrorRecord, errorOf, shownFields } from '../../thread/error-record.ts';
+import { startThread, type ThreadStart } from './replica-thread.ts';
+
+/**
+ * Searches for the members in a thread that ends with the search. The module of a replica may export
+ * the transport or its credentials, and must not be loaded into the thread of the application.
+ */
+export function searchInThread(
+  start: ThreadStart,
+  search: SearchTarget,
+  { logger, signal }: Pick<SearchParts, 'logger' | 'signal'>,
+  warn: Warn,
+): Promise<FoundEnsemble> {
+  return new Promise((resolve, reject) => {
+    if (signal?.aborted) throw abortError(signal, undefined, 'not-done');
+    const link = startThread('member search', { ...start, search }, warn);
+    const finish = (settle: () => void): void => {
+      forgetAbort(signal, abort);
+      link.close(settle);
+    };
+    const fail = (error: Error): void => finish(() => reject(error));
+    const abort: Abortable = { aborted: () => fail(abortError(signal as AbortSignal, undefined, 'not-done')) };
+    listenToAbort(signal, abort);
+    let ensembleId: string | undefined;
+    link.listen((message) => {
+      if (message.kind === 'log') logger?.(message.level, message.text, shownFields(message.fields));
+      else if (message.kind === 'identified') ensembleId = message.ensembleId;
+      else if (message.kind === 'config') {
+        finish(() => resolve({ version: Long.fromValue(message.version), servers: message.servers, ensembleId }));
+      } else if (message.kind === 'ended') fail(searchError(message.error as ErrorRecord));
+    }, fail);
+  });
+}
+
+function searchError(record: ErrorRecord): Error {
+  const fault = record.fields.fault as TlsFault | undefined;
+  return fault === undefined ? errorOf(record) : new TlsError(fault, record.message.slice(`${fault}: `.length));
+}

@@ -1,0 +1,121 @@
+import type Long from 'long';
+import type { ServerSpec } from '../api/members.ts';
+import { Err } from '../model/codes.ts';
+import { ZabError } from '../model/errors.ts';
+import type { ReconfigRequest } from '../model/records.ts';
+import { formatZxid, zxidEquals } from '../model/zxid.ts';
+import { MAX_SERVER_ID } from '../session/session-id.ts';
+import { whole } from '../util/whole.ts';
+import { configText, serversIn } from '../zab/ensemble-config.ts';
+import { MAX_PARTICIPANTS, QuorumRules } from '../zab/quorum.ts';
+import { MemberLines } from './member-lines.ts';
+import { resolveServers } from './resolve-servers.ts';
+import { readServerLine } from './server-line.ts';
+
+/** The state of the ensemble that decides whether its members may change. */
+export interface ChangeTerms {
+  readonly reconfigEnabled: boolean;
+  readonly standalone: boolean;
+  /** The last change was proposed and is not committed. */
+  readonly isUnderWay: boolean;
+  /** The configuration that the ensemble has. */
+  readonly text: string;
+  readonly version: Long;
+  readonly fewestParticipants: number;
+  /** This server, and the followers that are synchronised, whether they have a vote or not. */
+  readonly present: readonly number[];
+}
+
+/** The text of the new configuration, or the error of the request with its cause for the log. */
+export type NextConfig = { readonly text: string } | { readonly err: number; readonly cause: string };
+
+/**
+ * The configuration that a request for other members makes of the present one. `zxid` is that of its
+ * transaction and becomes the version. What is wrong is found in ZooKeeper's order
+ * (docs/internals/protocol/configuration.md#changing-the-members); only the requester's rights are checked
+ * later, where the znode is changed.
+ */
+export function nextConfig(request: ReconfigRequest, terms: ChangeTerms, zxid: Long): NextConfig {
+  if (!terms.reconfigEnabled) return { err: Err.reconfigDisabled, cause: 'reconfigEnabled is off' };
+  if (terms.standalone) return { err: Err.unimplemented, cause: 'this server is standalone' };
+  if (terms.isUnderWay) return { err: Err.reconfigInProgress, cause: 'another change is under way' };
+  if (!isAny(request.version) && !zxidEquals(request.version, terms.version)) {
+    return { err: Err.badVersion, cause: `the version is ${formatZxid(terms.version)}, not ${formatZxid(request.version)}` };
+  }
+  const before = serversIn(terms.text) ?? [];
+  let servers: readonly ServerSpec[];
+  try {
+    servers = resolveServers(request.newMembers === null ? changed(before, request) : membersIn(request.newMembers));
+    checkClientAddresses(servers);
+  } catch (error) {
+    if (!(error instanceof RangeError || error instanceof ZabError)) throw error;
+    return { err: Err.badArguments, cause: error.message };
+  }
+  const voters = servers.filter(isVoter);
+  if (voters.length < terms.fewestParticipants) {
+    return { err: Err.badArguments, cause: `at least ${terms.fewestParticipants} participants must be left` };
+  }
+  if (new Set([...before.filter(isVoter), ...voters].map(({ id }) => id)).size > MAX_PARTICIPANTS) {
+    return { err: Err.badArguments, cause: `the old and the new participants must be at most ${MAX_PARTICIPANTS} servers` };
+  }
+  const quorum = new QuorumRules(voters);
+  if (!quorum.isQuorum(terms.present.reduce((set, id) => set | quorum.bit(id), 0))) {
+    return { err: Err.newConfigNoQuorum, cause: 'no quorum of the new participants is synchronised' };
+  }
+  return { text: configText(servers, zxid) };
+}
+
+const isAny = ({ low, high }: Long): boolean => low === -1 && high === -1;
+
+const isVoter = ({ role }: ServerSpec): boolean => role !== 'observer';
+
+const partsOf = (list: string | null): string[] => (list ?? '').split(',').filter((part) => part.trim() !== '');
+
+/** Servers leave by their ids, and join by their lines, which replace those of the same id. */
+function changed(before: readonly ServerSpec[], { joining, leaving }: ReconfigRequest): readonly ServerSpec[] {
+  if (before.some(({ group }) => group !== undefined)) throw new RangeError('groups can only be changed with the list of all members');
+  const servers = new Map(before.map((server) => [server.id, server]));
+  for (const id of partsOf(leaving)) servers.delete(whole(id.trim(), 0, MAX_SERVER_ID));
+  for (const line of partsOf(joining)) {
+    const server = joiner(line);
+    servers.set(server.id, server);
+  }
+  return [...servers.values()];
+}
+
+/** ZooKeeper looks only at what follows the last dot of the key. */
+function joiner(line: string): ServerSpec {
+  const [, id, value] = /^(?:[^=]*\.)?([^.=]*)=([^=]*)$/.exec(line) ?? [];
+  if (value === undefined) throw new RangeError(`${line.trim()}: must be server.N=address`);
+  const { server, client, secure } = readServerLine(whole(id.trim(), 0, MAX_SERVER_ID), value);
+  if (client === null || secure !== null) throw new RangeError(`${line.trim()}: must have one client port`);
+  return { ...server, client };
+}
+
+/** The list of all members, in lines or between commas. A version in it has no meaning. */
+function membersIn(list: string): readonly ServerSpec[] {
+  const members = new MemberLines();
+  for (const line of list.split(/[,\r\n]/)) {
+    if (line.trim() === '') continue;
+    const [, key, value] = /^\s*([^=\s]+)\s*=(.*)$/.exec(line) ?? [];
+    if (key === 'version' && /^\s*[0-9a-f]{1,16}\s*$/i.test(value)) continue;
+    if (key === undefined || !MemberLines.has(key)) throw new RangeError(`${line.trim()}: must be a server, group or weight`);
+    members.take(key, value.trim());
+  }
+  const [problem] = members.problems();
+  if (problem !== undefined) throw new RangeError(problem);
+  return members.specs();
+}
+
+/** These addresses mean another machine on each server, so several servers may have the same. */
+const OWN_MACHINE = /^(?:0\.0\.0\.0|::|127\.[\d.]+|::1|localhost)$/i;
+
+function checkClientAddresses(servers: readonly ServerSpec[]): void {
+  const taken = new Set(servers.flatMap(({ host, quorumPort, electionPort }) => [`${host} ${quorumPort}`, `${host} ${electionPort}`]));
+  for (const { id, client } of servers) {
+    if (client === undefined || OWN_MACHINE.test(client.host)) continue;
+    const address = `${client.host} ${client.port}`;
+    if (taken.has(address)) throw new RangeError(`server ${id}: its client address is taken`);
+    taken.add(address);
+  }
+}

@@ -1,0 +1,65 @@
+import { afterTurn, clearTimeout, monotonicNow, setTimeout } from '../util/host-timers.ts';
+import type { Clock, TimerHandle } from './clock.ts';
+import type { Random } from './random.ts';
+
+/** The longest time that the host's timers support, ms. A longer one would fire at once. */
+const LONGEST = 0x7fffffff;
+
+/**
+ * The host's time. Functions deferred in one turn share one wake-up and run in order. What they
+ * defer runs after the event loop has handled I/O again. If a deferred function or a timer throws,
+ * the others still run, and the host gets the error as an uncaught one.
+ *
+ * The timers are those that the host had when this library was loaded, so fake timers of a test do
+ * not stop it. `wall` follows a faked `Date`.
+ */
+export function systemClock(): Clock {
+  let queue: (() => void)[] = [];
+  let running: (() => void)[] = [];
+  const wake = afterTurn(() => {
+    const batch = queue;
+    queue = running;
+    running = batch;
+    let next = 0;
+    try {
+      while (next < batch.length) batch[next++]();
+    } finally {
+      if (next < batch.length) {
+        queue = batch.slice(next).concat(queue);
+        wake();
+      } else if (queue.length > 0) {
+        wake();
+      }
+      batch.length = 0;
+    }
+  });
+  return {
+    now: monotonicNow,
+    // Look `Date` up at each call: a test that fakes the date finds it in its Stats.
+    wall: () => Date.now(),
+    // One more, because the host counts from the last whole millisecond and may fire up to 1 ms
+    // early.
+    setTimer: (ms, fn): TimerHandle => setTimeout(fn, ms > 0 ? Math.min(Math.ceil(ms) + 1, LONGEST) : 0),
+    clearTimer: (handle) => clearTimeout(handle as ReturnType<typeof setTimeout>),
+    defer(fn) {
+      queue.push(fn);
+      // While a batch runs, its end schedules the next one.
+      if (queue.length === 1 && running.length === 0) wake();
+    },
+  };
+}
+
+/** The host's random numbers, which nobody can predict. */
+export function systemRandom(): Random {
+  const numbers = new Uint32Array(64);
+  let left = 0;
+  return {
+    below(bound) {
+      if (left === 0) {
+        globalThis.crypto.getRandomValues(numbers);
+        left = numbers.length;
+      }
+      return Math.floor((numbers[--left] / 2 ** 32) * bound);
+    },
+  };
+}

@@ -1,0 +1,61 @@
+import { isIP, type Socket, type TcpNetConnectOpts } from 'node:net';
+import { connect, createSecureContext, checkServerIdentity as defaultCheck, type SecureContext, type TLSSocket } from 'node:tls';
+import type { Renewable, TlsClientOptions } from '../seams/tls.ts';
+import { contextOptions, Renewed } from './context.ts';
+import { clientFault, type Fault, type NodeError } from './faults.ts';
+import type { Trust } from './trust.ts';
+
+interface Current {
+  readonly options: TlsClientOptions;
+  readonly trust: Trust;
+  readonly secureContext: SecureContext;
+}
+
+/** TLS of the connections that are opened. */
+export class TlsClient {
+  readonly #current: Renewed<TlsClientOptions, Current>;
+
+  /** Throws BAD_OPTIONS. */
+  constructor(source: Renewable<TlsClientOptions>) {
+    this.#current = new Renewed(source, (options, trust) => ({
+      options,
+      trust,
+      secureContext: createSecureContext(contextOptions(options, trust)),
+    }));
+  }
+
+  /** Connects to a server whose certificate must be for `name`. */
+  connect(target: TcpNetConnectOpts, name: string): Socket {
+    const { options, trust, secureContext } = this.#current.get();
+    const { servername = name, checkServerIdentity = defaultCheck, rejectUnauthorized = true } = options;
+    const verifiesHere = rejectUnauthorized !== false && trust.overridesOpenssl;
+    const socket = connect({
+      ...target,
+      secureContext,
+      rejectUnauthorized: verifiesHere ? false : rejectUnauthorized,
+      // An address cannot be asked for by name, but a certificate may be for it.
+      servername: isIP(servername) === 0 ? servername : '',
+      checkServerIdentity: (_host, certificate) => (verifiesHere ? undefined : checkServerIdentity(servername, certificate)),
+    });
+    if (verifiesHere) {
+      // Node emits this where it would refuse the server itself: before it sends what has been written.
+      socket.once('secureConnect', () => {
+        const error = untrusted(socket, trust) ?? checkServerIdentity(servername, socket.getPeerCertificate(true));
+        if (error) socket.destroy(error);
+      });
+    }
+    // Node leaves these out of the options of a TLS socket.
+    return socket.setNoDelay(target.noDelay).setKeepAlive(target.keepAlive, target.keepAliveInitialDelay);
+  }
+
+  /** What an error of a connection means. */
+  readonly explain = (error: NodeError, isOpen: boolean): Fault => {
+    const { cert, pfx } = this.#current.get().options;
+    return clientFault(error, isOpen, (cert ?? pfx) !== undefined);
+  };
+}
+
+function untrusted(socket: TLSSocket, trust: Trust): NodeError | undefined {
+  const code = trust.verify(socket, 'serverAuth');
+  return code === undefined ? undefined : Object.assign(new Error(code), { code });
+}

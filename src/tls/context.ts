@@ -1,0 +1,114 @@
+import { constants, getFips } from 'node:crypto';
+import { createSecureContext, type SecureContextOptions } from 'node:tls';
+import { ZabError } from '../model/errors.ts';
+import type { Renewable, TlsOptions } from '../seams/tls.ts';
+import { normalizePem, pemBlocks } from '../util/pem.ts';
+import { readPkcs12Key } from './pkcs12.ts';
+import { Trust } from './trust.ts';
+
+/**
+ * Handshakes in which OpenSSL 3.0 offers its other groups as well, those of finite fields, cost both
+ * sides four times as much. Later versions have better defaults.
+ */
+const GROUPS = /^3\.0\./.test(process.versions.openssl) && getFips() === 0 ? 'X25519:prime256v1:secp384r1:secp521r1' : 'auto';
+
+/** The options as Node takes them, with the defaults filled in. Throws if `pfx` or `ca` cannot be used. */
+export const contextOptions = (options: TlsOptions, trust: Trust = new Trust(options)): SecureContextOptions =>
+  ({
+    ecdhCurve: GROUPS,
+    ...options,
+    ...ownKey(options),
+    // Node would trust the CAs in it.
+    pfx: undefined,
+    ca: trust.ca,
+    crl: options.crl && [options.crl].flat().flatMap(revocationLists),
+    minVersion: options.minVersion ?? 'TLSv1.2',
+    // No client of ZooKeeper renegotiates, and it could show another certificate then.
+    secureOptions: constants.SSL_OP_NO_RENEGOTIATION,
+  }) as SecureContextOptions;
+
+function ownKey({ key, cert, pfx, passphrase }: TlsOptions): Pick<TlsOptions, 'key' | 'cert' | 'passphrase'> {
+  if (pfx === undefined || pfx === null) return { key: normalized(key), cert: normalized(cert) };
+  try {
+    // Node takes the passphrase of a `pfx` as a Buffer too.
+    return { ...readPkcs12Key(pfx, String(passphrase ?? '')), passphrase: undefined };
+  } catch (error) {
+    throw new ZabError('BAD_OPTIONS', `TLS options: pfx cannot be used: ${(error as Error).message}`);
+  }
+}
+
+/** Node judges values of other types. */
+const normalized = (pem: TlsOptions['key']): TlsOptions['key'] =>
+  typeof pem === 'string' || pem instanceof Uint8Array ? normalizePem(pem) : pem;
+
+/** Node reads only the first list of a text. It also reports a text that has none. */
+function revocationLists(pem: string | Uint8Array): (string | Uint8Array)[] {
+  const lists = pemBlocks(pem, /^X509 CRL$/);
+  return lists.length > 0 ? lists : [pem];
+}
+
+interface InForce<Options, Made> {
+  readonly options: Options;
+  readonly made: Made;
+  readonly staleAt: number;
+}
+
+/**
+ * What is made from TLS options, made again when they have changed. Options that cannot be used
+ * throw BAD_OPTIONS at first. Later ones leave the earlier ones in force, because a file may be
+ * half written.
+ */
+export class Renewed<Options extends TlsOptions, Made> {
+  readonly #source: Renewable<Options>;
+  readonly #make: (options: Options, trust: Trust) => Made;
+  /** The latest options, usable or not. */
+  #options: Options;
+  #current: InForce<Options, Made>;
+
+  constructor(source: Renewable<Options>, make: (options: Options, trust: Trust) => Made) {
+    this.#source = source;
+    this.#make = make;
+    this.#options = this.#ask();
+    this.#current = this.#makeFrom(this.#options);
+  }
+
+  /** `failed` gets the reason why new options are not used. */
+  get(failed?: (reason: string) => void): Made {
+    try {
+      if (Date.now() >= this.#current.staleAt) this.#current = this.#makeFrom(this.#current.options);
+      const options = this.#ask();
+      if (options === this.#options) return this.#current.made;
+      this.#options = options;
+      this.#current = this.#makeFrom(options);
+    } catch (error) {
+      failed?.(`the new certificates cannot be used, so the earlier ones stay: ${(error as Error).message}`);
+    }
+    return this.#current.made;
+  }
+
+  #ask(): Options {
+    return typeof this.#source === 'function' ? this.#source() : this.#source;
+  }
+
+  #makeFrom(options: Options): InForce<Options, Made> {
+    try {
+      const trust = new Trust(options);
+      return { options, made: this.#make(options, trust), staleAt: trust.staleAt };
+    } catch (error) {
+      throw error instanceof ZabError ? error : new ZabError('BAD_OPTIONS', `TLS options: ${whatIsWrong(options, error as Error)}`);
+    }
+  }
+}
+
+/** OpenSSL does not tell which option it means, so each is tried by itself. */
+function whatIsWrong(options: TlsOptions, error: Error): string {
+  const { passphrase } = options;
+  for (const [name, value] of Object.entries(options)) {
+    try {
+      createSecureContext(contextOptions({ [name]: value, passphrase }));
+    } catch (own) {
+      return `${name} cannot be used: ${(own as Error).message}`;
+    }
+  }
+  return error.message;
+}

@@ -1,0 +1,73 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { createSecureContext, type SecureContextOptions } from 'node:tls';
+import type { TlsOptions } from '../seams/tls.ts';
+import { certificateBlocks, normalizePem } from '../util/pem.ts';
+import { isJavaKeyStore, readJavaKeyStore } from './jks.ts';
+import { readPkcs12Key, readPkcs12Trusted } from './pkcs12.ts';
+
+/*
+ * Key and trust stores in the formats of ZooKeeper's servers: PEM, PKCS12 and JKS. The content tells
+ * which it is, so a file may have any name.
+ */
+
+/** The own private key with its certificates. */
+type OwnKey = Pick<TlsOptions, 'key' | 'cert' | 'passphrase'>;
+
+/**
+ * The private key of a store, with its certificates, as `tls` takes them. Throws an error with the
+ * reason if there is none, or if the password does not open it.
+ */
+export function readKeyStore(bytes: Buffer, password: string): OwnKey {
+  const options = keyOptions(bytes, password);
+  try {
+    createSecureContext(options as SecureContextOptions);
+  } catch (error) {
+    throw new Error(reasonOf(error as Error), { cause: error });
+  }
+  return options;
+}
+
+function keyOptions(bytes: Buffer, password: string): OwnKey {
+  if (isPem(bytes)) {
+    const text = normalizePem(bytes);
+    if (!text.includes('PRIVATE KEY-----')) throw new Error('it has no private key; a PEM file needs the key and its certificates');
+    if (certificateBlocks(text).length === 0) throw new Error('it has no certificate; a PEM file needs the key and its certificates');
+    return { key: text, cert: text, passphrase: password };
+  }
+  if (!isJavaKeyStore(bytes)) return readPkcs12Key(bytes, password);
+  const [entry] = readJavaKeyStore(bytes, password).keys;
+  if (entry === undefined) throw new Error('it has no private key');
+  const key = createPrivateKey({ key: Buffer.from(entry.key), format: 'der', type: 'pkcs8' });
+  return { key: key.export({ type: 'pkcs8', format: 'pem' }) as string, cert: entry.chain.map(pemOf).join('') };
+}
+
+/**
+ * The certificates in PEM that a store trusts. Throws an error with the reason if there is none, or
+ * if the password does not open it.
+ */
+export function readTrustStore(bytes: Buffer, password: string): string[] {
+  const trusted = trustedIn(bytes, password);
+  if (trusted.length === 0) throw new Error('it has no trusted certificate; keytool -importcert adds one');
+  return trusted;
+}
+
+function trustedIn(bytes: Buffer, password: string): string[] {
+  if (isPem(bytes)) return certificateBlocks(bytes).map(checked);
+  return isJavaKeyStore(bytes) ? readJavaKeyStore(bytes, password).trusted.map(pemOf) : readPkcs12Trusted(bytes, password);
+}
+
+const isPem = (bytes: Buffer): boolean => normalizePem(bytes).includes('-----BEGIN ');
+
+const pemOf = (certificate: Uint8Array): string => new X509Certificate(certificate).toString();
+
+/** Throws if the certificate is corrupt. The block itself is returned, because it may have trust settings. */
+function checked(block: string): string {
+  new X509Certificate(block);
+  return block;
+}
+
+/** What OpenSSL says to a store that it cannot open. */
+function reasonOf({ message }: Error): string {
+  if (/bad decrypt|interrupted or cancelled/.test(message)) return 'the password is wrong';
+  return `it cannot be read: ${message}`;
+}

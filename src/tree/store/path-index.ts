@@ -1,0 +1,231 @@
+import { allocWords } from '../../util/bytes.ts';
+import { textHash } from '../../util/text-hash.ts';
+import { THRESHOLDS } from '../../util/thresholds.ts';
+
+/**
+ * The paths of a small tree are in a `Map`. It is faster than pages, but moves all of them when it
+ * grows. In a large tree so many move to the pages with each path that is added.
+ */
+const MOVED = 4;
+/** A page has room for 1024 pairs of hash and slot. */
+const PAGE_WORDS = 2048;
+/** So many pages are allocated at a time, as one array. */
+const BLOCK_BITS = 6;
+/** A page whose hashes have so many high bits in common is not split. */
+const MOST_DEPTH = 18;
+
+/** Whether the znode in `slot` is at `path`. */
+type IsPath = (slot: number, path: string) => boolean;
+
+/**
+ * Finds the slot of a path. A few paths are in a `Map`, many in pages, which are split one at a time
+ * as their number grows. So no insertion waits for many others to be moved, and there is no limit
+ * to their number.
+ */
+export class PathIndex {
+  readonly #mapped = new Map<string, number>();
+  #most: number;
+  readonly #paged: PagedPaths;
+  /** What is still to be moved from the map to the pages; null as long as the map is enough. */
+  #moving: IterableIterator<[string, number]> | null = null;
+
+  constructor(isPath: IsPath, mapped = THRESHOLDS.largeTree) {
+    this.#most = mapped;
+    this.#paged = new PagedPaths(isPath);
+  }
+
+  get size(): number {
+    return this.#mapped.size + this.#paged.size;
+  }
+
+  /** Makes it move to the pages now. */
+  expectMany(): void {
+    this.#most = 0;
+  }
+
+  /** The slot of `path`, 0 when there is none. */
+  find(path: string): number {
+    if (this.#moving === null) return this.#mapped.get(path) ?? 0;
+    const slot = this.#paged.find(path);
+    return slot !== 0 || this.#mapped.size === 0 ? slot : (this.#mapped.get(path) ?? 0);
+  }
+
+  /** Adds a path. Returns false and changes nothing if it is there. */
+  add(path: string, slot: number): boolean {
+    const mapped = this.#mapped;
+    if (this.#moving === null) {
+      if (mapped.size < this.#most) {
+        if (mapped.has(path)) return false;
+        mapped.set(path, slot);
+        return true;
+      }
+      this.#moving = mapped.entries();
+    }
+    if (mapped.size > 0) {
+      if (mapped.has(path)) return false;
+      // Before the new path is there: what is moved may be compared with it, and its znode has none yet.
+      this.#move(this.#moving);
+    }
+    return this.#paged.add(textHash(path), slot, path);
+  }
+
+  /**
+   * Adds a path that is known by its {@link textHash}. Returns false and changes nothing if that does
+   * not show that the path is new, or if not all paths are in pages.
+   */
+  addHashed(hash: number, slot: number): boolean {
+    return this.#moving !== null && this.#mapped.size === 0 && this.#paged.add(hash, slot, null);
+  }
+
+  #move(left: IterableIterator<[string, number]>): void {
+    for (let i = 0; i < MOVED; i++) {
+      const next = left.next();
+      if (next.done === true) return;
+      const [path, slot] = next.value;
+      this.#mapped.delete(path);
+      this.#paged.add(textHash(path), slot, path);
+    }
+  }
+
+  remove(path: string, slot: number): void {
+    if (!this.#mapped.delete(path)) this.#paged.remove(path, slot);
+  }
+}
+
+/**
+ * An index by extendible hashing. The high bits of a hash lead to a page, its low bits to a place in
+ * it, or to one of the places after that.
+ */
+class PagedPaths {
+  readonly #isPath: IsPath;
+  readonly #blocks: Int32Array[] = [];
+  /** For each page the number of its entries, and how many high bits their hashes share. */
+  readonly #counts: number[] = [];
+  readonly #depths: number[] = [];
+  /** Pages by the high bits of the hash. One that shares fewer bits stands there repeatedly. */
+  #directory: Int32Array;
+  /** How far a hash is shifted to get these bits. */
+  #shift = 31;
+  /** The entries of a page that is being split. */
+  readonly #entries = new Int32Array(PAGE_WORDS);
+  /** What found no room in a page that cannot be split: paths of nearly equal hashes. */
+  readonly #surplus = new Map<string, number>();
+  size = 0;
+
+  constructor(isPath: IsPath) {
+    this.#isPath = isPath;
+    this.#directory = Int32Array.of(this.#newPage(1), this.#newPage(1));
+  }
+
+  #newPage(depth: number): number {
+    const page = this.#counts.length;
+    if (page >>> BLOCK_BITS === this.#blocks.length) this.#blocks.push(allocWords(PAGE_WORDS << BLOCK_BITS));
+    this.#counts.push(0);
+    this.#depths.push(depth);
+    return page;
+  }
+
+  find(path: string): number {
+    const hash = textHash(path);
+    const page = this.#directory[hash >>> this.#shift];
+    const words = this.#blocks[page >>> BLOCK_BITS];
+    const first = firstWord(page);
+    for (let at = placeOf(hash); ; at = after(at)) {
+      const slot = words[first + at + 1];
+      if (slot === 0) return this.#surplus.size === 0 ? 0 : (this.#surplus.get(path) ?? 0);
+      if (words[first + at] === hash && this.#isPath(slot, path)) return slot;
+    }
+  }
+
+  /**
+   * Adds a path with its hash. Returns false and changes nothing if it is there, or if `path` is null
+   * and another one has the same hash or there is no room.
+   */
+  add(hash: number, slot: number, path: string | null): boolean {
+    let page = this.#directory[hash >>> this.#shift];
+    while (this.#counts[page] === THRESHOLDS.indexPageEntries && this.#depths[page] < MOST_DEPTH) {
+      this.#split(page, hash);
+      page = this.#directory[hash >>> this.#shift];
+    }
+    const words = this.#blocks[page >>> BLOCK_BITS];
+    const first = firstWord(page);
+    let at = placeOf(hash);
+    for (; words[first + at + 1] !== 0; at = after(at))
+      if (words[first + at] === hash && (path === null || this.#isPath(words[first + at + 1], path))) return false;
+    const isFull = this.#counts[page] === THRESHOLDS.indexPageEntries;
+    if (path === null ? isFull || this.#surplus.size > 0 : this.#surplus.size > 0 && this.#surplus.has(path)) return false;
+    this.size++;
+    if (isFull && path !== null) {
+      this.#surplus.set(path, slot);
+      return true;
+    }
+    this.#counts[page]++;
+    words[first + at] = hash;
+    words[first + at + 1] = slot;
+    return true;
+  }
+
+  remove(path: string, slot: number): void {
+    this.size--;
+    if (this.#surplus.size > 0 && this.#surplus.delete(path)) return;
+    const hash = textHash(path);
+    const page = this.#directory[hash >>> this.#shift];
+    const words = this.#blocks[page >>> BLOCK_BITS];
+    const first = firstWord(page);
+    let gap = placeOf(hash);
+    while (words[first + gap + 1] !== slot) gap = after(gap);
+    this.#counts[page]--;
+    // Move up what had to pass this place by.
+    for (let at = after(gap); words[first + at + 1] !== 0; at = after(at)) {
+      // Whether its own place lies behind the gap, going round.
+      if (distance(placeOf(words[first + at]), at) < distance(gap, at)) continue;
+      words[first + gap] = words[first + at];
+      words[first + gap + 1] = words[first + at + 1];
+      gap = at;
+    }
+    words[first + gap + 1] = 0;
+  }
+
+  /** Moves those entries of a full page to a new one whose hashes have the next bit set. */
+  #split(page: number, hash: number): void {
+    const depth = ++this.#depths[page];
+    if (32 - depth < this.#shift) {
+      const pages = this.#directory;
+      this.#directory = new Int32Array(2 * pages.length).map((_, i) => pages[i >>> 1]);
+      this.#shift--;
+    }
+    const other = this.#newPage(depth);
+    const places = 1 << (32 - depth - this.#shift);
+    const start = ((hash >>> this.#shift) & -(2 * places)) + places;
+    this.#directory.fill(other, start, start + places);
+    const first = firstWord(page);
+    const words = this.#blocks[page >>> BLOCK_BITS];
+    const entries = this.#entries;
+    entries.set(words.subarray(first, first + PAGE_WORDS));
+    words.fill(0, first, first + PAGE_WORDS);
+    this.#counts[page] = 0;
+    for (let at = 0; at < PAGE_WORDS; at += 2) if (entries[at + 1] !== 0) this.#put(entries[at], entries[at + 1]);
+  }
+
+  /** Adds an entry for which there is room. */
+  #put(hash: number, slot: number): void {
+    const page = this.#directory[hash >>> this.#shift];
+    const words = this.#blocks[page >>> BLOCK_BITS];
+    const first = firstWord(page);
+    let at = placeOf(hash);
+    while (words[first + at + 1] !== 0) at = after(at);
+    words[first + at] = hash;
+    words[first + at + 1] = slot;
+    this.#counts[page]++;
+  }
+}
+
+/** Where a page begins in its block. */
+const firstWord = (page: number): number => (page & ((1 << BLOCK_BITS) - 1)) * PAGE_WORDS;
+
+/** The first place in a page for an entry of that hash. */
+const placeOf = (hash: number): number => (hash << 1) & (PAGE_WORDS - 1);
+
+const after = (place: number): number => (place + 2) & (PAGE_WORDS - 1);
+
+const distance = (from: number, to: number): number => (to - from) & (PAGE_WORDS - 1);

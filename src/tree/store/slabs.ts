@@ -1,0 +1,136 @@
+import { allocWords, asBytes } from '../../util/bytes.ts';
+import { THRESHOLDS } from '../../util/thresholds.ts';
+
+/** Blocks are multiples of 8 bytes, and a slab has room for 2^15 times 8 bytes of one block size. */
+const UNIT_BITS = 3;
+const SLAB_BITS = 15;
+const SLAB_UNITS = 1 << SLAB_BITS;
+/** A reference is a positive int32, so there can be so many slabs: 16 GiB. */
+const MOST_SLABS = 1 << (31 - SLAB_BITS);
+/** The largest block, in bytes. */
+export const MOST_BLOCK = 8192;
+
+/** Blocks of one size. */
+class Slab {
+  readonly words: Int32Array;
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+  /** The size of its blocks. */
+  units = 0;
+  used = 0;
+  /** Where the blocks begin that have never been used. */
+  fresh = 0;
+  /** One more than where the first of the free blocks is, whose first word leads to the next. */
+  free = 0;
+
+  constructor(units: number) {
+    this.words = allocWords(2 * units);
+    this.bytes = asBytes(new Uint8Array(this.words.buffer));
+    this.view = new DataView(this.words.buffer);
+  }
+
+  get hasRoom(): boolean {
+    return this.free !== 0 || this.fresh + this.units <= SLAB_UNITS;
+  }
+
+  take(): number {
+    this.used++;
+    const unit = this.free - 1;
+    if (unit >= 0) {
+      this.free = this.words[unit << 1];
+      return unit;
+    }
+    this.fresh += this.units;
+    return this.fresh - this.units;
+  }
+
+  give(unit: number): void {
+    this.used--;
+    this.words[unit << 1] = this.free;
+    this.free = unit + 1;
+  }
+}
+
+/**
+ * Blocks of bytes outside of V8's heap, so that its collector neither sees nor moves them, in slabs
+ * by size. An empty slab serves blocks of any size again.
+ */
+export class Slabs {
+  /** By number. Number 0 is never used, so no reference is 0. */
+  readonly #slabs: Slab[] = [new Slab(0)];
+  /** The numbers of slabs that were dropped. */
+  readonly #gone: number[] = [];
+  readonly #spare: Slab[] = [];
+  /** By size in units: the slab that the next block comes from, and others with room. */
+  readonly #current = new Int32Array((MOST_BLOCK >>> UNIT_BITS) + 1);
+  readonly #roomy = new Map<number, number[]>();
+
+  /** A block of `size` bytes, up to {@link MOST_BLOCK}; 0 if there is no room for more slabs. */
+  alloc(size: number): number {
+    const units = unitsFor(size);
+    let number = this.#current[units];
+    if (number === 0 || !this.#slabs[number].hasRoom) {
+      number = this.#roomy.get(units)?.pop() ?? this.#add(units);
+      if (number === 0) return 0;
+      this.#current[units] = number;
+    }
+    return (number << SLAB_BITS) | this.#slabs[number].take();
+  }
+
+  #add(units: number): number {
+    const number = this.#gone.pop() ?? this.#slabs.length;
+    if (number === MOST_SLABS) return 0;
+    const slab = this.#spare.pop() ?? new Slab(SLAB_UNITS);
+    slab.units = units;
+    slab.fresh = 0;
+    slab.free = 0;
+    this.#slabs[number] = slab;
+    return number;
+  }
+
+  free(block: number): void {
+    const number = block >>> SLAB_BITS;
+    const slab = this.#slabs[number];
+    const { units, hasRoom } = slab;
+    slab.give(block & (SLAB_UNITS - 1));
+    if (number === this.#current[units]) return;
+    let roomy = this.#roomy.get(units);
+    if (roomy === undefined) this.#roomy.set(units, (roomy = []));
+    if (!hasRoom) roomy.push(number);
+    if (slab.used > 0) return;
+    roomy.splice(roomy.indexOf(number), 1);
+    this.#slabs[number] = this.#slabs[0];
+    this.#gone.push(number);
+    if (this.#spare.length < THRESHOLDS.spareSlabs) this.#spare.push(slab);
+  }
+
+  /** Whether a block has the size that one of `size` bytes would have. */
+  fits(block: number, size: number): boolean {
+    return this.#slabs[block >>> SLAB_BITS].units === unitsFor(size);
+  }
+
+  /** The bytes among which a block is, from {@link at} on. */
+  bytes(block: number): Uint8Array {
+    return this.#slabs[block >>> SLAB_BITS].bytes;
+  }
+
+  /** The same memory as words. */
+  words(block: number): Int32Array {
+    return this.#slabs[block >>> SLAB_BITS].words;
+  }
+
+  /** The same memory for words that begin anywhere. */
+  view(block: number): DataView {
+    return this.#slabs[block >>> SLAB_BITS].view;
+  }
+
+  at(block: number): number {
+    return (block & (SLAB_UNITS - 1)) << UNIT_BITS;
+  }
+}
+
+/** Sizes of more than 256 bytes are rounded up by at most an eighth, so that there are few. */
+function unitsFor(size: number): number {
+  const step = size <= 256 ? 8 : 1 << (28 - Math.clz32(size - 1));
+  return ((size + step - 1) & -step) >>> UNIT_BITS;
+}

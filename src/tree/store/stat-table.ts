@@ -1,0 +1,52 @@
+import { allocWords } from '../../util/bytes.ts';
+import { PAGE_BITS, PAGE_ROWS } from './column.ts';
+import { STAT_WORDS } from './row.ts';
+
+/*
+ * The words of a row after its stat words: the newest child's slot, how many children there are, how
+ * many znodes in the whole subtree, and as two words how much data they have. The last two do not
+ * count the znode itself.
+ */
+export const NEWEST = STAT_WORDS;
+export const COUNT = STAT_WORDS + 1;
+export const BELOW = STAT_WORDS + 2;
+export const BYTES_BELOW = STAT_WORDS + 3;
+const ROW_WORDS = STAT_WORDS + 5;
+
+/** The rows of those znodes that are not as they were created. Row 0 means none. */
+export class StatTable {
+  readonly #pages: Int32Array[] = [];
+  #length = 1;
+  /** First of the deleted rows. The first word of each leads to the next. */
+  #free = 0;
+
+  /** The page that holds a row, which begins at {@link at}. */
+  page(row: number): Int32Array {
+    return this.#pages[row >>> PAGE_BITS];
+  }
+
+  at(row: number): number {
+    return (row & (PAGE_ROWS - 1)) * ROW_WORDS;
+  }
+
+  /** Adds a row with the stat words of `words` and without children. */
+  add(words: Int32Array): number {
+    let row = this.#free;
+    if (row === 0) {
+      row = this.#length++;
+      if (row >>> PAGE_BITS >= this.#pages.length) this.#pages.push(allocWords(PAGE_ROWS * ROW_WORDS));
+    } else {
+      this.#free = this.page(row)[this.at(row)];
+    }
+    const page = this.page(row);
+    const at = this.at(row);
+    for (let i = 0; i < STAT_WORDS; i++) page[at + i] = words[i];
+    for (let i = STAT_WORDS; i < ROW_WORDS; i++) page[at + i] = 0;
+    return row;
+  }
+
+  remove(row: number): void {
+    this.page(row)[this.at(row)] = this.#free;
+    this.#free = row;
+  }
+}

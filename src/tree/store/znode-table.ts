@@ -1,0 +1,481 @@
+import type Long from 'long';
+import type { EncodedZnode } from '../../model/encoded-znode.ts';
+import type { Stat, StoredStat } from '../../model/records.ts';
+import { zxidEquals } from '../../model/zxid.ts';
+import { allocWords, type Octets } from '../../util/bytes.ts';
+import { asciiHash } from '../../util/text-hash.ts';
+import { AS_CREATED, ZnodeData } from '../znode-data.ts';
+import { PAGE_BITS, PAGE_ROWS } from './column.ts';
+import { PathIndex } from './path-index.ts';
+import { created, createdStat, initRow, longAt, numberAt, putLong, putNumber, putStat, STAT_WORDS, statOf } from './row.ts';
+import { BELOW, BYTES_BELOW, COUNT, NEWEST, StatTable } from './stat-table.ts';
+import { ZnodeTexts } from './znode-texts.ts';
+
+/*
+ * The words of a znode after its stat words. A slot is the number of a znode, and 0 means none. The
+ * children of a znode form a doubly linked list, newest first, so a walk never meets a child that is
+ * newer than the walk, and it ends.
+ */
+export const ACL_KEY = STAT_WORDS;
+export const PARENT = STAT_WORDS + 1;
+export const FIRST_CHILD = STAT_WORDS + 2;
+export const NEXT = STAT_WORDS + 3;
+export const PREVIOUS = STAT_WORDS + 4;
+export const CHILDREN = STAT_WORDS + 5;
+/** The node digest, 0 when digests are off or the znode does not count. */
+export const CRC = STAT_WORDS + 6;
+const WORDS = STAT_WORDS + 7;
+/** The parent of a slot whose znode was deleted. */
+const NOBODY = -1;
+/** Fewer children are listed in a few milliseconds. */
+const MANY_CHILDREN = 10_000;
+
+/** Where a znode's row has the row of its Stat; 0 while the znode is as it was created. */
+const STAT = 0;
+/** The reference to its path and data, see {@link ZnodeTexts}. */
+const TEXTS = 1;
+/** The zxid and the time of the creation, which are the whole Stat till then. */
+const CREATED = 2;
+const ROW_WORDS = 11;
+/** Where a znode's row has a word; 0 for those that stand with the Stat. */
+const PLACES = new Int32Array(WORDS);
+PLACES[ACL_KEY] = 6;
+PLACES[PARENT] = 7;
+PLACES[NEXT] = 8;
+PLACES[PREVIOUS] = 9;
+PLACES[CRC] = 10;
+
+/**
+ * The znodes: an index from path to slot, the paths and data, and rows of eleven int32 words in pages
+ * that are allocated one at a time. Most znodes of a large tree are created and read, so only those
+ * that were changed, have an owner or had children have a row of 20 words for their Stat too. Paths
+ * are in inner form.
+ */
+export class ZnodeTable {
+  readonly #pages: Int32Array[] = [];
+  /** The Stats that are not those of a creation: see {@link change}. */
+  readonly stats = new StatTable();
+  /** The words that were asked for last. */
+  readonly #words = new Int32Array(WORDS);
+  readonly #texts = new ZnodeTexts();
+  readonly #index = new PathIndex((slot, path) => this.#texts.isPath(this.#textsOf(slot), path));
+  readonly #walks: Walk[] = [];
+  /** The znodes with at least {@link MANY_CHILDREN}. */
+  readonly #largeParents = new Set<number>();
+  #end = 1;
+  /** First of the deleted slots, chained by NEXT. */
+  #free = 0;
+  /** The last parent that was looked for. */
+  #parent = 0;
+  #parentPath = '';
+  /** Of all paths and data, one for each character of a path. */
+  #bytes = 0;
+
+  /** About how much the znodes hold: the lengths of paths and data. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  get size(): number {
+    return this.#index.size;
+  }
+
+  /** The slot after the last one. */
+  get end(): number {
+    return this.#end;
+  }
+
+  /** Makes it keep all further znodes as those of a large tree. */
+  expectMany(): void {
+    this.#index.expectMany();
+    this.#texts.strings = Math.min(this.#texts.strings, this.#end);
+  }
+
+  /** The slot of `path`, 0 when there is none. */
+  find(path: string): number {
+    return this.#index.find(path);
+  }
+
+  /**
+   * The slot of the znode above `path`, an inner path other than the root; 0 when there is none.
+   * Znodes often come with others of the same parent.
+   */
+  findParent(path: string): number {
+    // `lastIndexOf` is a call into V8's runtime.
+    let end = path.length - 1;
+    while (end >= 0 && path[end] !== '/') end--;
+    const last = this.#parentPath;
+    if (this.#parent === 0 || last.length !== end || !path.startsWith(last)) {
+      this.#parentPath = path.slice(0, end);
+      this.#parent = this.find(this.#parentPath);
+    }
+    return this.#parent;
+  }
+
+  /** The stat words and {@link CHILDREN} of a znode. The next call overwrites them. */
+  words(slot: number): Int32Array {
+    const words = this.#words;
+    words[CHILDREN] = this.copyStat(slot, words);
+    return words;
+  }
+
+  /** Copies the stat words of a znode into `words` and returns how many children it has. */
+  copyStat(slot: number, words: Int32Array): number {
+    const page = this.#pages[slot >>> PAGE_BITS];
+    const at = (slot & (PAGE_ROWS - 1)) * ROW_WORDS;
+    const row = page[at + STAT];
+    if (row === 0) {
+      created(words, page, at + CREATED);
+      return 0;
+    }
+    const stats = this.stats.page(row);
+    const from = this.stats.at(row);
+    for (let i = 0; i < STAT_WORDS; i++) words[i] = stats[from + i];
+    return stats[from + COUNT];
+  }
+
+  /** What a client reads of a znode. */
+  read(slot: number): ZnodeData {
+    const data = this.data(slot);
+    const page = this.#pages[slot >>> PAGE_BITS];
+    const at = (slot & (PAGE_ROWS - 1)) * ROW_WORDS;
+    const row = page[at + STAT];
+    if (row === 0) return new ZnodeData(data, page, at + CREATED, AS_CREATED);
+    const stats = this.stats.page(row);
+    const from = this.stats.at(row);
+    return new ZnodeData(data, stats, from, stats[from + COUNT]);
+  }
+
+  /** The Stat that a client sees. */
+  stat(slot: number): Stat {
+    const dataLength = this.dataLength(slot);
+    const page = this.#pages[slot >>> PAGE_BITS];
+    const at = (slot & (PAGE_ROWS - 1)) * ROW_WORDS;
+    const row = page[at + STAT];
+    if (row === 0) return createdStat(longAt(page, at + CREATED), numberAt(page, at + CREATED + 2), dataLength);
+    const stats = this.stats.page(row);
+    const from = this.stats.at(row);
+    return statOf(stats, from, dataLength, stats[from + COUNT]);
+  }
+
+  /** All words of a znode, from {@link at} on: for programs that were written for an earlier release. */
+  page(slot: number): Int32Array {
+    return Int32Array.from({ length: WORDS }, (_, word) => this.get(slot, word));
+  }
+
+  at(_slot: number): number {
+    return 0;
+  }
+
+  /** The row in {@link stats} where the stat words of the znode can be changed. */
+  change(slot: number): number {
+    const page = this.#pages[slot >>> PAGE_BITS];
+    const at = (slot & (PAGE_ROWS - 1)) * ROW_WORDS + STAT;
+    if (page[at] === 0) page[at] = this.stats.add(this.words(slot));
+    return page[at];
+  }
+
+  /** Gives a new znode the Stat of its creation. */
+  setCreated(slot: number, zxid: Long, time: number, ownerHigh: number, ownerLow: number): void {
+    if ((ownerHigh | ownerLow) !== 0) {
+      const row = this.change(slot);
+      initRow(this.stats.page(row), this.stats.at(row), zxid, time, ownerHigh, ownerLow);
+      return;
+    }
+    const page = this.#pages[slot >>> PAGE_BITS];
+    const at = (slot & (PAGE_ROWS - 1)) * ROW_WORDS + CREATED;
+    putLong(page, at, zxid);
+    putNumber(page, at + 2, time);
+  }
+
+  /** Gives a znode a Stat from elsewhere. */
+  setStat(slot: number, stat: StoredStat): void {
+    if (this.#statRow(slot) === 0 && isAsCreated(stat)) {
+      this.setCreated(slot, stat.czxid, stat.ctime, 0, 0);
+      return;
+    }
+    const row = this.change(slot);
+    putStat(this.stats.page(row), this.stats.at(row), stat);
+  }
+
+  /** Whether the slot has a znode. */
+  isUsed(slot: number): boolean {
+    return this.get(slot, PARENT) !== NOBODY;
+  }
+
+  /** One word of a znode: a stat word, or one such as {@link PARENT}. */
+  get(slot: number, word: number): number {
+    const place = PLACES[word];
+    if (place !== 0) return this.#pages[slot >>> PAGE_BITS][(slot & (PAGE_ROWS - 1)) * ROW_WORDS + place];
+    return word === FIRST_CHILD ? this.#firstChild(slot) : this.words(slot)[word];
+  }
+
+  set(slot: number, word: number, value: number): void {
+    const place = PLACES[word];
+    if (place !== 0) {
+      this.#pages[slot >>> PAGE_BITS][(slot & (PAGE_ROWS - 1)) * ROW_WORDS + place] = value;
+      return;
+    }
+    const row = this.change(slot);
+    const at = word === FIRST_CHILD ? NEWEST : word === CHILDREN ? COUNT : word;
+    this.stats.page(row)[this.stats.at(row) + at] = value;
+  }
+
+  #firstChild(slot: number): number {
+    const row = this.#statRow(slot);
+    return row === 0 ? 0 : this.stats.page(row)[this.stats.at(row) + NEWEST];
+  }
+
+  /** The row of the znode's Stat; 0 while it is as it was created. */
+  #statRow(slot: number): number {
+    return this.#pages[slot >>> PAGE_BITS][(slot & (PAGE_ROWS - 1)) * ROW_WORDS + STAT];
+  }
+
+  #textsOf(slot: number): number {
+    // Without a look at the row, so that the processor can read both at the same time.
+    if (slot < this.#texts.strings) return -slot;
+    return this.#pages[slot >>> PAGE_BITS][(slot & (PAGE_ROWS - 1)) * ROW_WORDS + TEXTS];
+  }
+
+  path(slot: number): string {
+    return slot === this.#parent ? this.#parentPath : this.#texts.path(this.#textsOf(slot));
+  }
+
+  data(slot: number): Octets | null {
+    return this.#texts.data(this.#textsOf(slot));
+  }
+
+  /** How long the data is; 0 for none. */
+  dataLength(slot: number): number {
+    return this.#texts.dataLength(this.#textsOf(slot));
+  }
+
+  /** See {@link ZnodeTexts.encode}. */
+  encodeTexts(slot: number, target: DataView, at: number, end: number): number {
+    return this.#texts.encode(this.#textsOf(slot), target, at, end);
+  }
+
+  setData(slot: number, data: Octets | null): void {
+    const texts = this.#textsOf(slot);
+    const more = (data === null ? 0 : data.length) - this.#texts.dataLength(texts);
+    this.#bytes += more;
+    if (more !== 0) this.#countAbove(slot, 0, more);
+    this.#pages[slot >>> PAGE_BITS][(slot & (PAGE_ROWS - 1)) * ROW_WORDS + TEXTS] = this.#texts.setData(slot, texts, data);
+  }
+
+  /**
+   * Adds a znode under the slot `parent` (0 for the root) and returns its slot. All its words but the
+   * links are 0. Returns 0 and changes nothing if there is one at `path`.
+   */
+  insert(path: string, parent: number, data: Octets | null): number {
+    const slot = this.#free === 0 ? this.#end : this.#free;
+    if (!this.#index.add(path, slot)) return 0;
+    const at = (slot & (PAGE_ROWS - 1)) * ROW_WORDS;
+    if (slot === this.#free) {
+      this.#free = this.get(slot, NEXT);
+      this.#pages[slot >>> PAGE_BITS].fill(0, at, at + ROW_WORDS);
+    } else this.#grow();
+    this.#pages[slot >>> PAGE_BITS][at + TEXTS] = this.#texts.add(slot, path, data);
+    this.#bytes += path.length + (data === null ? 0 : data.length);
+    if (parent !== 0) this.#link(slot, parent);
+    return slot;
+  }
+
+  /**
+   * Adds a znode that is as it was created, below the parent that was looked for last. Returns 0 and
+   * changes nothing if it has another parent, or if it must be added in the general way.
+   */
+  insertEncoded(znode: EncodedZnode): number {
+    const slot = this.#end;
+    if (slot < this.#texts.strings || this.#free !== 0 || this.#parent === 0) return 0;
+    if (!znode.isAsCreated || !znode.isChildOf(this.#parentPath)) return 0;
+    const texts = this.#texts.addEncoded(znode);
+    if (texts === 0) return 0;
+    if (!this.#index.addHashed(asciiHash(znode.bytes, znode.path, znode.pathLength), slot)) {
+      this.#texts.remove(texts);
+      return 0;
+    }
+    this.#grow();
+    const page = this.#pages[slot >>> PAGE_BITS];
+    const at = (slot & (PAGE_ROWS - 1)) * ROW_WORDS;
+    page[at + TEXTS] = texts;
+    znode.putCreation(page, at + CREATED);
+    this.#bytes += znode.pathLength + Math.max(0, znode.dataLength);
+    this.#link(slot, this.#parent);
+    return slot;
+  }
+
+  /** Makes room for one more slot. */
+  #grow(): void {
+    if (this.#end >>> PAGE_BITS >= this.#pages.length) this.#pages.push(allocWords(PAGE_ROWS * ROW_WORDS));
+    this.#end++;
+  }
+
+  #link(slot: number, parent: number): void {
+    const row = this.change(parent);
+    const page = this.stats.page(row);
+    const at = this.stats.at(row);
+    const first = page[at + NEWEST];
+    this.set(slot, PARENT, parent);
+    this.set(slot, NEXT, first);
+    if (first !== 0) this.set(first, PREVIOUS, slot);
+    page[at + NEWEST] = slot;
+    if (++page[at + COUNT] === MANY_CHILDREN) this.#largeParents.add(parent);
+    this.#countAbove(slot, 1, this.dataLength(slot));
+  }
+
+  /** Adds to what all znodes above `slot` have in their subtrees. */
+  #countAbove(slot: number, znodes: number, bytes: number): void {
+    for (let above = this.get(slot, PARENT); above !== 0; above = this.get(above, PARENT)) {
+      const row = this.#statRow(above);
+      const page = this.stats.page(row);
+      const at = this.stats.at(row);
+      page[at + BELOW] += znodes;
+      putNumber(page, at + BYTES_BELOW, numberAt(page, at + BYTES_BELOW) + bytes);
+    }
+  }
+
+  /** How many znodes there are below a znode. */
+  countBelow(slot: number): number {
+    const row = this.#statRow(slot);
+    return row === 0 ? 0 : this.stats.page(row)[this.stats.at(row) + BELOW];
+  }
+
+  /** The largest number of children that a znode has; 0 if none has many. */
+  get mostChildren(): number {
+    let most = 0;
+    for (const slot of this.#largeParents) most = Math.max(most, this.get(slot, CHILDREN));
+    return most;
+  }
+
+  /** How much data they have. */
+  bytesBelow(slot: number): number {
+    const row = this.#statRow(slot);
+    return row === 0 ? 0 : numberAt(this.stats.page(row), this.stats.at(row) + BYTES_BELOW);
+  }
+
+  #unlink(slot: number): void {
+    const parent = this.get(slot, PARENT);
+    const next = this.get(slot, NEXT);
+    const previous = this.get(slot, PREVIOUS);
+    if (next !== 0) this.set(next, PREVIOUS, previous);
+    if (previous !== 0) this.set(previous, NEXT, next);
+    if (parent === 0) return;
+    this.#countAbove(slot, -1, -this.dataLength(slot));
+    const row = this.change(parent);
+    const page = this.stats.page(row);
+    const at = this.stats.at(row);
+    if (previous === 0) page[at + NEWEST] = next;
+    if (page[at + COUNT]-- === MANY_CHILDREN) this.#largeParents.delete(parent);
+  }
+
+  /** Removes a znode that has no children. Walks that stand on it move on. */
+  remove(slot: number): void {
+    for (const walk of this.#walks) if (walk.slot === slot) walk.slot = this.#after(slot, walk.top);
+    this.#unlink(slot);
+    const row = this.#statRow(slot);
+    if (row !== 0) this.stats.remove(row);
+    // Nobody owns it any more.
+    this.#pages[slot >>> PAGE_BITS][(slot & (PAGE_ROWS - 1)) * ROW_WORDS + STAT] = 0;
+    const path = this.path(slot);
+    this.#index.remove(path, slot);
+    this.#bytes -= path.length + this.dataLength(slot);
+    this.#texts.remove(this.#textsOf(slot));
+    this.set(slot, PARENT, NOBODY);
+    this.set(slot, NEXT, this.#free);
+    this.#free = slot;
+    if (slot === this.#parent) this.#parent = 0;
+  }
+
+  /** Names of the children, oldest first. */
+  childNames(slot: number): string[] {
+    let left = this.get(slot, CHILDREN);
+    const names = new Array<string>(left);
+    const skip = this.path(slot).length + 1;
+    for (let child = this.#firstChild(slot); child !== 0; child = this.get(child, NEXT))
+      names[--left] = this.#texts.name(this.#textsOf(child), skip);
+    return names;
+  }
+
+  /**
+   * Begins a walk over the subtree of `top`, parents before children. It must be closed, or be
+   * walked to its end. For `onEarly` see {@link visitEarly}.
+   */
+  walk(top: number, onEarly?: (slot: number) => void): Walk {
+    const walk = new Walk(top, onEarly);
+    if (top !== 0) this.#walks.push(walk);
+    return walk;
+  }
+
+  /** The slot where `walk` stands, and a step on; 0 at the end. */
+  step(walk: Walk): number {
+    const slot = walk.slot;
+    if (slot === 0) return 0;
+    const child = this.#firstChild(slot);
+    walk.slot = child !== 0 ? child : this.#after(slot, walk.top);
+    if (walk.slot === 0) this.close(walk);
+    return slot;
+  }
+
+  /**
+   * Call it before these leaves are removed. For each parent that a walk has visited, its `onEarly`
+   * gets one of the leaves that it has not reached, if there is one.
+   */
+  visitEarly(leaves: ReadonlySet<number>): void {
+    for (const { slot, top, onEarly } of this.#walks) {
+      if (onEarly === undefined || slot === 0) continue;
+      const parents = new Set(Array.from(leaves, (leaf) => this.get(leaf, PARENT)));
+      for (let level = slot; level !== top; level = this.get(level, PARENT)) {
+        if (!parents.has(this.get(level, PARENT))) continue;
+        let ahead = level;
+        while (ahead !== 0 && !leaves.has(ahead)) ahead = this.get(ahead, NEXT);
+        if (ahead !== 0) onEarly(ahead);
+      }
+    }
+  }
+
+  close(walk: Walk): void {
+    walk.slot = 0;
+    const at = this.#walks.indexOf(walk);
+    if (at !== -1) this.#walks.splice(at, 1);
+  }
+
+  /** The slot that follows the whole subtree of `slot` in a walk of `top`. */
+  #after(slot: number, top: number): number {
+    for (let s = slot; s !== top; s = this.get(s, PARENT)) {
+      const next = this.get(s, NEXT);
+      if (next !== 0) return next;
+    }
+    return 0;
+  }
+
+  /**
+   * The slot that follows `slot` itself in a walk of `top`; 0 at the end. For walks during which
+   * nothing changes.
+   */
+  following(slot: number, top: number): number {
+    const child = this.#firstChild(slot);
+    return child !== 0 ? child : this.#after(slot, top);
+  }
+}
+
+/** Whether a znode has had no change, no owner and no children. */
+const isAsCreated = ({ czxid, mzxid, pzxid, ctime, mtime, version, cversion, aversion, ephemeralOwner }: StoredStat): boolean =>
+  version === 0 &&
+  cversion === 0 &&
+  aversion === 0 &&
+  mtime === ctime &&
+  zxidEquals(mzxid, czxid) &&
+  zxidEquals(pzxid, czxid) &&
+  ephemeralOwner.isZero();
+
+/** Where a walk stands: the znode that comes next. It survives changes of the table. */
+export class Walk {
+  slot: number;
+  constructor(
+    readonly top: number,
+    readonly onEarly?: (slot: number) => void,
+  ) {
+    this.slot = top;
+  }
+}
