@@ -8,9 +8,21 @@ import type { Mutant } from './mutant.ts';
 type Plugin = NonNullable<Options['esbuildPlugins']>[number];
 export type Change = Pick<Mutant, 'file' | 'find' | 'replace'>;
 
-/** The text of a source file with a change in it. Throws unless the place is found exactly once: a mutant must not outlive the code it changes. */
+/** Matches `code` wherever the formatter breaks its lines. Indentation at the start of `code` must match exactly. */
+function patternOf(code: string): RegExp {
+  const [, indent, body, end] = /^(\s*)(.*?)(\s*)$/s.exec(code)!;
+  const tokens = body.replaceAll(/,(?=\s*[)\]}])/g, '').match(/[\w$]+|\S/g) ?? [];
+  const escaped = tokens.map((token, i) => {
+    if (/^[\w$]/.test(token)) return token.replaceAll('$', '\\$');
+    return i > 0 && /[)\]}]/.test(token) ? `(?:,\\s*)?\\${token}` : `\\${token}`;
+  });
+  return new RegExp(indent + escaped.join('\\s*') + end, 'g');
+}
+
+/** Applies a change to the text of its file. Throws unless `find` matches exactly once, so a stale mutant is noticed. */
 export function mutated({ file, find, replace }: Change, source = readFileSync(file, 'utf8')): string {
-  const parts = source.split(find);
+  const text = source.replaceAll('\r\n', '\n');
+  const parts = text.split(text.includes(find) ? find : patternOf(find));
   if (parts.length !== 2) throw new Error(`${file}: found ${parts.length - 1} times instead of once: ${find}`);
   return parts.join(replace);
 }

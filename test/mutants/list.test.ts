@@ -52,6 +52,12 @@ describe('the list', () => {
     expect(() => mutated(change, 'xy')).toThrow('found 0 times');
     expect(() => mutated(change, 'aa')).toThrow('found 2 times');
   });
+
+  it('finds code that is wrapped differently, also in a CRLF checkout', () => {
+    const change = { file: 'somewhere.ts', find: 'f(a, b);\n', replace: 'g();\n' };
+    expect(mutated(change, 'x;\r\nf(\r\n  a,\r\n  b,\r\n);\r\ny;')).toBe('x;\ng();\ny;');
+    expect(() => mutated(change, 'f(a, c);\n')).toThrow('found 0 times');
+  });
 });
 
 describe('a build', () => {
