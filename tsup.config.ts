@@ -7,8 +7,8 @@ cpSync('src/admin/page/index.html', 'dist/page/index.html');
 cpSync('src/tls/load-forge.cjs', 'dist/load-forge.cjs');
 
 /**
- * Gives every file of types the names that not every project has: `Disposable` comes with a `lib`, `AbortSignal` with the DOM or with Node's types. Where
- * `AbortSignal` exists, the empty declaration adds nothing to it.
+ * Gives every file of types the names that not every project has: `Disposable` comes with a `lib`, `AbortSignal` with
+ * the DOM or with Node's types. Where `AbortSignal` exists, the empty declaration adds nothing to it.
  */
 const GLOBAL_TYPES = `/// <reference lib="esnext.disposable" />
 declare global {
@@ -16,7 +16,9 @@ declare global {
 }`;
 
 /** The BSD license, one of the two that node-forge offers. */
-const [FORGE_LICENSE] = /New BSD License \(3-clause\).*?SUCH DAMAGE\.\n/s.exec(readFileSync('node_modules/node-forge/LICENSE', 'utf8'))!;
+const [FORGE_LICENSE] = /New BSD License \(3-clause\).*?SUCH DAMAGE\.\n/s.exec(
+  readFileSync('node_modules/node-forge/LICENSE', 'utf8'),
+)!;
 
 /** Bundles croner with its license, which its own build leaves out. */
 const croner: Plugin = {
@@ -46,7 +48,12 @@ const external = (filter: RegExp, path: string): Plugin => ({
 /** It stays a CommonJS file, so that node-forge is read only when a PKCS12 store is. */
 const forgeLoader = external(/\/load-forge\.cjs$/, './load-forge.cjs');
 
-const common: Options = { target: 'node20', platform: 'node', removeNodeProtocol: false, esbuildPlugins: [forgeLoader] };
+const common: Options = {
+  target: 'node20',
+  platform: 'node',
+  removeNodeProtocol: false,
+  esbuildPlugins: [forgeLoader],
+};
 
 const library: Options = {
   ...common,

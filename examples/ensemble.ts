@@ -9,8 +9,8 @@ import { createEnsembleNode, formatZxid, type ServerSpec } from 'zab-ensemble';
 import { loopbackServers } from './support/ports.ts';
 
 /*
- * Three operating-system processes, each with one replica: TCP on loopback, data on disk. Each process says hello by creating a znode, and waits until its own copy of the tree
- * shows all three.
+ * Three operating-system processes, each with one replica: TCP on loopback, data on disk. Each process says hello by
+ * creating a znode, and waits until its own copy of the tree shows all three.
  */
 
 interface Setup {
@@ -49,7 +49,9 @@ async function parent(): Promise<void> {
   const servers = await loopbackServers(3);
   const folder = await mkdtemp(join(tmpdir(), 'zab-example-'));
   const children: ChildProcess[] = servers.map(({ id }) =>
-    fork(fileURLToPath(import.meta.url), [JSON.stringify({ id, servers, dataDir: join(folder, String(id)) } satisfies Setup)]),
+    fork(fileURLToPath(import.meta.url), [
+      JSON.stringify({ id, servers, dataDir: join(folder, String(id)) } satisfies Setup),
+    ]),
   );
   const exits = children.map((child) => once(child, 'exit'));
   await Promise.race([

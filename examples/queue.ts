@@ -14,7 +14,8 @@ interface Order {
   readonly amount: number;
 }
 
-const ordersOf = (session: Session): Queue<Order> => new Queue(session, '/orders', { codec: json<Order>(), limit: 1000 });
+const ordersOf = (session: Session): Queue<Order> =>
+  new Queue(session, '/orders', { codec: json<Order>(), limit: 1000 });
 
 await using ensemble = await inMemoryEnsemble(3);
 const [shop, unlucky, lucky] = await Promise.all(ensemble.nodes.map((node) => node.openSession()));
@@ -30,7 +31,9 @@ await unlucky.close();
 
 for (let i = 0; i < 2; i++) {
   await ordersOf(lucky).run(async (order) => {
-    await order.done([{ type: 'create', path: `/invoices/${order.id}`, data: `${order.value.customer}: ${order.value.amount}` }]);
+    await order.done([
+      { type: 'create', path: `/invoices/${order.id}`, data: `${order.value.customer}: ${order.value.amount}` },
+    ]);
     console.log(`the second process has done the order of ${order.value.customer}`);
   });
 }
@@ -38,7 +41,9 @@ for (let i = 0; i < 2; i++) {
 await assert.rejects(begun.done([{ type: 'create', path: '/invoices/again' }]), { code: 'SESSION_EXPIRED' });
 console.log('the first process wakes up, and can write no invoice');
 const { children } = await lucky.getChildren('/invoices');
-const invoices = await Promise.all(children.sort().map(async (name) => (await lucky.getData(`/invoices/${name}`)).text()));
+const invoices = await Promise.all(
+  children.sort().map(async (name) => (await lucky.getData(`/invoices/${name}`)).text()),
+);
 assert.deepEqual(invoices, ['Ada: 12', 'Grace: 7']);
 assert.deepEqual(await ordersOf(lucky).counts(), { entries: 0, taken: 0, delayed: 0, setAside: 0 });
 

@@ -22,13 +22,21 @@ function run(name: string, command: readonly string[]): boolean {
   const begin = performance.now();
   const { status, signal } = spawnSync(process.execPath, command, { cwd: root, stdio: 'inherit', timeout: LIMIT });
   const seconds = ((performance.now() - begin) / 1000).toFixed(1);
-  console.log(status === 0 ? green(`ok, ${seconds} s`) : red(`failed (${signal ?? `exit code ${status}`}), ${seconds} s`));
+  console.log(
+    status === 0 ? green(`ok, ${seconds} s`) : red(`failed (${signal ?? `exit code ${status}`}), ${seconds} s`),
+  );
   return status === 0;
 }
 
 const results = [
   ...EXAMPLES.map((name) => run(`examples/${name}`, [...process.execArgv, `examples/${name}`])),
-  run('examples/unit-test.test.ts', ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vitest.config.ts', 'examples/unit-test']),
+  run('examples/unit-test.test.ts', [
+    'node_modules/vitest/vitest.mjs',
+    'run',
+    '--config',
+    'test/vitest.config.ts',
+    'examples/unit-test',
+  ]),
 ];
 const failed = results.filter((good) => !good).length;
 console.log(`\n${results.length - failed} examples passed, ${failed} failed`);

@@ -29,7 +29,9 @@ const registrations = sessions.map((session, i) =>
 // A third one uses it.
 const session = await shop.openSession();
 const payment = new ServiceDiscovery<Payload>(session, '/services').instancesOf('payment');
-payment.on('change', (instances) => console.log('payment is offered by', instances.map(({ id }) => id).join(' and ') || 'nobody'));
+payment.on('change', (instances) =>
+  console.log('payment is offered by', instances.map(({ id }) => id).join(' and ') || 'nobody'),
+);
 await payment.when((instances) => instances.length === 2);
 
 const used = [1, 2, 3, 4].map(() => payment.choose()?.id);

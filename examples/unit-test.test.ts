@@ -2,7 +2,10 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { EnsembleNode, Session } from 'zab-ensemble';
 import { type InMemoryEnsemble, inMemoryEnsemble } from './support/in-memory.ts';
 
-/* How to unit-test distributed logic: a whole ensemble in the test's own process, on a network that the test can cut. `npx vitest run examples` */
+/*
+ * How to unit-test distributed logic: a whole ensemble in the test's own process, on a network that the test can cut.
+ * `npx vitest run examples`
+ */
 
 /** The logic under test: workers take jobs from a shared list, and each job is done by one of them only. */
 async function claim(session: Session, job: string, worker: string): Promise<boolean> {

@@ -103,12 +103,18 @@ function readCommand(): Command | undefined {
         version: { type: 'boolean', short: 'v' },
       },
     });
-    const form = { ...readLogForm(values['log-level'], values['log-format']), auditFile: values['audit-log'], isStrict: values.strict };
+    const form = {
+      ...readLogForm(values['log-level'], values['log-format']),
+      auditFile: values['audit-log'],
+      isStrict: values.strict,
+    };
     if (values.help) process.stdout.write(USAGE);
     else if (values.version) process.stdout.write(`${version()}\n`);
-    else if (positionals[0] === 'members' && positionals.length > 1) return { ...readMembers(positionals, values.force), ...form };
+    else if (positionals[0] === 'members' && positionals.length > 1)
+      return { ...readMembers(positionals, values.force), ...form };
     else if (values.force) throw new Error('--force belongs to the command "members"');
-    else if (positionals.length === 1) return { file: positionals[0], check: values.check ?? false, force: false, ...form };
+    else if (positionals.length === 1)
+      return { file: positionals[0], check: values.check ?? false, force: false, ...form };
     else throw new Error(`one configuration file is needed, not ${positionals.length}`);
   } catch (error) {
     process.stderr.write(`zab-ensemble: ${(error as Error).message}\n\n${USAGE}`);
@@ -120,7 +126,8 @@ function readCommand(): Command | undefined {
 function readMembers([, file, list, ...more]: readonly string[], force: boolean): Omit<Command, 'level' | 'isJson'> {
   if (more.length > 0) throw new Error('the ids of the members are one list, such as 1,4');
   if (list === undefined && force) throw new Error('--force needs the ids of the members that are left, such as 1,4');
-  if (list !== undefined && !/^\d+(?:,\d+)*$/.test(list)) throw new Error(`the ids of the members must be a list such as 1,4, not ${list}`);
+  if (list !== undefined && !/^\d+(?:,\d+)*$/.test(list))
+    throw new Error(`the ids of the members must be a list such as 1,4, not ${list}`);
   return { file, check: false, members: list?.split(',').map(Number) ?? [], force };
 }
 
@@ -139,7 +146,8 @@ function readLogForm(level: string, format: string): Pick<Command, 'level' | 'is
 async function nodeOf(file: string): Promise<{ node: EnsembleNode; options: EnsembleNodeOptions } | undefined> {
   try {
     const { options, warnings } = await configFromZooCfg(file);
-    if (command?.isStrict && warnings.length > 0) throw new ZabError('BAD_OPTIONS', warnings.map((text) => `${file}: ${text}`).join('\n'));
+    if (command?.isStrict && warnings.length > 0)
+      throw new ZabError('BAD_OPTIONS', warnings.map((text) => `${file}: ${text}`).join('\n'));
     for (const warning of warnings) log('warn', `${file}: ${warning}`);
     const auditFile = command?.check || command?.members !== undefined ? undefined : command?.auditFile;
     const audit = auditFile === undefined ? options.audit : auditTo(auditFile);
@@ -157,7 +165,8 @@ function auditTo(path: string): AuditLog {
   try {
     const file = new LineFile(path, (error) => log('error', `lines for the audit log are lost: ${error.message}`));
     const write = lineLogger({ format: command?.isJson ? 'json' : 'text', write: (line) => file.add(line) });
-    return (line, entry) => (command?.isJson ? write('info', entry.command ?? entry.operation, { ...entry }) : write('info', line));
+    return (line, entry) =>
+      command?.isJson ? write('info', entry.command ?? entry.operation, { ...entry }) : write('info', line);
   } catch (error) {
     throw new ZabError('BAD_OPTIONS', `--audit-log: ${(error as Error).message}`);
   }
@@ -171,7 +180,8 @@ function describe(options: EnsembleNodeOptions): string {
 function clientsOf(options: EnsembleNodeOptions): string {
   const { clientPort, clientHost, clientPortUnification, secureClientPort, secureClientHost } = options;
   const ports = [
-    clientPort && `clients ${clientPortUnification ? 'with TLS or without ' : ''}on ${shownPort(clientPort, clientHost)}`,
+    clientPort &&
+      `clients ${clientPortUnification ? 'with TLS or without ' : ''}on ${shownPort(clientPort, clientHost)}`,
     secureClientPort && `clients over TLS on ${shownPort(secureClientPort, secureClientHost)}`,
   ];
   return ports.filter(Boolean).join(', ') || 'no client port';
@@ -196,7 +206,12 @@ async function check(file: string, options: EnsembleNodeOptions): Promise<void> 
 }
 
 /** Reports the members of a stopped server, or forces others on it. */
-async function members(file: string, options: EnsembleNodeOptions, ids: readonly number[], force: boolean): Promise<void> {
+async function members(
+  file: string,
+  options: EnsembleNodeOptions,
+  ids: readonly number[],
+  force: boolean,
+): Promise<void> {
   const { dataDir = '', dataLogDir } = options;
   try {
     const storage = force ? fileStorage({ dataDir, dataLogDir }) : await dryRunStorage(options);
@@ -216,13 +231,18 @@ async function members(file: string, options: EnsembleNodeOptions, ids: readonly
 /** Saves the members of a reconfigured ensemble where the next start reads them. */
 async function keep(file: string, id: number, version: Long, servers: readonly ServerSpec[]): Promise<void> {
   if (!servers.some((server) => server.id === id)) {
-    return log('warn', 'this server is not among the members of the ensemble any more: it follows without a vote until it is stopped');
+    return log(
+      'warn',
+      'this server is not among the members of the ensemble any more: it follows without a vote until it is stopped',
+    );
   }
   try {
     const kept = await keepMembers(file, version, servers, id);
     if (kept !== undefined) log('info', `the members of the ensemble have changed and are saved in ${kept}`);
   } catch (error) {
-    log('error', 'could not save the members of the ensemble in the configuration file: only dataDir has them', { error });
+    log('error', 'could not save the members of the ensemble in the configuration file: only dataDir has them', {
+      error,
+    });
   }
 }
 

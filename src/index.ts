@@ -27,7 +27,15 @@ export type { ZnodeChange } from './archive/path-search.ts';
 export type { SaslLogin } from './auth/sasl-client.ts';
 export type { Credential } from './client/options.ts';
 export type { ZooCfgOptions } from './config/draft.ts';
-export { type ArchiveOptions, type BackupOptions, backup, type HistoryOptions, history, openAt, restore } from './host/archive.ts';
+export {
+  type ArchiveOptions,
+  type BackupOptions,
+  backup,
+  type HistoryOptions,
+  history,
+  openAt,
+  restore,
+} from './host/archive.ts';
 export { keepMembers } from './host/config/dynamic-file.ts';
 export { configFromZooCfg, type ZooCfgFile } from './host/config/zoo-cfg-file.ts';
 export { type ConnectOptions, connect, connectSession } from './host/connect.ts';

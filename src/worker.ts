@@ -29,7 +29,8 @@ const link: ApplicationLink = { post, listen: (received) => void port.on('messag
 async function optionsOf({ options, module, exported }: ThreadStart): Promise<EnsembleNodeOptions> {
   const own = module === null ? {} : exportedOptions(await import(module), warn);
   const missing = exported.find((name) => own[name] === undefined);
-  if (missing !== undefined) throw new ZabError('BAD_OPTIONS', `option ${missing}: the module ${module} must export it for the replica`);
+  if (missing !== undefined)
+    throw new ZabError('BAD_OPTIONS', `option ${missing}: the module ${module} must export it for the replica`);
   return checkedNodeOptions({ ...options, ...own } as unknown as EnsembleNodeOptions, warn);
 }
 
@@ -48,7 +49,13 @@ async function run(start: ThreadStart): Promise<void> {
   if (start.search !== undefined) return search(start.search, withDefaults(options, false));
   const resolved = resolveOptions(withDefaults(withThreadDefaults(options), options.standalone === true));
   const { hangTimeout } = start;
-  new ReplicaHost(resolved, { link, engine: (hooks) => new Replica(resolved, hooks), services: servicesOf(options), hangTimeout, lines });
+  new ReplicaHost(resolved, {
+    link,
+    engine: (hooks) => new Replica(resolved, hooks),
+    services: servicesOf(options),
+    hangTimeout,
+    lines,
+  });
 }
 
 run(workerData as ThreadStart).catch((error: unknown) => post({ kind: 'ended', error: errorRecord(asError(error)) }));

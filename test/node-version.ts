@@ -5,21 +5,38 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /*
- * `npm run test:node -- 22 [files]`: the tests on another version of Node, which npm fetches. Processes that the tests start run on it too.
+ * `npm run test:node -- 22 [files]`: the tests on another version of Node, which npm fetches. Processes that the tests
+ * start run on it too.
  */
 
 const [version, ...files] = process.argv.slice(2);
-if (!/^\d+(?:\.\d+)*$/.test(version ?? '')) throw new Error('which version of Node? For example: npm run test:node -- 22');
+if (!/^\d+(?:\.\d+)*$/.test(version ?? ''))
+  throw new Error('which version of Node? For example: npm run test:node -- 22');
 const root = fileURLToPath(new URL('..', import.meta.url));
 // npm keeps it where other users cannot run it, and some tests start processes of another user.
 const folder = mkdtempSync(join(tmpdir(), 'zab-node-'));
 const node = join(folder, 'node');
 try {
-  const fetched = execFileSync('npm', ['exec', '--yes', `--package=node@${version}`, '--', 'node', '-p', 'process.execPath']);
+  const fetched = execFileSync('npm', [
+    'exec',
+    '--yes',
+    `--package=node@${version}`,
+    '--',
+    'node',
+    '-p',
+    'process.execPath',
+  ]);
   copyFileSync(fetched.toString().trim(), node);
   chmodSync(folder, 0o755);
   console.log(`Node ${execFileSync(node, ['--version'])}`);
-  const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vitest.config.ts', '--exclude', 'test/package/**'];
+  const vitest = [
+    'node_modules/vitest/vitest.mjs',
+    'run',
+    '--config',
+    'test/vitest.config.ts',
+    '--exclude',
+    'test/package/**',
+  ];
   const released = ['--exclude', 'test/releases/programs.test.ts'];
   process.exitCode = spawnSync(node, [...vitest, ...released, ...files], { cwd: root, stdio: 'inherit' }).status ?? 1;
 } finally {

@@ -17,7 +17,8 @@ export default defineConfig({
     exclude: [...configDefaults.exclude, 'test/interop/**'],
     // By default a machine with two cores gets one worker.
     maxWorkers: Math.max(2, availableParallelism() - 1),
-    // Patience with a busy machine; what a test waits for it mostly waits for by name, and less long (test/ensemble/client.ts).
+    // Patience with a busy machine; what a test waits for it mostly waits for by name, and less long
+    // (test/ensemble/client.ts).
     testTimeout: 150_000,
     hookTimeout: 150_000,
     expect: { poll: { timeout: 60_000 } },

@@ -7,7 +7,12 @@ import type { WorkerSetup } from './worker.ts';
 /* Three replicas in three threads of one process, over a transport of our own (see port-transport.ts). */
 
 const INCREMENTS = 50;
-const servers: ServerSpec[] = [1, 2, 3].map((id) => ({ id, host: 'thread', quorumPort: 2000 + id, electionPort: 3000 + id }));
+const servers: ServerSpec[] = [1, 2, 3].map((id) => ({
+  id,
+  host: 'thread',
+  quorumPort: 2000 + id,
+  electionPort: 3000 + id,
+}));
 
 const lines = new Map(servers.map(({ id }) => [id, new Map<number, MessagePort>()]));
 for (const [a, b] of [
@@ -23,14 +28,19 @@ for (const [a, b] of [
 /** A thread that runs a TypeScript module: tsx has to be told in each thread. */
 function startThread(setup: WorkerSetup): Worker {
   const module = new URL('worker.ts', import.meta.url).href;
-  return new Worker(`import('tsx/esm/api').then(({ register }) => { register(); return import(${JSON.stringify(module)}); })`, {
-    eval: true,
-    workerData: setup,
-    transferList: [...setup.lines.values()],
-  });
+  return new Worker(
+    `import('tsx/esm/api').then(({ register }) => { register(); return import(${JSON.stringify(module)}); })`,
+    {
+      eval: true,
+      workerData: setup,
+      transferList: [...setup.lines.values()],
+    },
+  );
 }
 
-const threads = servers.map(({ id }) => startThread({ id, servers, lines: lines.get(id) ?? new Map(), increments: INCREMENTS }));
+const threads = servers.map(({ id }) =>
+  startThread({ id, servers, lines: lines.get(id) ?? new Map(), increments: INCREMENTS }),
+);
 const exits = threads.map((thread) => once(thread, 'exit'));
 
 /** The next report of every thread. */

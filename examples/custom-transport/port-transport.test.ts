@@ -4,7 +4,10 @@ import { systemClock, type Transport } from 'zab-ensemble';
 import { type TransportHarness, transportConformance } from 'zab-ensemble/testing';
 import { portTransport } from './port-transport.ts';
 
-/* Whether the transport keeps the contract that replicas rely on: the suite of the package says so. All in one thread, which to a port is the same. */
+/*
+ * Whether the transport keeps the contract that replicas rely on: the suite of the package says so. All in one thread,
+ * which to a port is the same.
+ */
 
 async function make(): Promise<TransportHarness> {
   const lines = new Map<number, Map<number, MessagePort>>();

@@ -17,11 +17,15 @@ import {
 } from 'zab-ensemble';
 
 /*
- * A transport between the threads of one process. Each pair of replicas shares one port, the line: election messages go over it, and so do the ports of new quorum links. What
- * travels is bytes in ZooKeeper's own formats, from the codecs that the package exports for this purpose. port-transport.test.ts proves it with the package's conformance suite.
+ * A transport between the threads of one process. Each pair of replicas shares one port, the line: election messages go
+ * over it, and so do the ports of new quorum links. What travels is bytes in ZooKeeper's own formats, from the codecs
+ * that the package exports for this purpose. port-transport.test.ts proves it with the package's conformance suite.
  */
 
-/** What is sent over a line. `hello` says that the sender listens and wants to hear whether the receiver does; `here` answers it; `bye` takes both back. */
+/**
+ * What is sent over a line. `hello` says that the sender listens and wants to hear whether the receiver does; `here`
+ * answers it; `bye` takes both back.
+ */
 type LineMessage =
   | { readonly kind: 'hello' | 'here' | 'bye' }
   | { readonly kind: 'election'; readonly bytes: Uint8Array }
@@ -61,7 +65,8 @@ class PortNode implements OpenTransport {
     lines: ReadonlyMap<number, MessagePort>,
     readonly left: () => void,
   ) {
-    for (const [peer, port] of lines) this.#lines.set(peer, new Line(peer, port, options, handler, (link) => this.#incoming(peer, link)));
+    for (const [peer, port] of lines)
+      this.#lines.set(peer, new Line(peer, port, options, handler, (link) => this.#incoming(peer, link)));
   }
 
   sendElection(peer: number, message: ElectionMessage): void {
@@ -114,7 +119,10 @@ class PortNode implements OpenTransport {
   }
 }
 
-/** The election side of a pair. It is up while both sides listen. The last message is kept: it goes out (again) when the other side comes up. */
+/**
+ * The election side of a pair. It is up while both sides listen. The last message is kept: it goes out (again) when the
+ * other side comes up.
+ */
 class Line {
   up = false;
   #last: ElectionMessage | undefined;
@@ -215,13 +223,18 @@ class PortLink implements QuorumLink {
   ) {
     this.remote = `thread of replica ${peer}`;
     this.#decoder = new QuorumDecoder(side, side === 'leader' ? options.maxPacket : LARGEST_TRANSACTION);
-    port.on('message', (piece: Uint8Array | typeof ACCEPTED) => (piece === ACCEPTED ? this.#accepted() : this.#received(piece)));
+    port.on('message', (piece: Uint8Array | typeof ACCEPTED) =>
+      piece === ACCEPTED ? this.#accepted() : this.#received(piece),
+    );
     port.on('close', () => this.#lost('the other side closed'));
     if (side === 'leader') port.postMessage(ACCEPTED);
     else this.#timer = options.clock.setTimer(options.connectTimeout, () => this.#lost('connect timeout'));
   }
 
-  /** A port takes whatever it is given, so only what waits for the end of the turn, or for the other side to accept, counts. */
+  /**
+   * A port takes whatever it is given, so only what waits for the end of the turn, or for the other side to accept,
+   * counts.
+   */
   get buffered(): number {
     return this.#writer.pos;
   }

@@ -16,7 +16,13 @@ export interface WorkerSetup {
 const { id, servers, lines, increments } = workerData as WorkerSetup;
 assert(parentPort !== null);
 
-await using node = createEnsembleNode({ id, servers, transport: portTransport(lines), storage: memoryStorage(), tickTime: 200 });
+await using node = createEnsembleNode({
+  id,
+  servers,
+  transport: portTransport(lines),
+  storage: memoryStorage(),
+  tickTime: 200,
+});
 await node.start();
 const session = await node.openSession();
 await session.create('/counter', '0').catch((error) => assert.equal(error.code, 'NODE_EXISTS'));

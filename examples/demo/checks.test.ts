@@ -51,5 +51,7 @@ test('writes that overtook each other are seen', () => {
   const swapped = report(5);
   const zxids = [...swapped.zxids];
   [zxids[1], zxids[2]] = [zxids[2], zxids[1]];
-  expect(found({ ...swapped, zxids }, rows(5))).toContain('the writes took effect in the order in which they were sent');
+  expect(found({ ...swapped, zxids }, rows(5))).toContain(
+    'the writes took effect in the order in which they were sent',
+  );
 });

@@ -47,7 +47,9 @@ function missing(report: WriteReport, rows: readonly Row[]): string[] {
 }
 
 function differences(a: readonly Row[], b: readonly Row[]): string[] {
-  return a.flatMap((row, i) => (row.name === b[i]?.name && row.czxid === b[i].czxid ? [] : [`place ${i}: ${row.name} and ${b[i]?.name}`]));
+  return a.flatMap((row, i) =>
+    row.name === b[i]?.name && row.czxid === b[i].czxid ? [] : [`place ${i}: ${row.name} and ${b[i]?.name}`],
+  );
 }
 
 function outOfOrder(report: WriteReport): string[] {

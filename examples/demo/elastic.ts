@@ -9,13 +9,17 @@ import type { ElasticHandlers } from './elastic-replica.ts';
 import { FOLDER, nameOf } from './names.ts';
 
 /*
- * An ensemble grows from one replica to three and five, moves to three other processes, which restart, and shrinks to one, while a client writes. Each step prints the longest
- * time in which no write was acknowledged: on a busy machine mostly the time that the processes wait for a processor. Afterwards every acknowledged write must be on the replica
+ * An ensemble grows from one replica to three and five, moves to three other processes, which restart, and shrinks to
+ * one, while a client writes. Each step prints the longest time in which no write was acknowledged: on a busy machine
+ * mostly the time that the processes wait for a processor. Afterwards every acknowledged write must be on the replica
  * that is left.
  */
 
 const WRITERS = 4;
-/** Node compiles a function when it is first called, and a change of leader is the first call of many. This flag compiles all of them at the start. */
+/**
+ * Node compiles a function when it is first called, and a change of leader is the first call of many. This flag
+ * compiles all of them at the start.
+ */
 const NODE_OPTIONS = ['--no-lazy'];
 
 /** Writes numbered znodes without a pause, each until it is acknowledged. */
@@ -133,7 +137,11 @@ class Elastic {
     const replicas: Replica[] = [];
     for (let k = 0; k < howMany; k++) {
       const [electionPort, clientPort] = await freePorts(2);
-      const process = new Child<ElasticHandlers>(`replica at ${clientPort}`, new URL('elastic-replica.ts', import.meta.url), NODE_OPTIONS);
+      const process = new Child<ElasticHandlers>(
+        `replica at ${clientPort}`,
+        new URL('elastic-replica.ts', import.meta.url),
+        NODE_OPTIONS,
+      );
       replicas.push({ process, electionPort, clientPort });
     }
     this.#all.push(...replicas);
@@ -142,7 +150,13 @@ class Elastic {
     const [{ process, electionPort, clientPort }] = replicas;
     const client = { host: '127.0.0.1', port: clientPort };
     const servers = [{ id: 1, ...(await this.#address(electionPort)), client }];
-    await process.call('begin', { id: 1, servers, reconfigEnabled: true, clientPort, dataDir: join(this.folder, String(clientPort)) });
+    await process.call('begin', {
+      id: 1,
+      servers,
+      reconfigEnabled: true,
+      clientPort,
+      dataDir: join(this.folder, String(clientPort)),
+    });
     this.#members.push(replicas[0]);
     return replicas;
   }

@@ -10,8 +10,9 @@ import { verify } from './checks.ts';
 import type { DemoHandlers, WriteReport } from './replica.ts';
 
 /*
- * Three replicas, each in an operating-system process of its own with its data on disk. A client on a follower writes; in the middle of it the leader is killed
- * with SIGKILL and started again. Afterwards every acknowledged write must be on all three replicas, in one order.
+ * Three replicas, each in an operating-system process of its own with its data on disk. A client on a follower writes;
+ * in the middle of it the leader is killed with SIGKILL and started again. Afterwards every acknowledged write must be
+ * on all three replicas, in one order.
  */
 
 type Replica = Child<DemoHandlers>;
@@ -49,7 +50,9 @@ class Demo {
     say(`${red('kill -9')} of the leader, replica ${leaderId}, after ${count(before)} acknowledged writes`);
     const successor = await until('a new leader', () => writer.call('newLeader', { old: leaderId, since: killed }));
     const leaderless = successor.at - killed;
-    say(`replica ${bold(String(successor.leader))} leads now; a leader was known ${cyan(`${leaderless.toFixed(0)} ms`)} after the kill`);
+    say(
+      `replica ${bold(String(successor.leader))} leads now; a leader was known ${cyan(`${leaderless.toFixed(0)} ms`)} after the kill`,
+    );
     // One process that starts takes a core for a while; the outage is measured without it.
     await Promise.race([writer.call('acknowledged', { at: before + 1 }), writing]);
     await this.#start(leaderId);
@@ -101,7 +104,9 @@ class Demo {
     );
     const checks = verify(this.writes, report, lists);
     for (const { what, wrong } of checks)
-      say(wrong.length === 0 ? `${green('ok')}    ${what}` : `${red('WRONG')} ${what}: ${wrong.slice(0, 3).join('; ')}`);
+      say(
+        wrong.length === 0 ? `${green('ok')}    ${what}` : `${red('WRONG')} ${what}: ${wrong.slice(0, 3).join('; ')}`,
+      );
     return checks.every(({ wrong }) => wrong.length === 0);
   }
 }

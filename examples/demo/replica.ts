@@ -75,7 +75,10 @@ function longestGap(times: readonly number[]): number {
   return longest;
 }
 
-/** The znodes of the demo in the order in which they were created, read from the replica in this process and from nowhere else. */
+/**
+ * The znodes of the demo in the order in which they were created, read from the replica in this process and from
+ * nowhere else.
+ */
 function listInOrder(node: EnsembleNode): Row[] {
   const rows = (node.tree.getChildren(FOLDER) ?? []).map((name) => {
     const znode = node.tree.getData(`${FOLDER}/${name}`);

@@ -10,9 +10,12 @@ test('no deposit is lost', async () => {
 
 test('this test finds the naive lock, and can show it again', async () => {
   const lines: string[] = [];
-  const failed = await explore({ ...deposits(false), seeds: 300, shrinkRuns: 20, print: (line) => lines.push(line) }).catch(
-    (error: unknown) => error,
-  );
+  const failed = await explore({
+    ...deposits(false),
+    seeds: 300,
+    shrinkRuns: 20,
+    print: (line) => lines.push(line),
+  }).catch((error: unknown) => error);
   if (!(failed instanceof ExplorationFailed)) throw new Error('nothing was found');
   const { result } = failed;
   expect(result.failure).toMatchObject({ name: 'Violation', rule: 'NoDepositIsLost' });

@@ -8,7 +8,9 @@ import type { Hold, Lock } from 'zab-ensemble/recipes';
 
 export type Token = Hold['token'];
 
-/** The other service. It refuses a token that is older than one it has seen. Without a token it does what it is told. */
+/**
+ * The other service. It refuses a token that is older than one it has seen. Without a token it does what it is told.
+ */
 export interface Account {
   read(token?: Token): Promise<number>;
   write(balance: number, token?: Token): Promise<void>;

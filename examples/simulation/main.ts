@@ -2,7 +2,10 @@ import { ExplorationFailed, explore } from 'zab-ensemble/testing';
 import { bold, count, green } from '../support/print.ts';
 import { deposits } from './scenario.ts';
 
-/* Looks for lost deposits under a naive lock, prints what it finds, and shows that a fence helps. `npx tsx examples/simulation/main.ts` */
+/*
+ * Looks for lost deposits under a naive lock, prints what it finds, and shows that a fence helps. `npx tsx
+ * examples/simulation/main.ts`
+ */
 
 console.log(bold('The naive lock:'));
 const found = await explore({ ...deposits(false), seeds: 300 }).catch((error: unknown) => error);
@@ -18,5 +21,7 @@ const { runs, events, simulatedMs } = await explore({
   },
 });
 console.log(
-  green(`${runs} seeds, ${count(simulatedMs / 1000)} simulated seconds, ${count(events)} events, ${count(made)} deposits: none was lost`),
+  green(
+    `${runs} seeds, ${count(simulatedMs / 1000)} simulated seconds, ${count(events)} events, ${count(made)} deposits: none was lost`,
+  ),
 );

@@ -18,7 +18,8 @@ export function deposits(isFenced: boolean): RunOptions {
     scenario: async (sim, control) => {
       const ledger = new Ledger();
       sim.always('NoDepositIsLost', () => {
-        if (ledger.balance !== ledger.deposited) throw new Error(`${ledger.deposited} deposited, the balance is ${ledger.balance}`);
+        if (ledger.balance !== ledger.deposited)
+          throw new Error(`${ledger.deposited} deposited, the balance is ${ledger.balance}`);
         return true;
       });
       for (const id of sim.servers) sim.spawn(id, (program) => teller(program, ledger, isFenced));

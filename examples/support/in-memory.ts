@@ -1,4 +1,11 @@
-import { createEnsembleNode, type EnsembleNode, MemoryNetwork, memoryStorage, type ServerSpec, systemClock } from 'zab-ensemble';
+import {
+  createEnsembleNode,
+  type EnsembleNode,
+  MemoryNetwork,
+  memoryStorage,
+  type ServerSpec,
+  systemClock,
+} from 'zab-ensemble';
 
 /** An ensemble whose replicas all live in this process, on a network that can be cut. */
 export interface InMemoryEnsemble extends AsyncDisposable {

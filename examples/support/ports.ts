@@ -2,15 +2,17 @@ import { createServer } from 'node:net';
 import type { ServerSpec } from 'zab-ensemble';
 
 /*
- * Ports are taken from below the range that the kernel gives to outgoing connections (32768 and up on Linux). A killed replica must find its port free when it comes
- * back, and a peer that dials a dead replica on loopback must not be given that very port as its own end.
+ * Ports are taken from below the range that the kernel gives to outgoing connections (32768 and up on Linux). A killed
+ * replica must find its port free when it comes back, and a peer that dials a dead replica on loopback must not be
+ * given that very port as its own end.
  */
 const FIRST = 10_000;
 const LAST = 32_000;
 
 /*
- * A port that is free right now may be somebody's who is about to open it, or who has been killed and will come back. So no process gives one out twice, and those
- * that run side by side, such as the workers of vitest, look in parts of the range of their own. Two runs at once mostly do, too.
+ * A port that is free right now may be somebody's who is about to open it, or who has been killed and will come back.
+ * So no process gives one out twice, and those that run side by side, such as the workers of vitest, look in parts of
+ * the range of their own. Two runs at once mostly do, too.
  */
 const PARTS = 8;
 const SIZE = (LAST - FIRST) / PARTS;

@@ -4,8 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 
 /*
- * A replica in a process of its own, steered by calls over the channel that `fork` opens: the parent calls a handler of the child by name, and gets what it
- * returns (as JSON) or an error.
+ * A replica in a process of its own, steered by calls over the channel that `fork` opens: the parent calls a handler of
+ * the child by name, and gets what it returns (as JSON) or an error.
  */
 
 /** What a child answers to. Arguments and results must survive JSON. */
@@ -22,7 +22,10 @@ interface Answer {
   readonly error?: string;
 }
 
-/** Tells the parent something without being asked. What was told is with the parent even if this process is killed right after. */
+/**
+ * Tells the parent something without being asked. What was told is with the parent even if this process is killed right
+ * after.
+ */
 export function tellParent(note: unknown): void {
   process.send?.({ note });
 }
@@ -76,7 +79,8 @@ export class Child<H extends Handlers> {
   call<K extends keyof H & string>(name: K, argument: Parameters<H[K]>[0]): Promise<Awaited<ReturnType<H[K]>>> {
     const call = ++this.#calls;
     return new Promise((resolve, reject) => {
-      if (this.#process.exitCode !== null || this.#process.signalCode !== null) return reject(new Error(`${this.name} has ended`));
+      if (this.#process.exitCode !== null || this.#process.signalCode !== null)
+        return reject(new Error(`${this.name} has ended`));
       this.#waiting.set(call, { resolve: resolve as (value: unknown) => void, reject });
       this.#process.send({ call, name, argument });
     });

@@ -1,4 +1,11 @@
-import { createEnsembleNode, type EnsembleNode, type EnsembleNodeOptions, formatZxid, type Role, type ServerSpec } from 'zab-ensemble';
+import {
+  createEnsembleNode,
+  type EnsembleNode,
+  type EnsembleNodeOptions,
+  formatZxid,
+  type Role,
+  type ServerSpec,
+} from 'zab-ensemble';
 import { sharedNow } from './processes.ts';
 
 /** What a replica process is told at its start. */
@@ -59,7 +66,10 @@ export class ReplicaProcess {
       };
     },
 
-    /** When this replica first heard of a leader other than `old`, after the time `since`; undefined when it has not yet. */
+    /**
+     * When this replica first heard of a leader other than `old`, after the time `since`; undefined when it has not
+     * yet.
+     */
     newLeader: (query: { old: number; since: number }): { leader: number; at: number } | undefined =>
       this.#leaders.find(({ leader, at }) => leader !== query.old && at >= query.since),
 

@@ -38,7 +38,10 @@ export class Caller {
   /** `needsCertificate`: no client port accepts a connection without a client certificate. */
   constructor({ client, credentials }: Evidence, host: ServiceHost, needsCertificate: boolean) {
     const own = host.authentication.identitiesOf(client);
-    const proven = credentials.reduce<readonly Id[] | null>((ids, one) => ids && prove(host.authentication, one, ids, client), own);
+    const proven = credentials.reduce<readonly Id[] | null>(
+      (ids, one) => ids && prove(host.authentication, one, ids, client),
+      own,
+    );
     this.address = client.address;
     this.ids = proven ?? own;
     this.isRejected = proven === null;
@@ -89,7 +92,8 @@ export class Caller {
   /** Whether it may read the znode, if there is one, and list every ancestor: a name can be a secret too. */
   maySee(path: string): boolean {
     // The path of a watch is not validated.
-    for (let at = path; at.lastIndexOf('/') >= 0; at = parentOf(at)) if (this.permitsAt(outer(at), Perms.READ) === false) return false;
+    for (let at = path; at.lastIndexOf('/') >= 0; at = parentOf(at))
+      if (this.permitsAt(outer(at), Perms.READ) === false) return false;
     return this.permitsAt('/', Perms.READ) === true;
   }
 

@@ -17,7 +17,9 @@ type Fields = Readonly<Record<string, Json>>;
 export interface Command {
   /** The name in the answer, then others under which it can be asked for. */
   readonly names: readonly string[];
-  /** The four-letter word that reports the same, or the closest to it. Null if the command tells no more than `/readyz`. */
+  /**
+   * The four-letter word that reports the same, or the closest to it. Null if the command tells no more than `/readyz`.
+   */
   readonly word: string | null;
   /** Set for a command that names no znode and no session, and changes nothing. */
   readonly isMonitoring?: boolean;
@@ -30,11 +32,19 @@ export const NOT_SERVING = 'This ZooKeeper instance is not currently serving req
 
 const MONITORING: readonly Command[] = [
   { names: ['configuration', 'conf', 'config'], word: 'conf', answer: configuration },
-  { names: ['dirs'], word: 'dirs', answer: async ({ report }) => sizes(await usageOf(report), 'datadir_size', 'logdir_size') },
+  {
+    names: ['dirs'],
+    word: 'dirs',
+    answer: async ({ report }) => sizes(await usageOf(report), 'datadir_size', 'logdir_size'),
+  },
   { names: ['environment', 'env', 'envi'], word: 'envi', always: true, answer: environment },
   { names: ['hash'], word: 'hash', answer: ({ report }) => ({ digests: digests(report) }) },
   { names: ['initial_configuration', 'icfg'], word: 'conf', answer: () => ({ initial_configuration: null }) },
-  { names: ['is_read_only', 'isro'], word: 'srvr', answer: ({ report }) => ({ read_only: report.mode === 'read-only' }) },
+  {
+    names: ['is_read_only', 'isro'],
+    word: 'srvr',
+    answer: ({ report }) => ({ read_only: report.mode === 'read-only' }),
+  },
   { names: ['last_snapshot', 'lsnp'], word: 'mntr', answer: ({ report }) => lastSnapshot(report) },
   { names: ['leader', 'lead'], word: 'mntr', answer: leader },
   { names: ['monitor', 'mntr'], word: 'mntr', answer: ({ report }, caller) => monitor(report, caller) },
@@ -60,12 +70,16 @@ export const COMMANDS: readonly Command[] = [
   {
     names: ['watches', 'wchc'],
     word: 'wchc',
-    answer: ({ report }, caller) => ({ session_id_to_watched_paths: bySession(visibleWatches(report, caller, 'wchc')) }),
+    answer: ({ report }, caller) => ({
+      session_id_to_watched_paths: bySession(visibleWatches(report, caller, 'wchc')),
+    }),
   },
   {
     names: ['watches_by_path', 'wchp'],
     word: 'wchp',
-    answer: ({ report }, caller) => ({ path_to_session_ids: Object.fromEntries(visibleWatches(report, caller, 'wchp')) }),
+    answer: ({ report }, caller) => ({
+      path_to_session_ids: Object.fromEntries(visibleWatches(report, caller, 'wchp')),
+    }),
   },
 ];
 
@@ -118,7 +132,10 @@ const digests = (report: PortView): readonly Json[] => {
 
 function lastSnapshot(report: PortView): Fields {
   const last = report.lastSnapshot;
-  return { zxid: last === null ? '-1' : zxidHex(last.zxid), timestamp: last === null ? -1 : Math.floor(last.time / 1000) };
+  return {
+    zxid: last === null ? '-1' : zxidHex(last.zxid),
+    timestamp: last === null ? -1 : Math.floor(last.time / 1000),
+  };
 }
 
 /** As in `mntr`, but as numbers. */
@@ -161,7 +178,11 @@ async function serverStats(report: PortView): Promise<Fields> {
     },
     client_response: answers,
     ...(mode === 'leader' && {
-      proposal_stats: { last_buffer_size: proposals.last, min_buffer_size: proposals.min, max_buffer_size: proposals.max },
+      proposal_stats: {
+        last_buffer_size: proposals.last,
+        min_buffer_size: proposals.min,
+        max_buffer_size: proposals.max,
+      },
     }),
     node_count: report.nodeCount,
   };
@@ -191,7 +212,8 @@ function observers(report: PortView): Fields {
 
 const addressText = (host: string, port: number): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
 
-const clientAddress = ({ client }: ServerSpec): string => (client === undefined ? '' : addressText(client.host, client.port));
+const clientAddress = ({ client }: ServerSpec): string =>
+  client === undefined ? '' : addressText(client.host, client.port);
 
 function votingView({ node, report }: ServiceHost): Fields {
   const voters = report.mode === 'standalone' ? [] : node.members.servers.filter(({ role }) => role !== 'observer');
@@ -279,7 +301,9 @@ function dump(report: PortView, caller: Caller): Fields {
   const buckets = sessions.kind === 'expiring' ? sessions.buckets : [];
   return {
     expiry_time_to_session_ids: Object.fromEntries(buckets.map(({ at, ids }) => [at, ids])),
-    session_id_to_ephemeral_paths: Object.fromEntries(visibleEphemerals(report, caller).map(([id, paths]) => [decimal(id), paths])),
+    session_id_to_ephemeral_paths: Object.fromEntries(
+      visibleEphemerals(report, caller).map(([id, paths]) => [decimal(id), paths]),
+    ),
   };
 }
 
@@ -292,5 +316,9 @@ function bySession(watches: ReturnType<PortView['watches']>): Record<string, str
 function watchSummary(report: PortView): Fields {
   const watches = report.watches();
   const total = watches.reduce((sum, [, sessions]) => sum + sessions.length, 0);
-  return { num_connections: Object.keys(bySession(watches)).length, num_paths: watches.length, num_total_watches: total };
+  return {
+    num_connections: Object.keys(bySession(watches)).length,
+    num_paths: watches.length,
+    num_total_watches: total,
+  };
 }

@@ -9,7 +9,8 @@ export type Json = string | number | boolean | null | Long | readonly Json[] | {
  */
 export function jsonText(value: Json, margin = ''): string {
   if (Long.isLong(value)) return value.toSigned().toString();
-  if (Array.isArray(value)) return value.length === 0 ? '[ ]' : `[ ${value.map((item) => jsonText(item, margin)).join(', ')} ]`;
+  if (Array.isArray(value))
+    return value.length === 0 ? '[ ]' : `[ ${value.map((item) => jsonText(item, margin)).join(', ')} ]`;
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);
   const inner = `${margin}  `;
   const entries = Object.entries(value).map(([name, of]) => `${inner}${JSON.stringify(name)} : ${jsonText(of, inner)}`);

@@ -7,7 +7,13 @@ import { PageError } from './page-error.ts';
 
 /** What the page asks to be changed. `data` is in base64, `version` the one that the page shows. */
 export type PageChange =
-  | { readonly kind: 'create'; readonly path: string; readonly data: string; readonly acl: readonly Acl[]; readonly isSequential: boolean }
+  | {
+      readonly kind: 'create';
+      readonly path: string;
+      readonly data: string;
+      readonly acl: readonly Acl[];
+      readonly isSequential: boolean;
+    }
   | { readonly kind: 'setData'; readonly path: string; readonly data: string; readonly version: number }
   | { readonly kind: 'delete'; readonly path: string; readonly version: number }
   | { readonly kind: 'setAcl'; readonly path: string; readonly acl: readonly Acl[]; readonly version: number };
@@ -38,7 +44,12 @@ const TEXT: Partial<Record<ErrorCode, string>> = {
  * Makes a change with the rights of `ids`, in a session of its own, and returns the path. The leader
  * checks ACLs, quotas and versions as for any client. Throws a {@link PageError}.
  */
-export async function makeChange(change: unknown, ids: readonly Id[], host: ServiceHost, signal: AbortSignal): Promise<string> {
+export async function makeChange(
+  change: unknown,
+  ids: readonly Id[],
+  host: ServiceHost,
+  signal: AbortSignal,
+): Promise<string> {
   const asked = readChange(change);
   if (host.report.mode === null || host.report.mode === 'read-only')
     throw new PageError(503, 'The server has no quorum. Nothing was changed.');
@@ -84,8 +95,10 @@ type Fields = Readonly<Record<string, unknown>>;
 
 const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
 const isText = (value: unknown): value is string => typeof value === 'string';
-const isBase64 = (value: unknown): boolean => isText(value) && /^[A-Za-z0-9+/]*={0,2}$/.test(value) && value.length % 4 === 0;
-const isVersion = (value: unknown): boolean => Number.isInteger(value) && (value as number) >= -1 && (value as number) <= 0x7fffffff;
+const isBase64 = (value: unknown): boolean =>
+  isText(value) && /^[A-Za-z0-9+/]*={0,2}$/.test(value) && value.length % 4 === 0;
+const isVersion = (value: unknown): boolean =>
+  Number.isInteger(value) && (value as number) >= -1 && (value as number) <= 0x7fffffff;
 const isEntry = (value: unknown): boolean =>
   isFields(value) &&
   isText(value.scheme) &&
@@ -102,7 +115,8 @@ const NEEDED: Readonly<Record<PageChange['kind'], Readonly<Record<string, (value
 };
 
 function readChange(asked: unknown): PageChange {
-  if (!isFields(asked) || !isText(asked.kind) || !Object.hasOwn(NEEDED, asked.kind)) throw new PageError(400, 'There is no such change.');
+  if (!isFields(asked) || !isText(asked.kind) || !Object.hasOwn(NEEDED, asked.kind))
+    throw new PageError(400, 'There is no such change.');
   const needed = { path: isText, ...NEEDED[asked.kind as PageChange['kind']] };
   for (const [name, isGood] of Object.entries(needed)) {
     if (!isGood(asked[name])) throw new PageError(400, `The field ${name} is missing or wrong.`);

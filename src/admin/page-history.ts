@@ -20,7 +20,12 @@ export interface VisibleHistory {
 const HIDDEN: VisibleHistory = { total: 0, changes: [], isHidden: true };
 
 /** The changes of a znode since the last time that its ACL denied the caller READ. */
-export async function visibleHistory(path: string, archive: PageArchive, caller: Caller, signal: AbortSignal): Promise<VisibleHistory> {
+export async function visibleHistory(
+  path: string,
+  archive: PageArchive,
+  caller: Caller,
+  signal: AbortSignal,
+): Promise<VisibleHistory> {
   const isDeniedNow = (): boolean => caller.permitsAt(path, Perms.READ) === false;
   if (isDeniedNow()) return HIDDEN;
   let changes: ZnodeChange[] = [];
@@ -46,7 +51,8 @@ export async function visibleHistory(path: string, archive: PageArchive, caller:
     // Without a change of the ACL, a znode that still exists has had the current one.
     if ((acl !== undefined || change.type === 'deleted') && denies(acl ?? aclInSnapshot)) hideEarlier();
   }
-  const isUnchecked = acl === undefined && changes.at(-1)?.type !== 'deleted' && caller.permitsAt(path, Perms.READ) === undefined;
+  const isUnchecked =
+    acl === undefined && changes.at(-1)?.type !== 'deleted' && caller.permitsAt(path, Perms.READ) === undefined;
   if (isUnchecked && denies(aclInSnapshot)) hideEarlier();
   return isDeniedNow() ? HIDDEN : { total, changes, isHidden };
 }

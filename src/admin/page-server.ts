@@ -12,7 +12,8 @@ import { visibleEphemerals, visibleWatches } from './visible-paths.ts';
 const MAX_ROWS = 1000;
 
 /** Metrics that the page draws. */
-const DRAWN = `znode_count global_sessions num_alive_connections watch_count outstanding_requests commit_count learner_commit_received_count
+const DRAWN =
+  `znode_count global_sessions num_alive_connections watch_count outstanding_requests commit_count learner_commit_received_count
   cnt_readlatency cnt_updatelatency p50_readlatency p99_readlatency p50_updatelatency p99_updatelatency avg_fsynctime max_fsynctime uptime
   approximate_data_size`.split(/\s+/);
 
@@ -41,7 +42,12 @@ export async function overview(
     version: report.version,
     time: Date.now(),
     hasPast,
-    learners: learners.map(({ id, isActive, lastZxid, waiting }) => ({ id, isActive, waiting, zxid: formatZxid(lastZxid) })),
+    learners: learners.map(({ id, isActive, lastZxid, waiting }) => ({
+      id,
+      isActive,
+      waiting,
+      zxid: formatZxid(lastZxid),
+    })),
     metrics: mayMonitor ? Object.fromEntries(DRAWN.map((name) => [name, measures.get(name) ?? 0])) : null,
     members: await Promise.all(node.members.servers.map(member)),
   };
@@ -63,7 +69,12 @@ export function sessions(host: ServiceHost, caller: Caller): unknown {
         id: formatZxid(id),
         timeout,
         ephemerals: ephemerals.slice(0, MAX_ROWS),
-        client: client && { remote: client.remote, isSecure: client.isSecure, latency: client.latency, requests: client.received },
+        client: client && {
+          remote: client.remote,
+          isSecure: client.isSecure,
+          latency: client.latency,
+          requests: client.received,
+        },
       };
     }),
   };
@@ -71,5 +82,8 @@ export function sessions(host: ServiceHost, caller: Caller): unknown {
 
 export function watches({ report }: ServiceHost, caller: Caller): unknown {
   const all = visibleWatches(report, caller, 'wchp');
-  return { total: all.length, watches: all.slice(0, MAX_ROWS).map(([path, ids]) => ({ path, sessions: ids.map(formatZxid) })) };
+  return {
+    total: all.length,
+    watches: all.slice(0, MAX_ROWS).map(([path, ids]) => ({ path, sessions: ids.map(formatZxid) })),
+  };
 }

@@ -97,7 +97,12 @@ export class PageTree {
       const { path } = change as { path: string };
       // The leader knew the new version. This server may hear of it a little later.
       await host.node.sync({ signal }).catch(() => {});
-      throw new PageError(error.status, error.message, error.code, await this.#znode(path, currentView(request), request));
+      throw new PageError(
+        error.status,
+        error.message,
+        error.code,
+        await this.#znode(path, currentView(request), request),
+      );
     }
   }
 
@@ -128,12 +133,22 @@ export class PageTree {
     const children = names.map((name) => ({ name, znode: tree.getAcl(childOf(path, name))! }));
     const own = await rights(path, found);
     if (own === 0) return { path, exists: true, may, isHidden: true };
-    const shown = { path, exists: true, stat: statView(found.stat), acl: own & Perms.ADMIN ? found.acl : hideDigests(found.acl), may };
+    const shown = {
+      path,
+      exists: true,
+      stat: statView(found.stat),
+      acl: own & Perms.ADMIN ? found.acl : hideDigests(found.acl),
+      may,
+    };
     if ((own & Perms.READ) === 0) return { ...shown, isHidden: true };
     const views = children.map(async ({ name, znode }) =>
       (await rights(childOf(path, name), znode)) === 0 ? { name, isHidden: true } : childView(name, znode.stat),
     );
-    return { ...shown, data: data === null ? null : base64(data.subarray(0, MOST.bytes)), children: await Promise.all(views) };
+    return {
+      ...shown,
+      data: data === null ? null : base64(data.subarray(0, MOST.bytes)),
+      children: await Promise.all(views),
+    };
   }
 }
 

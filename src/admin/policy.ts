@@ -25,8 +25,11 @@ export const everybody: Policy = () => undefined;
 /** For those whose requests the client port takes. The route must still check the ACL of each znode. */
 export const clients: Policy = (caller) => {
   if (caller.isRejected) return REJECTED;
-  if (caller.lacksCertificate) return { status: 401, error: 'Not authenticated: this server requires a client certificate' };
-  return caller.isAdmitted ? undefined : { status: 401, error: 'Not authenticated: this server requires a login (enforceAuthSchemes)' };
+  if (caller.lacksCertificate)
+    return { status: 401, error: 'Not authenticated: this server requires a client certificate' };
+  return caller.isAdmitted
+    ? undefined
+    : { status: 401, error: 'Not authenticated: this server requires a login (enforceAuthSchemes)' };
 };
 
 /**
@@ -50,14 +53,18 @@ const wholeTree =
     const refusal = clients(caller, host);
     if (refusal !== undefined) return refusal;
     if (!PERMISSIONS.every((perm) => caller.permitsAt('/', perm))) return forbidden('this takes every permission on /');
-    return host.access.everyAcl((acl) => suffices(caller, acl)) ? undefined : forbidden(`this takes a super user, or ${need}`);
+    return host.access.everyAcl((acl) => suffices(caller, acl))
+      ? undefined
+      : forbidden(`this takes a super user, or ${need}`);
   };
 
 const PERMISSIONS: readonly number[] = [Perms.READ, Perms.WRITE, Perms.CREATE, Perms.DELETE, Perms.ADMIN];
 
 /** A snapshot has the hashes of digest ids, which getAcl shows only with ADMIN. */
 export const readersOfAll: Policy = wholeTree(
-  (caller, acl) => caller.permits(acl, Perms.READ) && (caller.permits(acl, Perms.ADMIN) || acl.every(({ scheme }) => scheme !== 'digest')),
+  (caller, acl) =>
+    caller.permits(acl, Perms.READ) &&
+    (caller.permits(acl, Perms.ADMIN) || acl.every(({ scheme }) => scheme !== 'digest')),
   'the permission to read every znode and its ACL',
 );
 

@@ -45,7 +45,8 @@ export function pastRights(caller: Caller, view: PastView): ReadRights {
   return async (path, { acl, stat }) => {
     const now = view.current.getAcl(path);
     const rights = rightsUnder(acl, caller) & (now === undefined ? ALL : rightsUnder(now.acl, caller));
-    const hasSameAcl = now !== undefined && zxidEquals(now.stat.czxid, stat.czxid) && now.stat.aversion === stat.aversion;
+    const hasSameAcl =
+      now !== undefined && zxidEquals(now.stat.czxid, stat.czxid) && now.stat.aversion === stat.aversion;
     if (rights === 0 || hasSameAcl) return rights;
     later ??= laterRights(caller, view);
     return rights & ((await later).get(path) ?? ALL);
@@ -53,7 +54,10 @@ export function pastRights(caller: Caller, view: PastView): ReadRights {
 }
 
 /** The znodes of the past tree on which a later ACL has restricted the caller, with the rights that are left. */
-async function laterRights(caller: Caller, { past, archive, root, signal }: PastView): Promise<ReadonlyMap<string, number>> {
+async function laterRights(
+  caller: Caller,
+  { past, archive, root, signal }: PastView,
+): Promise<ReadonlyMap<string, number>> {
   const left = new Map<string, number>();
   for await (const { path, zxid, acl } of archive.history(root, { signal, recursive: true })) {
     if (acl === undefined || compareZxid(zxid, past.lastZxid) <= 0) continue;

@@ -9,7 +9,11 @@ export class TooLarge extends Error {}
  * Reads a snapshot file of at most `limit` bytes into a tree, with a digest if the server keeps one.
  * Throws an error that names what is damaged or missing, or {@link TooLarge}.
  */
-export async function readSnapshot(file: AsyncIterable<Uint8Array>, digest: boolean, limit: number): Promise<LoneSnapshot> {
+export async function readSnapshot(
+  file: AsyncIterable<Uint8Array>,
+  digest: boolean,
+  limit: number,
+): Promise<LoneSnapshot> {
   const sink = new StateSink(digest);
   const reader = new SnapshotFileReader(ZXID_NONE, sink);
   let size = 0;
@@ -20,6 +24,7 @@ export async function readSnapshot(file: AsyncIterable<Uint8Array>, digest: bool
   }
   reader.end();
   const state = sink.state();
-  if (state.withoutAcl !== undefined) throw new Error(`it lacks the ACL of ${state.withoutAcl}, which was set while it was written`);
+  if (state.withoutAcl !== undefined)
+    throw new Error(`it lacks the ACL of ${state.withoutAcl}, which was set while it was written`);
   return state;
 }

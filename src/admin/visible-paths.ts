@@ -14,5 +14,9 @@ export function visibleEphemerals(report: PortView, caller: Caller): ReturnType<
     .filter(([, paths]) => paths.length > 0);
 }
 
-export const visibleWatches = (report: PortView, caller: Caller, word: 'wchc' | 'wchp'): ReturnType<PortView['watches']> =>
+export const visibleWatches = (
+  report: PortView,
+  caller: Caller,
+  word: 'wchc' | 'wchp',
+): ReturnType<PortView['watches']> =>
   caller.mayAsk(word) ? report.watches() : report.watches().filter(([path]) => caller.maySee(path));

@@ -14,7 +14,9 @@ export interface AuditEntry {
     | 'multiOperation'
     | 'reconfig'
     | 'ephemeralZNodeDeletionOnSessionCloseOrExpire';
-  /** An admin command on the whole tree. `operation` is `multiOperation` then, and the line has this name in its place. */
+  /**
+   * An admin command on the whole tree. `operation` is `multiOperation` then, and the line has this name in its place.
+   */
   readonly command?: 'snapshot' | 'restore';
   readonly znode?: string;
   readonly znode_type?: string;

@@ -8,7 +8,10 @@ import type { TreeReader } from './tree.ts';
  * are those of {@link TreeReader}, and see every znode. With `procedureReads: 'caller'` they throw
  * NO_AUTH where the caller's own request would be refused.
  */
-export type ProcedureTree = Pick<TreeReader, 'getData' | 'exists' | 'getChildren' | 'getAcl' | 'getAllChildrenNumber' | 'walk'>;
+export type ProcedureTree = Pick<
+  TreeReader,
+  'getData' | 'exists' | 'getChildren' | 'getAcl' | 'getAllChildrenNumber' | 'walk'
+>;
 
 /** Who calls a procedure, and when. */
 export interface ProcedureCaller {
@@ -21,7 +24,9 @@ export interface ProcedureCaller {
 }
 
 /** What a procedure wants done, all or nothing, and what its caller is told, as JSON carries it. */
-export type ProcedureReturn = readonly MultiOperation[] | { readonly operations: readonly MultiOperation[]; readonly result?: unknown };
+export type ProcedureReturn =
+  | readonly MultiOperation[]
+  | { readonly operations: readonly MultiOperation[]; readonly result?: unknown };
 
 /** As a method, so that a procedure may name the type of its arguments. */
 interface ProcedureForm {

@@ -33,7 +33,10 @@ import type { WatchEvent, WatchKind, WatchOptions } from './watches.ts';
 export type SessionState = 'connected' | 'suspended' | 'expired' | 'closed';
 
 /** Bytes, or the JSON form of a Uint8Array or a Buffer. */
-export type BytesInput = Uint8Array | Readonly<Record<string, number>> | { readonly type: 'Buffer'; readonly data: readonly number[] };
+export type BytesInput =
+  | Uint8Array
+  | Readonly<Record<string, number>>
+  | { readonly type: 'Buffer'; readonly data: readonly number[] };
 
 /** A session to resume, in any form in which a program may have saved it. */
 export interface SavedSession {

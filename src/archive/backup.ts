@@ -70,7 +70,8 @@ export function* store(disk: Disk, folder: string, reading: Steps<ZnodeTree>): S
   const { temporary, zxid, digest } = yield* write(disk, folder, reading);
   try {
     const written = yield* check(disk, { path: temporary, zxid, compression: 'none' });
-    if (!written.digest.equals(digest)) throw new Error(`${temporary}: its digest is not that of the state that was written`);
+    if (!written.digest.equals(digest))
+      throw new Error(`${temporary}: its digest is not that of the state that was written`);
     const file = snapshotPath({ snapshots: folder, logs: folder }, zxid);
     yield* refuseOther(disk, { path: file, zxid, compression: 'none' }, digest);
     yield* disk.rename(temporary, file);
@@ -83,7 +84,11 @@ export function* store(disk: Disk, folder: string, reading: Steps<ZnodeTree>): S
 }
 
 /** The tree is out of use when this has ended, and its memory is free. */
-function* write(disk: Disk, folder: string, reading: Steps<ZnodeTree>): Steps<{ temporary: string; zxid: Long; digest: Long }> {
+function* write(
+  disk: Disk,
+  folder: string,
+  reading: Steps<ZnodeTree>,
+): Steps<{ temporary: string; zxid: Long; digest: Long }> {
   const tree = yield* reading;
   // The members are those of the old ensemble. A new one would take them for its own.
   tree.setConfig(octetsFromText(''), ZXID_NONE, 0);
@@ -107,9 +112,12 @@ export function* readSteady(find: () => Steps<DataFiles>, options: BackupOptions
       const files = yield* find();
       const { tree, damage } = yield* readPast(files, options.moment ?? { zxid: Long.MAX_UNSIGNED_VALUE }, true);
       if (damage !== undefined) {
-        throw corrupt(`${damage}. Nothing was written. The readable state ends at ${formatZxid(tree.lastZxid)}: \`backup --to\` saves it`);
+        throw corrupt(
+          `${damage}. Nothing was written. The readable state ends at ${formatZxid(tree.lastZxid)}: \`backup --to\` saves it`,
+        );
       }
-      if (tree.digestMismatches > 0) throw corrupt(`${files.folders.snapshots}: the digests in its files are not those of its znodes`);
+      if (tree.digestMismatches > 0)
+        throw corrupt(`${files.folders.snapshots}: the digests in its files are not those of its znodes`);
       return tree;
     } catch (error) {
       const mayPass = !(error instanceof DiskError) || error.code === 'ENOENT';
@@ -148,7 +156,8 @@ export function* loadBackup(disk: Disk, file: SnapshotFile): Steps<ZnodeTree> {
   }
   const { tree, highest, isExact, withoutAcl } = sink.state();
   if (isExact !== true || withoutAcl !== undefined) {
-    const reason = isExact === undefined ? 'it has no digest that proves it complete' : 'its tree changed while it was written';
+    const reason =
+      isExact === undefined ? 'it has no digest that proves it complete' : 'its tree changed while it was written';
     throw badArgument(`${file.path} is no backup: ${reason}. Restore a directory that has the log after it too`);
   }
   tree.lastZxid = highest;

@@ -75,7 +75,9 @@ function* firstSnapshot({ disk, folders, snapshots }: DataFiles, base: Long | un
   if (snapshots.length === 0 && base === undefined) throw badArgument(`${folders.snapshots} holds no data yet`);
   const older = snapshots.find(({ zxid }) => base === undefined || compareZxid(zxid, base) <= 0);
   const isContinued = (file: SnapshotFile): boolean =>
-    base === undefined ? file === older : compareZxid(file.zxid, base) >= 0 || (file === older && counterOf(base) === 0);
+    base === undefined
+      ? file === older
+      : compareZxid(file.zxid, base) >= 0 || (file === older && counterOf(base) === 0);
   let faults = '';
   for (const snapshot of snapshots.filter(isContinued).reverse()) {
     const fault = yield* findFault(disk, snapshot);

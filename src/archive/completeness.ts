@@ -12,7 +12,12 @@ import type { DataFiles } from './data-files.ts';
  * files show that the log lacks some: the log itself does not show that it has lost its end, or the end
  * of an epoch.
  */
-export function* replayComplete(files: DataFiles, base: Long, limit: Long, sink: (payload: Uint8Array) => void): Steps<void> {
+export function* replayComplete(
+  files: DataFiles,
+  base: Long,
+  limit: Long,
+  sink: (payload: Uint8Array) => void,
+): Steps<void> {
   const { disk, folders, watermark } = files;
   const isLater = (zxid: Long): boolean => compareZxid(zxid, base) > 0;
   // ZooKeeper also names snapshots after the start of an epoch, which is no transaction.
@@ -21,10 +26,13 @@ export function* replayComplete(files: DataFiles, base: Long, limit: Long, sink:
   let last = base;
   /** The log goes on with `next`, or ends. */
   const checkUpTo = (next: Long | undefined): void => {
-    const isPassed = (zxid: Long): boolean => compareZxid(zxid, last) > 0 && (next === undefined || compareZxid(zxid, next) < 0);
+    const isPassed = (zxid: Long): boolean =>
+      compareZxid(zxid, last) > 0 && (next === undefined || compareZxid(zxid, next) < 0);
     const snapshot = expected.find(({ zxid }) => isPassed(zxid));
     if (snapshot !== undefined)
-      throw corrupt(`${folders.logs}: the log lacks the transactions between ${formatZxid(last)} and ${nameOf(snapshot.path)}`);
+      throw corrupt(
+        `${folders.logs}: the log lacks the transactions between ${formatZxid(last)} and ${nameOf(snapshot.path)}`,
+      );
     checkEnds(folders, { ...watermark.marks, ends: ends.filter(isPassed) }, last, []);
   };
   let isReached = zxidEquals(base, limit);

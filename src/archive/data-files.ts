@@ -6,7 +6,15 @@ import type { NewGunzip } from '../seams/gunzip.ts';
 import { badArgument } from '../session/arguments.ts';
 import { corrupt } from '../storage/checksums.ts';
 import { Disk } from '../storage/disk.ts';
-import { type Folders, folderOf, type LogFile, listLogs, listSnapshots, type SnapshotFile, WAIT_FILE } from '../storage/layout.ts';
+import {
+  type Folders,
+  folderOf,
+  type LogFile,
+  listLogs,
+  listSnapshots,
+  type SnapshotFile,
+  WAIT_FILE,
+} from '../storage/layout.ts';
 import { ownsRecordedLog, readLogId, readRecord } from '../storage/log-dir-marker.ts';
 import { isMarker } from '../storage/quarantine.ts';
 import type { Steps } from '../storage/steps.ts';
@@ -54,22 +62,35 @@ export function* locateLog(disk: Disk, dataDir: string, given: string | undefine
 }
 
 /** Whether a file beside the snapshots shows that the history there no longer counts. */
-export const marksReplacement = (name: string): boolean => name === WAIT_FILE || isMarker(name) || name.startsWith('install.');
+export const marksReplacement = (name: string): boolean =>
+  name === WAIT_FILE || isMarker(name) || name.startsWith('install.');
 
 /**
  * Finds the files. `snapshots` is the `version-2` of the data directory, or a copy of it under any name.
  * Throws BAD_ARGUMENTS if there is none, and a DataError if the files are not one history.
  */
-export function* findFiles(dataDir: string, options: ArchiveOptions, snapshots = `${dataDir}/version-2`): Steps<DataFiles> {
-  if (typeof dataDir !== 'string' || dataDir === '') throw badArgument('the data directory must be the path of a folder');
+export function* findFiles(
+  dataDir: string,
+  options: ArchiveOptions,
+  snapshots = `${dataDir}/version-2`,
+): Steps<DataFiles> {
+  if (typeof dataDir !== 'string' || dataDir === '')
+    throw badArgument('the data directory must be the path of a folder');
   const disk = new Disk(options.fs, false, options.gunzip);
-  if ((yield* disk.size(snapshots)) < 0) throw badArgument(`${dataDir} is no data directory of a server: ${snapshots} does not exist`);
+  if ((yield* disk.size(snapshots)) < 0)
+    throw badArgument(`${dataDir} is no data directory of a server: ${snapshots} does not exist`);
   // Before the files, which a running server extends meanwhile.
   const watermark = yield* readWatermark(disk, snapshots);
   const marker = (yield* disk.readdir(snapshots)).find(marksReplacement);
   if (marker !== undefined) throw corrupt(`${snapshots}/${marker}: the server has not finished replacing its history`);
   const folders: Folders = { snapshots, logs: yield* logFolderOf(disk, snapshots, options.dataLogDir) };
-  return { disk, folders, watermark, snapshots: yield* listSnapshots(disk, snapshots), logs: yield* listLogs(disk, folders.logs) };
+  return {
+    disk,
+    folders,
+    watermark,
+    snapshots: yield* listSnapshots(disk, snapshots),
+    logs: yield* listLogs(disk, folders.logs),
+  };
 }
 
 function* logFolderOf(disk: Disk, snapshots: string, given: string | undefined): Steps<string> {
@@ -77,9 +98,11 @@ function* logFolderOf(disk: Disk, snapshots: string, given: string | undefined):
   const dataLogDir = yield* locateLog(disk, folderOf(snapshots), given);
   const logs = `${dataLogDir}/version-2`;
   const [record, id] = [yield* readRecord(disk, snapshots), yield* readLogId(disk, dataLogDir)];
-  if (record !== undefined && id !== undefined && id !== record.id) throw corrupt(`${logs} holds another log than that of ${snapshots}`);
+  if (record !== undefined && id !== undefined && id !== record.id)
+    throw corrupt(`${logs} holds another log than that of ${snapshots}`);
   if ((yield* disk.size(logs)) >= 0) return logs;
-  if (record !== undefined) throw badArgument(`${logs} does not exist, and the log of ${snapshots} is not in ${record.dataLogDir}`);
+  if (record !== undefined)
+    throw badArgument(`${logs} does not exist, and the log of ${snapshots} is not in ${record.dataLogDir}`);
   return snapshots;
 }
 

@@ -64,7 +64,8 @@ export interface Past {
 
 /** Reads the tree of a moment. With `digest` it compares the digests that the files have. */
 export function* readPast(files: DataFiles, moment: Moment, digest: boolean): Steps<Past> {
-  const limit = 'zxid' in moment ? checkedLong('the zxid', moment.zxid) : yield* lastAt(files, checkedTime(moment.time));
+  const limit =
+    'zxid' in moment ? checkedLong('the zxid', moment.zxid) : yield* lastAt(files, checkedTime(moment.time));
   const faults: string[] = [];
   let start: Start | null = null;
   for (const snapshot of files.snapshots) {
@@ -131,7 +132,13 @@ const isDamage = (error: unknown): error is Error =>
  * Loads a snapshot. Null if it is damaged, or holds parts of transactions after `limit`, which were
  * carried out while it was written. Damage is added to `faults`.
  */
-function* load({ disk }: DataFiles, snapshot: SnapshotFile, limit: Long, digest: boolean, faults: string[]): Steps<Start | null> {
+function* load(
+  { disk }: DataFiles,
+  snapshot: SnapshotFile,
+  limit: Long,
+  digest: boolean,
+  faults: string[],
+): Steps<Start | null> {
   const loader = new TreeLoader({ digest });
   let reach = snapshot.zxid;
   const refuseLater = (zxid: Long): void => {

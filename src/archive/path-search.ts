@@ -26,7 +26,10 @@ export interface ZnodeChange {
   readonly acl?: readonly Acl[];
 }
 
-/** Where a transaction has its type, and the length and the bytes of its first path (docs/internals/protocol/transactions.md). */
+/**
+ * Where a transaction has its type, and the length and the bytes of its first path
+ * (docs/internals/protocol/transactions.md).
+ */
 const TYPE_AT = 28;
 const LENGTH_AT = 32;
 const PATH_AT = 36;
@@ -48,7 +51,8 @@ export class PathSearch {
     this.#isRecursive = isRecursive;
     this.#bytes = octetsToBytes(octetsFromText(path));
     // The changes of one transaction have its header in common.
-    this.#tell = (change) => tell({ ...change, zxid: copyOfLong(change.zxid), session: change.session && copyOfLong(change.session) });
+    this.#tell = (change) =>
+      tell({ ...change, zxid: copyOfLong(change.zxid), session: change.session && copyOfLong(change.session) });
   }
 
   /** Takes a znode of a snapshot. */

@@ -24,7 +24,11 @@ export function finished<T>(clock: Clock, steps: Steps<T>, signal: AbortSignal |
  * consumer is busy, so `found` stays small. What the steps have opened is closed, also when the
  * consumer leaves the loop.
  */
-export async function* streamed<T>(steps: Steps<unknown>, found: T[], signal: AbortSignal | undefined): AsyncGenerator<T, void, undefined> {
+export async function* streamed<T>(
+  steps: Steps<unknown>,
+  found: T[],
+  signal: AbortSignal | undefined,
+): AsyncGenerator<T, void, undefined> {
   let next: Step | null = stepOf(steps.next());
   const proceed = async (from: Step): Promise<void> => {
     // If the steps throw, they are over.

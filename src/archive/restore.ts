@@ -58,7 +58,8 @@ function* put(source: string, dataDir: string, options: ArchiveOptions): Steps<B
 /** The counter stays, so that different backups never give the same zxid. */
 function zxidAfter(zxid: Long): Long {
   const epoch = epochAfterBackup(zxid);
-  if (epoch > LAST_RESTORED_EPOCH) throw badArgument(`too few epochs are left after ${formatZxid(zxid)}: nothing was restored`);
+  if (epoch > LAST_RESTORED_EPOCH)
+    throw badArgument(`too few epochs are left after ${formatZxid(zxid)}: nothing was restored`);
   return makeZxid(epoch, counterOf(zxid));
 }
 
@@ -100,7 +101,9 @@ function* readFile(disk: Disk, path: string, options: ArchiveOptions): Steps<Zno
   }
   const tree = yield* readSteady(() => findFiles(folder, options, folder), options);
   if (zxidEquals(tree.lastZxid, named.zxid)) return tree;
-  throw badArgument(`${path} is no backup: the files beside it go on to ${formatZxid(tree.lastZxid)}. Restore ${folder} to include them`);
+  throw badArgument(
+    `${path} is no backup: the files beside it go on to ${formatZxid(tree.lastZxid)}. Restore ${folder} to include them`,
+  );
 }
 
 function* compressionOf(disk: Disk, path: string): Steps<SnapshotFile['compression']> {

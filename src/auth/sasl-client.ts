@@ -40,7 +40,8 @@ export class SaslClient {
       throw new SaslError('the server has not proven that it knows the password');
     }
     const nonce = directives.get('nonce');
-    if (nonce === undefined || directives.get('algorithm') !== 'md5-sess') throw new SaslError('the server does not offer DIGEST-MD5');
+    if (nonce === undefined || directives.get('algorithm') !== 'md5-sess')
+      throw new SaslError('the server does not offer DIGEST-MD5');
     const realm = directives.get('realm') ?? octetsFromText('');
     const { digestUri } = this.#service;
     const username = octetsFromText(this.#login.username);

@@ -13,7 +13,8 @@ const DIRECTIVE = /[\s,]*([^\s=,"]+)\s*=\s*(?:"((?:[^"\\]|\\[\0-\xff])*)"|([^\s,
 
 /** Reads `name="value",name=value`. Of a directive that is repeated the first counts. */
 export function readDirectives(message: Uint8Array): Directives {
-  if (message.length > MAX_BYTES) throw new SaslError(`a message of ${message.length} bytes has no readable directives`);
+  if (message.length > MAX_BYTES)
+    throw new SaslError(`a message of ${message.length} bytes has no readable directives`);
   const text = octetsFromBytes(message);
   const found = new Map<string, Octets>();
   DIRECTIVE.lastIndex = 0;

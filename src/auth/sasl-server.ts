@@ -55,7 +55,8 @@ export class SaslServer {
     const { realm, digestUri } = this.#service;
     const expected = { realm, 'digest-uri': digestUri, nonce, nc: FIRST_USE };
     for (const [name, value] of Object.entries(expected)) {
-      if (required(directives, name) !== value) throw new SaslError(`the directive ${name} is not what this server has asked for`);
+      if (required(directives, name) !== value)
+        throw new SaslError(`the directive ${name} is not what this server has asked for`);
     }
     if ((directives.get('qop') ?? 'auth') !== 'auth') throw new SaslError('the directive qop must be auth');
     const username = octetsToText(required(directives, 'username'));

@@ -41,7 +41,9 @@ function textOf({ content }: DerValue): string {
 
 /** A backslash goes before special characters, and before spaces at the beginning and the end. */
 const escaped = (text: string): string =>
-  text.replaceAll(/[,=+<>#;"\\]|^[ \r]+|(?<![ \r])[ \r]+$/g, (special) => special.replaceAll(/./gs, '\\$&')).replaceAll('\0', '\\00');
+  text
+    .replaceAll(/[,=+<>#;"\\]|^[ \r]+|(?<![ \r])[ \r]+$/g, (special) => special.replaceAll(/./gs, '\\$&'))
+    .replaceAll('\0', '\\00');
 
 /** An object identifier such as `2.5.4.3`. Its parts may have any length. */
 function numberOf(bytes: Uint8Array): string {

@@ -39,7 +39,8 @@ async function checkOnce(options: EnsembleNodeOptions, logger: Logger): Promise<
   const folder = `${dataDir}/version-2`;
   if (!existsSync(folder)) return;
   const marker = readdirSync(folder).find(marksReplacement);
-  if (marker !== undefined) return logger('warn', `${folder}/${marker}: the history is being replaced, and a start goes on with that`);
+  if (marker !== undefined)
+    return logger('warn', `${folder}/${marker}: the history is being replaced, and a start goes on with that`);
   // A member that has never been part of a quorum has no log.
   if (logFiles !== 0 || (!standalone && currentEpoch === 0)) return;
   const parts = { fs: new DryRunFileSystem(), clock: systemClock() };

@@ -33,7 +33,8 @@ export class LineFile {
     appendFile(this.#path, lines, (error) => {
       this.#isWriting = false;
       if (error !== null) this.#failed(error);
-      if (this.#dropped > 0) this.#failed(new Error(`${this.#dropped} lines were dropped, because the disk is too slow`));
+      if (this.#dropped > 0)
+        this.#failed(new Error(`${this.#dropped} lines were dropped, because the disk is too slow`));
       this.#dropped = 0;
       if (this.#waiting !== '') this.#write();
     });

@@ -33,7 +33,8 @@ const LATER_SERVER = /,\s*(?:\[[^\]]*\]|[^\s:,/[\]]+):\d+\s*(?:[,/]|$)/;
  * may also follow every server. Throws BAD_OPTIONS.
  */
 export function parseConnectString(text: string): ConnectString {
-  if (typeof text !== 'string') throw new ZabError('BAD_OPTIONS', `servers: must be a string such as "host:2181", not ${typeof text}`);
+  if (typeof text !== 'string')
+    throw new ZabError('BAD_OPTIONS', `servers: must be a string such as "host:2181", not ${typeof text}`);
   if (text.includes('?')) throw bad('there is a query (pass options as the second argument)', text);
   const [list, path] = splitChroot(text);
   const servers = partsOf(list).map((part) => parseAddress(part, text));
@@ -53,7 +54,8 @@ function splitChroot(text: string): [list: string, path: string] {
   const path = parts[0]?.[1] ?? '';
   if (path !== '' && parts.every((part) => part[1] === path)) return [parts.map(([server]) => server).join(), path];
   const whole = splitAtSlash(text.trim());
-  if (LATER_SERVER.test(whole[1])) throw bad('the chroot must follow the last server only, or be the same after every server', text);
+  if (LATER_SERVER.test(whole[1]))
+    throw bad('the chroot must follow the last server only, or be the same after every server', text);
   return whole;
 }
 

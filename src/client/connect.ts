@@ -48,7 +48,11 @@ export function connectSession(servers: string, options: ConnectOptions): Promis
         const rest = session.hasAsked ? '; a session that a server has created will expire' : '';
         const problem = `no session within ${resolved.openTimeout} ms (${trouble})${rest}`;
         const { fault } = session;
-        giveUp(fault ? new TlsError(fault, problem, outcome()) : new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: ${problem}`, outcome()));
+        giveUp(
+          fault
+            ? new TlsError(fault, problem, outcome())
+            : new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: ${problem}`, outcome()),
+        );
       });
     }
     session.start();

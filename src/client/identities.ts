@@ -69,7 +69,10 @@ export class Identities {
     fail(
       call.resolve,
       call.reject,
-      new ZabError('AUTH_FAILED', `AUTH_FAILED (${err}): the server refused this identity of scheme ${credential.scheme}`),
+      new ZabError(
+        'AUTH_FAILED',
+        `AUTH_FAILED (${err}): the server refused this identity of scheme ${credential.scheme}`,
+      ),
     );
     return null;
   }

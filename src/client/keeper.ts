@@ -25,7 +25,10 @@ export interface KeeperHost {
    * A reply or an event has come on that connection. An exception thrown here ends the connection.
    */
   received(header: ReplyHeader, body: JuteReader): void;
-  /** A reply of this many bytes is over the limit, and its body is dropped. An exception thrown here ends the connection. */
+  /**
+   * A reply of this many bytes is over the limit, and its body is dropped. An exception thrown here ends the
+   * connection.
+   */
   dropped(header: ReplyHeader, bytes: number): void;
   /** The connection reported by `connected` has ended. The keeper looks for another server. */
   lost(connection: ServerConnection, reason: string): void;
@@ -180,7 +183,8 @@ export class SessionKeeper implements ConnectionOwner {
     this.#server = server;
     // When a silent server is given up, two thirds of the session's timeout are left. All other
     // servers must get their turn in that time, with `readOnly` twice.
-    const patience = this.#options.connectTimeout ?? Math.max(LEAST_PATIENCE, Math.ceil(this.timeout / (3 * this.#servers.size)));
+    const patience =
+      this.#options.connectTimeout ?? Math.max(LEAST_PATIENCE, Math.ceil(this.timeout / (3 * this.#servers.size)));
     this.#attempt.set(patience, () => connection.end(`no answer within ${patience} ms`));
   }
 
@@ -232,7 +236,8 @@ export class SessionKeeper implements ConnectionOwner {
   }
 
   received(header: ReplyHeader, body: JuteReader): void {
-    if (header.err === Err.sessionClosedRequireSaslAuth) return this.loginFailed(`${this.#connection!.name} demands a login`);
+    if (header.err === Err.sessionClosedRequireSaslAuth)
+      return this.loginFailed(`${this.#connection!.name} demands a login`);
     if (header.xid !== Xid.ping) this.#host.received(header, body);
     // The zxid of an event does not count: more events of its transaction may follow.
     if (header.xid !== Xid.notification) this.#seen(header.zxid);
@@ -266,10 +271,15 @@ export class SessionKeeper implements ConnectionOwner {
     this.readOnly = false;
     this.#liveness.stop();
     this.#search.stop();
-    this.#options.logger('warn', `Session 0x${this.id.toString(16)} for server ${connection.name}: ${reason}. Attempting reconnect`);
+    this.#options.logger(
+      'warn',
+      `Session 0x${this.id.toString(16)} for server ${connection.name}: ${reason}. Attempting reconnect`,
+    );
     if (this.#isReal) this.#armExpiry(connection.lastHeard);
     this.#shortLives = this.#options.clock.now() - this.#connectedAt < SHORT_LIFE ? this.#shortLives + 1 : 0;
-    this.#attempt.set(this.#options.random.below(this.#backoff(this.#shortLives - QUICK_RETURNS) + 1), () => this.#dial());
+    this.#attempt.set(this.#options.random.below(this.#backoff(this.#shortLives - QUICK_RETURNS) + 1), () =>
+      this.#dial(),
+    );
     this.#host.lost(connection, reason);
   }
 
@@ -290,7 +300,9 @@ export class SessionKeeper implements ConnectionOwner {
   /** The longest pause, ms, after this many pauses. */
   #backoff(pauses: number): number {
     const { minBackoff, maxBackoff } = this.#options;
-    return Math.floor(Math.min(minBackoff * 2 ** Math.min(pauses, 30), maxBackoff, Math.max(minBackoff, this.timeout / 6)));
+    return Math.floor(
+      Math.min(minBackoff * 2 ** Math.min(pauses, 30), maxBackoff, Math.max(minBackoff, this.timeout / 6)),
+    );
   }
 
   #armExpiry(lastHeard: number): void {

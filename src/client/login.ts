@@ -33,7 +33,8 @@ export class Login {
     if (xid !== this.#xid) throw new JuteError(`Xid out of order: got ${xid}, expected ${this.#xid}`, 0);
     if (err !== Err.ok) throw this.#failed(`the server refused the user or the password (${err})`);
     const token = body.bytes();
-    if (token === null) throw this.#failed(xid === 1 ? 'the server offers no SASL' : 'the server refused the user or the password');
+    if (token === null)
+      throw this.#failed(xid === 1 ? 'the server offers no SASL' : 'the server refused the user or the password');
     try {
       const answer = this.#client.answer(token);
       if (answer === null) return true;

@@ -124,7 +124,12 @@ export function lostCall(call: Call, connection: ServerConnection, reason: strin
 }
 
 export function notSent(path: string, why: string): ZabError {
-  return new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS ${path}: ${why}; nothing was sent, try again once connected`, 'not-done', path);
+  return new ZabError(
+    'CONNECTION_LOSS',
+    `CONNECTION_LOSS ${path}: ${why}; nothing was sent, try again once connected`,
+    'not-done',
+    path,
+  );
 }
 
 /** The error of a call whose reply was dropped. A write may have been carried out: only the reply would tell. */

@@ -29,11 +29,27 @@ import {
   pathError,
   signalOf,
 } from '../session/arguments.ts';
-import { abortError, Call, CallKind, type CallKindCode, LEFT, nextCxid, overloaded, untilAborted } from '../session/calls.ts';
+import {
+  abortError,
+  Call,
+  CallKind,
+  type CallKindCode,
+  LEFT,
+  nextCxid,
+  overloaded,
+  untilAborted,
+} from '../session/calls.ts';
 import { INTERNALS, type SessionInternals } from '../session/internals.ts';
 import { GuardedEmitter, logListenerErrors } from '../session/listeners.ts';
 import { clientAddresses, membersIn, reconfigure } from '../session/members.ts';
-import { createRequest, deleteRequest, multiOps, setAclRequest, setDataRequest, syncRequest } from '../session/operations.ts';
+import {
+  createRequest,
+  deleteRequest,
+  multiOps,
+  setAclRequest,
+  setDataRequest,
+  syncRequest,
+} from '../session/operations.ts';
 import { procedureRequest } from '../session/procedures.ts';
 import { ReadyCalls } from '../session/ready.ts';
 import { Answers } from '../session/settling.ts';
@@ -49,7 +65,16 @@ import { Chroot, type ClientRequest } from './chroot.ts';
 import { Identities } from './identities.ts';
 import { type KeeperHost, SessionKeeper } from './keeper.ts';
 import type { ResolvedConnectOptions } from './options.ts';
-import { lostCall, notSent, type ReadReply, RemoteCall, RemoteCalls, replyTooLong, resultOf, type WantedWatch } from './remote-calls.ts';
+import {
+  lostCall,
+  notSent,
+  type ReadReply,
+  RemoteCall,
+  RemoteCalls,
+  replyTooLong,
+  resultOf,
+  type WantedWatch,
+} from './remote-calls.ts';
 import { RemoteWatches, type WatchHost } from './remote-watches.ts';
 import * as replies from './replies.ts';
 import type { ServerConnection } from './server-connection.ts';
@@ -101,8 +126,14 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
     this.#identities = new Identities(options.auth);
     this.#remoteWatches = new RemoteWatches(this);
     this.#watches = new WatchOwner(this.#remoteWatches, this.listenerFailed);
-    const trouble = (): string | undefined => (this.#state === 'suspended' ? `no server can be reached (${this.trouble})` : undefined);
-    this[INTERNALS] = { clock: options.clock, closing: this.#closeCalled.signal, suspendedAt: () => this.#suspendedAt, trouble };
+    const trouble = (): string | undefined =>
+      this.#state === 'suspended' ? `no server can be reached (${this.trouble})` : undefined;
+    this[INTERNALS] = {
+      clock: options.clock,
+      closing: this.#closeCalled.signal,
+      suspendedAt: () => this.#suspendedAt,
+      trouble,
+    };
   }
 
   get id(): Long {
@@ -195,7 +226,13 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
     try {
       const ops = multiOps(operations, options, this.#options.defaultAcl);
       if (ops.length === 0) return this.#local('', () => [], options);
-      return this.#write(CallKind.multi, ops[0].path, options, () => ({ op: Op.multi, ops }), replies.multi(this.chroot, ops));
+      return this.#write(
+        CallKind.multi,
+        ops[0].path,
+        options,
+        () => ({ op: Op.multi, ops }),
+        replies.multi(this.chroot, ops),
+      );
     } catch (error) {
       return Promise.reject(error);
     }
@@ -246,7 +283,14 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
       this.#finish('closed', 'SESSION_EXPIRED', 'the session is closed');
       return Promise.resolve();
     }
-    this.#closing = this.#submit<void>(CallKind.close, '', () => ({ op: Op.closeSession }), replies.nothing, undefined, null);
+    this.#closing = this.#submit<void>(
+      CallKind.close,
+      '',
+      () => ({ op: Op.closeSession }),
+      replies.nothing,
+      undefined,
+      null,
+    );
     const closing = this.#closing;
     this.#closeCalled.abort(null);
     return closing;
@@ -306,7 +350,10 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
   }
 
   getEphemerals(prefix = '/', options?: CallOptions): Promise<string[]> {
-    const request = (): ClientRequest => ({ op: Op.getEphemerals, prefix: this.chroot.toServer(checkedPrefix(prefix)) });
+    const request = (): ClientRequest => ({
+      op: Op.getEphemerals,
+      prefix: this.chroot.toServer(checkedPrefix(prefix)),
+    });
     return this.#read('getEphemerals', prefix, options, request, replies.ephemerals(this.chroot));
   }
 
@@ -317,11 +364,25 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
   multiRead(operations: readonly ReadOperation[], options?: CallOptions): Promise<ReadResult[]> {
     try {
       checkOptions('multiRead', options);
-      const parts = checkedList('multiRead', operations).map(({ type, path }) => ({ type, path, error: pathError(path) }));
+      const parts = checkedList('multiRead', operations).map(({ type, path }) => ({
+        type,
+        path,
+        error: pathError(path),
+      }));
       const asked = parts.filter(({ error }) => error === null);
-      if (asked.length === 0) return this.#local('', () => parts.map(({ error }) => ({ type: 'error', error: error! })), options);
-      const ops = asked.map(({ type, path }) => ({ op: type === 'getData' ? Op.getData : Op.getChildren, path: this.#onWire(path) }));
-      return this.#read('multiRead', '', options, () => ({ op: Op.multiRead, ops }), replies.multiRead(this.chroot, parts));
+      if (asked.length === 0)
+        return this.#local('', () => parts.map(({ error }) => ({ type: 'error', error: error! })), options);
+      const ops = asked.map(({ type, path }) => ({
+        op: type === 'getData' ? Op.getData : Op.getChildren,
+        path: this.#onWire(path),
+      }));
+      return this.#read(
+        'multiRead',
+        '',
+        options,
+        () => ({ op: Op.multiRead, ops }),
+        replies.multiRead(this.chroot, parts),
+      );
     } catch (error) {
       return Promise.reject(error);
     }
@@ -331,7 +392,13 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
     return this.chroot.toServer(checkedPath(path));
   }
 
-  #read<T>(name: CallName, path: string, options: CallOptions | undefined, request: () => ClientRequest, reply: ReadReply): Promise<T> {
+  #read<T>(
+    name: CallName,
+    path: string,
+    options: CallOptions | undefined,
+    request: () => ClientRequest,
+    reply: ReadReply,
+  ): Promise<T> {
     const checked = (): ClientRequest => {
       checkOptions(name, options, path);
       return request();
@@ -348,7 +415,8 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
     reply: ReadReply,
   ): Promise<T> {
     const callback = options?.watch;
-    if (!callback) return this.#read(name, path, options, () => ({ op, path: this.#onWire(path), watch: false }), reply);
+    if (!callback)
+      return this.#read(name, path, options, () => ({ op, path: this.#onWire(path), watch: false }), reply);
     const request = (): ClientRequest => {
       checkOptions(name, options, path);
       return { op, path: this.#onWire(path), watch: !this.#remoteWatches.isRegistered(outer(path)) };
@@ -383,7 +451,8 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
 
   removeWatches(path: string, kind: WatchKind = 'any'): Promise<void> {
     const remove = (): void => {
-      if (!this.#watches.remove(path, checkedKind(kind, path))) throw ZabError.fromNumber(Err.noWatcher, checkedPath(path));
+      if (!this.#watches.remove(path, checkedKind(kind, path)))
+        throw ZabError.fromNumber(Err.noWatcher, checkedPath(path));
     };
     return this.#local(path, remove, undefined);
   }
@@ -396,7 +465,16 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
       if (error instanceof ZabError && error.code !== 'CONNECTION_LOSS') done(error);
     };
     this.#lastXid = nextCxid(this.#lastXid);
-    const call = new RemoteCall(CallKind.read, this.#lastXid, '', record.op, (_body, header) => header.zxid, done, failed, null);
+    const call = new RemoteCall(
+      CallKind.read,
+      this.#lastXid,
+      '',
+      record.op,
+      (_body, header) => header.zxid,
+      done,
+      failed,
+      null,
+    );
     call.index = connection.send(call.cxid, record);
     this.#calls.push(call);
   }
@@ -518,7 +596,8 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
     if (call.watch !== null) this.#enterWatch(call, call.watch, header.err);
     if (call.kind === CallKind.close) return this.#closed();
     this.#calls.settle(result);
-    if (header.err === Err.sessionMoved) this.#finish('closed', 'SESSION_MOVED', 'another handle has taken the session over');
+    if (header.err === Err.sessionMoved)
+      this.#finish('closed', 'SESSION_MOVED', 'another handle has taken the session over');
   }
 
   /** As in ZooKeeper, a failed read leaves no watch, except an `exists` for a missing znode. */

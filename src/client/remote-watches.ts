@@ -3,11 +3,23 @@ import type { WatchEvent, Watcher } from '../api/watches.ts';
 import { EventType, type EventTypeCode, Op } from '../model/codes.ts';
 import { compareZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import type { Logger } from '../seams/logger.ts';
-import { type EventSink, type Gate, type OneShotWatches, type PersistentWatch, typeName, type WatchRegistry } from '../session/watches.ts';
+import {
+  type EventSink,
+  type Gate,
+  type OneShotWatches,
+  type PersistentWatch,
+  typeName,
+  type WatchRegistry,
+} from '../session/watches.ts';
 import { outer, parentOf } from '../tree/paths.ts';
 import { WatchKind, type WatchKindCode } from '../tree/watches.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
-import { type AddWatchRequest, type SetWatchesRequest, type WatchKindRequest, WatchMode } from '../wire/client-requests.ts';
+import {
+  type AddWatchRequest,
+  type SetWatchesRequest,
+  type WatchKindRequest,
+  WatchMode,
+} from '../wire/client-requests.ts';
 import type { Chroot } from './chroot.ts';
 import { NO_ZXID } from './keeper.ts';
 import { watchRequests } from './watch-lists.ts';
@@ -115,7 +127,13 @@ export class RemoteWatches implements WatchRegistry {
     const at = outer(path);
     if (!shots[table].delete(at)) return false;
     // The server would keep a watch for ever that waits for a znode which nobody creates.
-    if (table === 'data' && this.#absent.delete(at) && this.#isConnected && !this.#registered.has(at) && !this.#reading.has(at)) {
+    if (
+      table === 'data' &&
+      this.#absent.delete(at) &&
+      this.#isConnected &&
+      !this.#registered.has(at) &&
+      !this.#reading.has(at)
+    ) {
       this.#remove(at, WatchKind.data);
     }
     this.#adjust(at);
@@ -128,7 +146,10 @@ export class RemoteWatches implements WatchRegistry {
 
   addPersistent(watch: PersistentWatch): void {
     const { path } = watch;
-    const there = getOrAdd(this.#persistent, path, () => ({ plain: new Set<PersistentWatch>(), recursive: new Set<PersistentWatch>() }));
+    const there = getOrAdd(this.#persistent, path, () => ({
+      plain: new Set<PersistentWatch>(),
+      recursive: new Set<PersistentWatch>(),
+    }));
     there[watch.recursive ? 'recursive' : 'plain'].add(watch);
     this.#adjust(path);
   }
@@ -164,7 +185,8 @@ export class RemoteWatches implements WatchRegistry {
   #adjust(path: string): void {
     if (!this.#isConnected || path === this.#ending) return;
     const registered = this.#registered.get(path);
-    const wanted = this.#wanted(path) ?? (registered !== undefined && this.#isNeeded(path) ? WatchMode.persistent : undefined);
+    const wanted =
+      this.#wanted(path) ?? (registered !== undefined && this.#isNeeded(path) ? WatchMode.persistent : undefined);
     if (wanted === registered) return;
     if (wanted === undefined) {
       this.#registered.delete(path);
@@ -208,7 +230,8 @@ export class RemoteWatches implements WatchRegistry {
     this.#isConnected = false;
     this.#restoring = null;
     this.#since ??= this.#host.lastZxid;
-    for (const { plain, recursive } of this.#persistent.values()) for (const watch of [...plain, ...recursive]) this.#missed.add(watch);
+    for (const { plain, recursive } of this.#persistent.values())
+      for (const watch of [...plain, ...recursive]) this.#missed.add(watch);
     this.#registered.clear();
     this.#inForce.clear();
     this.#reading.clear();
@@ -232,7 +255,8 @@ export class RemoteWatches implements WatchRegistry {
     if (open === 0) this.#since = null;
     for (const request of requests) {
       this.#host.ask(request, (answer) => {
-        if (answer instanceof Error) this.#host.logger('error', 'the server refused to restore watches', { error: answer });
+        if (answer instanceof Error)
+          this.#host.logger('error', 'the server refused to restore watches', { error: answer });
         else if (--open === 0) this.#restored(since, answer, asked);
       });
     }
@@ -315,4 +339,5 @@ export class RemoteWatches implements WatchRegistry {
   }
 }
 
-const isEventType = (type: number): type is EventTypeCode => type >= EventType.nodeCreated && type <= EventType.nodeChildrenChanged;
+const isEventType = (type: number): type is EventTypeCode =>
+  type >= EventType.nodeCreated && type <= EventType.nodeChildrenChanged;

@@ -58,7 +58,9 @@ export const multi =
   (body) => {
     const results = readMultiResults(body);
     if (results.some(({ err }) => err !== 0)) return multiError(results, ops, chroot.root);
-    return multiResults(results.map((result) => (result.path === null ? result : { ...result, path: chroot.shown(result.path) })));
+    return multiResults(
+      results.map((result) => (result.path === null ? result : { ...result, path: chroot.shown(result.path) })),
+    );
   };
 
 export const procedure =
@@ -82,7 +84,8 @@ export const multiRead =
     const results = parts.map(({ path, error }): ReadResult => {
       if (error !== null) return { type: 'error', error };
       const answer = answers[next++];
-      if (answer === undefined) throw new JuteError(`${answers.length} results for a multiRead of more operations`, body.pos);
+      if (answer === undefined)
+        throw new JuteError(`${answers.length} results for a multiRead of more operations`, body.pos);
       return readResult(answer, path, chroot);
     });
     return results;

@@ -6,7 +6,12 @@ import type { Random } from '../seams/random.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../seams/sockets.ts';
 import { badArgument } from '../session/arguments.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
-import { type ConnectRequest, type ConnectResponse, decodeConnectResponse, encodeConnectRequest } from '../wire/client-connect.ts';
+import {
+  type ConnectRequest,
+  type ConnectResponse,
+  decodeConnectResponse,
+  encodeConnectRequest,
+} from '../wire/client-connect.ts';
 import { type ReplyHeader, readReplyHeader } from '../wire/client-replies.ts';
 import { encodeReadRequest, isReadOp, type ReadRequest, writeRequestHeader } from '../wire/client-requests.ts';
 import { Input } from '../wire/frame-input.ts';
@@ -24,7 +29,10 @@ export interface ConnectionOwner {
   loginFailed(reason: string): void;
   /** A reply or an event has come. An exception thrown here ends the connection. */
   received(header: ReplyHeader, body: JuteReader): void;
-  /** A reply of this many bytes is over the limit, and its body is dropped. An exception thrown here ends the connection. */
+  /**
+   * A reply of this many bytes is over the limit, and its body is dropped. An exception thrown here ends the
+   * connection.
+   */
   dropped(header: ReplyHeader, bytes: number): void;
   /**
    * The connection has ended, from either side. This is the last event and comes exactly once.
@@ -118,7 +126,9 @@ export class ServerConnection implements SocketHandler {
     w.setInt(start, bytes);
     if (bytes > this.#parts.maxRequestBytes) {
       w.pos = start;
-      throw badArgument(`a request of ${bytes} bytes is over the limit of ${this.#parts.maxRequestBytes} (maxRequestBytes)`);
+      throw badArgument(
+        `a request of ${bytes} bytes is over the limit of ${this.#parts.maxRequestBytes} (maxRequestBytes)`,
+      );
     }
     if (!this.#flushPlanned) {
       this.#flushPlanned = true;
@@ -169,7 +179,8 @@ export class ServerConnection implements SocketHandler {
     while (!this.#over && input.length >= 4) {
       const length = input.peekInt(0);
       const isTooLong = length > this.#parts.maxReplyBytes;
-      if (length <= 0 || (isTooLong && !this.#accepted)) return this.end(`a frame of ${length} bytes: this is not a ZooKeeper server`);
+      if (length <= 0 || (isTooLong && !this.#accepted))
+        return this.end(`a frame of ${length} bytes: this is not a ZooKeeper server`);
       // Of a reply over the limit only the header is read. The rest is dropped as it arrives.
       const used = isTooLong ? REPLY_HEADER_BYTES : length;
       if (input.length < 4 + used) break;

@@ -142,7 +142,8 @@ export class ServerList {
   /** From the next round on these are the servers. */
   follow(servers: readonly ClientAddress[]): void {
     this.#hosts = servers.map(
-      ({ host, port }) => this.#hosts.find((known) => known.host === host && known.port === port) ?? new Host(host, port),
+      ({ host, port }) =>
+        this.#hosts.find((known) => known.host === host && known.port === port) ?? new Host(host, port),
     );
   }
 
@@ -221,6 +222,7 @@ export class ServerList {
       }
     }
     this.#servers = this.#servers.filter(({ key }) => found.delete(key));
-    for (const server of found.values()) this.#servers.splice(this.#parts.random.below(this.#servers.length + 1), 0, server);
+    for (const server of found.values())
+      this.#servers.splice(this.#parts.random.below(this.#servers.length + 1), 0, server);
   }
 }

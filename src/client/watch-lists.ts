@@ -35,6 +35,7 @@ export function watchRequests(
   for (const path of shots.data) add('data', path);
   for (const path of shots.exist) add('exist', path);
   for (const path of shots.child) add('child', path);
-  for (const [path, mode] of persistent) add(mode === WatchMode.persistent ? 'persistent' : 'persistentRecursive', path);
+  for (const [path, mode] of persistent)
+    add(mode === WatchMode.persistent ? 'persistent' : 'persistentRecursive', path);
   return requests;
 }

@@ -26,12 +26,14 @@ const set =
 
 const enableServer: Setting = (value, { admin }, warn) => {
   admin.isOn = value !== 'false';
-  if (admin.isOn && !/^(?:true|yes|on|1)$/i.test(value)) warn('opens the admin port, as in ZooKeeper: only the word false does not');
+  if (admin.isOn && !/^(?:true|yes|on|1)$/i.test(value))
+    warn('opens the admin port, as in ZooKeeper: only the word false does not');
 };
 
 const metricsProvider: Setting = (value, { admin }, warn) => {
   admin.isMeasured = value === PROMETHEUS;
-  if (!admin.isMeasured && !BUILT_IN.test(value)) warn('has no effect: the only provider with a port is the one for Prometheus');
+  if (!admin.isMeasured && !BUILT_IN.test(value))
+    warn('has no effect: the only provider with a port is the one for Prometheus');
 };
 
 export const ADMIN_SETTINGS: ReadonlyMap<string, Setting> = new Map([
@@ -51,7 +53,10 @@ export const ADMIN_SETTINGS: ReadonlyMap<string, Setting> = new Map([
   ['metricsProvider.className', metricsProvider],
   ['metricsProvider.httpHost', set(({ prometheus }, value) => void (prometheus.host = hostOf(value)))],
   ['metricsProvider.httpPort', set(({ prometheus }, value) => void (prometheus.port = whole(value, 1, 65535)))],
-  ['metricsProvider.exportJvmInfo', set(({ prometheus }, value) => void (prometheus.processMetrics = trueOrFalse(value)))],
+  [
+    'metricsProvider.exportJvmInfo',
+    set(({ prometheus }, value) => void (prometheus.processMetrics = trueOrFalse(value))),
+  ],
 ]);
 
 const NO_KEY_STORE = 'needs ssl.quorum.keyStore.location or ssl.keyStore.location';
@@ -66,6 +71,7 @@ export function finishAdmin({ options, admin, tls }: Draft, warn: (text: string)
     admin.portUnification = false;
     warn(`admin.portUnification=true has no effect: it ${NO_KEY_STORE}`);
   }
-  if (admin.needClientAuth && !admin.forceHttps) warn('admin.needClientAuth=true does not apply to plain HTTP: set admin.forceHttps=true');
+  if (admin.needClientAuth && !admin.forceHttps)
+    warn('admin.needClientAuth=true does not apply to plain HTTP: set admin.forceHttps=true');
   return admin.forceHttps && !hasKeyStore ? `admin.forceHttps=true: ${NO_KEY_STORE}` : undefined;
 }

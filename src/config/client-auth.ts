@@ -29,7 +29,9 @@ const authProvider =
   (value, { auth }, warn) => {
     if (/\.[cm]?js$/.test(value)) auth.providers.set(scheme, value);
     else if (!BUILT_IN.test(value)) {
-      warn('has no effect: it is a Java class. A path that ends in .js is loaded, as the provider of the scheme at the end of the key');
+      warn(
+        'has no effect: it is a Java class. A path that ends in .js is loaded, as the provider of the scheme at the end of the key',
+      );
     }
   };
 
@@ -69,14 +71,18 @@ export function finishClientAuth({ options, auth, sasl }: Draft, warn: (text: st
   const { requiresSasl, isEnforced, schemes } = auth;
   if (requiresSasl) options.enforceAuthSchemes = ['sasl'];
   else if (isEnforced) options.enforceAuthSchemes = schemes;
-  if (isEnforced && !requiresSasl && schemes.length === 0) return 'enforce.auth.enabled=true: needs enforce.auth.schemes';
+  if (isEnforced && !requiresSasl && schemes.length === 0)
+    return 'enforce.auth.enabled=true: needs enforce.auth.schemes';
   const demandsLogin = options.enforceAuthSchemes?.join() === 'sasl';
   if (!demandsLogin || sasl.jaasFile !== undefined) return undefined;
   return 'clients must log in by SASL: this needs java.security.auth.login.config=FILE, the file with their passwords';
 }
 
 /** The users that may log in, with their passwords; undefined if the file has none for clients. */
-export function clientUsersFrom(file: JaasFile, { section, superPassword }: ClientAuthSettings): Record<string, string> | undefined {
+export function clientUsersFrom(
+  file: JaasFile,
+  { section, superPassword }: ClientAuthSettings,
+): Record<string, string> | undefined {
   const users = file.users(section);
   return users === undefined || superPassword === undefined ? users : { ...users, super: superPassword };
 }

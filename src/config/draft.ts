@@ -8,7 +8,15 @@ import type { ClientSecurity, TlsOptions } from '../seams/tls.ts';
 export interface ZooCfgOptions
   extends Omit<
       PortableNodeOptions,
-      'transport' | 'storage' | 'clock' | 'random' | 'sockets' | 'secureSockets' | 'logger' | 'configVersion' | 'digestAlg'
+      | 'transport'
+      | 'storage'
+      | 'clock'
+      | 'random'
+      | 'sockets'
+      | 'secureSockets'
+      | 'logger'
+      | 'configVersion'
+      | 'digestAlg'
     >,
     QuorumSecurity,
     ClientSecurity {
@@ -110,4 +118,6 @@ export interface Draft {
 export type Setting = (value: string, draft: Draft, warn: (text: string) => void) => void;
 
 /** The options whose values are of type T. */
-export type KeysOf<T> = { [K in keyof ZooCfgOptions]-?: ZooCfgOptions[K] extends T | undefined ? K : never }[keyof ZooCfgOptions];
+export type KeysOf<T> = {
+  [K in keyof ZooCfgOptions]-?: ZooCfgOptions[K] extends T | undefined ? K : never;
+}[keyof ZooCfgOptions];

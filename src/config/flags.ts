@@ -30,6 +30,7 @@ const MEANS_OFF = /^(?:false|no|off|0|)$/i;
 export const systemFlag =
   (take: Flag): Setting =>
   (value, draft, warn) => {
-    if (!isTrue(value) && !MEANS_OFF.test(value)) warn('counts as false: only the word true, without quotation marks, is true');
+    if (!isTrue(value) && !MEANS_OFF.test(value))
+      warn('counts as false: only the word true, without quotation marks, is true');
     take(isTrue(value), draft, warn);
   };

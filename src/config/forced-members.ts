@@ -40,14 +40,17 @@ export async function forceMembers(server: StoppedServer, ids: readonly number[]
     const state = `Server ${id} ${server.mayRun ? 'is running or was killed' : 'is stopped'}. Its last transaction is ${formatZxid(lastZxid)}, and its members are:\n${linesOf(ensemble.text)}`;
     if (ids.length === 0) return state;
     const others = ids.filter((other) => other !== id);
-    if (lastZxid.isZero() && others.length === 0) throw new Error(`server ${id} has no data: name a server that has some too`);
+    if (lastZxid.isZero() && others.length === 0)
+      throw new Error(`server ${id} has no data: name a server that has some too`);
 
     // A correction may name a server again that the earlier command has left out.
-    const leftOut = pendingForce(found) === undefined ? [] : server.servers.filter((member) => !ensemble.ids.has(member.id));
+    const leftOut =
+      pendingForce(found) === undefined ? [] : server.servers.filter((member) => !ensemble.ids.has(member.id));
     const members = [...ensemble.servers, ...leftOut].sort((a, b) => a.id - b.id);
     const known = members.map((member) => member.id);
     const stranger = ids.find((other) => !known.includes(other));
-    if (stranger !== undefined) throw new Error(`server ${stranger} is not a member: the members are ${known.join(', ')}`);
+    if (stranger !== undefined)
+      throw new Error(`server ${stranger} is not a member: the members are ${known.join(', ')}`);
     if (!ids.includes(id)) throw new Error(`server ${id} itself must be among the members that are left`);
     const left = members.filter((member) => ids.includes(member.id));
     // Groups and roles were made for an ensemble that is gone.
@@ -67,9 +70,13 @@ export async function forceMembers(server: StoppedServer, ids: readonly number[]
       `${force ? 'From its next start on it has' : 'With --force it begins again with'} these members alone:`,
       linesOf(text),
       ...(lastZxid.isZero() ? [`It has no data, and must get it from ${serversOf(others)}.`] : []),
-      ...(identity === undefined ? [] : [`Their ensemble has the new identity ${identity.id}, which must be the same at each of them.`]),
+      ...(identity === undefined
+        ? []
+        : [`Their ensemble has the new identity ${identity.id}, which must be the same at each of them.`]),
       ...(lost.length === 0 ? [] : [`Acknowledged writes that only ${serversOf(lost)} had are lost.`]),
-      ...(lost.length === 0 ? [] : [`Never start ${serversOf(lost)} with the old data again: a second ensemble could form.`]),
+      ...(lost.length === 0
+        ? []
+        : [`Never start ${serversOf(lost)} with the old data again: a second ensemble could form.`]),
       ...(others.length === 0 ? [] : [`Run the same command at ${serversOf(others)} before any of them starts.`]),
       force ? 'The members are saved.' : 'Nothing has changed.',
     ].join('\n');
@@ -98,4 +105,5 @@ function successorOf(found: Recovered, survivors: readonly { readonly id: number
 
 const linesOf = (text: string): string => text.replaceAll(/^/gm, '  ');
 
-const serversOf = (ids: readonly number[]): string => (ids.length === 1 ? `server ${ids[0]}` : `servers ${ids.join(', ')}`);
+const serversOf = (ids: readonly number[]): string =>
+  ids.length === 1 ? `server ${ids[0]}` : `servers ${ids.join(', ')}`;

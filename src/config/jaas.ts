@@ -11,7 +11,9 @@ const PASSWORDS = 'org.apache.zookeeper.server.auth.DigestLoginModule';
 /** `\101` is the character with this number in octal digits. */
 const unescaped = (text: string): string =>
   text.replaceAll(/\\([0-3]?[0-7]{1,2}|.)/g, (_, escaped: string) =>
-    /\d/.test(escaped) && escaped < '8' ? String.fromCharCode(Number.parseInt(escaped, 8)) : (ESCAPED[escaped] ?? escaped),
+    /\d/.test(escaped) && escaped < '8'
+      ? String.fromCharCode(Number.parseInt(escaped, 8))
+      : (ESCAPED[escaped] ?? escaped),
   );
 
 type Token = { readonly text: string; readonly isSign: boolean };
@@ -95,7 +97,9 @@ export class JaasFile {
   users(name: string): Record<string, string> | undefined {
     const options = this.#options(name);
     if (options === undefined) return undefined;
-    const users = [...options].filter(([key]) => key.startsWith('user_')).map(([key, password]) => [key.slice('user_'.length), password]);
+    const users = [...options]
+      .filter(([key]) => key.startsWith('user_'))
+      .map(([key, password]) => [key.slice('user_'.length), password]);
     if (users.length === 0) throw new RangeError(`section ${name}: has no user; a line user_NAME="password" adds one`);
     return Object.fromEntries(users);
   }
@@ -105,7 +109,8 @@ export class JaasFile {
     const options = this.#options(name);
     if (options === undefined) return undefined;
     const [username, password] = [options.get('username'), options.get('password')];
-    if (username === undefined || password === undefined) throw new RangeError(`section ${name}: needs username and password`);
+    if (username === undefined || password === undefined)
+      throw new RangeError(`section ${name}: needs username and password`);
     return { username, password };
   }
 
@@ -113,7 +118,8 @@ export class JaasFile {
     const section = this.#sections.get(name);
     if (section === undefined) return undefined;
     for (const module of section.modules) {
-      if (module.endsWith('.Krb5LoginModule')) throw new RangeError(`section ${name}: Kerberos is not supported; use ${PASSWORDS}`);
+      if (module.endsWith('.Krb5LoginModule'))
+        throw new RangeError(`section ${name}: Kerberos is not supported; use ${PASSWORDS}`);
       if (module !== PASSWORDS) throw new RangeError(`section ${name}: only ${PASSWORDS} is supported`);
     }
     const replaced = [...section.options].find(([, value]) => /\$\{/.test(value));

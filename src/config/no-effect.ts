@@ -43,12 +43,13 @@ const KEYS_BY_REASON: Readonly<Record<string, string>> = {
   'the version of a configuration is at the end of the name of its dynamic file': 'version',
 };
 
-const REASONS: readonly (readonly [pattern: string, reason: string])[] = Object.entries(KEYS_BY_REASON).flatMap(([reason, keys]) =>
-  keys.split(/\s+/).map((pattern) => [pattern, reason] as const),
+const REASONS: readonly (readonly [pattern: string, reason: string])[] = Object.entries(KEYS_BY_REASON).flatMap(
+  ([reason, keys]) => keys.split(/\s+/).map((pattern) => [pattern, reason] as const),
 );
 
 /** Why a key has no effect here; undefined for a key that is not listed. */
 export function reasonWithoutEffect(key: string): string | undefined {
-  const matches = (pattern: string): boolean => (pattern.endsWith('*') ? key.startsWith(pattern.slice(0, -1)) : key === pattern);
+  const matches = (pattern: string): boolean =>
+    pattern.endsWith('*') ? key.startsWith(pattern.slice(0, -1)) : key === pattern;
   return REASONS.find(([pattern]) => matches(pattern))?.[1];
 }

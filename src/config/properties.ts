@@ -27,7 +27,11 @@ export function readProperties(text: string): Property[] {
     const keyEnd = endOfKey(content);
     let start = skipBlanks(content, keyEnd);
     if (content[start] === '=' || content[start] === ':') start = skipBlanks(content, start + 1);
-    return { key: unescaped(content.slice(0, keyEnd), line).trim(), value: unescaped(content.slice(start), line).trim(), line };
+    return {
+      key: unescaped(content.slice(0, keyEnd), line).trim(),
+      value: unescaped(content.slice(start), line).trim(),
+      line,
+    };
   });
 }
 

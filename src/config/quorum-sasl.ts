@@ -19,7 +19,8 @@ export function quorumSaslProblems({ jaasFile, quorum }: SaslSettings): string[]
   if (learnerRequireSasl && !enableSasl) needs('learnerRequireSasl', 'quorum.auth.enableSasl=true');
   // Otherwise a server would refuse those that are configured like itself.
   if (serverRequireSasl && !learnerRequireSasl) needs('serverRequireSasl', 'quorum.auth.learnerRequireSasl=true');
-  if (enableSasl && jaasFile === undefined) needs('enableSasl', 'java.security.auth.login.config=FILE, the file with the passwords');
+  if (enableSasl && jaasFile === undefined)
+    needs('enableSasl', 'java.security.auth.login.config=FILE, the file with the passwords');
   return problems;
 }
 

@@ -36,7 +36,8 @@ const folder =
   (value, { options }, warn) => {
     options[option] = filled(value);
     if (/^["']|\s#/.test(value)) warn('is the whole path: quotation marks and comments after a value belong to it');
-    else if (!/^(?:\.{0,2}\/|[A-Za-z]:[\\/])/.test(value)) warn('is relative to the working directory. Prepend ./ if that is intended');
+    else if (!/^(?:\.{0,2}\/|[A-Za-z]:[\\/])/.test(value))
+      warn('is relative to the working directory. Prepend ./ if that is intended');
   };
 
 const refused =
@@ -51,7 +52,8 @@ const refused =
  */
 const electionAlg: Setting = (value, { options }, warn) => {
   const algorithm = whole(value, 0, 3);
-  if (algorithm !== 0 && algorithm !== 3) throw new RangeError('must be 3, the fast election. The elections over UDP are not supported');
+  if (algorithm !== 0 && algorithm !== 3)
+    throw new RangeError('must be 3, the fast election. The elections over UDP are not supported');
   options.election = algorithm === 3 ? 'fast' : 'basic';
   if (algorithm === 0) warn('is the basic election, in which no ZooKeeper server since 3.6 can take part');
 };
@@ -128,7 +130,13 @@ export function settingOf(key: string): Setting | undefined {
 
 /** The known key that is most like `key`. */
 export const closestKey = (key: string): string =>
-  closest(key, [...FILE_KEYS.keys(), ...SYSTEM_PROPERTIES.keys(), ...ADMIN_SETTINGS.keys(), ...TLS_KEYS, ...CLIENT_AUTH_KEYS]);
+  closest(key, [
+    ...FILE_KEYS.keys(),
+    ...SYSTEM_PROPERTIES.keys(),
+    ...ADMIN_SETTINGS.keys(),
+    ...TLS_KEYS,
+    ...CLIENT_AUTH_KEYS,
+  ]);
 
 /** A value that turns the feature off needs no warning, because the feature does not exist here. */
 const withoutEffect =

@@ -47,7 +47,8 @@ const snapSizeLimit: Setting = (value, draft, warn) => {
 
 const skipAcl: Setting = (value, { options }, warn) => {
   options.skipAcl = value === 'yes';
-  if (value !== 'yes' && !MEANS_OFF.test(value)) warn('counts as no, and ACLs are checked: only the word yes turns them off');
+  if (value !== 'yes' && !MEANS_OFF.test(value))
+    warn('counts as no, and ACLs are checked: only the word yes turns them off');
 };
 
 const superDigest: Setting = (value, { options }, warn) => {
@@ -61,7 +62,8 @@ const digestAlg: Setting = (value, { options }) => {
 };
 
 const isOffered = (word: string): boolean =>
-  word === '*' || (/^[a-z]{4}$/.test(word) && parseWord(Uint8Array.from(word, (letter) => letter.charCodeAt(0))) !== null);
+  word === '*' ||
+  (/^[a-z]{4}$/.test(word) && parseWord(Uint8Array.from(word, (letter) => letter.charCodeAt(0))) !== null);
 
 const fourLetterWords: Setting = (value, { options }, warn) => {
   const words = value
@@ -122,12 +124,16 @@ export const SYSTEM_PROPERTIES: ReadonlyMap<string, Setting> = new Map<string, S
   ['observer.syncEnabled', flag(onlyIf(true, 'an observer always writes its log and its snapshots'))],
   ['DigestAuthenticationProvider.enabled', flag(onlyIf(true, 'clients may always authenticate by digest'))],
   ['audit.enable', flag((on, { options }) => void (options.audit = on))],
-  ['snapshot.trust.empty', flag(onlyIf(false, 'a log without a snapshot is accepted only if it begins with the first transaction'))],
+  [
+    'snapshot.trust.empty',
+    flag(onlyIf(false, 'a log without a snapshot is accepted only if it begins with the first transaction')),
+  ],
   ['enableEagerACLCheck', flag(onlyIf(false, 'ACLs are checked by the leader'))],
   [
     'snapshot.compression.method',
     (value, _, warn) => {
-      if (value !== '') warn('has no effect: snapshots are written uncompressed, and snapshots in gzip format can be read');
+      if (value !== '')
+        warn('has no effect: snapshots are written uncompressed, and snapshots in gzip format can be read');
     },
   ],
 ]);

@@ -27,7 +27,8 @@ const versions =
 function suites(value: string): string {
   const names = listOf(value);
   const unknown = names.filter((name) => opensslName(name) === undefined);
-  if (names.length === 0) throw new RangeError('must name a cipher suite, such as TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384');
+  if (names.length === 0)
+    throw new RangeError('must name a cipher suite, such as TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384');
   if (unknown.length > 0) throw new RangeError(`has cipher suites that Node does not offer: ${unknown.join(', ')}`);
   return names.map(opensslName).join(':');
 }

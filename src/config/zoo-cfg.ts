@@ -152,7 +152,10 @@ function takeSetting(property: Located, draft: Draft, found: Findings): void {
   const setting = settingOf(property.key);
   const meant = withoutPrefix(property.key);
   if (setting === undefined && meant !== property.key && settingOf(meant) !== undefined) {
-    return found.warn(property, `has no effect: ZooKeeper adds the prefix ${PREFIX} to the keys of this file itself, so write ${meant}`);
+    return found.warn(
+      property,
+      `has no effect: ZooKeeper adds the prefix ${PREFIX} to the keys of this file itself, so write ${meant}`,
+    );
   }
   if (setting === undefined) {
     // A line without a value may be the rest of a secret, and its key is not shown.
@@ -166,7 +169,8 @@ function takeDynamic(text: string | undefined, members: MemberLines, found: Find
   if (text === undefined) return void found.errors.push('dynamicConfigFile: there is no such file');
   for (const property of propertiesOf(text, 'dynamic file, ', found)) {
     if (MemberLines.has(property.key)) found.check(property, () => members.take(property.key, property.value));
-    else found.check(property, () => refuse('is not allowed in a dynamic file: only server, group and weight lines are'));
+    else
+      found.check(property, () => refuse('is not allowed in a dynamic file: only server, group and weight lines are'));
   }
 }
 
@@ -176,20 +180,25 @@ function finish(draft: Draft, members: MemberLines, myid: string | undefined, fo
   const { options } = draft;
   if (options.dataDir === undefined) found.errors.push('dataDir: must be set');
   if (options.minSessionTimeout !== undefined && options.maxSessionTimeout !== undefined) {
-    if (options.minSessionTimeout > options.maxSessionTimeout) found.errors.push('minSessionTimeout: must not be above maxSessionTimeout');
+    if (options.minSessionTimeout > options.maxSessionTimeout)
+      found.errors.push('minSessionTimeout: must not be above maxSessionTimeout');
   }
   if (draft.purgeInterval === 0) {
     options.snapRetainCount = Number.POSITIVE_INFINITY;
     found.warnings.push('autopurge.purgeInterval is 0: old snapshots and logs are never deleted');
   }
   const warn = (text: string): void => void found.warnings.push(text);
-  found.errors.push(...[finishAdmin(draft, warn), finishClientAuth(draft, warn)].filter((error) => error !== undefined));
+  found.errors.push(
+    ...[finishAdmin(draft, warn), finishClientAuth(draft, warn)].filter((error) => error !== undefined),
+  );
   found.errors.push(...quorumSaslProblems(draft.sasl));
   takeServers(draft, members, myid, found);
   if (options.standalone) dropQuorumTls(options, found);
   takeClientPorts(draft, members, found);
   if (options.extendedTypes && (options.id ?? 0) > MAX_ID_WITH_TTLS) {
-    found.warnings.push(`extendedTypesEnabled: with it ZooKeeper starts no server with an id above ${MAX_ID_WITH_TTLS}`);
+    found.warnings.push(
+      `extendedTypesEnabled: with it ZooKeeper starts no server with an id above ${MAX_ID_WITH_TTLS}`,
+    );
   }
 }
 
@@ -215,7 +224,8 @@ function takeServers(draft: Draft, members: MemberLines, myid: string | undefine
   options.servers = servers;
   options.id = own ?? (options.standalone ? servers[0].id : undefined);
   if (options.id === undefined) {
-    if (myid === undefined) found.errors.push('myid: the file does not exist in dataDir. It must hold the id of this server');
+    if (myid === undefined)
+      found.errors.push('myid: the file does not exist in dataDir. It must hold the id of this server');
     return;
   }
   // No other server connects to a standalone server, so the id in its only line does not matter.

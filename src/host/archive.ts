@@ -1,5 +1,9 @@
 import type { PageArchive } from '../admin/page-archive.ts';
-import { type Backup, type BackupOptions as PortableBackupOptions, backup as portableBackup } from '../archive/backup.ts';
+import {
+  type Backup,
+  type BackupOptions as PortableBackupOptions,
+  backup as portableBackup,
+} from '../archive/backup.ts';
 import { type HistoryOptions as PortableHistoryOptions, history as portableHistory } from '../archive/changes.ts';
 import type { ArchiveOptions as PortableArchiveOptions } from '../archive/data-files.ts';
 import { type Moment, type PastTree, openAt as portableOpenAt } from '../archive/past-tree.ts';
@@ -35,7 +39,11 @@ export interface HistoryOptions extends Omit<PortableHistoryOptions, HostParts> 
  * Throws BAD_ARGUMENTS for a path that no znode can have and for files of no server. Where the log is
  * damaged it throws after the last change before that.
  */
-export function history(dataDir: string, path: string, options: HistoryOptions = {}): AsyncGenerator<ZnodeChange, void, undefined> {
+export function history(
+  dataDir: string,
+  path: string,
+  options: HistoryOptions = {},
+): AsyncGenerator<ZnodeChange, void, undefined> {
   return portableHistory(dataDir, path, { ...options, ...hostParts() });
 }
 
@@ -77,6 +85,7 @@ const hostParts = (): Pick<PortableArchiveOptions, HostParts> => ({
 /** The past of a server, from its own files. */
 export const pageArchive = (dataDir: string, dataLogDir: string | undefined): PageArchive => ({
   openAt: (moment) => portableOpenAt(dataDir, moment, { dataLogDir, ...hostParts() }),
-  history: (path, { onFirstAcl, ...query }) => portableHistory(dataDir, path, { dataLogDir, ...query, ...hostParts() }, onFirstAcl),
+  history: (path, { onFirstAcl, ...query }) =>
+    portableHistory(dataDir, path, { dataLogDir, ...query, ...hostParts() }, onFirstAcl),
   beginning: () => beginningOf(dataDir, { dataLogDir, ...hostParts() }),
 });

@@ -36,13 +36,23 @@ export async function connect(servers: string, options: ConnectOptions = {}): Pr
   checkOptions('connect', options);
   const warn = warnerOf(options);
   const checked = checkedOptions(options ?? {}, CONNECT_RULES, warn);
-  if (checked.sockets) warnIneffective(checked, ['tls'], 'with the option sockets: pass it to nodeSockets as connectTls', warn);
-  const { tls, sockets = nodeSockets({ connectTls: tls }), clock = systemClock(), random = systemRandom(), ...rest } = checked;
+  if (checked.sockets)
+    warnIneffective(checked, ['tls'], 'with the option sockets: pass it to nodeSockets as connectTls', warn);
+  const {
+    tls,
+    sockets = nodeSockets({ connectTls: tls }),
+    clock = systemClock(),
+    random = systemRandom(),
+    ...rest
+  } = checked;
   return uncheckedConnect(servers, { ...rest, sockets, clock, random });
 }
 
 /** {@link connect} with given sockets, clock and random numbers, for hosts other than Node and for tests. */
 export async function connectSession(servers: string, options: PortableConnectOptions): Promise<Session> {
   checkOptions('connect', options);
-  return uncheckedConnect(servers, checkedOptions(options, CONNECT_SESSION_RULES, warnerOf(options), ['sockets', 'clock', 'random']));
+  return uncheckedConnect(
+    servers,
+    checkedOptions(options, CONNECT_SESSION_RULES, warnerOf(options), ['sockets', 'clock', 'random']),
+  );
 }

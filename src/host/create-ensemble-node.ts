@@ -40,10 +40,13 @@ export function createEnsembleNode(options: JoinOptions | EnsembleNodeOptions): 
   if (isJoining(options)) return join(options, warn);
   const checked = checkedNodeOptions(options, warn);
   const { standalone, thread = false } = checked;
-  return thread === false ? createServedNode(withDefaults(checked, standalone === true), servicesOf(checked)) : threadedNode(checked, warn);
+  return thread === false
+    ? createServedNode(withDefaults(checked, standalone === true), servicesOf(checked))
+    : threadedNode(checked, warn);
 }
 
-const isJoining = (options: JoinOptions | EnsembleNodeOptions): options is JoinOptions => (options as JoinOptions)?.join !== undefined;
+const isJoining = (options: JoinOptions | EnsembleNodeOptions): options is JoinOptions =>
+  (options as JoinOptions)?.join !== undefined;
 
 /** A node whose replica gets a thread of its own when it starts. */
 function threadedNode(options: EnsembleNodeOptions, warn: Warn): EnsembleNode {
@@ -53,7 +56,10 @@ function threadedNode(options: EnsembleNodeOptions, warn: Warn): EnsembleNode {
   const own = applicationOptions(resolveOptions(withDefaults(local, standalone === true)));
   // Reports a wrong option of the HTTP ports now, and not at the start.
   servicesOf(options);
-  const parts = { open: () => startThread(`replica ${id}`, start, warn), audit: typeof audit === 'function' ? audit : undefined };
+  const parts = {
+    open: () => startThread(`replica ${id}`, start, warn),
+    audit: typeof audit === 'function' ? audit : undefined,
+  };
   return new LocalNode(own, (hooks) => new RemoteReplica(own, hooks, parts));
 }
 

@@ -27,11 +27,14 @@ export function checkedNodeOptions<T extends Partial<EnsembleNodeOptions & JoinP
   const options = checkedOptions<Partial<EnsembleNodeOptions & JoinPlace>>(given, ENSEMBLE_NODE_RULES, warn, required);
   const { transport, standalone, join, reconfigEnabled } = options;
   const security = [...QUORUM_TLS, 'quorumSasl'] as const;
-  if (transport) warnIneffective(options, [...security, 'listenHost'], 'with the option transport: pass it to tcpTransport', warn);
-  else if (standalone === true) warnIneffective(options, security, 'on a standalone server, which has no port for other servers', warn);
+  if (transport)
+    warnIneffective(options, [...security, 'listenHost'], 'with the option transport: pass it to tcpTransport', warn);
+  else if (standalone === true)
+    warnIneffective(options, security, 'on a standalone server, which has no port for other servers', warn);
   if (options.leaderTimeout && options.election === 'basic' && !reconfigEnabled && join === undefined)
     warn("option leaderTimeout has no effect with election: 'basic'");
-  if (join !== undefined && reconfigEnabled === false) warn('option reconfigEnabled has no effect with join, which switches it on');
+  if (join !== undefined && reconfigEnabled === false)
+    warn('option reconfigEnabled has no effect with join, which switches it on');
   return withAbsolutePaths(options, 'dataDir', 'dataLogDir') as T;
 }
 
@@ -81,11 +84,14 @@ export function withDefaults<T extends Omit<EnsembleNodeOptions, LearntOptions>>
     digestAlg: hashOf(digestAlg),
     transport:
       options.transport ??
-      (isStandalone ? soloTransport() : uncheckedTransport({ listenHost, quorumTls, sslQuorum, portUnification, quorumSasl })),
+      (isStandalone
+        ? soloTransport()
+        : uncheckedTransport({ listenHost, quorumTls, sslQuorum, portUnification, quorumSasl })),
     storage: options.storage ?? dataStorage(dataDir, dataLogDir),
     clock: options.clock ?? systemClock(),
     random: options.random ?? systemRandom(),
-    sockets: options.sockets ?? uncheckedSockets(clientPortUnification ? { listenTls: clientTls, portUnification: true } : {}),
+    sockets:
+      options.sockets ?? uncheckedSockets(clientPortUnification ? { listenTls: clientTls, portUnification: true } : {}),
     secureSockets: clientTls && uncheckedSockets({ listenTls: clientTls }),
     environment: options.environment ?? nodeEnvironment,
     processMeter: options.processMeter ?? nodeProcessMeter(),
@@ -117,7 +123,8 @@ function checkClientTls(options: Partial<EnsembleNodeOptions>): void {
   } else if (secureClientPort === undefined && !clientPortUnification) {
     throw bad('clientTls', 'needs secureClientPort or clientPortUnification');
   }
-  if (clientPortUnification && sockets !== undefined) throw bad('clientPortUnification', 'has no effect on your own sockets');
+  if (clientPortUnification && sockets !== undefined)
+    throw bad('clientPortUnification', 'has no effect on your own sockets');
 }
 
 function dataStorage(dataDir: string | undefined, dataLogDir = dataDir): PortableNodeOptions['storage'] {

@@ -2,7 +2,10 @@ import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { FILE_STORAGE_RULES } from '../node/option-tables.ts';
 import type { Storage } from '../seams/storage.ts';
 import { checkedOptions, warnerOf } from '../session/option-rules.ts';
-import { type FileStorageOptions as PortableFileOptions, fileStorage as portableFileStorage } from '../storage/file-storage.ts';
+import {
+  type FileStorageOptions as PortableFileOptions,
+  fileStorage as portableFileStorage,
+} from '../storage/file-storage.ts';
 import { withAbsolutePaths } from './disk/absolute-path.ts';
 import { nodeFileSystem, threadedFileSystem } from './disk/file-system.ts';
 import { nodeGunzip } from './disk/gunzip.ts';
@@ -30,5 +33,7 @@ export function fileStorage(options: FileStorageOptions): Storage {
 
 const REPLICA_THREAD = 'zab-ensemble.replica-thread';
 
-/** Gives I/O threads of its own to each {@link fileStorage} of this thread, also to one that `thread.module` exports. */
+/**
+ * Gives I/O threads of its own to each {@link fileStorage} of this thread, also to one that `thread.module` exports.
+ */
 export const markReplicaThread = (): void => setEnvironmentData(REPLICA_THREAD, true);

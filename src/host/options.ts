@@ -9,7 +9,10 @@ import type { ThreadOptions } from '../thread/sendable-options.ts';
  * transport, storage, clock and random numbers.
  */
 export interface EnsembleNodeOptions
-  extends Omit<PortableNodeOptions, 'transport' | 'storage' | 'clock' | 'random' | 'sockets' | 'secureSockets' | 'digestAlg'>,
+  extends Omit<
+      PortableNodeOptions,
+      'transport' | 'storage' | 'clock' | 'random' | 'sockets' | 'secureSockets' | 'digestAlg'
+    >,
     QuorumSecurity,
     ClientSecurity {
   /**
@@ -49,7 +52,10 @@ export interface EnsembleNodeOptions
    * blocks its event loop. See docs/guides/threads.md. @default false
    */
   readonly thread?: boolean | ThreadOptions;
-  /** The hash for ids of scheme `digest`, by its name in Java, such as `SHA-256`. Every server needs the same one. @default 'SHA1' */
+  /**
+   * The hash for ids of scheme `digest`, by its name in Java, such as `SHA-256`. Every server needs the same one.
+   * @default 'SHA1'
+   */
   readonly digestAlg?: string | PortableNodeOptions['digestAlg'];
   /** Opens a port for administrators. @default none */
   readonly admin?: AdminOptions;

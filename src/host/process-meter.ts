@@ -66,7 +66,11 @@ function* processFamilies(): Generator<Family> {
   );
 }
 
-const labelled = (name: string, values: readonly (readonly [Labels, number])[]): Family => ({ name, kind: 'gauge', values });
+const labelled = (name: string, values: readonly (readonly [Labels, number])[]): Family => ({
+  name,
+  kind: 'gauge',
+  values,
+});
 
 function openFiles(): number | undefined {
   return known(() => readdirSync('/proc/self/fd').length);

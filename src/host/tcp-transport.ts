@@ -5,14 +5,20 @@ import { systemRandom } from '../seams/system-clock.ts';
 import type { Transport } from '../seams/transport.ts';
 import { checkedOptions, warnerOf, warnIneffective } from '../session/option-rules.ts';
 import { quorumLogins } from '../transport/quorum-login.ts';
-import { type TcpTransportOptions as PortableTcpOptions, tcpTransport as portableTcpTransport } from '../transport/tcp.ts';
+import {
+  type TcpTransportOptions as PortableTcpOptions,
+  tcpTransport as portableTcpTransport,
+} from '../transport/tcp.ts';
 import { quorumSockets } from './net/quorum-sockets.ts';
 import { type NodeSocketsOptions, nodeSockets as uncheckedSockets } from './net/sockets.ts';
 
 export const QUORUM_TLS = ['quorumTls', 'sslQuorum', 'portUnification'] as const;
 
 /** Options of {@link tcpTransport}. */
-export interface TcpTransportOptions extends Pick<PortableTcpOptions, 'listenHost'>, Pick<NodeSocketsOptions, 'lookup'>, QuorumSecurity {
+export interface TcpTransportOptions
+  extends Pick<PortableTcpOptions, 'listenHost'>,
+    Pick<NodeSocketsOptions, 'lookup'>,
+    QuorumSecurity {
   /**
    * Network sockets to use. `lookup` and the options for TLS have no effect then, and cause a warning.
    *
@@ -38,7 +44,11 @@ export function tcpTransport(options: TcpTransportOptions = {}): Transport {
 export function uncheckedTransport(options: TcpTransportOptions): Transport {
   const { listenHost, sockets, lookup, quorumSasl } = options;
   const logins = quorumSasl === undefined ? null : quorumLogins(quorumSasl, systemRandom());
-  return portableTcpTransport({ listenHost, logins, ...(sockets === undefined ? quorumSockets(options, { lookup }) : { sockets }) });
+  return portableTcpTransport({
+    listenHost,
+    logins,
+    ...(sockets === undefined ? quorumSockets(options, { lookup }) : { sockets }),
+  });
 }
 
 /**

@@ -46,7 +46,8 @@ export class MemberLines {
     if (this.#groups.size === 0 && this.#weights.size > 0) problems.push('weight lines: need group lines');
     if (this.#groups.size === 0) return problems;
     for (const [id, { server }] of this.servers) {
-      if (server.role !== 'observer' && !this.#groups.has(id)) problems.push(`group lines: server ${id} is in no group`);
+      if (server.role !== 'observer' && !this.#groups.has(id))
+        problems.push(`group lines: server ${id} is in no group`);
     }
     return problems;
   }

@@ -40,7 +40,10 @@ export function nextConfig(request: ReconfigRequest, terms: ChangeTerms, zxid: L
   if (terms.standalone) return { err: Err.unimplemented, cause: 'this server is standalone' };
   if (terms.isUnderWay) return { err: Err.reconfigInProgress, cause: 'another change is under way' };
   if (!isAny(request.version) && !zxidEquals(request.version, terms.version)) {
-    return { err: Err.badVersion, cause: `the version is ${formatZxid(terms.version)}, not ${formatZxid(request.version)}` };
+    return {
+      err: Err.badVersion,
+      cause: `the version is ${formatZxid(terms.version)}, not ${formatZxid(request.version)}`,
+    };
   }
   const before = serversIn(terms.text) ?? [];
   let servers: readonly ServerSpec[];
@@ -56,7 +59,10 @@ export function nextConfig(request: ReconfigRequest, terms: ChangeTerms, zxid: L
     return { err: Err.badArguments, cause: `at least ${terms.fewestParticipants} participants must be left` };
   }
   if (new Set([...before.filter(isVoter), ...voters].map(({ id }) => id)).size > MAX_PARTICIPANTS) {
-    return { err: Err.badArguments, cause: `the old and the new participants must be at most ${MAX_PARTICIPANTS} servers` };
+    return {
+      err: Err.badArguments,
+      cause: `the old and the new participants must be at most ${MAX_PARTICIPANTS} servers`,
+    };
   }
   const quorum = new QuorumRules(voters);
   if (!quorum.isQuorum(terms.present.reduce((set, id) => set | quorum.bit(id), 0))) {
@@ -73,7 +79,8 @@ const partsOf = (list: string | null): string[] => (list ?? '').split(',').filte
 
 /** Servers leave by their ids, and join by their lines, which replace those of the same id. */
 function changed(before: readonly ServerSpec[], { joining, leaving }: ReconfigRequest): readonly ServerSpec[] {
-  if (before.some(({ group }) => group !== undefined)) throw new RangeError('groups can only be changed with the list of all members');
+  if (before.some(({ group }) => group !== undefined))
+    throw new RangeError('groups can only be changed with the list of all members');
   const servers = new Map(before.map((server) => [server.id, server]));
   for (const id of partsOf(leaving)) servers.delete(whole(id.trim(), 0, MAX_SERVER_ID));
   for (const line of partsOf(joining)) {
@@ -99,7 +106,8 @@ function membersIn(list: string): readonly ServerSpec[] {
     if (line.trim() === '') continue;
     const [, key, value] = /^\s*([^=\s]+)\s*=(.*)$/.exec(line) ?? [];
     if (key === 'version' && /^\s*[0-9a-f]{1,16}\s*$/i.test(value)) continue;
-    if (key === undefined || !MemberLines.has(key)) throw new RangeError(`${line.trim()}: must be a server, group or weight`);
+    if (key === undefined || !MemberLines.has(key))
+      throw new RangeError(`${line.trim()}: must be a server, group or weight`);
     members.take(key, value.trim());
   }
   const [problem] = members.problems();
@@ -111,7 +119,9 @@ function membersIn(list: string): readonly ServerSpec[] {
 const OWN_MACHINE = /^(?:0\.0\.0\.0|::|127\.[\d.]+|::1|localhost)$/i;
 
 function checkClientAddresses(servers: readonly ServerSpec[]): void {
-  const taken = new Set(servers.flatMap(({ host, quorumPort, electionPort }) => [`${host} ${quorumPort}`, `${host} ${electionPort}`]));
+  const taken = new Set(
+    servers.flatMap(({ host, quorumPort, electionPort }) => [`${host} ${quorumPort}`, `${host} ${electionPort}`]),
+  );
   for (const { id, client } of servers) {
     if (client === undefined || OWN_MACHINE.test(client.host)) continue;
     const address = `${client.host} ${client.port}`;

@@ -17,7 +17,8 @@ export interface ResolvedServer extends ServerSpec {
 
 /** Checks the members of an ensemble, and sorts them by their ids. */
 export function resolveServers(servers: readonly ServerSpec[]): readonly ResolvedServer[] {
-  if (!Array.isArray(servers) || servers.length === 0) throw badOption('servers', 'must be a list of at least one server', servers);
+  if (!Array.isArray(servers) || servers.length === 0)
+    throw badOption('servers', 'must be a list of at least one server', servers);
   const resolved = servers.map((server, index) => resolveServer(server, `servers[${index}]`));
   const ids = new Set<number>();
   const ports = new Map<string, string>();
@@ -27,7 +28,8 @@ export function resolveServers(servers: readonly ServerSpec[]): readonly Resolve
     for (const name of ['quorumPort', 'electionPort'] as const) {
       const where = `${server.host.toLowerCase()} ${server[name]}`;
       const other = ports.get(where);
-      if (other !== undefined) throw badOption(`servers[${index}].${name}`, `must differ from ${other} on the same host`, server[name]);
+      if (other !== undefined)
+        throw badOption(`servers[${index}].${name}`, `must differ from ${other} on the same host`, server[name]);
       ports.set(where, `servers[${index}].${name}`);
     }
   });
@@ -38,9 +40,11 @@ export function resolveServers(servers: readonly ServerSpec[]): readonly Resolve
 /** Checks one server. `at` is the name of its option. */
 export function resolveServer(server: ServerSpec, at: string): ResolvedServer {
   if (typeof server !== 'object' || server === null) throw badOption(at, 'must be an object', server);
-  if (typeof server.host !== 'string' || server.host === '') throw badOption(`${at}.host`, 'must be a name or an IP address', server.host);
+  if (typeof server.host !== 'string' || server.host === '')
+    throw badOption(`${at}.host`, 'must be a name or an IP address', server.host);
   const role = server.role ?? 'participant';
-  if (role !== 'participant' && role !== 'observer') throw badOption(`${at}.role`, "must be 'participant' or 'observer'", role);
+  if (role !== 'participant' && role !== 'observer')
+    throw badOption(`${at}.role`, "must be 'participant' or 'observer'", role);
   if (server.weight !== undefined && server.group === undefined)
     throw badOption(`${at}.weight`, 'is only for servers with a group', server.weight);
   return {
@@ -67,7 +71,8 @@ function resolveClient(at: string, { host, port }: NonNullable<ServerSpec['clien
 function checkQuorum(servers: readonly ResolvedServer[]): void {
   const voters = servers.filter((server) => server.role === 'participant');
   if (voters.length === 0) throw badOption('servers', 'must have at least one participant', servers);
-  if (voters.length > MAX_PARTICIPANTS) throw badOption('servers', `must have at most ${MAX_PARTICIPANTS} participants`, voters.length);
+  if (voters.length > MAX_PARTICIPANTS)
+    throw badOption('servers', `must have at most ${MAX_PARTICIPANTS} participants`, voters.length);
   const grouped = voters.filter((server) => server.group !== undefined);
   if (grouped.length !== 0 && grouped.length !== voters.length) {
     const without = voters.find((server) => server.group === undefined)!;

@@ -5,7 +5,11 @@ export type Labels = Readonly<Record<string, string>>;
 
 /** One metric with its values, to be read at once. */
 export type Family =
-  | { readonly name: string; readonly kind: 'gauge' | 'counter'; readonly values: readonly (readonly [Labels, number])[] }
+  | {
+      readonly name: string;
+      readonly kind: 'gauge' | 'counter';
+      readonly values: readonly (readonly [Labels, number])[];
+    }
   | { readonly name: string; readonly kind: 'summary'; readonly values: readonly (readonly [Labels, Summary])[] };
 
 const NO_LABELS: Labels = {};
@@ -18,6 +22,14 @@ export const keyedGauge = (name: string, values: Iterable<readonly [key: string,
   values: [...values].map(([key, value]) => [{ key }, value]),
 });
 
-export const counter = (name: string, value: number): Family => ({ name, kind: 'counter', values: [[NO_LABELS, value]] });
+export const counter = (name: string, value: number): Family => ({
+  name,
+  kind: 'counter',
+  values: [[NO_LABELS, value]],
+});
 
-export const summary = (name: string, value: Summary): Family => ({ name, kind: 'summary', values: [[NO_LABELS, value]] });
+export const summary = (name: string, value: Summary): Family => ({
+  name,
+  kind: 'summary',
+  values: [[NO_LABELS, value]],
+});

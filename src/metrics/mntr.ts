@@ -18,7 +18,8 @@ export function* monitored(families: Iterable<Family>): Generator<[name: string,
 }
 
 /** Agents drop the whole answer for a name with another character, so a `-` of a znode is replaced. */
-const fullName = (name: string, { key }: Labels): string => (key === undefined ? name : `${key.replace(/\W/g, '_')}_${name}`);
+const fullName = (name: string, { key }: Labels): string =>
+  key === undefined ? name : `${key.replace(/\W/g, '_')}_${name}`;
 
 function* spread(name: string, value: Summary): Generator<[string, number]> {
   yield [`avg_${name}`, value.average];
@@ -26,5 +27,6 @@ function* spread(name: string, value: Summary): Generator<[string, number]> {
   yield [`max_${name}`, value.max];
   yield [`cnt_${name}`, value.count];
   yield [`sum_${name}`, value.sum];
-  if (value instanceof Distribution) for (const [of, share] of QUANTILES) yield [`${of}_${name}`, value.quantile(share) ?? 0];
+  if (value instanceof Distribution)
+    for (const [of, share] of QUANTILES) yield [`${of}_${name}`, value.quantile(share) ?? 0];
 }

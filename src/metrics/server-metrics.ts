@@ -129,7 +129,9 @@ function familyOf(name: string, instrument: Instrument): Family {
     if (one instanceof Counter) counters.push([{ key }, one.value]);
     else summaries.push([{ key }, one]);
   }
-  return counters.length > 0 ? { name, kind: 'counter', values: counters } : { name, kind: 'summary', values: summaries };
+  return counters.length > 0
+    ? { name, kind: 'counter', values: counters }
+    : { name, kind: 'summary', values: summaries };
 }
 
 /**

@@ -83,8 +83,15 @@ export const CreateFlag = Object.freeze({
 
 /** Whether the server puts a number behind the name of the new znode. */
 export const isSequential = (flags: number): boolean =>
-  flags === CreateFlag.persistentSequential || flags === CreateFlag.ephemeralSequential || flags === CreateFlag.persistentSequentialTtl;
+  flags === CreateFlag.persistentSequential ||
+  flags === CreateFlag.ephemeralSequential ||
+  flags === CreateFlag.persistentSequentialTtl;
 
 /** Types of watch events. */
-export const EventType = Object.freeze({ nodeCreated: 1, nodeDeleted: 2, nodeDataChanged: 3, nodeChildrenChanged: 4 } as const);
+export const EventType = Object.freeze({
+  nodeCreated: 1,
+  nodeDeleted: 2,
+  nodeDataChanged: 3,
+  nodeChildrenChanged: 4,
+} as const);
 export type EventTypeCode = (typeof EventType)[keyof typeof EventType];

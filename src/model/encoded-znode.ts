@@ -55,7 +55,8 @@ export class EncodedZnode {
     const { bytes, path, pathLength } = this;
     const { length } = parent;
     if (pathLength < length + 2 || bytes[path + length] !== SLASH) return false;
-    for (let i = 0; i < length; i++) if (bytes[path + i] !== parent.charCodeAt(i) || bytes[path + i] > 0x7f) return false;
+    for (let i = 0; i < length; i++)
+      if (bytes[path + i] !== parent.charCodeAt(i) || bytes[path + i] > 0x7f) return false;
     for (let i = length + 1; i < pathLength; i++) if (bytes[path + i] === SLASH || bytes[path + i] > 0x7f) return false;
     return true;
   }

@@ -57,7 +57,9 @@ export type TlsFault =
  */
 export type ErrorCode = keyof typeof NUMBER_OF_CODE | 'NODE_STOPPED' | 'OVERLOADED' | 'ABORTED' | 'BAD_OPTIONS';
 
-const CODE_OF_NUMBER = new Map<number, ErrorCode>(Object.entries(NUMBER_OF_CODE).map(([code, n]) => [n, code as ErrorCode]));
+const CODE_OF_NUMBER = new Map<number, ErrorCode>(
+  Object.entries(NUMBER_OF_CODE).map(([code, n]) => [n, code as ErrorCode]),
+);
 
 /**
  * An expected error of a call: tells what happened (`code`), to what (`path`) and what became of

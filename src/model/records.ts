@@ -219,7 +219,16 @@ export interface ErrorTxn {
   readonly err: number;
 }
 
-export type TxnBody = CreateTxn | DeleteTxn | SetDataTxn | SetAclTxn | CheckTxn | MultiTxn | CreateSessionTxn | CloseSessionTxn | ErrorTxn;
+export type TxnBody =
+  | CreateTxn
+  | DeleteTxn
+  | SetDataTxn
+  | SetAclTxn
+  | CheckTxn
+  | MultiTxn
+  | CreateSessionTxn
+  | CloseSessionTxn
+  | ErrorTxn;
 
 /** The sum over all znodes after a transaction: 64 bits. */
 export interface TxnDigest {

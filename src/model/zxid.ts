@@ -17,7 +17,8 @@ export type LongInput = Long | bigint | string | { low: number; high: number; un
 
 /** The unsigned Long that a value stands for; undefined if it stands for none. */
 export function longOf(value: unknown): Long | undefined {
-  if (typeof value === 'string') return /^(?:-?\d{1,20}|0x[\da-f]{1,16})$/i.test(value) ? longOf(BigInt(value)) : undefined;
+  if (typeof value === 'string')
+    return /^(?:-?\d{1,20}|0x[\da-f]{1,16})$/i.test(value) ? longOf(BigInt(value)) : undefined;
   if (typeof value === 'bigint') {
     // Java writes an id with its highest bit set as a negative number.
     const isInRange = BigInt.asUintN(64, value) === value || BigInt.asIntN(64, value) === value;
@@ -29,7 +30,8 @@ export function longOf(value: unknown): Long | undefined {
 }
 
 /** 32 bits, signed or not. */
-const isWord = (word: unknown): word is number => typeof word === 'number' && ((word | 0) === word || word >>> 0 === word);
+const isWord = (word: unknown): word is number =>
+  typeof word === 'number' && ((word | 0) === word || word >>> 0 === word);
 
 /** The zxid of an empty history. It is not `Long.UZERO`, which other users of that package share. */
 export const ZXID_NONE: Long = Object.freeze(new Long(0, 0, true));

@@ -87,7 +87,11 @@ export class CallQueue {
 
   /** Fails all calls up to the last write. A close does not count, because it can be repeated. */
   failWrites(errorOf: (call: Call) => Error): void {
-    for (let count = [...this.#calls].findLastIndex((call) => call.isWrite && call.kind !== CallKind.close) + 1; count > 0; count--) {
+    for (
+      let count = [...this.#calls].findLastIndex((call) => call.isWrite && call.kind !== CallKind.close) + 1;
+      count > 0;
+      count--
+    ) {
       const call = this.#shift();
       call.fail(errorOf(call));
     }
@@ -129,7 +133,9 @@ function answer(call: Call, body: TxnBody, result: TxnResult): void {
   if (result.err !== 0) {
     const { ops } = call;
     const isMulti = ops !== null && result.results !== null;
-    return call.fail(isMulti ? multiError(result.results, ops) : refusal(result.err, call.path, call.kind === CallKind.create));
+    return call.fail(
+      isMulti ? multiError(result.results, ops) : refusal(result.err, call.path, call.kind === CallKind.create),
+    );
   }
   switch (call.kind) {
     case CallKind.create:

@@ -125,7 +125,9 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       for (const holder of this.#holders) if (holder !== by) holder.taken(id);
     };
     const host: HolderHost = { control: this.#engine, access, authentication, audit: options.audit, ids, taken };
-    this.#sessions = new Sessions(options, host, this.#watches, this.listenerFailed, (id, state) => this.emit('session', id, state));
+    this.#sessions = new Sessions(options, host, this.#watches, this.listenerFailed, (id, state) =>
+      this.emit('session', id, state),
+    );
     this.#port = new ClientPort(options, host, this.#events);
     this.#servesClients = this.#port.isWanted;
     this.#guests = guests?.(host) ?? null;
@@ -213,7 +215,9 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     const { metrics, logger } = this.#options;
     metrics.pauses.add(ms);
     if (ms < LONG_PAUSE) return;
-    logger('warn', `the event loop was blocked for ${Math.round(ms)} ms, in which this server did nothing`, { server: this.id });
+    logger('warn', `the event loop was blocked for ${Math.round(ms)} ms, in which this server did nothing`, {
+      server: this.id,
+    });
   }
 
   ready(options?: CallOptions): Promise<void> {
@@ -230,7 +234,9 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   get #leadsOthers(): boolean {
-    return this.#role === 'leading' && this.#members.servers.some(({ id, role }) => id !== this.id && role !== 'observer');
+    return (
+      this.#role === 'leading' && this.#members.servers.some(({ id, role }) => id !== this.id && role !== 'observer')
+    );
   }
 
   /**
@@ -377,7 +383,11 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   reconfigure(change: MembersChange, options?: ReconfigureOptions): Promise<Members> {
     const openOwnSession = (call: CallOptions | undefined): Promise<Session> => this.#openSessionAs([SUPER], call);
     try {
-      return changeMembers({ ready: (call) => this.ready(call), openOwnSession }, copyOfChange(change), copyOfOptions(options));
+      return changeMembers(
+        { ready: (call) => this.ready(call), openOwnSession },
+        copyOfChange(change),
+        copyOfOptions(options),
+      );
     } catch (error) {
       return Promise.reject(error);
     }

@@ -17,7 +17,11 @@ export interface OpenSteps<S> {
  * Opens a session with `transparentFailover`, or resumes the one with the id `saved`. If the answer
  * to a creation is lost, an attempt to resume that session shows whether it exists.
  */
-export async function openAcrossFailovers<S>(steps: OpenSteps<S>, saved: Long | null, signal: AbortSignal | undefined): Promise<S> {
+export async function openAcrossFailovers<S>(
+  steps: OpenSteps<S>,
+  saved: Long | null,
+  signal: AbortSignal | undefined,
+): Promise<S> {
   let inDoubt: Long | null = null;
   for (;;) {
     let created: Long | null = null;
@@ -34,7 +38,10 @@ export async function openAcrossFailovers<S>(steps: OpenSteps<S>, saved: Long | 
       } else if (inDoubt === null) throw error;
       else if (error.code === 'SESSION_EXPIRED') inDoubt = null;
       else if (error.code === 'ABORTED') throw abortError(signal!, undefined, 'unknown');
-      else throw error.code === 'NODE_STOPPED' ? stoppedError('unknown', (error.cause as Error | undefined) ?? null) : error;
+      else
+        throw error.code === 'NODE_STOPPED'
+          ? stoppedError('unknown', (error.cause as Error | undefined) ?? null)
+          : error;
     }
   }
 }

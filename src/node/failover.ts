@@ -292,10 +292,16 @@ export class Failover {
 
 /** A replica that serves refuses a request only while a procedure runs. */
 const fromProcedure = (path: string): ZabError =>
-  new ZabError('CONNECTION_LOSS', 'CONNECTION_LOSS: a procedure must not use a session; nothing was sent', 'not-done', path);
+  new ZabError(
+    'CONNECTION_LOSS',
+    'CONNECTION_LOSS: a procedure must not use a session; nothing was sent',
+    'not-done',
+    path,
+  );
 
 function lostRepeatedly({ kind, path, losses }: RetainedCall): ZabError {
-  const cause = kind === CallKind.procedure ? 'the procedure may block the leader' : "it may exceed the leader's maxRequestBytes";
+  const cause =
+    kind === CallKind.procedure ? 'the procedure may block the leader' : "it may exceed the leader's maxRequestBytes";
   const message = `CONNECTION_LOSS ${path}: the leader was lost each of the ${losses} times that the call was sent, and it was not done; ${cause}`;
   return new ZabError('CONNECTION_LOSS', message, 'not-done', path);
 }

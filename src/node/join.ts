@@ -34,7 +34,14 @@ export interface KeptMembership {
 }
 
 /** Options that a server learns from the ensemble which it joins. */
-export type LearntOptions = 'id' | 'servers' | 'configVersion' | 'reconfigEnabled' | 'standalone' | 'standaloneEnabled' | 'election';
+export type LearntOptions =
+  | 'id'
+  | 'servers'
+  | 'configVersion'
+  | 'reconfigEnabled'
+  | 'standalone'
+  | 'standaloneEnabled'
+  | 'election';
 
 /** Where a server joins an ensemble, and as what. */
 export interface JoinPlace {
@@ -68,7 +75,10 @@ export interface JoinHost {
  * without a vote, so it never leads an ensemble of its own, and has the whole tree when it begins to
  * count.
  */
-export async function joinEnsemble(options: JoiningNodeOptions, { memory, search, create }: JoinHost): Promise<EnsembleNode> {
+export async function joinEnsemble(
+  options: JoiningNodeOptions,
+  { memory, search, create }: JoinHost,
+): Promise<EnsembleNode> {
   const { join, self, id, signal, ...rest } = options;
   const logger = rest.logger ?? silent;
   const { servers, chroot } = parseConnectString(join);
@@ -97,9 +107,14 @@ export async function joinEnsemble(options: JoiningNodeOptions, { memory, search
   const node = create({ ...rest, ...startingMembers(members, own), id: ownId, ensembleId, reconfigEnabled: true });
   try {
     await Promise.race([node.start(), node.ready({ signal })]);
-    const replaced = node.members.servers.filter((server) => server.id !== ownId && (ownIds.includes(server.id) || isAt(server, self)));
+    const replaced = node.members.servers.filter(
+      (server) => server.id !== ownId && (ownIds.includes(server.id) || isAt(server, self)),
+    );
     for (const { id: former, host, electionPort } of replaced) {
-      logger('warn', `replacing server ${former} at ${host}:${electionPort}, whose address or data directory this server has`);
+      logger(
+        'warn',
+        `replacing server ${former} at ${host}:${electionPort}, whose address or data directory this server has`,
+      );
     }
     await add(node, { add: [own], remove: replaced.map((server) => server.id) }, options);
     if (isProposed) await memory?.commitId(ownId);
@@ -123,7 +138,8 @@ function chooseId({ id, self, random }: JoiningNodeOptions, kept: KeptMembership
   if (!isAt(member, self))
     throw badOption('id', `must be another one than that of the member at ${member.host}:${member.electionPort}`, id);
   // It would vote with a history that lacks what this member has acknowledged.
-  if (kept.id !== undefined && !stored.includes(id)) throw badOption('id', `must be ${kept.id}, the server that dataDir belongs to`, id);
+  if (kept.id !== undefined && !stored.includes(id))
+    throw badOption('id', `must be ${kept.id}, the server that dataDir belongs to`, id);
   return id;
 }
 
@@ -131,13 +147,20 @@ function chooseId({ id, self, random }: JoiningNodeOptions, kept: KeptMembership
  * With these members a server starts. One that is not among them observes at first, and the version
  * is earlier than theirs, so it takes their configuration and follows without a vote.
  */
-function startingMembers({ version, servers }: Members, own: ServerSpec): Pick<PortableNodeOptions, 'servers' | 'configVersion'> {
+function startingMembers(
+  { version, servers }: Members,
+  own: ServerSpec,
+): Pick<PortableNodeOptions, 'servers' | 'configVersion'> {
   if (servers.some(({ id }) => id === own.id)) return { servers, configVersion: version };
   const others = servers.filter((server) => !isAt(server, own));
-  return { servers: [...others, { ...own, role: 'observer' }], configVersion: version.isZero() ? version : version.sub(1) };
+  return {
+    servers: [...others, { ...own, role: 'observer' }],
+    configVersion: version.isZero() ? version : version.sub(1),
+  };
 }
 
-const memberOf = ({ servers }: Members, id: number | undefined): ServerSpec | undefined => servers.find((server) => server.id === id);
+const memberOf = ({ servers }: Members, id: number | undefined): ServerSpec | undefined =>
+  servers.find((server) => server.id === id);
 
 const isAt = (server: ServerSpec, { host, quorumPort, electionPort }: Omit<ServerSpec, 'id'>): boolean =>
   server.host === host && server.quorumPort === quorumPort && server.electionPort === electionPort;

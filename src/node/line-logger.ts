@@ -17,7 +17,11 @@ export interface LineLoggerOptions {
 }
 
 /** A {@link Logger} that writes lines with time, level, message and fields. Control characters are escaped. */
-export function lineLogger({ level: lowest = 'info', format = 'text', write = toConsole }: LineLoggerOptions = {}): Logger {
+export function lineLogger({
+  level: lowest = 'info',
+  format = 'text',
+  write = toConsole,
+}: LineLoggerOptions = {}): Logger {
   const least = LEVELS.indexOf(lowest);
   const lineOf = format === 'json' ? jsonLine : textLine;
   return (level, message, fields = {}) => {

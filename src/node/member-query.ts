@@ -46,7 +46,11 @@ export class MemberQuery implements SocketHandler {
   #isOpen = false;
   #isOver = false;
 
-  constructor({ self, dialer, random }: QueryParts, server: Server, done: (result: Notification | QueryFailure) => void) {
+  constructor(
+    { self, dialer, random }: QueryParts,
+    server: Server,
+    done: (result: Notification | QueryFailure) => void,
+  ) {
     this.#self = { ...self, id: SEARCH_IDS + random.below(0x7fffffff) };
     this.#dialer = dialer;
     this.#done = done;
@@ -79,7 +83,14 @@ export class MemberQuery implements SocketHandler {
   #ask(): void {
     const w = new JuteWriter(1024);
     const config = configText([this.#self]);
-    encodeElectionMessage(w, { kind: 'notification', state: PeerState.LOOKING, ...NO_VOTE, electionEpoch: 1, version: 2, config });
+    encodeElectionMessage(w, {
+      kind: 'notification',
+      state: PeerState.LOOKING,
+      ...NO_VOTE,
+      electionEpoch: 1,
+      version: 2,
+      config,
+    });
     this.#socket.write(w.copy());
   }
 
@@ -90,7 +101,8 @@ export class MemberQuery implements SocketHandler {
     try {
       this.#decoder.push(chunk, messages);
     } catch (error) {
-      if (startsLogin(chunk)) return this.#finish({ reason: 'it requires a SASL login (option quorumSasl)', rejected: 'login' });
+      if (startsLogin(chunk))
+        return this.#finish({ reason: 'it requires a SASL login (option quorumSasl)', rejected: 'login' });
       return this.#finish({ reason: (error as Error).message });
     }
     for (const message of messages) {
@@ -111,11 +123,16 @@ export class MemberQuery implements SocketHandler {
   #rejection(): QueryFailure {
     const failure = this.#login?.failure ?? null;
     if (failure !== null) return { reason: failure, rejected: 'login' };
-    const causes = [this.#socket.isSecure ? "does not accept this server's certificate" : 'requires TLS (option quorumTls)'];
+    const causes = [
+      this.#socket.isSecure ? "does not accept this server's certificate" : 'requires TLS (option quorumTls)',
+    ];
     // Apache ZooKeeper does not say that it requires a login.
     if (!this.#dialer.logins?.login) causes.push('requires a SASL login (option quorumSasl)');
     causes.push(this.#login === null ? 'runs without reconfigEnabled' : 'runs without quorumSasl');
-    return { reason: `it closed the connection: it ${causes.join(', or ')}; its log has the cause`, rejected: 'unexplained' };
+    return {
+      reason: `it closed the connection: it ${causes.join(', or ')}; its log has the cause`,
+      rejected: 'unexplained',
+    };
   }
 
   #finish(result: Notification | QueryFailure): void {

@@ -131,7 +131,8 @@ export class MemberSearch implements Abortable {
     this.#failures = [];
     const { fault, trouble } = this.#servers;
     // A server that is starting or stopping looks like a port without TLS.
-    if (fault !== undefined && fault !== 'TLS_PLAIN_PORT') return this.#fail(new TlsError(fault, `cannot join the ensemble: ${trouble}`));
+    if (fault !== undefined && fault !== 'TLS_PLAIN_PORT')
+      return this.#fail(new TlsError(fault, `cannot join the ensemble: ${trouble}`));
     if (failures.length > 0 && failures.every(({ rejected }) => rejected === 'login')) {
       return this.#fail(new ZabError('AUTH_FAILED', `AUTH_FAILED: cannot join the ensemble: ${trouble}`));
     }

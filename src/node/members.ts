@@ -23,7 +23,11 @@ interface Unanswered {
  * See {@link EnsembleNode.reconfigure}. Each request is for one version of the configuration, so it
  * is done once at most, and a request without an answer was not done if the version is still there.
  */
-export async function changeMembers(host: MembersHost, change: MembersChange, options?: ReconfigureOptions): Promise<Members> {
+export async function changeMembers(
+  host: MembersHost,
+  change: MembersChange,
+  options?: ReconfigureOptions,
+): Promise<Members> {
   let unanswered = null as Unanswered | null;
   for (;;) {
     await host.ready(options);
@@ -72,7 +76,9 @@ export async function leaveEnsemble(node: EnsembleNode, options?: CallOptions): 
   } catch (error) {
     if (!(error instanceof ZabError && error.code === 'BAD_ARGUMENTS')) throw error;
     const text = `server ${node.id} can't leave, because too few participants would be left: add another one first, or stop() this one`;
-    throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS (${error.number}): ${text}`, 'not-done', undefined, { cause: error });
+    throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS (${error.number}): ${text}`, 'not-done', undefined, {
+      cause: error,
+    });
   }
   // A leader that has left follows the next one. Stopped earlier, it could take along the message
   // that names it.

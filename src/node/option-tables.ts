@@ -68,9 +68,14 @@ const TLS_CLIENT = {
   rejectUnauthorized: orNull(boolean),
 } satisfies Rules<TlsClientOptions>;
 
-const TLS_SERVER = { ...TLS, clientAuth: checkedOnUse, checkClientIdentity: orNull(callback) } satisfies Rules<TlsServerOptions>;
+const TLS_SERVER = {
+  ...TLS,
+  clientAuth: checkedOnUse,
+  checkClientIdentity: orNull(callback),
+} satisfies Rules<TlsServerOptions>;
 
-const tlsFields = <Options>(rules: Rules<Options>): Rule => renewable(fields({ ...NODE_TLS, ...rules }, { keepsUnknown: true }));
+const tlsFields = <Options>(rules: Rules<Options>): Rule =>
+  renewable(fields({ ...NODE_TLS, ...rules }, { keepsUnknown: true }));
 const clientSideTls: Rule = tlsFields<TlsClientOptions>(TLS_CLIENT);
 const serverSideTls: Rule = tlsFields<TlsServerOptions>(TLS_SERVER);
 
@@ -102,7 +107,8 @@ const SERVER = {
 /** An empty password is most often an empty file or an unset variable. */
 const passwords: Rule = (value, name, warn) => {
   for (const [user, password] of Object.entries(record(value, name, warn) as object)) {
-    if (password === '') warn(`option ${name}: the password of ${JSON.stringify(user)} is empty, so anybody can log in as this user`);
+    if (password === '')
+      warn(`option ${name}: the password of ${JSON.stringify(user)} is empty, so anybody can log in as this user`);
   }
   return value;
 };
@@ -183,7 +189,8 @@ const HTTP = {
   portUnification: boolean,
 } satisfies Rules<HttpAddress>;
 
-const isHostName = (value: unknown): boolean => typeof value === 'string' && /^[\w.:-]+$/.test(value) && value.split(':').length !== 2;
+const isHostName = (value: unknown): boolean =>
+  typeof value === 'string' && /^[\w.:-]+$/.test(value) && value.split(':').length !== 2;
 
 const threadFields: Rule = fields({ module: checkedOnUse, hangTimeout: checkedOnUse });
 const { secureSockets: _, ...HOSTED_NODE } = NODE_RULES;

@@ -135,7 +135,12 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   #movedWhy = '';
 
   /** `lastCxid` is the number before that of the first request. */
-  constructor(host: SessionHost, id: Long, { timeout, defaultAcl, transparentFailover }: SessionSettings, lastCxid: number) {
+  constructor(
+    host: SessionHost,
+    id: Long,
+    { timeout, defaultAcl, transparentFailover }: SessionSettings,
+    lastCxid: number,
+  ) {
     super(host.listenerFailed);
     this.#host = host;
     this.id = frozenLong(id);
@@ -185,7 +190,9 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   // ---- writes ----
 
   create(path: string, data?: DataInput, options?: CreateOptions & CallOptions): Promise<{ path: string; stat: Stat }> {
-    return this.#write(CallKind.create, path, options, () => createRequest(path, data, options, Op.create2, this.#defaultAcl));
+    return this.#write(CallKind.create, path, options, () =>
+      createRequest(path, data, options, Op.create2, this.#defaultAcl),
+    );
   }
 
   createPath(path: string, data?: DataInput, options?: CreateOptions & CallOptions): Promise<{ path: string }> {
@@ -219,7 +226,9 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   }
 
   call<Result = unknown>(procedure: string, args?: unknown, options?: CallOptions): Promise<ProcedureResult<Result>> {
-    return this.#write(CallKind.procedure, procedure, options, () => procedureRequest(procedure, args, options, true, this.#defaultAcl));
+    return this.#write(CallKind.procedure, procedure, options, () =>
+      procedureRequest(procedure, args, options, true, this.#defaultAcl),
+    );
   }
 
   async getConfig(options?: CallOptions): Promise<Members> {
@@ -227,7 +236,9 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   }
 
   reconfigure(change: MembersChange, options?: ReconfigureOptions): Promise<Members> {
-    return reconfigure(this, change, options, (request, call) => this.#write(CallKind.reconfig, CONFIG_PATH, call, () => request));
+    return reconfigure(this, change, options, (request, call) =>
+      this.#write(CallKind.reconfig, CONFIG_PATH, call, () => request),
+    );
   }
 
   sync(path = '/', options?: CallOptions): Promise<void> {
@@ -248,7 +259,9 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
     return closing;
   }
 
-  /** Neither waits for a lost ensemble nor fails without it, because the session is closed when the ensemble is back. */
+  /**
+   * Neither waits for a lost ensemble nor fails without it, because the session is closed when the ensemble is back.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     const closing = this.close().catch((error: unknown) => {
       if (!(error instanceof ZabError) || error.code !== 'CONNECTION_LOSS') throw error;
@@ -294,7 +307,12 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   }
 
   /** `request` may throw an error for bad arguments. */
-  #write<T>(kind: CallKindCode, path: string, options: CallOptions | undefined, request: () => LeaderRequest | SyncRequest): Promise<T> {
+  #write<T>(
+    kind: CallKindCode,
+    path: string,
+    options: CallOptions | undefined,
+    request: () => LeaderRequest | SyncRequest,
+  ): Promise<T> {
     try {
       return this.#submit(kind, path, request(), signalOf(options));
     } catch (error) {
@@ -303,7 +321,12 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   }
 
   /** Sends a request and queues its call. */
-  #submit<T>(kind: CallKindCode, path: string, record: LeaderRequest | SyncRequest, signal: AbortSignal | undefined): Promise<T> {
+  #submit<T>(
+    kind: CallKindCode,
+    path: string,
+    record: LeaderRequest | SyncRequest,
+    signal: AbortSignal | undefined,
+  ): Promise<T> {
     const refusal = this.#refusal(path, signal);
     if (refusal !== null) return Promise.reject(refusal);
     const host = this.#host;
@@ -316,7 +339,15 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
     const decoded = op === Op.reconfig ? null : record;
     const ops = op === Op.multi ? record.ops : null;
     if (this.#failover !== null) {
-      return this.#failover.add({ kind, path, run: null, draft: { op, auth: this.#auth, record: decoded, body }, ops, bytes, signal });
+      return this.#failover.add({
+        kind,
+        path,
+        run: null,
+        draft: { op, auth: this.#auth, record: decoded, body },
+        ops,
+        bytes,
+        signal,
+      });
     }
     const cxid = this.#send(op, this.#auth, decoded, body);
     if (cxid === 0) return host.refuse(path, signal);
@@ -401,7 +432,9 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   }
 
   getEphemerals(prefix = '/', options?: CallOptions): Promise<string[]> {
-    return this.#read('getEphemerals', prefix, options, () => this.#host.control.tree.getEphemerals(this.id, checkedPrefix(prefix)));
+    return this.#read('getEphemerals', prefix, options, () =>
+      this.#host.control.tree.getEphemerals(this.id, checkedPrefix(prefix)),
+    );
   }
 
   getAcl(path: string, options?: CallOptions): Promise<{ acl: readonly Acl[]; stat: Stat }> {
@@ -469,7 +502,8 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   }
 
   #queueRead<T>(path: string, run: () => T, signal: AbortSignal | undefined): Promise<T> {
-    if (this.#failover !== null) return this.#failover.add({ kind: CallKind.read, path, run, draft: null, ops: null, bytes: 0, signal });
+    if (this.#failover !== null)
+      return this.#failover.add({ kind: CallKind.read, path, run, draft: null, ops: null, bytes: 0, signal });
     return new Promise<T>((resolve, reject) => {
       const call = new Call(CallKind.read, 0, path, run, resolve as (value: never) => void, reject, this.#answers);
       this.#host.outstanding.add(call);
@@ -483,11 +517,14 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
   addAuth(scheme: string, credential: string | Uint8Array): Promise<void> {
     if (this.isFinal) return Promise.reject(this.#endError('not-done', ''));
     if (!(typeof credential === 'string' || credential instanceof Uint8Array)) {
-      return Promise.reject(new ZabError('AUTH_FAILED', `AUTH_FAILED (${Err.authFailed}): the credential must be text or bytes`));
+      return Promise.reject(
+        new ZabError('AUTH_FAILED', `AUTH_FAILED (${Err.authFailed}): the credential must be text or bytes`),
+      );
     }
     const octets = typeof credential === 'string' ? octetsFromText(credential) : octetsFromBytes(credential);
     // Over the network an address may be "added" without effect, as with ZooKeeper.
-    const proven = scheme === 'ip' ? null : this.#host.authentication.prove(scheme, octets, this.#auth, { address: IN_PROCESS.id });
+    const proven =
+      scheme === 'ip' ? null : this.#host.authentication.prove(scheme, octets, this.#auth, { address: IN_PROCESS.id });
     if (proven === null) {
       const why = `scheme ${String(scheme)} is unknown or refuses the credential, or the session has too many identities`;
       return Promise.reject(new ZabError('AUTH_FAILED', `AUTH_FAILED (${Err.authFailed}): ${why}`));
@@ -522,7 +559,8 @@ export class LocalSession extends GuardedEmitter<SessionEvents> implements Sessi
 
   removeWatches(path: string, kind: WatchKind = 'any'): Promise<void> {
     return this.#read('removeWatches', path, undefined, () => {
-      if (!this.#watches.remove(path, checkedKind(kind, path))) throw ZabError.fromNumber(Err.noWatcher, checkedPath(path));
+      if (!this.#watches.remove(path, checkedKind(kind, path)))
+        throw ZabError.fromNumber(Err.noWatcher, checkedPath(path));
     });
   }
 

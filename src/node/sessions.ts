@@ -192,8 +192,16 @@ export class Sessions implements SessionHost, SessionHolder {
   #resume(id: Long, settings: SessionSettings, signal: AbortSignal | undefined): Promise<LocalSession> {
     // A deposed leader knows neither whether the session lives nor what it has seen elsewhere. So a
     // sync follows the question: it is answered only when a quorum has confirmed the leader.
-    const sync: Request = { sessionId: id, cxid: OPENING_CXID, op: Op.sync, auth: [], record: { op: Op.sync, path: '/' }, body: null };
-    if (!this.control.revalidate(id, settings.timeout) || !this.control.submit(sync)) return this.refuse(undefined, signal);
+    const sync: Request = {
+      sessionId: id,
+      cxid: OPENING_CXID,
+      op: Op.sync,
+      auth: [],
+      record: { op: Op.sync, path: '/' },
+      body: null,
+    };
+    if (!this.control.revalidate(id, settings.timeout) || !this.control.submit(sync))
+      return this.refuse(undefined, signal);
     return new Promise((resolve, reject) => {
       const waiting = this.#resuming.get(id) ?? [];
       waiting.push(new Opening(id, settings, signal, resolve, reject));

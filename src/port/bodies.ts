@@ -39,4 +39,6 @@ export function plainMulti(body: Uint8Array): Uint8Array {
 }
 
 const plainPart = (part: MultiOp): MultiOp =>
-  'flags' in part && part.op !== Op.createTtl && isTtlFlag(part.flags) ? { ...part, op: Op.createTtl, ttl: 0 } : shownPart(part);
+  'flags' in part && part.op !== Op.createTtl && isTtlFlag(part.flags)
+    ? { ...part, op: Op.createTtl, ttl: 0 }
+    : shownPart(part);

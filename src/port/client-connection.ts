@@ -5,7 +5,12 @@ import { formatZxid } from '../model/zxid.ts';
 import type { ByteSocket, SocketHandler } from '../seams/sockets.ts';
 import type { TxnResult } from '../tree/tree.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
-import { type ConnectRequest, type ConnectResponse, decodeConnectRequest, encodeConnectResponse } from '../wire/client-connect.ts';
+import {
+  type ConnectRequest,
+  type ConnectResponse,
+  decodeConnectRequest,
+  encodeConnectResponse,
+} from '../wire/client-connect.ts';
 import { encodeWatcherEvent, writeReplyHeader } from '../wire/client-replies.ts';
 import { isReadOp, Xid } from '../wire/client-requests.ts';
 import { Input } from '../wire/frame-input.ts';
@@ -223,7 +228,9 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   #oversized(length: number): boolean {
     const input = this.#input;
     if (this.#state !== 'open' || length <= 0 || length > MAX_SKIPPED) {
-      this.close(`Len error: a frame of ${length} bytes is not within the limit of ${this.#host.maxFrame} (maxRequestBytes)`);
+      this.close(
+        `Len error: a frame of ${length} bytes is not within the limit of ${this.#host.maxFrame} (maxRequestBytes)`,
+      );
       return false;
     }
     // Like a ping, the request is answered at once.
@@ -267,7 +274,10 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
    */
   refuse(reason: string): void {
     if (this.#state !== 'opening') return;
-    this.#host.log('info', `Invalid session ${formatZxid(this.wanted!.sessionId)} for client ${shownAddress(this.remote)}: ${reason}`);
+    this.#host.log(
+      'info',
+      `Invalid session ${formatZxid(this.wanted!.sessionId)} for client ${shownAddress(this.remote)}: ${reason}`,
+    );
     const { readOnly } = this.#host.sessions;
     this.#respond({ protocolVersion: 0, timeout: 0, sessionId: Long.UZERO, password: NO_PASSWORD, readOnly });
     this.finish();

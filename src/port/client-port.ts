@@ -199,7 +199,9 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
   readOnlyChanged(readOnly: boolean): void {
     this.log(
       'info',
-      readOnly ? 'the client port serves only reads: there is no quorum' : 'the client port serves writes again: there is a quorum',
+      readOnly
+        ? 'the client port serves only reads: there is no quorum'
+        : 'the client port serves writes again: there is a quorum',
     );
     if (readOnly) this.#events.attach(this.#replica.control.tree);
   }

@@ -96,7 +96,8 @@ export class ClientSessions implements SessionHolder, SessionService {
     const { control } = this.#replica;
     if (control.serving || control.role !== 'looking') return;
     this.#alone += ms;
-    if (mayServeReads && this.#alone >= Math.max(READ_ONLY_DELAY, this.#options.tickTime)) this.#setReadOnly(control.awaitsTree !== true);
+    if (mayServeReads && this.#alone >= Math.max(READ_ONLY_DELAY, this.#options.tickTime))
+      this.#setReadOnly(control.awaitsTree !== true);
   }
 
   #setReadOnly(readOnly: boolean): void {
@@ -120,12 +121,15 @@ export class ClientSessions implements SessionHolder, SessionService {
     const { lastZxid } = control.tree;
     if (compareZxid(request.lastZxidSeen, lastZxid) > 0) {
       const seen = formatZxid(request.lastZxidSeen);
-      return client.close(`Refusing session request: the client has seen zxid ${seen}, and our last zxid is ${formatZxid(lastZxid)}`);
+      return client.close(
+        `Refusing session request: the client has seen zxid ${seen}, and our last zxid is ${formatZxid(lastZxid)}`,
+      );
     }
     const { minSessionTimeout, maxSessionTimeout } = this.#options;
     const timeout = Math.min(Math.max(request.timeout, minSessionTimeout), maxSessionTimeout);
     if (request.sessionId.isZero()) this.#create(client, timeout);
-    else if (isSessionPassword(request.sessionId, request.password ?? NO_BYTES)) this.#resume(client, request.sessionId, timeout);
+    else if (isSessionPassword(request.sessionId, request.password ?? NO_BYTES))
+      this.#resume(client, request.sessionId, timeout);
     else client.refuse('the password is wrong');
   }
 
@@ -185,7 +189,8 @@ export class ClientSessions implements SessionHolder, SessionService {
     // A deposed leader may call a live session expired. So ask for a sync first: it is answered
     // only when a quorum has confirmed this leader.
     const record = { op: Op.sync, path: '/' } as const;
-    if (this.#ask(client, { sessionId: id, cxid: 0, op: Op.sync, auth: [], record, body: null }) === null) client.close(NOT_SERVING);
+    if (this.#ask(client, { sessionId: id, cxid: 0, op: Op.sync, auth: [], record, body: null }) === null)
+      client.close(NOT_SERVING);
   }
 
   // ---- requests ----
@@ -257,7 +262,8 @@ export class ClientSessions implements SessionHolder, SessionService {
   live(touches: SessionTouch[]): void {
     for (const client of this.#sessions.values()) {
       // Nothing is read from a client whose requests wait for room, so it counts as alive.
-      if (client.takeHeard() || this.#port.room.isWaiting(client)) touches.push({ sessionId: client.sessionId, timeout: client.timeout });
+      if (client.takeHeard() || this.#port.room.isWaiting(client))
+        touches.push({ sessionId: client.sessionId, timeout: client.timeout });
     }
   }
 

@@ -19,7 +19,9 @@ const SPOKEN_RELEASE = '3.8.0';
 const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests';
 
 /** An answer from memory, or one that needs the disk usage. */
-type Answer = ((view: PortView) => string) | { readonly withUsage: (view: PortView, usage: DiskUsage | null) => string };
+type Answer =
+  | ((view: PortView) => string)
+  | { readonly withUsage: (view: PortView, usage: DiskUsage | null) => string };
 
 /** Words that are also answered while the server does not serve. */
 const ALWAYS: Readonly<Record<string, (view: PortView) => string>> = {
@@ -32,7 +34,10 @@ const WHILE_SERVING: Readonly<Record<string, Answer>> = {
   srvr: (view) => `${greeting(view)}${serverText(view)}`,
   stat: (view) => `${greeting(view)}Clients:\n${connectionLines(view, briefly)}\n${serverText(view)}`,
   mntr: (view) => pairs(measures(view), '\t', 'zk_'),
-  conf: { withUsage: (view, usage) => `${settingsText(view.settings, usage)}${view.mode === 'standalone' ? '' : ensembleText(view)}` },
+  conf: {
+    withUsage: (view, usage) =>
+      `${settingsText(view.settings, usage)}${view.mode === 'standalone' ? '' : ensembleText(view)}`,
+  },
   cons: (view) => `${connectionLines(view, fully)}\n`,
   crst: (view) => {
     view.resetConnections();
@@ -113,7 +118,8 @@ function serverText(view: PortView): string {
     `Mode: ${view.mode}`,
     `Node count: ${view.nodeCount}`,
   ];
-  if (view.mode === 'leader') lines.push(`Proposal sizes last/min/max: ${proposals.last}/${proposals.min}/${proposals.max}`);
+  if (view.mode === 'leader')
+    lines.push(`Proposal sizes last/min/max: ${proposals.last}/${proposals.min}/${proposals.max}`);
   return `${lines.join('\n')}\n`;
 }
 
@@ -129,7 +135,8 @@ const connectionLines = (view: PortView, line: (connection: ConnectionView) => s
     .map((connection) => ` /${connection.remote}[${connection.interest.toString(16)}](${line(connection)})\n`)
     .join('');
 
-const briefly = ({ queued, received, sent }: ConnectionView): string => `queued=${queued},recved=${received},sent=${sent}`;
+const briefly = ({ queued, received, sent }: ConnectionView): string =>
+  `queued=${queued},recved=${received},sent=${sent}`;
 
 function fully(connection: ConnectionView): string {
   const { sessionId, latency } = connection;
@@ -204,17 +211,23 @@ function* measures(view: PortView): Generator<[string, string | number]> {
   const activity = PEER_STATES[mode ?? ''];
   if (activity !== undefined) yield ['peer_state', `${activity} - broadcast`];
   // Agents take whole numbers only where ZooKeeper has them.
-  for (const [name, value] of monitored(view.families())) yield [name, FRACTIONS.test(name) ? decimal(value) : Math.round(value)];
+  for (const [name, value] of monitored(view.families()))
+    yield [name, FRACTIONS.test(name) ? decimal(value) : Math.round(value)];
 }
 
-const PEER_STATES: Readonly<Record<string, string>> = { leader: 'leading', follower: 'following', observer: 'observing' };
+const PEER_STATES: Readonly<Record<string, string>> = {
+  leader: 'leading',
+  follower: 'following',
+  observer: 'observing',
+};
 const FRACTIONS = /^avg_|_probability$/;
 
 // ---- dump ----
 
 function sessionsText(view: PortView): string {
   const sessions = view.sessions();
-  if (sessions.kind === 'expiring') return `Session ${buckets(sessions.buckets.map(({ at, ids }) => [at, ids.map(formatZxid)]))}`;
+  if (sessions.kind === 'expiring')
+    return `Session ${buckets(sessions.buckets.map(({ at, ids }) => [at, ids.map(formatZxid)]))}`;
   const known = [...sessions.sessions].sort((a, b) => a.id.toSigned().compare(b.id.toSigned()));
   return `Global Sessions(${known.length}):\n${known.map(({ id, timeout }) => `${formatZxid(id)}\t${timeout}ms\n`).join('')}`;
 }

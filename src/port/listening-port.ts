@@ -16,7 +16,12 @@ export class ListeningPort {
   #giveUp: (() => void) | null = null;
   #closed: (() => void) | null = null;
 
-  constructor(options: ResolvedOptions, address: PortAddress, setting: string, accept: (socket: ByteSocket) => SocketHandler) {
+  constructor(
+    options: ResolvedOptions,
+    address: PortAddress,
+    setting: string,
+    accept: (socket: ByteSocket) => SocketHandler,
+  ) {
     this.#options = options;
     this.#address = address;
     this.#setting = setting;

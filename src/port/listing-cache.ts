@@ -40,7 +40,8 @@ export class ListingCache {
     }
     const from = w.pos;
     writeNames(w, this.#tree.table.childNames(slot));
-    if (w.pos - from <= THRESHOLDS.listingCacheBytes) this.#put(slot, { stat, bytes: new Uint8Array(w.buf.subarray(from, w.pos)) });
+    if (w.pos - from <= THRESHOLDS.listingCacheBytes)
+      this.#put(slot, { stat, bytes: new Uint8Array(w.buf.subarray(from, w.pos)) });
   }
 
   #take(slot: number): Listing | undefined {

@@ -194,7 +194,8 @@ export class PortReport implements PortView {
 
   sessions(): SessionsView {
     const { expiries } = this.#control.report();
-    if (expiries === null || this.#port.sessions.readOnly) return { kind: 'known', sessions: [...this.#control.tree.sessions.values()] };
+    if (expiries === null || this.#port.sessions.readOnly)
+      return { kind: 'known', sessions: [...this.#control.tree.sessions.values()] };
     const now = this.#options.clock.wall();
     return { kind: 'expiring', buckets: expiries.map(({ within, ids }) => ({ at: Math.round(now + within), ids })) };
   }
@@ -254,7 +255,8 @@ export class PortReport implements PortView {
 
   *#handshakeGauges(): Generator<Family> {
     const sockets = new Set([this.#settings.plain?.sockets, this.#settings.secure?.sockets]);
-    const sum = (of: 'underWay' | 'refused'): number => [...sockets].reduce((all, one) => all + (one?.handshakes?.[of] ?? 0), 0);
+    const sum = (of: 'underWay' | 'refused'): number =>
+      [...sockets].reduce((all, one) => all + (one?.handshakes?.[of] ?? 0), 0);
     yield gauge('outstanding_tls_handshake', sum('underWay'));
     yield gauge('auth_failed_count', sum('refused'));
   }

@@ -8,7 +8,14 @@ import type { TxnResult } from '../tree/tree.ts';
 import { octetsFromBytes } from '../util/bytes.ts';
 import { Fifo } from '../util/fifo.ts';
 import { writeReplyHeader } from '../wire/client-replies.ts';
-import { type AuthRequest, decodeReadRequest, isReadOp, type ReadRequest, type SaslRequest, Xid } from '../wire/client-requests.ts';
+import {
+  type AuthRequest,
+  decodeReadRequest,
+  isReadOp,
+  type ReadRequest,
+  type SaslRequest,
+  Xid,
+} from '../wire/client-requests.ts';
 import { JuteError, JuteReader } from '../wire/jute.ts';
 import { shownAddress } from './address.ts';
 import { checkedWrite, plainMulti, syncPathOf } from './bodies.ts';
@@ -24,7 +31,8 @@ const REPLY_HEADER = 20;
 
 /** Reads whose work grows with the tree. */
 const isListing = ({ kind, op }: Pending): boolean =>
-  kind === PendingKind.read && (op === Op.getChildren || op === Op.getChildren2 || op === Op.getEphemerals || op === Op.multiRead);
+  kind === PendingKind.read &&
+  (op === Op.getChildren || op === Op.getChildren2 || op === Op.getEphemerals || op === Op.multiRead);
 
 /** A connection with requests. */
 export interface RequestingClient extends Client {
@@ -124,7 +132,14 @@ export class RequestQueue {
     this.#submitted(PendingKind.sync, xid, Op.sync, path.length, sessions.sync(this.#client, xid, path));
   }
 
-  #submitted(kind: number, xid: number, op: number, bytes: number, request: Request | null, parts?: readonly number[]): void {
+  #submitted(
+    kind: number,
+    xid: number,
+    op: number,
+    bytes: number,
+    request: Request | null,
+    parts?: readonly number[],
+  ): void {
     if (request === null) return this.#client.close('the server has stopped serving');
     const pending = new Pending(kind, xid, op, bytes, null, this.auth, request);
     if (parts !== undefined) pending.parts = parts;
@@ -148,7 +163,10 @@ export class RequestQueue {
   /** The client must prove who it is before it makes this request. */
   #turnAway(xid: number): void {
     const client = shownAddress(this.#client.remote);
-    this.#host.log('warn', `client ${client} has not proven who it is, as enforceAuthSchemes demands, so its connection ends`);
+    this.#host.log(
+      'warn',
+      `client ${client} has not proven who it is, as enforceAuthSchemes demands, so its connection ends`,
+    );
     this.#header(xid, Long.UZERO, Err.sessionClosedRequireSaslAuth);
     this.#client.finish();
   }

@@ -25,7 +25,13 @@ export const isWriteOp = (op: number): boolean => WRITES.has(op);
  * operation `op`, which became the transaction `body`. `parts` are the operations of a multi that
  * contains a create2.
  */
-export function writeResult(w: JuteWriter, body: TxnBody, { path, stat, results }: TxnResult, op: number, parts: readonly number[]): void {
+export function writeResult(
+  w: JuteWriter,
+  body: TxnBody,
+  { path, stat, results }: TxnResult,
+  op: number,
+  parts: readonly number[],
+): void {
   switch (op) {
     case Op.create:
       return w.string(path);
@@ -39,7 +45,10 @@ export function writeResult(w: JuteWriter, body: TxnBody, { path, stat, results 
     case Op.reconfig:
       return writeDataAndStat(w, 'data' in body ? body.data : null, stat!);
     case Op.multi:
-      return writeMultiResults(w, parts.length === 0 ? results! : results!.map((result, i) => asAsked(result, parts[i])));
+      return writeMultiResults(
+        w,
+        parts.length === 0 ? results! : results!.map((result, i) => asAsked(result, parts[i])),
+      );
   }
 }
 

@@ -99,7 +99,12 @@ function knowledgeOf(session: Session): SessionKnowledge {
   return getOrAdd(knowledge, session, () => new SessionKnowledge());
 }
 
-function shared<T>(all: Map<string, Known<T>>, session: Session, path: string, read: (watch: Watcher) => Promise<T>): Known<T> {
+function shared<T>(
+  all: Map<string, Known<T>>,
+  session: Session,
+  path: string,
+  read: (watch: Watcher) => Promise<T>,
+): Known<T> {
   let known = all.get(path);
   if (known === undefined) {
     const made: Known<T> = new Known(session, read, () => {

@@ -47,7 +47,11 @@ export function awaitCleanup(session: Session, cleanup: Promise<unknown>, stop?:
 }
 
 /** Settles as `cleanup` does. Resolves without it one second after `signal` is aborted. */
-export function awaitCleanupBriefly(clock: Clock, signal: AbortSignal | undefined, cleanup: Promise<unknown>): Promise<void> {
+export function awaitCleanupBriefly(
+  clock: Clock,
+  signal: AbortSignal | undefined,
+  cleanup: Promise<unknown>,
+): Promise<void> {
   return abortable<void>(undefined, (resolve, reject) => {
     let timer: TimerHandle | null = null;
     const listener = {

@@ -17,7 +17,8 @@ export async function inMadeFolder<T>(
     try {
       return await write();
     } catch (error) {
-      if (!(error instanceof ZabError) || error.code !== 'NO_NODE' || split(error.path ?? '')[0] !== folder) throw error;
+      if (!(error instanceof ZabError) || error.code !== 'NO_NODE' || split(error.path ?? '')[0] !== folder)
+        throw error;
       await makeFolder(session, folder, signal, data);
     }
   }
@@ -27,7 +28,12 @@ export async function inMadeFolder<T>(
  * Makes a folder and those above it, unless it is there. `data` is for a new one. By default that is
  * empty and not null, because kazoo's semaphore fails at a folder whose data is null.
  */
-export async function makeFolder(session: Session, folder: string, signal?: AbortSignal, data: DataInput = ''): Promise<void> {
+export async function makeFolder(
+  session: Session,
+  folder: string,
+  signal?: AbortSignal,
+  data: DataInput = '',
+): Promise<void> {
   try {
     await steadily(session, signal, () => session.createPath(folder, data, { signal }));
   } catch (error) {
@@ -81,7 +87,8 @@ export async function inContainers<T>(
       const result = await write(
         missing.map((path): MultiOperation => ({ type: 'create', path, data: path === folder ? '' : null, mode })),
       );
-      for (const path of missing) if (mode === 'container' && (path !== folder || mayHave === 'data')) keepWhenWritten(session, path);
+      for (const path of missing)
+        if (mode === 'container' && (path !== folder || mayHave === 'data')) keepWhenWritten(session, path);
       return result;
     } catch (error) {
       if (!(error instanceof ZabError)) throw error;

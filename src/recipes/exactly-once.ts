@@ -43,7 +43,11 @@ export class ExactlyOnce {
    * `signal` was aborted, the session has ended or the mark was deleted. With `only`, it rejects with
    * BAD_VERSION if the folder was deleted and created again since then, which versions do not show.
    */
-  async multi(operations: readonly MultiOperation[], signal?: AbortSignal, only?: Incarnation): Promise<readonly MultiResult[] | null> {
+  async multi(
+    operations: readonly MultiOperation[],
+    signal?: AbortSignal,
+    only?: Incarnation,
+  ): Promise<readonly MultiResult[] | null> {
     for (;;) {
       const mark = await this.#marks.take(this.#place, signal);
       try {
@@ -66,10 +70,15 @@ export class ExactlyOnce {
   async #demand({ czxid }: Incarnation, signal?: AbortSignal): Promise<void> {
     const { folder } = this.#place;
     const stat = await steadily(this.#session, signal, () => this.#session.exists(folder, { signal }));
-    if (!stat?.czxid.equals(czxid)) throw new ZabError('BAD_VERSION', `BAD_VERSION ${folder}: it was replaced`, 'not-done', folder);
+    if (!stat?.czxid.equals(czxid))
+      throw new ZabError('BAD_VERSION', `BAD_VERSION ${folder}: it was replaced`, 'not-done', folder);
   }
 
-  async #carryOut(mark: Mark, operations: readonly MultiOperation[], signal?: AbortSignal): Promise<readonly MultiResult[] | null> {
+  async #carryOut(
+    mark: Mark,
+    operations: readonly MultiOperation[],
+    signal?: AbortSignal,
+  ): Promise<readonly MultiResult[] | null> {
     for (let isLost = false; ; ) {
       try {
         await connected(this.#session, signal);

@@ -11,5 +11,7 @@ function toPrimitive(this: Long, hint: string): string | number | bigint {
 
 /** The fencing token for a zxid: an equal `Long` that the operators `<`, `<=`, `>` and `>=` compare by value. */
 export function fencingToken({ low, high, unsigned }: Long): Long {
-  return Object.freeze(Object.defineProperty(new Long(low, high, unsigned), Symbol.toPrimitive, { value: toPrimitive }));
+  return Object.freeze(
+    Object.defineProperty(new Long(low, high, unsigned), Symbol.toPrimitive, { value: toPrimitive }),
+  );
 }

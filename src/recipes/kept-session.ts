@@ -57,7 +57,8 @@ export const sessionOf = (source: Session | KeptSession, signal?: AbortSignal): 
  * connect('zk1:2181', { signal })` or `(signal) => node.openSession({ signal })`.
  */
 export function keepSession(open: (signal: AbortSignal) => Promise<Session>, options: KeepOptions = {}): KeptSession {
-  if (typeof open !== 'function') throw badArgument(`keepSession takes a function that opens a session, not ${show(open)}`);
+  if (typeof open !== 'function')
+    throw badArgument(`keepSession takes a function that opens a session, not ${show(open)}`);
   return new SessionLoop(open, checkedOptions(options));
 }
 
@@ -72,13 +73,15 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
   /** Why the last attempt to open a session failed. */
   #failure: unknown;
   readonly [INTERNALS] = {
-    trouble: (): unknown => (this.current ? internalsOf(this.current).trouble?.() : (this.#failure ?? 'no session is open yet')),
+    trouble: (): unknown =>
+      this.current ? internalsOf(this.current).trouble?.() : (this.#failure ?? 'no session is open yet'),
   };
 
   constructor(open: (signal: AbortSignal) => Promise<Session>, { backoff = {}, clock = systemClock() }: KeepOptions) {
     super(logListenerErrors(silent));
     const { min = 50, max = Math.max(5000, min) } = backoff;
-    if (!(min > 0 && max >= min)) throw new ZabError('BAD_OPTIONS', 'option backoff: min must be above 0 and not above max');
+    if (!(min > 0 && max >= min))
+      throw new ZabError('BAD_OPTIONS', 'option backoff: min must be above 0 and not above max');
     this.#open = open;
     this.#clock = clock;
     this.#min = min;
@@ -89,7 +92,9 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
   ready(options?: WaitOptions): Promise<Session> {
     return within({ clock: this.#clock, source: this }, options, ({ signal }) =>
       abortable<Session>(signal, (resolve, reject) => {
-        const closed = { aborted: () => reject(new ZabError('SESSION_EXPIRED', 'SESSION_EXPIRED: the kept session was closed')) };
+        const closed = {
+          aborted: () => reject(new ZabError('SESSION_EXPIRED', 'SESSION_EXPIRED: the kept session was closed')),
+        };
         this.on('session', resolve);
         listenToAbort(this.#closing.signal, closed);
         if (this.#closing.signal.aborted) closed.aborted();
@@ -142,7 +147,8 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
       throw error;
     });
     // Taken as an ordinary end, either would make the loop spin without ever yielding.
-    if (typeof session?.on !== 'function') throw badArgument(`the function of keepSession must return a session, not ${show(session)}`);
+    if (typeof session?.on !== 'function')
+      throw badArgument(`the function of keepSession must return a session, not ${show(session)}`);
     if (isUnusable(session))
       throw badArgument('the function of keepSession has returned a session that has ended: open a new one each time');
     return session;

@@ -198,7 +198,10 @@ export class Marks {
         if (!(error instanceof ZabError)) throw error;
         if (error.code === 'NODE_EXISTS') return session.lastZxid;
         // For the second time only if the folder was deleted again, or a chroot is missing.
-        if (error.code !== 'NO_NODE' || (!hasFolder && (await steadily(session, undefined, () => session.exists('/'))) === null)) {
+        if (
+          error.code !== 'NO_NODE' ||
+          (!hasFolder && (await steadily(session, undefined, () => session.exists('/'))) === null)
+        ) {
           throw new ZabError(error.code, error.message, 'not-done', error.path, { cause: error });
         }
         hasFolder = false;

@@ -13,6 +13,7 @@ export function checkedOptions<O extends object>(options: O | undefined, path?: 
 /** Throws BAD_ARGUMENTS for an option under the name that another library has for it. `names` maps those to ours. */
 export function refuseLookalikes(options: object, names: Readonly<Record<string, string>>, path?: string): void {
   for (const name in names) {
-    if (name in options && !(names[name] in options)) throw badArgument(`the option is called ${names[name]}, not ${name}`, path);
+    if (name in options && !(names[name] in options))
+      throw badArgument(`the option is called ${names[name]}, not ${name}`, path);
   }
 }

@@ -96,7 +96,12 @@ function create(
  * Finds the znode that a create without an answer has made. After the sync the create can have no
  * further effect.
  */
-async function find(session: Session, path: string, { mode }: CreateOptions, signal?: AbortSignal): Promise<OwnZnode | undefined> {
+async function find(
+  session: Session,
+  path: string,
+  { mode }: CreateOptions,
+  signal?: AbortSignal,
+): Promise<OwnZnode | undefined> {
   return steadily(session, signal, async () => {
     await session.sync(split(path)[0], { signal });
     const made = mode?.includes('Sequential') ? await numbered(session, path, mode, signal) : path;
@@ -107,14 +112,20 @@ async function find(session: Session, path: string, { mode }: CreateOptions, sig
 }
 
 /** The path of the sequential znode that was created as `path`, if there is one. */
-async function numbered(session: Session, path: string, mode: CreateMode, signal: AbortSignal | undefined): Promise<string | undefined> {
+async function numbered(
+  session: Session,
+  path: string,
+  mode: CreateMode,
+  signal: AbortSignal | undefined,
+): Promise<string | undefined> {
   const [folder, prefix] = split(path);
   try {
     const name = (await session.getChildren(folder, { signal })).children.find((child) => child.startsWith(prefix));
     return name && inFolder(folder, name);
   } catch (error) {
     if (error instanceof ZabError && error.code === 'NO_NODE') return undefined;
-    if (!(error instanceof ZabError) || error.code !== 'MARSHALLING_ERROR' || mode !== 'ephemeralSequential') throw error;
+    if (!(error instanceof ZabError) || error.code !== 'MARSHALLING_ERROR' || mode !== 'ephemeralSequential')
+      throw error;
     // The list is over the reply limit. This request is not the first choice, because ZooKeeper 3.5 lacks it.
     return (await session.getEphemerals(path, { signal }))[0];
   }

@@ -51,7 +51,9 @@ export class Sentinel implements Disposable {
   /** Reads the Stat; null if there is no znode. The next event after this counts. */
   look(signal: AbortSignal): Promise<Stat | null> {
     this.#event = undefined;
-    return steadily(this.#session, signal, () => this.#session.exists(this.#path, { watch: this.#watch.watcher, signal }));
+    return steadily(this.#session, signal, () =>
+      this.#session.exists(this.#path, { watch: this.#watch.watcher, signal }),
+    );
   }
 
   /**

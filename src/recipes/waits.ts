@@ -79,7 +79,8 @@ export class Wait implements Abortable {
    */
   explain(error: unknown): unknown {
     const { reason, aborted } = this.signal;
-    if (!aborted || !(error instanceof ZabError) || error.code !== 'ABORTED' || !(reason instanceof ZabError)) return error;
+    if (!aborted || !(error instanceof ZabError) || error.code !== 'ABORTED' || !(reason instanceof ZabError))
+      return error;
     if (error.outcome === 'not-done') return reason;
     return new ZabError(
       reason.code,
@@ -100,7 +101,11 @@ export class Wait implements Abortable {
 }
 
 /** Runs `work` within the limits of a wait. */
-export async function within<T>(subject: Subject, options: WaitOptions | undefined, work: (wait: Wait) => Promise<T>): Promise<T> {
+export async function within<T>(
+  subject: Subject,
+  options: WaitOptions | undefined,
+  work: (wait: Wait) => Promise<T>,
+): Promise<T> {
   const wait = new Wait(subject, options);
   try {
     return await work(wait);
@@ -153,7 +158,10 @@ export function until<T>(signal: AbortSignal | undefined, promise: Promise<T>): 
 }
 
 /** A signal that aborts when the first of these does. `forget` ends that. */
-export function firstOf(signals: readonly (AbortSignal | undefined)[]): { readonly signal: AbortSignal; readonly forget: () => void } {
+export function firstOf(signals: readonly (AbortSignal | undefined)[]): {
+  readonly signal: AbortSignal;
+  readonly forget: () => void;
+} {
   const first = new AbortController();
   const listeners = signals.map((signal) => ({ signal, aborted: () => first.abort(signal?.reason) }));
   for (const one of listeners) {
@@ -182,7 +190,8 @@ const isClosing = (session: Session): boolean => internalsOf(session).closing?.a
 const isFinal = ({ state }: Session): boolean => state === 'expired' || state === 'closed';
 
 /** Whether the session can't be used again. In process, one that is closed without a quorum stays suspended. */
-export const isOver = (session: Session): boolean => isFinal(session) || (session.state === 'suspended' && isClosing(session));
+export const isOver = (session: Session): boolean =>
+  isFinal(session) || (session.state === 'suspended' && isClosing(session));
 
 /** Whether the session refuses new calls for good. */
 export const isUnusable = (session: Session): boolean => isFinal(session) || isClosing(session);
@@ -190,7 +199,10 @@ export const isUnusable = (session: Session): boolean => isFinal(session) || isC
 /** The error for a session that can't be used again. */
 export function endOf(session: Session): ZabError {
   const state = isFinal(session) ? session.state : 'being closed';
-  return new ZabError('SESSION_EXPIRED', `SESSION_EXPIRED: the session is ${state}, and its ephemeral znodes and watches are gone`);
+  return new ZabError(
+    'SESSION_EXPIRED',
+    `SESSION_EXPIRED: the session is ${state}, and its ephemeral znodes and watches are gone`,
+  );
 }
 
 const stateListeners = new WeakMap<Session, Set<() => void>>();
@@ -251,7 +263,13 @@ export function unlessGivenUp<T>(session: Session, signal: AbortSignal | undefin
   return new Promise<T>((resolve, reject) => {
     const check = (): void => {
       if (session.state !== 'suspended' || !(isClosing(session) || signal?.aborted)) return;
-      reject(new ZabError('CONNECTION_LOSS', 'CONNECTION_LOSS: the call was given up while the session is suspended', 'unknown'));
+      reject(
+        new ZabError(
+          'CONNECTION_LOSS',
+          'CONNECTION_LOSS: the call was given up while the session is suspended',
+          'unknown',
+        ),
+      );
     };
     const listener: Abortable = { aborted: check };
     const forget = onState(session, check);
@@ -268,7 +286,11 @@ export function unlessGivenUp<T>(session: Session, signal: AbortSignal | undefin
  * Repeats a call after a lost connection until it has an answer. For reads, and for writes that may
  * be carried out twice without harm.
  */
-export async function steadily<T>(session: Session, signal: AbortSignal | undefined, call: () => Promise<T>): Promise<T> {
+export async function steadily<T>(
+  session: Session,
+  signal: AbortSignal | undefined,
+  call: () => Promise<T>,
+): Promise<T> {
   for (;;) {
     await connected(session, signal);
     try {

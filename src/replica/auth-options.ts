@@ -40,14 +40,21 @@ function lengthOf(hash: Hash | undefined): number {
   if (hash === undefined) return SHA1_LENGTH;
   const sample: unknown = typeof hash === 'function' ? hash(new Uint8Array(0)) : undefined;
   if (sample instanceof Uint8Array && sample.length > 0) return sample.length;
-  throw badOption('digestAlg', 'must be a function that returns bytes, or for createEnsembleNode the name of an algorithm', hash);
+  throw badOption(
+    'digestAlg',
+    'must be a function that returns bytes, or for createEnsembleNode the name of an algorithm',
+    hash,
+  );
 }
 
 function resolveDigest(digest: unknown, hashLength: number): string | null {
   if (digest === undefined) return null;
   if (typeof digest === 'string' && hashLengthOf(digest) === hashLength) return digest;
   const hash = hashLength === SHA1_LENGTH ? 'sha1' : 'digestAlg';
-  throw new ZabError('BAD_OPTIONS', `option superDigest: must be user:base64(${hash}(user:password)), as digestId gives it`);
+  throw new ZabError(
+    'BAD_OPTIONS',
+    `option superDigest: must be user:base64(${hash}(user:password)), as digestId gives it`,
+  );
 }
 
 function resolveUsers(users: unknown): SaslUsers {
@@ -59,7 +66,8 @@ function resolveUsers(users: unknown): SaslUsers {
 }
 
 function resolveSuperUsers(users: unknown): readonly Id[] {
-  const isUser = (user: Partial<Id> | null): boolean => typeof user?.id === 'string' && (user.scheme === 'sasl' || user.scheme === 'x509');
+  const isUser = (user: Partial<Id> | null): boolean =>
+    typeof user?.id === 'string' && (user.scheme === 'sasl' || user.scheme === 'x509');
   if (Array.isArray(users) && users.every(isUser)) return users.map(({ scheme, id }: Id) => ({ scheme, id }));
   const wrong = Array.isArray(users) ? users.find((user) => !isUser(user)) : users;
   throw badOption(
@@ -70,13 +78,17 @@ function resolveSuperUsers(users: unknown): readonly Id[] {
 }
 
 function resolveProviders(providers: unknown, logger: Logger): ReadonlyMap<string, OwnScheme> {
-  if (typeof providers !== 'object' || providers === null) throw badOption('authProviders', 'must be an object of providers', providers);
+  if (typeof providers !== 'object' || providers === null)
+    throw badOption('authProviders', 'must be an object of providers', providers);
   return new Map(
     Object.entries(providers).map(([scheme, provider]) => {
-      if (scheme === '' || TAKEN.includes(scheme)) throw badOption('authProviders', `must not have ZooKeeper's own scheme`, scheme);
+      if (scheme === '' || TAKEN.includes(scheme))
+        throw badOption('authProviders', `must not have ZooKeeper's own scheme`, scheme);
       const bad = (rule: string): ZabError => new ZabError('BAD_OPTIONS', `option authProviders.${scheme}: ${rule}`);
       if (typeof provider?.authenticate !== 'function') throw bad('must have the method authenticate');
-      const wrong = ['isValid', 'matches'].find((name) => provider[name] !== undefined && typeof provider[name] !== 'function');
+      const wrong = ['isValid', 'matches'].find(
+        (name) => provider[name] !== undefined && typeof provider[name] !== 'function',
+      );
       if (wrong !== undefined) throw bad(`${wrong} must be a function`);
       return [scheme, new OwnScheme(scheme, provider, logger)] as const;
     }),

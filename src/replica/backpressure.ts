@@ -63,7 +63,9 @@ export class Backpressure {
     const learner = peer.learners.get(link);
     if (learner?.phase !== 'active' || !peer.serving) return peer.message(link, message);
     // Apache ZooKeeper expects the commits of all its clients in the order in which it has sent them.
-    const flow = learner.extension?.sessionOrder ? sessionOf(message) : Long.fromNumber(learner.serverId as number, true);
+    const flow = learner.extension?.sessionOrder
+      ? sessionOf(message)
+      : Long.fromNumber(learner.serverId as number, true);
     this.#admit(flow, message, link);
   }
 
@@ -99,7 +101,10 @@ export class Backpressure {
    */
   abandon(sessionId: Long): void {
     const isItsWrite = ({ message, from = null }: { message: SessionMessage; from?: LinkToken | null }): boolean =>
-      from === null && message.type === Packet.REQUEST && message.request.sessionId.equals(sessionId) && changesZnodes(message.request);
+      from === null &&
+      message.type === Packet.REQUEST &&
+      message.request.sessionId.equals(sessionId) &&
+      changesZnodes(message.request);
     for (const { queue } of [this.#gate, this.#window]) {
       if (queue.bytes > THRESHOLDS.portRequestBytes && queue.has(sessionId)) queue.remove(isItsWrite);
     }

@@ -24,7 +24,11 @@ export class DurableSends {
   }
 
   #release(areUrgent: boolean): void {
-    for (let next = this.#waiting.peek(); next !== undefined && next.seq <= this.#durableSeq; next = this.#waiting.peek()) {
+    for (
+      let next = this.#waiting.peek();
+      next !== undefined && next.seq <= this.#durableSeq;
+      next = this.#waiting.peek()
+    ) {
       this.#waiting.shift();
       (next.link as QuorumLink).send(next.message, areUrgent);
     }

@@ -22,7 +22,8 @@ export function sizeOfMessage(message: SessionMessage): number {
   return REQUEST_OVERHEAD + (body?.length ?? (record === null || record.op === Op.sync ? 0 : sizeBound(record)));
 }
 
-export const isSync = (message: SessionMessage): boolean => message.type === Packet.REQUEST && message.request.op === Op.sync;
+export const isSync = (message: SessionMessage): boolean =>
+  message.type === Packet.REQUEST && message.request.op === Op.sync;
 
 /** A procedure may take 200 ms, and the end of a session may delete any number of znodes. */
 function mayBeSlow(message: SessionMessage): boolean {
@@ -67,7 +68,10 @@ class Round<T> {
   /** Later quick items pass a slow one, but only for one share, so that they cannot starve it. */
   shift(): Queued<T> | undefined {
     const [quick, slow] = [this.quick.peek(), this.slow.peek()];
-    if (quick !== undefined && (slow === undefined || quick.behind < slow.behind || this.#run < THRESHOLDS.fairShareBytes)) {
+    if (
+      quick !== undefined &&
+      (slow === undefined || quick.behind < slow.behind || this.#run < THRESHOLDS.fairShareBytes)
+    ) {
       this.#run += quick.size;
       return this.quick.shift();
     }

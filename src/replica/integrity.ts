@@ -34,11 +34,14 @@ export class Integrity {
   /** Reports the digest mismatches of a tree that begins to serve. `repair` follows each new one, if allowed. */
   watchDigests(tree: ZnodeTree, repair: () => void): void {
     const report = (text: string): void => this.report(new DataError('DIVERGED', `digest mismatch ${text}`), 'digest');
-    if (tree.digestMismatches > 0) report(`in ${tree.digestMismatches} transactions up to ${formatZxid(tree.lastZxid)}`);
+    if (tree.digestMismatches > 0)
+      report(`in ${tree.digestMismatches} transactions up to ${formatZxid(tree.lastZxid)}`);
     tree.onDigestMismatch = (zxid, expected, actual): void => {
       // Listeners must not run in the middle of a transaction.
       this.options.clock.defer(() => {
-        report(`at ${formatZxid(zxid)}: the leader computed ${formatZxid(expected)}, and this server's tree has ${formatZxid(actual)}`);
+        report(
+          `at ${formatZxid(zxid)}: the leader computed ${formatZxid(expected)}, and this server's tree has ${formatZxid(actual)}`,
+        );
         if (this.canRepair) repair();
       });
     };
@@ -60,7 +63,9 @@ export class Integrity {
       if (error !== null) return done(error);
       metrics.repairs.add();
       const where = place === undefined ? '' : ` in ${place}`;
-      logger('warn', `self-repair: quarantined the history${where}; resynchronising from the other servers`, { server: id });
+      logger('warn', `self-repair: quarantined the history${where}; resynchronising from the other servers`, {
+        server: id,
+      });
       done(null);
     });
   }

@@ -11,7 +11,10 @@ export interface Slicing {
 }
 
 /** One slice in each turn. */
-export const usualSlicing = (clock: Clock): Slicing => ({ bytes: THRESHOLDS.syncSliceBytes, later: (next) => clock.defer(next) });
+export const usualSlicing = (clock: Clock): Slicing => ({
+  bytes: THRESHOLDS.syncSliceBytes,
+  later: (next) => clock.defer(next),
+});
 
 /** Tells when the next slice of a long transfer is due. A link has one transfer at a time. */
 export class LinkPacer {

@@ -83,7 +83,8 @@ export class Measures {
 
   /** They are on disk, so the leader may be told. */
   acknowledged(entries: readonly LogEntry[]): void {
-    if (this.#follows && entries.length > 0) this.#metrics.ackCreationLatency.add(age(entries, this.#options.clock.wall()), entries.length);
+    if (this.#follows && entries.length > 0)
+      this.#metrics.ackCreationLatency.add(age(entries, this.#options.clock.wall()), entries.length);
   }
 
   /** Whether what comes is new, and not what this server has missed. */
@@ -145,7 +146,8 @@ export class Measures {
 }
 
 /** How long ago the leader has made the last of them, by both wall clocks, ms. */
-const age = (entries: readonly LogEntry[], wall: number): number => Math.max(0, wall - txnOf(entries[entries.length - 1]).header.time);
+const age = (entries: readonly LogEntry[], wall: number): number =>
+  Math.max(0, wall - txnOf(entries[entries.length - 1]).header.time);
 
 /** Measures how a server reads its data when it starts. */
 class StartTimes {

@@ -115,7 +115,8 @@ const NO_METER: ProcessMeter = { start: () => {}, stop: () => {}, gauges: () => 
 
 /** Checks that `value` has the methods of a seam. Their types are checked by the compiler. */
 function seam<T extends object>(option: string, value: T | undefined, methods: readonly (keyof T)[]): T {
-  if (typeof value === 'object' && value !== null && methods.every((name) => typeof value[name] === 'function')) return value;
+  if (typeof value === 'object' && value !== null && methods.every((name) => typeof value[name] === 'function'))
+    return value;
   throw badOption(option, `must be an object with ${methods.join(', ')}`, value);
 }
 
@@ -127,8 +128,10 @@ export function resolveOptions(options: PortableNodeOptions): ResolvedOptions {
   const id = wholeOption('id', options.id, 0, MAX_SERVER_ID);
   const servers = resolveServers(options.servers);
   const self = servers.find((server) => server.id === id);
-  if (self === undefined) throw badOption('id', `must be the id of one of the servers (${servers.map((s) => s.id).join(', ')})`, id);
-  if (options.logger !== undefined && typeof options.logger !== 'function') throw badOption('logger', 'must be a function', options.logger);
+  if (self === undefined)
+    throw badOption('id', `must be the id of one of the servers (${servers.map((s) => s.id).join(', ')})`, id);
+  if (options.logger !== undefined && typeof options.logger !== 'function')
+    throw badOption('logger', 'must be a function', options.logger);
   const configVersion = resolveVersion(options.configVersion ?? ZXID_NONE);
   return {
     id,
@@ -146,7 +149,9 @@ export function resolveOptions(options: PortableNodeOptions): ResolvedOptions {
     logger: options.logger ?? silent,
     metrics: new ServerMetrics(),
     processMeter:
-      options.processMeter === undefined ? NO_METER : seam('processMeter', options.processMeter, ['start', 'stop', 'gauges', 'families']),
+      options.processMeter === undefined
+        ? NO_METER
+        : seam('processMeter', options.processMeter, ['start', 'stop', 'gauges', 'families']),
     ...resolveTimes(options),
     ...resolveLimits(options),
     ...resolveRules(options),
@@ -165,7 +170,8 @@ function resolveProcedures(procedures: unknown): ReadonlyMap<string, Procedure> 
   }
   const resolved = new Map<string, Procedure>(Object.entries(procedures));
   for (const [name, procedure] of resolved) {
-    if (!isProcedureName(name)) throw badOption('procedures', 'names must have 1 to 100 letters, digits, _, - or .', name);
+    if (!isProcedureName(name))
+      throw badOption('procedures', 'names must have 1 to 100 letters, digits, _, - or .', name);
     if (typeof procedure !== 'function') throw badOption(`procedures.${name}`, 'must be a function', procedure);
   }
   return resolved;
@@ -173,12 +179,19 @@ function resolveProcedures(procedures: unknown): ReadonlyMap<string, Procedure> 
 
 function resolveVersion(version: unknown): Long {
   const long = longOf(version);
-  if (long === undefined) throw badOption('configVersion', 'must be a Long, a bigint, decimal text, or the JSON form of a Long', version);
+  if (long === undefined)
+    throw badOption('configVersion', 'must be a Long, a bigint, decimal text, or the JSON form of a Long', version);
   return long;
 }
 
-function resolveAudit({ audit = false, logger = silent, environment = () => [], id }: PortableNodeOptions): Audit | null {
-  if (typeof audit !== 'boolean' && typeof audit !== 'function') throw badOption('audit', 'must be true, false or a function', audit);
+function resolveAudit({
+  audit = false,
+  logger = silent,
+  environment = () => [],
+  id,
+}: PortableNodeOptions): Audit | null {
+  if (typeof audit !== 'boolean' && typeof audit !== 'function')
+    throw badOption('audit', 'must be true, false or a function', audit);
   if (audit === false) return null;
   const user = new Map(environment()).get('user.name') ?? '<NA>';
   return new Audit(audit === true ? (line) => logger('info', line, { server: id }) : audit, user);
@@ -226,9 +239,17 @@ function resolveTimes(options: PortableNodeOptions) {
   const initLimit = ticks('initLimit', 10);
   const syncLimit = ticks('syncLimit', 5);
   const minSessionTimeout = wholeOption('minSessionTimeout', options.minSessionTimeout ?? 2 * tickTime, 1);
-  const maxSessionTimeout = wholeOption('maxSessionTimeout', options.maxSessionTimeout ?? Math.max(20 * tickTime, minSessionTimeout), 1);
+  const maxSessionTimeout = wholeOption(
+    'maxSessionTimeout',
+    options.maxSessionTimeout ?? Math.max(20 * tickTime, minSessionTimeout),
+    1,
+  );
   if (maxSessionTimeout < minSessionTimeout) {
-    throw badOption('maxSessionTimeout', `must not be below minSessionTimeout (${minSessionTimeout})`, maxSessionTimeout);
+    throw badOption(
+      'maxSessionTimeout',
+      `must not be below minSessionTimeout (${minSessionTimeout})`,
+      maxSessionTimeout,
+    );
   }
   return {
     tickTime,
@@ -249,12 +270,23 @@ function resolveLimits(options: PortableNodeOptions) {
   return {
     snapCount: wholeOption('snapCount', options.snapCount ?? 100_000, 2),
     snapSizeLimitInKb: wholeOption('snapSizeLimitInKb', options.snapSizeLimitInKb ?? 262_144, 0),
-    snapRetainCount: options.snapRetainCount === Infinity ? Infinity : wholeOption('snapRetainCount', options.snapRetainCount ?? 3, 3),
+    snapRetainCount:
+      options.snapRetainCount === Infinity ? Infinity : wholeOption('snapRetainCount', options.snapRetainCount ?? 3, 3),
     commitLogCount: wholeOption('commitLogCount', options.commitLogCount ?? 500, 1),
     maxRequestBytes: wholeOption('maxRequestBytes', options.maxRequestBytes ?? 0xfffff, 1024),
     maxOutstanding: wholeOption('maxOutstanding', options.maxOutstanding ?? 100_000, 1),
-    maxOutstandingBytes: wholeOption('maxOutstandingBytes', options.maxOutstandingBytes ?? 536_870_912, 1, Number.MAX_SAFE_INTEGER),
-    maxLearnerBacklog: wholeOption('maxLearnerBacklog', options.maxLearnerBacklog ?? 268_435_456, 1, Number.MAX_SAFE_INTEGER),
+    maxOutstandingBytes: wholeOption(
+      'maxOutstandingBytes',
+      options.maxOutstandingBytes ?? 536_870_912,
+      1,
+      Number.MAX_SAFE_INTEGER,
+    ),
+    maxLearnerBacklog: wholeOption(
+      'maxLearnerBacklog',
+      options.maxLearnerBacklog ?? 268_435_456,
+      1,
+      Number.MAX_SAFE_INTEGER,
+    ),
     fsyncWarningThreshold: wholeOption('fsyncWarningThreshold', options.fsyncWarningThreshold ?? 1000, 1),
     snapshotConcurrency: wholeOption('snapshotConcurrency', options.snapshotConcurrency ?? 2, 1),
   };
@@ -277,7 +309,9 @@ function resolveRules(options: PortableNodeOptions) {
   } as const;
 }
 
-function resolveIntegrity(options: PortableNodeOptions): Pick<ResolvedOptions, 'selfRepair' | 'autocreate' | 'ensembleId'> {
+function resolveIntegrity(
+  options: PortableNodeOptions,
+): Pick<ResolvedOptions, 'selfRepair' | 'autocreate' | 'ensembleId'> {
   const { ensembleId, storage } = options;
   const selfRepair = flag('selfRepair', options.selfRepair ?? false);
   if (selfRepair && storage?.quarantine === undefined)
@@ -289,7 +323,8 @@ function resolveIntegrity(options: PortableNodeOptions): Pick<ResolvedOptions, '
 
 function resolveStandalone(value: unknown, servers: readonly ServerSpec[]): boolean {
   const standalone = flag('standalone', value ?? false);
-  if (standalone && servers.length > 1) throw badOption('standalone', `must be false with ${servers.length} servers`, value);
+  if (standalone && servers.length > 1)
+    throw badOption('standalone', `must be false with ${servers.length} servers`, value);
   return standalone;
 }
 

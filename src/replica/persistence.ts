@@ -35,7 +35,10 @@ export class Persistence {
   carryOut(op: PersistOp): void {
     const { history, state, watch } = this;
     const { storage } = this.options;
-    watch.begin(NAMES[op.kind], op.kind === 'append' ? op.entries.reduce((sum, entry) => sum + sizeOfEntry(entry), 0) : 0);
+    watch.begin(
+      NAMES[op.kind],
+      op.kind === 'append' ? op.entries.reduce((sum, entry) => sum + sizeOfEntry(entry), 0) : 0,
+    );
     const done = (error: Error | null): void => {
       watch.end();
       this.durable(error, op.seq);

@@ -58,7 +58,10 @@ export class Procedures implements ProcedureRunner {
     const { id, procedures, clock, maxRequestBytes, skipAcl, auth, procedureReads } = this.#options;
     const procedure = procedures.get(call.name);
     if (procedure === undefined)
-      return { err: Err.unimplemented, failure: { problem: `is not among the procedures of server ${id}, which leads` } };
+      return {
+        err: Err.unimplemented,
+        failure: { problem: `is not among the procedures of server ${id}, which leads` },
+      };
     const args: unknown = call.args === null ? undefined : JSON.parse(octetsToText(call.args));
     const begun = clock.now();
     const access = new Access(() => pending.applied, skipAcl || procedureReads === 'all', auth);
@@ -88,7 +91,9 @@ export class Procedures implements ProcedureRunner {
 
   #warn(name: string, taken: number): void {
     if (taken <= MAX_TIME) return;
-    this.#options.logger('warn', `procedure ${name} has held the leader up for ${Math.round(taken)} ms`, { server: this.#options.id });
+    this.#options.logger('warn', `procedure ${name} has held the leader up for ${Math.round(taken)} ms`, {
+      server: this.#options.id,
+    });
   }
 }
 

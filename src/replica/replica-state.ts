@@ -310,7 +310,14 @@ export class ReplicaState implements StateMachine {
   prepare(request: Request, zxid: Long, from: LinkToken | null): LogEntry {
     assert(this.#preparer !== null && this.#tracker !== null, 'a proposal before the leader is established');
     const { sessionId, cxid, auth } = request;
-    const txn = this.#preparer.prepare(sessionId, cxid, auth, this.#checked(request, from), zxid, this.#options.clock.wall());
+    const txn = this.#preparer.prepare(
+      sessionId,
+      cxid,
+      auth,
+      this.#checked(request, from),
+      zxid,
+      this.#options.clock.wall(),
+    );
     const w = this.#writer;
     w.reset();
     encodeTxn(w, txn);
@@ -374,7 +381,8 @@ export class ReplicaState implements StateMachine {
     const now = this.#host.now();
     const tracker = this.#tracker;
     return {
-      expiries: tracker === null ? null : [...tracker.buckets()].map(({ deadline, ids }) => ({ within: deadline - now, ids })),
+      expiries:
+        tracker === null ? null : [...tracker.buckets()].map(({ deadline, ids }) => ({ within: deadline - now, ids })),
       proposals: this.#proposals,
       learners: [...learners].map(learnerReport),
     };
@@ -403,7 +411,14 @@ export class ReplicaState implements StateMachine {
   }
 }
 
-function learnerReport({ link, serverId: id, isParticipant, phase, acked, waitingBytes }: LearnerHandle): LearnerReport {
+function learnerReport({
+  link,
+  serverId: id,
+  isParticipant,
+  phase,
+  acked,
+  waitingBytes,
+}: LearnerHandle): LearnerReport {
   const { remote, buffered } = link as QuorumLink;
   return { id, remote, isParticipant, isActive: phase === 'active', lastZxid: acked, waiting: buffered + waitingBytes };
 }
@@ -422,7 +437,8 @@ function own(sessionId: Long, record: WriteRequest): Request {
 }
 
 /** As with ZooKeeper, a session may also be closed through a server that it has moved away from. */
-const mustOwn = ({ sessionId, cxid, op }: Request): boolean => !sessionId.isZero() && cxid !== 0 && op !== Op.closeSession;
+const mustOwn = ({ sessionId, cxid, op }: Request): boolean =>
+  !sessionId.isZero() && cxid !== 0 && op !== Op.closeSession;
 
 /**
  * The record of a request. One that can't be decoded becomes a write that fails

@@ -121,7 +121,14 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     this.#writes = new DiskWatch(options, () => this.#peer.now);
     this.#snapshots = new DiskWatch(options, () => this.#peer.now);
     this.#schedule = new SnapshotSchedule(options, () => this.#openSavedSnapshot(), this.#state);
-    this.#persistence = new Persistence(options, this.#history, this.#state, this.#measures, this.#writes, this.#durable);
+    this.#persistence = new Persistence(
+      options,
+      this.#history,
+      this.#state,
+      this.#measures,
+      this.#writes,
+      this.#durable,
+    );
   }
 
   // ---- ReplicaControl ----
@@ -212,7 +219,13 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     const { nodeCount, sessions, digestMismatches } = this.tree;
     const overdueWrite = Math.max(this.#writes.overdue, this.#snapshots.overdue);
     const counts = { ...this.#counts, ...this.#integrity.counts, queued: this.#backpressure.queued, overdueWrite };
-    return { ...counts, outstanding: this.#history.tail.length, znodes: nodeCount, sessions: sessions.size, digestMismatches };
+    return {
+      ...counts,
+      outstanding: this.#history.tail.length,
+      znodes: nodeCount,
+      sessions: sessions.size,
+      digestMismatches,
+    };
   }
 
   // ---- life ----
@@ -278,7 +291,14 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
 
   #load(done: Done): void {
     const { history, identity } = this.#peer;
-    const parts = { ensemble: this.#ensemble, history, identity, state: this.#state, schedule: this.#schedule, measures: this.#measures };
+    const parts = {
+      ensemble: this.#ensemble,
+      history,
+      identity,
+      state: this.#state,
+      schedule: this.#schedule,
+      measures: this.#measures,
+    };
     recoverStore(this.#options, parts, done);
   }
 
@@ -653,7 +673,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     const entries = new PackedEntries(after);
     const take = (entry: LogEntry) => entries.add(entry);
     this.#options.storage.readLog(after, upTo, THRESHOLDS.logSyncBytes, take, (error) => {
-      if (error !== null) this.#log('info', `can't read the log for ${link.remote}, so it gets a snapshot: ${error.message}`);
+      if (error !== null)
+        this.#log('info', `can't read the log for ${link.remote}, so it gets a snapshot: ${error.message}`);
       this.#step((peer) => peer.logRead(link, error === null ? entries : null));
     });
   }

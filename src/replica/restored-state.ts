@@ -53,4 +53,5 @@ export function markRestored(tree: ZnodeTree, zxid: Long): void {
 }
 
 /** Whether a restore is the last change of a tree. */
-export const endsInRestore = ({ table, lastZxid }: ZnodeTree): boolean => !lastZxid.isZero() && zxidEquals(restorePoint(table), lastZxid);
+export const endsInRestore = ({ table, lastZxid }: ZnodeTree): boolean =>
+  !lastZxid.isZero() && zxidEquals(restorePoint(table), lastZxid);

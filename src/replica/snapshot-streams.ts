@@ -36,7 +36,11 @@ export class SnapshotStreams {
       const source = open();
       try {
         link.send({ type: Packet.SNAPSHOT_HEAD, head: source.head });
-        for (let nodes = source.next(THRESHOLDS.syncSliceZnodes); nodes.length > 0; nodes = source.next(THRESHOLDS.syncSliceZnodes)) {
+        for (
+          let nodes = source.next(THRESHOLDS.syncSliceZnodes);
+          nodes.length > 0;
+          nodes = source.next(THRESHOLDS.syncSliceZnodes)
+        ) {
           link.send({ type: Packet.SNAPSHOT_NODES, nodes });
           await new Promise<void>((resolve) => this.pacer.pace(link, resolve));
           if (!this.#active.has(link)) return;

@@ -45,14 +45,17 @@ export function recoverStore(options: ResolvedOptions, parts: RecoveredParts, do
     history.currentEpoch = found.currentEpoch;
     history.knownCommitted = found.committed;
     // A restored directory gets a later epoch and an identity from its first leader.
-    const isRestored = endsInRestore(sink.tree) && found.identity === undefined && found.currentEpoch === epochOf(found.lastZxid);
+    const isRestored =
+      endsInRestore(sink.tree) && found.identity === undefined && found.currentEpoch === epochOf(found.lastZxid);
     history.emptyMode = isRestored ? 'restored' : (found.whenEmpty ?? (autocreate ? 'new' : 'wait'));
     history.mismatchEpoch = undefined;
     identity.load(parseIdentity(found.identity));
     schedule.recovered(found.logFiles ?? 0);
     state.incoming = sink.tree;
     if (endsInRestore(sink.tree)) history.heardEpoch = clockEpoch(options.clock.wall());
-    logger('info', `recovered to ${formatZxid(found.lastZxid)}, epochs ${found.acceptedEpoch}/${found.currentEpoch}`, { server: id });
+    logger('info', `recovered to ${formatZxid(found.lastZxid)}, epochs ${found.acceptedEpoch}/${found.currentEpoch}`, {
+      server: id,
+    });
     const hasFiles = sink.hasSnapshot || !found.lastZxid.isZero();
     const fault = faultOf(found, hasFiles, parts);
     if (fault !== null || hasFiles) return done(fault);
@@ -62,11 +65,18 @@ export function recoverStore(options: ResolvedOptions, parts: RecoveredParts, do
   });
 }
 
-function faultOf({ currentEpoch }: Recovered, hasFiles: boolean, { identity, ensemble }: RecoveredParts): DataError | null {
+function faultOf(
+  { currentEpoch }: Recovered,
+  hasFiles: boolean,
+  { identity, ensemble }: RecoveredParts,
+): DataError | null {
   const { committed, expected, isExpected } = identity;
   if (!isExpected) {
     const advice = 'Nothing was changed: check the options dataDir, ensembleId and join';
-    return new DataError('FOREIGN', `the data directory belongs to ensemble ${committed}, not to ensemble ${expected}. ${advice}`);
+    return new DataError(
+      'FOREIGN',
+      `the data directory belongs to ensemble ${committed}, not to ensemble ${expected}. ${advice}`,
+    );
   }
   if (expected !== undefined && ensemble.isAlone && identity.hasPeers) {
     const advice = 'Nothing was changed: name them in the option servers, or remove ensembleId to leave them';
@@ -74,5 +84,8 @@ function faultOf({ currentEpoch }: Recovered, hasFiles: boolean, { identity, ens
   }
   if (hasFiles || currentEpoch === 0) return null;
   // Its epoch could win it an election, and the others would then drop their data too.
-  return new DataError('CORRUPT', `the data directory is of epoch ${currentEpoch} but has no log and no snapshot: its data has been lost`);
+  return new DataError(
+    'CORRUPT',
+    `the data directory is of epoch ${currentEpoch} but has no log and no snapshot: its data has been lost`,
+  );
 }

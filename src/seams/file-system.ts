@@ -21,7 +21,13 @@ export interface OpenFile {
    * Reads up to `length` bytes at `position` into `into` from `at` on. `count` is less only at the
    * end of the file.
    */
-  read(into: Uint8Array, at: number, length: number, position: number, done: (error: Error | null, count: number) => void): void;
+  read(
+    into: Uint8Array,
+    at: number,
+    length: number,
+    position: number,
+    done: (error: Error | null, count: number) => void,
+  ): void;
   /**
    * Writes the first `length` bytes of `bytes` at `position`, all of them or an error. `bytes` must
    * not change until it is done.

@@ -164,5 +164,9 @@ export interface Transport {
    * example a port in use), and then nothing stays open, or with the open transport. The handler
    * may be called from then on, not before.
    */
-  open(options: TransportOptions, handler: TransportHandler, done: (error: Error | null, open?: OpenTransport) => void): void;
+  open(
+    options: TransportOptions,
+    handler: TransportHandler,
+    done: (error: Error | null, open?: OpenTransport) => void,
+  ): void;
 }

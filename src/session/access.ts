@@ -43,7 +43,10 @@ export class Access {
     return this.#skipAcl || checkAcl(acl, perm, ids, this.#rules);
   }
 
-  /** Whether the ACL of every znode passes `test`. The built-in ACL of /zookeeper/config, which lets nobody write, is left out. */
+  /**
+   * Whether the ACL of every znode passes `test`. The built-in ACL of /zookeeper/config, which lets nobody write, is
+   * left out.
+   */
   everyAcl(test: (acl: readonly Acl[]) => boolean): boolean {
     const { acls, table } = this.#tree();
     const configKey = table.get(table.find(CONFIG_PATH), ACL_KEY);

@@ -87,7 +87,8 @@ export function checkedText(path: string): string {
 /** The Long for a zxid or an id. */
 export function checkedLong(what: string, value: LongInput): Long {
   const long = longOf(value);
-  if (long === undefined) throw badArgument(`${what} must be a Long, a bigint, decimal text, or the JSON form of a Long`);
+  if (long === undefined)
+    throw badArgument(`${what} must be a Long, a bigint, decimal text, or the JSON form of a Long`);
   return long;
 }
 
@@ -99,9 +100,11 @@ export function checkedTimeout(timeout: number, max = Number.POSITIVE_INFINITY):
 
 /** Checks a list of operations, and returns it. */
 export function checkedList<T extends object>(call: 'multi' | 'multiRead', operations: readonly T[]): readonly T[] {
-  if (!Array.isArray(operations)) throw badArgument(`${FORMS[call]} takes a list of operations, not ${show(operations)}`);
+  if (!Array.isArray(operations))
+    throw badArgument(`${FORMS[call]} takes a list of operations, not ${show(operations)}`);
   for (const operation of operations) {
-    if (typeof operation !== 'object' || operation === null) throw badArgument(`an operation must be an object, not ${show(operation)}`);
+    if (typeof operation !== 'object' || operation === null)
+      throw badArgument(`an operation must be an object, not ${show(operation)}`);
   }
   return operations;
 }
@@ -137,7 +140,13 @@ export const isSignal = (value: object): boolean => typeof (value as Partial<Abo
  * is missing and the other option asks for something. Options may have fields for other libraries,
  * but an effect that the caller expects must not be dropped silently.
  */
-export function refuseForeign(call: CallName, options: object, own: string, names: readonly string[], path?: string): void {
+export function refuseForeign(
+  call: CallName,
+  options: object,
+  own: string,
+  names: readonly string[],
+  path?: string,
+): void {
   const given = options as Readonly<Record<string, unknown>>;
   if (given[own] !== undefined && given[own] !== null) return;
   for (const name of names) {

@@ -25,7 +25,10 @@ export class Audit {
   readonly #requests = new LongMap<Fifo<Request>>();
   /** The sessions of the application among them. */
   readonly #inProcess = new LongMap<Long>();
-  /** Their writes from before the loss of the leader. If the replica has returned to the same leader, they may still be committed. */
+  /**
+   * Their writes from before the loss of the leader. If the replica has returned to the same leader, they may still be
+   * committed.
+   */
   readonly #inDoubt = new LongMap<Fifo<Request>>();
 
   constructor(write: AuditLog, server: string) {
@@ -99,9 +102,14 @@ export class Audit {
 
   #answered(request: Request, { err, path, results }: TxnResult): void {
     const record = recordOf(request);
-    const who = { session: formatZxid(request.sessionId), user: usersIn(request.auth), ip: request.auth.find(isAddress)?.id };
+    const who = {
+      session: formatZxid(request.sessionId),
+      user: usersIn(request.auth),
+      ip: request.auth.find(isAddress)?.id,
+    };
     const done: Deed[] = err === Err.ok && results !== null ? partsOf(record, results) : deedOf(record, path);
-    for (const { operation, ...what } of done) this.#add({ ...who, operation, ...what, result: err === Err.ok ? 'success' : 'failure' });
+    for (const { operation, ...what } of done)
+      this.#add({ ...who, operation, ...what, result: err === Err.ok ? 'success' : 'failure' });
   }
 
   #add(entry: AuditEntry): void {
@@ -156,7 +164,13 @@ function partsOf(record: LeaderRequest | SyncRequest | null, results: readonly O
       case Op.create2:
       case Op.createContainer:
       case Op.createTtl:
-        return [{ operation: 'create', znode, znode_type: part !== undefined && 'flags' in part ? znodeType(part.flags) : undefined }];
+        return [
+          {
+            operation: 'create',
+            znode,
+            znode_type: part !== undefined && 'flags' in part ? znodeType(part.flags) : undefined,
+          },
+        ];
       case Op.delete:
         return [{ operation: 'delete', znode }];
       case Op.setData:

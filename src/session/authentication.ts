@@ -58,13 +58,20 @@ export class Authentication {
   /**
    * `known` and the identity that a credential proves, or null if it proves none. See {@link with}.
    */
-  prove(scheme: string, credential: Octets | null, known: readonly Id[], client: ConnectedClient): readonly Id[] | null {
+  prove(
+    scheme: string,
+    credential: Octets | null,
+    known: readonly Id[],
+    client: ConnectedClient,
+  ): readonly Id[] | null {
     // A requester has the identity of its address from the start.
     if (scheme === 'ip') return known;
     if (credential === null) return null;
     const { digestHash, schemes } = this.#options;
     const id =
-      scheme === 'digest' ? digestIdBy(digestHash, octetsToText(credential)) : schemes.get(scheme)?.authenticate(credential, client);
+      scheme === 'digest'
+        ? digestIdBy(digestHash, octetsToText(credential))
+        : schemes.get(scheme)?.authenticate(credential, client);
     return id === undefined || id === null ? null : this.with(known, { scheme, id });
   }
 
@@ -76,7 +83,9 @@ export class Authentication {
     const [, user = '', password = ''] = /^([^:]*):(.*)$/s.exec(octetsToText(credential)) ?? [];
     const expected = this.#options.saslUsers.get(user);
     // An unknown user costs the same time as a wrong password.
-    return isSameSecret(password, expected ?? '') && expected !== undefined ? this.with(known, { scheme: 'sasl', id: user }) : null;
+    return isSameSecret(password, expected ?? '') && expected !== undefined
+      ? this.with(known, { scheme: 'sasl', id: user })
+      : null;
   }
 
   /**

@@ -119,7 +119,9 @@ export function abortError(signal: AbortSignal, path: string | undefined, outcom
     outcome === 'unknown'
       ? 'aborted by its signal after it was sent: it may still happen'
       : 'aborted by its signal before anything was sent';
-  return new ZabError('ABORTED', `ABORTED${path === undefined ? '' : ` ${path}`}: ${what}`, outcome, path, { cause: signal.reason });
+  return new ZabError('ABORTED', `ABORTED${path === undefined ? '' : ` ${path}`}: ${what}`, outcome, path, {
+    cause: signal.reason,
+  });
 }
 
 /** The error of a call that is refused because the replica has no ensemble at the moment. */
@@ -145,12 +147,16 @@ export const overloaded = (path?: string): ZabError =>
 const ADVICE: Readonly<Record<CallKindCode, string>> = {
   [CallKind.create]:
     "the znode may or may not have been created; once connected again look for it (for a sequential one among the parent's children) before creating it again",
-  [CallKind.delete]: 'the znode may or may not have been deleted; deleting it again then either works or ends with NO_NODE',
-  [CallKind.setData]: 'the data may or may not have been set; once connected again compare data and version before setting it again',
+  [CallKind.delete]:
+    'the znode may or may not have been deleted; deleting it again then either works or ends with NO_NODE',
+  [CallKind.setData]:
+    'the data may or may not have been set; once connected again compare data and version before setting it again',
   [CallKind.setAcl]: 'the ACL may or may not have been set; once connected again compare it before setting it again',
   [CallKind.multi]: 'either all or none of it was applied; once connected again check which before repeating it',
-  [CallKind.procedure]: 'either all or none of it was applied; once connected again check which before calling it again',
-  [CallKind.reconfig]: 'the members may or may not have changed; once connected again compare them before changing them again',
+  [CallKind.procedure]:
+    'either all or none of it was applied; once connected again check which before calling it again',
+  [CallKind.reconfig]:
+    'the members may or may not have changed; once connected again compare them before changing them again',
   [CallKind.close]: 'the session may be closed, or live until it expires',
   [CallKind.sync]: 'ask again once connected again',
   [CallKind.read]: 'it has changed nothing; ask again once connected again',
@@ -161,7 +167,12 @@ const ADVICE: Readonly<Record<CallKindCode, string>> = {
  * It tells the caller how to continue.
  */
 export function lostError(call: Call, what = 'the replica lost its ensemble before the answer came'): ZabError {
-  return new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS ${call.path}: ${what}: ${ADVICE[call.kind]}`, call.outcome, call.path);
+  return new ZabError(
+    'CONNECTION_LOSS',
+    `CONNECTION_LOSS ${call.path}: ${what}: ${ADVICE[call.kind]}`,
+    call.outcome,
+    call.path,
+  );
 }
 
 /**
@@ -171,7 +182,13 @@ export function lostError(call: Call, what = 'the replica lost its ensemble befo
 export function stoppedError(outcome: 'not-done' | 'unknown', cause: Error | null, path?: string): ZabError {
   const why = cause === null ? 'the node was stopped' : `the node stopped because of an error: ${cause.message}`;
   const fate = outcome === 'unknown' ? '; whether the call still happens is unknown' : '';
-  return new ZabError('NODE_STOPPED', `NODE_STOPPED: ${why}${fate}`, outcome, path, cause === null ? undefined : { cause });
+  return new ZabError(
+    'NODE_STOPPED',
+    `NODE_STOPPED: ${why}${fate}`,
+    outcome,
+    path,
+    cause === null ? undefined : { cause },
+  );
 }
 
 /** Waits for the end of a session. The signal ends only the wait, and the session still ends. */

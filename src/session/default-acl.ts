@@ -26,7 +26,9 @@ function problemOf({ perms, scheme, id }: Acl, rules: AclRules | null): string |
   if ((perms & ~Perms.ALL) !== 0) return `perms must be from 0 to ${Perms.ALL}, not ${perms}`;
   if (scheme === 'auth') return null;
   if (!BUILT_IN_SCHEMES.includes(scheme) && !rules?.schemes.has(scheme)) {
-    return rules === null && scheme !== '' ? null : `scheme ${show(scheme)} is neither built in nor among the authProviders`;
+    return rules === null && scheme !== ''
+      ? null
+      : `scheme ${show(scheme)} is neither built in nor among the authProviders`;
   }
   return isValidId(scheme, id, rules ?? PLAIN_RULES) ? null : `the id is not valid for scheme ${scheme}`;
 }

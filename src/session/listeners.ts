@@ -19,7 +19,8 @@ export const LISTENER_FAILED = 'a listener of the application failed';
  * logger.
  */
 export function logListenerErrors(logger: Logger): ListenerErrors {
-  if (logger === silent) return (error, listener) => console.error(`zab-ensemble: ${LISTENER_FAILED} (${listener}):`, error);
+  if (logger === silent)
+    return (error, listener) => console.error(`zab-ensemble: ${LISTENER_FAILED} (${listener}):`, error);
   return (error, listener) => logger('error', LISTENER_FAILED, { listener, error });
 }
 
@@ -81,12 +82,22 @@ export class GuardedEmitter<Events extends GuardedEvents> extends EventEmitter<E
     return super.once(event, this.#guard(event, fn), context);
   }
 
-  override off<Event extends Name<Events>>(event: Event, fn?: Listener<Events, Event>, context?: unknown, once?: boolean): this {
+  override off<Event extends Name<Events>>(
+    event: Event,
+    fn?: Listener<Events, Event>,
+    context?: unknown,
+    once?: boolean,
+  ): this {
     return this.removeListener(event, fn, context, once);
   }
 
   /** The emitter itself also calls this, with the guard of a listener that was added by `once`. */
-  override removeListener<Event extends Name<Events>>(event: Event, fn?: Listener<Events, Event>, context?: unknown, once?: boolean): this {
+  override removeListener<Event extends Name<Events>>(
+    event: Event,
+    fn?: Listener<Events, Event>,
+    context?: unknown,
+    once?: boolean,
+  ): this {
     const guard = fn === undefined ? undefined : this.#guards.get(event)?.get(fn);
     return super.removeListener(event, (guard as typeof fn) ?? fn, context, once);
   }

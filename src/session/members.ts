@@ -41,7 +41,8 @@ export const isDone = ({ servers }: Members, change: MembersChange): boolean =>
 
 /** A checked copy, because a change takes several requests. */
 export function copyOfChange({ add, remove, servers }: MembersChange): MembersChange {
-  if (![add ?? [], remove ?? [], servers ?? []].every(Array.isArray)) throw badArgument('the members to add and remove must be lists');
+  if (![add ?? [], remove ?? [], servers ?? []].every(Array.isArray))
+    throw badArgument('the members to add and remove must be lists');
   return { add: add && copyOfServers(add), remove: remove && [...remove], servers: servers && copyOfServers(servers) };
 }
 

@@ -1,4 +1,11 @@
-import type { CallOptions, CreateMode, CreateOptions, DataInput, MultiOperation, VersionOptions } from '../api/operations.ts';
+import type {
+  CallOptions,
+  CreateMode,
+  CreateOptions,
+  DataInput,
+  MultiOperation,
+  VersionOptions,
+} from '../api/operations.ts';
 import { CreateFlag, isSequential, Op } from '../model/codes.ts';
 import type {
   Acl,
@@ -14,7 +21,15 @@ import { OPEN_ACL } from '../tree/acl.ts';
 import { detached, type Octets, octetsFromBytes, octetsFromText } from '../util/bytes.ts';
 import { emitHostWarning } from '../util/host-warning.ts';
 import { requestBody } from '../wire/requests.ts';
-import { badArgument, checkedList, checkedTarget, checkedText, checkOptions, refuseForeign, show } from './arguments.ts';
+import {
+  badArgument,
+  checkedList,
+  checkedTarget,
+  checkedText,
+  checkOptions,
+  refuseForeign,
+  show,
+} from './arguments.ts';
 
 /*
  * Turns the arguments of the public API into requests. Values that no server would accept are
@@ -37,13 +52,15 @@ const FLAGS: Readonly<Record<CreateMode, number>> = {
 /** Calls ignore unknown options, but this one would leave a znode open. */
 function warnOfMisspeltAcl(options: object): void {
   const { ACL, Acl, acls, ACLs } = options as Readonly<Record<string, unknown>>;
-  if ((ACL ?? Acl ?? acls ?? ACLs) !== undefined) emitHostWarning('a create has a misspelt option acl, so the znode gets the default ACL');
+  if ((ACL ?? Acl ?? acls ?? ACLs) !== undefined)
+    emitHostWarning('a create has a misspelt option acl, so the znode gets the default ACL');
 }
 
 function checkedVersion(options: VersionOptions | undefined, path: string): number {
   const version = options?.version;
   if (version === undefined) return -1;
-  if ((version | 0) !== version) throw badArgument(`the version must be a whole number of 32 bits, not ${show(version)}`, path);
+  if ((version | 0) !== version)
+    throw badArgument(`the version must be a whole number of 32 bits, not ${show(version)}`, path);
   return version;
 }
 
@@ -89,7 +106,8 @@ export function createRequest(
   if (options && options.acl === undefined) warnOfMisspeltAcl(options);
   const mode = options?.mode ?? 'persistent';
   const flags = FLAGS[mode];
-  if (flags === undefined) throw badArgument(`the mode must be one of ${Object.keys(FLAGS).join(', ')}, not ${show(mode)}`, path);
+  if (flags === undefined)
+    throw badArgument(`the mode must be one of ${Object.keys(FLAGS).join(', ')}, not ${show(mode)}`, path);
   checkedTarget(path, isSequential(flags) ? '0' : '');
   const isTtl = flags === CreateFlag.persistentTtl || flags === CreateFlag.persistentSequentialTtl;
   const ttl = options?.ttl;
@@ -114,12 +132,22 @@ export function deleteRequest(path: string, options: VersionOptions | undefined)
 
 export function setDataRequest(path: string, data: DataInput, options: VersionOptions | undefined): SetDataRequest {
   checkOptions('setData', options, path);
-  return { op: Op.setData, path: detached(checkedTarget(path)), data: checkedData(data, path), version: checkedVersion(options, path) };
+  return {
+    op: Op.setData,
+    path: detached(checkedTarget(path)),
+    data: checkedData(data, path),
+    version: checkedVersion(options, path),
+  };
 }
 
 export function setAclRequest(path: string, acl: readonly Acl[], options: VersionOptions | undefined): SetAclRequest {
   checkOptions('setAcl', options, path);
-  return { op: Op.setAcl, path: detached(checkedTarget(path)), acl: checkedAcl(acl, path), version: checkedVersion(options, path) };
+  return {
+    op: Op.setAcl,
+    path: detached(checkedTarget(path)),
+    acl: checkedAcl(acl, path),
+    version: checkedVersion(options, path),
+  };
 }
 
 export function multiOps(
@@ -193,5 +221,6 @@ function aclBound(acl: readonly Acl[] | null): number {
 export function checkSize(record: LeaderRequest, path: string, maxBytes: number): void {
   if (sizeBound(record) <= maxBytes) return;
   const { length } = requestBody(record);
-  if (length > maxBytes) throw badArgument(`a request of ${length} bytes is over the limit of ${maxBytes} (maxRequestBytes)`, path);
+  if (length > maxBytes)
+    throw badArgument(`a request of ${length} bytes is over the limit of ${maxBytes} (maxRequestBytes)`, path);
 }

@@ -46,7 +46,10 @@ interface FieldsSettings<Options> {
 }
 
 /** An object of options. */
-export function fields<Options>(rules: Rules<Options>, { required = [], keepsUnknown = false }: FieldsSettings<Options> = {}): Rule {
+export function fields<Options>(
+  rules: Rules<Options>,
+  { required = [], keepsUnknown = false }: FieldsSettings<Options> = {},
+): Rule {
   const known = Object.keys(rules) as (keyof Options & string)[];
   return (value, name, warn) => {
     const given = record(value, name || '(all)', warn) as Readonly<Record<string, unknown>>;
@@ -98,14 +101,16 @@ export const record: Rule = typed('an object', isRecord);
 
 /** An implementation of a seam. */
 export function withMethods(...methods: readonly string[]): Rule {
-  const has = (value: unknown, method: string): boolean => typeof (value as Record<string, unknown> | null)?.[method] === 'function';
+  const has = (value: unknown, method: string): boolean =>
+    typeof (value as Record<string, unknown> | null)?.[method] === 'function';
   return typed(`an object with ${methods.join(', ')}`, (value) => methods.every((method) => has(value, method)));
 }
 
 const list: Rule = typed('a list', Array.isArray);
 
 export function listOf(rule: Rule): Rule {
-  return (value, name, warn) => Array.from(list(value, name, warn) as unknown[], (item, i) => rule(item, `${name}[${i}]`, warn));
+  return (value, name, warn) =>
+    Array.from(list(value, name, warn) as unknown[], (item, i) => rule(item, `${name}[${i}]`, warn));
 }
 
 /** Null counts as absent. */
@@ -127,6 +132,11 @@ export function renewable(rule: Rule): Rule {
 }
 
 /** Warns of each option that is switched on, although `reason` leaves it without effect. */
-export function warnIneffective<Options>(options: Options, names: readonly (keyof Options & string)[], reason: string, warn: Warn): void {
+export function warnIneffective<Options>(
+  options: Options,
+  names: readonly (keyof Options & string)[],
+  reason: string,
+  warn: Warn,
+): void {
   for (const name of names) if (options[name]) warn(`option ${name} has no effect ${reason}`);
 }

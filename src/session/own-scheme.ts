@@ -39,7 +39,10 @@ export class OwnScheme implements AclScheme {
       return call();
     } catch (error) {
       // The message of the error may repeat the credential.
-      this.#logger('error', `authProviders.${this.#name}.${method} has thrown: ${error instanceof Error ? error.name : typeof error}`);
+      this.#logger(
+        'error',
+        `authProviders.${this.#name}.${method} has thrown: ${error instanceof Error ? error.name : typeof error}`,
+      );
       return undefined;
     }
   }
@@ -47,5 +50,7 @@ export class OwnScheme implements AclScheme {
 
 function copyOf(client: ConnectedClient): ConnectedClient {
   const { peerCertificate } = client;
-  return peerCertificate === undefined ? { ...client } : { ...client, peerCertificate: octetsToBytes(octetsFromBytes(peerCertificate)) };
+  return peerCertificate === undefined
+    ? { ...client }
+    : { ...client, peerCertificate: octetsToBytes(octetsFromBytes(peerCertificate)) };
 }

@@ -27,7 +27,8 @@ export class ProcedureError extends ZabError {
 }
 
 /** Whether a procedure can have this name. */
-export const isProcedureName = (name: unknown): name is string => typeof name === 'string' && /^[\w.-]{1,100}$/.test(name);
+export const isProcedureName = (name: unknown): name is string =>
+  typeof name === 'string' && /^[\w.-]{1,100}$/.test(name);
 
 /** `isShown`: the server that the session is connected to shows the procedure's own result. */
 export function procedureRequest(
@@ -37,9 +38,13 @@ export function procedureRequest(
   isShown: boolean,
   defaultAcl: readonly Acl[] = OPEN_ACL,
 ): MultiRequest {
-  if (!isProcedureName(name)) throw badArgument(`a procedure's name has 1 to 100 letters, digits, _, - or ., not ${show(name)}`);
+  if (!isProcedureName(name))
+    throw badArgument(`a procedure's name has 1 to 100 letters, digits, _, - or ., not ${show(name)}`);
   checkOptions('call', options);
-  return callRequest({ name, args: args === undefined ? null : octetsFromText(jsonOf(name, args)), defaultAcl }, isShown);
+  return callRequest(
+    { name, args: args === undefined ? null : octetsFromText(jsonOf(name, args)), defaultAcl },
+    isShown,
+  );
 }
 
 function jsonOf(name: string, args: unknown): string {
@@ -49,7 +54,8 @@ function jsonOf(name: string, args: unknown): string {
   } catch (error) {
     throw badArgument(`the arguments of procedure ${name} can't be written as JSON: ${(error as Error).message}`);
   }
-  if (json === undefined) throw badArgument(`the arguments of procedure ${name} can't be written as JSON: they are ${show(args)}`);
+  if (json === undefined)
+    throw badArgument(`the arguments of procedure ${name} can't be written as JSON: they are ${show(args)}`);
   return json;
 }
 
@@ -59,7 +65,11 @@ export function procedureResult(name: string, results: readonly OpResult[]): Pro
   if (!isAnswer(head)) return notRun(name, results[0]?.err ?? Err.ok);
   const answer = answerIn(head);
   if (answer === null)
-    return new ZabError('MARSHALLING_ERROR', `MARSHALLING_ERROR: the answer of procedure ${name} can't be read`, 'unknown');
+    return new ZabError(
+      'MARSHALLING_ERROR',
+      `MARSHALLING_ERROR: the answer of procedure ${name} can't be read`,
+      'unknown',
+    );
   const parts = results.slice(1);
   const at = parts.findIndex(({ err }) => err !== Err.ok);
   if (at === -1) return { results: multiResults(parts), result: answer.result };
@@ -67,7 +77,8 @@ export function procedureResult(name: string, results: readonly OpResult[]): Pro
   if (problem !== undefined) {
     return new ProcedureError(parts[at].err === Err.unimplemented ? 'UNIMPLEMENTED' : 'SYSTEM_ERROR', name, problem);
   }
-  if (refused?.isRead) return ZabError.fromNumber(parts[at].err, refused.path, '', `the caller of procedure ${name} may not read it`);
+  if (refused?.isRead)
+    return ZabError.fromNumber(parts[at].err, refused.path, '', `the caller of procedure ${name} may not read it`);
   const errors = parts.map(({ err }, part) => {
     if (err === Err.ok) return null;
     return part === at ? refusal(err, refused?.path, refused?.isCreate === true) : refusal(err, undefined, false);

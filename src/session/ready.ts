@@ -15,7 +15,10 @@ export class ReadyCalls {
    * Waits until calls are accepted. It settles at once if they are, or if they never will be again:
    * `refusalOf` gives the error that another call would get.
    */
-  async ask(options: CallOptions | undefined, refusalOf: (signal: AbortSignal | undefined) => ZabError | null): Promise<void> {
+  async ask(
+    options: CallOptions | undefined,
+    refusalOf: (signal: AbortSignal | undefined) => ZabError | null,
+  ): Promise<void> {
     checkOptions('ready', options);
     const signal = signalOf(options);
     const refusal = refusalOf(signal);

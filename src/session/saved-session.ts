@@ -19,4 +19,5 @@ function bytesOf(input: unknown): Uint8Array | undefined {
   return bytes.every(isByte) ? Uint8Array.from(bytes) : undefined;
 }
 
-const isByte = (value: unknown): value is number => Number.isInteger(value) && (value as number) >= 0 && (value as number) <= 0xff;
+const isByte = (value: unknown): value is number =>
+  Number.isInteger(value) && (value as number) >= 0 && (value as number) <= 0xff;

@@ -73,7 +73,12 @@ async function exists(session: Session, path: string, signal: AbortSignal | unde
 }
 
 /** See {@link Session.deleteTree}. `maxBytes` is the size of the largest request. */
-export async function deleteTree(session: Session, path: string, options: CallOptions | undefined, maxBytes: number): Promise<void> {
+export async function deleteTree(
+  session: Session,
+  path: string,
+  options: CallOptions | undefined,
+  maxBytes: number,
+): Promise<void> {
   if (checkedTarget(path) === '/') throw badArgument('the root cannot be deleted', path);
   checkOptions('deleteTree', options, path);
   const signal = options?.signal;

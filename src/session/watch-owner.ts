@@ -5,7 +5,15 @@ import { type Abortable, forgetAbort, listenToAbort } from './abort.ts';
 import { badArgument, checkedPath, checkOptions, show } from './arguments.ts';
 import type { ListenerErrors } from './listeners.ts';
 import { DEFAULT_CAPACITY, WatchStream } from './watch-stream.ts';
-import { type Delivery, type EventSink, Gate, ListenerSink, OneShotWatches, PersistentWatch, type WatchRegistry } from './watches.ts';
+import {
+  type Delivery,
+  type EventSink,
+  Gate,
+  ListenerSink,
+  OneShotWatches,
+  PersistentWatch,
+  type WatchRegistry,
+} from './watches.ts';
 
 /** The watches of one session, or of the node itself. */
 export class WatchOwner {
@@ -119,7 +127,8 @@ export class WatchOwner {
   lose(zxid: Long): void {
     for (const end of [...this.#persistent.values()]) end();
     const deliveries: Delivery[] = [];
-    const add = (sink: EventSink, path: string): void => void deliveries.push({ sink, event: { type: 'overflow', path, zxid } });
+    const add = (sink: EventSink, path: string): void =>
+      void deliveries.push({ sink, event: { type: 'overflow', path, zxid } });
     // Watches whose events are held back have fired, so they are not in `#shots` any more.
     for (const { sink, event } of this.#gate.open()) add(sink, event.path);
     this.#shots.each(add);

@@ -5,7 +5,10 @@ import type { EventSink } from './watches.ts';
 /** How many events an iterator keeps for a slow consumer by default. */
 export const DEFAULT_CAPACITY = 10_000;
 
-/** The waiting events' paths may have so many characters for each event of the capacity, or of the default one if that is more. */
+/**
+ * The waiting events' paths may have so many characters for each event of the capacity, or of the default one if that
+ * is more.
+ */
 const CHARACTERS_PER_EVENT = 1024;
 
 type Next = IteratorResult<WatchEvent, undefined>;

@@ -284,7 +284,8 @@ export class Watches implements TreeWatcher, WatchRegistry {
     }
     newTree.comparison = undefined;
     for (const watch of this.#persistent) {
-      if (!watch.recursive) diffZnode(before, after, watch.path, (type, path) => this.#fire(watch, { type: typeName(type), path, zxid }));
+      if (!watch.recursive)
+        diffZnode(before, after, watch.path, (type, path) => this.#fire(watch, { type: typeName(type), path, zxid }));
     }
     for (const shots of this.#oneShots) {
       for (const watched of new Set([...shots.data.keys(), ...shots.child.keys()])) {

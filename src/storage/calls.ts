@@ -245,7 +245,8 @@ export class Calls {
   end(reason: Error): void {
     if (this.#ended !== null) return;
     this.#ended = reason;
-    for (const running of [this.#running, this.#beside, ...this.#jobs.keys()]) running?.cancel(new Cancelled(reason.message));
+    for (const running of [this.#running, this.#beside, ...this.#jobs.keys()])
+      running?.cancel(new Cancelled(reason.message));
     this.log.stop(reason, () => {
       this.#logStopped = true;
       this.#settle();

@@ -69,14 +69,20 @@ export class DataDirectory implements Store {
   constructor(settings: FileStoreSettings, options: StorageOptions) {
     this.#settings = settings;
     this.#options = options;
-    this.#disk = new Disk(settings.fs, settings.fsync, settings.gunzip, new DescriptorWait(options, () => this.calls.ended !== null));
+    this.#disk = new Disk(
+      settings.fs,
+      settings.fsync,
+      settings.gunzip,
+      new DescriptorWait(options, () => this.calls.ended !== null),
+    );
     this.#failFastDisk = new Disk(settings.fs, settings.fsync, settings.gunzip);
     this.#homes = settings;
     this.#folders = foldersOf(settings);
     this.#watermark = new WatermarkWriter(this.#disk, options.clock, (error) => this.#fatal(error));
     this.#log = new LogWriter(this.#disk, () => this.#folders, options.clock, settings, {
       progress: () => this.calls.pump(),
-      reached: (ends) => this.#watermark.raise({ ends: ends.reduce<readonly Long[]>(endingAt, this.#watermark.marks.ends) }),
+      reached: (ends) =>
+        this.#watermark.raise({ ends: ends.reduce<readonly Long[]>(endingAt, this.#watermark.marks.ends) }),
       failed: (error) => this.#fatal(error),
       flushed: options.flushed,
     });
@@ -98,10 +104,14 @@ export class DataDirectory implements Store {
     this.#broken = true;
     this.#watermark.fail(error);
     const { dataDir } = this.#settings;
-    this.#options.logger('error', 'an operation on the data directory failed: nothing more is written until a restart', {
-      dataDir,
-      error: error.message,
-    });
+    this.#options.logger(
+      'error',
+      'an operation on the data directory failed: nothing more is written until a restart',
+      {
+        dataDir,
+        error: error.message,
+      },
+    );
     return true;
   }
 
@@ -160,7 +170,9 @@ export class DataDirectory implements Store {
       if (quarantine.reason === 'replaced') yield* endQuarantine(this.#disk, this.#folders, quarantine);
       else {
         yield* reset(this.#disk, this.#folders, this.#watermark, quarantine);
-        this.#options.logger('warn', 'completed an interrupted quarantine', { place: placeOf(this.#folders.snapshots, quarantine) });
+        this.#options.logger('warn', 'completed an interrupted quarantine', {
+          place: placeOf(this.#folders.snapshots, quarantine),
+        });
       }
     }
   }
@@ -232,7 +244,15 @@ export class DataDirectory implements Store {
     this.#log.reset(found.last, fresh, found.bytes);
     // A mark before the snapshot may be of a history that the snapshot has replaced.
     const committed = marks.committed.isZero() || compareZxid(marks.committed, base) < 0 ? undefined : marks.committed;
-    return { lastZxid: found.last, snapshotZxid: base, logFiles: found.files, ...epochs, identity, committed, whenEmpty: this.#whenEmpty };
+    return {
+      lastZxid: found.last,
+      snapshotZxid: base,
+      logFiles: found.files,
+      ...epochs,
+      identity,
+      committed,
+      whenEmpty: this.#whenEmpty,
+    };
   }
 
   *quarantine(reason: 'corrupt' | 'diverged'): Steps<string> {
@@ -251,7 +271,10 @@ export class DataDirectory implements Store {
     yield* this.#log.closeFile(true);
     const plan = yield* planTruncation(this.#disk, this.#folders, zxid);
     if (compareZxid(zxid, this.#log.durable) < 0) {
-      this.#options.logger('info', 'truncating the log', { lastKept: formatZxid(zxid), lastDropped: formatZxid(this.#log.durable) });
+      this.#options.logger('info', 'truncating the log', {
+        lastKept: formatZxid(zxid),
+        lastDropped: formatZxid(this.#log.durable),
+      });
       const { ends, committed } = this.#watermark.marks;
       yield* this.#watermark.store({ ends: endingAt(ends, zxid), committed: minZxid(committed, zxid) });
     }
@@ -295,7 +318,8 @@ export class DataDirectory implements Store {
 
   markCommitted(zxid: Long): void {
     const committed = minZxid(zxid, this.#log.durable);
-    if (this.calls.ended === null && compareZxid(committed, this.#watermark.marks.committed) > 0) this.#watermark.raise({ committed });
+    if (this.calls.ended === null && compareZxid(committed, this.#watermark.marks.committed) > 0)
+      this.#watermark.raise({ committed });
   }
 
   *installSnapshot(source: SnapshotSource): Steps<void> {
@@ -345,7 +369,15 @@ export class DataDirectory implements Store {
   *readLog(after: Long, upTo: Long, maxBytes: number, sink: (entry: LogEntry) => boolean): Steps<void> {
     const { path, position, durable } = this.#log;
     const end = compareZxid(upTo, durable) > 0 ? durable : upTo;
-    yield* readRange(this.#failFastDisk, this.#folders, { path, position, ends: this.#watermark.marks.ends }, after, end, maxBytes, sink);
+    yield* readRange(
+      this.#failFastDisk,
+      this.#folders,
+      { path, position, ends: this.#watermark.marks.ends },
+      after,
+      end,
+      maxBytes,
+      sink,
+    );
   }
 
   purge(keep: number): Steps<void> {

@@ -30,7 +30,8 @@ export class DescriptorWait {
         return yield* attempt();
       } catch (error) {
         if (!lacksDescriptor(error) || this.#hasEnded()) throw error;
-        if (this.#throttle.admits('', clock.now())) logger('warn', 'out of file descriptors: waiting for one', { error: error.message });
+        if (this.#throttle.admits('', clock.now()))
+          logger('warn', 'out of file descriptors: waiting for one', { error: error.message });
       }
       yield* step((done) => void clock.setTimer(RETRY_DELAY, () => done(null)));
     }

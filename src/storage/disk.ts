@@ -149,7 +149,9 @@ export class Disk {
   }
 
   *lock(path: string, notes: LockNotes): Steps<Steps<void>> {
-    const unlock = yield* this.#opening<(done: (error: Error | null) => void) => void>((done) => this.#fs.lock(path, done, notes));
+    const unlock = yield* this.#opening<(done: (error: Error | null) => void) => void>((done) =>
+      this.#fs.lock(path, done, notes),
+    );
     return named('unlock', path, release(unlock));
   }
 

@@ -10,7 +10,8 @@ import { type ConfigMark, lossOf, type Marks } from './watermark.ts';
  * The files that describe the ensemble: its identity and its configuration (docs/internals/protocol/files.md).
  */
 
-const identityText = (identity: string): string => `${identity}\n${checksumOf(identity).toString(16).padStart(8, '0')}\n`;
+const identityText = (identity: string): string =>
+  `${identity}\n${checksumOf(identity).toString(16).padStart(8, '0')}\n`;
 
 export const writeIdentity = (disk: Disk, folder: string, identity: string): Steps<void> =>
   disk.replace(folder, IDENTITY_FILE, bytesOf(identityText(identity)));

@@ -70,7 +70,9 @@ export function* readEpochs(disk: Disk, folder: string, lastZxid: Long): Steps<F
   const acceptedEpoch = accepted?.epoch ?? reached;
   const currentEpoch = Math.max(current?.epoch ?? reached, reached);
   if (acceptedEpoch < reached) {
-    throw corrupt(`${folder}/acceptedEpoch: ${acceptedEpoch} is lower than the epoch of the last transaction, ${formatZxid(lastZxid)}`);
+    throw corrupt(
+      `${folder}/acceptedEpoch: ${acceptedEpoch} is lower than the epoch of the last transaction, ${formatZxid(lastZxid)}`,
+    );
   }
   if (acceptedEpoch < currentEpoch) {
     const shown = accepted === undefined ? `missing, so ${acceptedEpoch}` : String(acceptedEpoch);
@@ -79,7 +81,10 @@ export function* readEpochs(disk: Disk, folder: string, lastZxid: Long): Steps<F
   const outdated: EpochName[] = [];
   if (accepted?.hasChecksum === false) outdated.push('acceptedEpoch');
   if (current !== undefined && (current.epoch < currentEpoch || !current.hasChecksum)) outdated.push('currentEpoch');
-  const stored: Epochs = { acceptedEpoch: accepted?.epoch ?? 0, currentEpoch: current === undefined ? 0 : currentEpoch };
+  const stored: Epochs = {
+    acceptedEpoch: accepted?.epoch ?? 0,
+    currentEpoch: current === undefined ? 0 : currentEpoch,
+  };
   return { epochs: { acceptedEpoch, currentEpoch }, stored, outdated };
 }
 
@@ -89,8 +94,10 @@ export function* readEpoch(disk: Disk, folder: string, name: EpochName): Steps<E
   if (text === undefined) return undefined;
   const digits = text.trim();
   const epoch = Number(digits);
-  if (!/^\d{1,10}$/.test(digits) || epoch > 0xffffffff) throw corrupt(`${folder}/${name}: ${JSON.stringify(digits)} is not an epoch`);
+  if (!/^\d{1,10}$/.test(digits) || epoch > 0xffffffff)
+    throw corrupt(`${folder}/${name}: ${JSON.stringify(digits)} is not an epoch`);
   const hasChecksum = /\s{33}$/.test(text);
-  if (hasChecksum && !text.endsWith(checksumLine(digits))) throw corrupt(`${folder}/${name}: wrong checksum for the epoch ${digits}`);
+  if (hasChecksum && !text.endsWith(checksumLine(digits)))
+    throw corrupt(`${folder}/${name}: wrong checksum for the epoch ${digits}`);
   return { epoch, hasChecksum };
 }

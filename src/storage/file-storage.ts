@@ -48,7 +48,15 @@ export interface FileStorageOptions {
  * time can open a directory.
  */
 export function fileStorage(options: FileStorageOptions): Storage {
-  const { dataDir, dataLogDir = dataDir, preAllocSize = 0x4000000, logSizeLimit = 0x4000000, fsync = true, fs, gunzip } = options;
+  const {
+    dataDir,
+    dataLogDir = dataDir,
+    preAllocSize = 0x4000000,
+    logSizeLimit = 0x4000000,
+    fsync = true,
+    fs,
+    gunzip,
+  } = options;
   for (const [name, value] of Object.entries({ preAllocSize, logSizeLimit })) {
     if (!Number.isSafeInteger(value) || value < 0)
       throw new RangeError(`fileStorage: ${name} must be a whole number of bytes, not ${value}`);

@@ -17,7 +17,9 @@ import { readWatermark } from './watermark.ts';
 const ID = 'zab-ensemble.log-id';
 const OWNER = 'zab-ensemble.log-owner';
 const RECORD = 'zab-ensemble.log-dir';
-/** Beside the record: for each former directory of the log, a line with the last zxid of the copy there and the path. */
+/**
+ * Beside the record: for each former directory of the log, a line with the last zxid of the copy there and the path.
+ */
 const COPIES = 'zab-ensemble.log-copies';
 
 export interface LogRecord {
@@ -38,12 +40,14 @@ export function* readRecord(disk: Disk, snapshots: string): Steps<LogRecord | un
   const text = yield* disk.readText(path);
   if (text === undefined) return undefined;
   const space = text.indexOf(' ');
-  if (space < 1 || space === text.length - 1) throw new Error(`${path}: ${JSON.stringify(text)} does not name a folder`);
+  if (space < 1 || space === text.length - 1)
+    throw new Error(`${path}: ${JSON.stringify(text)} does not name a folder`);
   return { id: text.slice(0, space), dataLogDir: text.slice(space + 1) };
 }
 
 /** The id of a log's folder; undefined if the folder has none or does not exist. */
-export const readLogId = (disk: Disk, dataLogDir: string): Steps<string | undefined> => disk.readText(logIdPath(dataLogDir));
+export const readLogId = (disk: Disk, dataLogDir: string): Steps<string | undefined> =>
+  disk.readText(logIdPath(dataLogDir));
 
 /**
  * Remembers the folder of the log; undefined stands for the data directory itself. The id is
@@ -62,7 +66,8 @@ export function* writeRecord(disk: Disk, snapshots: string, record: LogRecord | 
 
 /** Records which data directory writes to the log in `dataLogDir`. */
 export function* writeOwner(disk: Disk, dataLogDir: string, dataDir: string): Steps<void> {
-  if ((yield* disk.readText(`${dataLogDir}/${OWNER}`)) !== dataDir) yield* disk.replace(dataLogDir, OWNER, bytesOf(dataDir));
+  if ((yield* disk.readText(`${dataLogDir}/${OWNER}`)) !== dataDir)
+    yield* disk.replace(dataLogDir, OWNER, bytesOf(dataDir));
 }
 
 /**
@@ -71,9 +76,13 @@ export function* writeOwner(disk: Disk, dataLogDir: string, dataDir: string): St
  */
 export function* ownsRecordedLog(disk: Disk, dataDir: string, dataLogDir: string, record: LogRecord): Steps<boolean> {
   const owner = yield* disk.readText(`${record.dataLogDir}/${OWNER}`);
-  if (owner === undefined || owner === dataDir || (yield* readRecord(disk, `${owner}/version-2`))?.id !== record.id) return true;
+  if (owner === undefined || owner === dataDir || (yield* readRecord(disk, `${owner}/version-2`))?.id !== record.id)
+    return true;
   // The owner first: it may be this directory under another name, with a running server.
-  const [original, own] = [yield* readWatermark(disk, `${owner}/version-2`), yield* readWatermark(disk, `${dataDir}/version-2`)];
+  const [original, own] = [
+    yield* readWatermark(disk, `${owner}/version-2`),
+    yield* readWatermark(disk, `${dataDir}/version-2`),
+  ];
   if (compareZxid(original.marks.ends.at(-1) ?? ZXID_NONE, own.marks.ends.at(-1) ?? ZXID_NONE) <= 0) return true;
   if ((yield* readLogId(disk, dataLogDir)) === record.id) return false;
   throw new DataError(
@@ -84,7 +93,9 @@ export function* ownsRecordedLog(disk: Disk, dataDir: string, dataLogDir: string
 
 function* readCopies(disk: Disk, snapshots: string): Steps<Map<string, string>> {
   const lines = (yield* disk.readUtf8(`${snapshots}/${COPIES}`))?.split('\n') ?? [];
-  return new Map(lines.filter((line) => line.includes(' ')).map((line) => [line.slice(line.indexOf(' ') + 1), line.split(' ')[0]]));
+  return new Map(
+    lines.filter((line) => line.includes(' ')).map((line) => [line.slice(line.indexOf(' ') + 1), line.split(' ')[0]]),
+  );
 }
 
 /** Notes that the log has moved away from `dataLogDir`, where a copy that ends at `last` stays. */

@@ -2,7 +2,14 @@ import type Long from 'long';
 import { compareZxid, epochOf, followsInHistory, formatZxid, nextZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import { allocBytes } from '../util/bytes.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
-import { LOG_HEADER_BYTES, type LogEnd, LogReader, MAX_TORN_BYTES, RECORD_OVERHEAD, type RecordSink } from '../wire/txnlog.ts';
+import {
+  LOG_HEADER_BYTES,
+  type LogEnd,
+  LogReader,
+  MAX_TORN_BYTES,
+  RECORD_OVERHEAD,
+  type RecordSink,
+} from '../wire/txnlog.ts';
 import { LogEntry } from '../zab/entry.ts';
 import { corrupt } from './checksums.ts';
 import type { Disk } from './disk.ts';
@@ -10,7 +17,12 @@ import { type Folders, firstLogFor, type LogFile, listLogs, listSnapshots } from
 import type { Steps } from './steps.ts';
 
 /** Reads one file up to byte `limit`. Errors name the file. */
-function* readLogFile(disk: Disk, file: LogFile, limit: number, sink: RecordSink): Steps<{ end: LogEnd; records: number }> {
+function* readLogFile(
+  disk: Disk,
+  file: LogFile,
+  limit: number,
+  sink: RecordSink,
+): Steps<{ end: LogEnd; records: number }> {
   const reader = new LogReader(sink);
   const size = Math.min(limit, yield* disk.size(file.path));
   yield* disk.readChunks(file.path, size, (chunk) => {
@@ -20,7 +32,8 @@ function* readLogFile(disk: Disk, file: LogFile, limit: number, sink: RecordSink
   return { end: reader.end(), records: reader.records };
 }
 
-const damage = (file: LogFile, end: LogEnd): Error => corrupt(`${file.path}: damaged at offset ${end.offset}: ${end.reason}`);
+const damage = (file: LogFile, end: LogEnd): Error =>
+  corrupt(`${file.path}: damaged at offset ${end.offset}: ${end.reason}`);
 
 /** A record that was looked for in a log. */
 export interface FoundRecord {
@@ -81,7 +94,8 @@ export function* holdsRecord(disk: Disk, logs: readonly LogFile[], record: Found
   return isHeld;
 }
 
-const equalBytes = (a: Uint8Array, b: Uint8Array): boolean => a.length === b.length && a.every((byte, i) => byte === b[i]);
+const equalBytes = (a: Uint8Array, b: Uint8Array): boolean =>
+  a.length === b.length && a.every((byte, i) => byte === b[i]);
 
 /** What a replay found. */
 export interface Replay {
@@ -171,7 +185,19 @@ export function* replay(
       repairs.push({ file, offset: records === 0 || end.offset < LOG_HEADER_BYTES ? 0 : end.offset });
     }
   }
-  return { last, ends: [...ends, last], torn, bytes, files: count, first, firstFile: logs[start]?.zxid, met, repairs, padded, end: ending };
+  return {
+    last,
+    ends: [...ends, last],
+    torn,
+    bytes,
+    files: count,
+    first,
+    firstFile: logs[start]?.zxid,
+    met,
+    repairs,
+    padded,
+    end: ending,
+  };
 }
 
 function gap(file: LogFile, offset: number, last: Long, next: Long): Error {
@@ -315,7 +341,8 @@ export function* readRange(
   const snapshots = yield* listSnapshots(disk, folders.snapshots);
   const known = [...snapshots.map(({ zxid }) => zxid), ...durable.ends];
   /** Whether the history is known to have a zxid between `from` and `to`. */
-  const passesOver = (from: Long, to: Long): boolean => known.some((zxid) => compareZxid(zxid, from) > 0 && compareZxid(zxid, to) < 0);
+  const passesOver = (from: Long, to: Long): boolean =>
+    known.some((zxid) => compareZxid(zxid, from) > 0 && compareZxid(zxid, to) < 0);
   let last: Long | undefined;
   let bytes = 0;
   let isEnough = false;
@@ -329,7 +356,8 @@ export function* readRange(
       }
       if (compareZxid(zxid, last) <= 0) return true;
       if (compareZxid(zxid, upTo) > 0) return false;
-      if (!followsInHistory(last, zxid) || (zxid.high !== last.high && passesOver(last, zxid))) error = gap(file, offset, last, zxid);
+      if (!followsInHistory(last, zxid) || (zxid.high !== last.high && passesOver(last, zxid)))
+        error = gap(file, offset, last, zxid);
       bytes += payload.length;
       if (bytes > maxBytes) error = new Error(`readLog: more than ${maxBytes} bytes after ${formatZxid(after)}`);
       if (error !== undefined) return false;
@@ -342,5 +370,6 @@ export function* readRange(
     if (end.kind === 'stopped' || file.path === durable.path) break;
   }
   if (last === undefined) throw new Error(`readLog: ${formatZxid(after)} is not in the log`);
-  if (!isEnough && passesOver(last, nextZxid(upTo))) throw new Error(`readLog: transactions are missing after ${formatZxid(last)}`);
+  if (!isEnough && passesOver(last, nextZxid(upTo)))
+    throw new Error(`readLog: transactions are missing after ${formatZxid(last)}`);
 }

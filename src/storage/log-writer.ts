@@ -144,7 +144,8 @@ export class LogWriter implements Log {
   #refusal(entries: readonly LogEntry[]): Error | null {
     let last = this.#last;
     for (const entry of entries) {
-      if (!followsInHistory(last, entry.zxid)) return new Error(`append: ${formatZxid(entry.zxid)} cannot follow ${formatZxid(last)}`);
+      if (!followsInHistory(last, entry.zxid))
+        return new Error(`append: ${formatZxid(entry.zxid)} cannot follow ${formatZxid(last)}`);
       if (!payloadIsOf(entry.bytes, entry.zxid))
         return new Error(`append: the bytes of ${formatZxid(entry.zxid)} are of another transaction`);
       last = entry.zxid;

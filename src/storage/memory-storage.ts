@@ -65,7 +65,8 @@ class MemoryStore implements Store {
     yield* this.#turn();
     this.#kept.serverId ??= this.#serverId;
     const { serverId } = this.#kept;
-    if (serverId !== this.#serverId) throw new Error(`memory storage: it belongs to server ${serverId}, not to ${this.#serverId}`);
+    if (serverId !== this.#serverId)
+      throw new Error(`memory storage: it belongs to server ${serverId}, not to ${this.#serverId}`);
     return this.#kept.config;
   }
 
@@ -101,7 +102,10 @@ class MemoryStore implements Store {
     // (ZOOKEEPER-1653, ZOOKEEPER-2354).
     const { acceptedEpoch, currentEpoch } = this.#kept.epochs;
     const reached = epochOf(last);
-    this.#kept.epochs = { acceptedEpoch: Math.max(acceptedEpoch, reached), currentEpoch: Math.max(currentEpoch, reached) };
+    this.#kept.epochs = {
+      acceptedEpoch: Math.max(acceptedEpoch, reached),
+      currentEpoch: Math.max(currentEpoch, reached),
+    };
     const { epochs, identity, whenEmpty } = this.#kept;
     return { lastZxid: last, snapshotZxid: base?.zxid ?? ZXID_NONE, ...epochs, identity, whenEmpty };
   }
@@ -175,7 +179,8 @@ class MemoryStore implements Store {
   *readLog(after: Long, upTo: Long, maxBytes: number, sink: (entry: LogEntry) => boolean): Steps<void> {
     const log = this.#kept.log;
     const from = firstAfter(log, after);
-    if (from === 0 || !zxidEquals(log[from - 1].zxid, after)) throw new Error(`readLog: ${formatZxid(after)} is not in the log`);
+    if (from === 0 || !zxidEquals(log[from - 1].zxid, after))
+      throw new Error(`readLog: ${formatZxid(after)} is not in the log`);
     let bytes = 0;
     for (let at = from; at < log.length && compareZxid(log[at].zxid, upTo) <= 0; at++) {
       if (!followsInHistory(log[at - 1].zxid, log[at].zxid))
@@ -192,7 +197,8 @@ class MemoryStore implements Store {
     const kept = this.#kept.snapshots.slice(-keep);
     this.#kept.snapshots = kept;
     // Keep the entry at the oldest snapshot's zxid, so that readLog can start after it.
-    if (kept.length > 0) this.#kept.log = this.#kept.log.slice(Math.max(0, firstAfter(this.#kept.log, kept[0].zxid) - 1));
+    if (kept.length > 0)
+      this.#kept.log = this.#kept.log.slice(Math.max(0, firstAfter(this.#kept.log, kept[0].zxid) - 1));
   }
 
   /** Changes nothing within the turn of the call, as a disk would not. */
@@ -258,7 +264,8 @@ class MemoryLog implements Log {
   append(entries: readonly LogEntry[], done: Done): Error | null {
     let last = this.#last;
     for (const entry of entries) {
-      if (!followsInHistory(last, entry.zxid)) return new Error(`append: ${formatZxid(entry.zxid)} cannot follow ${formatZxid(last)}`);
+      if (!followsInHistory(last, entry.zxid))
+        return new Error(`append: ${formatZxid(entry.zxid)} cannot follow ${formatZxid(last)}`);
       last = entry.zxid;
     }
     for (const entry of entries) {

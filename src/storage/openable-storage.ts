@@ -95,7 +95,12 @@ export class OpenableStorage<S extends Store> implements Storage {
 
   truncate(zxid: Long, done: Done): void {
     const store = this.opened(done);
-    store?.calls.queue({ name: 'truncate', exclusive: 'the log is being truncated', steps: () => store.truncate(zxid), done });
+    store?.calls.queue({
+      name: 'truncate',
+      exclusive: 'the log is being truncated',
+      steps: () => store.truncate(zxid),
+      done,
+    });
   }
 
   setAcceptedEpoch(epoch: number, done: Done): void {
@@ -117,7 +122,13 @@ export class OpenableStorage<S extends Store> implements Storage {
    */
   keepConfig(text: string, done: Done): void {
     const store = this.opened(done);
-    store?.calls.queue({ name: 'keepConfig', isEarly: true, isBeside: true, steps: () => store.keepConfig(text), done });
+    store?.calls.queue({
+      name: 'keepConfig',
+      isEarly: true,
+      isBeside: true,
+      steps: () => store.keepConfig(text),
+      done,
+    });
   }
 
   markCommitted(zxid: Long): void {
@@ -125,13 +136,15 @@ export class OpenableStorage<S extends Store> implements Storage {
   }
 
   keepIdentity(text: string, done: Done): void {
-    if (!/^[ -~]*$/.test(text)) return this.#refuse(done, `an identity is one line of printable ASCII, not ${JSON.stringify(text)}`);
+    if (!/^[ -~]*$/.test(text))
+      return this.#refuse(done, `an identity is one line of printable ASCII, not ${JSON.stringify(text)}`);
     const store = this.opened(done);
     store?.calls.queue({ name: 'keepIdentity', isEarly: true, steps: () => store.keepIdentity(text), done });
   }
 
   quarantine(reason: 'corrupt' | 'diverged', done: (error: Error | null, place?: string) => void): void {
-    if (reason !== 'corrupt' && reason !== 'diverged') return this.#refuse(done, `${reason} is not a reason for a quarantine`);
+    if (reason !== 'corrupt' && reason !== 'diverged')
+      return this.#refuse(done, `${reason} is not a reason for a quarantine`);
     const store = this.opened(done);
     store?.calls.queue({
       name: 'quarantine',

@@ -58,10 +58,17 @@ export interface Homes {
 
 const versionOf = (folder: string): string => `${folder}/version-2`;
 
-export const foldersOf = ({ dataDir, dataLogDir }: Homes): Folders => ({ snapshots: versionOf(dataDir), logs: versionOf(dataLogDir) });
+export const foldersOf = ({ dataDir, dataLogDir }: Homes): Folders => ({
+  snapshots: versionOf(dataDir),
+  logs: versionOf(dataLogDir),
+});
 
 /** Creates and locks both folders. */
-export function* openHomes(disk: Disk, { dataDir, dataLogDir }: Homes, lock: (folder: string) => Steps<void>): Steps<Homes> {
+export function* openHomes(
+  disk: Disk,
+  { dataDir, dataLogDir }: Homes,
+  lock: (folder: string) => Steps<void>,
+): Steps<Homes> {
   const { snapshots, logs } = foldersOf({ dataDir, dataLogDir });
   yield* disk.mkdir(snapshots);
   yield* lock(dataDir);
@@ -78,7 +85,8 @@ export function* openHomes(disk: Disk, { dataDir, dataLogDir }: Homes, lock: (fo
  */
 function* isSameFolder(disk: Disk, folder: string, other: string): Steps<boolean> {
   const name = 'tmp.folder';
-  for (const path of new Set([`${folder}/${name}`, `${other}/${name}`])) if ((yield* disk.size(path)) >= 0) yield* disk.unlink(path);
+  for (const path of new Set([`${folder}/${name}`, `${other}/${name}`]))
+    if ((yield* disk.size(path)) >= 0) yield* disk.unlink(path);
   const file = yield* disk.open(`${folder}/${name}`, 'create');
   yield* file.close();
   const isSeen = (yield* disk.size(`${other}/${name}`)) >= 0;
@@ -118,7 +126,8 @@ export function* placeFiles(disk: Disk, homes: Homes, newId: string, logger: Log
     }
   }
   const misplaced: string[] = [];
-  const copyEnd = record?.dataLogDir === homes.dataLogDir ? undefined : yield* endOfCopy(disk, snapshots, homes.dataLogDir);
+  const copyEnd =
+    record?.dataLogDir === homes.dataLogDir ? undefined : yield* endOfCopy(disk, snapshots, homes.dataLogDir);
   for (const folder of sources) {
     const found = yield* gatherLogs(disk, folder, logs, snapshots, copyEnd);
     if (found.length > 0) report(folder, logs);
@@ -157,10 +166,16 @@ export function* claimLog(disk: Disk, homes: Homes, newId: string): Steps<void> 
   yield* remember(disk, homes, yield* readRecord(disk, versionOf(dataDir)), newId);
 }
 
-function* remember(disk: Disk, { dataDir, dataLogDir }: Homes, record: LogRecord | undefined, newId: string): Steps<void> {
+function* remember(
+  disk: Disk,
+  { dataDir, dataLogDir }: Homes,
+  record: LogRecord | undefined,
+  newId: string,
+): Steps<void> {
   const snapshots = versionOf(dataDir);
   if (dataLogDir === dataDir) {
-    if (record !== undefined && (yield* disk.size(recordPath(snapshots))) >= 0) yield* writeRecord(disk, snapshots, undefined);
+    if (record !== undefined && (yield* disk.size(recordPath(snapshots))) >= 0)
+      yield* writeRecord(disk, snapshots, undefined);
     return;
   }
   const id = (yield* readLogId(disk, dataLogDir)) ?? (record?.dataLogDir === dataLogDir ? record.id : newId);
@@ -203,7 +218,13 @@ function* formerLogs(disk: Disk, homes: Homes, record: LogRecord): Steps<string 
  * because a log that was begun from an older snapshot can continue with the same ones. `copyEnd` is
  * where the log ended when it left `to`: up to there `to` holds only an old copy. Returns the log files in `from`.
  */
-function* gatherLogs(disk: Disk, from: string, to: string, snapshots: string, copyEnd: Long | undefined): Steps<string[]> {
+function* gatherLogs(
+  disk: Disk,
+  from: string,
+  to: string,
+  snapshots: string,
+  copyEnd: Long | undefined,
+): Steps<string[]> {
   const found = yield* listLogs(disk, from);
   const present = yield* listLogs(disk, to);
   const last = found.length === 0 ? undefined : yield* lastRecord(disk, found);
@@ -241,7 +262,13 @@ function* repeatTruncation(disk: Disk, log: readonly LogFile[], copy: readonly L
 }
 
 /** The error for two logs with different histories. It tells the operator how to choose one. */
-function* divided(disk: Disk, found: readonly LogFile[], present: readonly LogFile[], last: Long, snapshots: string): Steps<Error> {
+function* divided(
+  disk: Disk,
+  found: readonly LogFile[],
+  present: readonly LogFile[],
+  last: Long,
+  snapshots: string,
+): Steps<Error> {
   const [from, to] = [folderOf(found[0].path), folderOf(present[0].path)];
   const end = yield* lastRecord(disk, present);
   const here = yield* listSnapshots(disk, snapshots);

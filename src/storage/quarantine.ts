@@ -25,10 +25,12 @@ export interface Quarantine {
 
 const rootOf = (folder: string): string => `${folder}/quarantine`;
 const both = ({ snapshots, logs }: Folders): string[] => [...new Set([snapshots, logs])];
-const markerOf = (folders: Folders, { reason, number }: Quarantine): string => `${folders.snapshots}/${MARKER}${reason}-${number}`;
+const markerOf = (folders: Folders, { reason, number }: Quarantine): string =>
+  `${folders.snapshots}/${MARKER}${reason}-${number}`;
 
 /** The data directory that takes the files of `folder`. */
-export const placeOf = (folder: string, { reason, number }: Quarantine): string => `${rootOf(folder)}/${reason}-${number}`;
+export const placeOf = (folder: string, { reason, number }: Quarantine): string =>
+  `${rootOf(folder)}/${reason}-${number}`;
 
 export const isMarker = (name: string): boolean => name.startsWith(MARKER);
 
@@ -48,7 +50,11 @@ export function* pendingQuarantines(disk: Disk, folders: Folders): Steps<Quarant
 
 export function* hasHistory(disk: Disk, folders: Folders): Steps<boolean> {
   for (const folder of both(folders)) {
-    if ((yield* listLogs(disk, folder)).length > 0 || (yield* listSnapshots(disk, folder)).some(({ zxid }) => !zxid.isZero())) return true;
+    if (
+      (yield* listLogs(disk, folder)).length > 0 ||
+      (yield* listSnapshots(disk, folder)).some(({ zxid }) => !zxid.isZero())
+    )
+      return true;
   }
   return false;
 }
@@ -56,7 +62,8 @@ export function* hasHistory(disk: Disk, folders: Folders): Steps<boolean> {
 /** Chooses the place and writes the marker. From here on, a start after a crash completes the move. */
 export function* beginQuarantine(disk: Disk, folders: Folders, reason: Reason): Steps<Quarantine> {
   let newest = 0;
-  for (const folder of both(folders)) for (const { number } of yield* list(disk, folder, reason)) newest = Math.max(newest, number);
+  for (const folder of both(folders))
+    for (const { number } of yield* list(disk, folder, reason)) newest = Math.max(newest, number);
   const quarantine: Quarantine = { reason, number: (yield* hasHistory(disk, folders)) ? newest + 1 : 0 };
   yield* disk.touch(markerOf(folders, quarantine));
   return quarantine;
@@ -84,14 +91,18 @@ export function* moveHistory(disk: Disk, folders: Folders, quarantine: Quarantin
   }
   const { reason, number } = quarantine;
   if (folders.logs !== folders.snapshots) {
-    const [target, dataLogDir] = [`${placeOf(folders.snapshots, quarantine)}/version-2`, placeOf(folders.logs, quarantine)];
+    const [target, dataLogDir] = [
+      `${placeOf(folders.snapshots, quarantine)}/version-2`,
+      placeOf(folders.logs, quarantine),
+    ];
     for (const folder of [target, `${dataLogDir}/version-2`]) yield* removeLeftovers(disk, folder);
     yield* writeRecord(disk, target, { id: nameOf(dataLogDir), dataLogDir });
     // An interrupted attempt may have written the id without making its name durable.
     yield* disk.syncDir(dataLogDir);
   }
   for (const folder of both(folders)) {
-    for (const old of yield* list(disk, folder, reason)) if (old.number <= number - KEPT[reason]) yield* evict(disk, placeOf(folder, old));
+    for (const old of yield* list(disk, folder, reason))
+      if (old.number <= number - KEPT[reason]) yield* evict(disk, placeOf(folder, old));
   }
 }
 

@@ -41,7 +41,11 @@ function* newestSound(disk: Disk, folders: Folders, upTo: Long): Steps<SnapshotF
  * Passes the newest intact snapshot to `sink`. Only its end proves that it is intact, so a part of a
  * damaged one may come first. The next `begin` starts over.
  */
-function* loadNewest(disk: Disk, folders: Folders, sink: SnapshotSink): Steps<{ file: SnapshotFile | undefined; rejected: Rejected[] }> {
+function* loadNewest(
+  disk: Disk,
+  folders: Folders,
+  sink: SnapshotSink,
+): Steps<{ file: SnapshotFile | undefined; rejected: Rejected[] }> {
   const rejected: Rejected[] = [];
   let hasBegun = false;
   const noted: SnapshotSink = {
@@ -88,7 +92,13 @@ function* tryToLoad(disk: Disk, file: SnapshotFile, sink: SnapshotSink): Steps<S
 }
 
 /** Passes the history to `sink`, and checks that it is complete and reaches `marks`. Changes no file. */
-export function* readHistory(disk: Disk, folders: Folders, marks: Marks, sink: RecoverySink, logger: Logger): Steps<RecoveredHistory> {
+export function* readHistory(
+  disk: Disk,
+  folders: Folders,
+  marks: Marks,
+  sink: RecoverySink,
+  logger: Logger,
+): Steps<RecoveredHistory> {
   const { file, rejected } = yield* loadNewest(disk, folders, sink);
   for (const bad of rejected) logger('warn', `skipped an unusable snapshot: ${describeFault(bad.file, bad.fault)}`);
   const base = file?.zxid;
@@ -113,7 +123,10 @@ export function* readHistory(disk: Disk, folders: Folders, marks: Marks, sink: R
 export function* settleHistory(disk: Disk, folders: Folders, found: Replay, logger: Logger): Steps<void> {
   if (found.torn !== undefined) {
     const { file, end } = found.torn;
-    const dropped = end.dropped === undefined ? {} : { firstDropped: formatZxid(end.dropped[0]), lastDropped: formatZxid(end.dropped[1]) };
+    const dropped =
+      end.dropped === undefined
+        ? {}
+        : { firstDropped: formatZxid(end.dropped[0]), lastDropped: formatZxid(end.dropped[1]) };
     logger('warn', 'truncating a torn write at the end of the log', {
       file: file.path,
       offset: end.offset,
@@ -132,10 +145,16 @@ export function* settleHistory(disk: Disk, folders: Folders, found: Replay, logg
  * that cannot be read here, nothing shows that the data is corrupt.
  */
 function blaming(disk: Disk, rejected: readonly Rejected[], error: unknown): unknown {
-  if (rejected.length === 0 || !(error instanceof Error) || error instanceof DiskError || error instanceof Cancelled) return error;
-  const faults = rejected.map(({ file, fault }) => describeFault(file, fault)).filter((fault) => !error.message.includes(fault));
-  const message = faults.length === 0 ? error.message : `${error.message}; snapshots that cannot be used: ${faults.join('; ')}`;
-  const isUnsupported = rejected.some(({ file }) => file.compression === 'snappy' || (file.compression === 'gzip' && !disk.gunzip));
+  if (rejected.length === 0 || !(error instanceof Error) || error instanceof DiskError || error instanceof Cancelled)
+    return error;
+  const faults = rejected
+    .map(({ file, fault }) => describeFault(file, fault))
+    .filter((fault) => !error.message.includes(fault));
+  const message =
+    faults.length === 0 ? error.message : `${error.message}; snapshots that cannot be used: ${faults.join('; ')}`;
+  const isUnsupported = rejected.some(
+    ({ file }) => file.compression === 'snappy' || (file.compression === 'gzip' && !disk.gunzip),
+  );
   return error instanceof DataError && !isUnsupported ? corrupt(message) : new Error(message, { cause: error });
 }
 

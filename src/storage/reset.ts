@@ -39,9 +39,17 @@ export function* reset(disk: Disk, folders: Folders, watermark: WatermarkWriter,
     yield* disk.remove(`${dataDir}/${CONFIG_FILE}`);
   }
   const hasIdentity = typeof identity === 'string';
-  yield* watermark.store({ ...NO_MARKS, acceptedEpoch, hasIdentity, config: config === null ? undefined : marks.config });
+  yield* watermark.store({
+    ...NO_MARKS,
+    acceptedEpoch,
+    hasIdentity,
+    config: config === null ? undefined : marks.config,
+  });
   yield* writeEpoch(disk, snapshots, 'acceptedEpoch', acceptedEpoch);
-  yield* moveFiles(disk, snapshots, quarantine, [`${snapshots}/currentEpoch`, ...(hasIdentity ? [] : [`${snapshots}/${IDENTITY_FILE}`])]);
+  yield* moveFiles(disk, snapshots, quarantine, [
+    `${snapshots}/currentEpoch`,
+    ...(hasIdentity ? [] : [`${snapshots}/${IDENTITY_FILE}`]),
+  ]);
   yield* moveHistory(disk, folders, quarantine);
   yield* disk.touch(waitPath(folders));
   yield* endQuarantine(disk, folders, quarantine);
@@ -50,10 +58,13 @@ export function* reset(disk: Disk, folders: Folders, watermark: WatermarkWriter,
 /** The highest epoch that any intact file shows. */
 function* highestEpoch(disk: Disk, folders: Folders, marks: Marks): Steps<number> {
   const logs = yield* listLogs(disk, folders.logs);
-  const zxids = [...logs.slice(-1), ...(yield* listSnapshots(disk, folders.snapshots)).slice(0, 1)].map(({ zxid }) => zxid);
+  const zxids = [...logs.slice(-1), ...(yield* listSnapshots(disk, folders.snapshots)).slice(0, 1)].map(
+    ({ zxid }) => zxid,
+  );
   if (logs.length > 0) zxids.push(yield* lastIntactZxid(disk, logs[logs.length - 1]));
   const epochs = [marks.acceptedEpoch, ...[...zxids, ...marks.ends].map(epochOf)];
-  for (const name of EPOCH_NAMES) epochs.push((yield* unlessCorrupt(readEpoch(disk, folders.snapshots, name)))?.epoch ?? 0);
+  for (const name of EPOCH_NAMES)
+    epochs.push((yield* unlessCorrupt(readEpoch(disk, folders.snapshots, name)))?.epoch ?? 0);
   return Math.max(...epochs);
 }
 
@@ -61,7 +72,12 @@ function* highestEpoch(disk: Disk, folders: Folders, marks: Marks): Steps<number
  * Finds {@link Recovered.whenEmpty}, and deletes the files that no longer apply. `isSynchronised`
  * says that a current epoch is stored, which ZooKeeper or an earlier release may have done.
  */
-export function* findWhenEmpty(disk: Disk, folders: Folders, hasHistory: boolean, isSynchronised: boolean): Steps<Recovered['whenEmpty']> {
+export function* findWhenEmpty(
+  disk: Disk,
+  folders: Folders,
+  hasHistory: boolean,
+  isSynchronised: boolean,
+): Steps<Recovered['whenEmpty']> {
   if (isSynchronised) yield* disk.remove(waitPath(folders));
   const waits = (yield* disk.size(waitPath(folders))) >= 0;
   // A server that waits may hold a part of a history, and the operator must be able to release it.

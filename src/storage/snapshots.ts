@@ -70,7 +70,9 @@ export function* finishInstall(disk: Disk, folders: Folders, logger: Logger): St
   for (const folder of own) pending.push(...(yield* listInstalls(disk, folder)));
   if (pending.length === 0) return;
   if (pending.length > 1)
-    throw new Error(`${pending.map((file) => file.path).join(' and ')}: only one of these can be the snapshot to install`);
+    throw new Error(
+      `${pending.map((file) => file.path).join(' and ')}: only one of these can be the snapshot to install`,
+    );
   const [file] = pending;
   const begun = (yield* pendingQuarantines(disk, folders)).find(({ reason }) => reason === 'replaced');
   if (begun !== undefined || (yield* hasHistory(disk, folders))) {
@@ -78,7 +80,10 @@ export function* finishInstall(disk: Disk, folders: Folders, logger: Logger): St
     yield* moveHistory(disk, folders, quarantine);
     yield* endQuarantine(disk, folders, quarantine);
     const place = placeOf(folders.snapshots, quarantine);
-    logger('info', 'a snapshot replaces the history: the old files are quarantined', { zxid: formatZxid(file.zxid), place });
+    logger('info', 'a snapshot replaces the history: the old files are quarantined', {
+      zxid: formatZxid(file.zxid),
+      place,
+    });
   } else {
     for (const folder of own) for (const empty of yield* listSnapshots(disk, folder)) yield* disk.remove(empty.path);
   }
@@ -88,7 +93,8 @@ export function* finishInstall(disk: Disk, folders: Folders, logger: Logger): St
 
 /** Reads a snapshot into `sink`. Throws {@link SnapshotError} if it cannot be used. */
 export function* loadSnapshot(disk: Disk, file: SnapshotFile, sink: SnapshotSink): Steps<void> {
-  if (file.compression === 'snappy') throw new SnapshotError('it is compressed with snappy, which is not supported', false);
+  if (file.compression === 'snappy')
+    throw new SnapshotError('it is compressed with snappy, which is not supported', false);
   const size = yield* disk.size(file.path);
   const reader = new SnapshotFileReader(file.zxid, sink, file.compression === 'none' ? size : 0);
   if (file.compression === 'gzip') {

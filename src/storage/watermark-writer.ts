@@ -111,11 +111,15 @@ export class WatermarkWriter {
     if (this.#isWriting || this.#due === 0 || this.#error !== null) return;
     this.#isWriting = true;
     if (this.#file === null) {
-      run(this.#clock, this.#disk.open(`${this.#folder}/${WATERMARK_FILE}`, this.#exists ? 'modify' : 'create'), (error, file) => {
-        this.#file = file ?? null;
-        this.#isWriting = false;
-        this.#continue(error);
-      });
+      run(
+        this.#clock,
+        this.#disk.open(`${this.#folder}/${WATERMARK_FILE}`, this.#exists ? 'modify' : 'create'),
+        (error, file) => {
+          this.#file = file ?? null;
+          this.#isWriting = false;
+          this.#continue(error);
+        },
+      );
       return;
     }
     const { file, path } = this.#file;

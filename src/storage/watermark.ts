@@ -31,7 +31,14 @@ export interface Marks extends Epochs {
   readonly config: ConfigMark | undefined;
 }
 
-export const NO_MARKS: Marks = { acceptedEpoch: 0, currentEpoch: 0, ends: [], committed: ZXID_NONE, hasIdentity: false, config: undefined };
+export const NO_MARKS: Marks = {
+  acceptedEpoch: 0,
+  currentEpoch: 0,
+  ends: [],
+  committed: ZXID_NONE,
+  hasIdentity: false,
+  config: undefined,
+};
 
 /** The file has two slots of one sector each. They are written in turn, so a torn write spares one. */
 export const SLOT_BYTES = 512;
@@ -104,7 +111,8 @@ export function* readWatermark(disk: Disk, folder: string): Steps<Watermark> {
   const { acceptedEpoch, currentEpoch } = slot.marks;
   for (const name of EPOCH_NAMES) {
     const file = yield* unlessCorrupt(readEpoch(disk, folder, name));
-    if (file?.hasChecksum === false) return { ...slot, state: 'stale', marks: { ...NO_MARKS, acceptedEpoch, currentEpoch } };
+    if (file?.hasChecksum === false)
+      return { ...slot, state: 'stale', marks: { ...NO_MARKS, acceptedEpoch, currentEpoch } };
   }
   return { ...slot, state: 'valid' };
 }
@@ -123,7 +131,8 @@ export const lossOf = (problem: string): DataError =>
  */
 export function checkEnds(folders: Folders, marks: Marks, base: Long, ends: readonly Long[]): void {
   for (const mark of marks.ends) {
-    if (compareZxid(mark, base) <= 0 || ends.some((end) => end.high === mark.high && compareZxid(end, mark) >= 0)) continue;
+    if (compareZxid(mark, base) <= 0 || ends.some((end) => end.high === mark.high && compareZxid(end, mark) >= 0))
+      continue;
     const before = ends.filter((end) => compareZxid(end, mark) < 0).at(-1) ?? base;
     throw lossOf(
       `${folders.logs}: the transactions after ${formatZxid(before)} up to ${formatZxid(mark)} were durable and are missing: a log or snapshot is corrupt, truncated or deleted`,
@@ -134,6 +143,7 @@ export function checkEnds(folders: Folders, marks: Marks, base: Long, ends: read
 /** Throws if an epoch is lower than it has been. */
 export function checkEpochs(folder: string, marks: Marks, epochs: Epochs): void {
   for (const name of EPOCH_NAMES) {
-    if (epochs[name] < marks[name]) throw lossOf(`${folder}/${name} is missing or lower than ${marks[name]}, which was stored`);
+    if (epochs[name] < marks[name])
+      throw lossOf(`${folder}/${name} is missing or lower than ${marks[name]}, which was stored`);
   }
 }

@@ -139,7 +139,12 @@ export class SimClient {
     }
   }
 
-  async #connect({ servers = this.#setup.servers, chroot = '', wire, ...options }: ClientOptions = {}): Promise<Session> {
+  async #connect({
+    servers = this.#setup.servers,
+    chroot = '',
+    wire,
+    ...options
+  }: ClientOptions = {}): Promise<Session> {
     const { machine, sockets, chance, addresses, serverAt, did } = this.#setup;
     const deeds = new WireDeeds(did);
     const session = await connectSession(addresses(servers) + chroot, {

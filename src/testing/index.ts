@@ -22,7 +22,16 @@ export { type TransportAbilities, transportConformance } from './conformance/tra
 export { type DiskImage, type DiskLatency, type Remains, SimDisk } from './disk/disk.ts';
 export type { CrashMoment, DiskCounts, DiskFault, StepPattern } from './disk/disk-faults.ts';
 // Exploring many seeds, repeating one and shrinking a failure.
-export { type Exploration, ExplorationFailed, type ExploreOptions, explore, replay, report, shrink, traceOf } from './explore/explore.ts';
+export {
+  type Exploration,
+  ExplorationFailed,
+  type ExploreOptions,
+  explore,
+  replay,
+  report,
+  shrink,
+  traceOf,
+} from './explore/explore.ts';
 export { FAULT_KINDS, type Fault, type FaultKind, type FaultMix, type WholeFault } from './explore/faults.ts';
 export { finale } from './explore/finale.ts';
 export { type RunControl, type RunOptions, type RunResult, runSeed, type Scenario } from './explore/run.ts';

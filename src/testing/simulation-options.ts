@@ -108,13 +108,17 @@ export interface PartitionOptions {
 
 /** The checked options of every node, with the defaults of a simulation. */
 export function sharedOptionsOf({ ensemble }: SimulationOptions): SharedOptions {
-  return { digest: true, ...checkedOptions<SharedOptions>({ clientPort: CLIENT_PORT, ...ensemble }, NODE_RULES, warnerOf()) };
+  return {
+    digest: true,
+    ...checkedOptions<SharedOptions>({ clientPort: CLIENT_PORT, ...ensemble }, NODE_RULES, warnerOf()),
+  };
 }
 
 /** The servers of the options, each on a host of its own. */
 export function specsOf(options: SimulationOptions): ServerSpec[] {
   const { servers = 3, observers = 0 } = options;
-  const wanted: SimulatedServer[] = typeof servers === 'number' ? Array.from({ length: servers }, (_, i) => ({ id: i + 1 })) : [...servers];
+  const wanted: SimulatedServer[] =
+    typeof servers === 'number' ? Array.from({ length: servers }, (_, i) => ({ id: i + 1 })) : [...servers];
   const first = Math.max(...wanted.map((server) => server.id)) + 1;
   for (let i = 0; i < observers; i++) wanted.push({ id: first + i, role: 'observer' });
   return wanted.map(specOf);

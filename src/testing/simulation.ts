@@ -37,7 +37,13 @@ import { Kernel } from './time/kernel.ts';
 import { Machine } from './time/machine.ts';
 import { FIRST_CLIENT, formatLine, Trace, whoIs } from './time/trace.ts';
 
-export type { PartitionOptions, ProcessParts, SharedOptions, SimulatedServer, SimulationOptions } from './simulation-options.ts';
+export type {
+  PartitionOptions,
+  ProcessParts,
+  SharedOptions,
+  SimulatedServer,
+  SimulationOptions,
+} from './simulation-options.ts';
 
 /**
  * A whole ensemble in this process: real nodes with the real TCP codecs and the real file storage,
@@ -148,13 +154,20 @@ export class Simulation implements Disposable {
         filter: () => this.#filter,
         voteFilter: () => this.#voteFilter,
       },
-      options: { ...this.#ensemble, servers, sockets: tapPortSockets(sockets, (deed) => this.#probes.did(spec.id, deed)) },
+      options: {
+        ...this.#ensemble,
+        servers,
+        sockets: tapPortSockets(sockets, (deed) => this.#probes.did(spec.id, deed)),
+      },
       transport: () => transport?.(parts) ?? tcpTransport({ sockets }),
       storage: () => storage?.(parts) ?? fileStorage({ dataDir: '/data', fs: disk, preAllocSize, logSizeLimit }),
       walk: () => new SlowWalk(machine.clock, chance.fork('walk'), options.snapshotPause ?? 0),
       syncPause: options.syncPause,
       applicationProbe: sides.application,
-      threadDelay: options.threadLatency === undefined ? null : this.#threadDelay(machine, chance.fork('threads'), options.threadLatency),
+      threadDelay:
+        options.threadLatency === undefined
+          ? null
+          : this.#threadDelay(machine, chance.fork('threads'), options.threadLatency),
     });
   }
 
@@ -201,7 +214,8 @@ export class Simulation implements Disposable {
   /** The node of the running process. Throws if the server is down. */
   node(id: number): EnsembleNode {
     const server = this.#server(id);
-    if (server.node === null) throw new Error(`server ${id} is down${server.error === null ? '' : `: ${server.error.message}`}`);
+    if (server.node === null)
+      throw new Error(`server ${id} is down${server.error === null ? '' : `: ${server.error.message}`}`);
     return awaitable(server.node, this.kernel, server.machine);
   }
 
@@ -270,9 +284,15 @@ export class Simulation implements Disposable {
   async settled(within = this.#settleTimeout): Promise<void> {
     const isSettled = (): boolean => {
       const { leader } = this;
-      return [...this.#servers.values()].every(({ id, node }) => node === null || (leader !== undefined && this.serves(id, leader)));
+      return [...this.#servers.values()].every(
+        ({ id, node }) => node === null || (leader !== undefined && this.serves(id, leader)),
+      );
     };
-    await this.kernel.until(isSettled, this.#paused() + within, () => `one leader for all that are up; ${this.states()}`);
+    await this.kernel.until(
+      isSettled,
+      this.#paused() + within,
+      () => `one leader for all that are up; ${this.states()}`,
+    );
   }
 
   /** The time for an election, and for the round trips in which an application in another thread gets its tree. */

@@ -53,7 +53,10 @@ class LinkEnd<Out, In> implements ThreadLink<Out, In> {
  * Makes the engine of an application's node: a replica behind a link between threads, but in this
  * thread. The node needs {@link applicationOptions}.
  */
-export function inTwoThreads(options: ResolvedOptions, { delay, ...parts }: TwoThreads): (hooks: ReplicaHooks) => Engine {
+export function inTwoThreads(
+  options: ResolvedOptions,
+  { delay, ...parts }: TwoThreads,
+): (hooks: ReplicaHooks) => Engine {
   const open = () => {
     const here = new LinkEnd<ToReplica, ToApplication>(delay, 'replica');
     const there = new LinkEnd<ToApplication, ToReplica>(delay, 'application');

@@ -11,7 +11,8 @@ export interface ErrorRecord {
   readonly cause: ErrorRecord | null;
 }
 
-const isPlain = (value: unknown): value is string | number | boolean => ['string', 'number', 'boolean'].includes(typeof value);
+const isPlain = (value: unknown): value is string | number | boolean =>
+  ['string', 'number', 'boolean'].includes(typeof value);
 
 export function errorRecord(error: Error): ErrorRecord {
   const { name, message, stack, cause } = error;
@@ -30,7 +31,8 @@ export function errorOf(record: ErrorRecord): Error {
 
 function ofClass({ name, message, fields }: ErrorRecord, options: ErrorOptions | undefined): Error {
   const { code, outcome, path } = fields;
-  if (name === 'ZabError') return new ZabError(code as ErrorCode, message, outcome as Outcome, path as string | undefined, options);
+  if (name === 'ZabError')
+    return new ZabError(code as ErrorCode, message, outcome as Outcome, path as string | undefined, options);
   if (name === 'DataError') return new DataError(code as DataError['code'], message, options);
   return name === 'InvariantError' ? new InvariantError(message, options) : new Error(message, options);
 }
@@ -52,4 +54,6 @@ export const sentFields = (fields: Fields): Fields =>
 
 /** The fields again, with their errors. */
 export const shownFields = (fields: Fields): Fields =>
-  Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, isPlain(value) ? value : errorOf((value as SentError).error)]));
+  Object.fromEntries(
+    Object.entries(fields).map(([name, value]) => [name, isPlain(value) ? value : errorOf((value as SentError).error)]),
+  );

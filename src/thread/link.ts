@@ -51,7 +51,12 @@ export type ToApplication =
   /** A client of the replica's port has taken the session over. */
   | { readonly kind: 'taken'; readonly sessionId: Long }
   | { readonly kind: 'metrics'; readonly metrics: Readonly<Record<string, number>> }
-  | { readonly kind: 'log'; readonly level: LogLevel; readonly text: string; readonly fields: Readonly<Record<string, unknown>> }
+  | {
+      readonly kind: 'log';
+      readonly level: LogLevel;
+      readonly text: string;
+      readonly fields: Readonly<Record<string, unknown>>;
+    }
   | { readonly kind: 'audit'; readonly line: string; readonly entry: AuditEntry }
   /** The node of the replica has ended and released everything. */
   | { readonly kind: 'ended'; readonly error: ErrorRecord | null };

@@ -21,7 +21,8 @@ export class PostedLines {
     this.#post = post;
   }
 
-  readonly logger: Logger = (level, text, fields = {}) => this.#send({ kind: 'log', level, text, fields: sentFields(fields) }, text.length);
+  readonly logger: Logger = (level, text, fields = {}) =>
+    this.#send({ kind: 'log', level, text, fields: sentFields(fields) }, text.length);
 
   readonly audit: AuditLog = (line, entry) => this.#send({ kind: 'audit', line, entry }, line.length);
 

@@ -74,7 +74,9 @@ export class RemoteReplica implements Engine {
     this.#parts = parts;
     this.servers = options.servers;
     this.self = options.self;
-    this.#packets = new PacketOutput((bytes) => this.#link?.post({ kind: 'packets', bytes, generation: this.#generation }));
+    this.#packets = new PacketOutput((bytes) =>
+      this.#link?.post({ kind: 'packets', bytes, generation: this.#generation }),
+    );
   }
 
   // ---- Engine ----
@@ -263,6 +265,9 @@ export class RemoteReplica implements Engine {
     this.#hasEnded = true;
     this.serving = false;
     if (this.#stopped !== null) this.#stopped();
-    else this.#hooks.fatal(error ?? new ZabError('NODE_STOPPED', 'NODE_STOPPED: the replica was stopped in its thread', 'unknown'));
+    else
+      this.#hooks.fatal(
+        error ?? new ZabError('NODE_STOPPED', 'NODE_STOPPED: the replica was stopped in its thread', 'unknown'),
+      );
   }
 }

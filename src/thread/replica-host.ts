@@ -43,7 +43,10 @@ export class ReplicaHost {
   readonly #hangTimeout: number;
   #metricsTimer: TimerHandle = null;
   #areMetricsUnread = false;
-  /** How long the application has owed an answer, ms. Counted in periods, so that a pause of the whole process does not count. */
+  /**
+   * How long the application has owed an answer, ms. Counted in periods, so that a pause of the whole process does not
+   * count.
+   */
   #silence = 0;
 
   constructor(options: ResolvedOptions, parts: ReplicaHostParts) {

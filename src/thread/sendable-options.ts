@@ -59,15 +59,24 @@ const INTEROP_EXPORTS: ReadonlySet<string> = new Set(['default', 'module.exports
 export function exportedOptions(exports: object, warn: Warn): Record<string, unknown> {
   const given = Object.entries(exports).filter(([, value]) => value !== undefined);
   const named = given.filter(([name]) => !INTEROP_EXPORTS.has(name));
-  if (named.length === 0 && given.length > 0) warn('the default export of thread.module has no effect: export each option by its name');
+  if (named.length === 0 && given.length > 0)
+    warn('the default export of thread.module has no effect: export each option by its name');
   const staying = named.map(([name]) => name).filter((name) => STAYING.has(name));
-  warnIneffective(Object.fromEntries(named), staying, 'as an export of thread.module: pass it to createEnsembleNode', warn);
+  warnIneffective(
+    Object.fromEntries(named),
+    staying,
+    'as an export of thread.module: pass it to createEnsembleNode',
+    warn,
+  );
   return Object.fromEntries(named.filter(([name]) => !STAYING.has(name)));
 }
 
 function notSendable(name: string): ZabError {
   const way = `export it as ${name} from a module, and name that with thread: { module: new URL('./module.js', import.meta.url) }`;
-  return new ZabError('BAD_OPTIONS', `option ${name}: has functions, which can't be sent to the thread of the replica; ${way}`);
+  return new ZabError(
+    'BAD_OPTIONS',
+    `option ${name}: has functions, which can't be sent to the thread of the replica; ${way}`,
+  );
 }
 
 function isSendable(value: unknown): boolean {

@@ -147,7 +147,9 @@ export class StateFeed {
     if (!serves && this.generation !== 0) this.#tellServing(0);
     // Without its tree the application sees a server that still synchronises.
     const shown: Shown =
-      isShown || this.#actual.role === 'stopped' ? this.#actual : { role: 'looking', leaderId: undefined, epoch: this.#told.epoch };
+      isShown || this.#actual.role === 'stopped'
+        ? this.#actual
+        : { role: 'looking', leaderId: undefined, epoch: this.#told.epoch };
     if (shown.role !== this.#told.role || shown.leaderId !== this.#told.leaderId || shown.epoch !== this.#told.epoch) {
       this.#told = shown;
       this.tell({ kind: 'role', ...shown });
@@ -176,7 +178,8 @@ export class StateFeed {
       this.#laterBytes += writer.pos;
     }
     // A snapshot waits by itself for an application that is slow.
-    const waiting = this.#tree === 'shown' ? this.allBytes - Math.max(this.readBytes, this.#snapshotEnd) : this.#laterBytes;
+    const waiting =
+      this.#tree === 'shown' ? this.allBytes - Math.max(this.readBytes, this.#snapshotEnd) : this.#laterBytes;
     if (waiting <= this.#maxUnread) return;
     this.#dropTree();
     this.#update();

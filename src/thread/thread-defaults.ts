@@ -10,5 +10,7 @@ type Timing = Pick<PortableNodeOptions, 'tickTime' | 'syncLimit' | 'leaderTimeou
  */
 export function withThreadDefaults<T extends Timing>(options: T): T {
   const { tickTime, syncLimit, leaderTimeout } = options;
-  return (tickTime ?? syncLimit ?? leaderTimeout) === undefined ? { ...options, leaderTimeout: LEADER_TIMEOUT } : options;
+  return (tickTime ?? syncLimit ?? leaderTimeout) === undefined
+    ? { ...options, leaderTimeout: LEADER_TIMEOUT }
+    : options;
 }

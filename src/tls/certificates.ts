@@ -5,9 +5,14 @@ import { derAt, readDer } from '../util/der.ts';
 
 export type Purpose = 'serverAuth' | 'clientAuth';
 
-const PURPOSES: Readonly<Record<Purpose, string>> = { serverAuth: '1.3.6.1.5.5.7.3.1', clientAuth: '1.3.6.1.5.5.7.3.2' };
+const PURPOSES: Readonly<Record<Purpose, string>> = {
+  serverAuth: '1.3.6.1.5.5.7.3.1',
+  clientAuth: '1.3.6.1.5.5.7.3.2',
+};
 
-/** Bits of the key usage, of which one is required: digitalSignature, keyAgreement and, for a server, keyEncipherment. */
+/**
+ * Bits of the key usage, of which one is required: digitalSignature, keyAgreement and, for a server, keyEncipherment.
+ */
 const KEY_USAGES: Readonly<Record<Purpose, number>> = { serverAuth: 0xa8, clientAuth: 0x88 };
 
 /* Object identifiers, as the hexadecimal digits of their content in DER. */
@@ -35,7 +40,11 @@ function extensionsOf({ raw }: X509Certificate): Extension[] {
   if (field === undefined) return [];
   return readDer(derAt(field.content, 0).content).map(({ content }) => {
     const [id, ...rest] = readDer(content);
-    return { id: hex(id.content), isCritical: rest.length > 1 && rest[0].content[0] !== 0, value: rest[rest.length - 1].content };
+    return {
+      id: hex(id.content),
+      isCritical: rest.length > 1 && rest[0].content[0] !== 0,
+      value: rest[rest.length - 1].content,
+    };
   });
 }
 
@@ -57,7 +66,8 @@ export const allows = (certificate: X509Certificate, purpose: Purpose): boolean 
 export const isIssuedBy = (certificate: X509Certificate, issuer: X509Certificate): boolean =>
   certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
 
-export const hasStrongSignature = ({ raw }: X509Certificate): boolean => STRONG_SIGNATURE.test(hex(derAt(raw, 0, 1, 0).content));
+export const hasStrongSignature = ({ raw }: X509Certificate): boolean =>
+  STRONG_SIGNATURE.test(hex(derAt(raw, 0, 1, 0).content));
 
 export const hasNameConstraints = (certificate: X509Certificate): boolean =>
   extensionsOf(certificate).some(({ id }) => id === NAME_CONSTRAINTS);
@@ -67,8 +77,11 @@ export function chainFault(certificate: X509Certificate, purpose: Purpose): stri
   const now = Date.now();
   if (!isValidAt(certificate, now)) return now < validityOf(certificate)[0] ? 'CERT_NOT_YET_VALID' : 'CERT_HAS_EXPIRED';
   if (!allows(certificate, purpose)) return 'INVALID_PURPOSE';
-  if ((certificate.publicKey.asymmetricKeyDetails?.modulusLength ?? MIN_RSA_BITS) < MIN_RSA_BITS) return 'CERT_REJECTED';
-  return extensionsOf(certificate).some(({ id, isCritical }) => isCritical && !UNDERSTOOD.includes(id)) ? 'CERT_REJECTED' : undefined;
+  if ((certificate.publicKey.asymmetricKeyDetails?.modulusLength ?? MIN_RSA_BITS) < MIN_RSA_BITS)
+    return 'CERT_REJECTED';
+  return extensionsOf(certificate).some(({ id, isCritical }) => isCritical && !UNDERSTOOD.includes(id))
+    ? 'CERT_REJECTED'
+    : undefined;
 }
 
 /** Like {@link chainFault}, for the certificate that a peer presents as its own. */

@@ -1,5 +1,11 @@
 import { isIP, type Socket, type TcpNetConnectOpts } from 'node:net';
-import { connect, createSecureContext, checkServerIdentity as defaultCheck, type SecureContext, type TLSSocket } from 'node:tls';
+import {
+  connect,
+  createSecureContext,
+  checkServerIdentity as defaultCheck,
+  type SecureContext,
+  type TLSSocket,
+} from 'node:tls';
 import type { Renewable, TlsClientOptions } from '../seams/tls.ts';
 import { contextOptions, Renewed } from './context.ts';
 import { clientFault, type Fault, type NodeError } from './faults.ts';
@@ -35,7 +41,8 @@ export class TlsClient {
       rejectUnauthorized: verifiesHere ? false : rejectUnauthorized,
       // An address cannot be asked for by name, but a certificate may be for it.
       servername: isIP(servername) === 0 ? servername : '',
-      checkServerIdentity: (_host, certificate) => (verifiesHere ? undefined : checkServerIdentity(servername, certificate)),
+      checkServerIdentity: (_host, certificate) =>
+        verifiesHere ? undefined : checkServerIdentity(servername, certificate),
     });
     if (verifiesHere) {
       // Node emits this where it would refuse the server itself: before it sends what has been written.

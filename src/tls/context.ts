@@ -10,7 +10,8 @@ import { Trust } from './trust.ts';
  * Handshakes in which OpenSSL 3.0 offers its other groups as well, those of finite fields, cost both
  * sides four times as much. Later versions have better defaults.
  */
-const GROUPS = /^3\.0\./.test(process.versions.openssl) && getFips() === 0 ? 'X25519:prime256v1:secp384r1:secp521r1' : 'auto';
+const GROUPS =
+  /^3\.0\./.test(process.versions.openssl) && getFips() === 0 ? 'X25519:prime256v1:secp384r1:secp521r1' : 'auto';
 
 /** The options as Node takes them, with the defaults filled in. Throws if `pfx` or `ca` cannot be used. */
 export const contextOptions = (options: TlsOptions, trust: Trust = new Trust(options)): SecureContextOptions =>
@@ -95,7 +96,9 @@ export class Renewed<Options extends TlsOptions, Made> {
       const trust = new Trust(options);
       return { options, made: this.#make(options, trust), staleAt: trust.staleAt };
     } catch (error) {
-      throw error instanceof ZabError ? error : new ZabError('BAD_OPTIONS', `TLS options: ${whatIsWrong(options, error as Error)}`);
+      throw error instanceof ZabError
+        ? error
+        : new ZabError('BAD_OPTIONS', `TLS options: ${whatIsWrong(options, error as Error)}`);
     }
   }
 }

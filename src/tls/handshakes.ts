@@ -63,7 +63,10 @@ export class Handshakes {
     server.on('secureConnection', (socket) => this.#done(socket, options, trust));
     server.on('tlsClientError', (error, socket) => {
       const { authorizationError } = socket;
-      this.#refuse(rawSocketOf(socket), authorizationError ? badCertificate(authorizationError) : handshakeFault(error));
+      this.#refuse(
+        rawSocketOf(socket),
+        authorizationError ? badCertificate(authorizationError) : handshakeFault(error),
+      );
     });
     return server;
   }

@@ -23,7 +23,8 @@ export function readJavaKeyStore(bytes: Buffer, password: string): JavaKeyStore 
   const secret = Buffer.from(password, 'utf16le').swap16();
   const end = bytes.length - SHA1_BYTES;
   const digest = sha1(secret, Buffer.from('Mighty Aphrodite'), bytes.subarray(0, Math.max(end, 0)));
-  if (!digest.equals(bytes.subarray(Math.max(end, 0)))) throw new Error('the password is wrong, or the file is damaged');
+  if (!digest.equals(bytes.subarray(Math.max(end, 0))))
+    throw new Error('the password is wrong, or the file is damaged');
   const input = new Input(bytes.subarray(0, end));
   input.uint32();
   const version = input.uint32();
@@ -34,7 +35,11 @@ export function readJavaKeyStore(bytes: Buffer, password: string): JavaKeyStore 
     // The alias, and the time when the entry was made.
     input.take(input.uint16());
     input.take(8);
-    if (isKey) keys.push({ key: unprotect(input.take(input.uint32()), secret), chain: input.list(() => certificate(input, version)) });
+    if (isKey)
+      keys.push({
+        key: unprotect(input.take(input.uint32()), secret),
+        chain: input.list(() => certificate(input, version)),
+      });
     else trusted.push(certificate(input, version));
   }
   return { keys, trusted };
@@ -58,7 +63,8 @@ function unprotect(info: Buffer, secret: Buffer): Uint8Array {
     if (at % SHA1_BYTES === 0) hash = sha1(secret, hash);
     key[at] ^= hash[at % SHA1_BYTES];
   }
-  if (!sha1(secret, key).equals(bytes.subarray(-SHA1_BYTES))) throw new Error('the key has another password than the store');
+  if (!sha1(secret, key).equals(bytes.subarray(-SHA1_BYTES)))
+    throw new Error('the key has another password than the store');
   return key;
 }
 

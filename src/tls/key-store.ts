@@ -30,8 +30,10 @@ export function readKeyStore(bytes: Buffer, password: string): OwnKey {
 function keyOptions(bytes: Buffer, password: string): OwnKey {
   if (isPem(bytes)) {
     const text = normalizePem(bytes);
-    if (!text.includes('PRIVATE KEY-----')) throw new Error('it has no private key; a PEM file needs the key and its certificates');
-    if (certificateBlocks(text).length === 0) throw new Error('it has no certificate; a PEM file needs the key and its certificates');
+    if (!text.includes('PRIVATE KEY-----'))
+      throw new Error('it has no private key; a PEM file needs the key and its certificates');
+    if (certificateBlocks(text).length === 0)
+      throw new Error('it has no certificate; a PEM file needs the key and its certificates');
     return { key: text, cert: text, passphrase: password };
   }
   if (!isJavaKeyStore(bytes)) return readPkcs12Key(bytes, password);
@@ -53,7 +55,9 @@ export function readTrustStore(bytes: Buffer, password: string): string[] {
 
 function trustedIn(bytes: Buffer, password: string): string[] {
   if (isPem(bytes)) return certificateBlocks(bytes).map(checked);
-  return isJavaKeyStore(bytes) ? readJavaKeyStore(bytes, password).trusted.map(pemOf) : readPkcs12Trusted(bytes, password);
+  return isJavaKeyStore(bytes)
+    ? readJavaKeyStore(bytes, password).trusted.map(pemOf)
+    : readPkcs12Trusted(bytes, password);
 }
 
 const isPem = (bytes: Buffer): boolean => normalizePem(bytes).includes('-----BEGIN ');

@@ -3,7 +3,10 @@ import type { asn1, pkcs12 } from 'node-forge';
 import { isIssuedBy } from './certificates.ts';
 import { loadForge } from './load-forge.cjs';
 
-/* PKCS12 stores, read by node-forge. Node's own reader would trust the CAs of a key store, and reads neither RC2 nor trust stores. */
+/*
+ * PKCS12 stores, read by node-forge. Node's own reader would trust the CAs of a key store, and reads neither RC2 nor
+ * trust stores.
+ */
 
 type Forge = ReturnType<typeof loadForge>;
 
@@ -17,7 +20,10 @@ interface Bag {
 /** The attribute by which Java marks a trusted certificate. */
 const TRUSTED_KEY_USAGE = '2.16.840.1.113894.746875.1.1';
 
-/** The first private key and its certificate chain, in PEM. Throws an error with the reason if the store has none or cannot be opened. */
+/**
+ * The first private key and its certificate chain, in PEM. Throws an error with the reason if the store has none or
+ * cannot be opened.
+ */
 export function readPkcs12Key(bytes: Uint8Array, password: string): { key: string; cert: string } {
   const bags = readBags(bytes, password);
   const info = bags.find((bag) => bag.key !== undefined)?.key;
@@ -37,7 +43,9 @@ export function readPkcs12Key(bytes: Uint8Array, password: string): { key: strin
 
 /** The certificates that Java trusts, in PEM. Throws an error with the reason if the store cannot be opened. */
 export const readPkcs12Trusted = (bytes: Uint8Array, password: string): string[] =>
-  certificatesIn(readBags(bytes, password).filter(({ attributes }) => attributes.trustedKeyUsage !== undefined)).map(String);
+  certificatesIn(readBags(bytes, password).filter(({ attributes }) => attributes.trustedKeyUsage !== undefined)).map(
+    String,
+  );
 
 const certificatesIn = (bags: readonly Bag[]): X509Certificate[] =>
   bags.flatMap(({ cert }) => (cert === undefined ? [] : [new X509Certificate(derOf(cert))]));
@@ -65,7 +73,13 @@ function configuredForge(): Forge {
   // It drops attributes that have no name.
   forge.pki.oids[TRUSTED_KEY_USAGE] = 'trustedKeyUsage';
   // Its own PBKDF2 is slow, and does not encode the password in UTF-8.
-  const pbkdf2 = (password: string | null, salt: string, rounds: number, length: number, hash: { algorithm: string }): string =>
+  const pbkdf2 = (
+    password: string | null,
+    salt: string,
+    rounds: number,
+    length: number,
+    hash: { algorithm: string },
+  ): string =>
     pbkdf2Sync(password ?? '', Buffer.from(salt, 'latin1'), rounds, length, hash.algorithm).toString('latin1');
   Object.assign(forge.pkcs5, { pbkdf2 });
   return forge;
@@ -84,7 +98,10 @@ function decrypt(forge: Forge, pfx: asn1.Asn1, password: string | undefined): pk
   }
 }
 
-/** The store without its MAC and without the entries that node-forge rejects, such as the secret keys of `keytool -genseckey`. */
+/**
+ * The store without its MAC and without the entries that node-forge rejects, such as the secret keys of `keytool
+ * -genseckey`.
+ */
 function withoutOtherBags({ asn1, pki: { oids } }: Forge, pfx: asn1.Asn1): asn1.Asn1 {
   const parts = ({ value }: asn1.Asn1): asn1.Asn1[] => value as asn1.Asn1[];
   const typeOf = (value: asn1.Asn1): string => asn1.derToOid(parts(value)[0].value as string);
@@ -94,8 +111,10 @@ function withoutOtherBags({ asn1, pki: { oids } }: Forge, pfx: asn1.Asn1): asn1.
     octets.value = asn1.toDer({ ...sequence, value: change(parts(sequence)) }).getBytes();
     return contentInfo;
   };
-  const isKnown = (bag: asn1.Asn1): boolean => [oids.keyBag, oids.pkcs8ShroudedKeyBag, oids.certBag].includes(typeOf(bag));
-  const filtered = (safe: asn1.Asn1): asn1.Asn1 => (typeOf(safe) === oids.data ? rewrite(safe, (bags) => bags.filter(isKnown)) : safe);
+  const isKnown = (bag: asn1.Asn1): boolean =>
+    [oids.keyBag, oids.pkcs8ShroudedKeyBag, oids.certBag].includes(typeOf(bag));
+  const filtered = (safe: asn1.Asn1): asn1.Asn1 =>
+    typeOf(safe) === oids.data ? rewrite(safe, (bags) => bags.filter(isKnown)) : safe;
   const [version, authSafe] = parts(pfx);
   return { ...pfx, value: [version, rewrite(authSafe, (safes) => safes.map(filtered))] };
 }

@@ -33,7 +33,10 @@ const ENCODED_PURPOSES: readonly (readonly [Purpose, string])[] = [
 export class Trust {
   /** The option `ca` for Node. Undefined means the public CAs. */
   readonly ca: string[] | undefined;
-  /** When this must be built again, in ms: OpenSSL does not check the validity period of an intermediate CA that is the anchor. */
+  /**
+   * When this must be built again, in ms: OpenSSL does not check the validity period of an intermediate CA that is the
+   * anchor.
+   */
   readonly staleAt: number;
   /** Certificates that are trusted as they are, and that OpenSSL may not find. */
   readonly #pinned: readonly X509Certificate[];
@@ -47,15 +50,24 @@ export class Trust {
     const all = blocks.map(parse);
     const hasCrl = [crl ?? []].flat().length > 0;
     if (hasCrl && all.length > 0 && !all.some(isRoot)) {
-      throw new ZabError('BAD_OPTIONS', 'TLS options: crl needs the root CA in ca, because revocation is checked up to the root');
+      throw new ZabError(
+        'BAD_OPTIONS',
+        'TLS options: crl needs the root CA in ca, because revocation is checked up to the root',
+      );
     }
     // The trust settings of a TRUSTED CERTIFICATE may forbid its use, so it is left to OpenSSL.
     const plain = all.filter((_, at) => !blocks[at].startsWith('-----BEGIN TRUSTED'));
     const issuers = all.filter((certificate) => (certificate.ca || isRoot(certificate)) && isValidAt(certificate, now));
-    const topmost = plain.filter((certificate) => !isRoot(certificate) && !issuers.some((issuer) => isIssuedBy(certificate, issuer)));
-    const sameSubject = plain.filter((certificate) => all.some((other) => other !== certificate && other.subject === certificate.subject));
+    const topmost = plain.filter(
+      (certificate) => !isRoot(certificate) && !issuers.some((issuer) => isIssuedBy(certificate, issuer)),
+    );
+    const sameSubject = plain.filter((certificate) =>
+      all.some((other) => other !== certificate && other.subject === certificate.subject),
+    );
     const intermediates = topmost.filter((certificate) => issuers.includes(certificate));
-    this.ca = ca ? all.map((certificate, at) => (intermediates.includes(certificate) ? asAnchor(certificate) : blocks[at])) : undefined;
+    this.ca = ca
+      ? all.map((certificate, at) => (intermediates.includes(certificate) ? asAnchor(certificate) : blocks[at]))
+      : undefined;
     const changes = all.every(isRoot) ? [] : all.flatMap(validityOf);
     this.staleAt = Math.min(...changes.filter((time) => time > now));
     // Only OpenSSL checks revocation, so with `crl` its refusal is final.
@@ -106,10 +118,18 @@ function parse(block: string): X509Certificate {
 
 const isRoot = ({ subject, issuer }: X509Certificate): boolean => subject === issuer;
 
-/** What `openssl x509 -addtrust` writes. The settings replace OpenSSL's check of the extended key usage, so they repeat its limits. */
+/**
+ * What `openssl x509 -addtrust` writes. The settings replace OpenSSL's check of the extended key usage, so they repeat
+ * its limits.
+ */
 function asAnchor(certificate: X509Certificate): string {
-  const purposes = ENCODED_PURPOSES.filter(([purpose]) => allows(certificate, purpose)).map(([, id]) => Buffer.from(id, 'hex'));
+  const purposes = ENCODED_PURPOSES.filter(([purpose]) => allows(certificate, purpose)).map(([, id]) =>
+    Buffer.from(id, 'hex'),
+  );
   if (purposes.length === 0) return certificate.toString();
   const sequence = (content: Buffer): Buffer => Buffer.concat([Buffer.of(0x30, content.length), content]);
-  return pemBlock('TRUSTED CERTIFICATE', Buffer.concat([certificate.raw, sequence(sequence(Buffer.concat(purposes)))]).toString('base64'));
+  return pemBlock(
+    'TRUSTED CERTIFICATE',
+    Buffer.concat([certificate.raw, sequence(sequence(Buffer.concat(purposes)))]).toString('base64'),
+  );
 }

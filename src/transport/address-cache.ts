@@ -36,7 +36,11 @@ export class AddressCache implements Sockets {
   #names: ReadonlySet<string> = new Set();
   #timer: TimerHandle | null = null;
 
-  constructor(sockets: Sockets, known: KnownAddresses, { clock, logger }: { readonly clock: Clock; readonly logger: Logger }) {
+  constructor(
+    sockets: Sockets,
+    known: KnownAddresses,
+    { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+  ) {
     this.#sockets = sockets;
     this.#known = known;
     this.#clock = clock;

@@ -324,12 +324,18 @@ class MemoryNode implements OpenTransport, MemoryLinkOwner {
     }
     const network = this.#network;
     const stalled = network.barrier(this.id, peer) === 'stall';
-    later(network.clock, stalled ? this.connectTimeout : network.delay(this.id, peer) + network.delay(peer, this.id), () => {
-      const target = network.node(peer);
-      const barrier = network.barrier(this.id, peer);
-      if (target !== undefined && barrier === undefined) link.connect(target, (incoming) => target.handler.incoming(incoming));
-      else link.fail(stalled ? 'connect timeout' : barrier === 'refused' ? 'connection refused' : 'network unreachable');
-    });
+    later(
+      network.clock,
+      stalled ? this.connectTimeout : network.delay(this.id, peer) + network.delay(peer, this.id),
+      () => {
+        const target = network.node(peer);
+        const barrier = network.barrier(this.id, peer);
+        if (target !== undefined && barrier === undefined)
+          link.connect(target, (incoming) => target.handler.incoming(incoming));
+        else
+          link.fail(stalled ? 'connect timeout' : barrier === 'refused' ? 'connection refused' : 'network unreachable');
+      },
+    );
     return link;
   }
 

@@ -93,7 +93,8 @@ class Opening {
   #listen(address: string): void {
     const { sockets, port, accept, clock, logger } = this.#options;
     const trouble = (reason: string): void => {
-      if (this.#throttle.admits(reason, clock.now())) logger('warn', `could not accept a connection on ${this.#name}`, { reason });
+      if (this.#throttle.admits(reason, clock.now()))
+        logger('warn', `could not accept a connection on ${this.#name}`, { reason });
     };
     const listening = (error: Error | null, listener?: Listener): void => {
       if (listener === undefined) return this.#refused(error ?? new Error('the sockets gave no result'));
@@ -120,8 +121,10 @@ class Opening {
     const { clock, logger } = this.#options;
     const now = clock.now();
     const left = this.#since + patience - now;
-    if (this.#isGivenUp || left <= 0) return this.#done(new Error(`cannot listen on ${this.#name}: ${error.message}`, { cause: error }));
-    if (this.#throttle.admits(this.#name, now)) logger('warn', `Couldn't bind to ${this.#name}, trying again`, { reason: error.message });
+    if (this.#isGivenUp || left <= 0)
+      return this.#done(new Error(`cannot listen on ${this.#name}: ${error.message}`, { cause: error }));
+    if (this.#throttle.admits(this.#name, now))
+      logger('warn', `Couldn't bind to ${this.#name}, trying again`, { reason: error.message });
     this.#timer = clock.setTimer(Math.min(this.#wait, left), this.attempt);
     this.#wait = Math.min(2 * this.#wait, RETRY_LAST);
   }

@@ -40,14 +40,21 @@ export function quorumLogins(options: QuorumSaslOptions, random: Random): Quorum
     learnerRequireSasl = true,
     serverRequireSasl = learnerRequireSasl,
   } = options;
-  const bad = (name: string, rule: string): ZabError => new ZabError('BAD_OPTIONS', `option quorumSasl.${name}: ${rule}`);
+  const bad = (name: string, rule: string): ZabError =>
+    new ZabError('BAD_OPTIONS', `option quorumSasl.${name}: ${rule}`);
   for (const [name, value] of Object.entries({ username, password })) {
     if (typeof value !== 'string' || value === '') throw bad(name, 'must be a text that is not empty');
   }
   if (serverRequireSasl && !learnerRequireSasl) throw bad('serverRequireSasl', 'needs learnerRequireSasl');
   const passwords = new Map(Object.entries(users));
-  if (![...passwords.values()].every((text) => typeof text === 'string')) throw bad('users', 'must be an object of passwords by user name');
-  return { login: learnerRequireSasl ? { username, password } : null, users: passwords, isRequired: serverRequireSasl, random };
+  if (![...passwords.values()].every((text) => typeof text === 'string'))
+    throw bad('users', 'must be an object of passwords by user name');
+  return {
+    login: learnerRequireSasl ? { username, password } : null,
+    users: passwords,
+    isRequired: serverRequireSasl,
+    random,
+  };
 }
 
 /**
@@ -76,7 +83,8 @@ export class QuorumLogin {
     socket.write(encodeAuthPacket(AuthStatus.inProgress, SaslClient.first));
     const take = (packet: AuthPacket | null): boolean => {
       if (packet === null) throw new Error('the other server takes no logins');
-      if (packet.status === AuthStatus.error) throw new Error('the other server refuses the login: the user, the password, or all logins');
+      if (packet.status === AuthStatus.error)
+        throw new Error('the other server refuses the login: the user, the password, or all logins');
       const answer = client.answer(packet.token);
       if (answer !== null) socket.write(encodeAuthPacket(AuthStatus.inProgress, answer));
       return answer === null;

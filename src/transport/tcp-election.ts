@@ -308,7 +308,8 @@ export class ElectionManager {
     if (!peer.isMember) return this.#forget(peer);
     const now = this.#options.clock.now();
     peer.reachedSince ??= now;
-    if (now - peer.reachedSince >= CONNECT_BACK_TIME) this.#missed(peer, 'it can be reached, but does not connect back to this server');
+    if (now - peer.reachedSince >= CONNECT_BACK_TIME)
+      this.#missed(peer, 'it can be reached, but does not connect back to this server');
     peer.retryAfter = Math.max(peer.retryAfter, KNOCK_PATIENCE);
     this.#retryLater(peer);
   }
@@ -403,7 +404,12 @@ export class ElectionManager {
    * The login follows the header. A server that only knocks, without one, sends nothing more, and
    * one that has nothing to say yet waits for what this one says.
    */
-  #checkLogin(connection: ElectionConnection, logins: QuorumLogins, rest: Uint8Array, introduce: (rest: Uint8Array) => void): void {
+  #checkLogin(
+    connection: ElectionConnection,
+    logins: QuorumLogins,
+    rest: Uint8Array,
+    introduce: (rest: Uint8Array) => void,
+  ): void {
     const { clock } = this.#options;
     const { phase } = connection;
     const login = QuorumLogin.accept(connection.socket, logins, (error, after) => {
@@ -438,7 +444,9 @@ export class ElectionManager {
     if (peer === undefined)
       return this.#reject(
         connection,
-        sid === this.#self.id ? `it claims to be server ${sid}, which is this server` : `server ${sid} is not in the ensemble`,
+        sid === this.#self.id
+          ? `it claims to be server ${sid}, which is this server`
+          : `server ${sid} is not in the ensemble`,
       );
     this.#options.sockets.refresh(peer.address.host);
     if (sid < this.#self.id) {
@@ -486,7 +494,11 @@ export class ElectionManager {
     this.#rejected++;
     const { remote } = socket;
     const isDue = this.#refusalLines.admits(remote.slice(0, remote.lastIndexOf(':')), this.#options.clock.now());
-    this.#options.logger(isDue ? 'warn' : 'debug', 'election connection refused', { remote, reason, refused: this.#rejected });
+    this.#options.logger(isDue ? 'warn' : 'debug', 'election connection refused', {
+      remote,
+      reason,
+      refused: this.#rejected,
+    });
   }
 
   // ---- a link that stands ----
@@ -566,4 +578,5 @@ export function headerOf({ id, host, electionPort }: ServerAddress): Uint8Array 
   return encodeElectionHeader({ sid: id, addresses: [`${name}:${electionPort}`] });
 }
 
-const nameOf = ({ id, host, electionPort }: ServerAddress): string => `${id} at election address ${host}:${electionPort}`;
+const nameOf = ({ id, host, electionPort }: ServerAddress): string =>
+  `${id} at election address ${host}:${electionPort}`;

@@ -109,7 +109,19 @@ class TcpTransport implements OpenTransport {
     this.#trackNames();
     const made = (socket: ByteSocket): void => void this.#alive.add(socket);
     this.#election = new ElectionManager(
-      { self, servers, clock, logger, connectTimeout, algorithm, acceptsOthers, sockets, logins, made, gone: this.#gone },
+      {
+        self,
+        servers,
+        clock,
+        logger,
+        connectTimeout,
+        algorithm,
+        acceptsOthers,
+        sockets,
+        logins,
+        made,
+        gone: this.#gone,
+      },
       handler,
     );
   }
@@ -146,11 +158,17 @@ class TcpTransport implements OpenTransport {
     this.#moving = new AbortController();
     const { signal } = this.#moving;
     // The others know only the new port, so it is tried for ever.
-    for (const name of PORTS) if (this.#listeners.get(name)?.port !== self[name]) this.#listenOn(name, 0, signal, () => {});
+    for (const name of PORTS)
+      if (this.#listeners.get(name)?.port !== self[name]) this.#listenOn(name, 0, signal, () => {});
   }
 
   /** Opens a port and then closes the one that it replaces. */
-  #listenOn(name: PortName, bindRetry: number, signal: AbortSignal | undefined, done: (error: Error | null) => void): void {
+  #listenOn(
+    name: PortName,
+    bindRetry: number,
+    signal: AbortSignal | undefined,
+    done: (error: Error | null) => void,
+  ): void {
     const { clock, logger, connectTimeout } = this.#options;
     const { listenHost = this.#options.self.host } = this.#tcp;
     const port = this.#self[name];
@@ -203,7 +221,9 @@ class TcpTransport implements OpenTransport {
     const address = this.#servers.find((server) => server.id === peer);
     if (this.#closed || address === undefined)
       return this.#deadLink(peer, handler, this.#closed ? null : `server ${peer} is not in the ensemble`);
-    const link = this.#newLink('learner', `${address.host}:${address.quorumPort}`, (reason) => this.#dialled(address, reason));
+    const link = this.#newLink('learner', `${address.host}:${address.quorumPort}`, (reason) =>
+      this.#dialled(address, reason),
+    );
     this.#carry(link, this.#sockets.connect(address.host, address.quorumPort, link));
     link.attach(handler);
     return link;
@@ -224,15 +244,30 @@ class TcpTransport implements OpenTransport {
     link.carry(socket);
   }
 
-  #newLink(side: 'leader' | 'learner', remote: string, dialled: (reason: string | null) => void = () => {}): TcpQuorumLink {
+  #newLink(
+    side: 'leader' | 'learner',
+    remote: string,
+    dialled: (reason: string | null) => void = () => {},
+  ): TcpQuorumLink {
     const { clock, logger, connectTimeout } = this.#options;
-    const maxPacket = side === 'learner' ? Math.max(this.#options.maxPacket, LARGEST_TRANSACTION) : this.#options.maxPacket;
+    const maxPacket =
+      side === 'learner' ? Math.max(this.#options.maxPacket, LARGEST_TRANSACTION) : this.#options.maxPacket;
     const released = (link: TcpQuorumLink, reason: string): void => {
       this.#links.delete(link);
       logger('debug', 'quorum link closed', { remote, reason });
     };
     const { logins = null } = this.#tcp;
-    const link = new TcpQuorumLink({ clock, side, remote, maxPacket, logins, connectTimeout, dialled, released, gone: this.#gone });
+    const link = new TcpQuorumLink({
+      clock,
+      side,
+      remote,
+      maxPacket,
+      logins,
+      connectTimeout,
+      dialled,
+      released,
+      gone: this.#gone,
+    });
     this.#links.add(link);
     return link;
   }

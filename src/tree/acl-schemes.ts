@@ -20,7 +20,8 @@ export const PLAIN_RULES: AclRules = { superDigest: null, schemes: new Map() };
 const TYPE =
   /\s*(?:CN|C|L|ST?|O|OU|T|IP|STREET|DC|DNQ|DNQUALIFIER|SURNAME|GIVENNAME|INITIALS|GENERATION|EMAIL|EMAILADDRESS|UID|SERIALNUMBER|(?:OID\.)?[0-2](?:\.\d+)+)\s*=\s*/iy;
 /** Its value: bytes, quoted, or with a backslash before special characters. Then a separator or the end. */
-const VALUE = /(?:#(?:[\da-f]{2})+|"(?:[^"\\]|\\.)*"\s*|(?!#)(?:[^,+;<>"\\]|\\(?:[,=+<>#;"\\ ]|[\da-f]{2}))*)([,+;]|$)/isy;
+const VALUE =
+  /(?:#(?:[\da-f]{2})+|"(?:[^"\\]|\\.)*"\s*|(?!#)(?:[^,+;<>"\\]|\\(?:[,=+<>#;"\\ ]|[\da-f]{2}))*)([,+;]|$)/isy;
 
 /** Whether Java reads a text as the subject of a certificate: the rule for ids of scheme x509. */
 export function isDistinguishedName(text: string): boolean {

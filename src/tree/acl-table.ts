@@ -121,7 +121,13 @@ export class AclTable {
   }
 
   #insert(key: number, acl: readonly Acl[] | null, text: string): Entry {
-    const entry: Entry = { key, acl: acl && frozenCopy(acl), text, worldPerms: acl === null ? 0 : worldPerms(acl), refs: 0 };
+    const entry: Entry = {
+      key,
+      acl: acl && frozenCopy(acl),
+      text,
+      worldPerms: acl === null ? 0 : worldPerms(acl),
+      refs: 0,
+    };
     this.#byKey.set(key, entry);
     if (acl !== null && !this.#byText.has(text)) this.#byText.set(text, entry);
     if (key >= this.#next) this.#next = key + 1;

@@ -4,9 +4,13 @@ import { isSameSecret } from '../util/same-secret.ts';
 import { type AclRules, isDistinguishedName, isSaslName, PLAIN_RULES } from './acl-schemes.ts';
 
 /** world:anyone with every permission. */
-export const OPEN_ACL: readonly Acl[] = Object.freeze([Object.freeze({ perms: Perms.ALL, scheme: 'world', id: 'anyone' })]);
+export const OPEN_ACL: readonly Acl[] = Object.freeze([
+  Object.freeze({ perms: Perms.ALL, scheme: 'world', id: 'anyone' }),
+]);
 /** world:anyone may read: the ACL of /zookeeper/config. */
-export const READ_ACL: readonly Acl[] = Object.freeze([Object.freeze({ perms: Perms.READ, scheme: 'world', id: 'anyone' })]);
+export const READ_ACL: readonly Acl[] = Object.freeze([
+  Object.freeze({ perms: Perms.READ, scheme: 'world', id: 'anyone' }),
+]);
 /** Stands for a list that is not known: it permits nothing. */
 export const CLOSED_ACL: readonly Acl[] = Object.freeze([Object.freeze({ perms: 0, scheme: 'world', id: 'anyone' })]);
 
@@ -31,7 +35,12 @@ export function worldPerms(acl: readonly Acl[]): number {
  * An id of scheme `super`, or the digest id `superDigest`, has all. An empty list allows
  * everything, as in ZooKeeper.
  */
-export function checkAcl(acl: readonly Acl[], perm: number, ids: readonly Id[], rules: AclRules = PLAIN_RULES): boolean {
+export function checkAcl(
+  acl: readonly Acl[],
+  perm: number,
+  ids: readonly Id[],
+  rules: AclRules = PLAIN_RULES,
+): boolean {
   if (acl.length === 0 || isSuper(ids, rules.superDigest)) return true;
   for (const entry of acl) {
     if ((entry.perms & perm) === 0) continue;
@@ -46,7 +55,8 @@ export function checkAcl(acl: readonly Acl[], perm: number, ids: readonly Id[], 
 /** Whether `ids` bypass all checks. */
 export function isSuper(ids: readonly Id[], superDigest: string | null): boolean {
   for (const id of ids) {
-    if (id.scheme === 'super' || (superDigest !== null && id.scheme === 'digest' && isSameSecret(id.id, superDigest))) return true;
+    if (id.scheme === 'super' || (superDigest !== null && id.scheme === 'digest' && isSameSecret(id.id, superDigest)))
+      return true;
   }
   return false;
 }

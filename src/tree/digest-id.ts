@@ -25,7 +25,8 @@ const ALGORITHMS: Readonly<Record<string, readonly [name: string, length: number
   SHA3512: ['sha3-512', 64],
 };
 
-export const ALGORITHM_RULE = 'must be SHA1, SHA-224, SHA-256, SHA-384, SHA-512, SHA-512/224, SHA-512/256, SHA3-224 to SHA3-512, or MD5';
+export const ALGORITHM_RULE =
+  'must be SHA1, SHA-224, SHA-256, SHA-384, SHA-512, SHA-512/224, SHA-512/256, SHA3-224 to SHA3-512, or MD5';
 
 /** The algorithm that Java knows under this name; undefined for any other. */
 export function algorithmOf(javaName: string): { readonly name: string; readonly length: number } | undefined {
@@ -45,5 +46,7 @@ export function digestIdBy(hash: Hash | undefined, userPassword: string): string
 /** The length in bytes of the hash in a digest id; undefined for a text that is no such id. */
 export function hashLengthOf(id: string): number | undefined {
   const [, digits, padding] = /^[^:]+:([A-Za-z0-9+/]+)(={0,2})$/.exec(id) ?? [];
-  return digits !== undefined && (digits.length + padding.length) % 4 === 0 ? Math.floor((digits.length * 3) / 4) : undefined;
+  return digits !== undefined && (digits.length + padding.length) % 4 === 0
+    ? Math.floor((digits.length * 3) / 4)
+    : undefined;
 }

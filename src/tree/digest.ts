@@ -78,7 +78,8 @@ export class NodeDigester {
     const view = this.#view;
     for (let i = 0; i < STAT_WORDS; i++) view.setInt32(length + 4 * i, words[at + i]);
     length += 4 * STAT_WORDS;
-    if (length >= THRESHOLDS.hostCrcBytes && hostCrc32 !== undefined) return hostCrc32(this.#bytes.subarray(0, length)) | 0;
+    if (length >= THRESHOLDS.hostCrcBytes && hostCrc32 !== undefined)
+      return hostCrc32(this.#bytes.subarray(0, length)) | 0;
     return crc32(view, length);
   }
 }

@@ -244,7 +244,8 @@ export class Outstanding {
   /** Returns what the request only looked at. */
   end(): void {
     // V8 sets the length of an array by a call into its runtime, and drops the array's memory.
-    for (let change = this.#seen.pop(); change !== undefined; change = this.#seen.pop()) if (change.zxid === null) this.#recycle(change);
+    for (let change = this.#seen.pop(); change !== undefined; change = this.#seen.pop())
+      if (change.zxid === null) this.#recycle(change);
   }
 
   beginMulti(): void {

@@ -24,7 +24,8 @@ export const BUILT_IN = ['/zookeeper', '/zookeeper/quota', CONFIG_PATH];
 export const isSpecial = (path: string): boolean => path === '/' || BUILT_IN.includes(path);
 
 /** Whether a UTF-16 unit may not stand in a path (docs/internals/protocol/znodes.md#paths). */
-const isForbiddenUnit = (c: number): boolean => c <= 0x1f || (c >= 0x7f && c <= 0x9f) || (c >= 0xd800 && c <= 0xf8ff) || c >= 0xfff0;
+const isForbiddenUnit = (c: number): boolean =>
+  c <= 0x1f || (c >= 0x7f && c <= 0x9f) || (c >= 0xd800 && c <= 0xf8ff) || c >= 0xfff0;
 
 const SLASH = 0x2f;
 const DOT = 0x2e;
@@ -41,7 +42,10 @@ export function pathProblem(path: string): string | null {
     const c = i === length ? SLASH : path.charCodeAt(i);
     if (c === SLASH) {
       if (i === start) return `it has an empty name at ${start}`;
-      if (path.charCodeAt(start) === DOT && (i === start + 1 || (i === start + 2 && path.charCodeAt(start + 1) === DOT))) {
+      if (
+        path.charCodeAt(start) === DOT &&
+        (i === start + 1 || (i === start + 2 && path.charCodeAt(start + 1) === DOT))
+      ) {
         return `it has the relative name ${path.slice(start, i)} at ${start}`;
       }
       start = i + 1;
@@ -52,7 +56,8 @@ export function pathProblem(path: string): string | null {
   return null;
 }
 
-const codePoint = (text: string, at: number): string => `U+${text.codePointAt(at)!.toString(16).toUpperCase().padStart(4, '0')}`;
+const codePoint = (text: string, at: number): string =>
+  `U+${text.codePointAt(at)!.toString(16).toUpperCase().padStart(4, '0')}`;
 
 /**
  * The suffix of a sequential znode's name: ten characters, a minus sign included

@@ -313,12 +313,14 @@ export class Preparer {
     const path = this.#flat(isSequential(flags) ? record.path + sequenceSuffix(counter) : record.path);
     if (pathProblem(path) !== null) return this.#fail(Err.badArguments);
     if (this.#out.has(inner(path))) return this.#fail(Err.nodeExists);
-    if (ownerKind(parent.words[OWNER], parent.words[OWNER + 1]) === OwnerKind.session) return this.#fail(Err.noChildrenForEphemerals);
+    if (ownerKind(parent.words[OWNER], parent.words[OWNER + 1]) === OwnerKind.session)
+      return this.#fail(Err.noChildrenForEphemerals);
     if (this.#use?.exceeded(path, data?.length ?? 0, 1)) return this.#fail(Err.quotaExceeded);
     this.#use?.add(this.#zxid, path, data?.length ?? 0, 1);
 
     const ephemeral =
-      (type === Op.create || type === Op.create2) && (flags === CreateFlag.ephemeral || flags === CreateFlag.ephemeralSequential);
+      (type === Op.create || type === Op.create2) &&
+      (flags === CreateFlag.ephemeral || flags === CreateFlag.ephemeralSequential);
     const ttl = type === Op.createTtl ? record.ttl : 0;
     const parentCVersion = (counter + 1) | 0;
     this.#out.touch(parent, this.#zxid);

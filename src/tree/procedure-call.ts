@@ -40,7 +40,8 @@ export function callRequest({ name, args, defaultAcl }: ProcedureCall, isShown: 
     { op: Op.setData, path, data: args, version: -1 },
   ];
   // A leader that does not know this part refuses the call, so it creates no znode open to all.
-  if (defaultAcl !== OPEN_ACL) ops.unshift({ op: Op.create, path, data: null, acl: defaultAcl, flags: CreateFlag.persistent, ttl: 0 });
+  if (defaultAcl !== OPEN_ACL)
+    ops.unshift({ op: Op.create, path, data: null, acl: defaultAcl, flags: CreateFlag.persistent, ttl: 0 });
   return { op: Op.multi, ops };
 }
 

@@ -22,7 +22,13 @@ import { ACL_KEY, type Walk, type ZnodeTable } from './store/znode-table.ts';
 
 const long = (word: number): number[] => [word, word + 1];
 /** The stat words as a snapshot has them (docs/internals/protocol/files.md#snapshots). */
-const STORED_ORDER = [...[CZXID, MZXID, CTIME, MTIME].flatMap(long), VERSION, CVERSION, AVERSION, ...[OWNER, PZXID].flatMap(long)];
+const STORED_ORDER = [
+  ...[CZXID, MZXID, CTIME, MTIME].flatMap(long),
+  VERSION,
+  CVERSION,
+  AVERSION,
+  ...[OWNER, PZXID].flatMap(long),
+];
 
 /** A walk over the table in slices, while transactions go on. */
 export class TreeSnapshot implements SnapshotSource {

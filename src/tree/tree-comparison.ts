@@ -57,7 +57,8 @@ export class TreeComparison {
     for (const path of ['', ...BUILT_IN]) this.look(path);
     for (const path of this.#gone()) emit(EventType.nodeDeleted, outer(path));
     const first = this.#lateWithAncestors();
-    for (const path of [...first].sort((a, b) => a.length - b.length)) emit(this.#changes.get(path) as EventTypeCode, outer(path));
+    for (const path of [...first].sort((a, b) => a.length - b.length))
+      emit(this.#changes.get(path) as EventTypeCode, outer(path));
     for (const [path, type] of this.#changes) if (!first.has(path)) emit(type, outer(path));
   }
 

@@ -9,7 +9,12 @@ import { CHILDREN, type ZnodeTable } from './store/znode-table.ts';
  * The events for a watch on the znode at `path` alone when a snapshot of the leader replaces the whole
  * tree. A znode that was deleted and created again counts as both.
  */
-export function diffZnode(before: ZnodeTable, after: ZnodeTable, path: string, emit: (type: EventTypeCode, path: string) => void): void {
+export function diffZnode(
+  before: ZnodeTable,
+  after: ZnodeTable,
+  path: string,
+  emit: (type: EventTypeCode, path: string) => void,
+): void {
   const old = before.find(inner(path));
   const now = after.find(inner(path));
   const isKept = isSame(before, old, after, now);
@@ -34,7 +39,11 @@ export const hasSameData = (before: ZnodeTable, old: number, after: ZnodeTable, 
   areEqual(before.words(old), MZXID, after.words(now), MZXID) && before.data(old) === after.data(now);
 
 function hasSameChildren(before: ZnodeTable, old: number, after: ZnodeTable, now: number): boolean {
-  if (!areEqual(before.words(old), PZXID, after.words(now), PZXID) || before.get(old, CHILDREN) !== after.get(now, CHILDREN)) return false;
+  if (
+    !areEqual(before.words(old), PZXID, after.words(now), PZXID) ||
+    before.get(old, CHILDREN) !== after.get(now, CHILDREN)
+  )
+    return false;
   // A znode may have millions of children, and within one history the zxid is enough.
   if (zxidEquals(restorePoint(before), restorePoint(after))) return true;
   const path = before.path(old);
@@ -45,4 +54,5 @@ function hasSameChildren(before: ZnodeTable, old: number, after: ZnodeTable, now
 export const restorePoint = (table: ZnodeTable): Long => longAt(table.words(table.find(CONFIG_PATH)), PZXID);
 
 /** Whether two rows have the same zxid, each at a word of its own. */
-const areEqual = (a: Int32Array, i: number, b: Int32Array, j: number): boolean => a[i] === b[j] && a[i + 1] === b[j + 1];
+const areEqual = (a: Int32Array, i: number, b: Int32Array, j: number): boolean =>
+  a[i] === b[j] && a[i + 1] === b[j + 1];

@@ -82,7 +82,8 @@ function loadNode(tree: ZnodeTree, record: ZnodeRecord): void {
   const { table } = tree;
   const { path, data } = record;
   const parent = path === '' ? 0 : table.findParent(path);
-  if (path !== '' && (parent === 0 || !isBelowRoot(path))) throw new SnapshotError(`a snapshot with ${path} but without its parent`);
+  if (path !== '' && (parent === 0 || !isBelowRoot(path)))
+    throw new SnapshotError(`a snapshot with ${path} but without its parent`);
   let slot = table.insert(path, parent, data);
   if (slot === 0) {
     // The same path twice: the later one counts.

@@ -307,7 +307,8 @@ export class ZnodeTree {
       if (first === 0) first = err;
       if (results === null) continue;
       // What a procedure answers must reach its caller, whatever became of the rest.
-      if (failed) results.push({ type: -1, err, path: part.type === 13 && isAnswer(part.path) ? part.path : null, stat: null });
+      if (failed)
+        results.push({ type: -1, err, path: part.type === 13 && isAnswer(part.path) ? part.path : null, stat: null });
       else results.push(this.#partResult(part, err));
     }
     return first;

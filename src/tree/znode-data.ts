@@ -73,7 +73,9 @@ export class ZnodeData {
     const czxid = new Long(this.#czxidLow, this.#czxidHigh, true);
     const ctime = joined(this.#ctimeHigh, this.#ctimeLow);
     const dataLength = this.octets === null ? 0 : this.octets.length;
-    return this.#changed === null ? createdStat(czxid, ctime, dataLength) : this.#changed.toStat(czxid, ctime, dataLength);
+    return this.#changed === null
+      ? createdStat(czxid, ctime, dataLength)
+      : this.#changed.toStat(czxid, ctime, dataLength);
   }
 
   /**

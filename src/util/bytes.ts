@@ -24,7 +24,10 @@ type ViewConstructor = new (memory: ArrayBufferLike, at: number, length: number)
 const host = globalThis as unknown as {
   Buffer?: {
     allocUnsafeSlow(n: number): NativeBuffer;
-    from: { (b: ArrayBufferLike, o: number, n: number): NativeBuffer; (text: string, encoding: 'latin1' | 'utf8'): NativeBuffer };
+    from: {
+      (b: ArrayBufferLike, o: number, n: number): NativeBuffer;
+      (text: string, encoding: 'latin1' | 'utf8'): NativeBuffer;
+    };
     prototype: object;
     [Symbol.species]?: ViewConstructor;
   };
@@ -44,11 +47,14 @@ export function allocBytes(size: number): Uint8Array {
  * because V8 collects its whole heap after each 64 MB of other buffers. Some web pages may not.
  */
 export function allocWords(count: number): Int32Array {
-  return typeof SharedArrayBuffer === 'undefined' ? new Int32Array(count) : new Int32Array(new SharedArrayBuffer(4 * count));
+  return typeof SharedArrayBuffer === 'undefined'
+    ? new Int32Array(count)
+    : new Int32Array(new SharedArrayBuffer(4 * count));
 }
 
 /** The int32 at `at`, its highest byte first. */
-export const readInt = (b: Uint8Array, at: number): number => (b[at] << 24) | (b[at + 1] << 16) | (b[at + 2] << 8) | b[at + 3];
+export const readInt = (b: Uint8Array, at: number): number =>
+  (b[at] << 24) | (b[at + 1] << 16) | (b[at + 2] << 8) | b[at + 3];
 
 /** A view over the same memory that the functions of this file can work on: in Node a Buffer. */
 export function asBytes(view: Uint8Array): Uint8Array {
@@ -64,7 +70,8 @@ export const viewOf: (memory: ArrayBufferLike, at: number, length: number) => Ui
     ? (memory, at, length) => asBytes(new Uint8Array(memory, at, length))
     : (memory, at, length) => new View(memory, at, length);
 
-const sliceLatin1Native = (b: Uint8Array, start: number, end: number): string => (b as NativeBuffer).latin1Slice(start, end);
+const sliceLatin1Native = (b: Uint8Array, start: number, end: number): string =>
+  (b as NativeBuffer).latin1Slice(start, end);
 function sliceLatin1Portable(b: Uint8Array, start: number, end: number): string {
   let text = '';
   for (let at = start; at < end; at += 8192) {
@@ -76,9 +83,14 @@ function sliceLatin1Portable(b: Uint8Array, start: number, end: number): string 
  * Bytes `start..end` of `b` as {@link Octets}. `b` must come from {@link allocBytes} or {@link
  * asBytes}.
  */
-export const readOctets = (native ? sliceLatin1Native : sliceLatin1Portable) as (b: Uint8Array, start: number, end: number) => Octets;
+export const readOctets = (native ? sliceLatin1Native : sliceLatin1Portable) as (
+  b: Uint8Array,
+  start: number,
+  end: number,
+) => Octets;
 
-const writeLatin1Native = (b: Uint8Array, text: string, at: number): void => void (b as NativeBuffer).latin1Write(text, at);
+const writeLatin1Native = (b: Uint8Array, text: string, at: number): void =>
+  void (b as NativeBuffer).latin1Write(text, at);
 function writeLatin1Portable(b: Uint8Array, text: string, at: number): void {
   for (let i = 0; i < text.length; i++) b[at + i] = text.charCodeAt(i);
 }
@@ -127,7 +139,8 @@ export function octetsFromBytes(view: Uint8Array): Octets {
 const SHORTEST_VIEW = 13;
 
 /** An equal string that keeps no other alive: for a string of the application that is retained. */
-export const detached = (text: string): string => (text.length < SHORTEST_VIEW ? text : [text[0], text.slice(1)].join(''));
+export const detached = (text: string): string =>
+  text.length < SHORTEST_VIEW ? text : [text[0], text.slice(1)].join('');
 
 /** From this length on Node's encoder is faster than a loop. */
 const NATIVE_TEXT = 64;
@@ -162,7 +175,9 @@ export function octetsToText(octets: Octets): string {
 }
 
 /** Two lower-case hexadecimal digits for each byte. */
-export const toHex = (bytes: Uint8Array): string => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
+export const toHex = (bytes: Uint8Array): string =>
+  Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 
 /** The host's CRC-32, unsigned. Node has it from 20.16 on; it is synchronous and uses no thread pool. */
-export const hostCrc32: ((bytes: Uint8Array) => number) | undefined = host.process?.getBuiltinModule?.('node:zlib').crc32;
+export const hostCrc32: ((bytes: Uint8Array) => number) | undefined =
+  host.process?.getBuiltinModule?.('node:zlib').crc32;

@@ -4,7 +4,10 @@ const host = globalThis as unknown as {
   /** Only Node has it. */
   readonly process?: { getBuiltinModule?(name: string): unknown };
   /** What a host without `setImmediate` has, such as a browser. */
-  readonly MessageChannel: new () => { port1: { onmessage: (() => void) | null }; port2: { postMessage(message: null): void } };
+  readonly MessageChannel: new () => {
+    port1: { onmessage: (() => void) | null };
+    port2: { postMessage(message: null): void };
+  };
 };
 
 /**

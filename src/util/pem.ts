@@ -27,4 +27,5 @@ export function pemBlocks(pem: string | Uint8Array, label: RegExp): string[] {
   return [...normalizePem(pem).matchAll(BLOCK)].filter((match) => label.test(match[1])).map(([block]) => `${block}\n`);
 }
 
-export const certificateBlocks = (pem: string | Uint8Array): string[] => pemBlocks(pem, /^(?:TRUSTED |X509 )?CERTIFICATE$/);
+export const certificateBlocks = (pem: string | Uint8Array): string[] =>
+  pemBlocks(pem, /^(?:TRUSTED |X509 )?CERTIFICATE$/);

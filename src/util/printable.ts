@@ -7,7 +7,9 @@ const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t'
 
 /** Escapes the control characters that are not in `kept`, in JSON's notation: a line of JSON keeps its meaning. */
 export const printable = (text: string, kept = ''): string =>
-  text.replaceAll(CONTROLS, (c) => (kept.includes(c) ? c : (SHORT[c] ?? `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`)));
+  text.replaceAll(CONTROLS, (c) =>
+    kept.includes(c) ? c : (SHORT[c] ?? `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`),
+  );
 
 /** The same for text that may have several lines and tabs. */
 export const printableLines = (text: string): string => printable(text, '\n\t');

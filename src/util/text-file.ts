@@ -15,7 +15,8 @@ export function readTextFile(bytes: Uint8Array): TextFile {
   const [a, b, c, d] = bytes;
   if (a === 0xff && b === 0xfe) return utf16(bytes, 2, 1);
   if (a === 0xfe && b === 0xff) return utf16(bytes, 2, 0);
-  if (a === 0xef && b === 0xbb && c === 0xbf) return { text: characters(bytes.subarray(3), 1), form: 'UTF-8 with a byte-order mark' };
+  if (a === 0xef && b === 0xbb && c === 0xbf)
+    return { text: characters(bytes.subarray(3), 1), form: 'UTF-8 with a byte-order mark' };
   if (a !== 0 && b === 0 && (bytes.length === 2 || (c !== 0 && d === 0))) return utf16(bytes, 0, 1);
   if (a === 0 && b !== 0 && (bytes.length === 2 || (c === 0 && d !== 0))) return utf16(bytes, 0, 0);
   return { text: characters(bytes, 1), form: 'plain' };

@@ -11,7 +11,11 @@ export function textHash(text: string): number {
   let i = 0;
   // Four at a time, because each multiplication waits for the one before it.
   for (; i + 3 < length; i += 4) {
-    const four = text.charCodeAt(i) ^ (text.charCodeAt(i + 1) << 8) ^ (text.charCodeAt(i + 2) << 16) ^ (text.charCodeAt(i + 3) << 24);
+    const four =
+      text.charCodeAt(i) ^
+      (text.charCodeAt(i + 1) << 8) ^
+      (text.charCodeAt(i + 2) << 16) ^
+      (text.charCodeAt(i + 3) << 24);
     hash = Math.imul(hash ^ four, 0x9e3779b1) ^ (hash >>> 15);
   }
   for (; i < length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x9e3779b1) ^ (hash >>> 15);

@@ -95,7 +95,10 @@ export const THRESHOLDS = {
   linkPieceBytes: 16 * 1024,
   /** The same after NEWLEADER, where each COMMIT of 20 bytes has a transaction applied. */
   linkLatePieceBytes: 2 * 1024,
-  /** An input or output buffer of a link that has grown beyond this is replaced. It has room for a few of the largest values. */
+  /**
+   * An input or output buffer of a link that has grown beyond this is replaced. It has room for a few of the largest
+   * values.
+   */
   linkKeptBytes: 4 << 20,
 
   // ---- backpressure ----
@@ -113,7 +116,9 @@ export const THRESHOLDS = {
 
   // ---- threads ----
 
-  /** Znodes of a snapshot that are sent in one turn. The application takes the first ones with code that is still slow. */
+  /**
+   * Znodes of a snapshot that are sent in one turn. The application takes the first ones with code that is still slow.
+   */
   feedSliceZnodes: 100,
   /** The transactions behind a snapshot are sent in pieces of about so many bytes. */
   feedPieceBytes: 0x4000,

@@ -16,7 +16,8 @@ const BLOCK = 32;
 
 /** Adler-32 of `bytes[start..end)`, continued from `seed` (1 for a fresh sum); unsigned. */
 export function adler32(bytes: Uint8Array, start: number, end: number, seed = 1): number {
-  const view = end - start < THRESHOLDS.checksumViewBytes ? null : new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const view =
+    end - start < THRESHOLDS.checksumViewBytes ? null : new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   let sum = seed;
   for (let at = start; at < end; at += RUN) {
     const stop = Math.min(end, at + RUN);

@@ -218,14 +218,16 @@ export function decodeReadRequest(op: ReadRequest['op'], r: JuteReader): ReadReq
 function readKind(r: JuteReader): WatchKindCode {
   const at = r.pos;
   const kind = r.int();
-  if (kind < WatchKind.children || kind > WatchKind.persistentRecursive) throw new JuteError(`no watch kind ${kind}`, at);
+  if (kind < WatchKind.children || kind > WatchKind.persistentRecursive)
+    throw new JuteError(`no watch kind ${kind}`, at);
   return kind as WatchKindCode;
 }
 
 function readMode(r: JuteReader): 0 | 1 {
   const at = r.pos;
   const mode = r.int();
-  if (mode !== WatchMode.persistent && mode !== WatchMode.persistentRecursive) throw new JuteError(`no watch mode ${mode}`, at);
+  if (mode !== WatchMode.persistent && mode !== WatchMode.persistentRecursive)
+    throw new JuteError(`no watch mode ${mode}`, at);
   return mode;
 }
 
@@ -234,7 +236,8 @@ function decodeSetWatches(op: 101 | 105, r: JuteReader): SetWatchesRequest {
   const data = readPaths(r);
   const exist = readPaths(r);
   const child = readPaths(r);
-  if (op === Op.setWatches) return { op, since, lists: { data, exist, child, persistent: [], persistentRecursive: [] } };
+  if (op === Op.setWatches)
+    return { op, since, lists: { data, exist, child, persistent: [], persistentRecursive: [] } };
   const persistent = readPaths(r);
   return { op, since, lists: { data, exist, child, persistent, persistentRecursive: readPaths(r) } };
 }

@@ -97,7 +97,8 @@ function skipPart(op: number, r: JuteReader): boolean {
   }
 }
 
-export const isTtlFlag = (flags: number): boolean => flags === CreateFlag.persistentTtl || flags === CreateFlag.persistentSequentialTtl;
+export const isTtlFlag = (flags: number): boolean =>
+  flags === CreateFlag.persistentTtl || flags === CreateFlag.persistentSequentialTtl;
 
 /** Reads over an ACL; false if an entry has no scheme or no id. */
 function skipAcls(r: JuteReader): boolean {

@@ -63,14 +63,18 @@ export function readElectionHeader(r: JuteReader): ElectionHeader {
   const at = r.pos;
   const version = r.longNumber();
   if (version >= 0) return { sid: version, addresses: [] };
-  if (version !== HEADER_ONE_ADDRESS && version !== HEADER_ADDRESSES) throw new JuteError(`election header with version ${version}`, at);
+  if (version !== HEADER_ONE_ADDRESS && version !== HEADER_ADDRESSES)
+    throw new JuteError(`election header with version ${version}`, at);
   const sid = r.longNumber();
   const length = r.int();
   if (length < 1 || length > MAX_ADDRESS) throw new JuteError(`election header with an address of ${length} bytes`, at);
   if (r.remaining < length) throw new JuteUnderflow('the address is incomplete', r.pos);
   const text = readUtf8(r.buf, r.pos, r.pos + length);
   r.pos += length;
-  return { sid, addresses: version === HEADER_ONE_ADDRESS ? [text] : text.split('|').filter((address) => address !== '') };
+  return {
+    sid,
+    addresses: version === HEADER_ONE_ADDRESS ? [text] : text.split('|').filter((address) => address !== ''),
+  };
 }
 
 /**

@@ -1,5 +1,14 @@
 import Long from 'long';
-import { allocBytes, asBytes, type Octets, octetsFromBytes, readOctets, readUtf8, writeOctets, writeUtf8 } from '../util/bytes.ts';
+import {
+  allocBytes,
+  asBytes,
+  type Octets,
+  octetsFromBytes,
+  readOctets,
+  readUtf8,
+  writeOctets,
+  writeUtf8,
+} from '../util/bytes.ts';
 import { setErrorName } from '../util/error-name.ts';
 
 /** The bytes do not follow the format. `offset` is where in the buffer it was seen. */

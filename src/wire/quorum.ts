@@ -4,7 +4,13 @@ import { allocBytes, asBytes, readInt, readUtf8 } from '../util/bytes.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import { LogEntry } from '../zab/entry.ts';
 import type { Extension } from '../zab/extension.ts';
-import { type LearnerInfoMessage, Packet, type QuorumMessage, type SessionTouch, type ZxidMessage } from '../zab/messages.ts';
+import {
+  type LearnerInfoMessage,
+  Packet,
+  type QuorumMessage,
+  type SessionTouch,
+  type ZxidMessage,
+} from '../zab/messages.ts';
 import { readIds, writeIds } from './acl.ts';
 import { ByteBlocks } from './byte-blocks.ts';
 import { EXTENSION_SCHEME, parseExtension } from './extension.ts';
@@ -252,7 +258,11 @@ export class QuorumDecoder {
       if (next < 0) return pos;
       const message = this.#packet(buf, pos, next);
       const authinfo = pos + HEAD_BYTES + Math.max(0, readInt(buf, pos + 12));
-      out.push(next - authinfo === 4 || message.type === Packet.REQUEST ? message : this.#extended(message, buf, authinfo, next));
+      out.push(
+        next - authinfo === 4 || message.type === Packet.REQUEST
+          ? message
+          : this.#extended(message, buf, authinfo, next),
+      );
       pos = next;
     }
   }
@@ -292,7 +302,8 @@ export class QuorumDecoder {
     for (; this.#stringsLeft > 0; this.#stringsLeft--) {
       if (at + 4 > end) break;
       const length = readInt(buf, at);
-      if (length < -1 || at + length - pos > 2 * this.#maxPacket + SLACK_BYTES) throw this.#error(`authinfo string of ${length} bytes`, at);
+      if (length < -1 || at + length - pos > 2 * this.#maxPacket + SLACK_BYTES)
+        throw this.#error(`authinfo string of ${length} bytes`, at);
       const next = at + 4 + (length === -1 ? 0 : length);
       if (next > end) break;
       at = next;
@@ -349,7 +360,11 @@ export class QuorumDecoder {
         return { type, zxid, designatedLeader: readLongNumber(buf, data) };
       case Packet.INFORMANDACTIVATE:
         this.#atLeast(length, 8, type, pos);
-        return { type, designatedLeader: readLongNumber(buf, data), entry: this.#entry(zxid, buf, data + 8, length - 8) };
+        return {
+          type,
+          designatedLeader: readLongNumber(buf, data),
+          entry: this.#entry(zxid, buf, data + 8, length - 8),
+        };
       case Packet.NEWLEADER:
         return { type, zxid, config: length < 0 ? null : readUtf8(buf, data, data + length) };
       case Packet.FOLLOWERINFO:
@@ -367,7 +382,8 @@ export class QuorumDecoder {
   }
 
   #atLeast(length: number, wanted: number, type: number, at: number): void {
-    if (length < wanted) throw this.#error(`packet type ${type} with ${length} bytes of data, at least ${wanted} wanted`, at);
+    if (length < wanted)
+      throw this.#error(`packet type ${type} with ${length} bytes of data, at least ${wanted} wanted`, at);
   }
 
   #entry(zxid: Long, buf: Uint8Array, at: number, length: number): LogEntry {
@@ -409,7 +425,8 @@ export class QuorumDecoder {
     if (length < 0) return null;
     if (length % 12 !== 0) throw this.#error(`a PING with ${length} bytes`, at);
     const touches: SessionTouch[] = [];
-    for (let end = at + length; at < end; at += 12) touches.push({ sessionId: readLong(buf, at), timeout: readInt(buf, at + 8) });
+    for (let end = at + length; at < end; at += 12)
+      touches.push({ sessionId: readLong(buf, at), timeout: readInt(buf, at + 8) });
     return touches;
   }
 
@@ -453,7 +470,13 @@ export class QuorumDecoder {
  * Older servers send only the first 8 or 12 bytes, an anonymous observer none: it gets the id -1
  * (docs/internals/protocol/quorum-port.md#packets).
  */
-function learnerInfo(buf: Uint8Array, type: LearnerInfoMessage['type'], zxid: Long, data: number, length: number): LearnerInfoMessage {
+function learnerInfo(
+  buf: Uint8Array,
+  type: LearnerInfoMessage['type'],
+  zxid: Long,
+  data: number,
+  length: number,
+): LearnerInfoMessage {
   return {
     type,
     zxid,

@@ -1,5 +1,12 @@
 import { Err, Op } from '../model/codes.ts';
-import type { CreateRequest, InvalidRequest, LeaderRequest, MultiOp, MultiRequest, SyncRequest } from '../model/records.ts';
+import type {
+  CreateRequest,
+  InvalidRequest,
+  LeaderRequest,
+  MultiOp,
+  MultiRequest,
+  SyncRequest,
+} from '../model/records.ts';
 import { readUtf8, writeUtf8 } from '../util/bytes.ts';
 import { readAcls, writeAcls } from './acl.ts';
 import { JuteError, JuteReader, JuteWriter } from './jute.ts';

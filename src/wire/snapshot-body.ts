@@ -172,7 +172,20 @@ export class SnapshotBodyDecoder {
     const aversion = r.int();
     const ephemeralOwner = r.longLike(ZXID_NONE);
     const pzxid = r.longLike(czxid);
-    this.#batch.push({ path, data, aclKey, czxid, mzxid, ctime, mtime, version, cversion, aversion, ephemeralOwner, pzxid });
+    this.#batch.push({
+      path,
+      data,
+      aclKey,
+      czxid,
+      mzxid,
+      ctime,
+      mtime,
+      version,
+      cversion,
+      aversion,
+      ephemeralOwner,
+      pzxid,
+    });
     if (this.#batch.length >= THRESHOLDS.snapshotBatch) this.#flush();
   }
 

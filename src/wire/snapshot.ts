@@ -199,7 +199,8 @@ export class SnapshotFileReader {
     }
     this.#consume(r.pos);
     if (step === 'end') this.#state = 'tail';
-    else if (this.#offset >= THRESHOLDS.snapshotSampleBytes) this.#sink.expect?.(Math.round((this.#znodes * this.#size) / this.#offset));
+    else if (this.#offset >= THRESHOLDS.snapshotSampleBytes)
+      this.#sink.expect?.(Math.round((this.#znodes * this.#size) / this.#offset));
   }
 
   #consume(n: number): void {
@@ -217,7 +218,10 @@ export class SnapshotFileReader {
    * inside it has been damaged.
    */
   #short(where: string): SnapshotError {
-    return new SnapshotError(`the file ends ${where} (offset ${this.#offset + this.#rest.length})`, !endsLikeSeal(this.#last));
+    return new SnapshotError(
+      `the file ends ${where} (offset ${this.#offset + this.#rest.length})`,
+      !endsLikeSeal(this.#last),
+    );
   }
 }
 
@@ -239,7 +243,14 @@ export function isSeal(bytes: Uint8Array, at: number, sum: number): boolean {
 /** Whether `bytes` end in the string "/". */
 function endsLikeSeal(bytes: Uint8Array): boolean {
   const n = bytes.length;
-  return n >= 5 && bytes[n - 5] === 0 && bytes[n - 4] === 0 && bytes[n - 3] === 0 && bytes[n - 2] === 1 && bytes[n - 1] === 0x2f;
+  return (
+    n >= 5 &&
+    bytes[n - 5] === 0 &&
+    bytes[n - 4] === 0 &&
+    bytes[n - 3] === 0 &&
+    bytes[n - 2] === 1 &&
+    bytes[n - 1] === 0x2f
+  );
 }
 
 function writeHeader(w: JuteWriter): void {

@@ -52,10 +52,12 @@ export function appendRecord(w: JuteWriter, payload: Uint8Array): void {
 }
 
 /** The zxid that a payload of at least 32 bytes carries. */
-export const payloadZxid = (payload: Uint8Array): Long => new Long(int(payload, ZXID_AT + 4), int(payload, ZXID_AT), true);
+export const payloadZxid = (payload: Uint8Array): Long =>
+  new Long(int(payload, ZXID_AT + 4), int(payload, ZXID_AT), true);
 
 /** The time that a payload carries: the leader's wall clock, ms since 1970. */
-export const payloadTime = (payload: Uint8Array): number => int(payload, TIME_AT) * 0x100000000 + (int(payload, TIME_AT + 4) >>> 0);
+export const payloadTime = (payload: Uint8Array): number =>
+  int(payload, TIME_AT) * 0x100000000 + (int(payload, TIME_AT + 4) >>> 0);
 
 /**
  * Whether `payload` can be a log record of `zxid`: long enough for a TxnHeader, and that header
@@ -183,7 +185,8 @@ export class LogReader {
         break;
       }
       const length = int(bytes, at + 8);
-      if (length < MIN_PAYLOAD || length > MAX_PAYLOAD) return this.#suspect(bytes, at, lengthReason(bytes, at, length));
+      if (length < MIN_PAYLOAD || length > MAX_PAYLOAD)
+        return this.#suspect(bytes, at, lengthReason(bytes, at, length));
       const end = at + length + RECORD_OVERHEAD;
       if (end > size) {
         this.#need = end - at;
@@ -249,13 +252,18 @@ export class LogReader {
       return { kind: 'torn', offset, reason: this.#bad };
     }
     const where = this.#records === 0 ? '' : ` after ${this.#records} intact records`;
-    if (this.#beyond) return { kind: 'corrupt', offset, reason: `${this.#bad}${where}, and more follows than one write can leave` };
+    if (this.#beyond)
+      return { kind: 'corrupt', offset, reason: `${this.#bad}${where}, and more follows than one write can leave` };
     const bytes = this.#join();
     const end = this.#contentEnd - offset;
     if (offset === 0 && !isTornHeader(bytes)) return { kind: 'corrupt', offset, reason: this.#bad };
     const intact = findIntact(bytes, 1, end);
     if (intact >= 0 && !hasZeroSector(bytes, offset, intact)) {
-      return { kind: 'corrupt', offset, reason: `${this.#bad}${where}, and an intact record follows at offset ${offset + intact}` };
+      return {
+        kind: 'corrupt',
+        offset,
+        reason: `${this.#bad}${where}, and an intact record follows at offset ${offset + intact}`,
+      };
     }
     const objection = offset === 0 ? '' : whyNotTorn(bytes.subarray(0, end), offset);
     if (objection !== '') return { kind: 'corrupt', offset, reason: `${this.#bad}${where}, and ${objection}` };
@@ -315,7 +323,8 @@ function flippedBytes(b: Uint8Array): number[] {
 
 /** The first and last readable zxid of a torn write, whose first intact record is at `intact`. */
 function zxidsIn(b: Uint8Array, offset: number, end: number, intact: number): LogEnd['dropped'] {
-  const isReadable = offset > 0 && [12 + ZXID_AT, 19 + ZXID_AT].every((at) => !mayBeLost(b.subarray(0, end), offset, at));
+  const isReadable =
+    offset > 0 && [12 + ZXID_AT, 19 + ZXID_AT].every((at) => !mayBeLost(b.subarray(0, end), offset, at));
   const first = isReadable ? 0 : intact;
   if (first < 0) return undefined;
   let last = first;

@@ -1,5 +1,15 @@
 import type Long from 'long';
-import { compareZxid, counterOf, epochOf, formatZxid, makeZxid, maxZxid, parseZxidHex, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
+import {
+  compareZxid,
+  counterOf,
+  epochOf,
+  formatZxid,
+  makeZxid,
+  maxZxid,
+  parseZxidHex,
+  ZXID_NONE,
+  zxidEquals,
+} from '../model/zxid.ts';
 import type { ZabContext } from './context.ts';
 import type { Extension } from './extension.ts';
 import type { LearnerHandle } from './learner-handle.ts';
@@ -37,7 +47,9 @@ export class Admission {
     }
     if (epochOf(m.zxid) <= this.leader.epoch || !mightWin(this.ctx, this.leader.epoch, m)) return false;
     const epochs = `it has accepted epoch ${epochOf(m.zxid)}, and the quorum is in epoch ${this.leader.epoch}`;
-    this.ctx.screen.warn(`refusing server ${m.serverId}: ${epochs}. Check whether its data directory is of this ensemble`);
+    this.ctx.screen.warn(
+      `refusing server ${m.serverId}: ${epochs}. Check whether its data directory is of this ensemble`,
+    );
     return true;
   }
 
@@ -79,7 +91,8 @@ export class Admission {
     const plan = planSync(history, upTo, lastZxid);
     // A common point that cannot be verified is not trusted, unless service waits for this learner.
     if (!this.leader.serving || extension === undefined || lastZxid.isZero()) return plan;
-    const evidence = plan.kind === 'disk' ? extension.previous : history.fingerprintAt(plan.kind === 'trunc' ? upTo : lastZxid);
+    const evidence =
+      plan.kind === 'disk' ? extension.previous : history.fingerprintAt(plan.kind === 'trunc' ? upTo : lastZxid);
     return evidence !== undefined && extension.canVerify === true ? plan : { kind: 'snap', upTo };
   }
 }
@@ -128,7 +141,10 @@ function lostCommit({ history }: ZabContext, { extension }: LearnerHandle): stri
 }
 
 /** Whether a learner is a voter that may have lost what it once acknowledged. Known after ACKEPOCH. */
-export function isEmptyVoter({ screen }: ZabContext, { bit, extension, lastZxid, currentEpoch }: LearnerHandle): boolean {
+export function isEmptyVoter(
+  { screen }: ZabContext,
+  { bit, extension, lastZxid, currentEpoch }: LearnerHandle,
+): boolean {
   if (bit === 0) return false;
   if (extension !== undefined) return !screen.canVouch(extension.empty);
   // Apache ZooKeeper reports -1 if it was not allowed to create its database.

@@ -8,7 +8,8 @@ const MESSAGE_OVERHEAD = 100;
 /** What an entry counts in a backlog or in a slice of work, bytes. */
 export const sizeOfEntry = (entry: LogEntry): number => MESSAGE_OVERHEAD + entry.bytes.length;
 
-export const sizeOf = (message: QuorumMessage): number => ('entry' in message ? sizeOfEntry(message.entry) : MESSAGE_OVERHEAD);
+export const sizeOf = (message: QuorumMessage): number =>
+  'entry' in message ? sizeOfEntry(message.entry) : MESSAGE_OVERHEAD;
 
 /**
  * Messages that wait for a learner. They may be hundreds of thousands, so they leave in slices: all

@@ -46,7 +46,9 @@ export class BasicElection implements Election {
     this.#ctx = ctx;
     this.#xid = nonce & 0x7fffffff;
     const { config, history } = ctx;
-    this.#own = config.quorum.isVoter(config.id) ? { leader: config.id, zxid: claimOf(history), peerEpoch: history.reachedEpoch } : NO_VOTE;
+    this.#own = config.quorum.isVoter(config.id)
+      ? { leader: config.id, zxid: claimOf(history), peerEpoch: history.reachedEpoch }
+      : NO_VOTE;
     this.proposal = this.#own;
   }
 
@@ -129,7 +131,8 @@ export class BasicElection implements Election {
     }
     if (winner !== undefined)
       return { vote: { leader: winner, zxid: zxids.get(winner) as Long, peerEpoch: this.#own.peerEpoch }, round: 0 };
-    this.proposal = best === undefined ? this.#own : { leader: best, zxid: zxids.get(best) as Long, peerEpoch: this.#own.peerEpoch };
+    this.proposal =
+      best === undefined ? this.#own : { leader: best, zxid: zxids.get(best) as Long, peerEpoch: this.#own.peerEpoch };
     return undefined;
   }
 }

@@ -31,7 +31,8 @@ export function configText(servers: readonly ConfigServer[], version: Long = ZXI
   const groups = new Map<number, number[]>();
   for (const s of servers) if (s.group !== undefined) groups.set(s.group, [...(groups.get(s.group) ?? []), s.id]);
   for (const [group, members] of groups) lines.push(`group.${group}=${members.join(':')}`);
-  if (groups.size > 0) for (const s of servers) if (s.role !== 'observer') lines.push(`weight.${s.id}=${s.weight ?? 1}`);
+  if (groups.size > 0)
+    for (const s of servers) if (s.role !== 'observer') lines.push(`weight.${s.id}=${s.weight ?? 1}`);
   lines.push(`version=${version.toString(16)}`);
   return lines.join('\n');
 }
@@ -79,7 +80,12 @@ export class EnsembleConfig {
    */
   #told: ReadonlyMap<number, string> | null;
 
-  constructor(id: number, servers: readonly ConfigServer[], version: Long = ZXID_NONE, learnsFromVotes = !version.isZero()) {
+  constructor(
+    id: number,
+    servers: readonly ConfigServer[],
+    version: Long = ZXID_NONE,
+    learnsFromVotes = !version.isZero(),
+  ) {
     this.#id = id;
     this.learnsFromVotes = learnsFromVotes;
     this.text = configText(servers, version);
@@ -148,7 +154,11 @@ export class EnsembleConfig {
   /** Whether a configuration has one of the known servers, with the same id and address. */
   sharesServerWith(text: string): boolean {
     const known = addressesOf(this.known);
-    return serversIn(text)?.some((server) => [known.get(server.id), this.#told?.get(server.id)].includes(addressOf(server))) === true;
+    return (
+      serversIn(text)?.some((server) =>
+        [known.get(server.id), this.#told?.get(server.id)].includes(addressOf(server)),
+      ) === true
+    );
   }
 
   /** Whether the server has a vote here, or in a configuration that another server has in its log. */
@@ -263,10 +273,13 @@ export class EnsembleConfig {
     this.servers = servers.map((server) => {
       const before = known.get(server.id);
       const isSame = before !== undefined && (told === null ? keepsOwn : told.get(server.id) === addressOf(server));
-      return isSame ? { ...server, host: before.host, quorumPort: before.quorumPort, electionPort: before.electionPort } : server;
+      return isSame
+        ? { ...server, host: before.host, quorumPort: before.quorumPort, electionPort: before.electionPort }
+        : server;
     });
     const pending = this.#pending;
-    if (!isSame || (pending !== null && compareZxid(versionOf(pending.text) as Long, this.version) <= 0)) this.#setPending(null);
+    if (!isSame || (pending !== null && compareZxid(versionOf(pending.text) as Long, this.version) <= 0))
+      this.#setPending(null);
   }
 }
 
@@ -316,7 +329,8 @@ export function serversIn(text: string): readonly ConfigServer[] | null {
     };
   });
   const voters = servers.filter(isVoter);
-  const isGrouped = voters.every(({ group }) => group !== undefined) || voters.every(({ group }) => group === undefined);
+  const isGrouped =
+    voters.every(({ group }) => group !== undefined) || voters.every(({ group }) => group === undefined);
   return isGrouped && voters.length > 0 && voters.length <= MAX_PARTICIPANTS ? servers : null;
 }
 

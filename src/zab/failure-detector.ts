@@ -69,7 +69,8 @@ export class FailureDetector {
     this.#remember(from, leaderTimeout);
     if (from === this.silentLeader) this.silentLeader = undefined;
     if (role?.kind === 'leading') {
-      if (heartbeat === 'request' && n.leader === role.leaderId && this.#ctx.config.quorum.isVoter(from)) this.#heard.set(from, this.#beat);
+      if (heartbeat === 'request' && n.leader === role.leaderId && this.#ctx.config.quorum.isVoter(from))
+        this.#heard.set(from, this.#beat);
     } else if (role !== null) this.#learn(role, from, n);
     if (heartbeat === 'request') this.#send(from, { heartbeat: 'reply', suspects: this.#suspects });
   }
@@ -90,7 +91,8 @@ export class FailureDetector {
   get #timeout(): number {
     const { quorum, leaderTimeout } = this.#ctx.config;
     let longest = leaderTimeout;
-    for (const id of quorum.ids) longest = Math.max(longest, (this.#timeouts.get(id) ?? leaderTimeout) || Number.POSITIVE_INFINITY);
+    for (const id of quorum.ids)
+      longest = Math.max(longest, (this.#timeouts.get(id) ?? leaderTimeout) || Number.POSITIVE_INFINITY);
     return longest;
   }
 
@@ -122,7 +124,9 @@ export class FailureDetector {
       else alive |= quorum.bit(follower);
     }
     if (silent.length === 0 || quorum.isQuorum(alive)) return;
-    this.#ctx.lookAgain(`no quorum without the servers ${silent.join(', ')}, silent for ${this.#timeout} ms (leaderTimeout)`);
+    this.#ctx.lookAgain(
+      `no quorum without the servers ${silent.join(', ')}, silent for ${this.#timeout} ms (leaderTimeout)`,
+    );
   }
 
   // ---- a learner ----
@@ -141,14 +145,17 @@ export class FailureDetector {
     this.#beat++;
     if (!isWatched) return;
     const suspects = this.#suspects;
-    const others = suspects ? quorum.ids.filter((voter) => voter !== id && voter !== leaderId && this.#answersHeartbeats(voter)) : [];
+    const others = suspects
+      ? quorum.ids.filter((voter) => voter !== id && voter !== leaderId && this.#answersHeartbeats(voter))
+      : [];
     for (const to of [leaderId, ...others]) this.#send(to, { heartbeat: 'request', suspects });
     this.#leaveWithQuorum(learner);
   }
 
   #learn(learner: Learner, from: number, n: Notification): void {
     const { leaderId, serving, epoch } = learner;
-    const isSameTerm = n.state !== PeerState.LOOKING && n.leader === leaderId && (!serving || (n.peerEpoch ?? 0) <= epoch);
+    const isSameTerm =
+      n.state !== PeerState.LOOKING && n.leader === leaderId && (!serving || (n.peerEpoch ?? 0) <= epoch);
     // A leader may learn later than its followers that it has won.
     if (from === leaderId && (isSameTerm || !serving)) this.#heard.set(from, this.#beat);
     if (isSameTerm && n.extension?.suspects !== true) this.#doubts.delete(from);
@@ -159,7 +166,8 @@ export class FailureDetector {
   #leaveWithQuorum({ leaderId }: Learner): void {
     if (!this.#suspects) return;
     const { quorum, id } = this.#ctx.config;
-    const isRecent = (server: number): boolean => this.#beat - (this.#doubts.get(server) ?? Number.NEGATIVE_INFINITY) <= SUSPICION_BEATS;
+    const isRecent = (server: number): boolean =>
+      this.#beat - (this.#doubts.get(server) ?? Number.NEGATIVE_INFINITY) <= SUSPICION_BEATS;
     const doubters = quorum.ids.filter(isRecent).reduce((set, server) => set | quorum.bit(server), quorum.bit(id));
     if (!quorum.isQuorum(doubters)) return;
     if (!isRecent(leaderId)) this.silentLeader = leaderId;

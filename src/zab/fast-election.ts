@@ -106,7 +106,8 @@ export class FastElection implements Election {
       if (leading !== undefined) return { vote: leading, round: leading.round };
       this.#resendWait = Math.min(this.#resendWait * 2, LAST_RESEND);
       if (this.#resendWait === LAST_RESEND) this.#ctx.screen.explainWait();
-      if (this.#isCutOff(this.proposal)) this.#ctx.screen.warn('not standing for election: the voters that answer are no quorum');
+      if (this.#isCutOff(this.proposal))
+        this.#ctx.screen.warn('not standing for election: the voters that answer are no quorum');
       out.act({ kind: 'reconnectElection' });
       this.#broadcast();
     }
@@ -152,11 +153,15 @@ export class FastElection implements Election {
       const isElected = this.#ctx.config.quorum.isQuorum(inRound) && this.#maySupport(vote);
       if (isElected && this.#leaderConfirmed(vote, n.electionEpoch)) return { vote, round: this.round };
       // That server leads in this round and may lack only our vote.
-      if (n.state === PeerState.LEADING && from === vote.leader && this.#prefers(vote, this.proposal)) return this.#propose(vote, true);
+      if (n.state === PeerState.LEADING && from === vote.leader && this.#prefers(vote, this.proposal))
+        return this.#propose(vote, true);
     }
     const { quorum, ensemble } = this.#ctx.config;
     const rules = ensemble.agreedQuorum ?? quorum;
-    if (rules.isQuorum(this.#supporters(this.#settled, vote, sameLeader, rules)) && this.#leaderConfirmed(vote, n.electionEpoch)) {
+    if (
+      rules.isQuorum(this.#supporters(this.#settled, vote, sameLeader, rules)) &&
+      this.#leaderConfirmed(vote, n.electionEpoch)
+    ) {
       this.round = n.electionEpoch;
       return { vote, round: this.round };
     }
@@ -239,7 +244,8 @@ export class FastElection implements Election {
       this.#finalizeAt = Number.POSITIVE_INFINITY;
       return undefined;
     }
-    const hasAnswered = (peer: number): boolean => (quorum.isVoter(peer) ? this.#votes.has(peer) : this.#ctx.screen.hasHeard(peer));
+    const hasAnswered = (peer: number): boolean =>
+      quorum.isVoter(peer) ? this.#votes.has(peer) : this.#ctx.screen.hasHeard(peer);
     const open = this.#asked.some((peer) => !hasAnswered(peer) && this.#ctx.electionLinkUp(peer));
     if (!open) return { vote: this.proposal, round: this.round };
     if (this.#finalizeAt === Number.POSITIVE_INFINITY) this.#finalizeAt = this.#ctx.now + finalizeWait;
@@ -270,12 +276,22 @@ export class FastElection implements Election {
   #sendTo(peer: number): void {
     const vote = this.#maySupport(this.proposal) ? this.proposal : NO_VOTE;
     if (vote !== this.proposal) this.#hasWithheld = true;
-    this.#ctx.out.act({ kind: 'election', peer, message: notification(this.#ctx, peer, PeerState.LOOKING, vote, this.round) });
+    this.#ctx.out.act({
+      kind: 'election',
+      peer,
+      message: notification(this.#ctx, peer, PeerState.LOOKING, vote, this.round),
+    });
   }
 }
 
 /** This server's notification (docs/internals/protocol/election.md#notifications). */
-export function notification(ctx: ZabContext, to: number, state: PeerStateCode, vote: Vote, round: number): Notification {
+export function notification(
+  ctx: ZabContext,
+  to: number,
+  state: PeerStateCode,
+  vote: Vote,
+  round: number,
+): Notification {
   return {
     kind: 'notification',
     state,
@@ -285,6 +301,10 @@ export function notification(ctx: ZabContext, to: number, state: PeerStateCode, 
     peerEpoch: vote.peerEpoch,
     version: 2,
     config: ctx.config.ensemble.announcedTo(to),
-    extension: { ensemble: ctx.identity.committed, empty: ctx.history.empty, leaderTimeout: ctx.config.leaderTimeout || undefined },
+    extension: {
+      ensemble: ctx.identity.committed,
+      empty: ctx.history.empty,
+      leaderTimeout: ctx.config.leaderTimeout || undefined,
+    },
   };
 }

@@ -120,7 +120,8 @@ export class History {
   }
 
   append(entry: LogEntry): void {
-    if (!this.canAppend(entry)) throw new InvariantError(`log gap: ${formatZxid(entry.zxid)} after ${formatZxid(this.lastLogged)}`);
+    if (!this.canAppend(entry))
+      throw new InvariantError(`log gap: ${formatZxid(entry.zxid)} after ${formatZxid(this.lastLogged)}`);
     this.tail.push(entry);
     this.lastLogged = entry.zxid;
   }

@@ -11,7 +11,8 @@ export interface IdentityRecord {
   readonly isAlone?: boolean;
 }
 
-export const isEnsembleId = (value: unknown): value is string => typeof value === 'string' && /^[0-9a-f]{16}$/.test(value);
+export const isEnsembleId = (value: unknown): value is string =>
+  typeof value === 'string' && /^[0-9a-f]{16}$/.test(value);
 
 export function formatIdentity({ id, proposedEpoch, forced, isAlone }: IdentityRecord): string {
   if (isAlone) return `${id} alone`;
@@ -65,7 +66,9 @@ export class Identity {
 
   /** Whether it is the one that the options demand, or the successor that the operator has forced. */
   get isExpected(): boolean {
-    return this.expected === undefined || this.expected === this.committed || this.expected === this.#record?.forced?.from;
+    return (
+      this.expected === undefined || this.expected === this.committed || this.expected === this.#record?.forced?.from
+    );
   }
 
   get #stored(): string | undefined {
@@ -109,7 +112,8 @@ export class Identity {
   /** Leader: proposes the identity that a quorum with these followers may have agreed on, or a new one. */
   propose(followers: readonly Extension[], epoch: number): void {
     if (this.draw === null || this.committed !== undefined) return;
-    const ballot = ({ ensemble, proposedEpoch = -1 }: Extension): number => (ensemble === undefined ? proposedEpoch : epoch);
+    const ballot = ({ ensemble, proposedEpoch = -1 }: Extension): number =>
+      ensemble === undefined ? proposedEpoch : epoch;
     const latest = followers.reduce((a, b) => (ballot(b) > ballot(a) ? b : a), this.announcement);
     this.#store({ id: latest.ensemble ?? latest.proposed ?? this.draw(), proposedEpoch: epoch });
   }

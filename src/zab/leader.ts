@@ -22,7 +22,14 @@ import { fingerprintOf, type LogEntry, type LogRange } from './entry.ts';
 import type { Extension } from './extension.ts';
 import { LeadershipConfirmation } from './leadership-confirmation.ts';
 import { type CommitMessage, LearnerHandle } from './learner-handle.ts';
-import type { AckEpochMessage, LearnerInfoMessage, PingMessage, QuorumMessage, RequestMessage, RevalidateMessage } from './messages.ts';
+import type {
+  AckEpochMessage,
+  LearnerInfoMessage,
+  PingMessage,
+  QuorumMessage,
+  RequestMessage,
+  RevalidateMessage,
+} from './messages.ts';
 import { EPOCH_LEAP, LAST_EPOCH, Packet, PROTOCOL_VERSION } from './messages.ts';
 import type { LinkToken } from './outbox.ts';
 import { QuorumRules, type VoterSet } from './quorum.ts';
@@ -172,7 +179,8 @@ export class Leader {
       oldest ??= handle;
       strangers++;
     }
-    if (oldest !== undefined && strangers >= MAX_STRANGERS) this.#drop(oldest, 'too many connections that have not said who they are');
+    if (oldest !== undefined && strangers >= MAX_STRANGERS)
+      this.#drop(oldest, 'too many connections that have not said who they are');
   }
 
   closed(link: LinkToken): void {
@@ -368,7 +376,8 @@ export class Leader {
     this.#nextTick = now + config.tickTime / 2;
     for (const handle of this.#handles.values()) {
       if (handle.phase === 'active') {
-        if (now - handle.lastHeard > config.syncTime) this.#drop(handle, `silent for ${Math.round(now - handle.lastHeard)} ms`);
+        if (now - handle.lastHeard > config.syncTime)
+          this.#drop(handle, `silent for ${Math.round(now - handle.lastHeard)} ms`);
       } else if (now > handle.deadline) this.#drop(handle, `not synchronised within the limit (${handle.phase})`);
     }
     if (this.#phase !== 'broadcast') {
@@ -394,13 +403,15 @@ export class Leader {
     const fault = introductionFault(this.#ctx, m);
     if (fault !== undefined) return this.#drop(handle, fault);
     if (this.#phase === 'broadcast' && this.#admission.keepsOut(handle, m)) return;
-    if (compareZxid(m.configVersion, config.ensemble.version) > 0) return this.#drop(handle, 'it knows a newer configuration');
+    if (compareZxid(m.configVersion, config.ensemble.version) > 0)
+      return this.#drop(handle, 'it knows a newer configuration');
     const acceptedEpoch = epochOf(m.zxid);
     const plausible = Math.max(this.#ctx.history.promisedEpoch, this.#epoch, config.clockEpoch?.() ?? 0);
     const reachable = Math.min(plausible + EPOCH_LEAP, LAST_EPOCH - 1);
     if (acceptedEpoch > reachable) return this.#drop(handle, `nobody accepts epoch ${acceptedEpoch} here`);
     for (const other of this.#handles.values()) {
-      if (other !== handle && other.serverId === m.serverId) this.#drop(other, `server ${m.serverId} has connected again`);
+      if (other !== handle && other.serverId === m.serverId)
+        this.#drop(other, `server ${m.serverId} has connected again`);
     }
     handle.phase = 'known';
     handle.serverId = m.serverId;
@@ -421,7 +432,12 @@ export class Leader {
   }
 
   #extend(handle: LearnerHandle, fields?: Extension): { readonly extension?: Extension } {
-    return handle.extend({ ...this.#ctx.identity.announcement, empty: this.#ctx.history.empty, established: this.serving, ...fields });
+    return handle.extend({
+      ...this.#ctx.identity.announcement,
+      empty: this.#ctx.history.empty,
+      established: this.serving,
+      ...fields,
+    });
   }
 
   /** This server and the voters that have identified themselves. */
@@ -484,7 +500,9 @@ export class Leader {
       const isEmpty = isEmptyVoter(this.#ctx, h);
       const ahead = h.currentEpoch - history.reachedEpoch || compareZxid(h.lastZxid, history.lastLogged);
       if (!isEmpty && ahead > 0) {
-        return this.#ctx.lookAgain(`server ${h.serverId} has a longer history: epoch ${h.currentEpoch}, ${formatZxid(h.lastZxid)}`);
+        return this.#ctx.lookAgain(
+          `server ${h.serverId} has a longer history: epoch ${h.currentEpoch}, ${formatZxid(h.lastZxid)}`,
+        );
       }
       this.#promised |= h.bit;
       if (!isEmpty) this.#vouching |= h.bit;
@@ -520,14 +538,16 @@ export class Leader {
   /** The voters that have this epoch and its initial history on disk. */
   #synchronised(counts: (handle: LearnerHandle) => boolean = () => true): VoterSet {
     let set = this.#durableSeq >= this.#newLeaderSeq ? this.#self : 0;
-    for (const h of this.#handles.values()) if ((h.phase === 'newLeaderAcked' || h.phase === 'active') && counts(h)) set |= h.bit;
+    for (const h of this.#handles.values())
+      if ((h.phase === 'newLeaderAcked' || h.phase === 'active') && counts(h)) set |= h.bit;
     return set;
   }
 
   /** Commits the proposed identity if a quorum has stored it. */
   #settleIdentity(): void {
     const { config, identity } = this.#ctx;
-    if (config.quorum.isQuorum(this.#synchronised((h) => h.extension?.storesIdentity === true))) identity.commitProposal();
+    if (config.quorum.isQuorum(this.#synchronised((h) => h.extension?.storesIdentity === true)))
+      identity.commitProposal();
   }
 
   // ---- synchronisation ----
@@ -549,7 +569,10 @@ export class Leader {
     if (this.#phase === 'broadcast') this.#commitReady();
     const upTo = this.#phase === 'broadcast' ? maxZxid(history.lastCommitted, kept) : history.lastLogged;
     const plan = this.#admission.plan(handle, upTo);
-    out.log('info', `server ${handle.serverId} at ${formatZxid(handle.lastZxid)} gets ${plan.kind.toUpperCase()} to ${formatZxid(upTo)}`);
+    out.log(
+      'info',
+      `server ${handle.serverId} at ${formatZxid(handle.lastZxid)} gets ${plan.kind.toUpperCase()} to ${formatZxid(upTo)}`,
+    );
     handle.phase = 'syncing';
     if (plan.kind === 'snap') return this.#snap(handle);
     if (plan.kind === 'disk') {
@@ -562,8 +585,13 @@ export class Leader {
     }
     if (plan.kind === 'trunc') {
       out.act({ kind: 'sentDiff' });
-      out.send(handle.link, { type: Packet.TRUNC, zxid: upTo, ...this.#extend(handle, { fingerprint: history.fingerprintAt(upTo) }) });
-    } else this.#diff(handle, upTo, history.fingerprintAt(handle.lastZxid), history.entriesAfter(handle.lastZxid, upTo));
+      out.send(handle.link, {
+        type: Packet.TRUNC,
+        zxid: upTo,
+        ...this.#extend(handle, { fingerprint: history.fingerprintAt(upTo) }),
+      });
+    } else
+      this.#diff(handle, upTo, history.fingerprintAt(handle.lastZxid), history.entriesAfter(handle.lastZxid, upTo));
     this.#forwardOutstanding(handle);
     this.#sendSlice(handle);
   }
@@ -617,7 +645,12 @@ export class Leader {
     const { out, config, now } = this.#ctx;
     handle.phase = 'newLeaderSent';
     handle.deadline = now + config.initTime;
-    out.send(handle.link, { type: Packet.NEWLEADER, zxid: makeZxid(this.#epoch, 0), config: this.#configText(), ...this.#extend(handle) });
+    out.send(handle.link, {
+      type: Packet.NEWLEADER,
+      zxid: makeZxid(this.#epoch, 0),
+      config: this.#configText(),
+      ...this.#extend(handle),
+    });
   }
 
   /**
@@ -629,7 +662,9 @@ export class Leader {
   #configText(): string {
     const { text, version, servers, latest, learnsFromVotes } = this.#ctx.config.ensemble;
     if (this.#phase === 'broadcast') return text;
-    return learnsFromVotes && version.isZero() && latest === text ? configText(servers, makeZxid(this.#epoch, 0)) : latest;
+    return learnsFromVotes && version.isZero() && latest === text
+      ? configText(servers, makeZxid(this.#epoch, 0))
+      : latest;
   }
 
   #checkNewLeaderAcks(): void {
@@ -647,7 +682,11 @@ export class Leader {
   }
 
   #upToDate(handle: LearnerHandle): void {
-    this.#ctx.out.send(handle.link, { type: Packet.UPTODATE, zxid: makeZxid(0xffffffff, 0xffffffff), ...this.#extend(handle) });
+    this.#ctx.out.send(handle.link, {
+      type: Packet.UPTODATE,
+      zxid: makeZxid(0xffffffff, 0xffffffff),
+      ...this.#extend(handle),
+    });
     handle.activate();
     this.#sendSlice(handle);
   }
@@ -691,7 +730,8 @@ export class Leader {
       }
       return;
     }
-    if (compareZxid(zxid, this.#lastProposed) > 0) return this.#drop(handle, `ACK of ${formatZxid(zxid)}, which was never proposed`);
+    if (compareZxid(zxid, this.#lastProposed) > 0)
+      return this.#drop(handle, `ACK of ${formatZxid(zxid)}, which was never proposed`);
     if (compareZxid(zxid, handle.acked) > 0) handle.acked = zxid;
     if (this.#phase === 'broadcast') this.#acknowledged(handle);
   }
@@ -723,7 +763,8 @@ export class Leader {
   #countAnew(): void {
     const { id, quorum } = this.#ctx.config;
     this.#self = quorum.bit(id);
-    for (let i = 0; i < this.#outstanding.length; i++) this.#outstanding.at(i).acks = i < this.#ownAcked ? this.#self : 0;
+    for (let i = 0; i < this.#outstanding.length; i++)
+      this.#outstanding.at(i).acks = i < this.#ownAcked ? this.#self : 0;
     for (const h of this.#handles.values()) {
       h.setVote(quorum);
       h.counted = 0;
@@ -778,7 +819,9 @@ export class Leader {
     for (const h of this.#handles.values()) {
       if (h.phase === 'active' && h.isParticipant && compareZxid(h.acked, change) >= 0) ready.add(h.serverId);
     }
-    const last = next.findLast((server) => ready.has(server.id) && quorum.isVoter(server.id) && quorum.weight(server.id) > 0);
+    const last = next.findLast(
+      (server) => ready.has(server.id) && quorum.isVoter(server.id) && quorum.weight(server.id) > 0,
+    );
     return last?.id ?? (quorum.isQuorum(quorum.bit(id)) ? id : null);
   }
 
@@ -811,6 +854,9 @@ export class Leader {
 
   #drop(handle: LearnerHandle, reason: string): void {
     this.#handles.delete(handle.link);
-    this.#ctx.out.closeLink(handle.link, `${handle.serverId === null ? 'learner' : `server ${handle.serverId}`}: ${reason}`);
+    this.#ctx.out.closeLink(
+      handle.link,
+      `${handle.serverId === null ? 'learner' : `server ${handle.serverId}`}: ${reason}`,
+    );
   }
 }

@@ -46,7 +46,8 @@ export class LeadershipConfirmation {
   heartbeat(lastProposed: Long): number {
     this.#lastProposed = lastProposed;
     this.#round++;
-    for (const h of this.#handles.values()) if (h.phase === 'active') h.ping(lastProposed, this.#round, this.#ctx.identity.committed);
+    for (const h of this.#handles.values())
+      if (h.phase === 'active') h.ping(lastProposed, this.#round, this.#ctx.identity.committed);
     return this.#round;
   }
 

@@ -23,7 +23,15 @@ import type { QuorumRules, VoterSet } from './quorum.ts';
  *
  * A learner of another ensemble or history is `refused` before its synchronisation.
  */
-export type LearnerPhase = 'connected' | 'known' | 'epochAcked' | 'syncing' | 'newLeaderSent' | 'newLeaderAcked' | 'active' | 'refused';
+export type LearnerPhase =
+  | 'connected'
+  | 'known'
+  | 'epochAcked'
+  | 'syncing'
+  | 'newLeaderSent'
+  | 'newLeaderAcked'
+  | 'active'
+  | 'refused';
 
 /** COMMIT, INFORM, or the same of a change of members. */
 export type CommitMessage = ZxidMessage | EntryMessage | CommitAndActivateMessage | InformAndActivateMessage;
@@ -115,7 +123,12 @@ export class LearnerHandle {
    * Whether proposals and commits are sent to it: from the moment its synchronisation was planned.
    */
   get forwarding(): boolean {
-    return this.phase === 'syncing' || this.phase === 'newLeaderSent' || this.phase === 'newLeaderAcked' || this.phase === 'active';
+    return (
+      this.phase === 'syncing' ||
+      this.phase === 'newLeaderSent' ||
+      this.phase === 'newLeaderAcked' ||
+      this.phase === 'active'
+    );
   }
 
   /** Sends a message, behind those that must come first. */
@@ -146,7 +159,11 @@ export class LearnerHandle {
   synchronised(): void {
     this.#syncs.shift();
     this.forward({ type: Packet.SYNC, zxid: ZXID_NONE });
-    for (let head = this.#behindSync.peek(); head !== undefined && !this.#isBehindSync(head); head = this.#behindSync.peek()) {
+    for (
+      let head = this.#behindSync.peek();
+      head !== undefined && !this.#isBehindSync(head);
+      head = this.#behindSync.peek()
+    ) {
       this.#behindSync.shift();
       this.#behindSyncBytes -= sizeOf(head);
       this.forward(head);
@@ -198,7 +215,10 @@ export class LearnerHandle {
   ping(zxid: Long, round: number, ensemble: string | undefined): void {
     this.#pingRounds.push(round);
     const ping = { type: Packet.PING, zxid, touches: null };
-    this.out.send(this.link, ensemble === undefined || this.#knowsIdentity ? ping : { ...ping, ...this.extend({ ensemble }) });
+    this.out.send(
+      this.link,
+      ensemble === undefined || this.#knowsIdentity ? ping : { ...ping, ...this.extend({ ensemble }) },
+    );
   }
 
   pong(): void {

@@ -141,7 +141,9 @@ export abstract class Learner {
   }
 
   get deadline(): number {
-    return this.#phase === 'active' ? this.#lastHeard + this.ctx.config.syncTime : Math.min(this.#deadline, this.#redialAt);
+    return this.#phase === 'active'
+      ? this.#lastHeard + this.ctx.config.syncTime
+      : Math.min(this.#deadline, this.#redialAt);
   }
 
   /** Whether proposals may be acknowledged: only after NEWLEADER was (ZOOKEEPER-4685). */
@@ -202,11 +204,13 @@ export abstract class Learner {
    * (ZOOKEEPER-3109).
    */
   overtaken(voter: number): void {
-    if (voter === this.leaderId && this.#phase === 'connecting') this.ctx.lookAgain('the leader looks for a leader itself');
+    if (voter === this.leaderId && this.#phase === 'connecting')
+      this.ctx.lookAgain('the leader looks for a leader itself');
   }
 
   electionLinkDown(peer: number): void {
-    if (peer === this.leaderId && this.#phase === 'connecting') this.ctx.lookAgain('the leader went away before it could be reached');
+    if (peer === this.leaderId && this.#phase === 'connecting')
+      this.ctx.lookAgain('the leader went away before it could be reached');
   }
 
   tick(): void {
@@ -457,7 +461,8 @@ export abstract class Learner {
     const { out, history } = this.ctx;
     if (this.#phase !== 'synchronisation' || !this.#planned || this.#inSnapshot || this.link === null)
       return this.fail('NEWLEADER out of turn');
-    if (!zxidEquals(zxid, makeZxid(this.#epoch, 0))) return this.fail(`NEWLEADER ${formatZxid(zxid)} in epoch ${this.#epoch}`);
+    if (!zxidEquals(zxid, makeZxid(this.#epoch, 0)))
+      return this.fail(`NEWLEADER ${formatZxid(zxid)} in epoch ${this.#epoch}`);
     this.#phase = 'newLeader';
     if (this.#received !== null) this.#adopt(this.#received);
     this.#received = null;
@@ -465,7 +470,8 @@ export abstract class Learner {
     this.ctx.identity.beginEpoch(false);
     this.ctx.identity.learn(this.#extension ?? {});
     out.sendDurable(this.link, { type: Packet.ACK, zxid });
-    for (const entry of history.entriesAfter(maxZxid(this.#commitLine, history.lastCommitted), history.lastLogged)) this.logged(entry);
+    for (const entry of history.entriesAfter(maxZxid(this.#commitLine, history.lastCommitted), history.lastLogged))
+      this.logged(entry);
   }
 
   #upToDate(): void {
@@ -483,7 +489,10 @@ export abstract class Learner {
     if (link !== this.link) return;
     this.#hasCaughtUp = this.#apply(config.sliceBytes);
     if (!this.#hasCaughtUp) return out.act({ kind: 'nextSlice', link });
-    out.log('info', `${this.kind} server ${this.leaderId} in epoch ${this.#epoch} from ${formatZxid(history.lastCommitted)}`);
+    out.log(
+      'info',
+      `${this.kind} server ${this.leaderId} in epoch ${this.#epoch} from ${formatZxid(history.lastCommitted)}`,
+    );
   }
 
   // ---- broadcast, and the same rules before it ----
@@ -494,7 +503,8 @@ export abstract class Learner {
     if (!this.#planned || this.#inSnapshot) return this.fail('PROPOSAL before the synchronisation');
     const last = this.#received === null ? history.lastLogged : this.#received.last;
     if (compareZxid(entry.zxid, last) <= 0) return;
-    if (!followsInHistory(last, entry.zxid)) return this.fail(`gap: ${formatZxid(entry.zxid)} after ${formatZxid(last)}`);
+    if (!followsInHistory(last, entry.zxid))
+      return this.fail(`gap: ${formatZxid(entry.zxid)} after ${formatZxid(last)}`);
     if (!this.ctx.app.readable(entry)) return this.fail(`${formatZxid(entry.zxid)} can't be read`);
     if (this.#received !== null) {
       this.#received.entries.push(entry);
@@ -526,7 +536,11 @@ export abstract class Learner {
   /** Nobody sees a received snapshot yet, so it takes committed entries as they come. */
   #advance(received: Received): void {
     const { entries } = received;
-    for (let next = entries.peek(); next !== undefined && compareZxid(next.zxid, this.#commitLine) <= 0; next = entries.peek()) {
+    for (
+      let next = entries.peek();
+      next !== undefined && compareZxid(next.zxid, this.#commitLine) <= 0;
+      next = entries.peek()
+    ) {
       entries.shift();
       this.ctx.app.advanceSnapshot(next);
       received.zxid = next.zxid;

@@ -80,7 +80,15 @@ export class Outbox {
 
   /** Drops everything, because the server has failed. */
   clear(): void {
-    for (const list of [this.persist, this.sendLinks, this.sendMessages, this.durableSends, this.committed, this.actions]) list.length = 0;
+    for (const list of [
+      this.persist,
+      this.sendLinks,
+      this.sendMessages,
+      this.durableSends,
+      this.committed,
+      this.actions,
+    ])
+      list.length = 0;
   }
 
   append(entry: LogEntry): number {

@@ -133,16 +133,19 @@ export class Peer implements ZabContext {
     const { ensemble } = this.config;
     const { servers } = ensemble;
     const what = ensemble.compare(text);
-    if (what === 'unreadable') throw new ZabError('BAD_OPTIONS', `the ensemble has a configuration that can't be read: ${text}`);
+    if (what === 'unreadable')
+      throw new ZabError('BAD_OPTIONS', `the ensemble has a configuration that can't be read: ${text}`);
     if (what === 'old') return;
     ensemble.learnsFromVotes = true;
     this.#takeConfig(text);
     const { leaderId } = this;
     if (leaderId === undefined) return this.lookAgain('the ensemble has other members');
-    const isSameLeader = designatedLeader === null ? isSameVoter(servers, ensemble.servers, leaderId) : designatedLeader === leaderId;
+    const isSameLeader =
+      designatedLeader === null ? isSameVoter(servers, ensemble.servers, leaderId) : designatedLeader === leaderId;
     // It may have heard of its vote in this change after the role began.
     if (isSameLeader && (this.#role.kind === 'observing') === ensemble.isObserver) return;
-    const next = designatedLeader === null ? 'the leader has no vote there any more' : `server ${designatedLeader} leads`;
+    const next =
+      designatedLeader === null ? 'the leader has no vote there any more' : `server ${designatedLeader} leads`;
     this.lookAgain(`the ensemble has other members, and ${isSameLeader ? 'this server has another role' : next}`);
     this.#nextLeader = designatedLeader;
   }
@@ -194,8 +197,10 @@ export class Peer implements ZabContext {
       if (hasChanged) this.lookAgain('the state of the disk has changed');
     } else if (role.kind === 'leading') {
       if (this.#slowLeadership.mustYield(role, isOverdue, isOverrun)) this.lookAgain('a write to its disk is overdue');
-      else if (this.#slowLeadership.isHeldUp(role)) this.lookAgain('no quorum has acknowledged a proposal within syncLimit');
-    } else if (role.kind !== 'stopped' && isOverdue && isFull) this.lookAgain('more than maxLearnerBacklog waits for its disk');
+      else if (this.#slowLeadership.isHeldUp(role))
+        this.lookAgain('no quorum has acknowledged a proposal within syncLimit');
+    } else if (role.kind !== 'stopped' && isOverdue && isFull)
+      this.lookAgain('more than maxLearnerBacklog waits for its disk');
     this.#settle();
   }
 
@@ -218,7 +223,8 @@ export class Peer implements ZabContext {
       if (!role.serving && this.#overtakes(from, message)) role.overtaken(from);
       if (this.#leaveBecause === null) this.#tellVote(from);
     }
-    if (message.kind === 'notification' && message.state === PeerState.LOOKING && !this.serving) this.#lookers.add(from);
+    if (message.kind === 'notification' && message.state === PeerState.LOOKING && !this.serving)
+      this.#lookers.add(from);
     this.#settle();
   }
 
@@ -386,7 +392,10 @@ export class Peer implements ZabContext {
     if (ensemble.pend(this.app.configIn(this.history.tail))) {
       this.out.act({ kind: 'serversChanged' });
       const text = describeConfig(ensemble.pending ?? '');
-      this.out.log('warn', `the log knows later members, so a quorum is one of both until it is known which count: ${text}`);
+      this.out.log(
+        'warn',
+        `the log knows later members, so a quorum is one of both until it is known which count: ${text}`,
+      );
     }
     // The messages of a basic election name no members, so servers could not learn of others.
     const isFast = this.algorithm === 'fast' || ensemble.learnsFromVotes;
@@ -424,7 +433,9 @@ export class Peer implements ZabContext {
     this.#early.clear();
     if (leaderId !== this.config.id) {
       for (const [link] of early) this.out.closeLink(link, 'this server does not lead', 'debug');
-      const learner = this.config.ensemble.isObserver ? new Observer(this, leaderId, patience) : new Follower(this, leaderId, patience);
+      const learner = this.config.ensemble.isObserver
+        ? new Observer(this, leaderId, patience)
+        : new Follower(this, leaderId, patience);
       this.#role = learner;
       this.#detector.watch(learner);
       return learner.start();
@@ -536,7 +547,12 @@ export class Peer implements ZabContext {
     }
     if (what === 'newer') this.#takeConfig(text);
     if (what === 'newer') return true;
-    if (what === 'unreadable' || this.#role.kind !== 'looking' || !(ensemble.learnsFromVotes || ensemble.pending !== null)) return false;
+    if (
+      what === 'unreadable' ||
+      this.#role.kind !== 'looking' ||
+      !(ensemble.learnsFromVotes || ensemble.pending !== null)
+    )
+      return false;
     this.#takeConfig(text);
     // The vote itself counts in the new election.
     this.#look();
@@ -553,7 +569,10 @@ export class Peer implements ZabContext {
   #warnOfConfig(from: number, text: string): void {
     if (this.#foreignConfig === text) return;
     this.#foreignConfig = text;
-    this.out.log('warn', `ignoring the votes of server ${from}: it has a newer configuration with other members: ${describeConfig(text)}`);
+    this.out.log(
+      'warn',
+      `ignoring the votes of server ${from}: it has a newer configuration with other members: ${describeConfig(text)}`,
+    );
   }
 
   // ---- what others that look are told ----
@@ -583,7 +602,12 @@ export class Peer implements ZabContext {
 
   #settledNotification(to: number): Notification | undefined {
     const role = this.#role;
-    const state = role.kind === 'leading' ? PeerState.LEADING : role.kind === 'following' ? PeerState.FOLLOWING : PeerState.OBSERVING;
+    const state =
+      role.kind === 'leading'
+        ? PeerState.LEADING
+        : role.kind === 'following'
+          ? PeerState.FOLLOWING
+          : PeerState.OBSERVING;
     if (role.kind === 'stopped' || role.kind === 'looking') return undefined;
     const vote = role.serving ? { ...this.#vote, peerEpoch: role.epoch } : this.#vote;
     return notification(this, to, state, vote, this.#round);
@@ -596,13 +620,28 @@ export class Peer implements ZabContext {
 
   #answerVoteRequest(to: number, xid: number): void {
     const role = this.#role;
-    if (role.kind === 'stopped' || role.kind === 'observing' || this.#isWithdrawn || !this.config.quorum.isVoter(this.config.id)) return;
+    if (
+      role.kind === 'stopped' ||
+      role.kind === 'observing' ||
+      this.#isWithdrawn ||
+      !this.config.quorum.isVoter(this.config.id)
+    )
+      return;
     // Our own leader asks, so it has stopped leading and we shall notice soon. With our vote it
     // would win at once, with followers that are about to leave it.
     const deposed = role.kind === 'following' && role.leaderId === to && role.epoch !== 0;
     const own = { leader: (deposed ? undefined : this.leaderId) ?? this.config.id, zxid: claimOf(this.history) };
-    const answer = role.kind === 'looking' ? role.election.proposal : role.kind === 'leading' ? { ...own, zxid: role.lastProposed } : own;
+    const answer =
+      role.kind === 'looking'
+        ? role.election.proposal
+        : role.kind === 'leading'
+          ? { ...own, zxid: role.lastProposed }
+          : own;
     const { leader, zxid } = answer;
-    this.out.act({ kind: 'election', peer: to, message: { kind: 'voteResponse', xid, id: this.config.id, leader, zxid } });
+    this.out.act({
+      kind: 'election',
+      peer: to,
+      message: { kind: 'voteResponse', xid, id: this.config.id, leader, zxid },
+    });
   }
 }

@@ -30,7 +30,10 @@ export class QuorumRules {
   constructor(voters: readonly Voter[], next: readonly Voter[] = []) {
     // In this order the voters have the same bits with and without a next configuration.
     this.ids = [...new Set([voters, next].flatMap((some) => some.map((v) => v.id).sort((a, b) => a - b)))];
-    assert(voters.length >= 1 && this.ids.length <= MAX_PARTICIPANTS, `1 to ${MAX_PARTICIPANTS} participants, not ${this.ids.length}`);
+    assert(
+      voters.length >= 1 && this.ids.length <= MAX_PARTICIPANTS,
+      `1 to ${MAX_PARTICIPANTS} participants, not ${this.ids.length}`,
+    );
     for (const [k, id] of this.ids.entries()) this.#bits.set(id, 1 << k);
     this.#rules = [voters, next].filter((some) => some.length > 0).map((some) => new Rule(some, this.#bits));
   }

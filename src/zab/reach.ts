@@ -1,11 +1,13 @@
 import type { ZabContext } from './context.ts';
 
-/** How long a voter counts as reachable after its last notification, ms. A looking one sends at least two in this time. */
+/**
+ * How long a voter counts as reachable after its last notification, ms. A looking one sends at least two in this time.
+ */
 export const REACH_TIME = 5000;
 
 /**
- * Which voters a looking server hears (docs/operations/failures.md#partial-partitions). If they are no quorum, it cannot lead. They
- * would still pass its vote on, and a majority that it does not reach would elect it again and again.
+ * Which voters a looking server hears (docs/operations/failures.md#partial-partitions). If they are no quorum, it
+ * cannot lead. They would still pass its vote on, and a majority that it does not reach would elect it again and again.
  */
 export class Reach {
   readonly #ctx: ZabContext;
@@ -21,7 +23,10 @@ export class Reach {
     if (this.#ctx.config.quorum.isVoter(from)) this.#heardAt.set(from, this.#ctx.now);
   }
 
-  /** Whether this server hears other voters, but too few. `voted` count too, because Apache's servers repeat a vote rarely. */
+  /**
+   * Whether this server hears other voters, but too few. `voted` count too, because Apache's servers repeat a vote
+   * rarely.
+   */
   isPartial(voted: ReadonlyMap<number, unknown>): boolean {
     const { now, config, identity } = this.#ctx;
     // Without an identity, only its vote shows empty servers that they must not found a new ensemble.

@@ -60,7 +60,9 @@ export class VoteScreen {
     // A server without an identity passes on votes for a foreign one.
     if (!isShared && causes.includes('foreign')) return false;
     // Of two histories, the one that a quorum follows is the ensemble's.
-    return !causes.includes('diverged') || message.state !== PeerState.LOOKING || message.extension?.empty !== undefined;
+    return (
+      !causes.includes('diverged') || message.state !== PeerState.LOOKING || message.extension?.empty !== undefined
+    );
   }
 
   /**
@@ -73,7 +75,9 @@ export class VoteScreen {
     if (text === null || !ensemble.wouldLearnFrom(text)) return true;
     if (extension?.empty !== undefined && identity.committed !== undefined) return false;
     if (ensemble.ids.has(from) || ensemble.sharesServerWith(text)) return true;
-    this.warn(`ignoring server ${from}: it is not a member, and its configuration has no member of ours: ${describeConfig(text)}`);
+    this.warn(
+      `ignoring server ${from}: it is not a member, and its configuration has no member of ours: ${describeConfig(text)}`,
+    );
     return false;
   }
 
@@ -93,7 +97,8 @@ export class VoteScreen {
   /** Whether a candidate has only a backup, with which it would roll this ensemble back. If so, that is reported. */
   refusesRestored(server: number, extension: Extension | undefined): boolean {
     const { identity, out } = this.#host;
-    if (identity.committed === undefined || extension?.empty !== 'restored' || extension.established === true) return false;
+    if (identity.committed === undefined || extension?.empty !== 'restored' || extension.established === true)
+      return false;
     const text = `refusing server ${server} as leader: its directory was restored from a backup, and this server belongs to ensemble ${identity.committed}`;
     out.act({ kind: 'refused', code: 'FOREIGN', text });
     return true;
@@ -134,11 +139,16 @@ export class VoteScreen {
   /** Whether the ensemble is known to have served before, so that an empty server may have lost writes. */
   get knowsOfHistory(): boolean {
     const { history, identity } = this.#host;
-    return !history.lastLogged.isZero() || identity.committed !== undefined || [...this.#heard.values()].some(showsHistory);
+    return (
+      !history.lastLogged.isZero() || identity.committed !== undefined || [...this.#heard.values()].some(showsHistory)
+    );
   }
 
   get #knowsOfIdentity(): boolean {
-    return this.#host.identity.committed !== undefined || [...this.#heard.values()].some((n) => n.extension?.ensemble !== undefined);
+    return (
+      this.#host.identity.committed !== undefined ||
+      [...this.#heard.values()].some((n) => n.extension?.ensemble !== undefined)
+    );
   }
 
   /** A member with a history, beside which even `initialize` must not found an empty ensemble. */
@@ -182,14 +192,19 @@ export class VoteScreen {
     const waiting = 'so it does not vote: waiting for a quorum of the other voters to synchronise from';
     const force = 'run "zab-ensemble members --force" at the survivors and let this server join them';
     if (this.#survivor !== undefined) {
-      this.warn(`not founding an ensemble, because server ${this.#survivor} has a history. If it cannot be elected, ${force}`);
+      this.warn(
+        `not founding an ensemble, because server ${this.#survivor} has a history. If it cannot be elected, ${force}`,
+      );
     } else if (history.empty !== undefined && !quorum.isVoter(config.id)) {
-      this.warn(`waiting for a quorum of the voters ${quorum.ids.join(', ')}. If most of them are lost for good, ${force}`);
+      this.warn(
+        `waiting for a quorum of the voters ${quorum.ids.join(', ')}. If most of them are lost for good, ${force}`,
+      );
     } else if (this.abstains && history.empty === 'restored') {
       const advice = 'To replace a disk, start with an empty directory; to go back to the backup, restore every server';
       this.warn(`this server was restored from a backup, and its ensemble still exists, ${waiting}. ${advice}`);
     } else if (this.abstains) {
-      const advice = 'If the ensemble is new, or their data is lost for good, create the file "initialize" in dataDir and restart';
+      const advice =
+        'If the ensemble is new, or their data is lost for good, create the file "initialize" in dataDir and restart';
       this.warn(`this server has no history, ${waiting}. ${advice}`);
     } else {
       const empty = quorum.ids.filter((id) => !this.canVouch(this.#heard.get(id)?.extension?.empty));
@@ -212,5 +227,8 @@ function showsHistory(notification: Notification): boolean {
   if (extension?.ensemble !== undefined) return true;
   const vote = voteOf(notification);
   // A server that serves still shows the zxid of its election, but with the new epoch.
-  return vote !== undefined && (!vote.zxid.isZero() || (extension === undefined && state !== PeerState.LOOKING && vote.peerEpoch > 0));
+  return (
+    vote !== undefined &&
+    (!vote.zxid.isZero() || (extension === undefined && state !== PeerState.LOOKING && vote.peerEpoch > 0))
+  );
 }

@@ -21,7 +21,8 @@ export function compareVotes(a: Vote, b: Vote): number {
   return compareZxid(a.zxid, b.zxid) || a.leader - b.leader;
 }
 
-export const hasSameHistory = (a: Vote, b: Vote): boolean => a.peerEpoch === b.peerEpoch && compareZxid(a.zxid, b.zxid) === 0;
+export const hasSameHistory = (a: Vote, b: Vote): boolean =>
+  a.peerEpoch === b.peerEpoch && compareZxid(a.zxid, b.zxid) === 0;
 
 /** Equality while a LOOKING server is involved. The caller compares the round. */
 export const sameVote = (a: Vote, b: Vote): boolean => compareVotes(a, b) === 0;

@@ -32,7 +32,11 @@ export class Withdrawal implements Election {
     if (!this.hasNotifications) return;
     for (const peer of config.quorum.ids) {
       if (peer !== config.id)
-        out.act({ kind: 'election', peer, message: notification(this.ctx, peer, PeerState.LOOKING, NO_VOTE, this.round) });
+        out.act({
+          kind: 'election',
+          peer,
+          message: notification(this.ctx, peer, PeerState.LOOKING, NO_VOTE, this.round),
+        });
     }
   }
 
@@ -68,8 +72,8 @@ export class SlowLeadership {
   }
 
   /**
-   * Whether followers that answer pings have held up a proposal for `syncLimit`, while a quorum may exist without them and
-   * this server. Must be asked regularly while this server leads.
+   * Whether followers that answer pings have held up a proposal for `syncLimit`, while a quorum may exist without them
+   * and this server. Must be asked regularly while this server leads.
    */
   isHeldUp(leader: Leader): boolean {
     const { config, history, now } = this.#ctx;
@@ -98,7 +102,8 @@ export class SlowLeadership {
     }
     if (!isOverdue || !config.quorum.isQuorum(~self)) return false;
     if (leader.serving) {
-      const isOutpaced = this.#atFollower.seq > this.durableSeq && now - this.#atFollower.since >= writeTimeoutOf(config);
+      const isOutpaced =
+        this.#atFollower.seq > this.durableSeq && now - this.#atFollower.since >= writeTimeoutOf(config);
       return isOverrun || isOutpaced || !config.quorum.isQuorum(active);
     }
     const isFirstAttempt = !this.#hasYielded;

@@ -36,7 +36,10 @@ const IDENTITIES: Record<string, Identity> = {
   super: sasl('root', 'secret'),
 };
 
-const USERS = { saslUsers: { alice: 'secret', bob: 'secret', root: 'secret' }, superUsers: [{ scheme: 'sasl', id: 'root' }] };
+const USERS = {
+  saslUsers: { alice: 'secret', bob: 'secret', root: 'secret' },
+  superUsers: [{ scheme: 'sasl', id: 'root' }],
+};
 
 const SERVERS: Record<string, ServerOptions> = {
   open: {},
@@ -75,7 +78,8 @@ interface Oracle {
   readonly listed: readonly string[];
 }
 
-const get = ({ server, identity }: Oracle, path: string): Promise<Answer> => ask(server.port, path, as(identity.header));
+const get = ({ server, identity }: Oracle, path: string): Promise<Answer> =>
+  ask(server.port, path, as(identity.header));
 
 /** Undefined if the ACL denies the call. */
 const orDenied = <T>(call: Promise<T>): Promise<T | undefined> =>
@@ -136,7 +140,9 @@ const report =
     const shown = EPHEMERALS.filter((one) => answer.text.includes(one));
     if (!namesPaths || answer.status !== 200) return expect(shown).toEqual([]);
     // A refused credential leaves the rights of an anonymous client.
-    expect(shown).toEqual(EPHEMERALS.filter((one) => isWord || (session === null ? ['/open/owned'] : listed).includes(one)));
+    expect(shown).toEqual(
+      EPHEMERALS.filter((one) => isWord || (session === null ? ['/open/owned'] : listed).includes(one)),
+    );
   };
 
 /** For those whom the client port serves. */
@@ -159,7 +165,9 @@ const znode = served(async (oracle, session) => {
       orDenied(session.getAcl(path)),
       orDenied(session.getChildren(path)),
     ]);
-    const stats = await Promise.all((children?.children.sort() ?? []).map((name) => orDenied(session.getAcl(`${path}/${name}`))));
+    const stats = await Promise.all(
+      (children?.children.sort() ?? []).map((name) => orDenied(session.getAcl(`${path}/${name}`))),
+    );
     for (const at of MOMENTS) {
       const shown = await json(oracle, `/api/znode?path=${path}${at}`);
       expect([path, shown.data]).toEqual([path, data && btoa(data.text())]);
@@ -171,7 +179,8 @@ const znode = served(async (oracle, session) => {
 });
 
 const search = served(async (oracle) => {
-  for (const at of MOMENTS) expect((await json(oracle, `/api/search?text=/${at}`)).found.sort()).toEqual([...oracle.listed].sort());
+  for (const at of MOMENTS)
+    expect((await json(oracle, `/api/search?text=/${at}`)).found.sort()).toEqual([...oracle.listed].sort());
 });
 
 const history = served(async (oracle, session) => {
@@ -202,7 +211,10 @@ const change: Row = async ({ server, identity, session }, route) => {
 };
 
 /** The status of a command on the whole tree, for which `call` must succeed on every znode. */
-async function onEveryZnode({ session, identity }: Oracle, call: (session: Session, path: string) => Promise<unknown>): Promise<number> {
+async function onEveryZnode(
+  { session, identity }: Oracle,
+  call: (session: Session, path: string) => Promise<unknown>,
+): Promise<number> {
   if (session === null || identity.header === undefined) return 401;
   const results = await Promise.all(PATHS.map((path) => orDenied(call(session, path))));
   return results.includes(undefined) ? 403 : 200;
@@ -307,7 +319,15 @@ describe.each(Object.entries(SERVERS))('%s', (_, options) => {
       const session = await sessionOf(server, identity);
       const isSuper = session !== null && (await session.whoAmI()).some(({ scheme }) => scheme === 'super');
       const listed = session === null ? [] : await list(session, '/');
-      oracle = { server, metricsPort, identity, session, isSuper, listed, isOpen: options.enforceAuthSchemes === undefined };
+      oracle = {
+        server,
+        metricsPort,
+        identity,
+        session,
+        isSuper,
+        listed,
+        isOpen: options.enforceAuthSchemes === undefined,
+      };
     });
 
     afterAll(() => oracle?.session?.close());

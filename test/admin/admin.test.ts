@@ -5,7 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
-import { connect, createEnsembleNode, type EnsembleNode, formatZxid, type Session, ZXID_NONE } from '../../src/index.ts';
+import {
+  connect,
+  createEnsembleNode,
+  type EnsembleNode,
+  formatZxid,
+  type Session,
+  ZXID_NONE,
+} from '../../src/index.ts';
 import { SnapshotFileReader } from '../../src/wire/snapshot.ts';
 import { eventually } from '../ensemble/client.ts';
 
@@ -27,7 +34,12 @@ let session: Session;
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'zab-admin-'));
   const free = await freePorts(15);
-  const servers = [1, 2, 3].map((id) => ({ id, host: '127.0.0.1', quorumPort: free.pop()!, electionPort: free.pop()! }));
+  const servers = [1, 2, 3].map((id) => ({
+    id,
+    host: '127.0.0.1',
+    quorumPort: free.pop()!,
+    electionPort: free.pop()!,
+  }));
   ports = servers.map(() => free.pop()!);
   const clientPorts = servers.map(() => free.pop()!);
   const prometheus = free.pop()!;
@@ -71,13 +83,18 @@ interface Asking {
   readonly method?: string;
 }
 
-function ask(path: string, { id = 1, method = 'GET' }: Asking = {}): Promise<{ status: number; type: string; body: string }> {
+function ask(
+  path: string,
+  { id = 1, method = 'GET' }: Asking = {},
+): Promise<{ status: number; type: string; body: string }> {
   return new Promise((resolve, reject) => {
     const asking = request({ host: '127.0.0.1', port: ports[id - 1], path, method }, (response) => {
       let body = '';
       response.setEncoding('utf8');
       response.on('data', (piece) => (body += piece));
-      response.on('end', () => resolve({ status: response.statusCode!, type: response.headers['content-type'] ?? '', body }));
+      response.on('end', () =>
+        resolve({ status: response.statusCode!, type: response.headers['content-type'] ?? '', body }),
+      );
     });
     asking.on('error', reject);
     asking.end();
@@ -129,9 +146,15 @@ describe('commands', () => {
 
 it('streams a snapshot to those who have every right', async () => {
   const get = (authorization?: string) =>
-    fetch(`http://127.0.0.1:${ports[leader - 1]}/commands/snapshot`, authorization === undefined ? {} : { headers: { authorization } });
+    fetch(
+      `http://127.0.0.1:${ports[leader - 1]}/commands/snapshot`,
+      authorization === undefined ? {} : { headers: { authorization } },
+    );
   const missing = await get();
-  expect([missing.status, await missing.json()]).toEqual([401, { command: 'snapshot', error: 'Auth info is missing for the command' }]);
+  expect([missing.status, await missing.json()]).toEqual([
+    401,
+    { command: 'snapshot', error: 'Auth info is missing for the command' },
+  ]);
   for (const wrong of ['digest', 'Basic c3VwZXI6dGVzdA==', '']) expect((await get(wrong)).status).toBe(401);
   // More than one piece of the file, each of which is written where the last one was.
   const large = Array.from({ length: 20 }, (_, i) => `/large${i}`);
@@ -196,7 +219,12 @@ it('a port that is taken is logged, and the server serves without it', async () 
 
 it('refuses an address that is none', () => {
   const make = (admin: object) => () =>
-    createEnsembleNode({ id: 1, servers: [{ id: 1, host: 'a', quorumPort: 1, electionPort: 2 }], dataDir: folder, admin: admin as never });
+    createEnsembleNode({
+      id: 1,
+      servers: [{ id: 1, host: 'a', quorumPort: 1, electionPort: 2 }],
+      dataDir: folder,
+      admin: admin as never,
+    });
   expect(make({ port: 0 })).toThrow('option admin.port');
   expect(make({ port: 8080, host: '' })).toThrow('option admin.host');
 });

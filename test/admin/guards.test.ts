@@ -61,7 +61,12 @@ describe('snapshot and restore', () => {
     const { node, port } = await startServer({ admin: { restore: true } });
     const { bytes } = await ask(port, '/commands/snapshot', as('digest any:thing'));
     const socket = dial(port, '127.0.0.1');
-    const head = ['POST /commands/restore HTTP/1.1', 'Host: localhost', 'Authorization: digest any:thing', 'Connection: close'];
+    const head = [
+      'POST /commands/restore HTTP/1.1',
+      'Host: localhost',
+      'Authorization: digest any:thing',
+      'Connection: close',
+    ];
     socket.write(`${[...head, 'Expect: 100-continue', `Content-Length: ${bytes.length}`].join('\r\n')}\r\n\r\n`);
     await once(socket, 'data');
     await (await node.openSession()).create('/private', '', { acl: [ANN] });
@@ -80,8 +85,15 @@ describe('snapshot and restore', () => {
 });
 
 describe('other sites', () => {
-  const GUARDED = ['snapshot', 'dump', 'watches', 'wchp', 'connections', 'stat_reset', 'crst'].map((name) => `/commands/${name}`);
-  const FOREIGN = [{ host: 'other.example' }, { origin: 'http://other.example' }, { origin: 'null' }, { 'sec-fetch-site': 'cross-site' }];
+  const GUARDED = ['snapshot', 'dump', 'watches', 'wchp', 'connections', 'stat_reset', 'crst'].map(
+    (name) => `/commands/${name}`,
+  );
+  const FOREIGN = [
+    { host: 'other.example' },
+    { origin: 'http://other.example' },
+    { origin: 'null' },
+    { 'sec-fetch-site': 'cross-site' },
+  ];
 
   it('get no znodes and no sessions, and change nothing', async () => {
     const { port } = await startServer({ admin: { restore: true, allowedHosts: ['ZK.example'] } });
@@ -90,7 +102,8 @@ describe('other sites', () => {
       return (await ask(port, path, { body, headers: { authorization: 'digest any:thing', ...headers } })).status;
     };
     for (const path of [...GUARDED, '/commands/restore', '/api/znode']) {
-      for (const headers of FOREIGN) expect([path, headers, await statusOf(path, headers)]).toEqual([path, headers, 403]);
+      for (const headers of FOREIGN)
+        expect([path, headers, await statusOf(path, headers)]).toEqual([path, headers, 403]);
       const own = { host: 'zk.example:8080', origin: 'http://zk.example:8080', 'sec-fetch-site': 'same-origin' };
       expect(await statusOf(path, own)).toBe(path.endsWith('restore') ? 500 : 200);
     }
@@ -99,7 +112,9 @@ describe('other sites', () => {
   it('probes and monitoring may use any name', async () => {
     const { port } = await startServer();
     for (const path of ['/readyz', '/commands/ruok', '/commands/monitor', '/commands/leader'])
-      expect(await ask(port, path, { headers: { host: 'zk-0.service', authorization: 'Basic cHJveHk6cHc=' } })).toMatchObject({
+      expect(
+        await ask(port, path, { headers: { host: 'zk-0.service', authorization: 'Basic cHJveHk6cHc=' } }),
+      ).toMatchObject({
         status: 200,
       });
   });
@@ -107,7 +122,10 @@ describe('other sites', () => {
 
 describe('credentials', () => {
   it('add up, and may have any characters', async () => {
-    const { node, port, log } = await startServer({ saslUsers: { zoë: 'pä:ß €', joé: 'é' }, enforceAuthSchemes: ['sasl'] });
+    const { node, port, log } = await startServer({
+      saslUsers: { zoë: 'pä:ß €', joé: 'é' },
+      enforceAuthSchemes: ['sasl'],
+    });
     await (await node.openSession()).create('/private', 'x', { acl: [ANN] });
     const utf8 = Buffer.from('sasl zoë:pä:ß €').toString('latin1');
     const read = (headers: string[]) => askJson(port, '/api/znode?path=/private', as(headers));

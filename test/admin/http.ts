@@ -20,7 +20,15 @@ export interface Answer {
 
 /** One request on a connection of its own. Unlike `fetch` it sends any header. */
 export function ask(port: number, path: string, { headers = {}, body, tls }: Asking = {}): Promise<Answer> {
-  const options = { host: '127.0.0.1', port, path, headers, method: body === undefined ? 'GET' : 'POST', agent: false, ...tls };
+  const options = {
+    host: '127.0.0.1',
+    port,
+    path,
+    headers,
+    method: body === undefined ? 'GET' : 'POST',
+    agent: false,
+    ...tls,
+  };
   return new Promise((resolve, reject) => {
     const request = (tls === undefined ? plainRequest : secureRequest)(options, async (response) => {
       const bytes = Buffer.concat(await response.toArray());
@@ -30,7 +38,8 @@ export function ask(port: number, path: string, { headers = {}, body, tls }: Ask
   });
 }
 
-export const askJson = async (port: number, path: string, asking?: Asking) => JSON.parse((await ask(port, path, asking)).text);
+export const askJson = async (port: number, path: string, asking?: Asking) =>
+  JSON.parse((await ask(port, path, asking)).text);
 
 export const as = (authorization: string | string[] | undefined): Asking =>
   authorization === undefined ? {} : { headers: { authorization } };
@@ -43,7 +52,9 @@ export interface Server {
   readonly audit: string[];
 }
 
-export type ServerOptions = Partial<Omit<EnsembleNodeOptions, 'admin'>> & { admin?: Partial<EnsembleNodeOptions['admin']> };
+export type ServerOptions = Partial<Omit<EnsembleNodeOptions, 'admin'>> & {
+  admin?: Partial<EnsembleNodeOptions['admin']>;
+};
 
 const started: EnsembleNode[] = [];
 

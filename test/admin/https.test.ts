@@ -10,14 +10,19 @@ import { Authority } from '../tls/certificates.ts';
 import { as, ask, askJson, startServer, stopServers } from './http.ts';
 
 const [authority, other] = [new Authority('clients'), new Authority('servers')];
-const [server, alice, stranger] = [authority.sign(), authority.sign({ subject: '/CN=alice' }), other.sign({ subject: '/CN=alice' })];
+const [server, alice, stranger] = [
+  authority.sign(),
+  authority.sign({ subject: '/CN=alice' }),
+  other.sign({ subject: '/CN=alice' }),
+];
 const ca = authority.cert;
 const directory = mkdtempSync(join(tmpdir(), 'zab-https-'));
 
 afterEach(stopServers);
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-const refused = (asking: Promise<unknown>) => expect(asking).rejects.toThrow(/socket hang up|ECONNRESET|EPIPE|EPROTO|alert/);
+const refused = (asking: Promise<unknown>) =>
+  expect(asking).rejects.toThrow(/socket hang up|ECONNRESET|EPIPE|EPROTO|alert/);
 
 it('serves HTTPS only, under any name that the certificate has', async () => {
   const [metrics] = await freePorts(1);
@@ -48,9 +53,13 @@ it('takes new certificates without a restart', async () => {
 it('with ca requires a certificate, which is an identity', async () => {
   const { node, port } = await startServer({ admin: { tls: { ...server, ca } }, enforceAuthSchemes: ['x509'] });
   await (await node.openSession()).create('/of-alice', 'x', { acl: [{ scheme: 'x509', id: 'CN=alice', perms: 31 }] });
-  expect(await askJson(port, '/api/znode?path=/of-alice', { tls: { ...alice, ca } })).toMatchObject({ data: btoa('x') });
+  expect(await askJson(port, '/api/znode?path=/of-alice', { tls: { ...alice, ca } })).toMatchObject({
+    data: btoa('x'),
+  });
   expect(await ask(port, '/commands/snapshot', { tls: { ...alice, ca } })).toMatchObject({ status: 200 });
-  expect(await askJson(port, '/api/znode?path=/of-alice', { tls: { ...server, ca } })).toMatchObject({ isHidden: true });
+  expect(await askJson(port, '/api/znode?path=/of-alice', { tls: { ...server, ca } })).toMatchObject({
+    isHidden: true,
+  });
   for (const identity of [{}, stranger]) await refused(ask(port, '/readyz', { tls: { ...identity, ca } }));
 });
 
@@ -63,14 +72,17 @@ it('requires a certificate where every client port does', async () => {
     superDigest: digestId('super:secret'),
   });
   for (const path of ['/api/znode', '/commands/dump', '/commands/snapshot']) {
-    for (const tls of [undefined, { ca }]) expect(await ask(port, path, { tls, ...as('digest any:thing') })).toMatchObject({ status: 401 });
+    for (const tls of [undefined, { ca }])
+      expect(await ask(port, path, { tls, ...as('digest any:thing') })).toMatchObject({ status: 401 });
     expect(await ask(port, path, { tls: { ...alice, ca } })).toMatchObject({ status: 200 });
     expect(await ask(port, path, as('digest super:secret'))).toMatchObject({ status: 200 });
   }
 });
 
 it('refuses options that cannot work', async () => {
-  await expect(startServer({ admin: { portUnification: true } })).rejects.toThrow('option admin.portUnification: needs admin.tls');
+  await expect(startServer({ admin: { portUnification: true } })).rejects.toThrow(
+    'option admin.portUnification: needs admin.tls',
+  );
   await expect(startServer({ admin: { tls: { cert: server.cert } } })).rejects.toThrow(/option admin.tls: .*key/);
 });
 
@@ -111,13 +123,21 @@ describe('in zoo.cfg', () => {
     ] as const) {
       const port = await serve('admin.forceHttps=true', 'admin.needClientAuth=true', ...QUORUM, ...more);
       expect(await ask(port, '/api/znode', { tls: { ...trusted, ca: other.cert } })).toMatchObject({ status: 200 });
-      for (const identity of [{}, untrusted]) await refused(ask(port, '/readyz', { tls: { ...identity, ca: other.cert } }));
+      for (const identity of [{}, untrusted])
+        await refused(ask(port, '/readyz', { tls: { ...identity, ca: other.cert } }));
     }
   });
 
   it('a CA that is removed from the trust store is no longer trusted', async () => {
     const store = `ssl.trustStore.location=${file('reloaded.crt', ca)}`;
-    const port = await serve('admin.forceHttps=true', 'admin.needClientAuth=true', 'client.certReload=true', ...QUORUM, ...CLIENT, store);
+    const port = await serve(
+      'admin.forceHttps=true',
+      'admin.needClientAuth=true',
+      'client.certReload=true',
+      ...QUORUM,
+      ...CLIENT,
+      store,
+    );
     await ask(port, '/readyz', { tls: { ...alice, ca: other.cert } });
     file('reloaded.crt', `${other.cert}\n\n`);
     await refused(ask(port, '/readyz', { tls: { ...alice, ca: other.cert } }));
@@ -129,7 +149,9 @@ describe('in zoo.cfg', () => {
   });
 
   it('says what is missing', async () => {
-    await expect(read('admin.forceHttps=true')).rejects.toThrow('admin.forceHttps=true: needs ssl.quorum.keyStore.location');
+    await expect(read('admin.forceHttps=true')).rejects.toThrow(
+      'admin.forceHttps=true: needs ssl.quorum.keyStore.location',
+    );
     const { warnings } = await read('admin.portUnification=true', 'admin.needClientAuth=true');
     expect(warnings.filter((line) => line.startsWith('admin.'))).toHaveLength(2);
   });

@@ -32,7 +32,9 @@ it('requests that arrive together are answered in different turns', async () => 
   await inTurns(async (turn) => {
     const route = { paths: ['/'], policy: () => undefined, isCrossSite: true, answer: () => ({ body: `${turn()}` }) };
     const handle = router([route], { hosts: [], needsCertificate: () => false });
-    const answers = await Promise.all(Array.from({ length: 9 }, () => handle(new URL('http://localhost/'), request, host)));
+    const answers = await Promise.all(
+      Array.from({ length: 9 }, () => handle(new URL('http://localhost/'), request, host)),
+    );
     expect(new Set(answers.map(({ body }) => body)).size).toBe(9);
   });
 });
@@ -51,7 +53,9 @@ it('two reads of the past run at once, 100 wait, and abandoned ones never run', 
   const route = pageRoutes(archive as never, false).find(({ paths }) => paths[0] === '/api/beginning')!;
   const leaving = new AbortController();
   const caller = { isAdmitted: true, mayAsk: () => false };
-  const answers = Array.from({ length: 103 }, () => route.answer({ caller, signal: leaving.signal } as unknown as Exchange));
+  const answers = Array.from({ length: 103 }, () =>
+    route.answer({ caller, signal: leaving.signal } as unknown as Exchange),
+  );
   expect(await answers[102]).toMatchObject({ status: 429 });
   leaving.abort();
   for (const fail of running) fail(new ZabError('BAD_ARGUMENTS', '/var/lib/zookeeper holds no data yet'));

@@ -34,14 +34,19 @@ beforeAll(async () => {
   await node.start();
   session = await node.openSession();
   await session.create('/app', 'of everybody');
-  await session.create('/app/secret', 'for ann only', { acl: [{ perms: 31, scheme: 'digest', id: digestId('ann:pass') }] });
+  await session.create('/app/secret', 'for ann only', {
+    acl: [{ perms: 31, scheme: 'digest', id: digestId('ann:pass') }],
+  });
   origin = `http://127.0.0.1:${port}/`;
   if (!hasBrowser) return;
   browser = await openBrowser();
   page = await browser.newPage({ viewport: { width: 1200, height: 900 } });
   page.on('pageerror', (error) => errors.push(error.message));
   // The browser itself reports each refusal.
-  page.on('console', (message) => message.type() === 'error' && !message.text().includes('409') && errors.push(message.text()));
+  page.on(
+    'console',
+    (message) => message.type() === 'error' && !message.text().includes('409') && errors.push(message.text()),
+  );
 });
 
 afterAll(async () => {
@@ -60,7 +65,10 @@ const stored = async (path: string) => Buffer.from((await session.getData(path))
 const JSON_TYPE = { 'content-type': 'application/json' };
 const setApp = (version: number) => ({ kind: 'setData', path: '/app', data: btoa('new'), version });
 
-async function post(change: unknown, headers: Record<string, string> = JSON_TYPE): Promise<{ status: number; answer: { error?: string } }> {
+async function post(
+  change: unknown,
+  headers: Record<string, string> = JSON_TYPE,
+): Promise<{ status: number; answer: { error?: string } }> {
   const body = typeof change === 'string' ? change : JSON.stringify(change);
   const response = await fetch(`${origin}api/change`, { method: 'POST', headers, body });
   return { status: response.status, answer: (await response.json()) as { error?: string } };
@@ -79,7 +87,9 @@ it('refuses what the page of another site could send', async () => {
   }
   expect((await fetch(`${origin}api/change`)).status).toBe(405);
   expect((await session.getData('/app')).stat.version).toBe(stat.version);
-  expect(await post(setApp(stat.version), { ...JSON_TYPE, origin: new URL(origin).origin })).toMatchObject({ status: 200 });
+  expect(await post(setApp(stat.version), { ...JSON_TYPE, origin: new URL(origin).origin })).toMatchObject({
+    status: 200,
+  });
 });
 
 it('refuses bad input with its reason', async () => {

@@ -77,14 +77,25 @@ interface Answer {
   readonly body: { readonly command?: string; readonly error: string | null; readonly last_zxid?: number };
 }
 
-async function restoreAt(place: Place, id: number, body: Uint8Array | string, headers: Record<string, string> = SUPER): Promise<Answer> {
-  const answer = await fetch(`http://127.0.0.1:${place.adminPorts[id - 1]}/commands/restore`, { method: 'POST', body, headers });
+async function restoreAt(
+  place: Place,
+  id: number,
+  body: Uint8Array | string,
+  headers: Record<string, string> = SUPER,
+): Promise<Answer> {
+  const answer = await fetch(`http://127.0.0.1:${place.adminPorts[id - 1]}/commands/restore`, {
+    method: 'POST',
+    body,
+    headers,
+  });
   return { status: answer.status, body: (await answer.json()) as Answer['body'] };
 }
 
-const serving = (place: Place): Promise<unknown> => eventually('all serve', async () => place.nodes.every((node) => node.serving));
+const serving = (place: Place): Promise<unknown> =>
+  eventually('all serve', async () => place.nodes.every((node) => node.serving));
 const textAt = (node: EnsembleNode, path: string): string | undefined => node.tree.getData(path)?.text();
-const namesAt = (node: EnsembleNode): string[] => (node.tree.getChildren('/') ?? []).filter((name) => name !== 'zookeeper').sort();
+const namesAt = (node: EnsembleNode): string[] =>
+  (node.tree.getChildren('/') ?? []).filter((name) => name !== 'zookeeper').sort();
 
 let three: Place;
 let saved: Uint8Array;
@@ -157,7 +168,8 @@ it('is on every disk: a restart has the restored state and what came after it', 
   const past = await openAt(join(three.folder, '2'), { time: Date.now() });
   expect(past.getChildren('/')?.sort()).toEqual(['after', 'kept', 'zookeeper']);
   await Promise.all([1, 2, 3].map((id) => three.start(id)));
-  for (const node of three.nodes) expect([namesAt(node), textAt(node, '/kept')]).toEqual([['after', 'kept'], 'as it was']);
+  for (const node of three.nodes)
+    expect([namesAt(node), textAt(node, '/kept')]).toEqual([['after', 'kept'], 'as it was']);
 });
 
 it('a follower refuses it and names the leader', async () => {
@@ -184,7 +196,8 @@ it('gives a new ensemble an old state, takes the snapshot command’s answer, an
   expect(textAt(one.nodes[0], '/new')).toBe('');
 });
 
-const snapshotOf = (one: Place): Promise<Response> => fetch(`http://127.0.0.1:${one.adminPorts[0]}/commands/snapshot`, { headers: SUPER });
+const snapshotOf = (one: Place): Promise<Response> =>
+  fetch(`http://127.0.0.1:${one.adminPorts[0]}/commands/snapshot`, { headers: SUPER });
 
 it('fires watches although the other ensemble had the same zxids, and passes all that it has issued since', async () => {
   const [lost, fresh] = [await ensemble(1, {}), await ensemble(1, { restore: true })];
@@ -244,7 +257,8 @@ it('takes only POST, from those who have every right', async () => {
 function write(tree: ZnodeTree, path: string, zxid: Long, type: 1 | 5): void {
   const header = { clientId: ZXID_NONE, cxid: 0, zxid, time: 0, type };
   const data = octetsFromText(formatZxid(zxid));
-  const body = type === 5 ? { type, path, data, version: 1 } : { type, path, data, acl: [], ephemeral: false, parentCVersion: 1 };
+  const body =
+    type === 5 ? { type, path, data, version: 1 } : { type, path, data, acl: [], ephemeral: false, parentCVersion: 1 };
   tree.apply({ header, body: body as TxnBody, digest: null }, false);
 }
 

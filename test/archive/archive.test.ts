@@ -42,6 +42,45 @@ interface Moment {
   readonly content: string;
 }
 
+async function writeHistory(node: EnsembleNode, moments: Moment[], changes: string[]) {
+  const session = await node.openSession();
+  const remember = (zxid: Long): void => {
+    moments.push({ zxid, time: Number(node.tree.getData('/a')!.stat.mtime), content: contentOf(node.tree) });
+  };
+  const tell = (type: string, data = ''): void => {
+    changes.push(`${formatZxid(node.tree.lastZxid)} ${type} /a/x${data}`);
+  };
+  await session.create('/a', '');
+  for (let i = 0; i < 60; i++) {
+    const guest = await node.openSession();
+    await guest.create('/a/x', `guest ${i}`, { mode: 'ephemeral' });
+    tell('created', ` guest ${i}`);
+    await session.setData('/a', `${i}`);
+    remember(node.tree.lastZxid);
+    await session.multi([
+      { type: 'create', path: `/a/n${i}`, data: 'n' },
+      { type: 'setData', path: '/a/x', data: `set ${i}` },
+    ]);
+    tell('dataChanged', ` set ${i}`);
+    await expect(
+      session.multi([
+        { type: 'delete', path: '/a/x' },
+        { type: 'check', path: '/a', version: 77_777 },
+      ]),
+    ).rejects.toThrow();
+    if (i % 2 === 0) {
+      await session.delete('/a/x');
+      tell('deleted');
+      await guest.close();
+    } else {
+      await guest.close();
+      tell('deleted');
+    }
+    if (i > 10) await session.delete(`/a/n${i - 5}`);
+    remember(node.tree.lastZxid);
+  }
+}
+
 describe('a directory that a server is writing', () => {
   const dataDir = join(root, 'own');
   const moments: Moment[] = [];
@@ -51,45 +90,17 @@ describe('a directory that a server is writing', () => {
   beforeAll(async () => {
     const servers = [{ id: 1, host: '127.0.0.1', quorumPort: 2888, electionPort: 3888 }];
     // A snapshot every few transactions, so that most moments have one that was written meanwhile.
-    node = createEnsembleNode({ id: 1, servers, standalone: true, dataDir, snapCount: 40, snapRetainCount: Number.POSITIVE_INFINITY });
+    node = createEnsembleNode({
+      id: 1,
+      servers,
+      standalone: true,
+      dataDir,
+      snapCount: 40,
+      snapRetainCount: Number.POSITIVE_INFINITY,
+    });
     node.on('error', (error) => expect.unreachable(String(error)));
     await node.start();
-    const session = await node.openSession();
-    const remember = (zxid: Long): void => {
-      moments.push({ zxid, time: Number(node.tree.getData('/a')!.stat.mtime), content: contentOf(node.tree) });
-    };
-    const tell = (type: string, data = ''): void => {
-      changes.push(`${formatZxid(node.tree.lastZxid)} ${type} /a/x${data}`);
-    };
-    await session.create('/a', '');
-    for (let i = 0; i < 60; i++) {
-      const guest = await node.openSession();
-      await guest.create('/a/x', `guest ${i}`, { mode: 'ephemeral' });
-      tell('created', ` guest ${i}`);
-      await session.setData('/a', `${i}`);
-      remember(node.tree.lastZxid);
-      await session.multi([
-        { type: 'create', path: `/a/n${i}`, data: 'n' },
-        { type: 'setData', path: '/a/x', data: `set ${i}` },
-      ]);
-      tell('dataChanged', ` set ${i}`);
-      await expect(
-        session.multi([
-          { type: 'delete', path: '/a/x' },
-          { type: 'check', path: '/a', version: 77_777 },
-        ]),
-      ).rejects.toThrow();
-      if (i % 2 === 0) {
-        await session.delete('/a/x');
-        tell('deleted');
-        await guest.close();
-      } else {
-        await guest.close();
-        tell('deleted');
-      }
-      if (i > 10) await session.delete(`/a/n${i - 5}`);
-      remember(node.tree.lastZxid);
-    }
+    await writeHistory(node, moments, changes);
   });
   afterAll(() => node?.stop());
 

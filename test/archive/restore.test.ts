@@ -15,7 +15,8 @@ import {
 import { Lock } from '../../src/recipes/index.ts';
 import { createEach, scratch, withServer } from './server.ts';
 
-const tokenOf = async (node: EnsembleNode): Promise<Long> => new Lock(await node.openSession(), '/lock').run(({ token }) => token);
+const tokenOf = async (node: EnsembleNode): Promise<Long> =>
+  new Lock(await node.openSession(), '/lock').run(({ token }) => token);
 
 function clockAt(wall: number): Clock {
   const clock = systemClock();
@@ -34,7 +35,11 @@ it('takes a backup of any name, compressed or not, and writes the same files eac
   const { file, ...made } = await backup(at('old'), at('backups'));
   const bytes = readFileSync(file);
   const written = [];
-  for (const [name, content] of Object.entries({ 'nightly.bak': bytes, 'snapshot.7': bytes, packed: gzipSync(bytes) })) {
+  for (const [name, content] of Object.entries({
+    'nightly.bak': bytes,
+    'snapshot.7': bytes,
+    packed: gzipSync(bytes),
+  })) {
     writeFileSync(at(name), content);
     expect(await restore(at(name), at(`${name}-data`))).toMatchObject(made);
     const folder = at(`${name}-data/version-2`);
@@ -52,7 +57,11 @@ it('replays the log beside a snapshot, and refuses that snapshot alone', async (
   cpSync(at('old/version-2'), at('copy'), { recursive: true });
   for (const [i, source] of ['old', 'old/version-2', 'copy'].entries()) {
     await restore(at(source), at(`new${i}`));
-    expect(await withServer({ dataDir: at(`new${i}`) }, ({ tree }) => tree.getChildren('/')?.sort())).toEqual(['a', 'b', 'zookeeper']);
+    expect(await withServer({ dataDir: at(`new${i}`) }, ({ tree }) => tree.getChildren('/')?.sort())).toEqual([
+      'a',
+      'b',
+      'zookeeper',
+    ]);
   }
   await expect(restore(at('copy/snapshot.0'), at('new'))).rejects.toThrow('the files beside it go on to 0x2');
 });

@@ -13,7 +13,10 @@ export function scratch(): (name: string) => string {
 }
 
 /** Runs a standalone server for one epoch. */
-export async function withServer<T>(options: Partial<EnsembleNodeOptions>, work: (node: EnsembleNode) => Promise<T> | T): Promise<T> {
+export async function withServer<T>(
+  options: Partial<EnsembleNodeOptions>,
+  work: (node: EnsembleNode) => Promise<T> | T,
+): Promise<T> {
   await using node = serverWith(options);
   await node.start();
   return await work(node);

@@ -22,13 +22,17 @@ const random: Random = { below: (bound) => Math.floor(Math.random() * bound) };
 /** The messages of the first login in a capture, beginning with the server's challenge. */
 function captured(file: string): string[] {
   const rows = frames(`sasl/${file}.jsonl`);
-  const tokens = rows.filter(({ conn, decoded }) => conn === rows[0].conn && decoded.token).map(({ decoded }) => decoded.token);
+  const tokens = rows
+    .filter(({ conn, decoded }) => conn === rows[0].conn && decoded.token)
+    .map(({ decoded }) => decoded.token);
   return tokens.slice(0, 3);
 }
 
 test.each([0, 1, 3, 55, 56, 63, 64, 65, 119, 120, 1000])('MD5 of %i bytes', (length) => {
   const sample = Array.from({ length }, (_, i) => String.fromCharCode((i * 37) & 0xff)).join('');
-  expect(md5Hex(sample as ReturnType<typeof octetsFromText>)).toBe(createHash('md5').update(sample, 'latin1').digest('hex'));
+  expect(md5Hex(sample as ReturnType<typeof octetsFromText>)).toBe(
+    createHash('md5').update(sample, 'latin1').digest('hex'),
+  );
 });
 
 describe.each<[string, SaslService, string, string]>([
@@ -108,7 +112,8 @@ describe('a login', () => {
   });
 
   test('may have spaces, unknown directives and another order', () => {
-    const change = (message: string): string => `more="a,b", ${message.split(',').reverse().join(' , ').replace('qop=auth', 'qop="auth"')}`;
+    const change = (message: string): string =>
+      `more="a,b", ${message.split(',').reverse().join(' , ').replace('qop=auth', 'qop="auth"')}`;
     expect(logIn('alice', 'secret', change)).toBe('alice');
   });
 
@@ -125,5 +130,7 @@ test('the client refuses a server that does not know the password', () => {
   const server = new SaslServer(CLIENT_SERVICE, new Map([['alice', 'secret']]), random);
   const client = new SaslClient(CLIENT_SERVICE, { username: 'alice', password: 'secret' }, random);
   client.answer(server.answer(SaslClient.first));
-  expect(() => client.answer(bytes(`rspauth=${'0'.repeat(32)}`))).toThrow('the server has not proven that it knows the password');
+  expect(() => client.answer(bytes(`rspauth=${'0'.repeat(32)}`))).toThrow(
+    'the server has not proven that it knows the password',
+  );
 });

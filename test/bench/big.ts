@@ -83,8 +83,15 @@ class BigTree {
     const begin = sharedNow();
     await replica.call('fill', { parent: '/big', znodes: this.#znodes, lanes: LANES });
     const rate = (this.#znodes / (sharedNow() - begin)) * 1000;
-    this.#add('longest turn while the tree grows', 'ms', [await replica.call('longestTurn', undefined)], `${whole(rate)} znodes/s`);
-    this.#add('memory per znode, after creation', 'bytes', [((await replica.call('liveBytes', undefined)) - empty) / this.#znodes]);
+    this.#add(
+      'longest turn while the tree grows',
+      'ms',
+      [await replica.call('longestTurn', undefined)],
+      `${whole(rate)} znodes/s`,
+    );
+    this.#add('memory per znode, after creation', 'bytes', [
+      ((await replica.call('liveBytes', undefined)) - empty) / this.#znodes,
+    ]);
     await this.#stop(replica);
   }
 
@@ -120,7 +127,8 @@ class BigTree {
     const dir = join(this.#folder, 'solo');
     const [own, copy] = [join(this.#folder, '1', 'version-2'), join(dir, 'data', 'version-2')];
     await mkdir(copy, { recursive: true });
-    for (const name of await readdir(own)) if (/^(log|snapshot)\./.test(name)) await link(join(own, name), join(copy, name));
+    for (const name of await readdir(own))
+      if (/^(log|snapshot)\./.test(name)) await link(join(own, name), join(copy, name));
     const [clientPort] = await freePorts(1);
     const server = create(dir, clientPort);
     this.#server = server;

@@ -43,7 +43,8 @@ async function side(folder: string, thread: boolean): Promise<Side> {
   const latencies = async (seconds: number): Promise<Histogram> => {
     const load = { outstanding: OUTSTANDING / followers.length, size: 100, leadIn: 0.5, seconds };
     const all = new Histogram();
-    for (const { counts } of await Promise.all(followers.map((replica) => replica.call('load', load)))) all.merge(new Histogram(counts));
+    for (const { counts } of await Promise.all(followers.map((replica) => replica.call('load', load))))
+      all.merge(new Histogram(counts));
     return all;
   };
   await latencies(2);
@@ -70,7 +71,13 @@ async function side(folder: string, thread: boolean): Promise<Side> {
         const [quiet, busy] = [idle, blocking].map((runs) => runs.map((run) => run.percentile(percent / 100)));
         return [
           { what: `p${percent} of writes, ${name}, idle`, unit: 'ms', value: spread(quiet), show: tenths },
-          { what: `p${percent} of writes, ${name}, blocked`, unit: 'ms', value: spread(busy), show: tenths, note: ratio(busy, quiet) },
+          {
+            what: `p${percent} of writes, ${name}, blocked`,
+            unit: 'ms',
+            value: spread(busy),
+            show: tenths,
+            note: ratio(busy, quiet),
+          },
         ];
       }),
       { what: `p50 of one write, ${name}`, unit: 'ms', value: spread(alone), show: hundredths },

@@ -69,7 +69,10 @@ export class Cluster {
   leader(): Promise<number> {
     return until('a leader', async () => {
       const roles = await Promise.all(
-        [...this.#replicas].map(async ([id, replica]) => ({ id, role: (await replica.call('status', undefined)).role })),
+        [...this.#replicas].map(async ([id, replica]) => ({
+          id,
+          role: (await replica.call('status', undefined)).role,
+        })),
       );
       return roles.find(({ role }) => role === 'leading')?.id;
     });

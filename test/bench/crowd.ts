@@ -29,7 +29,9 @@ async function pooled(count: number, width: number, task: (i: number) => Promise
 async function changeAndReadAgain({ session, watchers }: Site): Promise<void> {
   for (let change = 0; change < 20; change++) {
     const reads: Promise<unknown>[] = [];
-    const events = watchers.map((watcher) => new Promise((watch) => reads.push(watcher.getData('/watched', { watch }))));
+    const events = watchers.map(
+      (watcher) => new Promise((watch) => reads.push(watcher.getData('/watched', { watch }))),
+    );
     await Promise.all(reads);
     await session.setData('/watched', `${change}`);
     await Promise.all(events);
@@ -63,7 +65,8 @@ async function measure(site: Site, work: (site: Site) => Promise<void>): Promise
 
 async function compare(what: string, sites: readonly Site[], rounds: number): Promise<Result[]> {
   const runs = sites.map((): { time: number; cpu: number }[] => []);
-  for (let round = 0; round <= rounds; round++) for (const [i, site] of sites.entries()) runs[i].push(await measure(site, WORKLOADS[what]));
+  for (let round = 0; round <= rounds; round++)
+    for (const [i, site] of sites.entries()) runs[i].push(await measure(site, WORKLOADS[what]));
   const figures = runs.map(([_warmUp, ...rest]) => ({
     time: spread(rest.map(({ time }) => time)),
     cpu: spread(rest.map(({ cpu }) => cpu)).median,
@@ -101,7 +104,9 @@ export const crowd: Row = {
       for (const what of Object.keys(WORKLOADS)) results.push(...(await compare(what, sites, quick ? 1 : 3)));
       return results;
     } finally {
-      await Promise.all(sites.flatMap(({ session, watchers }) => [session, ...watchers].map((client) => client.close())));
+      await Promise.all(
+        sites.flatMap(({ session, watchers }) => [session, ...watchers].map((client) => client.close())),
+      );
       await rival?.stop();
       await cluster.close();
     }

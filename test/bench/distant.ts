@@ -19,21 +19,35 @@ export const distant: Row = {
     'The floor is one round trip through that process and one sync.',
   run: async ({ folder, quick, isAlone }) => {
     const network = new Child<DelayHandlers>('network', new URL('delay-process.ts', import.meta.url));
-    const [echo, probe] = ['echo', 'probe'].map((name) => new Child<FloorHandlers>(name, new URL('floor.ts', import.meta.url)));
+    const [echo, probe] = ['echo', 'probe'].map(
+      (name) => new Child<FloorHandlers>(name, new URL('floor.ts', import.meta.url)),
+    );
     const route: Route = (port) => network.call('open', { port, delay: DELAY });
     const clusters: Cluster[] = [];
     const clients: { what: string; side: Side; port: number }[] = [];
     const addClient = (what: string, ports: readonly number[], leader: number): void =>
-      void clients.push({ what, side: new Side(what, [CONFIG]), port: ports.find((port) => port !== leader) as number });
+      void clients.push({
+        what,
+        side: new Side(what, [CONFIG]),
+        port: ports.find((port) => port !== leader) as number,
+      });
     let rival: Rival | null = null;
     try {
       for (const earlyCommit of [false, true]) {
         const ports = await freePorts(3);
-        const cluster = await Cluster.create(folder, 3, [], (id) => ({ clientPort: ports[id - 1], clientHost: '127.0.0.1', earlyCommit }));
+        const cluster = await Cluster.create(folder, 3, [], (id) => ({
+          clientPort: ports[id - 1],
+          clientHost: '127.0.0.1',
+          earlyCommit,
+        }));
         clusters.push(cluster);
         await cluster.reroute(route);
         await cluster.start(...cluster.ids);
-        addClient(earlyCommit ? '  with earlyCommit' : `p50 of ${CONFIG.what}`, ports, ports[(await cluster.leader()) - 1]);
+        addClient(
+          earlyCommit ? '  with earlyCommit' : `p50 of ${CONFIG.what}`,
+          ports,
+          ports[(await cluster.leader()) - 1],
+        );
       }
       rival = isAlone ? null : await Rival.start(folder, 0, undefined, route);
       if (rival !== null) addClient('  Apache ZooKeeper', rival.ports, await rival.leaderPort());

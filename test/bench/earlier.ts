@@ -23,7 +23,10 @@ function optionsFor(folder: string): string[] {
 /** The same result of this build and of the earlier one. */
 type Pair = readonly [present: Result, earlier: Result];
 
-/** Prints each result of `row` as a multiple of what it is with the build in `folder`: the median of the rounds, and their range. */
+/**
+ * Prints each result of `row` as a multiple of what it is with the build in `folder`: the median of the rounds, and
+ * their range.
+ */
 export async function compare(row: Row, given: Settings, folder: string): Promise<void> {
   const settings = { ...given, isAlone: true };
   const options = optionsFor(folder);
@@ -38,8 +41,15 @@ export async function compare(row: Row, given: Settings, folder: string): Promis
   for (const i of rounds[0].keys()) print(rounds.map((round) => round[i]));
 }
 
-/** Measures this build (0) and the earlier one (1). The order depends on `round`, because whoever comes first may meet a colder machine. */
-async function both<T>(round: number, options: readonly string[], measure: (build: number) => Promise<T>): Promise<T[]> {
+/**
+ * Measures this build (0) and the earlier one (1). The order depends on `round`, because whoever comes first may meet a
+ * colder machine.
+ */
+async function both<T>(
+  round: number,
+  options: readonly string[],
+  measure: (build: number) => Promise<T>,
+): Promise<T[]> {
   const results: T[] = [];
   for (const build of round % 2 === 0 ? [0, 1] : [1, 0])
     results[build] = await withOptions(build === 0 ? [] : options, () => measure(build));
@@ -47,7 +57,11 @@ async function both<T>(round: number, options: readonly string[], measure: (buil
 }
 
 /** The pairs of each result. */
-async function inShortTurns(round: number, options: readonly string[], builds: readonly AsyncGenerator<Result, void>[]): Promise<Pair[][]> {
+async function inShortTurns(
+  round: number,
+  options: readonly string[],
+  builds: readonly AsyncGenerator<Result, void>[],
+): Promise<Pair[][]> {
   const pairs = new Map<string, Pair[]>();
   try {
     for (;;) {
@@ -65,10 +79,14 @@ function print(rounds: readonly (readonly Pair[])[]): void {
   const { what, unit, show } = all[0][0];
   const [now, before] = [0, 1].map((build) => show(spread(all.map((pair) => pair[build].value.median)).median));
   const ratios = spread(
-    rounds.map((pairs) => spread(pairs.map(([present, earlier]) => present.value.median / earlier.value.median)).median),
+    rounds.map(
+      (pairs) => spread(pairs.map(([present, earlier]) => present.value.median / earlier.value.median)).median,
+    ),
   );
   const range = dim(`${ratios.min.toFixed(2)} to ${ratios.max.toFixed(2)}`);
-  console.log(`  ${what.padEnd(46)} ${`${now} ${unit}, before ${before}`.padEnd(46)} ${ratios.median.toFixed(2)} times  ${range}`);
+  console.log(
+    `  ${what.padEnd(46)} ${`${now} ${unit}, before ${before}`.padEnd(46)} ${ratios.median.toFixed(2)} times  ${range}`,
+  );
 }
 
 /** Every process that is started meanwhile has these options too: `Child` passes on those of this one. */

@@ -6,7 +6,8 @@ import { freePorts } from '../../examples/support/ports.ts';
 import { until } from '../../examples/support/processes.ts';
 
 /** The version of the `etcd` on the PATH; undefined if there is none. */
-export const etcdVersion = (): string | undefined => /Version: (\S+)/.exec(spawnSync('etcd', ['--version']).stdout?.toString() ?? '')?.[1];
+export const etcdVersion = (): string | undefined =>
+  /Version: (\S+)/.exec(spawnSync('etcd', ['--version']).stdout?.toString() ?? '')?.[1];
 
 export interface EtcdMember {
   readonly process: ChildProcess;
@@ -21,7 +22,11 @@ interface Status {
 /** Calls the JSON gateway. Undefined after an error or the timeout. */
 async function call<T>({ url }: EtcdMember, path: string, body: object, timeout: number): Promise<T | undefined> {
   try {
-    const response = await fetch(`${url}/v3/${path}`, { method: 'POST', body: JSON.stringify(body), signal: AbortSignal.timeout(timeout) });
+    const response = await fetch(`${url}/v3/${path}`, {
+      method: 'POST',
+      body: JSON.stringify(body),
+      signal: AbortSignal.timeout(timeout),
+    });
     const answer = (await response.json()) as T;
     return response.ok ? answer : undefined;
   } catch {
@@ -60,7 +65,9 @@ export class EtcdCluster {
   leader(): Promise<EtcdMember> {
     return until('a leader of etcd', async () => {
       const all = await Promise.all(this.members.map((member) => call<Status>(member, 'maintenance/status', {}, 1000)));
-      return this.members.find((_, i) => all.every((status) => status?.leader !== undefined && status.leader === all[i]?.header.member_id));
+      return this.members.find((_, i) =>
+        all.every((status) => status?.leader !== undefined && status.leader === all[i]?.header.member_id),
+      );
     });
   }
 

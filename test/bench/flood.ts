@@ -50,9 +50,18 @@ export const flood: Row = {
           load && flooder.call('load', { ...load, ...time, sessions: 1 }),
         ]);
         const latencies = new Histogram(own.counts);
-        const flooded = other === null ? '' : `; the flood: ${whole(other.acknowledged / time.seconds)} per s, ${other.failed} failed`;
+        const flooded =
+          other === null
+            ? ''
+            : `; the flood: ${whole(other.acknowledged / time.seconds)} per s, ${other.failed} failed`;
         const note = `p50 ${tenths(latencies.percentile(0.5))} ms${flooded}`;
-        results.push({ what: `quiet p99, ${name}`, unit: 'ms', value: spread([latencies.percentile(0.99)]), show: tenths, note });
+        results.push({
+          what: `quiet p99, ${name}`,
+          unit: 'ms',
+          value: spread([latencies.percentile(0.99)]),
+          show: tenths,
+          note,
+        });
       }
       return results;
     }),
@@ -65,11 +74,19 @@ export const endurance: Row = {
     withEnsemble(folder, async (cluster) => {
       const seconds = quick ? 20 : 300;
       const loads = await Promise.all(
-        [100, 1000, 10_000].map((size, i) => cluster.get(i + 1).call('load', { outstanding: 2000, size, leadIn: 0, seconds })),
+        [100, 1000, 10_000].map((size, i) =>
+          cluster.get(i + 1).call('load', { outstanding: 2000, size, leadIn: 0, seconds }),
+        ),
       );
       const sum = (key: 'acknowledged' | 'failed'): number => loads.reduce((total, load) => total + load[key], 0);
       return [
-        { what: 'writes', unit: 'per s', value: spread([sum('acknowledged') / seconds]), show: whole, note: `${sum('failed')} failed` },
+        {
+          what: 'writes',
+          unit: 'per s',
+          value: spread([sum('acknowledged') / seconds]),
+          show: whole,
+          note: `${sum('failed')} failed`,
+        },
       ];
     }),
 };

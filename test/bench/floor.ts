@@ -5,7 +5,10 @@ import { join } from 'node:path';
 import { answerCalls } from '../../examples/support/processes.ts';
 import { spread } from './stats.ts';
 
-/* What a durable write cannot do without: round trips between processes, and syncs of the disk. One process of this module answers, another one measures. */
+/*
+ * What a durable write cannot do without: round trips between processes, and syncs of the disk. One process of this
+ * module answers, another one measures.
+ */
 
 /** Medians, ms. */
 export interface Floor {

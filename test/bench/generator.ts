@@ -5,8 +5,9 @@ import { create, get, hello, set, XID } from './frames.ts';
 import { Histogram } from './stats.ts';
 
 /*
- * A load generator for any server of ZooKeeper's client protocol, in a process of its own: sessions that keep so many requests under way each. It is lean: the frames are made once
- * and only their numbers are put in, and of replies only the header is read.
+ * A load generator for any server of ZooKeeper's client protocol, in a process of its own: sessions that keep so many
+ * requests under way each. It is lean: the frames are made once and only their numbers are put in, and of replies only
+ * the header is read.
  */
 
 /** What is asked: all writes, all reads, or so many reads of a hundred. */
@@ -130,7 +131,9 @@ class Generator {
 
   /** `sessions` sessions, spread over the servers. */
   async open({ ports, sessions, isSecure }: Opening): Promise<void> {
-    this.#clients = await Promise.all(Array.from({ length: sessions }, (_, i) => Client.open(ports[i % ports.length], isSecure)));
+    this.#clients = await Promise.all(
+      Array.from({ length: sessions }, (_, i) => Client.open(ports[i % ports.length], isSecure)),
+    );
   }
 
   async prepare(): Promise<void> {
@@ -152,7 +155,8 @@ class Generator {
     const begin = performance.now() + leadIn * 1000;
     const clients = this.#clients.slice(0, Math.min(outstanding, this.#clients.length));
     const quiet = clients.map((client, i) => {
-      const share = Math.floor(((i + 1) * outstanding) / clients.length) - Math.floor((i * outstanding) / clients.length);
+      const share =
+        Math.floor(((i + 1) * outstanding) / clients.length) - Math.floor((i * outstanding) / clients.length);
       return new Promise<void>((resolve) => {
         const fill = (): void => {
           if (!running) return client.underWay === 0 ? resolve() : undefined;

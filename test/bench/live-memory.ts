@@ -1,7 +1,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
 /*
- * The tables of a tree are in memory that threads could share, which `process.memoryUsage` leaves out. So a process that imports this module counts it.
+ * The tables of a tree are in memory that threads could share, which `process.memoryUsage` leaves out. So a process
+ * that imports this module counts it.
  */
 let shared = 0;
 const freed = new FinalizationRegistry<number>((bytes) => {

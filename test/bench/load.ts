@@ -46,11 +46,19 @@ export class Load {
 
   async run(options: LoadOptions): Promise<LoadResult> {
     const from = performance.now() + options.leadIn * 1000;
-    const measure = { from, until: from + options.seconds * 1000, histogram: new Histogram(), acknowledged: 0, failed: 0 };
+    const measure = {
+      from,
+      until: from + options.seconds * 1000,
+      histogram: new Histogram(),
+      acknowledged: 0,
+      failed: 0,
+    };
     const users = Math.min(options.sessions ?? SESSIONS, options.outstanding);
     const share = (i: number): number =>
       Math.floor(((i + 1) * options.outstanding) / users) - Math.floor((i * options.outstanding) / users);
-    await Promise.all(this.#sessions.slice(0, users).map((session, i) => new Lane(session, share(i), options.size, measure).run()));
+    await Promise.all(
+      this.#sessions.slice(0, users).map((session, i) => new Lane(session, share(i), options.size, measure).run()),
+    );
     return { acknowledged: measure.acknowledged, failed: measure.failed, counts: measure.histogram.counts };
   }
 }
@@ -63,7 +71,10 @@ interface Measure {
   failed: number;
 }
 
-/** One session with a fixed number of calls under way. A session answers in order, so the oldest start belongs to the next answer. */
+/**
+ * One session with a fixed number of calls under way. A session answers in order, so the oldest start belongs to the
+ * next answer.
+ */
 class Lane {
   readonly #starts: Float64Array;
   readonly #data: Uint8Array;
@@ -129,7 +140,9 @@ export class SteadyWriter {
 
   start(outstanding: number, pausePerWrite: number): void {
     this.#last = performance.now();
-    this.#running = Promise.all(Array.from({ length: outstanding }, (_, i) => this.#lane(PATHS[i % ZNODES], pausePerWrite)));
+    this.#running = Promise.all(
+      Array.from({ length: outstanding }, (_, i) => this.#lane(PATHS[i % ZNODES], pausePerWrite)),
+    );
   }
 
   /** The longest wait between two acknowledgements since the last call of this, ms. */

@@ -63,7 +63,9 @@ const FILE_SYSTEMS: Readonly<Record<number, string>> = {
 };
 
 async function describe(folder: string): Promise<string> {
-  const { version } = JSON.parse(await readFile(new URL('../../package.json', import.meta.url), 'utf8')) as { version: string };
+  const { version } = JSON.parse(await readFile(new URL('../../package.json', import.meta.url), 'utf8')) as {
+    version: string;
+  };
   const processors = cpus();
   const { type } = await statfs(folder);
   return [

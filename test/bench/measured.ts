@@ -14,8 +14,9 @@ import { create, hello, set, XID } from './frames.ts';
 import { spread } from './stats.ts';
 
 /*
- * An ensemble with its clients in one process: the time of the process is all that their requests take. The clients are connected in memory and send the next
- * requests when all are answered, so equal work takes equal time. It is built with a switch for the code that measures.
+ * An ensemble with its clients in one process: the time of the process is all that their requests take. The clients are
+ * connected in memory and send the next requests when all are answered, so equal work takes equal time. It is built
+ * with a switch for the code that measures.
  */
 
 const CLIENTS = 30;
@@ -49,7 +50,8 @@ class Client implements ByteSocket {
   send(frames: readonly Buffer[]): void {
     const all = Buffer.concat(frames);
     // The first frame says hello, and has no number.
-    if (this.answered > 0) for (let at = 0; at < all.length; at += 4 + all.readInt32BE(at)) all.writeInt32BE(++this.#xid, at + XID);
+    if (this.answered > 0)
+      for (let at = 0; at < all.length; at += 4 + all.readInt32BE(at)) all.writeInt32BE(++this.#xid, at + XID);
     this.handler.data(all);
   }
 
@@ -86,7 +88,8 @@ async function exchange(clients: readonly Client[], frames: (client: number) => 
 const pathOf = (i: number): string => `/bench/${i}`;
 const indexes = Array.from({ length: ZNODES }, (_, i) => i);
 const SETS = indexes.map((i) => set(pathOf(i), 100));
-const WRITES = (client: number): Buffer[] => Array.from({ length: DEPTH }, (_, i) => SETS[(client * DEPTH + i * 7) % ZNODES]);
+const WRITES = (client: number): Buffer[] =>
+  Array.from({ length: DEPTH }, (_, i) => SETS[(client * DEPTH + i * 7) % ZNODES]);
 const clients: Client[] = [];
 
 const setMeasured = (isMeasured: boolean): unknown => Object.assign(globalThis, { isUnmeasured: !isMeasured });
@@ -108,7 +111,9 @@ const handlers = {
     const network = new MemoryNetwork(clock);
     const nodes = servers.map(({ id }) => {
       const place =
-        folder === undefined ? { transport: network.transport(), storage: memoryStorage() } : { dataDir: join(folder, String(id)) };
+        folder === undefined
+          ? { transport: network.transport(), storage: memoryStorage() }
+          : { dataDir: join(folder, String(id)) };
       return createEnsembleNode({ id, servers, clock, sockets, clientPort: id, clientHost: '127.0.0.1', ...place });
     });
     await Promise.all(nodes.map((node) => node.start()));

@@ -57,7 +57,11 @@ export const measuring: Row = {
   },
 };
 
-async function within<T>(file: string, folder: string | undefined, use: (ensemble: Ensemble) => Promise<T>): Promise<T> {
+async function within<T>(
+  file: string,
+  folder: string | undefined,
+  use: (ensemble: Ensemble) => Promise<T>,
+): Promise<T> {
   const ensemble: Ensemble = new Child('ensemble', pathToFileURL(file));
   try {
     await ensemble.call('start', { servers: await loopbackServers(3), folder });

@@ -26,7 +26,9 @@ export const commits: Row = {
         const results = await child.call('load', options);
         rates.push(results.reduce((sum, { acknowledged }) => sum + acknowledged, 0) / options.seconds);
       }
-      return [{ what: 'in-memory commits, one process, 3 replicas', unit: 'commits/s', value: spread(rates), show: whole }];
+      return [
+        { what: 'in-memory commits, one process, 3 replicas', unit: 'commits/s', value: spread(rates), show: whole },
+      ];
     } finally {
       await child.kill();
     }
@@ -50,7 +52,8 @@ export const reads: Row = {
       const rates = kinds.map((): number[] => []);
       for (const { touch } of kinds) await child.call('reads', { seconds: 0.5, touch });
       for (let run = 0; run < (quick ? 1 : 5); run++) {
-        for (const [i, { touch }] of kinds.entries()) rates[i].push(await child.call('reads', { seconds: quick ? 0.5 : 1, touch }));
+        for (const [i, { touch }] of kinds.entries())
+          rates[i].push(await child.call('reads', { seconds: quick ? 0.5 : 1, touch }));
       }
       await child.call('total', undefined);
       return kinds.map(({ what, touch }, i) => ({

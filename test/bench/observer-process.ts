@@ -46,7 +46,10 @@ const handlers = {
   },
 
   /** Bytes, after a full collection. */
-  memory: async (): Promise<{ live: number; resident: number }> => ({ live: await liveBytes(), resident: process.memoryUsage.rss() }),
+  memory: async (): Promise<{ live: number; resident: number }> => ({
+    live: await liveBytes(),
+    resident: process.memoryUsage.rss(),
+  }),
 };
 export type ObserverHandlers = typeof handlers;
 

@@ -96,12 +96,15 @@ class ObserverBench {
 
   async #join(dataDir: string): Promise<{ observer: Child<ObserverHandlers>; times: Joining }> {
     const begin = sharedNow();
-    const observer = new Child<ObserverHandlers>('observer', new URL('observer-process.ts', import.meta.url), ['--expose-gc']);
+    const observer = new Child<ObserverHandlers>('observer', new URL('observer-process.ts', import.meta.url), [
+      '--expose-gc',
+    ]);
     this.#observer = observer;
     const start = await observer.call('join', { id: 4, servers: this.#apache.specs, dataDir });
     const times = { fork: sharedNow() - begin, start };
     const { nodeCount, role } = await observer.call('status', undefined);
-    if (role !== 'observing' || nodeCount < ZNODES) throw new Error(`the replica is ${role} and has ${nodeCount} znodes`);
+    if (role !== 'observing' || nodeCount < ZNODES)
+      throw new Error(`the replica is ${role} and has ${nodeCount} znodes`);
     return { observer, times };
   }
 
@@ -109,7 +112,8 @@ class ObserverBench {
     const written = await this.#writer.call('write', { path: NUMBER, ...pace });
     const seen = new Map<number, number>();
     await until('all that was written in the observer', async () => {
-      for (const [number, when] of await observer.call('takeSeen', undefined)) if (!seen.has(number)) seen.set(number, when);
+      for (const [number, when] of await observer.call('takeSeen', undefined))
+        if (!seen.has(number)) seen.set(number, when);
       return written.every(([number]) => seen.has(number));
     });
     const sorted = (time: (one: Written) => number): number[] => written.map(time).sort((a, b) => a - b);
@@ -161,7 +165,13 @@ class ObserverBench {
         show,
         note: `${whole(early * 100)} % before it; ${took}`,
       },
-      { what: `seen after the ack, p99, ${what}`, unit: 'ms', value: p(0.99)(delays), show, note: `largest ${show(Math.max(...all))}` },
+      {
+        what: `seen after the ack, p99, ${what}`,
+        unit: 'ms',
+        value: p(0.99)(delays),
+        show,
+        note: `largest ${show(Math.max(...all))}`,
+      },
     ];
   }
 
@@ -173,4 +183,5 @@ class ObserverBench {
 }
 
 /** The value that the share `part` of all, which are sorted, do not exceed. */
-const percentile = (sorted: readonly number[], part: number): number => sorted[Math.max(0, Math.ceil(sorted.length * part) - 1)];
+const percentile = (sorted: readonly number[], part: number): number =>
+  sorted[Math.max(0, Math.ceil(sorted.length * part) - 1)];

@@ -67,14 +67,19 @@ async function startThird({ cluster, leader }: Stage): Promise<number[]> {
   await third.call('sync', undefined);
   const both = [leader, third];
   const turns = await Promise.all(both.map((replica) => replica.call('longestTurn', undefined)));
-  const [all, got] = await Promise.all(both.map(async (replica) => (await replica.call('status', undefined)).nodeCount));
+  const [all, got] = await Promise.all(
+    both.map(async (replica) => (await replica.call('status', undefined)).nodeCount),
+  );
   if (got !== all) throw new Error(`server 3 serves with ${got} of ${all} znodes`);
   return turns;
 }
 
 async function measure(folder: string, { thread, run }: Case): Promise<number[]> {
   // With few snapshots the leader may have deleted the log that server 3 lacks.
-  const cluster = await Cluster.create(folder, 3, [], (id) => ({ snapRetainCount: 10, ...(thread && id === 3 ? { thread } : {}) }));
+  const cluster = await Cluster.create(folder, 3, [], (id) => ({
+    snapRetainCount: 10,
+    ...(thread && id === 3 ? { thread } : {}),
+  }));
   try {
     await cluster.start(1, 2);
     const leader = cluster.get(await cluster.leader());
@@ -97,7 +102,14 @@ export const pauses: Row = {
       const runs: number[][] = [];
       while (runs.length < (quick ? 1 : 3)) runs.push(await measure(folder, each));
       const names = [`${each.what}: the leader`, '  the third server'];
-      results.push(...runs[0].map((_, i) => ({ what: names[i], unit: 'ms', value: spread(runs.map((turns) => turns[i])), show: tenths })));
+      results.push(
+        ...runs[0].map((_, i) => ({
+          what: names[i],
+          unit: 'ms',
+          value: spread(runs.map((turns) => turns[i])),
+          show: tenths,
+        })),
+      );
     }
     return results;
   },

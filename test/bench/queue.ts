@@ -62,7 +62,12 @@ async function measure(session: Session, path: string, size: number, quick: bool
   // Dead letters, as setAside() leaves them.
   await session.createPath(`${path}/set-aside`);
   for (let i = 0; i < size; i += BATCH) {
-    const create = { type: 'create', path: `${path}/set-aside/entry-100-`, data: 'x', mode: 'persistentSequential' } as const;
+    const create = {
+      type: 'create',
+      path: `${path}/set-aside/entry-100-`,
+      data: 'x',
+      mode: 'persistentSequential',
+    } as const;
     await session.multi(Array(BATCH).fill(create));
   }
   const open = new Queue(session, path, { codec: text });

@@ -35,12 +35,17 @@ export const recipes: Row = {
     }
     const classes = await mkdtemp(join(folder, 'zab-bench-recipes-'));
     const ports = await freePorts(3);
-    const cluster = await Cluster.create(folder, 3, [], (id) => ({ clientPort: ports[id - 1], clientHost: '127.0.0.1' }));
+    const cluster = await Cluster.create(folder, 3, [], (id) => ({
+      clientPort: ports[id - 1],
+      clientHost: '127.0.0.1',
+    }));
     try {
       await cluster.start(...cluster.ids);
       const known = libraries(classes);
       const servers = { 'Apache’s': rival.ports, ours: ports };
-      const pairs = Object.entries(servers).flatMap(([where, ports]) => known.map((library): Pair => ({ where, library, ports })));
+      const pairs = Object.entries(servers).flatMap(([where, ports]) =>
+        known.map((library): Pair => ({ where, library, ports })),
+      );
       const leader = await cluster.leader();
       const follower = cluster.get(cluster.ids.find((id) => id !== leader)!);
       const bench = new LockBench(pairs, (contention) => follower.call('contend', contention));
@@ -78,7 +83,12 @@ class LockBench {
     const runs = (): number[][][] => CONTENTIONS.map(() => []);
     const own = { name: 'zab-ensemble in a replica', where: 'ours', contend: inReplica, runs: runs() };
     this.#contenders = [
-      ...pairs.map(({ library, where }, i) => ({ name: library.name, where, contend: this.#programs[i].contend, runs: runs() })),
+      ...pairs.map(({ library, where }, i) => ({
+        name: library.name,
+        where,
+        contend: this.#programs[i].contend,
+        runs: runs(),
+      })),
       own,
     ];
     this.#writes = new Map(pairs.map(({ where, ports }) => [where, { ports, times: [] }]));
@@ -96,7 +106,10 @@ class LockBench {
     const writes = [...this.#writes].map(([where, { times }]): Result => {
       return { what: `a write and its answer, at ${where}`, unit: 'ms', value: spread(times), show: hundredths };
     });
-    return [...writes, ...CONTENTIONS.flatMap((_, at) => this.#contenders.map((contender) => this.#result(contender, at, seconds)))];
+    return [
+      ...writes,
+      ...CONTENTIONS.flatMap((_, at) => this.#contenders.map((contender) => this.#result(contender, at, seconds))),
+    ];
   }
 
   async #round(seconds: number, counts: boolean): Promise<void> {
@@ -116,8 +129,17 @@ class LockBench {
       .filter((other) => other.where === where && !other.name.startsWith('zab-ensemble'))
       .map((other) => `${(value.median / rate(other.runs).median).toFixed(1)} times ${other.name}’s`);
     const handOver = spread(runs[at].map((times) => median(times))).median;
-    const notes = [...(at > 0 ? [`hand-over p50 ${hundredths(handOver)} ms`] : []), ...(name.startsWith('zab-ensemble') ? times : [])];
-    return { what: `${CONTENTIONS[at].what}, ${name} at ${where}`, unit: 'locks/s', value, show: whole, note: notes.join(', ') };
+    const notes = [
+      ...(at > 0 ? [`hand-over p50 ${hundredths(handOver)} ms`] : []),
+      ...(name.startsWith('zab-ensemble') ? times : []),
+    ];
+    return {
+      what: `${CONTENTIONS[at].what}, ${name} at ${where}`,
+      unit: 'locks/s',
+      value,
+      show: whole,
+      note: notes.join(', '),
+    };
   }
 }
 

@@ -6,15 +6,18 @@ import { getOrAdd } from '../../src/util/get-or-add.ts';
 import { spread } from './stats.ts';
 
 /*
- * Three processes that do for a write only what no server in Node can avoid: its bytes pass between them as between replicas, each writes it to its disk, and the client
- * gets its answer when two of three have done that.
+ * Three processes that do for a write only what no server in Node can avoid: its bytes pass between them as between
+ * replicas, each writes it to its disk, and the client gets its answer when two of three have done that.
  */
 
 /** The messages, by their first byte, with their lengths. They are those of replicas for a write of 100 bytes. */
 const LENGTHS = { request: 125, proposal: 165, ack: 20, commit: 20, answer: 88 };
 type Kind = keyof typeof LENGTHS;
 const KINDS = Object.keys(LENGTHS) as Kind[];
-const MESSAGES = Object.fromEntries(KINDS.map((kind, i) => [kind, Buffer.alloc(LENGTHS[kind], i)])) as Record<Kind, Buffer>;
+const MESSAGES = Object.fromEntries(KINDS.map((kind, i) => [kind, Buffer.alloc(LENGTHS[kind], i)])) as Record<
+  Kind,
+  Buffer
+>;
 
 /** The file has its size and its blocks before, as a log has. */
 const FILE_BYTES = 1 << 20;
@@ -27,7 +30,9 @@ function numbered(kind: Kind, write: number): Buffer {
 }
 
 function listen(received: (socket: Socket, kind: Kind, write: number) => void): Promise<number> {
-  const server = createServer({ noDelay: true }, (socket) => hear(socket, (kind, write) => received(socket, kind, write)));
+  const server = createServer({ noDelay: true }, (socket) =>
+    hear(socket, (kind, write) => received(socket, kind, write)),
+  );
   return new Promise((resolve) => server.listen(0, '127.0.0.1', () => resolve((server.address() as AddressInfo).port)));
 }
 

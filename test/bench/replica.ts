@@ -2,7 +2,15 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { answerCalls } from '../../examples/support/processes.ts';
 import { ReplicaProcess } from '../../examples/support/replica.ts';
 import { liveBytes } from './live-memory.ts';
-import { type FillOptions, fill, Load, type LoadOptions, type LoadResult, prepareZnodes, SteadyWriter } from './load.ts';
+import {
+  type FillOptions,
+  fill,
+  Load,
+  type LoadOptions,
+  type LoadResult,
+  prepareZnodes,
+  SteadyWriter,
+} from './load.ts';
 import { type Contention, contend } from './recipes/contend.ts';
 import { TurnMeter } from './turns.ts';
 
@@ -33,7 +41,13 @@ const handlers = {
   fill: ({ parent, znodes, ...options }: { parent: string; znodes: number } & FillOptions): Promise<void> =>
     fill(replica.node, parent, znodes, options),
 
-  startWriter: async ({ outstanding, pausePerWrite }: { outstanding: number; pausePerWrite: number }): Promise<void> => {
+  startWriter: async ({
+    outstanding,
+    pausePerWrite,
+  }: {
+    outstanding: number;
+    pausePerWrite: number;
+  }): Promise<void> => {
     writer = new SteadyWriter(await replica.node.openSession({ timeout: 30_000 }));
     writer.start(outstanding, pausePerWrite);
   },
@@ -45,7 +59,8 @@ const handlers = {
     await writer?.session.close();
   },
 
-  contend: (contention: Contention): Promise<number[]> => contend(() => replica.node.openSession({ timeout: 30_000 }), contention),
+  contend: (contention: Contention): Promise<number[]> =>
+    contend(() => replica.node.openSession({ timeout: 30_000 }), contention),
 
   /** From now on the event loop stands still for `block` of every so many ms; with null it runs again. */
   block: (often: { block: number; every: number } | null): void => {
@@ -61,7 +76,10 @@ const handlers = {
     return Math.max(0, longest);
   },
 
-  /** The longest turn of the event loop since the last question, see {@link TurnMeter}; the first one starts the measurement. */
+  /**
+   * The longest turn of the event loop since the last question, see {@link TurnMeter}; the first one starts the
+   * measurement.
+   */
   longestTurn: (): number => turns.take(),
 
   /** Bytes of memory that the process has from the system. */

@@ -32,8 +32,8 @@ export interface Row {
   readonly how: string;
   run(settings: Settings): Promise<Result[]>;
   /**
-   * Yields its results again and again, each after a fraction of a second, so that two builds can take turns faster than the machine changes
-   * its speed. All its processes have started before the first one.
+   * Yields its results again and again, each after a fraction of a second, so that two builds can take turns faster
+   * than the machine changes its speed. All its processes have started before the first one.
    */
   turns?(settings: Settings): AsyncGenerator<Result, void>;
 }
@@ -47,7 +47,8 @@ export const hundredths = (n: number): string => n.toFixed(2);
 
 export function line({ what, unit, value, show, note, mark }: Result): string {
   const figures = `${showSpread(value, show)} ${unit}`;
-  const verdict = mark === undefined ? '' : `mark ${show(mark.value)}: ${meets(value.median, mark) ? 'reached' : 'MISSED'}`;
+  const verdict =
+    mark === undefined ? '' : `mark ${show(mark.value)}: ${meets(value.median, mark) ? 'reached' : 'MISSED'}`;
   return `  ${what.padEnd(46)} ${figures.padEnd(46)} n=${value.runs}  ${[note ?? '', verdict].filter((s) => s !== '').join('; ')}`;
 }
 

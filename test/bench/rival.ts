@@ -19,7 +19,8 @@ export class Rival {
   }
 
   /**
-   * Null if it is not installed. `observers` more servers are in the configuration, for somebody else to run. `config` gives further keys of a server's configuration file.
+   * Null if it is not installed. `observers` more servers are in the configuration, for somebody else to run. `config`
+   * gives further keys of a server's configuration file.
    */
   static async start(
     parent: string,

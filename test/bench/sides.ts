@@ -9,7 +9,12 @@ export interface Config extends Pick<GeneratorLoad, 'outstanding' | 'size' | 're
   readonly what: string;
 }
 
-export const writes = (outstanding: number, size = 100): Config => ({ what: `setData ${size} B`, outstanding, size, reads: 0 });
+export const writes = (outstanding: number, size = 100): Config => ({
+  what: `setData ${size} B`,
+  outstanding,
+  size,
+  reads: 0,
+});
 export const reads = (outstanding: number): Config => ({ what: 'getData 100 B', outstanding, size: 100, reads: 100 });
 
 const SESSIONS = 30;
@@ -36,13 +41,19 @@ export class Side {
   async open(ports: readonly number[], warmUp: number, isSecure = false, sessions = SESSIONS): Promise<void> {
     await this.#generator.call('open', { ports, sessions, isSecure });
     await this.#generator.call('prepare', undefined);
-    for (const config of [writes(1000), reads(1000)]) await this.#generator.call('load', { ...config, leadIn: 0, seconds: warmUp });
+    for (const config of [writes(1000), reads(1000)])
+      await this.#generator.call('load', { ...config, leadIn: 0, seconds: warmUp });
   }
 
   async measure(at: number, seconds: number, leadIn = 0.5): Promise<void> {
     const { answered, failed, counts } = await this.#generator.call('load', { ...this.#configs[at], leadIn, seconds });
     const latencies = new Histogram(counts);
-    this.runs[at].push({ perSecond: answered / seconds, p50: latencies.percentile(0.5), p99: latencies.percentile(0.99), failed });
+    this.runs[at].push({
+      perSecond: answered / seconds,
+      p50: latencies.percentile(0.5),
+      p99: latencies.percentile(0.99),
+      failed,
+    });
   }
 
   async close(): Promise<void> {

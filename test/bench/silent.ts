@@ -59,7 +59,10 @@ async function ownGap(cluster: Cluster): Promise<number> {
     return writer.call('longestWait', undefined);
   });
   await writer.call('stopWriter', undefined);
-  await until('the return of the old leader', async () => (await leader.call('status', undefined)).role === 'following');
+  await until(
+    'the return of the old leader',
+    async () => (await leader.call('status', undefined)).role === 'following',
+  );
   return gap;
 }
 

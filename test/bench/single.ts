@@ -23,9 +23,14 @@ export const single: Row = {
     'And the same write by three processes of Node that only pass on its bytes as replicas do, and write them to their disks.',
   run: async ({ folder, quick, isAlone }) => {
     const ports = await freePorts(3);
-    const cluster = await Cluster.create(folder, 3, [], (id) => ({ clientPort: ports[id - 1], clientHost: '127.0.0.1' }));
+    const cluster = await Cluster.create(folder, 3, [], (id) => ({
+      clientPort: ports[id - 1],
+      clientHost: '127.0.0.1',
+    }));
     const rival = isAlone ? null : await Rival.start(folder);
-    const [echo, probe] = ['echo', 'probe'].map((name) => new Child<FloorHandlers>(name, new URL('floor.ts', import.meta.url)));
+    const [echo, probe] = ['echo', 'probe'].map(
+      (name) => new Child<FloorHandlers>(name, new URL('floor.ts', import.meta.url)),
+    );
     const sides: Side[][] = [];
     const floors: Floor[] = [];
     const relay = new Relay();
@@ -40,7 +45,10 @@ export const single: Row = {
     try {
       await cluster.start(...cluster.ids);
       const leader = ports[(await cluster.leader()) - 1];
-      await Promise.all([open('our', ports, leader), rival === null ? null : open('Apache’s', rival.ports, await rival.leaderPort())]);
+      await Promise.all([
+        open('our', ports, leader),
+        rival === null ? null : open('Apache’s', rival.ports, await rival.leaderPort()),
+      ]);
       await probe.call('open', { port: await echo.call('listen', undefined), folder, size: CONFIG.size });
       await relay.start(folder);
       for (let round = 0; round < (quick ? 5 : 30); round++) {
@@ -86,12 +94,18 @@ function results(
   });
   const p50 = (runs: readonly Run[]): number[] => runs.map((run) => run.p50);
   const faster =
-    theirs === undefined ? '' : `, ${median(ours.map(({ perSecond }, i) => perSecond / theirs[i].perSecond))} times Apache’s rate`;
+    theirs === undefined
+      ? ''
+      : `, ${median(ours.map(({ perSecond }, i) => perSecond / theirs[i].perSecond))} times Apache’s rate`;
   const parts = `${trips} round trips of ${median(floors.map(({ trip }) => trip))} ms and a sync of ${median(floors.map(({ sync }) => sync))} ms`;
   return [
     line(`p50 of ${CONFIG.what}, client ${name}`, p50(ours), `${times(ours)}${faster}`),
     ...(theirs === undefined ? [] : [line('  Apache ZooKeeper', p50(theirs), times(theirs))]),
-    line('  processes of Node that only pass it on', relayed, `${median(ours.map((run, i) => run.p50 / relayed[i]))} times that`),
+    line(
+      '  processes of Node that only pass it on',
+      relayed,
+      `${median(ours.map((run, i) => run.p50 / relayed[i]))} times that`,
+    ),
     line('  the floor', floor, parts),
   ];
 }

@@ -28,7 +28,8 @@ export class SoloReplica {
       stdio: ['ignore', 'ignore', 'inherit'],
     });
     this.#process = child;
-    const isUp = async (): Promise<boolean> => (await modeOf({ fourLetter: (word) => ask(this.clientPort, word, 1000) })) !== undefined;
+    const isUp = async (): Promise<boolean> =>
+      (await modeOf({ fourLetter: (word) => ask(this.clientPort, word, 1000) })) !== undefined;
     while (!(await isUp())) {
       if (child.exitCode !== null || child.signalCode !== null) throw new Error('the server ended as it started');
       await sleep(20);

@@ -1,4 +1,11 @@
-import { createEnsembleNode, type EnsembleNode, MemoryNetwork, memoryStorage, type ServerSpec, systemClock } from 'zab-ensemble';
+import {
+  createEnsembleNode,
+  type EnsembleNode,
+  MemoryNetwork,
+  memoryStorage,
+  type ServerSpec,
+  systemClock,
+} from 'zab-ensemble';
 import { answerCalls } from '../../examples/support/processes.ts';
 import { fill, Load, type LoadOptions, type LoadResult, prepareZnodes } from './load.ts';
 import { Reader, type ReadOptions } from './reader.ts';
@@ -23,7 +30,9 @@ const handlers = {
   load: async (options: LoadOptions): Promise<LoadResult[]> => {
     const loads = nodes.map((node) => new Load(node));
     await Promise.all(loads.map((load) => load.open()));
-    return Promise.all(loads.map((load) => load.run({ ...options, outstanding: Math.round(options.outstanding / nodes.length) })));
+    return Promise.all(
+      loads.map((load) => load.run({ ...options, outstanding: Math.round(options.outstanding / nodes.length) })),
+    );
   },
 
   prepareReads: async ({ znodes }: { znodes: number }): Promise<void> => {

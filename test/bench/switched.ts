@@ -2,11 +2,18 @@ import type { Change } from '../mutants/build.ts';
 
 /* A switch for what the library does to count and to measure, put into a build of it. */
 
-/** A global variable by its bare name, which takes no time to look at; as a field of `globalThis` it would take more than a counter. */
+/**
+ * A global variable by its bare name, which takes no time to look at; as a field of `globalThis` it would take more
+ * than a counter.
+ */
 const OFF = 'isUnmeasured';
 
 /** The function ends where `find` stands, if measuring is off. */
-const end = (file: string, find: string): Change => ({ file: `src/${file}`, find, replace: `if (${OFF}) return;\n${find}` });
+const end = (file: string, find: string): Change => ({
+  file: `src/${file}`,
+  find,
+  replace: `if (${OFF}) return;\n${find}`,
+});
 
 export const SWITCHED: readonly Change[] = [
   end('metrics/instruments.ts', 'this.value += more;'),

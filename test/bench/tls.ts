@@ -64,10 +64,17 @@ function results({ what, outstanding }: Config, sides: readonly Side[], at: numb
   const runs = sides.map((side) => side.runs[at]);
   const [own, ...others] = runs.map(rate);
   const shares = others.map(({ median }) => own.median / median);
-  const verdict = (share: number, least: number): string => `${share.toFixed(2)} times${share < least ? `: BELOW ${least}` : ''}`;
+  const verdict = (share: number, least: number): string =>
+    `${share.toFixed(2)} times${share < least ? `: BELOW ${least}` : ''}`;
   const [plain, apache] = shares;
   const compared = `plain ${verdict(plain, LEAST_OF_PLAIN)}${apache === undefined ? '' : `, Apache’s ${verdict(apache, LEAST_OF_APACHE)}`}`;
-  const line = (name: string, i: number): Result => ({ what: name, unit: 'per s', value: rate(runs[i]), show: whole, note: note(runs[i]) });
+  const line = (name: string, i: number): Result => ({
+    what: name,
+    unit: 'per s',
+    value: rate(runs[i]),
+    show: whole,
+    note: note(runs[i]),
+  });
   const first = line(`${what}, ${outstanding} outstanding`, 0);
   const rest = ['  without TLS', '  Apache ZooKeeper over TLS'].slice(0, others.length);
   return [{ ...first, note: `${first.note}; ${compared}` }, ...rest.map((name, i) => line(name, i + 1))];

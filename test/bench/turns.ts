@@ -1,8 +1,9 @@
 import { openSync, readSync } from 'node:fs';
 
 /**
- * Finds the longest turn of this process's event loop, during which nothing else can run: the most processor time that its thread uses between two calls of a timer of 1 ms.
- * So the result is up to 1 ms too long, and the time for which other programs have the processor does not count.
+ * Finds the longest turn of this process's event loop, during which nothing else can run: the most processor time that
+ * its thread uses between two calls of a timer of 1 ms. So the result is up to 1 ms too long, and the time for which
+ * other programs have the processor does not count.
  */
 export class TurnMeter {
   readonly #bytes = Buffer.alloc(64);

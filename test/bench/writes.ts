@@ -15,7 +15,9 @@ interface Run {
   readonly failed: number;
 }
 
-const CONFIGS: readonly Config[] = [1, 100, 1000].flatMap((outstanding) => [100, 1024].map((size) => ({ outstanding, size })));
+const CONFIGS: readonly Config[] = [1, 100, 1000].flatMap((outstanding) =>
+  [100, 1024].map((size) => ({ outstanding, size })),
+);
 
 export const writes: Row = {
   name: 'writes',
@@ -28,7 +30,8 @@ export const writes: Row = {
       const leader = await warmUp(cluster, quick);
       const runs = CONFIGS.map((): Run[] => []);
       for (let round = 0; round < (quick ? 1 : 3); round++) {
-        for (const [i, config] of CONFIGS.entries()) runs[i].push(await measure(cluster, leader, config, 0.5, quick ? 1.5 : 4));
+        for (const [i, config] of CONFIGS.entries())
+          runs[i].push(await measure(cluster, leader, config, 0.5, quick ? 1.5 : 4));
       }
       return CONFIGS.map((config, i) => result(config, runs[i]));
     } finally {
@@ -40,7 +43,8 @@ export const writes: Row = {
     try {
       const leader = await warmUp(cluster, quick);
       for (let turn = 0; turn < TURN.count; turn++) {
-        for (const config of CONFIGS) yield result(config, [await measure(cluster, leader, config, TURN.leadIn, TURN.seconds)]);
+        for (const config of CONFIGS)
+          yield result(config, [await measure(cluster, leader, config, TURN.leadIn, TURN.seconds)]);
       }
     } finally {
       await cluster.close();
@@ -58,15 +62,23 @@ async function warmUp(cluster: Cluster, quick: boolean): Promise<number> {
   return leader;
 }
 
-async function measure(cluster: Cluster, leader: number, { outstanding, size }: Config, leadIn: number, seconds: number): Promise<Run> {
+async function measure(
+  cluster: Cluster,
+  leader: number,
+  { outstanding, size }: Config,
+  leadIn: number,
+  seconds: number,
+): Promise<Run> {
   const ids = outstanding === 1 ? cluster.ids.filter((id) => id !== leader).slice(0, 1) : cluster.ids;
-  const share = (i: number): number => Math.floor(((i + 1) * outstanding) / ids.length) - Math.floor((i * outstanding) / ids.length);
+  const share = (i: number): number =>
+    Math.floor(((i + 1) * outstanding) / ids.length) - Math.floor((i * outstanding) / ids.length);
   const results: LoadResult[] = await Promise.all(
     ids.map((id, i) => cluster.get(id).call('load', { outstanding: share(i), size, leadIn, seconds })),
   );
   const latencies = new Histogram();
   for (const { counts } of results) latencies.merge(new Histogram(counts));
-  const sum = (pick: (result: LoadResult) => number): number => results.reduce((total, result) => total + pick(result), 0);
+  const sum = (pick: (result: LoadResult) => number): number =>
+    results.reduce((total, result) => total + pick(result), 0);
   return {
     perSecond: sum((r) => r.acknowledged) / seconds,
     p50: latencies.percentile(0.5),

@@ -3,7 +3,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { freePorts, loopbackServers } from '../../examples/support/ports.ts';
-import { backup, compareZxid, connect, formatZxid, type Long, openAt, type PastTree, parseZxidHex, type Session } from '../../src/index.ts';
+import {
+  backup,
+  compareZxid,
+  connect,
+  formatZxid,
+  type Long,
+  openAt,
+  type PastTree,
+  parseZxidHex,
+  type Session,
+} from '../../src/index.ts';
 import { adler32 } from '../../src/wire/adler32.ts';
 import { decodedLogs, unpack, writeFiles } from '../storage/datadirs.ts';
 import { run } from './in-process.ts';
@@ -26,7 +36,8 @@ async function ensembleOf(name: string): Promise<Ensemble> {
   const servers = await loopbackServers(3);
   const ports = await freePorts(3);
   const lines = servers.map(
-    ({ id, host, quorumPort, electionPort }, i) => `server.${id}=${host}:${quorumPort}:${electionPort};${host}:${ports[i]}`,
+    ({ id, host, quorumPort, electionPort }, i) =>
+      `server.${id}=${host}:${quorumPort}:${electionPort};${host}:${ports[i]}`,
   );
   const dataDirs = servers.map(({ id }) => join(folder, name, `data${id}`));
   const files = servers.map(({ id }, i) => {
@@ -68,7 +79,12 @@ interface Acknowledged {
 }
 
 /** Creates and changes znodes, one after the other, until it is stopped. */
-async function write(session: Session, top: string, isStopped: () => boolean, done: (write: Acknowledged) => void): Promise<void> {
+async function write(
+  session: Session,
+  top: string,
+  isStopped: () => boolean,
+  done: (write: Acknowledged) => void,
+): Promise<void> {
   await session.create(top, '');
   for (let i = 0; !isStopped(); i++) {
     const path = `${top}/${i % 500}`;
@@ -117,7 +133,8 @@ describe('an ensemble under load', () => {
     for (const { path, value, zxid } of acknowledged) if (compareZxid(zxid, upTo) <= 0) expected.set(path, value);
     expect(expected.size).toBeGreaterThan(1000);
     const found = new Map<string, string>();
-    for (const path of expected.keys()) found.set(path, new TextDecoder().decode((await session.getData(path)).data ?? undefined));
+    for (const path of expected.keys())
+      found.set(path, new TextDecoder().decode((await session.getData(path)).data ?? undefined));
     expect(found).toEqual(expected);
     // The members are those of the new ensemble.
     expect((await session.getConfig()).servers.map(({ quorumPort }) => quorumPort)).toEqual(
@@ -138,7 +155,10 @@ describe('an ensemble under load', () => {
 const contentOf = (tree: PastTree): string[] =>
   [...tree.walk('/')]
     .filter(([path, { stat }]) => !/^\/zookeeper\/(?:config|.*_stats)$/.test(path) && stat.ephemeralOwner.isZero())
-    .map(([path, znode]) => `${path} ${znode.text()} ${JSON.stringify({ ...znode.stat, cversion: 0, numChildren: 0, pzxid: 0 })}`)
+    .map(
+      ([path, znode]) =>
+        `${path} ${znode.text()} ${JSON.stringify({ ...znode.stat, cversion: 0, numChildren: 0, pzxid: 0 })}`,
+    )
     .sort();
 
 describe('files of ZooKeeper', () => {
@@ -172,7 +192,10 @@ describe('files of ZooKeeper', () => {
     bytes.writeUInt32BE(adler32(bytes, offset + 12, offset + 12 + len), offset + 4);
     writeFileSync(file, bytes);
     const { code, stderr } = await run('backup', changed, join(folder, 'never'));
-    expect([code, stderr]).toEqual([1, expect.stringContaining('the digests in its files are not those of its znodes')]);
+    expect([code, stderr]).toEqual([
+      1,
+      expect.stringContaining('the digests in its files are not those of its znodes'),
+    ]);
   });
 });
 
@@ -218,7 +241,11 @@ describe('a restore', () => {
   it('refuses a snapshot that needs its log', async () => {
     const other = join(folder, 'follower');
     writeFiles(other, unpack('quorum-follower'));
-    const { code, stderr } = await run('restore', join(other, 'version-2', 'snapshot.10000003d'), join(folder, 'fuzzy'));
+    const { code, stderr } = await run(
+      'restore',
+      join(other, 'version-2', 'snapshot.10000003d'),
+      join(folder, 'fuzzy'),
+    );
     expect([code, stderr]).toEqual([1, expect.stringContaining('is no backup')]);
   });
 });

@@ -33,10 +33,15 @@ const freePort = async (): Promise<number> => (await freePorts(1))[0];
 const standalone = async (more: Readonly<Record<string, string | number>> = {}) => {
   const clientPort = await freePort();
   const dataDir = join(folder, `data${clientPort}`);
-  return { clientPort, dataDir, file: await config(`${clientPort}.cfg`, { clientPort, dataDir, tickTime: 200, ...more }) };
+  return {
+    clientPort,
+    dataDir,
+    file: await config(`${clientPort}.cfg`, { clientPort, dataDir, tickTime: 200, ...more }),
+  };
 };
 
-const loggedBy = (servers: Iterable<ServerProcess>): string[] => [...servers].map(({ stdout, stderr }) => stdout + stderr);
+const loggedBy = (servers: Iterable<ServerProcess>): string[] =>
+  [...servers].map(({ stdout, stderr }) => stdout + stderr);
 
 /** Connects and closes, as load balancers do to see whether a port is open. */
 async function probe(port: number): Promise<void> {
@@ -48,7 +53,8 @@ async function probe(port: number): Promise<void> {
   }
 }
 
-const write = (client: RawClient, path: string) => client.call({ op: Op.create, path, data: null, acl: OPEN_ACL, flags: 0, ttl: 0 });
+const write = (client: RawClient, path: string) =>
+  client.call({ op: Op.create, path, data: null, acl: OPEN_ACL, flags: 0, ttl: 0 });
 
 /** What a process says that has failed or was refused: words, and no stack. */
 const PLAIN = /^(?!.*\n +at )/s;
@@ -62,7 +68,10 @@ describe('an ensemble of three files', () => {
   test('forms, serves clients, goes on without its leader and ends by signals', async () => {
     const addresses = await loopbackServers(5);
     const ports = new Map(
-      [1, 2, 3].map((id) => [id, [addresses[3].quorumPort, addresses[3].electionPort, addresses[4].quorumPort][id - 1]]),
+      [1, 2, 3].map((id) => [
+        id,
+        [addresses[3].quorumPort, addresses[3].electionPort, addresses[4].quorumPort][id - 1],
+      ]),
     );
     const lines = Object.fromEntries(
       addresses
@@ -76,20 +85,32 @@ describe('an ensemble of three files', () => {
       const dataDir = join(folder, `data${id}`);
       await mkdir(dataDir);
       await writeFile(join(dataDir, 'myid'), `${id}\n`);
-      running.set(id, new ServerProcess(await config(`zoo${id}.cfg`, { tickTime: 200, initLimit: 100, syncLimit: 50, dataDir, ...lines })));
+      running.set(
+        id,
+        new ServerProcess(
+          await config(`zoo${id}.cfg`, { tickTime: 200, initLimit: 100, syncLimit: 50, dataDir, ...lines }),
+        ),
+      );
     }
     const roles = await Promise.all(
-      [...running.values()].map((server) => server.says(/serving: (\w+)(?: server (\d))?, epoch (\d+), clients on (\S+)/)),
+      [...running.values()].map((server) =>
+        server.says(/serving: (\w+)(?: server (\d))?, epoch (\d+), clients on (\S+)/),
+      ),
     );
     expect(roles.map(([, role]) => role).sort()).toEqual(['following', 'following', 'leading']);
     expect(roles.map(([, , , , clients]) => clients)).toEqual([1, 2, 3].map((id) => `127.0.0.1:${ports.get(id)}`));
-    const modes = await Promise.all([...ports.values()].map(async (port) => /^Mode: (.*)$/m.exec(await ask(port, 'srvr'))?.[1]));
+    const modes = await Promise.all(
+      [...ports.values()].map(async (port) => /^Mode: (.*)$/m.exec(await ask(port, 'srvr'))?.[1]),
+    );
     expect(modes).toEqual(roles.map(([, role]) => (role === 'leading' ? 'leader' : 'follower')));
     const leader = roles.findIndex(([, role]) => role === 'leading') + 1;
     const others = [1, 2, 3].filter((id) => id !== leader);
 
     const before = loggedBy(running.values());
-    const open = [...ports.values(), ...addresses.slice(0, 3).flatMap(({ quorumPort, electionPort }) => [quorumPort, electionPort])];
+    const open = [
+      ...ports.values(),
+      ...addresses.slice(0, 3).flatMap(({ quorumPort, electionPort }) => [quorumPort, electionPort]),
+    ];
     for (const port of open) await probe(port);
     for (const port of ports.values()) await ask(port, 'srvr');
     expect(loggedBy(running.values())).toEqual(before);
@@ -112,16 +133,28 @@ describe('an ensemble of three files', () => {
     expect(ends[0].stdout).toMatch(/INFO {2}stopping: SIGTERM\n.*INFO {2}stopped\n$/s);
     expect(ends[1].stdout).toMatch(/INFO {2}stopping: SIGINT\n.*INFO {2}stopped\n$/s);
   });
+});
+
+describe('a server without a quorum', () => {
+  const running = new Map<number, ServerProcess>();
+  afterAll(async () => {
+    for (const server of running.values()) await server[Symbol.asyncDispose]();
+  });
 
   test('a server that waits for the others ends by a signal', async () => {
     const [one, two] = await loopbackServers(2);
-    const lines = Object.fromEntries([one, two].map((s) => [`server.${s.id}`, `${s.host}:${s.quorumPort}:${s.electionPort}`]));
+    const lines = Object.fromEntries(
+      [one, two].map((s) => [`server.${s.id}`, `${s.host}:${s.quorumPort}:${s.electionPort}`]),
+    );
     await writeFile(join(folder, 'myid'), '1');
     await using server = new ServerProcess(await config('zoo.cfg', { dataDir: folder, ...lines }));
     await server.says(/INFO {2}LOOKING\n/);
     // An operator sees at once whom it cannot reach, and why.
     const address = `${two.host}:${two.electionPort}`;
-    await server.says(new RegExp(`WARN {2}Cannot open channel to 2 at election address ${address} reason=.*ECONNREFUSED`), 'stderr');
+    await server.says(
+      new RegExp(`WARN {2}Cannot open channel to 2 at election address ${address} reason=.*ECONNREFUSED`),
+      'stderr',
+    );
     const { code, stdout, stderr } = await server.stop('SIGTERM');
     expect([code, stdout]).toEqual([0, expect.stringMatching(/stopped\n$/)]);
     expect(stderr).toMatch(
@@ -192,7 +225,9 @@ describe('a server that cannot go on says why and ends with 1', () => {
     await first.says(/serving/);
     const { code, stderr } = await run(await config('other.cfg', { dataDir, clientPort: await freePort() }));
     expect(code).toBe(1);
-    expect(stderr).toContain(`${dataDir}/zab-ensemble.lock: the data directory is in use by process ${first.process.pid}`);
+    expect(stderr).toContain(
+      `${dataDir}/zab-ensemble.lock: the data directory is in use by process ${first.process.pid}`,
+    );
     expect(stderr).toMatch(PLAIN);
   });
 
@@ -233,7 +268,12 @@ describe('a configuration in error is told in plain words and ends with 2', () =
   ])('myid is %s', async (_, myid, message) => {
     if (myid !== undefined) await writeFile(join(folder, 'myid'), myid);
     const file = await config('zoo.cfg', { dataDir: folder, clientPort: 1, ...SERVERS });
-    expect(await run(file)).toEqual({ code: 2, signal: null, stdout: '', stderr: `zab-ensemble: ${file}: ${message}\n` });
+    expect(await run(file)).toEqual({
+      code: 2,
+      signal: null,
+      stdout: '',
+      stderr: `zab-ensemble: ${file}: ${message}\n`,
+    });
     expect(await readdir(folder)).not.toContain('version-2');
   });
 
@@ -284,7 +324,10 @@ describe('the command line', () => {
   test('--check reads the file and starts nothing', async () => {
     const { file, dataDir, clientPort } = await standalone({ maxResponseCacheSize: 10 });
     const { code, stdout, stderr } = await run('--check', file);
-    expect([code, stdout]).toEqual([0, `${file} is in order: server 1, standalone, data in ${dataDir}, clients on *:${clientPort}\n`]);
+    expect([code, stdout]).toEqual([
+      0,
+      `${file} is in order: server 1, standalone, data in ${dataDir}, clients on *:${clientPort}\n`,
+    ]);
     expect(stderr).toMatch(/WARN {2}\S+: line 4: maxResponseCacheSize=10 has no effect: answers are not cached\n/);
     expect(await readdir(folder)).toEqual([`${clientPort}.cfg`]);
   });
@@ -292,7 +335,11 @@ describe('the command line', () => {
   test('--strict refuses a file with a misspelt key', async () => {
     const { file } = await standalone({ sessionRequireClientSaslAuth: true });
     const { code, stdout, stderr } = await run('--strict', file);
-    expect([code, stdout, stderr]).toEqual([2, '', expect.stringContaining('the closest match is sessionRequireClientSASLAuth')]);
+    expect([code, stdout, stderr]).toEqual([
+      2,
+      '',
+      expect.stringContaining('the closest match is sessionRequireClientSASLAuth'),
+    ]);
   });
 
   test('--check finds folders that this user cannot write, and leaves nothing', async () => {
@@ -322,7 +369,11 @@ describe('the command line', () => {
     const { file } = await standalone();
     await using server = new ServerProcess('--log-format', 'json', '--log-level=WARN', file);
     const [line] = await server.says(/^.*autopurge.*\n/, 'stderr');
-    expect(JSON.parse(line)).toEqual({ time: expect.any(String), level: 'warn', message: expect.stringContaining('autopurge') });
+    expect(JSON.parse(line)).toEqual({
+      time: expect.any(String),
+      level: 'warn',
+      message: expect.stringContaining('autopurge'),
+    });
     await writeFile(file, 'tickTime=x');
     const bad = await run('--log-format', 'json', file);
     expect([bad.code, bad.stdout, JSON.parse(bad.stderr)]).toMatchObject([
@@ -332,9 +383,15 @@ describe('the command line', () => {
     ]);
     expect((await server.stop('SIGTERM')).stdout).toBe('');
   });
+});
 
+describe('usage', () => {
   test.each([['--help'], ['-h']])('%s tells how it is used', async (option) => {
-    expect(await run(option)).toMatchObject({ code: 0, stdout: expect.stringMatching(/^Usage: zab-ensemble .*<zoo\.cfg>/), stderr: '' });
+    expect(await run(option)).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/^Usage: zab-ensemble .*<zoo\.cfg>/),
+      stderr: '',
+    });
   });
 
   test('--version', async () => {

@@ -35,7 +35,9 @@ afterAll(async () => {
 });
 
 test('in the audit log', () => {
-  expect(server.audit.at(-1)!.split('\t')).toEqual(expect.arrayContaining([`user=127.0.0.1,${ESCAPED}`, 'result=success']));
+  expect(server.audit.at(-1)!.split('\t')).toEqual(
+    expect.arrayContaining([`user=127.0.0.1,${ESCAPED}`, 'result=success']),
+  );
   expectText(server.audit.join(''));
 });
 

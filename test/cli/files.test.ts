@@ -46,7 +46,9 @@ describe('history', () => {
     expect(changes.map(({ zxid }) => Number(zxid))).toEqual([3, 4, 5, 6, 7, 8, 9, 10, 11]);
     expect(changes.at(-1)).toMatchObject({ type: 'created', path: '/app/container/child', data: 'c' });
     const time = String(changes[4].time);
-    const later = objectsOf((await run('history', '--json', '-r', '--from', time, '--to', time, dataDir, '/app')).stdout);
+    const later = objectsOf(
+      (await run('history', '--json', '-r', '--from', time, '--to', time, dataDir, '/app')).stdout,
+    );
     expect(later).toContainEqual(changes[4]);
     expect(new Set(later.map((change) => change.time))).toEqual(new Set([time]));
   });
@@ -58,7 +60,10 @@ describe('history', () => {
     writeFileSync(file, `dataDir=${home}\ndataLogDir=${log}\nserver.1=nowhere\n`);
     expect(await run('history', file, '/app')).toEqual(await run('history', dataDir, '/app'));
     writeFileSync(file, 'clientPort=2181\n');
-    expect(await run('history', file, '/app')).toMatchObject({ code: 2, stderr: expect.stringContaining('it has no dataDir') });
+    expect(await run('history', file, '/app')).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('it has no dataDir'),
+    });
   });
 
   it('tells all that stands before a damage', async () => {
@@ -82,9 +87,15 @@ describe('history', () => {
       code: 2,
       stderr: expect.stringContaining('2 arguments are needed, not 1\n\nUsage:'),
     });
-    expect(await run('history', '--from', 'noon', dataDir, '/')).toMatchObject({ code: 2, stderr: expect.stringContaining('not noon') });
+    expect(await run('history', '--from', 'noon', dataDir, '/')).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('not noon'),
+    });
     const { code, stderr } = await run('history', join(folder, 'nowhere'), '/');
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/^zab-ensemble: \S+nowhere is no data directory of a server: .*\n$/)]);
+    expect([code, stderr]).toEqual([
+      1,
+      expect.stringMatching(/^zab-ensemble: \S+nowhere is no data directory of a server: .*\n$/),
+    ]);
   });
 });
 
@@ -116,7 +127,10 @@ describe('show', () => {
     const at = records.length >> 1;
     const { code, stdout, stderr } = await run('show', damaged(name, records[at].offset + 20, 'flip'));
     expect(linesOf(stdout)).toHaveLength(at);
-    expect([code, stderr]).toEqual([1, expect.stringContaining(`damaged at offset ${records[at].offset}: a wrong checksum`)]);
+    expect([code, stderr]).toEqual([
+      1,
+      expect.stringContaining(`damaged at offset ${records[at].offset}: a wrong checksum`),
+    ]);
     const cut = await run('show', '--json', damaged(name, records[at].offset + 20, 'cut'));
     expect(linesOf(cut.stdout)).toHaveLength(at);
     expect([cut.code, JSON.parse(cut.stderr)]).toEqual([
@@ -141,7 +155,10 @@ describe('show', () => {
 
   it('ends in a process of its own as its exit code says', async () => {
     const [name, { records }] = decodedLogs(NAME)[0];
-    expect(await runProcess('show', damaged(name, records[3].offset + 20, 'flip'))).toMatchObject({ code: 1, signal: null });
+    expect(await runProcess('show', damaged(name, records[3].offset + 20, 'flip'))).toMatchObject({
+      code: 1,
+      signal: null,
+    });
     expect(await runProcess('history', '--help')).toMatchObject({
       code: 0,
       stdout: expect.stringMatching(/^Usage: zab-ensemble history /),

@@ -27,7 +27,15 @@ const fileOf = (id: number): string => join(folder, `${id}.cfg`);
 
 async function start(servers: readonly ServerSpec[], ids: readonly number[], ensembleId?: string): Promise<void> {
   running = ids.map((id) =>
-    createEnsembleNode({ id, servers, ensembleId, dataDir: dataDirOf(id), tickTime: 200, initLimit: 100, syncLimit: 50 }),
+    createEnsembleNode({
+      id,
+      servers,
+      ensembleId,
+      dataDir: dataDirOf(id),
+      tickTime: 200,
+      initLimit: 100,
+      syncLimit: 50,
+    }),
   );
   await Promise.all(running.map((node) => node.start()));
 }
@@ -62,7 +70,9 @@ test('two of five begin again alone, with what they have', { timeout: LIMIT }, a
 
   const plan = await run('members', fileOf(1), '1,4');
   expect(plan.code).toBe(0);
-  expect(plan.stdout).toMatch(/^Server 1 is stopped\. Its last transaction is 0x1[0-9a-f]{8}, and its members are:\n( {2}server.*\n){5}/);
+  expect(plan.stdout).toMatch(
+    /^Server 1 is stopped\. Its last transaction is 0x1[0-9a-f]{8}, and its members are:\n( {2}server.*\n){5}/,
+  );
   expect(plan.stdout).toMatch(
     /With --force it begins again with these members alone:\n {2}server\.1=.*\n {2}server\.4=.*\n {2}version=.*\n/,
   );
@@ -73,7 +83,8 @@ test('two of five begin again alone, with what they have', { timeout: LIMIT }, a
   // A first attempt with a wrong list is corrected.
   expect((await run('members', fileOf(1), '--force', '1,2,4')).code).toBe(0);
   const forced = await Promise.all([1, 4].map((id) => run('members', fileOf(id), '--force', '1,4')));
-  for (const { code, stdout } of forced) expect([code, stdout]).toEqual([0, expect.stringMatching(/The members are saved\.\n$/)]);
+  for (const { code, stdout } of forced)
+    expect([code, stdout]).toEqual([0, expect.stringMatching(/The members are saved\.\n$/)]);
   await start(servers, [1, 4], running[0].ensembleId);
   await using session = await running[0].openSession();
   expect(String((await session.getData('/before')).data)).toBe('kept');
@@ -90,7 +101,11 @@ test('the old majority is refused when it returns, and its epochs are not reused
   const [survivor, old] = running;
   await (await old.openSession()).create('/old');
   await expect.poll(() => survivor.metrics().foreignRefusals, { timeout: LIMIT }).toBeGreaterThan(0);
-  expect([survivor.members.servers.length, old.members.servers.length, survivor.tree.exists('/old')]).toEqual([1, 3, undefined]);
+  expect([survivor.members.servers.length, old.members.servers.length, survivor.tree.exists('/old')]).toEqual([
+    1,
+    3,
+    undefined,
+  ]);
   expect(survivor.epoch).toBeGreaterThan(1000);
 });
 
@@ -99,28 +114,39 @@ const force = async (id: number, ids: string): Promise<void> =>
 
 async function expectOneEnsemble(ids: readonly number[]): Promise<void> {
   await Promise.all(running.map((node) => node.sync()));
-  const seen = running.map((node) => [node.members.servers.map(({ id }) => id), node.tree.getData('/before')?.text(), node.ensembleId]);
+  const seen = running.map((node) => [
+    node.members.servers.map(({ id }) => id),
+    node.tree.getData('/before')?.text(),
+    node.ensembleId,
+  ]);
   expect(seen).toEqual(ids.map(() => [ids, 'kept', running[0].ensembleId]));
 }
 
-test.each(['emptied', 'quarantined'])('a survivor that is %s gets the data from the other', { timeout: LIMIT }, async (how) => {
-  const servers = await ensemble(5);
-  await Promise.all(running.map((node) => node.stop()));
-  if (how === 'emptied') {
-    await rm(dataDirOf(4), { recursive: true });
-    await mkdir(dataDirOf(4));
-    await writeFile(join(dataDirOf(4), 'myid'), '4');
-  } else {
-    await rm(join(dataDirOf(4), 'version-2', 'log.100000001'));
-    await using repairing = createEnsembleNode({ id: 4, servers, dataDir: dataDirOf(4), selfRepair: true });
-    repairing.start().catch(() => {});
-    await expect.poll(() => repairing.metrics().repairs).toBe(1);
-  }
-  expect(await run('members', fileOf(4), '4', '--force')).toMatchObject({ code: 2, stderr: expect.stringContaining('has no data') });
-  for (const id of [1, 4]) await force(id, '1,4');
-  await start(servers, [1, 4]);
-  await expectOneEnsemble([1, 4]);
-});
+test.each(['emptied', 'quarantined'])(
+  'a survivor that is %s gets the data from the other',
+  { timeout: LIMIT },
+  async (how) => {
+    const servers = await ensemble(5);
+    await Promise.all(running.map((node) => node.stop()));
+    if (how === 'emptied') {
+      await rm(dataDirOf(4), { recursive: true });
+      await mkdir(dataDirOf(4));
+      await writeFile(join(dataDirOf(4), 'myid'), '4');
+    } else {
+      await rm(join(dataDirOf(4), 'version-2', 'log.100000001'));
+      await using repairing = createEnsembleNode({ id: 4, servers, dataDir: dataDirOf(4), selfRepair: true });
+      repairing.start().catch(() => {});
+      await expect.poll(() => repairing.metrics().repairs).toBe(1);
+    }
+    expect(await run('members', fileOf(4), '4', '--force')).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('has no data'),
+    });
+    for (const id of [1, 4]) await force(id, '1,4');
+    await start(servers, [1, 4]);
+    await expectOneEnsemble([1, 4]);
+  },
+);
 
 test('a list that has missed a survivor is corrected', { timeout: LIMIT }, async () => {
   const servers = await ensemble(3);
@@ -136,7 +162,10 @@ test('stored members count, also if the file names no other server', { timeout: 
   await Promise.all(running.map((node) => node.stop()));
   await force(1, '1,2');
   for (const id of [1, 3]) await writeFile(fileOf(id), `dataDir=${dataDirOf(id)}\nclientPort=2181\n`);
-  expect(await run('members', fileOf(3), '3')).toMatchObject({ code: 2, stderr: expect.stringContaining('is standalone') });
+  expect(await run('members', fileOf(3), '3')).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('is standalone'),
+  });
   await force(1, '1');
   await start(servers, [1]);
   await expectOneEnsemble([1]);

@@ -19,7 +19,8 @@ test('commands that read leave alone what a start would repair, move or create',
   writeFileSync(at('data/version-2/tmp.5'), 'unfinished');
   symlinkSync(at('data'), at('link'));
   const members = 'server.1=127.0.0.1:1:2\nserver.2=127.0.0.1:3:4\n';
-  for (const name of ['moved', 'link']) writeFileSync(at(`${name}.cfg`), `dataDir=${at('data')}\ndataLogDir=${at(name)}\n${members}`);
+  for (const name of ['moved', 'link'])
+    writeFileSync(at(`${name}.cfg`), `dataDir=${at('data')}\ndataLogDir=${at(name)}\n${members}`);
   const before = stateOf(at(''));
   for (const command of [
     () => run('--check', '--audit-log', at('audit.log'), at('link.cfg')),
@@ -34,5 +35,9 @@ test('commands that read leave alone what a start would repair, move or create',
     expect(stateOf(at('')), String(command)).toEqual(before);
   }
   rmSync(log);
-  expect(await run('--check', at('moved.cfg'))).toMatchObject({ code: 2, stdout: '', stderr: expect.stringContaining('are missing') });
+  expect(await run('--check', at('moved.cfg'))).toMatchObject({
+    code: 2,
+    stdout: '',
+    stderr: expect.stringContaining('are missing'),
+  });
 });

@@ -22,7 +22,10 @@ beforeAll(() => {
   const bin = join(folder, 'node_modules/.bin');
   mkdirSync(bin, { recursive: true });
   const loader = import.meta.resolve('tsx');
-  writeFileSync(join(bin, 'zab-ensemble'), `#!/bin/sh\nexec '${process.execPath}' --import '${loader}' '${fromRoot('src/cli.ts')}' "$@"\n`);
+  writeFileSync(
+    join(bin, 'zab-ensemble'),
+    `#!/bin/sh\nexec '${process.execPath}' --import '${loader}' '${fromRoot('src/cli.ts')}' "$@"\n`,
+  );
   chmodSync(join(bin, 'zab-ensemble'), 0o755);
 });
 afterAll(async () => {
@@ -60,7 +63,9 @@ test('certificates, three servers and a client', async () => {
   const [clients, quorum, election] = await freeTens(3);
   const tens = { 228: clients, 288: quorum, 388: election };
   // In one pass: a free port may contain the digits of another port of the page.
-  const [certificates, serve, connect] = commands.map((command) => command.replace(/228|288|388/g, (digits) => tens[digits]));
+  const [certificates, serve, connect] = commands.map((command) =>
+    command.replace(/228|288|388/g, (digits) => tens[digits]),
+  );
   expect(commands).toHaveLength(3);
   await run(certificates);
   const started = start(`${serve}\nwait`);

@@ -24,7 +24,9 @@ export class ServerProcess implements AsyncDisposable {
   readonly #waiting = new Set<() => void>();
 
   constructor(...args: readonly string[]) {
-    this.process = spawn(process.execPath, ['--import', 'tsx', COMMAND, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
+    this.process = spawn(process.execPath, ['--import', 'tsx', COMMAND, ...args], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
     this.process.stdout?.on('data', (chunk) => {
       this.stdout += chunk;
       for (const look of this.#waiting) look();
@@ -33,7 +35,12 @@ export class ServerProcess implements AsyncDisposable {
       this.stderr += chunk;
       for (const look of this.#waiting) look();
     });
-    this.#ended = once(this.process, 'close').then(([code, signal]) => ({ code, signal, stdout: this.stdout, stderr: this.stderr }));
+    this.#ended = once(this.process, 'close').then(([code, signal]) => ({
+      code,
+      signal,
+      stdout: this.stdout,
+      stderr: this.stderr,
+    }));
     this.#ended.then(() => {
       for (const look of this.#waiting) look();
     });

@@ -8,7 +8,10 @@ import { run } from './server-process.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'zab-login-'));
 const jaas = join(directory, 'jaas.conf');
-writeFileSync(jaas, 'Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="alice" password="se:cret"; };');
+writeFileSync(
+  jaas,
+  'Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="alice" password="se:cret"; };',
+);
 
 afterAll(async () => {
   await stopServers();

@@ -18,7 +18,14 @@ test('the shell connects over TLS, with files of each kind', async () => {
     ca: readFileSync(store('ca.pem')),
   };
   const servers = [{ id: 1, host: '127.0.0.1', quorumPort: 1, electionPort: 2 }];
-  const secure = createEnsembleNode({ id: 1, servers, standalone: true, storage: memoryStorage(), secureClientPort, clientTls });
+  const secure = createEnsembleNode({
+    id: 1,
+    servers,
+    standalone: true,
+    storage: memoryStorage(),
+    secureClientPort,
+    clientTls,
+  });
   await secure.start();
   const folder = await mkdtemp(join(tmpdir(), 'zab-shell-'));
   try {
@@ -28,7 +35,8 @@ test('the shell connects over TLS, with files of each kind', async () => {
     const ls = ['ls', '/'];
     const pem = ['--cert', store('server.pem'), '--key', store('server.pem')];
     const java = ['--cert', store('server.jks'), '--ca', store('trust.p12'), '--passphrase-file', passphrase];
-    for (const files of [pem, java]) expect(await run(...shell, ...files, ...ls)).toMatchObject({ code: 0, stdout: '[zookeeper]\n' });
+    for (const files of [pem, java])
+      expect(await run(...shell, ...files, ...ls)).toMatchObject({ code: 0, stdout: '[zookeeper]\n' });
     const { code, stderr } = await run(...shell, '--json', ...ls);
     expect([code, JSON.parse(stderr).error]).toEqual([1, 'TLS_CERTIFICATE_REQUIRED']);
     const missing = await run(...shell, '--cert', '/none', ...ls);

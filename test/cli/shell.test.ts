@@ -11,7 +11,14 @@ vi.setConfig({ testTimeout: 120_000 });
 
 describe('a line', () => {
   it('has words and quoted words', () => {
-    expect(wordsOf(`  set /a "two words" 'and "more"' ""  x`)).toEqual(['set', '/a', 'two words', 'and "more"', '', 'x']);
+    expect(wordsOf(`  set /a "two words" 'and "more"' ""  x`)).toEqual([
+      'set',
+      '/a',
+      'two words',
+      'and "more"',
+      '',
+      'x',
+    ]);
     expect(wordsOf('   ')).toEqual([]);
   });
 
@@ -23,7 +30,9 @@ describe('a line', () => {
     expect(() => new Arguments('x', form, ['/a', '-v'])).toThrow('Missing argument for option: v');
     expect(() => new Arguments('x', form, [])).toThrow('x [-s] [-v version] path');
     expect(() => new Arguments('x', form, ['/a', '/b'])).toThrow('x [-s] [-v version] path');
-    expect(() => new Arguments('x', form, ['/a', '-v', 'one']).number('v')).toThrow('-v must be a whole number, not one');
+    expect(() => new Arguments('x', form, ['/a', '-v', 'one']).number('v')).toThrow(
+      '-v must be a whole number, not one',
+    );
   });
 });
 
@@ -35,7 +44,14 @@ describe('at a server', () => {
     const [clientPort] = await freePorts(1);
     host = `127.0.0.1:${clientPort}`;
     const servers = [{ id: 1, host: '127.0.0.1', quorumPort: 1, electionPort: 2 }];
-    node = createEnsembleNode({ id: 1, servers, standalone: true, storage: memoryStorage(), clientPort, clientHost: '127.0.0.1' });
+    node = createEnsembleNode({
+      id: 1,
+      servers,
+      standalone: true,
+      storage: memoryStorage(),
+      clientPort,
+      clientHost: '127.0.0.1',
+    });
     await node.start();
     session = await connect(host);
     await session.create('/a', 'one');
@@ -49,13 +65,21 @@ describe('at a server', () => {
   it('runs one command, for people and for programs', async () => {
     expect(await run('shell', host, 'get', '/a')).toMatchObject({ code: 0, stdout: 'one\n', stderr: '' });
     const { stdout } = await run('shell', host, '--json', 'get', '/a');
-    expect(JSON.parse(stdout)).toMatchObject({ path: '/a', data: 'one', stat: { version: 0, numChildren: 1, ephemeralOwner: '0x0' } });
+    expect(JSON.parse(stdout)).toMatchObject({
+      path: '/a',
+      data: 'one',
+      stat: { version: 0, numChildren: 1, ephemeralOwner: '0x0' },
+    });
     const binary = await run('shell', host, '--json', 'get', '/a/b');
     expect(JSON.parse(binary.stdout).data).toEqual({ base64: '/wA=' });
   });
 
   it('tells by its exit code what has happened', async () => {
-    expect(await run('shell', host, 'get', '/none')).toMatchObject({ code: 1, stdout: '', stderr: 'Node does not exist: /none\n' });
+    expect(await run('shell', host, 'get', '/none')).toMatchObject({
+      code: 1,
+      stdout: '',
+      stderr: 'Node does not exist: /none\n',
+    });
     const { code, stderr } = await run('shell', host, '--json', 'get', '/none');
     expect([code, JSON.parse(stderr)]).toEqual([1, { error: 'NO_NODE', message: 'Node does not exist: /none' }]);
     expect(await run('shell', host, 'nonsense')).toMatchObject({ code: 127 });
@@ -81,6 +105,8 @@ describe('at a server', () => {
     await changed;
     shell.stdin.end('get /a\nredo 1\nget /none\n');
     expect(await once(shell, 'close')).toEqual([1, null]);
-    expect(printed).toBe('one\n\nWATCHER::\n\nWatchedEvent state:SyncConnected type:NodeDataChanged path:/a\ntwo\ntwo\n');
+    expect(printed).toBe(
+      'one\n\nWATCHER::\n\nWatchedEvent state:SyncConnected type:NodeDataChanged path:/a\ntwo\ntwo\n',
+    );
   });
 });

@@ -130,8 +130,13 @@ test('a signal stops waiting; the answer that comes later is dropped', async () 
 test('limits: calls under way, and the size of a request', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session({ maxOutstanding: 2, maxRequestBytes: 2000 });
-  expect(await failure(session.setData('/a', 'x'.repeat(2000)))).toMatchObject({ code: 'BAD_ARGUMENTS', outcome: 'not-done' });
-  expect(await failure(session.getData(`/${'x'.repeat(2000)}`, { watch: () => {} }))).toMatchObject({ code: 'BAD_ARGUMENTS' });
+  expect(await failure(session.setData('/a', 'x'.repeat(2000)))).toMatchObject({
+    code: 'BAD_ARGUMENTS',
+    outcome: 'not-done',
+  });
+  expect(await failure(session.getData(`/${'x'.repeat(2000)}`, { watch: () => {} }))).toMatchObject({
+    code: 'BAD_ARGUMENTS',
+  });
   // Header 8, path 6, length 4, version 4.
   const most = session.setData('/a', 'x'.repeat(2000 - 22));
   const second = session.exists('/a');
@@ -146,7 +151,10 @@ test('limits: calls under way, and the size of a request', async () => {
 test.each<[what: string, garbage: (lab: Lab) => void]>([
   ['a frame of a negative length', (lab) => lab.server.raw(new Uint8Array([0xff, 0xff, 0xff, 0xff]))],
   ['an HTTP answer', (lab) => lab.server.raw(new TextEncoder().encode('HTTP/1.1 400 Bad Request\r\n\r\n'))],
-  ['a reply over the limit to no request', (lab) => lab.server.raw(new Uint8Array([0, 0x20, 0, 0, ...new Uint8Array(16).fill(9)]))],
+  [
+    'a reply over the limit to no request',
+    (lab) => lab.server.raw(new Uint8Array([0, 0x20, 0, 0, ...new Uint8Array(16).fill(9)])),
+  ],
   ['an answer to another request', (lab) => lab.server.reply(99, 1, 0, statBody())],
   [
     'an answer to a request that was not made',
@@ -176,7 +184,11 @@ test.each<[what: string, garbage: (lab: Lab) => void]>([
 test('a reply over the limit fails its call, and the connection goes on', async () => {
   const lab = new Lab();
   const { session, server, states } = await lab.session({ maxReplyBytes: 1024 });
-  const calls = Promise.allSettled([session.getChildren('/a', { watch: () => {} }), session.setData('/b', 'x'), session.exists('/c')]);
+  const calls = Promise.allSettled([
+    session.getChildren('/a', { watch: () => {} }),
+    session.setData('/b', 'x'),
+    session.exists('/c'),
+  ]);
   await lab.clock.turn();
   for (const xid of [1, 2]) {
     const frame = new DataView(new ArrayBuffer(4 + 3000));
@@ -252,7 +264,9 @@ test('identities: every connection is told of them before anything else', async 
   lab.server.close();
   const next = await lab.reconnect();
   expect(next.ops).toEqual([Op.auth, Op.auth, Op.setWatches2]);
-  expect(next.requests.slice(0, 2).map(({ xid, record }) => [xid, record.scheme, new TextDecoder().decode(record.auth)])).toEqual([
+  expect(
+    next.requests.slice(0, 2).map(({ xid, record }) => [xid, record.scheme, new TextDecoder().decode(record.auth)]),
+  ).toEqual([
     [-4, 'digest', 'a:b'],
     [-4, 'digest', 'c:d'],
   ]);
@@ -354,7 +368,12 @@ test('a server without a quorum: taken only when a whole round has found no othe
   lab.server.raw(new TextEncoder().encode('r'));
   lab.server.raw(new TextEncoder().encode('w'));
   const next = await lab.redial();
-  expect([next.host, next.hello!.readOnly, next.hello!.sessionId.toString(), serving.isGone]).toEqual([host, false, '0', true]);
+  expect([next.host, next.hello!.readOnly, next.hello!.sessionId.toString(), serving.isGone]).toEqual([
+    host,
+    false,
+    '0',
+    true,
+  ]);
   next.welcome({ sessionId: Long.fromNumber(501, true) });
   await lab.clock.turn();
   expect([session.id.toString(), session.readOnly, states]).toEqual(['501', false, ['suspended', 'connected']]);
@@ -375,7 +394,12 @@ test('a server without a quorum: one that does not take the session serves the c
   expect([third.hello!.readOnly, third.hello!.sessionId.toString(), states]).toEqual([true, '0', ['suspended']]);
   third.welcome({ readOnly: true, sessionId: Long.fromNumber(500, true), password: expiredPassword });
   await lab.clock.turn();
-  expect([session.id.toString(), session.password[0], session.readOnly, session.state]).toEqual(['77', 7, true, 'connected']);
+  expect([session.id.toString(), session.password[0], session.readOnly, session.state]).toEqual([
+    '77',
+    7,
+    true,
+    'connected',
+  ]);
   third.close();
   const next = await lab.reconnect();
   expect([next.hello!.sessionId.toString(), next.hello!.readOnly, session.readOnly]).toEqual(['77', false, false]);
@@ -394,7 +418,12 @@ test('a guest that finds a quorum: asks for its own session', async () => {
   }
   next.welcome({ sessionId: Long.fromNumber(500, true) });
   const again = await lab.redial();
-  expect([again.host, again.hello!.sessionId.toString(), again.hello!.readOnly, next.isGone]).toEqual([next.host, '77', false, true]);
+  expect([again.host, again.hello!.sessionId.toString(), again.hello!.readOnly, next.isGone]).toEqual([
+    next.host,
+    '77',
+    false,
+    true,
+  ]);
   again.welcome();
   await lab.clock.turn();
   expect([session.id.toString(), session.state, session.readOnly]).toEqual(['77', 'connected', false]);

@@ -23,7 +23,8 @@ async function open(options: Parameters<typeof connect>[1] = {}): Promise<Sessio
 
 /** The server that a session is connected to. */
 const homeOf = (session: Session): number | undefined =>
-  [...rig.nodes.values()].find((node) => (node.metrics().clientConnections ?? 0) > 0 && session.state === 'connected')?.id;
+  [...rig.nodes.values()].find((node) => (node.metrics().clientConnections ?? 0) > 0 && session.state === 'connected')
+    ?.id;
 
 test('servers are killed in turn: the session and all that it was told of stay', async () => {
   rig = await PortRig.start({ voters: 3 });
@@ -74,7 +75,9 @@ test('ten thousand calls at once leave together and are answered in order', asyn
   await session.create('/a', '0');
   const versions = await Promise.all(
     Array.from({ length: 10_000 }, (_, i) =>
-      i % 2 === 0 ? session.setData('/a', String(i)).then((stat) => stat.version) : session.getData('/a').then((d) => Number(d.text())),
+      i % 2 === 0
+        ? session.setData('/a', String(i)).then((stat) => stat.version)
+        : session.getData('/a').then((d) => Number(d.text())),
     ),
   );
   // Each write is followed by the reading of what it wrote.
@@ -85,7 +88,9 @@ test('ten thousand calls at once leave together and are answered in order', asyn
 test('a process ends by itself when its session is closed, has expired, or was never opened', async () => {
   rig = await PortRig.start({ voters: 1 });
   const script = fileURLToPath(new URL('leaves.ts', import.meta.url));
-  const child = spawn(process.execPath, ['--import', 'tsx', script, String(rig.port(1))], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const child = spawn(process.execPath, ['--import', 'tsx', script, String(rig.port(1))], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   let output = '';
   child.stdout.on('data', (chunk) => (output += chunk));
   const [code] = await within('the process ends', once(child, 'close'));
@@ -108,5 +113,7 @@ test('an error says what happened and what to do', async () => {
   }
   await eventually('it is suspended', () => session.state === 'suspended');
   const refused = (await session.getData('/a').catch((e) => e)) as ZabError;
-  expect(refused.message).toBe('CONNECTION_LOSS /a: the session has no connection to a server; nothing was sent, try again once connected');
+  expect(refused.message).toBe(
+    'CONNECTION_LOSS /a: the session has no connection to a server; nothing was sent, try again once connected',
+  );
 });

@@ -7,7 +7,12 @@ import { ZabError } from '../../src/model/errors.ts';
 import { makeZxid } from '../../src/model/zxid.ts';
 import type { Clock } from '../../src/seams/clock.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../../src/seams/sockets.ts';
-import { type ConnectRequest, type ConnectResponse, decodeConnectRequest, encodeConnectResponse } from '../../src/wire/client-connect.ts';
+import {
+  type ConnectRequest,
+  type ConnectResponse,
+  decodeConnectRequest,
+  encodeConnectResponse,
+} from '../../src/wire/client-connect.ts';
 import { encodeWatcherEvent, writeReplyHeader } from '../../src/wire/client-replies.ts';
 import { decodeReadRequest, isReadOp } from '../../src/wire/client-requests.ts';
 import { JuteReader, JuteWriter } from '../../src/wire/jute.ts';
@@ -169,7 +174,12 @@ export class FakeConnection implements ByteSocket {
 
   /** Answers the handshake. */
   welcome(response: Partial<ConnectResponse> = {}): void {
-    const { sessionId = Long.fromNumber(77, true), timeout = 9000, password = new Uint8Array(16).fill(7), readOnly = false } = response;
+    const {
+      sessionId = Long.fromNumber(77, true),
+      timeout = 9000,
+      password = new Uint8Array(16).fill(7),
+      readOnly = false,
+    } = response;
     this.send((w) => encodeConnectResponse(w, { protocolVersion: 0, timeout, sessionId, password, readOnly }));
   }
 
@@ -198,7 +208,8 @@ export class FakeConnection implements ByteSocket {
   /** The last request of an operation. */
   last(op: number): FakeRequest {
     const request = this.requests.findLast((r) => r.op === op);
-    if (request === undefined) throw new Error(`no request with operation ${op}; there are ${this.requests.map((r) => r.op).join(' ')}`);
+    if (request === undefined)
+      throw new Error(`no request with operation ${op}; there are ${this.requests.map((r) => r.op).join(' ')}`);
     return request;
   }
 
@@ -210,7 +221,9 @@ export class FakeConnection implements ByteSocket {
 export class FakeSockets implements Sockets {
   /** All connections so far, in the order dialled. */
   readonly dialled: FakeConnection[] = [];
-  /** What a look-up gives: addresses, an error, or null for no answer. A name that is not in here is its own address. */
+  /**
+   * What a look-up gives: addresses, an error, or null for no answer. A name that is not in here is its own address.
+   */
   readonly names = new Map<string, readonly string[] | Error | null>();
   /** All names that were looked up. */
   readonly asked: string[] = [];

@@ -25,7 +25,9 @@ function replica(): EnsembleNode {
 
 /** Everything that can be faked, as Jest does by default. */
 const fakeTimers = () =>
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'setImmediate', 'queueMicrotask', 'performance', 'Date'] });
+  vi.useFakeTimers({
+    toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'setImmediate', 'queueMicrotask', 'performance', 'Date'],
+  });
 
 test('a replica and a client work while a test has fake timers in place', async () => {
   fakeTimers();

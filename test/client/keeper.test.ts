@@ -17,7 +17,12 @@ test('opening: says who it is, and takes what the server grants', async () => {
   expect([...lab.server.hello!.password!]).toEqual(new Array(16).fill(0));
   lab.server.welcome({ timeout: 6000, sessionId: Long.fromNumber(5, true), password: new Uint8Array(16).fill(9) });
   const session = await opening;
-  expect([session.id.toString(), session.timeout, session.state, session.readOnly]).toEqual(['5', 6000, 'connected', false]);
+  expect([session.id.toString(), session.timeout, session.state, session.readOnly]).toEqual([
+    '5',
+    6000,
+    'connected',
+    false,
+  ]);
   expect([...session.password]).toEqual(new Array(16).fill(9));
 });
 
@@ -104,7 +109,10 @@ test('opening: is given up by its signal, and leaves nothing behind', async () =
   expect(await opening).toMatchObject({ code: 'ABORTED', outcome: 'unknown' });
   expect([lab.clock.timers.size, lab.open.length]).toEqual([0, 0]);
   lab.server.welcome();
-  expect(await failure(lab.connect('a:1', { signal: stop.signal }))).toMatchObject({ code: 'ABORTED', outcome: 'not-done' });
+  expect(await failure(lab.connect('a:1', { signal: stop.signal }))).toMatchObject({
+    code: 'ABORTED',
+    outcome: 'not-done',
+  });
 });
 
 test('opening: goes on with a session, or says that it has expired', async () => {

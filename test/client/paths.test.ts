@@ -58,7 +58,9 @@ test.each([
   ['a:1,b:2/app,[::1]:3/app', /the chroot must follow the last server/],
   ['a:1/app?timeout=5000', /there is a query/],
 ])('a connect string that means something else elsewhere: %s', (text, message) => {
-  expect(() => parseConnectString(text)).toThrow(expect.objectContaining({ code: 'BAD_OPTIONS', message: expect.stringMatching(message) }));
+  expect(() => parseConnectString(text)).toThrow(
+    expect.objectContaining({ code: 'BAD_OPTIONS', message: expect.stringMatching(message) }),
+  );
 });
 
 test.each(['', ',', '/app', 'a:0', 'a:65536', 'a:x', 'a b:1:2', '::1', '[::1', 'a:1/app/', 'a:1/./x', 'a?b=1'])(
@@ -87,7 +89,11 @@ test('requests below a root', () => {
   const chroot = new Chroot('/app');
   const create = { op: Op.create2, path: '/', data: null, acl: [], flags: CreateFlag.persistent, ttl: 0 } as const;
   expect(chroot.request(create).path).toBe('/app');
-  for (const flags of [CreateFlag.persistentSequential, CreateFlag.ephemeralSequential, CreateFlag.persistentSequentialTtl]) {
+  for (const flags of [
+    CreateFlag.persistentSequential,
+    CreateFlag.ephemeralSequential,
+    CreateFlag.persistentSequentialTtl,
+  ]) {
     expect(chroot.request({ ...create, flags }).path).toBe('/app/');
   }
   const remove = { op: Op.delete, path: '/', version: -1 } as const;

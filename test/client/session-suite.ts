@@ -71,11 +71,20 @@ const WRITES: Record<string, Case> = {
       '/t',
       '/ts-0000000005',
     ]);
-    expect(made.map(({ stat }) => stat.ephemeralOwner.eq(session.id))).toEqual([false, true, true, false, false, false]);
+    expect(made.map(({ stat }) => stat.ephemeralOwner.eq(session.id))).toEqual([
+      false,
+      true,
+      true,
+      false,
+      false,
+      false,
+    ]);
     expect((await session.getEphemerals(base)).sort()).toEqual([`${base}/e`, `${base}/es-0000000002`]);
     expect(await session.getEphemerals(`${base}/es`)).toEqual([`${base}/es-0000000002`]);
     expect(await session.getAllChildrenNumber(base)).toBe(6);
-    const data = await Promise.all(['s-0000000000', 'e', 'es-0000000002'].map((name) => session.getData(`${base}/${name}`)));
+    const data = await Promise.all(
+      ['s-0000000000', 'e', 'es-0000000002'].map((name) => session.getData(`${base}/${name}`)),
+    );
     expect(data.map((d) => (d.data === null ? null : [...d.data]))).toEqual([null, [], [0, 255]]);
   },
   'the default ACL is that of every znode without its own': async ({ other, base, open }) => {
@@ -115,7 +124,9 @@ const WRITES: Record<string, Case> = {
     }
   },
   'an ACL with a hole is refused': async ({ session, base }) => {
-    expect(await refusal(() => session.create(`${base}/a`, null, { acl: new Array(1) }))).toMatch(/^BAD_ARGUMENTS .*must be an object/);
+    expect(await refusal(() => session.create(`${base}/a`, null, { acl: new Array(1) }))).toMatch(
+      /^BAD_ARGUMENTS .*must be an object/,
+    );
   },
   'setData, setAcl and delete': async ({ session, base }) => {
     await session.create(`${base}/a`);
@@ -152,7 +163,10 @@ const WRITES: Record<string, Case> = {
   },
   'NO_NODE of a create names the parent that is missing': async ({ session, base }) => {
     const operation = { type: 'create', path: `${base}/x/y/` } as const;
-    for (const call of [() => session.create(`${base}/x/y/z`), () => session.multi([{ ...operation, mode: 'persistentSequential' }])]) {
+    for (const call of [
+      () => session.create(`${base}/x/y/z`),
+      () => session.multi([{ ...operation, mode: 'persistentSequential' }]),
+    ]) {
       expect(await refusal(call)).toMatch(/^NO_NODE not-done .*: its parent \S+\/x(\/y)? does not exist/);
     }
   },
@@ -199,7 +213,17 @@ const WRITES: Record<string, Case> = {
         session.exists(`${base}/a`).then(note('exists')),
       ]),
     );
-    expect(order).toEqual(['create ', 'read 1', 'set 1', 'sync ', 'create NODE_EXISTS', 'multi 0', 'read 2', 'delete ', 'exists null']);
+    expect(order).toEqual([
+      'create ',
+      'read 1',
+      'set 1',
+      'sync ',
+      'create NODE_EXISTS',
+      'multi 0',
+      'read 2',
+      'delete ',
+      'exists null',
+    ]);
   },
   'multi: all of it': async ({ session, base }) => {
     const results = await session.multi([
@@ -211,8 +235,19 @@ const WRITES: Record<string, Case> = {
       { type: 'delete', path: `${base}/c` },
     ]);
     expect(results.map(({ type }) => type)).toEqual(['create', 'create', 'create', 'setData', 'check', 'delete']);
-    expect(results.slice(0, 3).map((r) => ('path' in r ? r.path.slice(base.length) : ''))).toEqual(['/m', '/m/s-0000000000', '/c']);
-    expect(results.map((r) => ('stat' in r ? (r.stat?.dataLength ?? null) : '-'))).toEqual([null, null, 0, 2, '-', '-']);
+    expect(results.slice(0, 3).map((r) => ('path' in r ? r.path.slice(base.length) : ''))).toEqual([
+      '/m',
+      '/m/s-0000000000',
+      '/c',
+    ]);
+    expect(results.map((r) => ('stat' in r ? (r.stat?.dataLength ?? null) : '-'))).toEqual([
+      null,
+      null,
+      0,
+      2,
+      '-',
+      '-',
+    ]);
     expect((await session.getChildren(`${base}/m`)).children).toEqual(['s-0000000000']);
   },
   'multi: or nothing': async ({ session, base }) => {
@@ -251,11 +286,9 @@ const READS: Record<string, Case> = {
       { type: 'getData', path: `${base}/none` },
       { type: 'getChildren', path: base },
     ]);
-    expect(results.map((r) => (r.type === 'getData' ? r.value.text() : r.type === 'error' ? r.error.code : r.children))).toEqual([
-      'x',
-      'NO_NODE',
-      ['a'],
-    ]);
+    expect(
+      results.map((r) => (r.type === 'getData' ? r.value.text() : r.type === 'error' ? r.error.code : r.children)),
+    ).toEqual(['x', 'NO_NODE', ['a']]);
     expect(await session.multiRead([])).toEqual([]);
   },
   'the root': async ({ session, base }) => {
@@ -271,11 +304,18 @@ const READS: Record<string, Case> = {
   'identities and what they may do': async ({ session, other, base }) => {
     expect((await session.whoAmI()).map(({ scheme }) => scheme)).toEqual(['ip']);
     await session.addAuth('digest', 'alice:secret');
-    expect((await session.whoAmI()).find(({ scheme }) => scheme === 'digest')).toEqual({ scheme: 'digest', id: 'alice' });
+    expect((await session.whoAmI()).find(({ scheme }) => scheme === 'digest')).toEqual({
+      scheme: 'digest',
+      id: 'alice',
+    });
     await session.create(`${base}/mine`, 'x', { acl: CREATOR_ALL_ACL });
     const alice = { perms: 31, scheme: 'digest', id: 'alice:aYXlLOpEooaV1cRAvUL1fp9Qt7E=' };
     expect((await session.getAcl(`${base}/mine`)).acl).toEqual([alice]);
-    for (const call of [other.getData(`${base}/mine`), other.setData(`${base}/mine`, ''), other.getAcl(`${base}/mine`)]) {
+    for (const call of [
+      other.getData(`${base}/mine`),
+      other.setData(`${base}/mine`, ''),
+      other.getAcl(`${base}/mine`),
+    ]) {
       expect(await failureOf(call)).toEqual({ code: 'NO_AUTH', outcome: 'not-done' });
     }
     await session.setAcl(`${base}/mine`, [alice, { perms: 1, scheme: 'world', id: 'anyone' }]);
@@ -383,7 +423,10 @@ const ARGUMENTS: Record<string, Case> = {
       { type: 'getData', path: `${base}/` },
       { type: 'getData', path: base },
     ]);
-    expect(parts.map((part) => (part.type === 'error' ? part.error.code : part.type))).toEqual(['BAD_ARGUMENTS', 'getData']);
+    expect(parts.map((part) => (part.type === 'error' ? part.error.code : part.type))).toEqual([
+      'BAD_ARGUMENTS',
+      'getData',
+    ]);
     const none = await session.multiRead([{ type: 'getChildren', path: 'config' }]);
     expect(none).toMatchObject([{ type: 'error', error: { code: 'BAD_ARGUMENTS', path: 'config' } }]);
   },
@@ -410,7 +453,11 @@ const WATCHES: Record<string, Case> = {
     session.watch(base, stays);
     await session.setData(base, 'x');
     await eventually('all are told', () => told.length === 3);
-    expect(told.sort()).toEqual([`a one-shot watch: watch ${base}`, `a watch: watch ${base}`, `an async one: watch ${base}`]);
+    expect(told.sort()).toEqual([
+      `a one-shot watch: watch ${base}`,
+      `a watch: watch ${base}`,
+      `an async one: watch ${base}`,
+    ]);
     expect([once.seen, stays.seen]).toEqual([[`dataChanged ${base}`], [`dataChanged ${base}`]]);
     expect((await session.getData(base)).text()).toBe('x');
   },
@@ -434,7 +481,10 @@ const WATCHES: Record<string, Case> = {
       [`childrenChanged ${base}`],
     ]);
   },
-  'one-shot watches: a callback is called once for an event, and none for a read that failed': async ({ session, base }) => {
+  'one-shot watches: a callback is called once for an event, and none for a read that failed': async ({
+    session,
+    base,
+  }) => {
     await session.create(`${base}/a`);
     const [all, failed] = [notes(), notes()];
     await Promise.all([1, 2].map(() => session.getData(`${base}/a`, { watch: all })));
@@ -557,14 +607,18 @@ const SUBTREES: Record<string, Case> = {
     expect(await session.createPath(path, 'x', { mode: 'ephemeral', acl })).toEqual({ path });
     expect((await session.getData(path)).text()).toBe('x');
     expect((await session.getAcl(path)).acl).toEqual(acl);
-    const stats = await Promise.all([`${base}/a`, `${base}/a/b`, path].map((one) => other.sync().then(() => other.exists(one))));
+    const stats = await Promise.all(
+      [`${base}/a`, `${base}/a/b`, path].map((one) => other.sync().then(() => other.exists(one))),
+    );
     expect(new Set(stats.map((stat) => String(stat?.czxid))).size).toBe(1);
     expect(stats.map((stat) => [stat?.dataLength, stat?.ephemeralOwner.isZero()])).toEqual([
       [0, true],
       [0, true],
       [1, false],
     ]);
-    expect(await session.createPath(`${base}/s/`, null, { mode: 'persistentSequential' })).toEqual({ path: `${base}/s/0000000000` });
+    expect(await session.createPath(`${base}/s/`, null, { mode: 'persistentSequential' })).toEqual({
+      path: `${base}/s/0000000000`,
+    });
     expect(await failureOf(session.createPath(path))).toEqual({ code: 'NODE_EXISTS', outcome: 'not-done' });
     expect((await failureOf(session.createPath(`${path}/d/e`))).code).toBe('NO_CHILDREN_FOR_EPHEMERALS');
     expect((await failureOf(session.createPath(`${base}/new/x`, '', { acl: [] }))).code).toBe('INVALID_ACL');
@@ -586,7 +640,10 @@ const SUBTREES: Record<string, Case> = {
     await session.create(`${base}/tt`);
     let deletions = 0;
     const zxids = new Set<string>();
-    const end = session.watch(`${base}/t`, ({ type, zxid }) => type === 'deleted' && deletions++ && zxids.add(String(zxid)));
+    const end = session.watch(
+      `${base}/t`,
+      ({ type, zxid }) => type === 'deleted' && deletions++ && zxids.add(String(zxid)),
+    );
     await Promise.all([session.deleteTree(`${base}/t`), other.deleteTree(`${base}/t`)]);
     await session.sync();
     end();
@@ -647,7 +704,10 @@ const SESSIONS: Record<string, Case> = {
   'ready: at once while connected, and never after close': async ({ open }) => {
     const session = await open();
     await session.ready();
-    expect(await failureOf(session.ready({ signal: AbortSignal.abort() }))).toEqual({ code: 'ABORTED', outcome: 'not-done' });
+    expect(await failureOf(session.ready({ signal: AbortSignal.abort() }))).toEqual({
+      code: 'ABORTED',
+      outcome: 'not-done',
+    });
     const closed = session.close();
     expect((await failureOf(session.ready())).code).toBe('SESSION_EXPIRED');
     await closed;
@@ -674,7 +734,9 @@ const SESSIONS: Record<string, Case> = {
     expect([second.id.eq(first.id), second.password.length]).toEqual([true, 16]);
     // ZooKeeper's server does not say why it disconnects the first one, which then takes the session back.
     const owned = async (): Promise<string[]> =>
-      second.getEphemerals(base).catch((error) => (error.code === 'CONNECTION_LOSS' ? second.ready().then(owned) : Promise.reject(error)));
+      second
+        .getEphemerals(base)
+        .catch((error) => (error.code === 'CONNECTION_LOSS' ? second.ready().then(owned) : Promise.reject(error)));
     expect(await owned()).toEqual([`${base}/e`]);
     await Promise.all([second.close(), first.close()]);
   },
@@ -759,7 +821,10 @@ const SESSIONS: Record<string, Case> = {
   },
   signals: async ({ session, base }) => {
     const aborted = AbortSignal.abort();
-    expect(await failureOf(session.getData(base, { signal: aborted }))).toEqual({ code: 'ABORTED', outcome: 'not-done' });
+    expect(await failureOf(session.getData(base, { signal: aborted }))).toEqual({
+      code: 'ABORTED',
+      outcome: 'not-done',
+    });
     const stop = new AbortController();
     const write = failureOf(session.setData(base, 'x', { signal: stop.signal }));
     const read = failureOf(session.getData(base, { signal: stop.signal }));
@@ -772,9 +837,14 @@ const SESSIONS: Record<string, Case> = {
   },
   'the members can be read, and a change is refused where it is not enabled': async ({ session }) => {
     const { version, servers } = await session.getConfig();
-    expect([version.isZero(), servers.every(({ id, host }) => Number.isInteger(id) && host !== '')]).toEqual([true, true]);
+    expect([version.isZero(), servers.every(({ id, host }) => Number.isInteger(id) && host !== '')]).toEqual([
+      true,
+      true,
+    ]);
     expect(await refusal(() => session.reconfigure({ remove: [99] }))).toMatch(/^RECONFIG_DISABLED not-done /);
-    expect(await refusal(() => session.reconfigure({ remove: 99 as never }))).toMatch(/^BAD_ARGUMENTS not-done .* lists$/);
+    expect(await refusal(() => session.reconfigure({ remove: 99 as never }))).toMatch(
+      /^BAD_ARGUMENTS not-done .* lists$/,
+    );
   },
   'the end of a block closes it': async ({ open }) => {
     const session = await open();
@@ -798,7 +868,14 @@ export function sessionSuite(name: string, start: () => Promise<SuiteEnsemble>):
       await ensemble?.end();
     });
 
-    for (const [title, run] of Object.entries({ ...WRITES, ...READS, ...ARGUMENTS, ...WATCHES, ...SUBTREES, ...SESSIONS })) {
+    for (const [title, run] of Object.entries({
+      ...WRITES,
+      ...READS,
+      ...ARGUMENTS,
+      ...WATCHES,
+      ...SUBTREES,
+      ...SESSIONS,
+    })) {
       test(title, async () => {
         const base = `/case-${++cases}`;
         const [session, other] = await Promise.all([ensemble.open(), ensemble.open()]);

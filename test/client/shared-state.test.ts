@@ -37,7 +37,11 @@ function scramble(value: unknown, seen = new Set<unknown>()): void {
 }
 
 const shown = (value: unknown): unknown =>
-  JSON.parse(JSON.stringify(value, (_key, field) => (field instanceof ZnodeData ? [field.text(), field.data, field.stat] : field)));
+  JSON.parse(
+    JSON.stringify(value, (_key, field) =>
+      field instanceof ZnodeData ? [field.text(), field.data, field.stat] : field,
+    ),
+  );
 
 /** Starts a call, and changes its arguments while it is in flight. */
 function scrambling<A extends unknown[], R>(call: (...args: A) => R, ...args: A): R {
@@ -52,7 +56,11 @@ const PATHS = ['/', '/open', '/secret', '/secret/child', '/mine'];
 
 const procedures: Record<string, Procedure> = {
   meddle: (tree, _args, caller) => {
-    scramble([caller, [...tree.walk('/')], PATHS.map((path) => [tree.getAcl(path), tree.exists(path), tree.getChildren(path)])]);
+    scramble([
+      caller,
+      [...tree.walk('/')],
+      PATHS.map((path) => [tree.getAcl(path), tree.exists(path), tree.getChildren(path)]),
+    ]);
     return [{ type: 'create', path: '/meddled', mode: 'ephemeral' }];
   },
 };
@@ -70,12 +78,22 @@ interface Seat {
 const SEATS: readonly Seat[] = [
   { name: 'in process', threads: false, open: (node, options) => node.openSession(options) },
   { name: 'beside the thread of its replica', threads: true, open: (node, options) => node.openSession(options) },
-  { name: 'over the wire', threads: false, open: (node, options) => connect(`127.0.0.1:${rig.port(node.id)}`, options) },
+  {
+    name: 'over the wire',
+    threads: false,
+    open: (node, options) => connect(`127.0.0.1:${rig.port(node.id)}`, options),
+  },
 ];
 
 async function start({ threads, open }: Seat): Promise<{ node: EnsembleNode; session: Session; other: Session }> {
   making.threads = threads;
-  rig = await PortRig.start({ voters: 3, procedures, authProviders, reconfigEnabled: true, superDigest: digestId('super:pw') });
+  rig = await PortRig.start({
+    voters: 3,
+    procedures,
+    authProviders,
+    reconfigEnabled: true,
+    superDigest: digestId('super:pw'),
+  });
   onTestFinished(async () => {
     making.threads = false;
     await rig.end();
@@ -96,7 +114,12 @@ async function readAll(node: EnsembleNode, session: Session, mirror: recipes.Tre
       { type: 'getData', path },
       { type: 'getChildren', path },
     ]),
-    [node.tree, mirror].map((tree) => [tree.getData(path), tree.exists(path), tree.getChildren(path), [...tree.walk(path)]]),
+    [node.tree, mirror].map((tree) => [
+      tree.getData(path),
+      tree.exists(path),
+      tree.getChildren(path),
+      [...tree.walk(path)],
+    ]),
     node.tree.getAcl(path),
   ];
   return [
@@ -140,7 +163,11 @@ test.each(SEATS)('a session $name shares nothing through its results', async (se
   await using mirror = recipes.mirrorTree(other, '/');
   await mirror.ready();
   const everything = async (): Promise<unknown> =>
-    shown([await readAll(node, session, mirror), await readAll(node, other, mirror), [...rig.nodes.values()].map(contents)]);
+    shown([
+      await readAll(node, session, mirror),
+      await readAll(node, other, mirror),
+      [...rig.nodes.values()].map(contents),
+    ]);
   const before = await everything();
   scramble([await readAll(node, session, mirror), session.password]);
   expect(await everything()).toEqual(before);
@@ -229,7 +256,8 @@ test('a client continues its session after the program has wiped the password', 
 
 test('the exported constants cannot be changed', () => {
   const constants = Object.entries({ ...library, ...recipes }).filter(([, value]) => typeof value === 'object');
-  const isFrozen = (value: unknown): boolean => Object.isFrozen(value) && (!Array.isArray(value) || value.every(Object.isFrozen));
+  const isFrozen = (value: unknown): boolean =>
+    Object.isFrozen(value) && (!Array.isArray(value) || value.every(Object.isFrozen));
   expect(constants.map(([name]) => name)).toEqual(expect.arrayContaining(['OPEN_ACL', 'ZXID_NONE', 'Op', 'text']));
   expect(constants.filter(([, value]) => !isFrozen(value)).map(([name]) => name)).toEqual([]);
   // It belongs to every user of the package `long`.
@@ -247,7 +275,13 @@ test('the past of a data directory shares nothing', async () => {
   await createEach({ dataDir }, '/later');
   const moment = (): library.Moment => shown({ zxid }) as library.Moment;
   const past = await scrambling(library.openAt, dataDir, moment());
-  const read = (): unknown[] => [past.lastZxid, past.getAcl('/a'), past.getAcl('/b'), past.exists('/a'), [...past.walk('/')]];
+  const read = (): unknown[] => [
+    past.lastZxid,
+    past.getAcl('/a'),
+    past.getAcl('/b'),
+    past.exists('/a'),
+    [...past.walk('/')],
+  ];
   const before = shown(read());
   scramble(read());
   expect([shown(read()), past.lastZxid]).toEqual([before, zxid]);
@@ -275,7 +309,8 @@ test('recipes store what they were given at the call', async () => {
   await withServer({ dataDir: scratch()('data') }, async (node) => {
     const session = await node.openSession();
     const textAt = (path: string): string | undefined => node.tree.getData(path)?.text();
-    const textsIn = (folder: string): unknown => node.tree.getChildren(folder)?.map((name) => textAt(`${folder}/${name}`));
+    const textsIn = (folder: string): unknown =>
+      node.tree.getChildren(folder)?.map((name) => textAt(`${folder}/${name}`));
 
     const queue = new recipes.Queue(session, '/queue', { codec: recipes.bytes });
     await scrambling(queue.put.bind(queue), bytes('element'));
@@ -289,18 +324,36 @@ test('recipes store what they were given at the call', async () => {
     expect(textAt('/done')).toBe('done');
 
     await scrambling((options) => new recipes.Lock(session, '/lock', options), { label: bytes('label') }).acquire();
-    await scrambling((options) => new recipes.Semaphore(session, '/pool', 1, options), { label: bytes('label') }).acquire();
-    await scrambling((options) => new recipes.DoubleBarrier(session, '/round', 1, options), { label: bytes('label') }).enter();
-    expect([textsIn('/lock'), textsIn('/pool/leases'), textsIn('/round')]).toEqual([['label'], ['label'], ['label', '']]);
+    await scrambling((options) => new recipes.Semaphore(session, '/pool', 1, options), {
+      label: bytes('label'),
+    }).acquire();
+    await scrambling((options) => new recipes.DoubleBarrier(session, '/round', 1, options), {
+      label: bytes('label'),
+    }).enter();
+    expect([textsIn('/lock'), textsIn('/pool/leases'), textsIn('/round')]).toEqual([
+      ['label'],
+      ['label'],
+      ['label', ''],
+    ]);
 
-    const list = scrambling((initial) => new recipes.SharedValue(session, '/list', { codec: recipes.json<number[]>(), initial }), [1]);
+    const list = scrambling(
+      (initial) => new recipes.SharedValue(session, '/list', { codec: recipes.json<number[]>(), initial }),
+      [1],
+    );
     scramble(await list.get());
     expect(await list.update((numbers) => [...numbers, 2])).toEqual([1, 2]);
 
     const service = { name: 'mail', id: 'one', payload: { zone: 'a' } };
-    await using registration = scrambling((given) => new recipes.ServiceRegistration(session, '/services', given), service);
+    await using registration = scrambling(
+      (given) => new recipes.ServiceRegistration(session, '/services', given),
+      service,
+    );
     scramble(registration.instance);
     await registration.update({ port: 25 });
-    expect(node.tree.getData('/services/mail/one')?.json()).toMatchObject({ name: 'mail', port: 25, payload: { zone: 'a' } });
+    expect(node.tree.getData('/services/mail/one')?.json()).toMatchObject({
+      name: 'mail',
+      port: 25,
+      payload: { zone: 'a' },
+    });
   });
 });

@@ -44,7 +44,9 @@ class Counter {
   }
 }
 
-/** Knows the value of `/counter` by a watch alone: after each event, and after a reading that failed, it reads again. */
+/**
+ * Knows the value of `/counter` by a watch alone: after each event, and after a reading that failed, it reads again.
+ */
 class Mirror {
   value = Number.NaN;
 
@@ -90,7 +92,10 @@ async function withClient(
   return simulation.digest;
 }
 
-/** Crashes and partitions, one after the other, around a session that writes and two that watch. Returns the digest of the run. */
+/**
+ * Crashes and partitions, one after the other, around a session that writes and two that watch. Returns the digest of
+ * the run.
+ */
 function storm(seed: number): Promise<string> {
   return withClient(seed, async (simulation, client, session) => {
     const counter = new Counter(session, simulation);

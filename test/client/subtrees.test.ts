@@ -18,7 +18,12 @@ const isWhole = (sim: Simulation): boolean =>
 const LOST = ['CONNECTION_LOSS', 'SESSION_EXPIRED'];
 
 /** Creates and deletes until the time is over; counts what came of it. */
-async function work(sim: Simulation, open: () => Promise<Session>, until: number, counts: Map<string, number>): Promise<void> {
+async function work(
+  sim: Simulation,
+  open: () => Promise<Session>,
+  until: number,
+  counts: Map<string, number>,
+): Promise<void> {
   let session = await open();
   while (sim.now < until) {
     const path = `/jobs/${sim.chance.pick(NAMES)}`;
@@ -47,7 +52,9 @@ test('what createPath and deleteTree do is seen whole or not at all', async () =
         sim.always('WholeSubtrees', () => isWhole(sim));
         const until = sim.now + duration;
         const clients = [1, 2, 3].map(() => sim.client());
-        const open = clients.map((client) => () => client.connect({ timeout: 3000, openTimeout: Number.POSITIVE_INFINITY }));
+        const open = clients.map(
+          (client) => () => client.connect({ timeout: 3000, openTimeout: Number.POSITIVE_INFINITY }),
+        );
         const session = await open[0]();
         await session.create('/jobs');
         await Promise.all(open.map((one) => work(sim, one, until, counts)));

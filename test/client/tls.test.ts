@@ -116,7 +116,9 @@ it('a server may compare a client’s certificate with its address', async () =>
   };
   const port = await serve({ ...good, ca, checkClientIdentity });
   await write(port, { tls: { ...own, ca } }, '127.0.0.1');
-  await expect(write(port, { tls: { ...own, ca }, openTimeout: 300 }, '127.0.0.1')).rejects.toMatchObject({ code: 'CONNECTION_LOSS' });
+  await expect(write(port, { tls: { ...own, ca }, openTimeout: 300 }, '127.0.0.1')).rejects.toMatchObject({
+    code: 'CONNECTION_LOSS',
+  });
   expect(seen[0]).toEqual(['127.0.0.1', 'DNS:localhost, IP Address:127.0.0.1']);
   expect(log.join('\n')).toContain('127.0.0.1: its certificate is refused: not today');
 });
@@ -143,13 +145,18 @@ it('a session goes on when a certificate is replaced, and later connections get 
   await session.sync();
   tls = { cert: 'half a', key: 'file', clientAuth: 'none' };
   await write(secureClientPort, { tls: { ca: other.cert } });
-  expect(log.join('\n')).toContain('the new certificates cannot be used, so the earlier ones stay: TLS options: cert cannot be used');
+  expect(log.join('\n')).toContain(
+    'the new certificates cannot be used, so the earlier ones stay: TLS options: cert cannot be used',
+  );
   await session.close();
 });
 
 it('nothing is sent to a server that is not trusted', async () => {
   const heard: unknown[] = [];
-  const server = createServer(other.sign(), (socket) => void socket.on('data', (chunk) => heard.push(chunk)).on('error', () => {}));
+  const server = createServer(
+    other.sign(),
+    (socket) => void socket.on('data', (chunk) => heard.push(chunk)).on('error', () => {}),
+  );
   const gone = new Promise((resolve) => void server.on('tlsClientError', resolve));
   const [port] = await freePorts(1);
   await new Promise<void>((resolve) => void server.listen(port, '127.0.0.1', resolve));
@@ -164,22 +171,30 @@ it('nothing is sent to a server that is not trusted', async () => {
   server.close();
 });
 
-it.runIf(process.versions.openssl.startsWith('3.0.'))('a client offers no groups that make handshakes slow', async () => {
-  const [port] = await freePorts(1);
-  const server = createTcpServer();
-  await new Promise<void>((resolve) => void server.listen(port, '127.0.0.1', resolve));
-  const hello = new Promise<Buffer>((resolve) => {
-    server.once('connection', (socket) =>
-      socket.once('data', (chunk) => {
-        socket.destroy();
-        resolve(chunk);
-      }),
-    );
-  });
-  await new Promise<void>((resolve) => {
-    nodeSockets({ connectTls: { ca } }).connect('127.0.0.1', port, { opened() {}, data() {}, ended() {}, closed: () => resolve() });
-  });
-  const [x25519AndP256, ffdhe2048And3072] = ['001d0017', '01000101'].map((hex) => Buffer.from(hex, 'hex'));
-  expect([(await hello).includes(x25519AndP256), (await hello).includes(ffdhe2048And3072)]).toEqual([true, false]);
-  server.close();
-});
+it.runIf(process.versions.openssl.startsWith('3.0.'))(
+  'a client offers no groups that make handshakes slow',
+  async () => {
+    const [port] = await freePorts(1);
+    const server = createTcpServer();
+    await new Promise<void>((resolve) => void server.listen(port, '127.0.0.1', resolve));
+    const hello = new Promise<Buffer>((resolve) => {
+      server.once('connection', (socket) =>
+        socket.once('data', (chunk) => {
+          socket.destroy();
+          resolve(chunk);
+        }),
+      );
+    });
+    await new Promise<void>((resolve) => {
+      nodeSockets({ connectTls: { ca } }).connect('127.0.0.1', port, {
+        opened() {},
+        data() {},
+        ended() {},
+        closed: () => resolve(),
+      });
+    });
+    const [x25519AndP256, ffdhe2048And3072] = ['001d0017', '01000101'].map((hex) => Buffer.from(hex, 'hex'));
+    expect([(await hello).includes(x25519AndP256), (await hello).includes(ffdhe2048And3072)]).toEqual([true, false]);
+    server.close();
+  },
+);

@@ -46,7 +46,9 @@ const watchFlags = (server: FakeConnection) =>
 const registrations = (server: FakeConnection) =>
   server.requests
     .filter(({ op }) => op === Op.addWatch || op === Op.removeWatches)
-    .map(({ op, record }) => (op === Op.addWatch ? `add ${record.path} ${record.mode}` : `remove ${record.path} ${record.kind}`));
+    .map(({ op, record }) =>
+      op === Op.addWatch ? `add ${record.path} ${record.mode}` : `remove ${record.path} ${record.kind}`,
+    );
 
 test('one-shot watches: entered when their read is answered, called once with the next change, before the answer that shows it', async () => {
   const lab = new Lab();
@@ -118,7 +120,10 @@ test('persistent watches: one registration for many, until the last one ends', a
   endB();
   await lab.clock.turn();
   expect(registrations(server)).toEqual(['add /a 0']);
-  expect([(await stream.next()).value?.type, (await stream.next()).value?.type]).toEqual(['childrenChanged', 'dataChanged']);
+  expect([(await stream.next()).value?.type, (await stream.next()).value?.type]).toEqual([
+    'childrenChanged',
+    'dataChanged',
+  ]);
   await stream.return?.();
   await lab.clock.turn();
   expect(registrations(server)).toEqual(['add /a 0', 'remove /a 3']);
@@ -305,7 +310,10 @@ test('a new connection: asks for all watches from where the old one ended, befor
   next.event(nodeDataChanged, '/plain');
   expect([seen.data.seen, seen.absent.seen, seen.child.seen]).toEqual([['dataChanged /data'], ['created /absent'], []]);
   // Nobody knows what those that stay have missed.
-  expect([seen.plain.seen, seen.recursive.seen]).toEqual([['overflow /plain', 'dataChanged /plain'], ['overflow /recursive']]);
+  expect([seen.plain.seen, seen.recursive.seen]).toEqual([
+    ['overflow /plain', 'dataChanged /plain'],
+    ['overflow /recursive'],
+  ]);
   void session;
 });
 

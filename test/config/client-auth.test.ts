@@ -62,7 +62,9 @@ test('sessionRequireClientSASLAuth counts before enforce.auth.*, and sasl.server
 test('a JAAS file without the section is warned of, as nobody can log in', async () => {
   const { options, warnings } = await read([], `Client { ${MODULE} username="a" password="b"; };`);
   expect(options.saslUsers).toBeUndefined();
-  expect(warnings).toEqual(['java.security.auth.login.config: there is no section Server in the file, so clients cannot log in']);
+  expect(warnings).toEqual([
+    'java.security.auth.login.config: there is no section Server in the file, so clients cannot log in',
+  ]);
 });
 
 test('a scheme of the application is a module', async () => {
@@ -75,14 +77,32 @@ test('a scheme of the application is a module', async () => {
 });
 
 test.each<[what: string, lines: readonly string[], jaas: string | undefined, message: string]>([
-  ['Kerberos', [], 'Server { com.sun.security.auth.module.Krb5LoginModule required keyTab="/x"; };', 'Kerberos is not supported'],
+  [
+    'Kerberos',
+    [],
+    'Server { com.sun.security.auth.module.Krb5LoginModule required keyTab="/x"; };',
+    'Kerberos is not supported',
+  ],
   ['required Kerberos', ['requireKerberosConfig=true'], undefined, 'Kerberos is not supported'],
   ['no schemes', ['enforce.auth.enabled=true'], undefined, 'enforce.auth.enabled=true: needs enforce.auth.schemes'],
-  ['required logins without users', ['sessionRequireClientSASLAuth=true'], undefined, 'needs java.security.auth.login.config=FILE'],
-  ['required logins without a section', ['sessionRequireClientSASLAuth=true'], 'Other { };', 'there is no section Server'],
+  [
+    'required logins without users',
+    ['sessionRequireClientSASLAuth=true'],
+    undefined,
+    'needs java.security.auth.login.config=FILE',
+  ],
+  [
+    'required logins without a section',
+    ['sessionRequireClientSASLAuth=true'],
+    'Other { };',
+    'there is no section Server',
+  ],
   ['a module that is not there', ['authProvider.token=/none.js'], undefined, 'authProvider.token=/none.js: '],
 ])('%s is refused', async (_, lines, jaas, message) => {
-  await expect(read(lines, jaas)).rejects.toMatchObject({ code: 'BAD_OPTIONS', message: expect.stringContaining(message) });
+  await expect(read(lines, jaas)).rejects.toMatchObject({
+    code: 'BAD_OPTIONS',
+    message: expect.stringContaining(message),
+  });
 });
 
 test('a scheme that the server does not know can’t be demanded', async () => {

@@ -39,15 +39,27 @@ test('a port of its own', async () => {
     'ssl.enabledProtocols': 'TLSv1.2',
   });
   expect(options).toMatchObject({ secureClientPort: 2281, secureClientHost: '127.0.0.1' });
-  expect(options.clientTls).toMatchObject({ clientAuth: 'want', maxVersion: 'TLSv1.2', ca: [expect.stringContaining('CERTIFICATE')] });
+  expect(options.clientTls).toMatchObject({
+    clientAuth: 'want',
+    maxVersion: 'TLSv1.2',
+    ca: [expect.stringContaining('CERTIFICATE')],
+  });
   expect(options.clientPort).toBeUndefined();
   expect(warnings).toEqual([]);
 });
 
 test('one port for both kinds', async () => {
-  const keys = { 'client.portUnification': 'true', 'ssl.clientAuth': 'none', 'ssl.keyStore.location': store('server.pem') };
+  const keys = {
+    'client.portUnification': 'true',
+    'ssl.clientAuth': 'none',
+    'ssl.keyStore.location': store('server.pem'),
+  };
   const { options } = await read({ ...keys, clientPort: '2181' });
-  expect(options).toMatchObject({ clientPort: 2181, clientPortUnification: true, clientTls: { clientAuth: 'none', ca: undefined } });
+  expect(options).toMatchObject({
+    clientPort: 2181,
+    clientPortUnification: true,
+    clientTls: { clientAuth: 'none', ca: undefined },
+  });
   const without = await read({ ...keys, secureClientPort: '2281' });
   expect(without.options.clientPortUnification).toBe(false);
   expect(without.warnings).toEqual(['client.portUnification has no effect: clientPort is not set']);
@@ -56,7 +68,9 @@ test('one port for both kinds', async () => {
 test('stores are opened only for a port that needs them', async () => {
   const keys = { ...STORES, 'ssl.keyStore.location': '/none', clientPort: '2181' };
   expect((await read(keys)).options.clientTls).toBeUndefined();
-  await expect(read({ ...keys, secureClientPort: '2281' })).rejects.toThrow('ssl.keyStore.location=/none: there is no such file');
+  await expect(read({ ...keys, secureClientPort: '2281' })).rejects.toThrow(
+    'ssl.keyStore.location=/none: there is no such file',
+  );
 });
 
 test('an address without a port is an error', async () => {
@@ -68,7 +82,12 @@ test('an address without a port is an error', async () => {
 test('with client.certReload a changed store is read again', async () => {
   const location = join(folder, 'server.pem');
   await copyFile(store('server.pem'), location);
-  const keys = { ...STORES, 'ssl.keyStore.location': location, 'ssl.keyStore.password': '', 'client.certReload': 'true' };
+  const keys = {
+    ...STORES,
+    'ssl.keyStore.location': location,
+    'ssl.keyStore.password': '',
+    'client.certReload': 'true',
+  };
   const clientTls = (await read({ ...keys, secureClientPort: '2281' })).options.clientTls as () => TlsServerOptions;
   const first = clientTls();
   expect(clientTls()).toBe(first);

@@ -1,4 +1,14 @@
-import { chmodSync, lstatSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  lstatSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Long from 'long';
@@ -39,7 +49,11 @@ test('the members go to a file named after the version, which the next start rea
     member(9, { role: 'observer' }),
   ];
   expect(await keepMembers(file, version('10000000a'), servers)).toBe(`${dynamic}.10000000a`);
-  expect(readFileSync(file, 'utf8').split('\n')).toEqual([...lines.slice(0, 3), `dynamicConfigFile=${dynamic}.10000000a`, 'tickTime=1234']);
+  expect(readFileSync(file, 'utf8').split('\n')).toEqual([
+    ...lines.slice(0, 3),
+    `dynamicConfigFile=${dynamic}.10000000a`,
+    'tickTime=1234',
+  ]);
   const { options } = await configFromZooCfg(file);
   expect(options).toMatchObject({ id: 2, tickTime: 1234, clientPort: 2181, configVersion: version('10000000a') });
   expect(options.servers).toMatchObject([
@@ -76,8 +90,11 @@ test('server lines give way to a dynamic file, and what they implied stays', asy
   writeFileSync(join(folder, 'myid'), '1');
   writeFileSync(file, `server.1=a:1:2;2181;2281\n# kept\nserver.2=b:1:2\ngroup.1=1:2\nweight.1=1\ndataDir=${folder}\n`);
   expect(await keepMembers(file, version('100000005'), [member(1)], 1)).toBe(`${file}.dynamic.100000005`);
-  const implied = 'reconfigEnabled=false\nstandaloneEnabled=false\nsecureClientPort=2281\nsecureClientPortAddress=0.0.0.0';
-  expect(readFileSync(file, 'utf8')).toBe(`${implied}\ndynamicConfigFile=${file}.dynamic.100000005\n# kept\ndataDir=${folder}\n`);
+  const implied =
+    'reconfigEnabled=false\nstandaloneEnabled=false\nsecureClientPort=2281\nsecureClientPortAddress=0.0.0.0';
+  expect(readFileSync(file, 'utf8')).toBe(
+    `${implied}\ndynamicConfigFile=${file}.dynamic.100000005\n# kept\ndataDir=${folder}\n`,
+  );
   expect(readFileSync(`${file}.dynamic.100000005`, 'utf8')).toBe('server.1=[::1]:11:21:participant\n');
 });
 
@@ -88,7 +105,10 @@ test.each([0o600, 0o664])('the file keeps its mode %d, and a link to it stays a 
   symlinkSync(file, link);
   const dynamic = await keepMembers(link, version('5'), [member(1)]);
   expect([link, dynamic!].map((path) => statSync(path).mode & 0o777)).toEqual([mode, mode]);
-  expect([lstatSync(link).isSymbolicLink(), readFileSync(file, 'utf8')]).toEqual([true, `dynamicConfigFile=${dynamic}\n`]);
+  expect([lstatSync(link).isSymbolicLink(), readFileSync(file, 'utf8')]).toEqual([
+    true,
+    `dynamicConfigFile=${dynamic}\n`,
+  ]);
 });
 
 test('server lines stay while no reconfiguration has happened', async () => {
@@ -99,8 +119,16 @@ test('server lines stay while no reconfiguration has happened', async () => {
 });
 
 test.each([
-  ['over several lines', (path: string) => `${path.slice(0, 6)}\\\n    ${path.slice(6, 9)}\\\n  ${path.slice(9)}`, '\n'],
-  ['over several lines that end as on Windows', (path: string) => `${path.slice(0, 6)}\\\r\n    ${path.slice(6)}`, '\r\n'],
+  [
+    'over several lines',
+    (path: string) => `${path.slice(0, 6)}\\\n    ${path.slice(6, 9)}\\\n  ${path.slice(9)}`,
+    '\n',
+  ],
+  [
+    'over several lines that end as on Windows',
+    (path: string) => `${path.slice(0, 6)}\\\r\n    ${path.slice(6)}`,
+    '\r\n',
+  ],
   ['in a file whose lines end as on Windows', (path: string) => path, '\r\n'],
   ['in a file of an old Macintosh', (path: string) => path, '\r'],
 ])('the name of the dynamic file %s is replaced as a whole', async (_, written, end) => {
@@ -108,7 +136,10 @@ test.each([
   const dynamic = join(folder, 'members');
   writeFileSync(dynamic, 'server.1=a:1:2\n');
   writeFileSync(join(folder, 'myid'), '1');
-  writeFileSync(file, ['tickTime=1234', `dynamicConfigFile=${written(dynamic)}`, `dataDir=${folder}`, 'syncLimit=7', ''].join(end));
+  writeFileSync(
+    file,
+    ['tickTime=1234', `dynamicConfigFile=${written(dynamic)}`, `dataDir=${folder}`, 'syncLimit=7', ''].join(end),
+  );
   expect((await configFromZooCfg(file)).options.servers).toMatchObject([{ id: 1, host: 'a' }]);
   expect(await keepMembers(file, version('2a'), [member(1)])).toBe(`${dynamic}.2a`);
   expect(readFileSync(file, 'utf8').split('\n')).toEqual([
@@ -119,7 +150,12 @@ test.each([
     '',
   ]);
   const { options } = await configFromZooCfg(file);
-  expect(options).toMatchObject({ tickTime: 1234, syncLimit: 7, configVersion: version('2a'), servers: [{ id: 1, host: '::1' }] });
+  expect(options).toMatchObject({
+    tickTime: 1234,
+    syncLimit: 7,
+    configVersion: version('2a'),
+    servers: [{ id: 1, host: '::1' }],
+  });
 });
 
 test('a file in UTF-16 is written again as ZooKeeper reads it', async () => {

@@ -6,7 +6,10 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { parseZooCfg } from '../../src/config/zoo-cfg.ts';
 import { configFromZooCfg, createEnsembleNode } from '../../src/index.ts';
 
-/* What ZooKeeper 3.8.0 makes of files of the kinds that people have, from its source and from trying them. Where a newer one reads more, that counts. */
+/*
+ * What ZooKeeper 3.8.0 makes of files of the kinds that people have, from its source and from trying them. Where a
+ * newer one reads more, that counts.
+ */
 
 const textOf = (name: string): string => readFileSync(new URL(`files/${name}.cfg`, import.meta.url), 'latin1');
 const read = (name: string, myid?: string) => parseZooCfg(textOf(name), { myid });
@@ -23,7 +26,10 @@ describe('server numbers', () => {
   });
 
   test('a standalone server may have another number than its only line', () => {
-    const { options, warnings } = parseZooCfg('dataDir=/d\nclientPort=1\nautopurge.purgeInterval=1\nserver.0=h:1:2;2181', { myid: '7' });
+    const { options, warnings } = parseZooCfg(
+      'dataDir=/d\nclientPort=1\nautopurge.purgeInterval=1\nserver.0=h:1:2;2181',
+      { myid: '7' },
+    );
     expect(options).toMatchObject({ id: 7, standalone: true, servers: [{ id: 7, host: 'h' }], clientPort: 1 });
     expect(warnings).toEqual([]);
   });
@@ -35,7 +41,12 @@ test('values that mean something else than their writer thinks', () => {
   expect(options).toMatchObject({ skipAcl: false, extendedTypes: false, maxClientCnxns: 0, minSessionTimeout: 1 });
   expect(options.snapRetainCount).toBeUndefined();
   expect(options.snapCount).toBeUndefined();
-  expect(warnings.map((warning) => warning.slice(0, warning.indexOf(':')))).toEqual(['line 4', 'line 5', 'line 6', 'line 7']);
+  expect(warnings.map((warning) => warning.slice(0, warning.indexOf(':')))).toEqual([
+    'line 4',
+    'line 5',
+    'line 6',
+    'line 7',
+  ]);
   expect(createEnsembleNode(options).id).toBe(1);
 });
 
@@ -85,10 +96,20 @@ describe('files as Windows saves them', () => {
     };
     await write('myid', '2\n');
     const dynamic = await write('members', 'server.1=a:1:2;2181\nserver.2=b:1:2;2182\nserver.3=c:1:2;2183\n');
-    const path = await write('zoo.cfg', `tickTime=1234\ndataDir=${folder}\nautopurge.purgeInterval=1\ndynamicConfigFile=${dynamic}\n`);
+    const path = await write(
+      'zoo.cfg',
+      `tickTime=1234\ndataDir=${folder}\nautopurge.purgeInterval=1\ndynamicConfigFile=${dynamic}\n`,
+    );
     const { options, warnings } = await configFromZooCfg(path);
-    expect(options).toMatchObject({ id: 2, tickTime: 1234, dataDir: folder, clientPort: 2182, servers: [{ id: 1 }, { id: 2 }, { id: 3 }] });
-    const warning = (name: string): string => `${name} is ${form}: this server reads it, but ZooKeeper does not. Save it as ASCII`;
+    expect(options).toMatchObject({
+      id: 2,
+      tickTime: 1234,
+      dataDir: folder,
+      clientPort: 2182,
+      servers: [{ id: 1 }, { id: 2 }, { id: 3 }],
+    });
+    const warning = (name: string): string =>
+      `${name} is ${form}: this server reads it, but ZooKeeper does not. Save it as ASCII`;
     expect(warnings).toEqual(form === null ? [] : ['this file', 'myid', 'the dynamic file'].map(warning));
 
     // The data directory reads its number in the same way.

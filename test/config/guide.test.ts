@@ -3,8 +3,8 @@ import { parseZooCfg } from '../../src/config/zoo-cfg.ts';
 import { digestId } from '../../src/index.ts';
 
 /*
- * Every key of the administrator's guides of ZooKeeper 3.8 to 3.10, by what becomes of a value that asks for something. A key that the guide calls otherwise than the property
- * stands under both names.
+ * Every key of the administrator's guides of ZooKeeper 3.8 to 3.10, by what becomes of a value that asks for something.
+ * A key that the guide calls otherwise than the property stands under both names.
  */
 
 /** Taken without a word. */
@@ -88,7 +88,9 @@ const SERVERS = 'server.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:388
 /** A file that is in order and without warnings but for what `line` does. */
 const file = (line: string): string => {
   const key = line.slice(0, line.indexOf('='));
-  const others = ['dataDir=/d', 'clientPort=2181', 'autopurge.purgeInterval=1'].filter((other) => !other.startsWith(`${key}=`));
+  const others = ['dataDir=/d', 'clientPort=2181', 'autopurge.purgeInterval=1'].filter(
+    (other) => !other.startsWith(`${key}=`),
+  );
   return [...others, line, SERVERS].join('\n');
 };
 const warningsOf = (line: string): string[] => parseZooCfg(file(line), { myid: '1' }).warnings;

@@ -49,7 +49,11 @@ test.each<[what: string, text: string, message: string]>([
   ['an end of line in quotes', `Server { ${MODULE} user_a="x\ny"; };`, 'line 1: a value with other'],
   ['a sign in a bare value', `Server { ${MODULE} user_a=secret@x; };`, 'line 1: a value with other'],
   ['no flag', 'Server { Module user_a=x; };', 'line 1: required, requisite, sufficient or optional must follow'],
-  ['a blank in a bare value', `Server { ${MODULE} user_a=my secret; };`, 'line 1: = is missing after the name of an option'],
+  [
+    'a blank in a bare value',
+    `Server { ${MODULE} user_a=my secret; };`,
+    'line 1: = is missing after the name of an option',
+  ],
   ['a section twice', `Server { };\nServer { };`, 'line 2: this section has been there before'],
 ])('a file with %s is refused', (_, text, message) => {
   const read = (): JaasFile => new JaasFile(text);

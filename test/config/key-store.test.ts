@@ -11,14 +11,18 @@ import { pkcs12 } from '../tls/certificates.ts';
 const read = (name: string): Buffer => readFileSync(new URL(`../vectors/stores/${name}`, import.meta.url));
 const authority = new X509Certificate(read('ca.pem')).toString();
 
-test.each(['server.pem', 'server-encrypted.pem', 'server.p12', 'server-legacy.p12', 'server.jks'])('the key store %s', (name) => {
-  const options = readKeyStore(read(name), 'secret');
-  expect(() => createSecureContext(options as SecureContextOptions)).not.toThrow();
-  expect(certificateBlocks(options.cert!)).toEqual(certificateBlocks(read('server.pem')));
-});
+test.each(['server.pem', 'server-encrypted.pem', 'server.p12', 'server-legacy.p12', 'server.jks'])(
+  'the key store %s',
+  (name) => {
+    const options = readKeyStore(read(name), 'secret');
+    expect(() => createSecureContext(options as SecureContextOptions)).not.toThrow();
+    expect(certificateBlocks(options.cert!)).toEqual(certificateBlocks(read('server.pem')));
+  },
+);
 
 test.each(['server-encrypted.pem', 'server.p12', 'server.jks'])('the key store %s with a wrong password', (name) => {
-  for (const password of ['Secret', '']) expect(() => readKeyStore(read(name), password)).toThrow(/^the password is wrong/);
+  for (const password of ['Secret', ''])
+    expect(() => readKeyStore(read(name), password)).toThrow(/^the password is wrong/);
 });
 
 test.each(['ca.pem', 'trust.p12', 'trust-legacy.p12', 'mixed.p12', 'trust.jks'])('the trust store %s', (name) => {
@@ -72,7 +76,9 @@ test.each([
 });
 
 test('a key store gives only the chain of its key, byte for byte', () => {
-  const certificates = certificateBlocks(readKeyStore(read('mixed.p12'), 'secret').cert!).map((block) => new X509Certificate(block));
+  const certificates = certificateBlocks(readKeyStore(read('mixed.p12'), 'secret').cert!).map(
+    (block) => new X509Certificate(block),
+  );
   expect(certificates.map((own) => [own.subject, own.verify(own.publicKey)])).toEqual([['CN=rsa', true]]);
 });
 
@@ -96,7 +102,12 @@ test.each<[string, (text: string) => Buffer]>([
   ['no newlines', (text) => Buffer.from(text.replaceAll('\n', ''))],
 ])('PEM with %s', (_, save) => {
   expect(readTrustStore(save(server.cert), '')).toEqual(chain);
-  const encrypted = createPrivateKey(server.cert).export({ type: 'sec1', format: 'pem', cipher: 'aes-128-cbc', passphrase: 'secret' });
+  const encrypted = createPrivateKey(server.cert).export({
+    type: 'sec1',
+    format: 'pem',
+    cipher: 'aes-128-cbc',
+    passphrase: 'secret',
+  });
   // The headers of an encrypted key need lines of their own.
   const text = save('\n').length === 0 ? server.cert : encrypted + chain.join('');
   expect(certificateBlocks(readKeyStore(save(text), 'secret').cert!)).toEqual(chain);

@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
 import { readProperties } from '../../src/config/properties.ts';
 
-/* What Java's `Properties.load` makes of the same text; 20,000 random texts were compared with it when this was written. */
+/*
+ * What Java's `Properties.load` makes of the same text; 20,000 random texts were compared with it when this was
+ * written.
+ */
 
 const pairs = (text: string): [string, string][] => readProperties(text).map(({ key, value }) => [key, value]);
 

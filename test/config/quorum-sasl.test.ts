@@ -59,7 +59,10 @@ test('without it the sections are not needed', async () => {
 test('a standalone server needs no sections', async () => {
   const jaasFile = join(folder, 'jaas.conf');
   await writeFile(jaasFile, '');
-  await writeFile(join(folder, 'zoo.cfg'), `dataDir=${folder}\nquorum.auth.enableSasl=true\njava.security.auth.login.config=${jaasFile}\n`);
+  await writeFile(
+    join(folder, 'zoo.cfg'),
+    `dataDir=${folder}\nquorum.auth.enableSasl=true\njava.security.auth.login.config=${jaasFile}\n`,
+  );
   expect((await configFromZooCfg(join(folder, 'zoo.cfg'))).options.quorumSasl).toBeUndefined();
 });
 
@@ -70,9 +73,24 @@ test.each<[what: string, keys: Record<string, string>, jaas: string | undefined,
     SECTIONS.replace('QuorumLearner', 'Learner'),
     /jaas.conf: there is no section QuorumLearner, as whom this server/,
   ],
-  ['no section at all', {}, '', /no section QuorumLearner.*\n.*jaas.conf: there is no section QuorumServer, with the users/],
-  ['Kerberos', { 'quorum.auth.server.saslLoginContext': 'Kerberos' }, SECTIONS, /jaas.conf: section Kerberos: Kerberos is not supported/],
-  ['a file that is not there', { 'java.security.auth.login.config': '/none/jaas' }, SECTIONS, /config=\/none\/jaas: there is no such file/],
+  [
+    'no section at all',
+    {},
+    '',
+    /no section QuorumLearner.*\n.*jaas.conf: there is no section QuorumServer, with the users/,
+  ],
+  [
+    'Kerberos',
+    { 'quorum.auth.server.saslLoginContext': 'Kerberos' },
+    SECTIONS,
+    /jaas.conf: section Kerberos: Kerberos is not supported/,
+  ],
+  [
+    'a file that is not there',
+    { 'java.security.auth.login.config': '/none/jaas' },
+    SECTIONS,
+    /config=\/none\/jaas: there is no such file/,
+  ],
   ['a file that cannot be read', {}, 'QuorumServer {', /jaas.conf: line 1: /],
   ['only the server’s side', server, SECTIONS, /serverRequireSasl=true: needs quorum.auth.learnerRequireSasl=true/],
   [
@@ -88,6 +106,9 @@ test.each<[what: string, keys: Record<string, string>, jaas: string | undefined,
 });
 
 test('enableSasl needs the name of the file', async () => {
-  await writeFile(join(folder, 'zoo.cfg'), `dataDir=${folder}\nserver.1=a:1:2\nserver.2=b:1:2\nquorum.auth.enableSasl=true\n`);
+  await writeFile(
+    join(folder, 'zoo.cfg'),
+    `dataDir=${folder}\nserver.1=a:1:2\nserver.2=b:1:2\nquorum.auth.enableSasl=true\n`,
+  );
   await expect(configFromZooCfg(join(folder, 'zoo.cfg'))).rejects.toThrow('needs java.security.auth.login.config=FILE');
 });

@@ -3,7 +3,8 @@ import { parseZooCfg } from '../../src/config/zoo-cfg.ts';
 import { digestId } from '../../src/index.ts';
 
 /*
- * What ZooKeeper 3.8 makes of values that its own reader does not look at: each key has a rule of its own in the code that asks for the system property.
+ * What ZooKeeper 3.8 makes of values that its own reader does not look at: each key has a rule of its own in the code
+ * that asks for the system property.
  */
 
 const read = (line: string) => {
@@ -22,8 +23,16 @@ test.each<[string, object, string | null]>([
   // Only the word true, in any case.
   ['enforceQuota=True', { enforceQuota: true }, null],
   ['enforceQuota=no', { enforceQuota: false }, null],
-  ['enforceQuota=yes', { enforceQuota: false }, 'counts as false: only the word true, without quotation marks, is true'],
-  ['extendedTypesEnabled="true"', { extendedTypes: false }, 'counts as false: only the word true, without quotation marks, is true'],
+  [
+    'enforceQuota=yes',
+    { enforceQuota: false },
+    'counts as false: only the word true, without quotation marks, is true',
+  ],
+  [
+    'extendedTypesEnabled="true"',
+    { extendedTypes: false },
+    'counts as false: only the word true, without quotation marks, is true',
+  ],
   ['digest.enabled=1', { digest: false }, 'counts as false: only the word true, without quotation marks, is true'],
   // Numbers as Java's Integer.decode has them. What is none leaves the default.
   ['snapCount=0x1000', { snapCount: 4096 }, null],
@@ -43,7 +52,11 @@ test.each<[string, object, string | null]>([
   ['leaderServes=yes', {}, null],
   ['admin.enableServer=false', {}, null],
   ['admin.enableServer=true', { admin: { port: 8080 } }, null],
-  ['admin.enableServer="false"', { admin: { port: 8080 } }, 'opens the admin port, as in ZooKeeper: only the word false does not'],
+  [
+    'admin.enableServer="false"',
+    { admin: { port: 8080 } },
+    'opens the admin port, as in ZooKeeper: only the word false does not',
+  ],
   // Words that ZooKeeper does not know are passed over.
   [
     '4lw.commands.whitelist=stat ruok, mntr,RUOK',
@@ -57,17 +70,21 @@ test.each<[string, object, string | null]>([
   expect(warnings).toEqual(warning === null ? [] : [`line 4: ${line} ${warning}`]);
 });
 
-test.each(['skipACL=yes', 'snapCount=5', 'jute.maxbuffer=5000', 'tickTime=100', 'emulate353TTLNodes=true', 'sslQuorum=true'])(
-  'zookeeper.%s has no effect in the file',
-  (line) => {
-    const { options, warnings } = read(`zookeeper.${line}`);
-    expect(options).toEqual(read('').options);
-    const key = line.slice(0, line.indexOf('='));
-    expect(warnings).toEqual([
-      `line 4: zookeeper.${line} has no effect: ZooKeeper adds the prefix zookeeper. to the keys of this file itself, so write ${key}`,
-    ]);
-  },
-);
+test.each([
+  'skipACL=yes',
+  'snapCount=5',
+  'jute.maxbuffer=5000',
+  'tickTime=100',
+  'emulate353TTLNodes=true',
+  'sslQuorum=true',
+])('zookeeper.%s has no effect in the file', (line) => {
+  const { options, warnings } = read(`zookeeper.${line}`);
+  expect(options).toEqual(read('').options);
+  const key = line.slice(0, line.indexOf('='));
+  expect(warnings).toEqual([
+    `line 4: zookeeper.${line} has no effect: ZooKeeper adds the prefix zookeeper. to the keys of this file itself, so write ${key}`,
+  ]);
+});
 
 test('the short name of the super digest is this server’s own', () => {
   const { options, warnings } = read(`superDigest=${digestId('super:x')}`);

@@ -17,7 +17,14 @@ beforeEach(async () => {
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
 async function optionsOf(keys: Readonly<Record<string, string>>): Promise<ZooCfgOptions> {
-  const all = { dataDir: folder, 'server.1': 'a:1:2', 'server.2': 'b:1:2', 'server.3': 'c:1:2', sslQuorum: 'true', ...keys };
+  const all = {
+    dataDir: folder,
+    'server.1': 'a:1:2',
+    'server.2': 'b:1:2',
+    'server.3': 'c:1:2',
+    sslQuorum: 'true',
+    ...keys,
+  };
   const path = join(folder, 'zoo.cfg');
   await writeFile(
     path,
@@ -59,13 +66,17 @@ test.each([
 ])('the protocol %s', async (protocol, minVersion, maxVersion) => {
   const keys = { ...STORES, 'ssl.quorum.protocol': protocol };
   expect((await optionsOf(keys)).quorumTls).toMatchObject({ minVersion, maxVersion });
-  expect((await optionsOf({ ...keys, 'ssl.quorum.enabledProtocols': 'TLSv1.2' })).quorumTls).toMatchObject({ maxVersion: 'TLSv1.2' });
+  expect((await optionsOf({ ...keys, 'ssl.quorum.enabledProtocols': 'TLSv1.2' })).quorumTls).toMatchObject({
+    maxVersion: 'TLSv1.2',
+  });
 });
 
 test('servers that check no names need a trust store, even if they ask for no certificates', async () => {
   const keys = { 'ssl.quorum.keyStore.location': store('server.pem'), 'ssl.quorum.clientAuth': 'none' };
   await expect(optionsOf(keys)).resolves.toHaveProperty('quorumTls');
-  await expect(optionsOf({ ...keys, 'ssl.quorum.hostnameVerification': 'false' })).rejects.toThrow('trustStore.location: must be set');
+  await expect(optionsOf({ ...keys, 'ssl.quorum.hostnameVerification': 'false' })).rejects.toThrow(
+    'trustStore.location: must be set',
+  );
 });
 
 test('a password in a file counts before the other, without the line break at its end', async () => {
@@ -79,7 +90,10 @@ test('without names', async () => {
   const { quorumTls } = await optionsOf({ ...STORES, 'ssl.quorum.hostnameVerification': 'false' });
   const { checkServerIdentity, checkClientIdentity } = quorumTls as QuorumTlsOptions;
   const certificate = { raw: new Uint8Array(), subjectaltname: 'DNS:other' };
-  expect([checkServerIdentity?.('a', certificate), checkClientIdentity?.('::1', certificate)]).toEqual([undefined, undefined]);
+  expect([checkServerIdentity?.('a', certificate), checkClientIdentity?.('::1', certificate)]).toEqual([
+    undefined,
+    undefined,
+  ]);
   expect([checkServerIdentity, checkClientIdentity]).not.toContain(undefined);
 });
 

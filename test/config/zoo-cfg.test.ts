@@ -66,10 +66,12 @@ test('an ensemble', () => {
 });
 
 test('a lone server that is to be an ensemble is one', () => {
-  expect(read('standaloneEnabled=false\nserver.1=a:1:2\nserver.2=b:1:2:observer', { myid: '2' }).options).toMatchObject({
-    id: 2,
-    standalone: false,
-  });
+  expect(read('standaloneEnabled=false\nserver.1=a:1:2\nserver.2=b:1:2:observer', { myid: '2' }).options).toMatchObject(
+    {
+      id: 2,
+      standalone: false,
+    },
+  );
   expect(read('standaloneEnabled=false\nserver.1=a:1:2', { myid: '1' }).options.standalone).toBe(false);
 });
 
@@ -81,10 +83,15 @@ describe('server lines', () => {
     ['h:2888:3888;2181', server(1, 'h', { client: { host: '0.0.0.0', port: 2181 } })],
     ['h:2888:3888:participant;127.0.0.1:2181', server(1, 'h', { client: { host: '127.0.0.1', port: 2181 } })],
     ['[::1]:2888:3888', server(1, '::1')],
-    ['[2001:db8::1]:2888:3888:observer;[::]:2181', server(1, '2001:db8::1', { role: 'observer', client: { host: '::', port: 2181 } })],
+    [
+      '[2001:db8::1]:2888:3888:observer;[::]:2181',
+      server(1, '2001:db8::1', { role: 'observer', client: { host: '::', port: 2181 } }),
+    ],
     ['h:2888:3888; 2181', server(1, 'h', { client: { host: '0.0.0.0', port: 2181 } })],
   ])('%s', (line, expected) => {
-    expect(read(`server.1=${line}\nserver.2=b:2888:3888\nserver.3=c:2888:3888`, { myid: '3' }).options.servers[0]).toEqual(expected);
+    expect(
+      read(`server.1=${line}\nserver.2=b:2888:3888\nserver.3=c:2888:3888`, { myid: '3' }).options.servers[0],
+    ).toEqual(expected);
   });
 
   const FORM = 'must be host:quorumPort:electionPort[:participant|observer][;[clientHost:]clientPort]';
@@ -104,7 +111,10 @@ describe('server lines', () => {
     ['h:2888:65536', 'electionPort must be a whole number from 1 to 65535'],
     ['h:2888:3888;x', 'clientPort must be a whole number from 1 to 65535'],
     ['h:2888:2888', 'the quorum port and the election port must differ'],
-    ['h:2888:3888|i:2888:3888', 'must name one address: several addresses for one server, separated by |, are not supported'],
+    [
+      'h:2888:3888|i:2888:3888',
+      'must name one address: several addresses for one server, separated by |, are not supported',
+    ],
   ])('%s is refused', (line, rule) => {
     expect(errorsOf(`${BASE}server.1=${line}`)).toContain(`line 4: server.1=${line}: ${rule}`);
   });
@@ -114,7 +124,10 @@ describe('server lines', () => {
     ['server.-1=a:1:2', 'line 4: server.-1=a:1:2: the key must be server. and a number'],
     ['server.x=a:1:2', 'line 4: server.x=a:1:2: the key must be server. and a number'],
     ['server.1=a:1:2:observer', 'server lines: at least one server must be a participant'],
-    ['server.1=a:1:2\nserver.2=b:1:2:observer', 'server lines: one participant with observers needs standaloneEnabled=false'],
+    [
+      'server.1=a:1:2\nserver.2=b:1:2:observer',
+      'server lines: one participant with observers needs standaloneEnabled=false',
+    ],
     [THREE, 'myid: the file does not exist in dataDir. It must hold the id of this server'],
     ['standaloneEnabled=false', 'standaloneEnabled=false: needs server lines'],
   ])('%j is refused', (lines, message) => {
@@ -132,7 +145,10 @@ describe('myid', () => {
     ['', 'myid: must be a whole number from 0 to 4294967295, not ""'],
     ['-1', 'myid: must be a whole number from 0 to 4294967295, not "-1"'],
     ['4294967296', 'myid: must be a whole number from 0 to 4294967295, not "4294967296"'],
-    ['replace this text with ...', 'myid: must be a whole number from 0 to 4294967295, not "replace this text with ..."'],
+    [
+      'replace this text with ...',
+      'myid: must be a whole number from 0 to 4294967295, not "replace this text with ..."',
+    ],
     ['4', 'myid: there is no line server.4'],
   ])('%j is refused', (myid, message) => {
     expect(errorsOf(BASE + THREE, { myid })).toEqual([message]);
@@ -198,7 +214,10 @@ describe('the client port', () => {
 });
 
 describe('the dynamic file', () => {
-  const context = { myid: '1', dynamicText: '# by reconfig\nserver.1=a:1:2:participant;2181\nserver.2=b:1:2:observer\nserver.3=c:1:2\n' };
+  const context = {
+    myid: '1',
+    dynamicText: '# by reconfig\nserver.1=a:1:2:participant;2181\nserver.2=b:1:2:observer\nserver.3=c:1:2\n',
+  };
 
   test('has the servers', () => {
     const { options } = parseZooCfg('dataDir=/d\ndynamicConfigFile=/etc/zoo.cfg.dynamic.1', context);
@@ -346,16 +365,28 @@ describe('values out of rule', () => {
 describe('warnings', () => {
   test.each([
     ['tickTIme=2000', 'line 4: tickTIme is unknown and has no effect; the closest match is tickTime'],
-    ['enforce.auth.enable=true', 'line 4: enforce.auth.enable is unknown and has no effect; the closest match is enforce.auth.enabled'],
+    [
+      'enforce.auth.enable=true',
+      'line 4: enforce.auth.enable is unknown and has no effect; the closest match is enforce.auth.enabled',
+    ],
     ['toString=1', 'line 4: toString is unknown and has no effect; the closest match is electionAlg'],
-    ['dataLogDir="/log"', 'line 4: dataLogDir="/log" is the whole path: quotation marks and comments after a value belong to it'],
+    [
+      'dataLogDir="/log"',
+      'line 4: dataLogDir="/log" is the whole path: quotation marks and comments after a value belong to it',
+    ],
     [
       'dataLogDir=/log # fast disk',
       'line 4: dataLogDir=/log # fast disk is the whole path: quotation marks and comments after a value belong to it',
     ],
-    ['extendedTypesEnabled=true\nserver.1001=a:1:2', 'extendedTypesEnabled: with it ZooKeeper starts no server with an id above 254'],
+    [
+      'extendedTypesEnabled=true\nserver.1001=a:1:2',
+      'extendedTypesEnabled: with it ZooKeeper starts no server with an id above 254',
+    ],
     ['dataLogDir=log', 'line 4: dataLogDir=log is relative to the working directory. Prepend ./ if that is intended'],
-    ['electionAlg=0', 'line 4: electionAlg=0 is the basic election, in which no ZooKeeper server since 3.6 can take part'],
+    [
+      'electionAlg=0',
+      'line 4: electionAlg=0 is the basic election, in which no ZooKeeper server since 3.6 can take part',
+    ],
     ['electionPortBindRetry=-1', 'line 4: electionPortBindRetry=-1 counts as 3, the default'],
     ['autopurge.snapRetainCount=1', 'line 4: autopurge.snapRetainCount=1 counts as 3, the minimum'],
     [
@@ -364,7 +395,10 @@ describe('warnings', () => {
     ],
     ['autopurge.purgeInterval=0', 'autopurge.purgeInterval is 0: old snapshots and logs are never deleted'],
     ['forceSync=no', 'line 4: forceSync=no has no effect: a change is always on disk before it is acknowledged'],
-    ['version=100', 'line 4: version=100 has no effect: the version of a configuration is at the end of the name of its dynamic file'],
+    [
+      'version=100',
+      'line 4: version=100 has no effect: the version of a configuration is at the end of the name of its dynamic file',
+    ],
   ])('%s', (line, warning) => {
     expect(read(line).warnings).toContain(warning);
   });

@@ -27,7 +27,8 @@ export function damagesOf(bytes: Uint8Array, count: number): Damage[] {
   const records: number[] = [];
   new LogReader((_zxid, _payload, offset) => records.push(offset) > 0).push(bytes);
   const starts = spread(records.length, count).map((i) => records[i]);
-  const at = (kind: Damage['kind'], offsets: number[]): Damage[] => [...new Set(offsets)].map((offset) => ({ kind, offset }));
+  const at = (kind: Damage['kind'], offsets: number[]): Damage[] =>
+    [...new Set(offsets)].map((offset) => ({ kind, offset }));
   return [
     ...at('flip', [...spread(size, count), ...starts.map((start) => start + 10)]),
     ...at(

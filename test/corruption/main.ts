@@ -36,4 +36,5 @@ for (const ending of endings) {
   }
 }
 console.table(table);
-if (!endings.includes('power-at-once')) console.log('Not run: --ending power-at-once, in which a lost end of the log is undetectable.');
+if (!endings.includes('power-at-once'))
+  console.log('Not run: --ending power-at-once, in which a lost end of the log is undetectable.');

@@ -12,7 +12,9 @@ it.each([
   for (const one of cases) {
     const { outcome, why } = await runCase(one);
     // A wrong myid may be an operator's mistake, so it is never repaired.
-    expect(['harmless', one.path.endsWith('/myid') ? 'refused' : expected], `${describeCase(one)}: ${why}`).toContain(outcome);
+    expect(['harmless', one.path.endsWith('/myid') ? 'refused' : expected], `${describeCase(one)}: ${why}`).toContain(
+      outcome,
+    );
     seen.add(outcome);
   }
   expect([...seen]).toEqual(expect.arrayContaining(['harmless', expected]));

@@ -36,7 +36,10 @@ export interface Case extends Damage {
 export type Outcome = 'harmless' | 'repaired' | 'refused' | 'lost';
 
 /** Writes a history of several epochs, snapshots and logs, and takes all servers down. */
-async function prepare(ending: Ending, selfRepair: boolean): Promise<{ sim: Simulation; written: Map<string, string> }> {
+async function prepare(
+  ending: Ending,
+  selfRepair: boolean,
+): Promise<{ sim: Simulation; written: Map<string, string> }> {
   const sim = createSimulation({
     seed: 1,
     preAllocSize: 4096,
@@ -75,7 +78,9 @@ export async function casesOf(ending: Ending, selfRepair: boolean, offsets: numb
   const { sim } = await prepare(ending, selfRepair);
   sim.close();
   const disk = sim.disk(VICTIM);
-  return disk.list().flatMap((path) => damagesOf(disk.get(path)!, offsets).map((damage) => ({ ...damage, ending, selfRepair, path })));
+  return disk
+    .list()
+    .flatMap((path) => damagesOf(disk.get(path)!, offsets).map((damage) => ({ ...damage, ending, selfRepair, path })));
 }
 
 export const describeCase = ({ ending, selfRepair, path, kind, offset }: Case): string =>
@@ -97,7 +102,8 @@ export async function runCase(one: Case): Promise<{ outcome: Outcome; why?: stri
     await sim.settled(100 * sim.tickTime);
     for (const id of sim.isUp(VICTIM) ? sim.servers : [LAGGING, INTACT]) {
       const missing = [...written].filter(([path, value]) => sim.treeOf(id).getData(path)?.octets !== value);
-      if (missing.length > 0) return { outcome: 'lost', why: `server ${id} lacks ${missing.length} of ${written.size} writes` };
+      if (missing.length > 0)
+        return { outcome: 'lost', why: `server ${id} lacks ${missing.length} of ${written.size} writes` };
     }
     if (!sim.isUp(VICTIM)) return { outcome: 'refused', why: sim.errorOf(VICTIM)?.message };
     return { outcome: disk.list().some((path) => /\/quarantine\/(?!replaced)/.test(path)) ? 'repaired' : 'harmless' };

@@ -32,8 +32,18 @@ export function frame(message: QuorumMessage): Uint8Array {
 }
 
 /** The first packet of a learner. */
-export const introduction = (serverId: number, fields: Partial<Extract<QuorumMessage, { type: 11 | 16 }>> = {}): Uint8Array =>
-  frame({ type: Packet.FOLLOWERINFO, zxid: ZXID_NONE, serverId, protocolVersion: 0x10000, configVersion: ZXID_NONE, ...fields });
+export const introduction = (
+  serverId: number,
+  fields: Partial<Extract<QuorumMessage, { type: 11 | 16 }>> = {},
+): Uint8Array =>
+  frame({
+    type: Packet.FOLLOWERINFO,
+    zxid: ZXID_NONE,
+    serverId,
+    protocolVersion: 0x10000,
+    configVersion: ZXID_NONE,
+    ...fields,
+  });
 
 /** A connection of somebody who keeps to no rule. */
 export class Attacker {
@@ -114,12 +124,18 @@ export class FakeObserver {
         return;
       case Packet.INFORM:
         // The type is the last field of the transaction's header.
-        this.informs.push({ zxid: m.entry.zxid, type: new DataView(m.entry.bytes.buffer, m.entry.bytes.byteOffset).getInt32(28) });
+        this.informs.push({
+          zxid: m.entry.zxid,
+          type: new DataView(m.entry.bytes.buffer, m.entry.bytes.byteOffset).getInt32(28),
+        });
     }
   }
 
   /** A request with this body; `sessionId` zero is nobody's. */
   request(op: number, body: Uint8Array, cxid = 1, sessionId: Long = Long.UZERO): void {
-    this.send({ type: Packet.REQUEST, request: { sessionId, cxid, op, auth: [{ scheme: 'ip', id: '127.0.0.1' }], record: null, body } });
+    this.send({
+      type: Packet.REQUEST,
+      request: { sessionId, cxid, op, auth: [{ scheme: 'ip', id: '127.0.0.1' }], record: null, body },
+    });
   }
 }

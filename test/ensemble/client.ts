@@ -3,7 +3,11 @@ import { type EnsembleNode, type ErrorCode, type Session, ZabError } from '../..
 /* What a test needs outside of vitest's own process too. */
 
 /** Awaits a condition; fails with its name after `limit` ms. */
-export async function eventually(what: string, condition: () => boolean | Promise<boolean>, limit = 60_000): Promise<void> {
+export async function eventually(
+  what: string,
+  condition: () => boolean | Promise<boolean>,
+  limit = 60_000,
+): Promise<void> {
   const end = performance.now() + limit;
   while (!(await condition())) {
     if (performance.now() > end) throw new Error(`not within ${limit} ms: ${what}`);
@@ -65,7 +69,10 @@ export function contents(node: EnsembleNode): string[] {
   return out.sort();
 }
 
-/** A client that writes numbered znodes one after another, `width` at a time, over whichever sessions it is given, and remembers what was acknowledged. */
+/**
+ * A client that writes numbered znodes one after another, `width` at a time, over whichever sessions it is given, and
+ * remembers what was acknowledged.
+ */
 export class Writer {
   readonly acknowledged = new Map<string, string>();
   unknown = 0;

@@ -78,25 +78,34 @@ const aclText = (acl: readonly Acl[], like: ExpectedNode['acl']): string[] =>
     return `${perms} ${scheme} ${hidden ? id.replace(/:.*/, ':x') : id}`;
   });
 
-it.each(['quorum-leader', 'quorum-follower', 'standalone-default', 'standalone-nodigest', 'standalone-gz', 'standalone-snappy'])(
-  'hosts the data directory %s of an Apache ZooKeeper 3.8.0 with every Stat as its clients saw it',
-  async (name) => {
-    const opened = await openCapture(name);
-    const { tree } = opened;
-    const expected = JSON.parse(readFileSync(join(vectors, `${name}.expected-tree.json`), 'utf8')).tree as Record<string, ExpectedNode>;
-    const paths = [...tree.walk('/')].map(([path]) => path);
-    expect(paths.sort()).toEqual(Object.keys(expected).sort());
-    for (const [path, { data, stat, acl, children }] of Object.entries(expected)) {
-      // Each server writes this one itself when it starts.
-      if (path === '/zookeeper/config') continue;
-      const znode = tree.getData(path);
-      const bytes = znode?.data;
-      expect(bytes == null ? null : Buffer.from(bytes).toString('base64'), path).toBe(data);
-      expect(shown(znode?.stat as Stat), path).toEqual(stat);
-      expect(tree.getChildren(path)?.sort(), path).toEqual([...children].sort());
-      expect(aclText(tree.getAcl(path)?.acl ?? [], acl), path).toEqual(acl.map((a) => `${a.perms} ${a.id.scheme} ${a.id.id}`));
-    }
-    // The digests in the captured log and snapshots are what our tree adds up to as well.
-    expect(opened.metrics().digestMismatches).toBe(0);
-  },
-);
+it.each([
+  'quorum-leader',
+  'quorum-follower',
+  'standalone-default',
+  'standalone-nodigest',
+  'standalone-gz',
+  'standalone-snappy',
+])('hosts the data directory %s of an Apache ZooKeeper 3.8.0 with every Stat as its clients saw it', async (name) => {
+  const opened = await openCapture(name);
+  const { tree } = opened;
+  const expected = JSON.parse(readFileSync(join(vectors, `${name}.expected-tree.json`), 'utf8')).tree as Record<
+    string,
+    ExpectedNode
+  >;
+  const paths = [...tree.walk('/')].map(([path]) => path);
+  expect(paths.sort()).toEqual(Object.keys(expected).sort());
+  for (const [path, { data, stat, acl, children }] of Object.entries(expected)) {
+    // Each server writes this one itself when it starts.
+    if (path === '/zookeeper/config') continue;
+    const znode = tree.getData(path);
+    const bytes = znode?.data;
+    expect(bytes == null ? null : Buffer.from(bytes).toString('base64'), path).toBe(data);
+    expect(shown(znode?.stat as Stat), path).toEqual(stat);
+    expect(tree.getChildren(path)?.sort(), path).toEqual([...children].sort());
+    expect(aclText(tree.getAcl(path)?.acl ?? [], acl), path).toEqual(
+      acl.map((a) => `${a.perms} ${a.id.scheme} ${a.id.id}`),
+    );
+  }
+  // The digests in the captured log and snapshots are what our tree adds up to as well.
+  expect(opened.metrics().digestMismatches).toBe(0);
+});

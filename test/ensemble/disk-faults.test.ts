@@ -14,14 +14,27 @@ async function ensemble(options: Partial<DiskRigOptions> = {}): Promise<DiskRig>
 
 async function write(node: EnsembleNode, name: string, count: number): Promise<void> {
   const session = await node.openSession();
-  await within(`${count} writes`, Promise.all(Array.from({ length: count }, (_, k) => session.create(`/${name}-${k}`, `${k}`))));
+  await within(
+    `${count} writes`,
+    Promise.all(Array.from({ length: count }, (_, k) => session.create(`/${name}-${k}`, `${k}`))),
+  );
   await session.close();
 }
 
 const failures: [what: string, options: Partial<DiskRigOptions>, fault: Fault, fatal: boolean][] = [
   ['is full', {}, (operation) => (operation === 'write' || operation === 'open' ? 'ENOSPC' : null), true],
-  ['can not write the log', {}, (operation, path) => (operation === 'write' && path.includes('/log.') ? 'EIO' : null), true],
-  ['can not sync the log', {}, (operation, path) => (operation === 'datasync' && path.includes('/log.') ? 'EIO' : null), true],
+  [
+    'can not write the log',
+    {},
+    (operation, path) => (operation === 'write' && path.includes('/log.') ? 'EIO' : null),
+    true,
+  ],
+  [
+    'can not sync the log',
+    {},
+    (operation, path) => (operation === 'datasync' && path.includes('/log.') ? 'EIO' : null),
+    true,
+  ],
   [
     'can not write a snapshot',
     { snapCount: 40 },
@@ -75,8 +88,15 @@ test('calls under way on a disk that fails end with the cause', async () => {
   const session = await others[0].openSession();
   const fatal: Error[] = [];
   others[0].on('fatal', (error) => fatal.push(error));
-  rig.disk(others[0].id).fault = (operation, path) => (operation === 'write' && path.includes('/log.') ? 'ENOSPC' : null);
-  const calls = [session.create('/a'), session.getData('/a'), session.sync(), others[0].sync(), others[0].tree.reached(makeZxid(9, 9))];
+  rig.disk(others[0].id).fault = (operation, path) =>
+    operation === 'write' && path.includes('/log.') ? 'ENOSPC' : null;
+  const calls = [
+    session.create('/a'),
+    session.getData('/a'),
+    session.sync(),
+    others[0].sync(),
+    others[0].tree.reached(makeZxid(9, 9)),
+  ];
   const errors = await within(
     'all calls end',
     Promise.all(
@@ -99,29 +119,32 @@ test('calls under way on a disk that fails end with the cause', async () => {
   expect(session.state).toBe('suspended');
 });
 
-test.each(['acceptedEpoch', 'currentEpoch'] as const)('a disk that can not replace %s during an election', async (name) => {
-  await ensemble();
-  const writers = [1, 2, 3].map((server) => rig.writer(server));
-  await rig.progress(writers, 100);
-  const { leader, others } = await rig.roles();
-  const { id } = others[0];
-  const node = rig.node(id);
-  rig.disk(id).fault = (operation, path) => (operation === 'rename' && path.endsWith(name) ? 'EIO' : null);
-  // A new epoch for all.
-  await rig.kill(leader.id);
-  const cause = await within(
-    'the node stops',
-    node.closed.catch((error: unknown) => error as Error),
-  );
-  expect(cause?.message).toContain('EIO');
-  expect(cause?.message).toContain(name);
-  rig.nodes.delete(id);
-  rig.disk(id).fault = null;
-  await rig.start(id);
-  await rig.start(leader.id);
-  await rig.progress(writers, 100);
-  await rig.verify(writers);
-});
+test.each(['acceptedEpoch', 'currentEpoch'] as const)(
+  'a disk that can not replace %s during an election',
+  async (name) => {
+    await ensemble();
+    const writers = [1, 2, 3].map((server) => rig.writer(server));
+    await rig.progress(writers, 100);
+    const { leader, others } = await rig.roles();
+    const { id } = others[0];
+    const node = rig.node(id);
+    rig.disk(id).fault = (operation, path) => (operation === 'rename' && path.endsWith(name) ? 'EIO' : null);
+    // A new epoch for all.
+    await rig.kill(leader.id);
+    const cause = await within(
+      'the node stops',
+      node.closed.catch((error: unknown) => error as Error),
+    );
+    expect(cause?.message).toContain('EIO');
+    expect(cause?.message).toContain(name);
+    rig.nodes.delete(id);
+    rig.disk(id).fault = null;
+    await rig.start(id);
+    await rig.start(leader.id);
+    await rig.progress(writers, 100);
+    await rig.verify(writers);
+  },
+);
 
 test('a disk that fails while a snapshot of the leader is installed: the old history stands, and the next try succeeds', async () => {
   await ensemble({ commitLogCount: 20 });
@@ -132,7 +155,9 @@ test('a disk that fails while a snapshot of the leader is installed: the old his
   await rig.wipe(id);
   const disk = rig.disk(id);
   disk.fault = (operation, path) =>
-    operation === 'datasync' && path.includes('tmp.') && !path.includes('poch') && !path.includes('myid') ? 'EIO' : null;
+    operation === 'datasync' && path.includes('tmp.') && !path.includes('poch') && !path.includes('myid')
+      ? 'EIO'
+      : null;
   const error = await within(
     'the start fails',
     rig.start(id).catch((reason: unknown) => reason as Error),

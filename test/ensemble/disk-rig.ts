@@ -8,7 +8,10 @@ import type { FileDone, FileSystem, OpenFile } from '../../src/seams/file-system
 import { Rig, type RigOptions } from './rig.ts';
 
 /** Names an operation on a path that shall fail, by the system's code for the error; null lets it be done. */
-export type Fault = (operation: 'open' | 'write' | 'truncate' | 'datasync' | 'rename' | 'fsyncDir', path: string) => string | null;
+export type Fault = (
+  operation: 'open' | 'write' | 'truncate' | 'datasync' | 'rename' | 'fsyncDir',
+  path: string,
+) => string | null;
 
 /** The real file system with faults. */
 export class FaultyFileSystem implements FileSystem {
@@ -33,7 +36,9 @@ export class FaultyFileSystem implements FileSystem {
     if (code === null) return real();
     this.hits++;
     setImmediate(() =>
-      (done as (error: Error) => void)(Object.assign(new Error(`${code}: made to fail, ${operation} '${path}'`), { code })),
+      (done as (error: Error) => void)(
+        Object.assign(new Error(`${code}: made to fail, ${operation} '${path}'`), { code }),
+      ),
     );
   }
 
@@ -46,8 +51,10 @@ export class FaultyFileSystem implements FileSystem {
     else this.guard('open', path, done, () => this.#real.open(path, mode, opened));
   };
 
-  rename: FileSystem['rename'] = (from, to, done) => this.guard('rename', to, done, () => this.#real.rename(from, to, done));
-  fsyncDir: FileSystem['fsyncDir'] = (path, done) => this.guard('fsyncDir', path, done, () => this.#real.fsyncDir(path, done));
+  rename: FileSystem['rename'] = (from, to, done) =>
+    this.guard('rename', to, done, () => this.#real.rename(from, to, done));
+  fsyncDir: FileSystem['fsyncDir'] = (path, done) =>
+    this.guard('fsyncDir', path, done, () => this.#real.fsyncDir(path, done));
 }
 
 class FaultyFile implements OpenFile {
@@ -63,7 +70,8 @@ class FaultyFile implements OpenFile {
   read: OpenFile['read'] = (...args) => this.real.read(...args);
   write: OpenFile['write'] = (bytes, length, position, done) =>
     this.fs.guard('write', this.path, done, () => this.real.write(bytes, length, position, done));
-  truncate = (size: number, done: FileDone): void => this.fs.guard('truncate', this.path, done, () => this.real.truncate(size, done));
+  truncate = (size: number, done: FileDone): void =>
+    this.fs.guard('truncate', this.path, done, () => this.real.truncate(size, done));
   datasync = (done: FileDone): void => this.fs.guard('datasync', this.path, done, () => this.real.datasync(done));
   close = (done: FileDone): void => this.real.close(done);
 }
@@ -73,7 +81,10 @@ export interface DiskRigOptions extends RigOptions {
   readonly wire?: 'tcp' | 'memory';
 }
 
-/** Replicas in this process as in production: a data directory each, and TCP on loopback unless the test wants to cut the network. */
+/**
+ * Replicas in this process as in production: a data directory each, and TCP on loopback unless the test wants to cut
+ * the network.
+ */
 export class DiskRig extends Rig {
   readonly folder: string;
   readonly disks = new Map<number, FaultyFileSystem>();
@@ -88,7 +99,10 @@ export class DiskRig extends Rig {
   static async create({ observers = 0, ...options }: DiskRigOptions): Promise<DiskRig> {
     const servers = await loopbackServers(options.voters + observers);
     const folder = await mkdtemp(join(tmpdir(), 'zab-ensemble-'));
-    const roles = servers.map((s, k) => ({ ...s, role: k < options.voters ? ('participant' as const) : ('observer' as const) }));
+    const roles = servers.map((s, k) => ({
+      ...s,
+      role: k < options.voters ? ('participant' as const) : ('observer' as const),
+    }));
     return new DiskRig(options, roles, folder);
   }
 

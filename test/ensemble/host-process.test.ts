@@ -36,23 +36,34 @@ test.each([
   expect(readdirSync(join(folder, 'log/version-2'))).toContain('log.100000001');
 });
 
-test.runIf(process.platform === 'linux')('a replica in a thread writes logs and snapshots while the thread pool is blocked', async () => {
-  const dataDir = join(folder, 'data');
-  process.chdir(folder);
-  node = createEnsembleNode({ id: 1, servers: await loopbackServers(1), dataDir: 'data', thread: true, snapCount: 4 });
-  // The thread starts in another directory.
-  process.chdir(HOME);
-  await node.start();
-  const session = await node.openSession();
-  // Opening a pipe blocks until it has a writer.
-  const pipe = join(folder, 'pipe');
-  execFileSync('mkfifo', [pipe]);
-  const readers = Array.from({ length: Number(process.env.UV_THREADPOOL_SIZE ?? 4) }, () => promisify(open)(pipe, 'r'));
-  try {
-    for (let i = 0; i < 10; i++) await within('a write', session.create(`/${i}`));
-    await expect.poll(() => readdirSync(join(dataDir, 'version-2')).join()).toMatch(/snapshot\.1/);
-  } finally {
-    const writer = openSync(pipe, 'r+');
-    for (const fd of [...(await Promise.all(readers)), writer]) closeSync(fd);
-  }
-});
+test.runIf(process.platform === 'linux')(
+  'a replica in a thread writes logs and snapshots while the thread pool is blocked',
+  async () => {
+    const dataDir = join(folder, 'data');
+    process.chdir(folder);
+    node = createEnsembleNode({
+      id: 1,
+      servers: await loopbackServers(1),
+      dataDir: 'data',
+      thread: true,
+      snapCount: 4,
+    });
+    // The thread starts in another directory.
+    process.chdir(HOME);
+    await node.start();
+    const session = await node.openSession();
+    // Opening a pipe blocks until it has a writer.
+    const pipe = join(folder, 'pipe');
+    execFileSync('mkfifo', [pipe]);
+    const readers = Array.from({ length: Number(process.env.UV_THREADPOOL_SIZE ?? 4) }, () =>
+      promisify(open)(pipe, 'r'),
+    );
+    try {
+      for (let i = 0; i < 10; i++) await within('a write', session.create(`/${i}`));
+      await expect.poll(() => readdirSync(join(dataDir, 'version-2')).join()).toMatch(/snapshot\.1/);
+    } finally {
+      const writer = openSync(pipe, 'r+');
+      for (const fd of [...(await Promise.all(readers)), writer]) closeSync(fd);
+    }
+  },
+);

@@ -40,7 +40,10 @@ beforeEach(async () => {
 });
 afterEach(() => rig.close());
 
-/** Nothing of what was done has been noticed by those who work with the ensemble; and nothing of it comes back after a restart. */
+/**
+ * Nothing of what was done has been noticed by those who work with the ensemble; and nothing of it comes back after a
+ * restart.
+ */
 async function unharmed(): Promise<void> {
   await rig.progress(writers, 50);
   for (const writer of writers) expect(Object.fromEntries(writer.errors), writer.name).toEqual({});
@@ -115,13 +118,25 @@ const RULES: [string, () => Uint8Array[], RegExp][] = [
   ['is not in the ensemble', () => [introduction(9)], /server id 9 is not another one of ours/],
   [
     'has no id',
-    () => [frame({ type: Packet.OBSERVERINFO, zxid: ZXID_NONE, serverId: -1, protocolVersion: 0x10000, configVersion: ZXID_NONE })],
+    () => [
+      frame({
+        type: Packet.OBSERVERINFO,
+        zxid: ZXID_NONE,
+        serverId: -1,
+        protocolVersion: 0x10000,
+        configVersion: ZXID_NONE,
+      }),
+    ],
     /server id -1/,
   ],
   ["has the leader's own id", () => [introduction(leader.id)], /it has the id of this server/],
   ['is an observer and says it follows', () => [introduction(4)], /another role/],
   ['is a voter and says it observes', () => [introduction(follower.id, { type: Packet.OBSERVERINFO })], /another role/],
-  ['speaks an older protocol', () => [introduction(4, { type: Packet.OBSERVERINFO, protocolVersion: 1 })], /protocol version 0x1\b/],
+  [
+    'speaks an older protocol',
+    () => [introduction(4, { type: Packet.OBSERVERINFO, protocolVersion: 1 })],
+    /protocol version 0x1\b/,
+  ],
   [
     'observes and has accepted an epoch that nobody can have reached',
     () => [introduction(4, { type: Packet.OBSERVERINFO, zxid: makeZxid(0x7ffffffe, 0) })],
@@ -143,7 +158,14 @@ const RULES: [string, () => Uint8Array[], RegExp][] = [
       introduction(4, { type: Packet.OBSERVERINFO }),
       frame({
         type: Packet.REQUEST,
-        request: { sessionId: Long.UZERO, cxid: 1, op: Op.sync, auth: [], record: { op: Op.sync, path: '/' }, body: null },
+        request: {
+          sessionId: Long.UZERO,
+          cxid: 1,
+          op: Op.sync,
+          auth: [],
+          record: { op: Op.sync, path: '/' },
+          body: null,
+        },
       }),
     ],
     /REQUEST before UPTODATE/,
@@ -170,7 +192,11 @@ const RULES: [string, () => Uint8Array[], RegExp][] = [
     () => [introduction(4, { type: Packet.OBSERVERINFO }), frame({ type: Packet.ACK, zxid: makeZxid(1, 0) })],
     /before anything was sent/,
   ],
-  ['sends what only a leader sends', () => [frame({ type: Packet.UPTODATE, zxid: ZXID_NONE })], /packet type 12 from a learner/],
+  [
+    'sends what only a leader sends',
+    () => [frame({ type: Packet.UPTODATE, zxid: ZXID_NONE })],
+    /packet type 12 from a learner/,
+  ],
   [
     'sends an unknown packet',
     () => [Uint8Array.from([0, 0, 0, 99, 0, 0, 0, 0, 0, 0, 0, 0, 255, 255, 255, 255, 255, 255, 255, 255])],
@@ -203,7 +229,8 @@ test('a learner that claims to have accepted a later epoch costs an election, an
     await rig.roles();
     await rig.progress(writers, 50);
   }
-  for (const writer of writers) expect([...writer.errors.keys()].filter((code) => code !== 'CONNECTION_LOSS')).toEqual([]);
+  for (const writer of writers)
+    expect([...writer.errors.keys()].filter((code) => code !== 'CONNECTION_LOSS')).toEqual([]);
   await rig.verify(writers);
 });
 const X = octetsFromText('x');
@@ -261,7 +288,8 @@ test('a learner whose requests are cut at every byte: an error each, and the log
   ).toEqual([]);
   // Each used up a zxid and came back as an error, in the order sent, without a hole.
   await eventually('all came back', () => fake.informs.filter(({ type }) => type === -1).length >= sent - 10);
-  for (const [k, { zxid }] of fake.informs.entries()) if (k > 0) expect(zxid.sub(fake.informs[k - 1].zxid).toNumber()).toBe(1);
+  for (const [k, { zxid }] of fake.informs.entries())
+    if (k > 0) expect(zxid.sub(fake.informs[k - 1].zxid).toNumber()).toBe(1);
   fake.attacker.end();
   await unharmed();
   expect(rig.node(follower.id).tree.exists('/whole')).toBeDefined();
@@ -276,18 +304,23 @@ test('a learner that syncs with a body that is none is answered', async () => {
   await unharmed();
 });
 
-test.each(['leader', 'follower'] as const)('hundreds of silent connections to the %s are closed at a limit', async (role) => {
-  const target = role === 'leader' ? leader : follower;
-  const before = openFiles();
-  const attackers = [target.quorumPort, target.electionPort].flatMap((port) =>
-    Array.from({ length: 250 }, (_, k) => (k % 2 === 0 ? new Attacker(port) : new Attacker(port).send(Uint8Array.of(0)))),
-  );
-  await eventually('all are connected', () => attackers.every(({ connected, closed }) => connected || closed));
-  // initLimit is 10 ticks, so one second.
-  await eventually('all are closed', () => attackers.every(({ closed }) => closed));
-  await eventually('all files are closed', () => openFiles() <= before);
-  await unharmed();
-});
+test.each(['leader', 'follower'] as const)(
+  'hundreds of silent connections to the %s are closed at a limit',
+  async (role) => {
+    const target = role === 'leader' ? leader : follower;
+    const before = openFiles();
+    const attackers = [target.quorumPort, target.electionPort].flatMap((port) =>
+      Array.from({ length: 250 }, (_, k) =>
+        k % 2 === 0 ? new Attacker(port) : new Attacker(port).send(Uint8Array.of(0)),
+      ),
+    );
+    await eventually('all are connected', () => attackers.every(({ connected, closed }) => connected || closed));
+    // initLimit is 10 ticks, so one second.
+    await eventually('all are closed', () => attackers.every(({ closed }) => closed));
+    await eventually('all files are closed', () => openFiles() <= before);
+    await unharmed();
+  },
+);
 
 test('more silent connections than can be kept make room for each other long before their limit', async () => {
   await rig.close();
@@ -317,7 +350,8 @@ test('silent connections to a server that looks for a leader are closed at a lim
   await eventually('it looks', () => rig.node(follower.id).role === 'looking');
   let attackers: Attacker[] = [];
   await eventually('its port is open', () => {
-    if (attackers.every(({ closed }) => closed)) attackers = Array.from({ length: 200 }, () => new Attacker(follower.quorumPort));
+    if (attackers.every(({ closed }) => closed))
+      attackers = Array.from({ length: 200 }, () => new Attacker(follower.quorumPort));
     return attackers.every(({ connected, closed }) => connected && !closed);
   });
   const [real] = attackers;

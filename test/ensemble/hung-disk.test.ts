@@ -40,7 +40,10 @@ function resume(): void {
 test('the server logs a hung write and ends on SIGTERM', async () => {
   const [clientPort] = await freePorts(1);
   const file = join(folder, 'zoo.cfg');
-  await writeFile(file, `clientPort=${clientPort}\nclientPortAddress=127.0.0.1\ndataDir=${folder}/data\ntickTime=100\n`);
+  await writeFile(
+    file,
+    `clientPort=${clientPort}\nclientPortAddress=127.0.0.1\ndataDir=${folder}/data\ntickTime=100\n`,
+  );
   vi.stubEnv('NODE_OPTIONS', `--import ${HANGING_WRITES.href}`);
   await using server = new ServerProcess(file);
   await server.says(/serving/);
@@ -57,8 +60,17 @@ test('the server logs a hung write and ends on SIGTERM', async () => {
 
 test('a replica in a thread stops, and keeps the lock until its write has ended', async () => {
   const lines: string[] = [];
-  const place = async () => ({ id: 1, servers: await loopbackServers(1), dataDir: join(folder, 'data'), tickTime: 100 });
-  const node = createEnsembleNode({ ...(await place()), thread: { module: HANGING_WRITES }, logger: (_level, text) => lines.push(text) });
+  const place = async () => ({
+    id: 1,
+    servers: await loopbackServers(1),
+    dataDir: join(folder, 'data'),
+    tickTime: 100,
+  });
+  const node = createEnsembleNode({
+    ...(await place()),
+    thread: { module: HANGING_WRITES },
+    logger: (_level, text) => lines.push(text),
+  });
   await node.start();
   const session = await node.openSession();
   await session.create('/early', '');

@@ -23,7 +23,10 @@ type Security = Partial<Omit<EnsembleNodeOptions, 'servers'>>;
 
 const authority = new Authority('authority');
 const stranger = new Authority('stranger');
-const identity = (options?: CertificateOptions): QuorumTlsOptions => ({ ...authority.sign(options), ca: authority.cert });
+const identity = (options?: CertificateOptions): QuorumTlsOptions => ({
+  ...authority.sign(options),
+  ca: authority.cert,
+});
 const quorumTls = identity();
 const quorumSasl = { username: 'server', password: 'right-password' };
 const wrongSasl = { username: 'server', password: 'wrong-password' };
@@ -49,7 +52,14 @@ async function place(host: string): Promise<Omit<ServerSpec, 'id'>> {
 async function found(security: Security, { id = 1, host = '127.0.0.1' } = {}): Promise<JoinOptions> {
   const home = await place(host);
   const dataDir = join(folder, 'founder');
-  const founder = createEnsembleNode({ ...TIMES, id, servers: [{ ...home, id }], reconfigEnabled: true, dataDir, ...security });
+  const founder = createEnsembleNode({
+    ...TIMES,
+    id,
+    servers: [{ ...home, id }],
+    reconfigEnabled: true,
+    dataDir,
+    ...security,
+  });
   nodes.push(founder);
   await within('the founder serves', founder.start());
   return { ...TIMES, join: `${host}:${home.electionPort}`, self: await place(host), dataDir: join(folder, 'joiner') };
@@ -76,17 +86,32 @@ test.each<[string, member: Security, joiner: Security]>([
   ['TLS', { quorumTls }, { quorumTls }],
   ['SASL', { quorumSasl }, { quorumSasl }],
   ['both', { quorumTls, quorumSasl }, { quorumTls: () => quorumTls, quorumSasl }],
-  ['TLS at a unified port', { quorumTls, sslQuorum: false, portUnification: true }, { quorumTls, portUnification: true }],
-  ['no TLS at a unified port', { quorumTls, portUnification: true }, { quorumTls, sslQuorum: false, portUnification: true }],
+  [
+    'TLS at a unified port',
+    { quorumTls, sslQuorum: false, portUnification: true },
+    { quorumTls, portUnification: true },
+  ],
+  [
+    'no TLS at a unified port',
+    { quorumTls, portUnification: true },
+    { quorumTls, sslQuorum: false, portUnification: true },
+  ],
   ['a login that is optional', { quorumSasl: { ...quorumSasl, learnerRequireSasl: false } }, { quorumSasl }],
   ['no login where it is optional', { quorumSasl: { ...quorumSasl, learnerRequireSasl: false } }, {}],
-  ['a transport that has both', { quorumTls, quorumSasl }, { transport: { ...tcpTransport({ quorumTls, quorumSasl }) } }],
+  [
+    'a transport that has both',
+    { quorumTls, quorumSasl },
+    { transport: { ...tcpTransport({ quorumTls, quorumSasl }) } },
+  ],
 ])('it joins with %s', async (_, member, joiner) => {
   await expectToJoin({ ...(await found(member)), ...joiner });
 });
 
 test('it joins with credentials that only the module of its thread has', async () => {
-  await expectToJoin({ ...(await found({ quorumTls, quorumSasl })), thread: await threadWith({ quorumTls, quorumSasl }) });
+  await expectToJoin({
+    ...(await found({ quorumTls, quorumSasl })),
+    thread: await threadWith({ quorumTls, quorumSasl }),
+  });
 });
 
 test('certificates need no IP address, even if a member with a larger id has to connect back', async () => {
@@ -104,7 +129,13 @@ test.each<[string, member: Security, joiner: Security, error: object, cause: Reg
     /refuses the login/,
   ],
   ['no login', { quorumSasl }, {}, { code: 'AUTH_FAILED' }, /requires a SASL login \(option quorumSasl\)/],
-  ['another authority', { quorumTls }, { quorumTls: { ...quorumTls, ca: stranger.cert } }, { fault: 'TLS_UNKNOWN_AUTHORITY' }, /option ca/],
+  [
+    'another authority',
+    { quorumTls },
+    { quorumTls: { ...quorumTls, ca: stranger.cert } },
+    { fault: 'TLS_UNKNOWN_AUTHORITY' },
+    /option ca/,
+  ],
   [
     'a member with another name',
     { quorumTls: identity({ names: 'DNS:other' }) },
@@ -113,7 +144,9 @@ test.each<[string, member: Security, joiner: Security, error: object, cause: Reg
     /another name/,
   ],
 ])('it fails with %s', async (_, member, joiner, expected, cause) => {
-  const error = await within('it fails', createEnsembleNode({ ...(await found(member)), ...joiner })).catch((reason) => reason);
+  const error = await within('it fails', createEnsembleNode({ ...(await found(member)), ...joiner })).catch(
+    (reason) => reason,
+  );
   expect(error).toMatchObject({ ...expected, message: expect.stringMatching(cause) });
   expect(inspect(error)).not.toContain('-password');
   expect(nodes[0].members.servers).toHaveLength(1);
@@ -146,7 +179,9 @@ test.each<[string, member: Security, joiner: Security, cause: RegExp]>([
   const options = await found(member);
   const ending = new AbortController();
   const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => ending.abort());
-  await expect(within('it warns', createEnsembleNode({ ...options, ...joiner, signal: ending.signal }))).rejects.toMatchObject({
+  await expect(
+    within('it warns', createEnsembleNode({ ...options, ...joiner, signal: ending.signal })),
+  ).rejects.toMatchObject({
     code: 'ABORTED',
   });
   expect(warned.mock.calls).toEqual([[expect.stringMatching(cause), 'ZabWarning']]);
@@ -158,9 +193,22 @@ test('a rejection is logged although the member was unreachable before', async (
   await nodes[0].stop();
   const lines: string[] = [];
   const ending = new AbortController();
-  const joining = createEnsembleNode({ ...options, logger: (_, text) => void lines.push(text), signal: ending.signal }).catch(() => {});
+  const joining = createEnsembleNode({
+    ...options,
+    logger: (_, text) => void lines.push(text),
+    signal: ending.signal,
+  }).catch(() => {});
   await eventually('it logs that nobody is there', () => lines.some((line) => line.includes('ECONNREFUSED')));
-  nodes.push(createEnsembleNode({ ...TIMES, id: 1, servers, reconfigEnabled: true, dataDir: join(folder, 'founder'), quorumTls }));
+  nodes.push(
+    createEnsembleNode({
+      ...TIMES,
+      id: 1,
+      servers,
+      reconfigEnabled: true,
+      dataDir: join(folder, 'founder'),
+      quorumTls,
+    }),
+  );
   await nodes[1].start();
   await eventually('it logs the rejection', () => lines.some((line) => line.includes('requires TLS')), 20_000);
   ending.abort();

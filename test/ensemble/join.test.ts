@@ -45,7 +45,13 @@ async function stop(node: EnsembleNode): Promise<void> {
 /** An ensemble of one, which others can join. */
 function first(self: Place): EnsembleNode {
   return kept(
-    createEnsembleNode({ ...TIMES, id: 1, servers: [{ ...self, id: 1 }], reconfigEnabled: true, dataDir: join(folder, addressOf(self)) }),
+    createEnsembleNode({
+      ...TIMES,
+      id: 1,
+      servers: [{ ...self, id: 1 }],
+      reconfigEnabled: true,
+      dataDir: join(folder, addressOf(self)),
+    }),
   );
 }
 
@@ -81,7 +87,8 @@ test('two join at once, and all start again with the same options', async () => 
   const starting = [joined(places[0], places[1]), joined(places[0], places[2])];
   const restarted = first(places[0]);
   await within('the first serves again', restarted.start());
-  for (const node of await Promise.all(starting)) expect([ids(node), node.tree.exists('/one') !== undefined]).toEqual([members, true]);
+  for (const node of await Promise.all(starting))
+    expect([ids(node), node.tree.exists('/one') !== undefined]).toEqual([members, true]);
 
   // The one that has begun the ensemble joins like the others from then on.
   await stop(restarted);
@@ -185,7 +192,9 @@ test('a member keeps its id until the ensemble has accepted it at a new address'
 
   const ending = new AbortController();
   const logger = (_level: string, text: string) => text.startsWith('Cannot open channel') && ending.abort();
-  expect(await failureOf(createEnsembleNode({ ...elsewhere, logger, signal: ending.signal }))).toMatchObject({ code: 'ABORTED' });
+  expect(await failureOf(createEnsembleNode({ ...elsewhere, logger, signal: ending.signal }))).toMatchObject({
+    code: 'ABORTED',
+  });
   expect(await myid()).toBe(nodes[1].id);
 
   const [, back] = await Promise.all([first(home).start(), joined(home, old)]);
@@ -205,7 +214,9 @@ test("a member's id is refused with the directory of another member", async () =
   const second = await joined(home, self);
   await second.openSession();
   await stop(second);
-  await expect(createEnsembleNode({ ...options(home, self), id: 1, self: home })).rejects.toThrow(`must be ${second.id}`);
+  await expect(createEnsembleNode({ ...options(home, self), id: 1, self: home })).rejects.toThrow(
+    `must be ${second.id}`,
+  );
 });
 
 test('a server that has founded an ensemble cannot join another one with its data', async () => {
@@ -240,13 +251,17 @@ test('without an answer it waits, and its signal ends that', async () => {
 
 test('an ensemble that does not change its members refuses it', async () => {
   const self = await place();
-  const founder = kept(createEnsembleNode({ ...TIMES, id: 1, servers: [{ ...self, id: 1 }], dataDir: join(folder, '1') }));
+  const founder = kept(
+    createEnsembleNode({ ...TIMES, id: 1, servers: [{ ...self, id: 1 }], dataDir: join(folder, '1') }),
+  );
   await founder.start();
   const ending = new AbortController();
   const logger = (_level: string, text: string) => {
     if (text.includes('without reconfigEnabled')) ending.abort();
   };
-  expect(await failureOf(createEnsembleNode({ ...options(self, await place()), logger, signal: ending.signal }))).toMatchObject({
+  expect(
+    await failureOf(createEnsembleNode({ ...options(self, await place()), logger, signal: ending.signal })),
+  ).toMatchObject({
     code: 'ABORTED',
   });
 });
@@ -261,7 +276,10 @@ test('wrong options are refused before the search', async () => {
     { dataDir: '' },
     { tickTime: 0 },
   ]) {
-    expect(await failureOf(createEnsembleNode({ ...options(self, self), ...wrong })), JSON.stringify(wrong)).toMatchObject({
+    expect(
+      await failureOf(createEnsembleNode({ ...options(self, self), ...wrong })),
+      JSON.stringify(wrong),
+    ).toMatchObject({
       code: 'BAD_OPTIONS',
     });
   }

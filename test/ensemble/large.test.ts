@@ -38,5 +38,7 @@ it('closes a session with so many ephemeral znodes that their names exceed the f
   await rig.startAll();
   await eventually('a leader for all', () => (rig as DiskRig).settled());
   await rig.converge();
-  expect(contents(rig.node(1)).filter((line) => line.includes('/many'))).toEqual(before.filter((line) => line.includes('/many')));
+  expect(contents(rig.node(1)).filter((line) => line.includes('/many'))).toEqual(
+    before.filter((line) => line.includes('/many')),
+  );
 });

@@ -41,7 +41,8 @@ describe.each(['fast', 'basic'] as const)('five voters and two observers, %s ele
     }
     await mine.verify(writers);
     expect(leaders.size).toBe(KILLS);
-    // A typical failover takes a fraction of a second, with either election: a round that nobody wins must not cost an initLimit.
+    // A typical failover takes a fraction of a second, with either election: a round that nobody wins must not cost an
+    // initLimit.
     expect(outages.sort((a, b) => a - b)[KILLS / 2]).toBeLessThan((INIT_LIMIT * TICK) / 2);
   });
 });

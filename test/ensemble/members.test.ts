@@ -40,7 +40,9 @@ test('an ensemble of one grows to three under load, and shrinks to another one',
   await within('the leader leaves', leader.leave());
   expect(leader.role).toBe('stopped');
   const { leader: next, others: rest } = await rig.roles();
-  expect([ids(next), ids(rest[0])]).toEqual(Array.from({ length: 2 }, () => [1, 2, 3].filter((id) => id !== leader.id)));
+  expect([ids(next), ids(rest[0])]).toEqual(
+    Array.from({ length: 2 }, () => [1, 2, 3].filter((id) => id !== leader.id)),
+  );
   await rig.progress([writer, ...others]);
   rig.nodes.delete(rest[0].id);
   await within('a follower leaves', rest[0].leave());
@@ -58,19 +60,27 @@ test('changes at once through all servers are all made', async () => {
   await eventually('all know', () => [1, 2, 3, 4, 5].every((id) => ids(rig.node(id)).length === 5));
   const { version } = rig.node(1).members;
   await within('one leaves', rig.node(1).reconfigure({ remove: [5] }, { version }));
-  expect(await failureOf(rig.node(2).reconfigure({ remove: [4] }, { version }))).toEqual({ code: 'BAD_VERSION', outcome: 'not-done' });
+  expect(await failureOf(rig.node(2).reconfigure({ remove: [4] }, { version }))).toEqual({
+    code: 'BAD_VERSION',
+    outcome: 'not-done',
+  });
   expect(await failureOf(rig.node(2).reconfigure({ add: [{ ...rig.servers[4], id: 6, host: '' }] }))).toMatchObject({
     code: 'BAD_ARGUMENTS',
   });
   const missing = { ...rig.servers[4], id: 7, host: '127.0.0.2' };
-  expect(await failureOf(rig.node(2).reconfigure({ servers: [rig.servers[0], missing] }))).toMatchObject({ code: 'NEW_CONFIG_NO_QUORUM' });
+  expect(await failureOf(rig.node(2).reconfigure({ servers: [rig.servers[0], missing] }))).toMatchObject({
+    code: 'NEW_CONFIG_NO_QUORUM',
+  });
 });
 
 test('without reconfigEnabled nothing changes', async () => {
   rig = await DiskRig.create({ voters: 1, tickTime: 100 });
   await rig.startAll();
   expect(ids(rig.node(1))).toEqual([1]);
-  expect(await failureOf(rig.node(1).reconfigure({ remove: [2] }))).toEqual({ code: 'RECONFIG_DISABLED', outcome: 'not-done' });
+  expect(await failureOf(rig.node(1).reconfigure({ remove: [2] }))).toEqual({
+    code: 'RECONFIG_DISABLED',
+    outcome: 'not-done',
+  });
 });
 
 test('one server that is left goes on with a later configuration of its own', async () => {
@@ -78,7 +88,9 @@ test('one server that is left goes on with a later configuration of its own', as
   await rig.startAll();
   const session = await rig.node(1).openSession();
   await session.create('/kept');
-  const { version } = await rig.node(1).reconfigure({ add: [{ ...rig.servers[2], client: { host: '0.0.0.0', port: 2181 } }] });
+  const { version } = await rig
+    .node(1)
+    .reconfigure({ add: [{ ...rig.servers[2], client: { host: '0.0.0.0', port: 2181 } }] });
   await rig.converge();
   await rig.stopAll();
   const servers = rig.servers.slice(0, 1);

@@ -49,7 +49,9 @@ test('observers get everything, forward writes, and keep the sessions of their c
   await session.sync();
   expect((await session.getChildren('/')).children.filter((name) => name.startsWith('w-')).length).toBe(writes);
   await rig.verify([]);
-  expect(events.filter((event) => event.startsWith('created /w-'))).toEqual(Array.from({ length: writes }, (_, k) => `created /w-${k}`));
+  expect(events.filter((event) => event.startsWith('created /w-'))).toEqual(
+    Array.from({ length: writes }, (_, k) => `created /w-${k}`),
+  );
   await session.close();
   await rig.converge();
   for (const node of rig.nodes.values()) expect(node.tree.exists('/mine')).toBeUndefined();

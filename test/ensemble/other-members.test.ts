@@ -12,7 +12,10 @@ import { LogEntry } from '../../src/zab/entry.ts';
 import { eventually } from './client.ts';
 import { Rig } from './rig.ts';
 
-/* What a leader of ZooKeeper's has left in the logs: a reconfig that was proposed, and nobody knows whether it was committed. */
+/*
+ * What a leader of ZooKeeper's has left in the logs: a reconfig that was proposed, and nobody knows whether it was
+ * committed.
+ */
 
 let rig: Rig;
 afterEach(() => rig.stopAll());
@@ -32,7 +35,11 @@ function reconfig(zxid: Long, servers: readonly ServerSpec[]): LogEntry {
   const data = octetsFromText(configText(servers, zxid));
   const w = new JuteWriter(1024);
   const header = { clientId: Long.UZERO, cxid: 1, zxid, time: 1, type: Op.reconfig };
-  encodeTxn(w, { header, body: { type: Op.reconfig, path: '/zookeeper/config', data, version: -1 }, digest: null } as never);
+  encodeTxn(w, {
+    header,
+    body: { type: Op.reconfig, path: '/zookeeper/config', data, version: -1 },
+    digest: null,
+  } as never);
   return new LogEntry(zxid, w.view().slice());
 }
 
@@ -60,10 +67,14 @@ test('a leader that finds it in its log commits it with a quorum of both, and al
   };
   // Two of three would do by the options, but these two are two of the three new ones as well.
   let begin = rig.log.length;
-  const lookForBereft = () => bereft.push(...rig.log.slice(begin).filter((line) => line.includes('a quorum of followers is gone')));
+  const lookForBereft = () =>
+    bereft.push(...rig.log.slice(begin).filter((line) => line.includes('a quorum of followers is gone')));
   start(2);
   start(3);
-  await eventually('both serve among the new members', () => told.length === 2 && [2, 3].every((id) => rig.node(id).serving));
+  await eventually(
+    'both serve among the new members',
+    () => told.length === 2 && [2, 3].every((id) => rig.node(id).serving),
+  );
   expect(told.sort()).toEqual([2, 3].map((id) => `${id}: ${version.toString(16)} 2,3,4`));
   expect(rig.node(2).tree.exists('/before')).toBeDefined();
   expect(rig.node(2).tree.getData('/zookeeper/config')?.text()).toContain(`version=${version.toString(16)}`);
@@ -77,7 +88,10 @@ test('a leader that finds it in its log commits it with a quorum of both, and al
   begin = rig.log.length;
   start(2);
   start(3);
-  await eventually('both are among the new members again', () => told.length === 2 && [2, 3].every((id) => rig.node(id).serving));
+  await eventually(
+    'both are among the new members again',
+    () => told.length === 2 && [2, 3].every((id) => rig.node(id).serving),
+  );
   expect(rig.node(3).tree.exists('/after')).toBeDefined();
   // The leader has moved as soon as it was established, and not when it had lost those who had.
   lookForBereft();

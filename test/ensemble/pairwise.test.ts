@@ -51,10 +51,14 @@ const ROWS: readonly (readonly Feature[])[] = [
 
 test('the rows have every combination of any two features', () => {
   const combinations = FEATURES.flatMap((a, i) =>
-    FEATURES.slice(i + 1).flatMap((b) => [true, false].flatMap((hasA) => [true, false].map((hasB) => ({ a, hasA, b, hasB })))),
+    FEATURES.slice(i + 1).flatMap((b) =>
+      [true, false].flatMap((hasA) => [true, false].map((hasB) => ({ a, hasA, b, hasB }))),
+    ),
   );
   expect(combinations).toHaveLength(55 * 4);
-  const missing = combinations.filter(({ a, hasA, b, hasB }) => !ROWS.some((row) => row.includes(a) === hasA && row.includes(b) === hasB));
+  const missing = combinations.filter(
+    ({ a, hasA, b, hasB }) => !ROWS.some((row) => row.includes(a) === hasA && row.includes(b) === hasB),
+  );
   // Restore is a command of the admin port, so no options say this.
   expect(missing).toEqual([{ a: 'admin', hasA: false, b: 'restore', hasB: true }]);
 });
@@ -104,7 +108,10 @@ class Pair {
   async start(): Promise<void> {
     const [one, other] = await loopbackServers(2);
     const two: ServerSpec = { ...other, role: this.has('observer') ? 'observer' : 'participant' };
-    const starting = Promise.all([this.#start(one, this.has('join') ? [one] : [one, two]), this.#start(two, [one, two])]);
+    const starting = Promise.all([
+      this.#start(one, this.has('join') ? [one] : [one, two]),
+      this.#start(two, [one, two]),
+    ]);
     [this.first, this.second] = await within('both serve', starting);
   }
 
@@ -115,7 +122,9 @@ class Pair {
       initLimit: 50,
       syncLimit: 50,
       superDigest: digestId('super:super-password'),
-      ...(this.has('clientTls') ? { secureClientPort: clientPort, secureClientHost: HOST } : { clientPort, clientHost: HOST }),
+      ...(this.has('clientTls')
+        ? { secureClientPort: clientPort, secureClientHost: HOST }
+        : { clientPort, clientHost: HOST }),
       ...(this.has('clientSasl') && { saslUsers: { alice: ALICE.password }, enforceAuthSchemes: ['sasl', 'digest'] }),
       ...(this.has('quorumTls') && { sslQuorum: true }),
       ...(this.has('quorumSasl') && { quorumSasl: PEER }),
@@ -139,7 +148,9 @@ class Pair {
       ...(this.has('clientTls') && { clientTls: () => serverTls }),
       ...(this.has('quorumTls') && { quorumTls: () => serverTls }),
       ...(this.has('procedures') && { procedures }),
-      ...(this.has('storage') && { storage: id === 1 ? memoryStorage() : fileStorage({ dataDir: join(folder, 'own') }) }),
+      ...(this.has('storage') && {
+        storage: id === 1 ? memoryStorage() : fileStorage({ dataDir: join(folder, 'own') }),
+      }),
     };
   }
 
@@ -224,7 +235,8 @@ const PROOFS: Readonly<Record<Exclude<Feature, 'restore'>, (pair: Pair) => Promi
   async storage(pair) {
     await using client = await pair.connect();
     const { path, stat } = await client.create('/stored-', '', { mode: 'persistentSequential' });
-    const isStored = async (): Promise<boolean> => (await openAt(join(folder, 'own'), { zxid: stat.czxid })).exists(path) !== undefined;
+    const isStored = async (): Promise<boolean> =>
+      (await openAt(join(folder, 'own'), { zxid: stat.czxid })).exists(path) !== undefined;
     await eventually('the own storage has the write', isStored);
   },
   async procedures(pair) {
@@ -249,7 +261,9 @@ async function restore(pair: Pair): Promise<void> {
   const leader = members.find(({ node }) => node.role === 'leading') as Member;
   const answer = await fetch(adminUrl(leader, '/commands/restore'), { method: 'POST', headers: SUPER, body });
   expect(await answer.json()).toMatchObject({ command: 'restore', error: null });
-  await eventually('both serve the snapshot', () => members.every(({ node }) => node.serving && node.tree.exists('/undone') === undefined));
+  await eventually('both serve the snapshot', () =>
+    members.every(({ node }) => node.serving && node.tree.exists('/undone') === undefined),
+  );
   for (const { node } of members) expect(node.tree.exists('/before')).toBeDefined();
 }
 

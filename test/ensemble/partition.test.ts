@@ -173,7 +173,10 @@ async function fill(node: EnsembleNode): Promise<void> {
   const data = 'x'.repeat(2000);
   // Not all at once: what waits for a learner has its limits.
   for (let from = 0; from < 4000; from += 200) {
-    await within('the tree is filled', Promise.all(Array.from({ length: 200 }, (_, k) => session.create(`/big-${from + k}`, data))));
+    await within(
+      'the tree is filled',
+      Promise.all(Array.from({ length: 200 }, (_, k) => session.create(`/big-${from + k}`, data))),
+    );
   }
   await session.close();
 }
@@ -208,12 +211,16 @@ test('a learner that stalls in the middle of its snapshot stops no write, and is
   rig.log.length = 0;
   const starting = rig.start(away.id);
   starting.catch(() => {});
-  await eventually('the snapshot begins', () => rig.log.some((line) => line.includes(`server ${away.id} at`) && line.includes('SNAP')));
+  await eventually('the snapshot begins', () =>
+    rig.log.some((line) => line.includes(`server ${away.id} at`) && line.includes('SNAP')),
+  );
   rig.network.cut(leader.id, away.id, { stall: true });
   const pause = longestPause(writers);
   const dropped = () =>
     rig.log.some(
-      (line) => line.includes(` ${leader.id} info closing the connection`) && line.includes(`server ${away.id}: not synchronised`),
+      (line) =>
+        line.includes(` ${leader.id} info closing the connection`) &&
+        line.includes(`server ${away.id}: not synchronised`),
     );
   await eventually('the leader drops the learner', dropped);
   expect(leader.metrics().snapshotsSent).toBe(0);
@@ -231,7 +238,12 @@ test.each(['follows', 'is sent a snapshot'] as const)(
   async (when) => {
     // Only the bytes that wait may end it: the limits in time are far away.
     const limit = 1_000_000;
-    const { leader, others } = await ensemble({ commitLogCount: 10, initLimit: 300, syncLimit: 300, maxLearnerBacklog: 3 * limit });
+    const { leader, others } = await ensemble({
+      commitLogCount: 10,
+      initLimit: 300,
+      syncLimit: 300,
+      maxLearnerBacklog: 3 * limit,
+    });
     const [away, other] = others;
     let starting: Promise<void> = Promise.resolve();
     if (when === 'is sent a snapshot') {
@@ -241,7 +253,9 @@ test.each(['follows', 'is sent a snapshot'] as const)(
       rig.network.setDelay((from, to) => (from === leader.id && to === away.id ? 30 : 0));
       starting = rig.start(away.id);
       starting.catch(() => {});
-      await eventually('the snapshot begins', () => rig.log.some((line) => line.includes(`server ${away.id} at`) && line.includes('SNAP')));
+      await eventually('the snapshot begins', () =>
+        rig.log.some((line) => line.includes(`server ${away.id} at`) && line.includes('SNAP')),
+      );
     }
     rig.network.cut(leader.id, away.id, { stall: true });
     const session = await other.openSession({ timeout: 60_000 });

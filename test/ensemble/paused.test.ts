@@ -7,7 +7,10 @@ import { Child } from '../../examples/support/processes.ts';
 import type { ReplicaHandlers } from './children/replica.ts';
 import { eventually, within } from './client.ts';
 
-/* A process that stands still for longer than syncLimit, and then goes on as if nothing had happened: in the middle of its turn, with full socket buffers. */
+/*
+ * A process that stands still for longer than syncLimit, and then goes on as if nothing had happened: in the middle of
+ * its turn, with full socket buffers.
+ */
 
 let folder: string;
 let replicas: Map<number, Child<ReplicaHandlers>>;
@@ -69,7 +72,9 @@ test.each(['follower', 'leader'] as const)(
         'it serves again, with the others',
         async () => {
           const all = await Promise.all(ids.map((id) => child(id).call('status', undefined)));
-          return all.every((status) => status.serving && status.leaderId === all[0].leaderId && status.epoch === all[0].epoch);
+          return all.every(
+            (status) => status.serving && status.leaderId === all[0].leaderId && status.epoch === all[0].epoch,
+          );
         },
         60_000,
       );

@@ -37,7 +37,9 @@ const sliced = (text: string): string => Buffer.alloc(900_000, text).toString().
 test('paths, data and ACLs do not retain the strings that they were sliced from', async () => {
   for (let i = 0; i < 30; i++) {
     const path = `/a/a-long-name-${i}`;
-    await session.create(sliced(path), sliced(path), { acl: [{ perms: 31, scheme: 'ip', id: sliced(`127.100.100.${i}/1`) }] });
+    await session.create(sliced(path), sliced(path), {
+      acl: [{ perms: 31, scheme: 'ip', id: sliced(`127.100.100.${i}/1`) }],
+    });
     await session.multi([{ type: 'setData', path: sliced('/zookeeper/quota'), data: sliced(path.repeat(10)) }]);
     await session.exists(sliced(`${path}/watched`), { watch: () => {} });
     await session.watch(sliced(`${path}/persistent`), () => {});

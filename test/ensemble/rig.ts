@@ -13,7 +13,10 @@ export interface RigOptions extends Partial<PortableNodeOptions> {
   readonly observers?: number;
 }
 
-/** Several replicas in this process on an in-memory network; each server's storage outlives its node, as a disk outlives a process. */
+/**
+ * Several replicas in this process on an in-memory network; each server's storage outlives its node, as a disk outlives
+ * a process.
+ */
 export class Rig {
   readonly clock = systemClock();
   readonly network = new MemoryNetwork(this.clock);
@@ -44,7 +47,9 @@ export class Rig {
   /** Makes the node of a server over the storage that it left. */
   make(id: number, overrides: Partial<PortableNodeOptions> = {}): EnsembleNode {
     const logger: Logger = (level, text, fields) =>
-      this.log.push(`${performance.now().toFixed(0)} ${id} ${level} ${text}${fields?.reason === undefined ? '' : ` (${fields.reason})`}`);
+      this.log.push(
+        `${performance.now().toFixed(0)} ${id} ${level} ${text}${fields?.reason === undefined ? '' : ` (${fields.reason})`}`,
+      );
     const storage = this.#storages.get(id) ?? this.newStorage(id);
     this.#storages.set(id, storage);
     const node = (making.threads ? threadedNode : createNode)({
@@ -96,7 +101,10 @@ export class Rig {
   /** Every running node serves and follows the same leader. */
   settled(): boolean {
     const leader = this.leader();
-    return leader !== undefined && [...this.nodes.values()].every((n) => n.serving && n.leaderId === leader.id && n.epoch === leader.epoch);
+    return (
+      leader !== undefined &&
+      [...this.nodes.values()].every((n) => n.serving && n.leaderId === leader.id && n.epoch === leader.epoch)
+    );
   }
 
   /** Ends a server as if its process were killed: its links break, nothing is said or written any more. */
@@ -140,7 +148,8 @@ export class Rig {
     for (const node of rest) expect(contents(node), `the trees of ${node.id} and ${first.id}`).toEqual(expected);
     for (const writer of writers) {
       expect(writer.acknowledged.size, `writes of ${writer.name}`).toBeGreaterThan(0);
-      for (const [path, czxid] of writer.acknowledged) expect(first.tree.exists(path)?.czxid.toString(), path).toBe(czxid);
+      for (const [path, czxid] of writer.acknowledged)
+        expect(first.tree.exists(path)?.czxid.toString(), path).toBe(czxid);
     }
   }
 
@@ -152,12 +161,18 @@ export class Rig {
   }
 }
 
-/** Whether each application and its replica are in different threads, as far as they can tell: for suites that run both ways. */
+/**
+ * Whether each application and its replica are in different threads, as far as they can tell: for suites that run both
+ * ways.
+ */
 export const making = { threads: false };
 
 function threadedNode(options: PortableNodeOptions): EnsembleNode {
   const resolved = resolveOptions(options);
-  const engine = inTwoThreads(resolved, { engine: (hooks) => new Replica(resolved, hooks), delay: options.clock.defer });
+  const engine = inTwoThreads(resolved, {
+    engine: (hooks) => new Replica(resolved, hooks),
+    delay: options.clock.defer,
+  });
   return new LocalNode(applicationOptions(resolved), engine);
 }
 

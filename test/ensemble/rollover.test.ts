@@ -5,8 +5,9 @@ import { DiskRig } from './disk-rig.ts';
 import { Rig } from './rig.ts';
 
 /*
- * Every election starts an epoch at counter 0, so the end of a counter is four thousand million writes away. Here the counter of one epoch jumps once, as it does
- * with ZooKeeper's property for such tests (docs/internals/protocol/quorum-port.md#broadcast); or the last counter is an early one.
+ * Every election starts an epoch at counter 0, so the end of a counter is four thousand million writes away. Here the
+ * counter of one epoch jumps once, as it does with ZooKeeper's property for such tests
+ * (docs/internals/protocol/quorum-port.md#broadcast); or the last counter is an early one.
  */
 const counter = vi.hoisted(() => ({ jump: null as { epoch: number; from: number; to: number } | null }));
 
@@ -16,10 +17,13 @@ vi.mock(import('../../src/model/zxid.ts'), async (original) => {
     counter.jump !== null && real.epochOf(zxid) === counter.jump.epoch && real.counterOf(zxid) === counter.jump.from;
   return {
     ...real,
-    nextZxid: (zxid) => (counter.jump !== null && jumps(zxid) ? real.makeZxid(counter.jump.epoch, counter.jump.to) : real.nextZxid(zxid)),
+    nextZxid: (zxid) =>
+      counter.jump !== null && jumps(zxid) ? real.makeZxid(counter.jump.epoch, counter.jump.to) : real.nextZxid(zxid),
     followsInHistory: (last, next) =>
       real.followsInHistory(last, next) ||
-      (counter.jump !== null && jumps(last) && real.zxidEquals(next, real.makeZxid(counter.jump.epoch, counter.jump.to))),
+      (counter.jump !== null &&
+        jumps(last) &&
+        real.zxidEquals(next, real.makeZxid(counter.jump.epoch, counter.jump.to))),
   };
 });
 
@@ -53,7 +57,9 @@ test('the last counters of an epoch are used up under load, on disk and over a r
   await mine.verify(writers);
   const epochs = new Set([...mine.nodes.values()].map((node) => node.epoch));
   expect(epochs).toEqual(new Set([2]));
-  const acknowledged = writers.flatMap((writer) => [...writer.acknowledged.keys()]).map((path) => mine.node(1).tree.exists(path)?.czxid);
+  const acknowledged = writers
+    .flatMap((writer) => [...writer.acknowledged.keys()])
+    .map((path) => mine.node(1).tree.exists(path)?.czxid);
   const counters = acknowledged.flatMap((zxid) => (zxid !== undefined && epochOf(zxid) === 1 ? [counterOf(zxid)] : []));
   expect(Math.max(...counters)).toBeLessThanOrEqual(0xfffffffe);
   // What was under way at the end is lost, as with ZooKeeper; that is at most what the writers have under way.
@@ -95,5 +101,7 @@ test('epochs that end again and again under load', async () => {
   await mine.progress(writers, 2000);
   await mine.verify(writers);
   expect(mine.node(1).epoch).toBeGreaterThanOrEqual(13);
-  expect(mine.log.filter((line) => line.includes('the counter of this epoch is used up')).length).toBeGreaterThanOrEqual(12);
+  expect(
+    mine.log.filter((line) => line.includes('the counter of this epoch is used up')).length,
+  ).toBeGreaterThanOrEqual(12);
 });

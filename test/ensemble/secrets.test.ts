@@ -29,7 +29,8 @@ function secret(name: string, value = `Geheim-${secrets.size}-${name}`): string 
 }
 
 const said: string[] = [];
-const tell = (what: unknown): void => void said.push(typeof what === 'string' ? what : inspect(what, { depth: 20, showHidden: true }));
+const tell = (what: unknown): void =>
+  void said.push(typeof what === 'string' ? what : inspect(what, { depth: 20, showHidden: true }));
 
 /** The names of secrets that have been said, as they are or encoded. */
 function leaks(): string[] {
@@ -44,9 +45,10 @@ function leaks(): string[] {
 }
 
 const WORDS = 'ruok srvr stat mntr conf cons dump envi isro wchs wchc wchp dirs hash'.split(' ');
-const COMMANDS = 'configuration connections dump environment initial_configuration leader monitor stats voting_view watches zabstate'.split(
-  ' ',
-);
+const COMMANDS =
+  'configuration connections dump environment initial_configuration leader monitor stats voting_view watches zabstate'.split(
+    ' ',
+  );
 
 async function askAll(port: number, admin: number, prometheus: number): Promise<void> {
   for (const word of WORDS) tell(await ask(port, word));
@@ -85,7 +87,8 @@ const token = {
 };
 
 async function useAll(port: number, secure: number): Promise<void> {
-  const at = (options: ConnectOptions = {}) => connect(`127.0.0.1:${port}`, { ...options, logger: (...line) => tell(line) });
+  const at = (options: ConnectOptions = {}) =>
+    connect(`127.0.0.1:${port}`, { ...options, logger: (...line) => tell(line) });
   const login = { username: 'alice', password: secrets.get('SASL')! };
   const tls = identity('client key');
   const alice = await connect(`127.0.0.1:${secure}`, { tls, sasl: login, logger: (...line) => tell(line) });

@@ -33,7 +33,8 @@ async function corrupted(size) {
   await Promise.all(nodes.map((node) => node.start()));
   await (await nodes[0].openSession()).create('/kept');
   const files = join(folder, '1', 'version-2');
-  const findLog = () => readdirSync(files).find((name) => name.startsWith('log.') && readFileSync(join(files, name)).includes('/kept'));
+  const findLog = () =>
+    readdirSync(files).find((name) => name.startsWith('log.') && readFileSync(join(files, name)).includes('/kept'));
   await eventually('server 1 has logged it', () => findLog() !== undefined);
   await Promise.all(nodes.map((node) => node.stop()));
   const log = join(files, findLog());
@@ -54,7 +55,9 @@ test.each([false, true])('a corrupt member waits for a healthy quorum and resume
   const node = member(1, { thread, selfRepair: true, logger: (_level, text) => lines.push(text) });
   node.on('dataError', (error) => errors.push(error));
   const starting = [node.start(), member(2).start()];
-  await eventually('it says why it waits', () => lines.some((line) => line.includes('waiting for a quorum of the other voters')));
+  await eventually('it says why it waits', () =>
+    lines.some((line) => line.includes('waiting for a quorum of the other voters')),
+  );
   expect([node.serving, readFileSync(join(files, 'acceptedEpoch'))]).toEqual([false, promised]);
   await Promise.all([...starting, member(3).start()]);
   expect([node.tree.exists('/kept') !== undefined, node.ensembleId]).toEqual([true, ensembleId]);

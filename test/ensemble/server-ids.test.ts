@@ -10,7 +10,13 @@ let rig: PortRig;
 afterEach(() => rig.end());
 
 const numbered = (ids: readonly number[]): ServerSpec[] =>
-  ids.map((id, k) => ({ id, host: `h${k}`, quorumPort: 2888, electionPort: 3888, role: k === 3 ? 'observer' : 'participant' }));
+  ids.map((id, k) => ({
+    id,
+    host: `h${k}`,
+    quorumPort: 2888,
+    electionPort: 3888,
+    role: k === 3 ? 'observer' : 'participant',
+  }));
 
 test.each([
   ['from 0', [0, 1, 2, 3]],
@@ -29,7 +35,9 @@ test.each([
   const { id } = leader;
   await rig.kill(id);
   const follower = others.find((node) => ids.indexOf(node.id) < 3)!;
-  await eventually('the others have a leader', () => others.every(({ serving, leaderId }) => serving && leaderId !== id));
+  await eventually('the others have a leader', () =>
+    others.every(({ serving, leaderId }) => serving && leaderId !== id),
+  );
   await eventually('a session of a follower goes on', () => sessions[ids.indexOf(follower.id)].state === 'connected');
   await sessions[ids.indexOf(follower.id)].create('/after');
   await rig.start(id);

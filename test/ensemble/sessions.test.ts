@@ -26,7 +26,8 @@ function statesOf(session: Session): SessionState[] {
   return states;
 }
 
-const becomes = (session: Session, state: SessionState) => eventually(`the session is ${state}`, () => session.state === state);
+const becomes = (session: Session, state: SessionState) =>
+  eventually(`the session is ${state}`, () => session.state === state);
 
 // ---- expiry ----
 
@@ -37,7 +38,9 @@ test('a session whose server died is closed by the leader after its timeout, in 
   const session = await others[0].openSession({ timeout });
   const lasting = await others[1].openSession({ timeout: 60_000 });
   await session.create('/dir');
-  await session.multi(Array.from({ length: 20 }, (_, k) => ({ type: 'create' as const, path: `/dir/${k}`, mode: 'ephemeral' as const })));
+  await session.multi(
+    Array.from({ length: 20 }, (_, k) => ({ type: 'create' as const, path: `/dir/${k}`, mode: 'ephemeral' as const })),
+  );
   await session.create('/stays');
   await lasting.create('/dir/other', null, { mode: 'ephemeral' });
   await rig.converge();
@@ -81,7 +84,10 @@ test('a session goes on at another server by id and password, and lives past its
   await session.create('/mine', 'x', { mode: 'ephemeral' });
   await rig.converge();
   const wrong = { id: session.id, password: session.password.map((byte) => byte ^ 1) };
-  expect(await failureOf(others[1].openSession({ resume: wrong }))).toEqual({ code: 'SESSION_EXPIRED', outcome: 'not-done' });
+  expect(await failureOf(others[1].openSession({ resume: wrong }))).toEqual({
+    code: 'SESSION_EXPIRED',
+    outcome: 'not-done',
+  });
   await rig.kill(others[0].id);
   for (const node of [others[1], leader]) {
     const begin = performance.now();
@@ -138,12 +144,15 @@ test('a session is suspended while there is no leader and connected again with t
   );
   rig.network.isolate(leader.id);
   await eventually('connected again', () => states.length >= 3);
-  expect(await Promise.all(refused)).toEqual(Array.from({ length: 3 }, () => ({ code: 'CONNECTION_LOSS', outcome: 'not-done' })));
+  expect(await Promise.all(refused)).toEqual(
+    Array.from({ length: 3 }, () => ({ code: 'CONNECTION_LOSS', outcome: 'not-done' })),
+  );
   await session.create('/yes');
   rig.network.heal();
   await rig.converge();
   expect(states).toEqual(['connected', 'suspended', 'connected']);
-  for (const node of rig.nodes.values()) expect(node.tree.getChildren('/')?.sort()).toEqual(['mine', 'yes', 'zookeeper']);
+  for (const node of rig.nodes.values())
+    expect(node.tree.getChildren('/')?.sort()).toEqual(['mine', 'yes', 'zookeeper']);
 });
 
 test.each(['follower', 'leader'] as const)(
@@ -156,12 +165,15 @@ test.each(['follower', 'leader'] as const)(
     const states = statesOf(session);
     await session.create('/mine', null, { mode: 'ephemeral' });
     await rig.converge();
-    // On the leader this is a tail that nobody else has: it gets a snapshot later, and so does not see its session's end as a transaction.
+    // On the leader this is a tail that nobody else has: it gets a snapshot later, and so does not see its session's
+    // end as a transaction.
     const lost = failureOf(session.create('/lost'));
     rig.network.isolate(cut.id);
     expect((await lost).outcome).toBe('unknown');
     await eventually('suspended', () => states.includes('suspended'));
-    await eventually('the others drop it', () => rest.every((node) => node.serving && node.tree.exists('/mine') === undefined));
+    await eventually('the others drop it', () =>
+      rest.every((node) => node.serving && node.tree.exists('/mine') === undefined),
+    );
     // Its own server can't know: it shows what it last knew to be committed, and the handle waits.
     expect(cut.tree.exists('/mine')).toBeDefined();
     expect(session.state).toBe('suspended');
@@ -174,48 +186,52 @@ test.each(['follower', 'leader'] as const)(
   },
 );
 
-test.each(['leader', 'follower'] as const)('calls under way on a %s that loses its ensemble end with what became of them', async (role) => {
-  const { leader, others } = await ensemble();
-  const node = role === 'leader' ? leader : others[0];
-  const session = await node.openSession({ timeout: 20_000 });
-  const states = statesOf(session);
-  const calls: Promise<string>[] = [];
-  let done = 0;
-  const write = () =>
-    session.create(`/n${calls.length}`).then(
-      () => {
-        done++;
-        return 'done';
-      },
-      (error: ZabError) => error.outcome,
-    );
-  let lost: Promise<void> | undefined;
-  // Until the loss is noticed, and one call more.
-  while (states.length === 1) {
-    for (let k = 0; k < 20; k++) calls.push(write());
-    await new Promise((resolve) => setImmediate(resolve));
-    if (done > 500 && role === 'leader') rig.network.isolate(leader.id);
-    else if (done > 500) lost ??= rig.kill(leader.id);
-  }
-  const outcomes = await within('all calls end', Promise.all(calls));
-  await lost;
-  rig.network.heal();
-  if (role === 'follower') await rig.start(leader.id);
-  await rig.verify([]);
-  const { tree } = others[1];
-  const first = outcomes.findIndex((outcome) => outcome !== 'done');
-  expect(first).toBeGreaterThan(500);
-  // In the order of the calls: what was done, what nobody knows, what was refused; of the second a first part was done.
-  const kinds = outcomes.filter((outcome, k) => outcome !== outcomes[k - 1]);
-  expect(kinds.slice(0, 2)).toEqual(['done', 'unknown']);
-  expect(kinds.slice(2)).toBeOneOf([[], ['not-done']]);
-  const there = outcomes.map((_, k) => tree.exists(`/n${k}`) !== undefined);
-  const end = there.lastIndexOf(true);
-  expect(end).toBeGreaterThanOrEqual(first - 1);
-  expect(there.slice(0, end + 1)).not.toContain(false);
-  const refused = outcomes.indexOf('not-done');
-  if (refused !== -1) expect(end).toBeLessThan(refused);
-});
+test.each(['leader', 'follower'] as const)(
+  'calls under way on a %s that loses its ensemble end with what became of them',
+  async (role) => {
+    const { leader, others } = await ensemble();
+    const node = role === 'leader' ? leader : others[0];
+    const session = await node.openSession({ timeout: 20_000 });
+    const states = statesOf(session);
+    const calls: Promise<string>[] = [];
+    let done = 0;
+    const write = () =>
+      session.create(`/n${calls.length}`).then(
+        () => {
+          done++;
+          return 'done';
+        },
+        (error: ZabError) => error.outcome,
+      );
+    let lost: Promise<void> | undefined;
+    // Until the loss is noticed, and one call more.
+    while (states.length === 1) {
+      for (let k = 0; k < 20; k++) calls.push(write());
+      await new Promise((resolve) => setImmediate(resolve));
+      if (done > 500 && role === 'leader') rig.network.isolate(leader.id);
+      else if (done > 500) lost ??= rig.kill(leader.id);
+    }
+    const outcomes = await within('all calls end', Promise.all(calls));
+    await lost;
+    rig.network.heal();
+    if (role === 'follower') await rig.start(leader.id);
+    await rig.verify([]);
+    const { tree } = others[1];
+    const first = outcomes.findIndex((outcome) => outcome !== 'done');
+    expect(first).toBeGreaterThan(500);
+    // In the order of the calls: what was done, what nobody knows, what was refused; of the second a first part was
+    // done.
+    const kinds = outcomes.filter((outcome, k) => outcome !== outcomes[k - 1]);
+    expect(kinds.slice(0, 2)).toEqual(['done', 'unknown']);
+    expect(kinds.slice(2)).toBeOneOf([[], ['not-done']]);
+    const there = outcomes.map((_, k) => tree.exists(`/n${k}`) !== undefined);
+    const end = there.lastIndexOf(true);
+    expect(end).toBeGreaterThanOrEqual(first - 1);
+    expect(there.slice(0, end + 1)).not.toContain(false);
+    const refused = outcomes.indexOf('not-done');
+    if (refused !== -1) expect(end).toBeLessThan(refused);
+  },
+);
 
 // ---- calls ----
 
@@ -229,7 +245,9 @@ test('pipelined calls of a session are answered in order, reads between them see
   const seen: string[] = [];
   for (let k = 1; k <= 300; k++) {
     results.push(session.setData('/n', `${k}`, { version: k - 1 }).then(() => order.push(3 * k)));
-    results.push(session.getData('/n').then((data) => order.push(3 * k + 1) && seen.push(`${data.text()}/${data.stat.version}`)));
+    results.push(
+      session.getData('/n').then((data) => order.push(3 * k + 1) && seen.push(`${data.text()}/${data.stat.version}`)),
+    );
     if (k % 10 === 0) results.push(session.sync().then(() => order.push(3 * k + 2)));
     if (k % 25 === 0) {
       const stale = session.setData('/n', 'no', { version: 0 });
@@ -295,7 +313,10 @@ test('the leader removes used empty containers and expired TTL znodes, also afte
   await session.create('/ttl-parent', null, { mode: 'persistentTtl', ttl: 300 });
   await session.create('/ttl-parent/child');
   await session.delete('/used/child');
-  await eventually('container and TTL znode are gone', () => tree.exists('/used') === undefined && tree.exists('/ttl') === undefined);
+  await eventually(
+    'container and TTL znode are gone',
+    () => tree.exists('/used') === undefined && tree.exists('/ttl') === undefined,
+  );
   expect(['/never', '/full', '/ttl-parent'].filter((path) => tree.exists(path) === undefined)).toEqual([]);
   rig.network.isolate(leader.id);
   await eventually('another leader', () => others.every((node) => node.serving && node.leaderId !== leader.id));
@@ -303,7 +324,10 @@ test('the leader removes used empty containers and expired TTL znodes, also afte
   await becomes(session, 'connected');
   await session.delete('/full/child');
   await session.delete('/ttl-parent/child');
-  await eventually('the rest is gone', () => tree.exists('/full') === undefined && tree.exists('/ttl-parent') === undefined);
+  await eventually(
+    'the rest is gone',
+    () => tree.exists('/full') === undefined && tree.exists('/ttl-parent') === undefined,
+  );
   expect(tree.exists('/never')).toBeDefined();
   await rig.verify([]);
 });

@@ -208,13 +208,26 @@ test('a standalone server opens no port for others', async () => {
   }
   const [quorumPort, electionPort] = ports;
   const servers = [{ id: 1, host: '127.0.0.1', quorumPort, electionPort }];
-  const node = make({ id: 1, servers, standalone: true, dataDir: join(folder, 'data'), dataLogDir: join(folder, 'log') });
+  const node = make({
+    id: 1,
+    servers,
+    standalone: true,
+    dataDir: join(folder, 'data'),
+    dataLogDir: join(folder, 'log'),
+  });
   await within('start', node.start());
   const session = await node.openSession();
   await session.create('/a');
   expect(node.tree.getData('/zookeeper/config')?.text()).toBe('');
   expect(await readdir(join(folder, 'log', 'version-2'))).toEqual(['log.100000001']);
-  const state = ['acceptedEpoch', 'currentEpoch', 'snapshot.0', 'zab-ensemble.identity', 'zab-ensemble.log-dir', 'zab-ensemble.watermark'];
+  const state = [
+    'acceptedEpoch',
+    'currentEpoch',
+    'snapshot.0',
+    'zab-ensemble.identity',
+    'zab-ensemble.log-dir',
+    'zab-ensemble.watermark',
+  ];
   expect((await readdir(join(folder, 'data', 'version-2'))).sort()).toEqual(state);
   for (const server of taken) server.close();
 });
@@ -233,7 +246,9 @@ test('without extended types there are no znodes with a TTL', async () => {
 test('a process that started a node and stopped it ends by itself', async () => {
   const [{ quorumPort, electionPort }] = await loopbackServers(1);
   const script = fileURLToPath(new URL('children/solo.ts', import.meta.url));
-  const child = spawn(process.execPath, ['--import', 'tsx', script, folder, String(quorumPort), String(electionPort)], { stdio: 'pipe' });
+  const child = spawn(process.execPath, ['--import', 'tsx', script, folder, String(quorumPort), String(electionPort)], {
+    stdio: 'pipe',
+  });
   let output = '';
   child.stdout.on('data', (chunk) => (output += chunk));
   child.stderr.on('data', (chunk) => (output += chunk));
@@ -250,5 +265,7 @@ test('a process that started a node and stopped it ends by itself', async () => 
 /** Names and contents of a folder's files. */
 async function listing(path: string): Promise<Record<string, string>> {
   const names = (await readdir(path)).sort();
-  return Object.fromEntries(await Promise.all(names.map(async (name) => [name, await readFile(join(path, name), 'latin1')] as const)));
+  return Object.fromEntries(
+    await Promise.all(names.map(async (name) => [name, await readFile(join(path, name), 'latin1')] as const)),
+  );
 }

@@ -16,7 +16,10 @@ async function ensemble(options: Partial<RigOptions> = {}): Promise<{ leader: En
   return rig.roles();
 }
 
-/** A copy of a subtree's data that is kept by events alone: created and changed znodes are read when the event comes, as an application would. */
+/**
+ * A copy of a subtree's data that is kept by events alone: created and changed znodes are read when the event comes, as
+ * an application would.
+ */
 class Mirror {
   readonly events: WatchEvent[] = [];
   readonly created = new Map<string, number>();
@@ -40,7 +43,10 @@ class Mirror {
     expect(this.znodes).toEqual(expected);
     for (const [path, times] of this.created) expect(times, path).toBe(1);
     for (const [k, event] of this.events.entries()) {
-      if (k > 0) expect(compareZxid(event.zxid, this.events[k - 1].zxid), `${event.type} ${event.path}`).toBeGreaterThanOrEqual(0);
+      if (k > 0)
+        expect(compareZxid(event.zxid, this.events[k - 1].zxid), `${event.type} ${event.path}`).toBeGreaterThanOrEqual(
+          0,
+        );
     }
   }
 }
@@ -70,41 +76,46 @@ async function churn(sessions: readonly Session[], name: string, count: number):
   await within('the churn', Promise.all(Array.from({ length: count }, (_, k) => one(k))));
 }
 
-test.each(['the node', 'a session'] as const)('watches of %s lose and repeat nothing over leader changes', async (owner) => {
-  const { others } = await ensemble();
-  const node = others[0];
-  const watching = await node.openSession({ timeout: 60_000 });
-  await watching.create('/dir');
-  await rig.converge();
-  const mirror = new Mirror(node);
-  const source = owner === 'the node' ? node : watching;
-  source.watch('/dir', () => {}, { recursive: true, signal: AbortSignal.abort() });
-  const end = source.watch('/dir', (event) => event.path !== '/dir' && mirror.see(event), { recursive: true });
-  const shots: string[] = [];
-  await watching.getChildren('/dir', { watch: ({ type, path }) => shots.push(`${type} ${path}`) });
-  await watching.exists('/dir/last', { watch: ({ type, path }) => shots.push(`${type} ${path}`) });
-  // Two leader changes, with writes all the time; the watching server never dies.
-  for (let turn = 0; turn < 2; turn++) {
-    const { leader } = await rig.roles();
-    const sessions = await Promise.all([...rig.nodes.values()].filter((n) => n !== leader).map((n) => n.openSession({ timeout: 60_000 })));
-    const changes = churn(sessions, `t${turn}`, 300);
-    await eventually('the churn goes on', () => mirror.created.size > 300 * turn + 20);
-    if (leader === node) rig.network.isolate(leader.id);
-    else await rig.kill(leader.id);
-    await changes;
-    rig.network.heal();
-    if (leader !== node) await rig.start(leader.id);
-  }
-  await eventually('the session is connected', () => watching.state === 'connected');
-  await watching.create('/dir/last');
-  await rig.converge();
-  mirror.check('/dir/');
-  expect(mirror.created.size).toBe(601);
-  expect(shots).toEqual(['childrenChanged /dir', 'created /dir/last']);
-  end();
-  await watching.create('/dir/after');
-  expect(mirror.created.has('/dir/after')).toBe(false);
-});
+test.each(['the node', 'a session'] as const)(
+  'watches of %s lose and repeat nothing over leader changes',
+  async (owner) => {
+    const { others } = await ensemble();
+    const node = others[0];
+    const watching = await node.openSession({ timeout: 60_000 });
+    await watching.create('/dir');
+    await rig.converge();
+    const mirror = new Mirror(node);
+    const source = owner === 'the node' ? node : watching;
+    source.watch('/dir', () => {}, { recursive: true, signal: AbortSignal.abort() });
+    const end = source.watch('/dir', (event) => event.path !== '/dir' && mirror.see(event), { recursive: true });
+    const shots: string[] = [];
+    await watching.getChildren('/dir', { watch: ({ type, path }) => shots.push(`${type} ${path}`) });
+    await watching.exists('/dir/last', { watch: ({ type, path }) => shots.push(`${type} ${path}`) });
+    // Two leader changes, with writes all the time; the watching server never dies.
+    for (let turn = 0; turn < 2; turn++) {
+      const { leader } = await rig.roles();
+      const sessions = await Promise.all(
+        [...rig.nodes.values()].filter((n) => n !== leader).map((n) => n.openSession({ timeout: 60_000 })),
+      );
+      const changes = churn(sessions, `t${turn}`, 300);
+      await eventually('the churn goes on', () => mirror.created.size > 300 * turn + 20);
+      if (leader === node) rig.network.isolate(leader.id);
+      else await rig.kill(leader.id);
+      await changes;
+      rig.network.heal();
+      if (leader !== node) await rig.start(leader.id);
+    }
+    await eventually('the session is connected', () => watching.state === 'connected');
+    await watching.create('/dir/last');
+    await rig.converge();
+    mirror.check('/dir/');
+    expect(mirror.created.size).toBe(601);
+    expect(shots).toEqual(['childrenChanged /dir', 'created /dir/last']);
+    end();
+    await watching.create('/dir/after');
+    expect(mirror.created.has('/dir/after')).toBe(false);
+  },
+);
 
 test('watches get the difference when the replica is replaced by a snapshot', async () => {
   const { leader, others } = await ensemble({ commitLogCount: 20, snapCount: 100 });
@@ -124,7 +135,8 @@ test('watches get the difference when the replica is replaced by a snapshot', as
   const told = (list: string[]) => (event: WatchEvent) => list.push(`${event.type} ${event.path}`);
   session.watch('/dir', told(persistent), { recursive: true });
   const stream = node.watch('/dir/changed');
-  for (const path of ['/dir/gone', '/dir/same', '/dir/changed', '/dir/reborn']) await session.getData(path, { watch: told(shots) });
+  for (const path of ['/dir/gone', '/dir/same', '/dir/changed', '/dir/reborn'])
+    await session.getData(path, { watch: told(shots) });
   await session.exists('/dir/new', { watch: told(shots) });
   await session.getChildren('/dir/changed', { watch: told(shots) });
   await session.getChildren('/dir/same', { watch: told(shots) });

@@ -14,7 +14,10 @@ export interface ApacheServer {
   readonly dir: string;
   readonly dataDir: string;
   readonly pid: number | undefined;
-  /** Resolves when a standalone server serves; of an ensemble's server, when its client port accepts (see {@link modeOf}). Rejects if the process ends. */
+  /**
+   * Resolves when a standalone server serves; of an ensemble's server, when its client port accepts (see
+   * {@link modeOf}). Rejects if the process ends.
+   */
   start(): Promise<void>;
   /** Resolves when the process is gone. @default SIGKILL */
   stop(signal?: NodeJS.Signals): Promise<void>;
@@ -85,7 +88,10 @@ export const apacheClassPath: string = Object.keys(PACKAGES)
   .map((jar) => join(JARS, jar))
   .join(':');
 
-/** Throws an error that names the Debian package for every file that is not there; a file without a folder is a Java archive. */
+/**
+ * Throws an error that names the Debian package for every file that is not there; a file without a folder is a Java
+ * archive.
+ */
 export function requirePackages(...files: string[]): void {
   const missing = files.filter((file) => !existsSync(file.includes('/') ? file : join(JARS, file)));
   if (missing.length === 0) return;
@@ -102,7 +108,9 @@ export function ask(port: number, text: string, limit = 10_000): Promise<string>
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     const socket = connect({ port, host: '127.0.0.1' }, () => socket.write(text));
-    socket.setTimeout(limit, () => socket.destroy(new Error(`no answer from port ${port} to ${text} within ${limit} ms`)));
+    socket.setTimeout(limit, () =>
+      socket.destroy(new Error(`no answer from port ${port} to ${text} within ${limit} ms`)),
+    );
     socket.on('data', (chunk) => chunks.push(chunk));
     socket.on('end', () => resolve(Buffer.concat(chunks).toString()));
     socket.on('error', reject);
@@ -119,7 +127,10 @@ function accepts(port: number): Promise<boolean> {
   });
 }
 
-/** What a server says that it is (`leader`, `follower`, `observer`, `standalone`, `read-only`); undefined while it does not serve or is gone. */
+/**
+ * What a server says that it is (`leader`, `follower`, `observer`, `standalone`, `read-only`); undefined while it does
+ * not serve or is gone.
+ */
 export async function modeOf(server: Pick<ApacheServer, 'fourLetter'>): Promise<string | undefined> {
   try {
     return /^Mode: (.*)$/m.exec(await server.fourLetter('srvr'))?.[1];
@@ -128,7 +139,10 @@ export async function modeOf(server: Pick<ApacheServer, 'fourLetter'>): Promise<
   }
 }
 
-/** A server that does nothing before its `start()`. A `zoo.cfg` that is in `dir` is used as it is, so that a server keeps what it wrote there itself. */
+/**
+ * A server that does nothing before its `start()`. A `zoo.cfg` that is in `dir` is used as it is, so that a server
+ * keeps what it wrote there itself.
+ */
 export function apacheServer(options: ApacheOptions): ApacheServer {
   requirePackages(...Object.keys(PACKAGES));
   return new DebianServer(options);
@@ -201,7 +215,12 @@ class DebianServer implements ApacheServer {
     const output = openSync(join(this.dir, 'stdout'), 'a');
     const flags = jvm ?? [`-Xmx${heapMb}m`, '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
     const settings = { 'log4j.configuration': `file:${join(this.dir, 'log4j.properties')}`, ...properties };
-    const main = ['-cp', apacheClassPath, 'org.apache.zookeeper.server.quorum.QuorumPeerMain', join(this.dir, 'zoo.cfg')];
+    const main = [
+      '-cp',
+      apacheClassPath,
+      'org.apache.zookeeper.server.quorum.QuorumPeerMain',
+      join(this.dir, 'zoo.cfg'),
+    ];
     const java = ['java', ...flags, ...Object.entries(settings).map(([name, value]) => `-D${name}=${value}`), ...main];
     // The kernel ends the server with this process, whatever ends this process.
     this.#process = spawn('setpriv', ['--pdeathsig', 'KILL', ...java], { stdio: ['ignore', output, output] });

@@ -56,7 +56,10 @@ async function play(port: number): Promise<void> {
   await stranger.close();
 }
 
-/** Lines without what differs from run to run: session ids are numbered, identities and deletions at the end of a session sorted. */
+/**
+ * Lines without what differs from run to run: session ids are numbered, identities and deletions at the end of a
+ * session sorted.
+ */
 function comparable(lines: readonly string[]): string[] {
   const sessions: string[] = [];
   const plain = lines.map((line) =>

@@ -35,13 +35,17 @@ test('ZooKeeper is backed up under load, and goes on from it as an ensemble', as
   }
 
   const servers = await loopbackServers(3);
-  const next = servers.map(({ id }, i) => apacheServer({ id, dir: join(folder, `next${id}`), clientPort: ports[i], servers }));
+  const next = servers.map(({ id }, i) =>
+    apacheServer({ id, dir: join(folder, `next${id}`), clientPort: ports[i], servers }),
+  );
   try {
     const made = await Promise.all(next.map(({ dataDir }) => restore(join(folder, 'kept'), dataDir)));
     await Promise.all(next.map((server) => server.start()));
     const session = await connect(ports.map((one) => `127.0.0.1:${one}`).join(), { openTimeout: 120_000 });
     const { children } = await session.getChildren('/');
-    const kept = acknowledged.filter(({ stat }) => compareZxid(stat.czxid, made[0].zxid) <= 0).map(({ path }) => path.slice(1));
+    const kept = acknowledged
+      .filter(({ stat }) => compareZxid(stat.czxid, made[0].zxid) <= 0)
+      .map(({ path }) => path.slice(1));
     expect(kept.length).toBeGreaterThan(100);
     expect(children).toEqual(expect.arrayContaining(kept));
     const { stat } = await session.create('/after', '');

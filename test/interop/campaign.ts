@@ -36,7 +36,8 @@ async function run(ensemble: MixedEnsemble, servers: string): Promise<void> {
 }
 
 /**
- * Of three voters, makes `next` the leader whatever its id is: one of the others misses writes, then the third is killed as the first comes back. Notes the leaders that it kills.
+ * Of three voters, makes `next` the leader whatever its id is: one of the others misses writes, then the third is
+ * killed as the first comes back. Notes the leaders that it kills.
  */
 async function crown(ensemble: MixedEnsemble, next: Member, killed: string[]): Promise<void> {
   const kill = async (victim: Member): Promise<void> => {

@@ -58,7 +58,12 @@ class Apaches {
 
   static async start(config: Readonly<Record<string, string>> = {}): Promise<Apaches> {
     const ports = await freePorts(9);
-    const members = [0, 1, 2].map((i) => ({ id: i + 1, host: '127.0.0.1', quorumPort: ports[3 * i], electionPort: ports[3 * i + 1] }));
+    const members = [0, 1, 2].map((i) => ({
+      id: i + 1,
+      host: '127.0.0.1',
+      quorumPort: ports[3 * i],
+      electionPort: ports[3 * i + 1],
+    }));
     const servers = members.map(({ id }, i) =>
       apacheServer({
         id,
@@ -114,7 +119,8 @@ class Apaches {
 let apaches: Apaches;
 
 async function changesWhileAway(): Promise<void> {
-  // If it is the leader that stands still, the others need syncLimit to notice, and an election: the client, which looks around after two thirds of its timeout, must live on.
+  // If it is the leader that stands still, the others need syncLimit to notice, and an election: the client, which
+  // looks around after two thirds of its timeout, must live on.
   const session = await apaches.open({ timeout: 24_000 });
   await session.create('/away', 'x');
   const seen: string[] = [];
@@ -191,7 +197,10 @@ describe('an ensemble of Apache ZooKeeper', () => {
     ]);
   });
 
-  test('changes while the client is away: one-shot watches get them, those that stay are told that there may be some', changesWhileAway);
+  test(
+    'changes while the client is away: one-shot watches get them, those that stay are told that there may be some',
+    changesWhileAway,
+  );
 
   test('no servers at all: the session expires by the client’s own clock', async () => {
     const session = await apaches.open({ timeout: 3000 });

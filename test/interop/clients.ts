@@ -2,7 +2,10 @@ import { connect } from 'zab-ensemble';
 import { answerCalls, tellParent } from '../../examples/support/processes.ts';
 import { LOAD_PARENTS, Load } from './load.ts';
 
-/* Clients over the wire in a process of their own, steered by the test (see `answerCalls`): killed, it leaves its sessions to expire. */
+/*
+ * Clients over the wire in a process of their own, steered by the test (see `answerCalls`): killed, it leaves its
+ * sessions to expire.
+ */
 
 const loads: Load[] = [];
 

@@ -12,8 +12,13 @@ afterAll(() => rmSync(dir, { recursive: true, force: true }));
 test('an ACL that Apache has stored under another digestAlg admits the same user here', async () => {
   const digestAlg = 'SHA3-256';
   const [clientPort] = await freePorts(1);
-  const logIn = (credential: string) => connect(`127.0.0.1:${clientPort}`, { auth: [{ scheme: 'digest', credential }] });
-  const apache = apacheServer({ dir, clientPort, properties: { 'zookeeper.DigestAuthenticationProvider.digestAlg': digestAlg } });
+  const logIn = (credential: string) =>
+    connect(`127.0.0.1:${clientPort}`, { auth: [{ scheme: 'digest', credential }] });
+  const apache = apacheServer({
+    dir,
+    clientPort,
+    properties: { 'zookeeper.DigestAuthenticationProvider.digestAlg': digestAlg },
+  });
   await apache.start();
   try {
     await using alice = await logIn('alice:secret');

@@ -4,9 +4,15 @@ import { createEnsembleNode, type EnsembleNode, type EnsembleNodeOptions } from 
 import { answerCalls, tellParent } from '../../examples/support/processes.ts';
 import { Load } from './load.ts';
 
-/* One of our replicas in a process of its own, steered by the test (see `answerCalls`), with clients in this process beside those of its client port. */
+/*
+ * One of our replicas in a process of its own, steered by the test (see `answerCalls`), with clients in this process
+ * beside those of its client port.
+ */
 
-export type HostOptions = Omit<EnsembleNodeOptions, 'logger' | 'transport' | 'storage' | 'clock' | 'random' | 'sockets'> & {
+export type HostOptions = Omit<
+  EnsembleNodeOptions,
+  'logger' | 'transport' | 'storage' | 'clock' | 'random' | 'sockets'
+> & {
   readonly logFile: string;
 };
 
@@ -16,7 +22,8 @@ const loads: Load[] = [];
 const handlers = {
   /** Begins the replica; four-letter words tell when it serves. */
   start: ({ logFile, configVersion, ...options }: HostOptions): void => {
-    const write = (level: string, text: string): void => appendFileSync(logFile, `${new Date().toISOString()} ${level} ${text}\n`);
+    const write = (level: string, text: string): void =>
+      appendFileSync(logFile, `${new Date().toISOString()} ${level} ${text}\n`);
     node = createEnsembleNode({
       ...options,
       // It has come as JSON.

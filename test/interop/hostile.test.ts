@@ -6,8 +6,10 @@ import { apacheTarget, type Running } from './differential/servers.ts';
 import { RawClient } from './raw.ts';
 
 /*
- * The rules that hostile requests are judged by (test/port/hostile/rules.ts), held against Apache ZooKeeper 3.8.0: it must answer by them, but where it breaks. Left out is what would take too long
- * or end it: an ACL of 30,000 entries, which it looks at pair by pair for ten seconds, and a check outside a multi, with which it spoils its log (docs/internals/protocol/transactions.md).
+ * The rules that hostile requests are judged by (test/port/hostile/rules.ts), held against Apache ZooKeeper 3.8.0: it
+ * must answer by them, but where it breaks. Left out is what would take too long or end it: an ACL of 30,000 entries,
+ * which it looks at pair by pair for ten seconds, and a check outside a multi, with which it spoils its log
+ * (docs/internals/protocol/transactions.md).
  */
 
 interface Break {
@@ -40,7 +42,11 @@ const BREAKS: readonly Break[] = [
     why: 'to us they are a list that can’t be read',
     matches: named(/^setWatches2, persistent(?:Recursive)?: .*null path$/),
   },
-  { what: 'watch kinds 4 and 5 are -5', why: 'ours are those of later versions', matches: named(/Watches, kind: [45]$/) },
+  {
+    what: 'watch kinds 4 and 5 are -5',
+    why: 'ours are those of later versions',
+    matches: named(/Watches, kind: [45]$/),
+  },
   {
     what: 'a checkWatches of a path that does not begin with a slash is -5',
     why: 'while anybody has a recursive watch; else -121, as ours',
@@ -78,7 +84,8 @@ test('Apache ZooKeeper answers hostile requests by the same rules, but where it 
     const answer = await foe.answer(one);
     if (JSON.stringify(answer) === JSON.stringify(one.expected)) continue;
     const known = BREAKS.find(({ matches }) => matches(one, answer));
-    if (known === undefined) unexplained.push(`${one.name}: ${JSON.stringify(answer)} instead of ${JSON.stringify(one.expected)}`);
+    if (known === undefined)
+      unexplained.push(`${one.name}: ${JSON.stringify(answer)} instead of ${JSON.stringify(one.expected)}`);
     else broken.set(known, (broken.get(known) ?? 0) + 1);
   }
   const list = [...broken].map(([{ what, why }, times]) => `  ${times} times: ${what} (${why})`);
@@ -91,6 +98,7 @@ test('Apache ZooKeeper answers hostile requests by the same rules, but where it 
 test('Apache ZooKeeper takes first frames as ours do', async () => {
   const [port] = apache.target.ports;
   const victim = await RawClient.connect(port, { timeout: 600_000 });
-  for (const handshake of handshakes(victim)) expect(await outcomeOf(port, handshake), handshake.name).toBe(handshake.expected);
+  for (const handshake of handshakes(victim))
+    expect(await outcomeOf(port, handshake), handshake.name).toBe(handshake.expected);
   await victim.drop();
 });

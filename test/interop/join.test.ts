@@ -33,7 +33,9 @@ test('through the election port of any member', async () => {
     }),
   );
   await Promise.all(apaches.map((server) => server.start()));
-  await eventually('they serve', async () => (await Promise.all(apaches.map(modeOf))).every((mode) => mode !== undefined));
+  await eventually('they serve', async () =>
+    (await Promise.all(apaches.map(modeOf))).every((mode) => mode !== undefined),
+  );
 
   const { host, electionPort: theirs } = servers[0];
   node = await within(
@@ -52,7 +54,10 @@ test('through the election port of any member', async () => {
   expect(node.members.servers.map((server) => server.id).sort((a, b) => a - b)).toEqual([1, 2, 3, id]);
   await using client = await connect(`127.0.0.1:${clientPorts[1]}`);
   await catchUp(client);
-  expect((await client.getConfig()).servers.find((server) => server.id === id)).toMatchObject({ quorumPort, client: { port: ownPort } });
+  expect((await client.getConfig()).servers.find((server) => server.id === id)).toMatchObject({
+    quorumPort,
+    client: { port: ownPort },
+  });
   await within('it leaves', node.leave());
   await catchUp(client);
   expect((await client.getConfig()).servers.map((server) => server.id)).toEqual([1, 2, 3]);

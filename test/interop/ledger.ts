@@ -46,7 +46,8 @@ export class Ledger {
       const tag = znode === undefined ? null : znode.data;
       const expected = acked === undefined ? null : acked.tag;
       if (tag !== expected) {
-        if (!perhaps.has(tag)) wrong.push(`${path}: ${tag}, not ${expected} of ${acked?.zxid}, nor one of ${[...perhaps]}`);
+        if (!perhaps.has(tag))
+          wrong.push(`${path}: ${tag}, not ${expected} of ${acked?.zxid}, nor one of ${[...perhaps]}`);
       } else if (znode !== undefined && acked?.zxid !== undefined && znode.stat.mzxid !== acked.zxid) {
         wrong.push(`${path}: of ${znode.stat.mzxid}, not of ${acked.zxid}`);
       }

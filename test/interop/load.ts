@@ -3,7 +3,8 @@ import { CREATOR_ALL_ACL, digestId, type Session, ZabError } from 'zab-ensemble'
 /* What clients do while the servers under them are killed, and what they were told. */
 
 /**
- * What a client tells about one znode, in order. `tag` is the data that it writes, unique for each write; null is a deletion.
+ * What a client tells about one znode, in order. `tag` is the data that it writes, unique for each write; null is a
+ * deletion.
  * - try: about to ask for it; who is never told how it ended may find it done or not;
  * - ack: it was done, in the transaction `zxid` (absent when only its effect was seen);
  * - no: it surely was not done.
@@ -121,7 +122,12 @@ export class Load {
   }
 
   /** Tells how a write of `tag` to `path` goes. `zxidOf` finds the transaction in the answer. */
-  async #write<T>(path: string, tag: string | null, write: () => Promise<T>, zxidOf: (answer: T) => string | undefined): Promise<T> {
+  async #write<T>(
+    path: string,
+    tag: string | null,
+    write: () => Promise<T>,
+    zxidOf: (answer: T) => string | undefined,
+  ): Promise<T> {
     this.#tell({ kind: 'try', path, tag });
     try {
       const answer = await write();
@@ -144,7 +150,8 @@ export class Load {
       () => session.create(path, tag),
       (made) => made.stat.czxid.toString(),
     );
-    if (seen[0] !== 'created') this.#tell({ kind: 'bad', what: `no event before the answer to create ${path} (${stat.czxid}): ${seen}` });
+    if (seen[0] !== 'created')
+      this.#tell({ kind: 'bad', what: `no event before the answer to create ${path} (${stat.czxid}): ${seen}` });
   }
 
   get #counterPath(): string {
@@ -219,8 +226,9 @@ export class Load {
   }
 
   /**
-   * A znode that its maker gives to somebody else, and may not change any more. The one of the last time is tried: while a change of an ACL is under way, a leader of ZooKeeper
-   * 3.8.0 still goes by the one before, even for those who have had the answer from a follower that was quicker.
+   * A znode that its maker gives to somebody else, and may not change any more. The one of the last time is tried:
+   * while a change of an ACL is under way, a leader of ZooKeeper 3.8.0 still goes by the one before, even for those who
+   * have had the answer from a follower that was quicker.
    */
   async #guarded(session: Session, path: string, tag: string): Promise<void> {
     const last = this.#given;
@@ -274,7 +282,10 @@ export class Load {
   }
 }
 
-/** A session that has just lost its server can't be closed, and would live on: it is tried until it can be, or has expired. */
+/**
+ * A session that has just lost its server can't be closed, and would live on: it is tried until it can be, or has
+ * expired.
+ */
 async function closed(session: Session): Promise<void> {
   while (session.state === 'connected' || session.state === 'suspended') {
     await session.close().catch(() => new Promise((resolve) => setTimeout(resolve, 10)));

@@ -88,7 +88,10 @@ export class OurMember implements Member {
   }
   async start(): Promise<void> {
     mkdirSync(this.dataDir, { recursive: true });
-    const child = new Child<HostHandlers>(`server ${this.id}`, new URL('host.ts', import.meta.url), ['--import', 'tsx']);
+    const child = new Child<HostHandlers>(`server ${this.id}`, new URL('host.ts', import.meta.url), [
+      '--import',
+      'tsx',
+    ]);
     child.onNote = (note) => this.onNote(note as Note);
     this.#child = child;
     await child.call('start', this.options);

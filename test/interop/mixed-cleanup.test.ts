@@ -3,7 +3,10 @@ import { connect } from '../../src/index.ts';
 import { eventually } from '../ensemble/client.ts';
 import { MixedEnsemble } from './mixed.ts';
 
-/* What a leader removes by itself: empty containers and expired TTL znodes, whichever kind of server made them and whichever leads. */
+/*
+ * What a leader removes by itself: empty containers and expired TTL znodes, whichever kind of server made them and
+ * whichever leads.
+ */
 
 let ensemble: MixedEnsemble | undefined;
 afterEach(async () => {
@@ -30,7 +33,8 @@ test.each(['aoa', 'oao'])('%s: the leader removes containers and TTL znodes, and
       await session.delete(`/container-${name}/child`);
     }
     await using session = await connect(`127.0.0.1:${leader.clientPort}`, { timeout: 20_000 });
-    const left = async () => (await session.getChildren('/')).children.filter((name) => /^(?:container|ttl)-/.test(name));
+    const left = async () =>
+      (await session.getChildren('/')).children.filter((name) => /^(?:container|ttl)-/.test(name));
     await eventually('all are removed', async () => (await left()).length === 0);
     const tree = await ensemble.equalTrees();
     expect([...tree.keys()].filter((path) => path.startsWith('/kept-'))).toHaveLength(members.length * (round + 1));

@@ -23,7 +23,8 @@ test.each(['aoa', 'oao'])('%s: with reconfig enabled a version above 0 goes roun
   await ensemble.startAll();
   await ensemble.startClients();
   const led = new Set<string>();
-  // The one with the largest id leads first; from then on the leader is killed in turn, until all were gone once and have nothing but their disks.
+  // The one with the largest id leads first; from then on the leader is killed in turn, until all were gone once and
+  // have nothing but their disks.
   for (let round = 0; round < 4; round++) {
     const leader = await ensemble.settled();
     led.add(leader.kind);
@@ -59,7 +60,9 @@ test('our server starts from the files that Apache’s has left: its zoo.cfg, wh
     expect(readdirSync(server.dir).some((name) => /^zoo\.cfg\.dynamic\.[0-9a-f]{9}$/.test(name))).toBe(true);
     const { options, warnings } = await configFromZooCfg(join(server.dir, 'zoo.cfg'));
     expect(warnings.filter((text) => !/admin\.enableServer|autopurge/.test(text))).toEqual([]);
-    const other = ensemble.put(new OurMember({ ...options, logFile: join(server.dir, 'node.log') }, false, ledger.take));
+    const other = ensemble.put(
+      new OurMember({ ...options, logFile: join(server.dir, 'node.log') }, false, ledger.take),
+    );
     expect([other.id, other.clientPort, other.dataDir]).toEqual([id, server.clientPort, server.dataDir]);
     await other.start();
     await ensemble.settled();
@@ -104,7 +107,8 @@ test('replicas go along when the ensemble gets other members, vote by them, and 
       60_000,
     );
 
-  // One of ours joins as a voter. Those that run already have never heard of it, and it follows without a vote until it is added.
+  // One of ours joins as a voter. Those that run already have never heard of it, and it follows without a vote until it
+  // is added.
   const { fifth, line } = await oneMore(ensemble);
   await fifth.start();
   await ensemble.settled();
@@ -114,7 +118,8 @@ test('replicas go along when the ensemble gets other members, vote by them, and 
   for (const member of [second, fifth, observer]) await knowsVoters(member, 4);
   await ensemble.progress(50);
 
-  // Three of the four are a quorum, three of five with the observer would be too; two of the three before would have been another.
+  // Three of the four are a quorum, three of five with the observer would be too; two of the three before would have
+  // been another.
   await ensemble.pauseClients();
   await ensemble.equalTrees();
   await third.kill();
@@ -140,12 +145,17 @@ test('replicas go along when the ensemble gets other members, vote by them, and 
   await reconfig('5');
   await ensemble.settled(four);
   for (const member of [second, observer]) await knowsVoters(member, 3);
-  // One that was removed while it was away comes back as a follower without a vote, and so does one that is removed while it is there.
+  // One that was removed while it was away comes back as a follower without a vote, and so does one that is removed
+  // while it is there.
   await fifth.start();
   await ensemble.settled();
   await reconfig('2');
   for (const member of [second, fifth, observer]) await knowsVoters(member, 2);
-  expect(await Promise.all([second, fifth, observer].map((m) => m.mode()))).toEqual(['follower', 'follower', 'observer']);
+  expect(await Promise.all([second, fifth, observer].map((m) => m.mode()))).toEqual([
+    'follower',
+    'follower',
+    'observer',
+  ]);
   await ensemble.resumeClients();
   await ensemble.progress(50);
   await ensemble.pauseClients();
@@ -179,8 +189,15 @@ test('the client port moves with the configuration, and connections stay', async
   session.on('state', (state) => states.push(state));
   const [port] = await freePorts(1);
   const { quorumPort, electionPort } = ensemble.ours[0].options.servers[0];
-  await python('reconfig.py', String(second.clientPort), SUPER, `server.1=127.0.0.1:${quorumPort}:${electionPort};127.0.0.1:${port}`);
-  await eventually('the new port answers', async () => /^Mode: follower$/m.test(await ask(port, 'srvr').catch(() => '')));
+  await python(
+    'reconfig.py',
+    String(second.clientPort),
+    SUPER,
+    `server.1=127.0.0.1:${quorumPort}:${electionPort};127.0.0.1:${port}`,
+  );
+  await eventually('the new port answers', async () =>
+    /^Mode: follower$/m.test(await ask(port, 'srvr').catch(() => '')),
+  );
   await eventually('the old port is closed', () => first.fourLetter('srvr').then(Boolean, () => true));
   await session.create('/still-here');
   expect(states).toEqual([]);
@@ -202,7 +219,10 @@ test.each(['aoo', 'oaa'])('%s: groups and weights mean the same to both', async 
   await ensemble.settled();
   await second.kill();
   // One vote of two is no quorum, whatever a server without a vote says.
-  await eventually('nobody serves', async () => (await weightless.mode()) === undefined && (await third.mode()) === undefined);
+  await eventually(
+    'nobody serves',
+    async () => (await weightless.mode()) === undefined && (await third.mode()) === undefined,
+  );
   await second.start();
   expect((await ensemble.settled()).id).toBeGreaterThan(1);
   await write('/again');

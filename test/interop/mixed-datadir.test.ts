@@ -11,7 +11,10 @@ import { ApacheMember, type Member, OurMember } from './members.ts';
 import { MixedEnsemble, SUPER, SUPER_DIGEST } from './mixed.ts';
 import { dump } from './trees.ts';
 
-/* A data directory belongs to whoever is started on it: it goes from Apache's server to ours and back, each time after a kill in the middle of the work. */
+/*
+ * A data directory belongs to whoever is started on it: it goes from Apache's server to ours and back, each time after
+ * a kill in the middle of the work.
+ */
 
 let ensemble: MixedEnsemble | undefined;
 const loose: Member[] = [];
@@ -109,8 +112,17 @@ async function alone(compression: string): Promise<{ apache: ApacheMember; ours:
     'zookeeper.snapshot.compression.method': compression,
     'zookeeper.DigestAuthenticationProvider.superDigest': SUPER_DIGEST,
   };
-  const apache = new ApacheMember(apacheServer({ dir, clientPort, config: { snapCount: 20, preAllocSize: 64 }, properties }), false);
-  const common = { dataDir: apache.dataDir, clientPort, clientHost: '127.0.0.1', fourLetterWords: ['*'], superDigest: SUPER_DIGEST };
+  const apache = new ApacheMember(
+    apacheServer({ dir, clientPort, config: { snapCount: 20, preAllocSize: 64 }, properties }),
+    false,
+  );
+  const common = {
+    dataDir: apache.dataDir,
+    clientPort,
+    clientHost: '127.0.0.1',
+    fourLetterWords: ['*'],
+    superDigest: SUPER_DIGEST,
+  };
   const servers = [{ id: 1, host: '127.0.0.1', quorumPort, electionPort }];
   const ours = new OurMember(
     { id: 1, servers, standalone: true, digest: true, logFile: join(dir, 'node.log'), ...common },
@@ -150,7 +162,8 @@ test('snapshots compressed by snappy are not read: all must be in the log, or it
   await eventually('it serves', async () => (await ours.mode()) !== undefined);
   expect(await treeOf(ours)).toEqual(tree);
   await ours.kill();
-  for (const name of files(ours)) if (name === 'log.1' || /^snapshot\.[^.]*$/.test(name)) rmSync(join(ours.dataDir, 'version-2', name));
+  for (const name of files(ours))
+    if (name === 'log.1' || /^snapshot\.[^.]*$/.test(name)) rmSync(join(ours.dataDir, 'version-2', name));
   await ours.start();
   await eventually('it has refused', () => /FATAL/.test(ours.log()));
   expect(ours.log()).toMatch(/FATAL.*snapshot\.\w+\.snappy/);

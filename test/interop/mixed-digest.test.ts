@@ -24,7 +24,10 @@ function adler32(bytes: Uint8Array): number {
   return b * 65536 + a;
 }
 
-/** Puts one text for another of the same length into every record of a server's log, and makes the checksums right again (docs/internals/protocol/files.md#transaction-log). */
+/**
+ * Puts one text for another of the same length into every record of a server's log, and makes the checksums right again
+ * (docs/internals/protocol/files.md#transaction-log).
+ */
 function rewriteLog({ dataDir }: Member, from: string, to: string): void {
   const folder = join(dataDir, 'version-2');
   for (const name of readdirSync(folder).filter((file) => file.startsWith('log.'))) {
@@ -44,7 +47,9 @@ const mismatchesAt = async (m: ApacheMember): Promise<number> =>
   Number(/^zk_digest_mismatches_count\t(\d+)$/m.exec(await m.fourLetter('mntr'))?.[1]);
 const mismatchesOf = async (m: OurMember): Promise<number> => (await m.metrics()).digestMismatches;
 
-/** A follower is killed, its tree is made another one behind its back, and it comes again; then there are more writes. */
+/**
+ * A follower is killed, its tree is made another one behind its back, and it comes again; then there are more writes.
+ */
 async function spoil(running: MixedEnsemble, follower: Member): Promise<void> {
   const [first] = running.members;
   const { clientPort } = follower === first ? running.members[2] : first;

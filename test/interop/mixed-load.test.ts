@@ -37,7 +37,8 @@ async function flood(session, path: string, onAnswer = () => {}) {
   await session.create(path);
   const calls = Array.from({ length: 150 }, (_, i) => {
     if (i % 10 === 4) return session.sync();
-    if (i % 10 === 9) return expect(session.setData(`${path}/missing`, VALUE)).rejects.toMatchObject({ code: 'NO_NODE' });
+    if (i % 10 === 9)
+      return expect(session.setData(`${path}/missing`, VALUE)).rejects.toMatchObject({ code: 'NO_NODE' });
     return session
       .setData(path, VALUE)
       .then(({ version }) => version)
@@ -49,7 +50,9 @@ async function flood(session, path: string, onAnswer = () => {}) {
 
 test('floods of several clients of an Apache follower are answered, and the epoch stays', async () => {
   const { apache, nodes } = await ensembleWithApacheAs(1);
-  const clients = await Promise.all([1, 2, 3].map(() => connect(`127.0.0.1:${apache.clientPort}`, { timeout: 30_000 })));
+  const clients = await Promise.all(
+    [1, 2, 3].map(() => connect(`127.0.0.1:${apache.clientPort}`, { timeout: 30_000 })),
+  );
   cleanup.push(() => Promise.all(clients.map((client) => client.close())));
   const inside = await nodes[1].openSession();
   await Promise.all([inside, ...clients].map((session, i) => flood(session, `/flood-${i}`)));

@@ -46,7 +46,10 @@ async function change(mixed: MixedEnsemble, at: Member, what: MembersChange, wan
     try {
       await session.ready();
       await session.sync();
-      return shown((await session.getConfig()).servers) === wanted || shown((await session.reconfigure(what)).servers) === wanted;
+      return (
+        shown((await session.getConfig()).servers) === wanted ||
+        shown((await session.reconfigure(what)).servers) === wanted
+      );
     } catch (error) {
       if (error instanceof ZabError && MAY_REPEAT.includes(error.code)) return false;
       throw error;
@@ -54,7 +57,10 @@ async function change(mixed: MixedEnsemble, at: Member, what: MembersChange, wan
   });
   const areKnown = async ({ clientPort }: Member): Promise<void> => {
     await using other = await connect(`127.0.0.1:${clientPort}`, { timeout: 20_000 });
-    await eventually(`port ${clientPort} shows ${wanted}`, async () => shown((await other.getConfig()).servers) === wanted);
+    await eventually(
+      `port ${clientPort} shows ${wanted}`,
+      async () => shown((await other.getConfig()).servers) === wanted,
+    );
   };
   await Promise.all(mixed.members.map(areKnown));
   await mixed.progress(20);
@@ -73,7 +79,8 @@ test.each(['aao', 'oao', 'oaa', 'ooa', 'aoa', 'aoo'])('%s', async (mix) => {
   });
   const observer = (member: Member): ServerSpec => ({ ...voter(member), role: 'observer' });
   const make = (at: Member, what: MembersChange, ...wanted: ServerSpec[]) => change(mixed, at, what, shown(wanted));
-  const isNow = (member: Member, mode: Mode) => eventually(`server ${member.id} is ${mode}`, async () => (await member.mode()) === mode);
+  const isNow = (member: Member, mode: Mode) =>
+    eventually(`server ${member.id} is ${mode}`, async () => (await member.mode()) === mode);
 
   await make(second, { remove: [third.id] }, voter(first), voter(second));
   await make(third, { add: [observer(third)] }, voter(first), voter(second), observer(third));

@@ -4,8 +4,8 @@ import type { Member } from './members.ts';
 import { MixedEnsemble } from './mixed.ts';
 
 /*
- * A server stands still for longer than syncLimit, in the middle of its turn and with full socket buffers, and goes on as if nothing had happened. Nothing that was
- * acknowledged may be lost, whoever leads and whoever dies meanwhile.
+ * A server stands still for longer than syncLimit, in the middle of its turn and with full socket buffers, and goes on
+ * as if nothing had happened. Nothing that was acknowledged may be lost, whoever leads and whoever dies meanwhile.
  */
 
 let ensemble: MixedEnsemble | undefined;
@@ -69,7 +69,8 @@ test.each(['aoa', 'oao'])('%s: ours is paused', async (servers) => {
   await allIsWell(running);
 });
 
-// Nobody is killed here: what Apache's acknowledged and then forgets is on the disks of the others, and must come back from there.
+// Nobody is killed here: what Apache's acknowledged and then forgets is on the disks of the others, and must come back
+// from there.
 test('ooa: Apache’s is paused', async () => {
   const running = await underLoad('ooa');
   const [apache] = running.apaches;

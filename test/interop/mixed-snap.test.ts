@@ -5,7 +5,10 @@ import { within } from '../ensemble/client.ts';
 import type { Member } from './members.ts';
 import { MixedEnsemble, SUPER } from './mixed.ts';
 
-/* A server that has nothing joins an ensemble with a large tree and many sessions, while it is written to: it gets a snapshot from a leader of the other kind. */
+/*
+ * A server that has nothing joins an ensemble with a large tree and many sessions, while it is written to: it gets a
+ * snapshot from a leader of the other kind.
+ */
 
 /** So many that our leader tells their number with its SNAP. */
 const FOLDERS = 27;

@@ -4,8 +4,9 @@ import { eventually, within } from '../ensemble/client.ts';
 import { MixedEnsemble } from './mixed.ts';
 
 /*
- * Our leader answers a sync when a quorum has confirmed it, Apache's at once. A server of Apache's takes the answers to what it forwards in the order in which it has forwarded it: were a
- * commit to overtake the answer to a sync, none of its clients would ever be told of a write again.
+ * Our leader answers a sync when a quorum has confirmed it, Apache's at once. A server of Apache's takes the answers to
+ * what it forwards in the order in which it has forwarded it: were a commit to overtake the answer to a sync, none of
+ * its clients would ever be told of a write again.
  */
 
 let ensemble: MixedEnsemble | undefined;
@@ -34,9 +35,14 @@ test('syncs and writes at once, at a follower and an observer of Apache’s unde
     });
     await within(`every call at server ${m.id} is answered`, Promise.all(done), 60_000);
     // A new session has nothing to do with those before it.
-    await within('and those of a new session', Promise.all([connect(at).then((session) => session.close()), sessions[0].sync()]));
+    await within(
+      'and those of a new session',
+      Promise.all([connect(at).then((session) => session.close()), sessions[0].sync()]),
+    );
     await Promise.all(sessions.map((session) => session.close()));
   }
-  await eventually('nobody waits', async () => /^zk_outstanding_requests\t0$/m.test(await apaches[0].fourLetter('mntr')));
+  await eventually('nobody waits', async () =>
+    /^zk_outstanding_requests\t0$/m.test(await apaches[0].fourLetter('mntr')),
+  );
   await ensemble.equalTrees();
 });

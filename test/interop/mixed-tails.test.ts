@@ -6,7 +6,10 @@ import { eventually } from '../ensemble/client.ts';
 import type { Member } from './members.ts';
 import { MixedEnsemble } from './mixed.ts';
 
-/* A leader that logged alone what nobody else has, and then comes back as the other kind of server's follower: what it has too much must go. */
+/*
+ * A leader that logged alone what nobody else has, and then comes back as the other kind of server's follower: what it
+ * has too much must go.
+ */
 
 let ensemble: MixedEnsemble | undefined;
 afterEach(async () => {
@@ -28,7 +31,8 @@ async function create(member: Member, ...paths: string[]): Promise<void> {
 }
 
 /**
- * Server 3 leads, and logs a session and some znodes that no other server gets to hear of: those stand still, and then all are killed. Server 2 leads the next epoch.
+ * Server 3 leads, and logs a session and some znodes that no other server gets to hear of: those stand still, and then
+ * all are killed. Server 2 leads the next epoch.
  */
 async function tailOn3(servers: string): Promise<MixedEnsemble> {
   const made = await MixedEnsemble.make({ servers });

@@ -8,9 +8,11 @@ const pem = (name: string): string => readFileSync(new URL(`../vectors/stores/${
 const [own, authority] = [pem('server.pem'), pem('ca.pem')];
 
 /* The id decides which server dials which, so every order is a case of its own. */
-test.each(some(['oao'], ['aoa', 'aao', 'oaa', 'aoo', 'ooa']))('leaders of %s are killed, with TLS between the servers', (servers) =>
-  campaign(servers, {
-    apache: { config: { sslQuorum: 'true', ...QUORUM_STORES } },
-    ours: { quorumTls: { key: own, cert: own, ca: authority } },
-  }),
+test.each(some(['oao'], ['aoa', 'aao', 'oaa', 'aoo', 'ooa']))(
+  'leaders of %s are killed, with TLS between the servers',
+  (servers) =>
+    campaign(servers, {
+      apache: { config: { sslQuorum: 'true', ...QUORUM_STORES } },
+      ours: { quorumTls: { key: own, cert: own, ca: authority } },
+    }),
 );

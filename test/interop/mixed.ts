@@ -36,7 +36,10 @@ export interface MixedOptions {
 function weightLines(servers: readonly ServerSpec[]): Record<string, string | number> {
   const grouped = servers.filter((s) => s.group !== undefined);
   if (grouped.length === 0) return {};
-  return { 'group.1': grouped.map((s) => s.id).join(':'), ...Object.fromEntries(grouped.map((s) => [`weight.${s.id}`, s.weight ?? 1])) };
+  return {
+    'group.1': grouped.map((s) => s.id).join(':'),
+    ...Object.fromEntries(grouped.map((s) => [`weight.${s.id}`, s.weight ?? 1])),
+  };
 }
 
 export class MixedEnsemble {
@@ -119,7 +122,9 @@ export class MixedEnsemble {
     return this.members.filter((m): m is ApacheMember => m instanceof ApacheMember);
   }
 
-  /** Puts the other kind of server on the data directory and the ports of one that has been killed; it is not started. */
+  /**
+   * Puts the other kind of server on the data directory and the ports of one that has been killed; it is not started.
+   */
   exchange(member: Member): Member {
     return this.put(this.#make(member.id, member.kind === 'ours'));
   }
@@ -151,12 +156,17 @@ export class MixedEnsemble {
       return leader !== undefined && modes.every((mode) => mode !== undefined);
     };
     await eventually('every server serves, and one leads', ask, 60_000).catch((error: Error) => {
-      throw new Error(`${error.message}\n${members.map((m, i) => `server ${m.id} (${m.kind}): ${modes[i]}`).join('\n')}`);
+      throw new Error(
+        `${error.message}\n${members.map((m, i) => `server ${m.id} (${m.kind}): ${modes[i]}`).join('\n')}`,
+      );
     });
     return leader as Member;
   }
 
-  /** Waits until the trees of `members` are equal, and gives it by path; when they don't become equal, fails with what differs. */
+  /**
+   * Waits until the trees of `members` are equal, and gives it by path; when they don't become equal, fails with what
+   * differs.
+   */
   equalTrees(members: readonly Member[] = this.members): Promise<Map<string, DumpedZnode>> {
     return equalTrees(members, SUPER);
   }
@@ -164,20 +174,25 @@ export class MixedEnsemble {
   // ---- clients ----
 
   /**
-   * Starts clients, `width` of each sort: for each server those that have only that one and, if it is ours, those in its process, and twice as many that go to any server.
+   * Starts clients, `width` of each sort: for each server those that have only that one and, if it is ours, those in
+   * its process, and twice as many that go to any server.
    */
   async startClients(width = 1): Promise<void> {
     const { members } = this;
     const names = (name: string) => Array.from({ length: width }, (_, k) => `${name}-${k}`);
     const at = (of: readonly Member[]) => of.map((m) => `127.0.0.1:${m.clientPort}`).join(',');
     for (const name of ['closing', 'leaving']) {
-      const child = new Child<ClientHandlers>(`${name} clients`, new URL('clients.ts', import.meta.url), ['--import', 'tsx']);
+      const child = new Child<ClientHandlers>(`${name} clients`, new URL('clients.ts', import.meta.url), [
+        '--import',
+        'tsx',
+      ]);
       child.onNote = (note) => this.ledger.take(note as Note);
       this.#clients.push(child);
       if (name === 'closing') await child.call('makeParents', { servers: at(members) });
       for (const client of names(`${name}-any`)) await child.call('load', { client, servers: at(members) });
       const own = members.filter((m) => (m.id % 2 === 0) === (name === 'closing'));
-      for (const m of own) for (const client of names(`${name}-${m.id}`)) await child.call('load', { client, servers: at([m]) });
+      for (const m of own)
+        for (const client of names(`${name}-${m.id}`)) await child.call('load', { client, servers: at([m]) });
     }
     for (const m of this.ours) {
       m.clients.push(...names(`inside-${m.id}`));
@@ -185,7 +200,10 @@ export class MixedEnsemble {
     }
   }
 
-  /** Every process with clients does this: `pause` resolves when nothing is under way any more, `close` closes the sessions too. */
+  /**
+   * Every process with clients does this: `pause` resolves when nothing is under way any more, `close` closes the
+   * sessions too.
+   */
   async #all(verb: 'pause' | 'resume' | 'close'): Promise<void> {
     const here = this.#clients.map((child) => child.call(verb, undefined as never));
     const inside = this.ours.map((m) => m.child?.call(verb, undefined as never));
@@ -200,7 +218,10 @@ export class MixedEnsemble {
     return this.#all('resume');
   }
 
-  /** Ends all clients: half of those over the wire leave their sessions to expire, the others close theirs. Waits until all ephemeral znodes are gone. */
+  /**
+   * Ends all clients: half of those over the wire leave their sessions to expire, the others close theirs. Waits until
+   * all ephemeral znodes are gone.
+   */
   async endClients(): Promise<void> {
     await this.pauseClients();
     await this.#clients.pop()?.kill();

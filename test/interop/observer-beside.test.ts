@@ -23,7 +23,12 @@ class Beside implements AsyncDisposable {
   readonly #observer: ApacheMember;
   readonly #servers: readonly ApacheMember[];
 
-  private constructor(ids: readonly number[], observer: number, ports: number[], config: Readonly<Record<string, string | number>>) {
+  private constructor(
+    ids: readonly number[],
+    observer: number,
+    ports: number[],
+    config: Readonly<Record<string, string | number>>,
+  ) {
     const member = (id: number): ApacheMember => ({
       id,
       host: '127.0.0.1',
@@ -36,12 +41,22 @@ class Beside implements AsyncDisposable {
     const { quorumPort, electionPort } = this.#observer;
     this.line = `server.${observer}=127.0.0.1:${quorumPort}:${electionPort}:observer;127.0.0.1:${this.observerPort}`;
     this.apaches = this.#servers.map(({ id }) =>
-      apacheServer({ id, dir: join(this.dir, `${id}`), clientPort: ports.pop() as number, servers: this.#servers, config }),
+      apacheServer({
+        id,
+        dir: join(this.dir, `${id}`),
+        clientPort: ports.pop() as number,
+        servers: this.#servers,
+        config,
+      }),
     );
   }
 
   /** Starts Apache's servers `ids`, who know nothing of an observer. */
-  static async start(ids: readonly number[], observer: number, config: Readonly<Record<string, string | number>> = {}): Promise<Beside> {
+  static async start(
+    ids: readonly number[],
+    observer: number,
+    config: Readonly<Record<string, string | number>> = {},
+  ): Promise<Beside> {
     const beside = new Beside(ids, observer, await freePorts(3 * (ids.length + 1)), { tickTime: 1000, ...config });
     await Promise.all(beside.apaches.map((server) => server.start()));
     await beside.leader();
@@ -73,7 +88,10 @@ class Beside implements AsyncDisposable {
     const lines = ['tickTime=1000', 'initLimit=10', 'syncLimit=5', `dataDir=${data}`, '4lw.commands.whitelist=*'];
     const dynamic = join(dir, 'observer.cfg.dynamic');
     if (isDynamic) writeFileSync(dynamic, [...servers, line].join('\n'));
-    writeFileSync(this.file, [...lines, ...(isDynamic ? [`dynamicConfigFile=${dynamic}`] : [...servers, line])].join('\n'));
+    writeFileSync(
+      this.file,
+      [...lines, ...(isDynamic ? [`dynamicConfigFile=${dynamic}`] : [...servers, line])].join('\n'),
+    );
     return new ServerProcess(this.file);
   }
 
@@ -136,7 +154,9 @@ test('with reconfig enabled they must: the observer waits and says why, until it
   const { apaches, observerPort, line } = beside;
   const waiting = beside.observe();
   observer = waiting;
-  await eventually('it says why it waits', () => /ignoring the votes of server \d+: it has a newer configuration/.test(waiting.stderr));
+  await eventually('it says why it waits', () =>
+    /ignoring the votes of server \d+: it has a newer configuration/.test(waiting.stderr),
+  );
   await python('reconfig.py', String(apaches[0].clientPort), SUPER, line);
   await waiting.says(/serving: observing/);
   await carries(apaches[0].clientPort, observerPort, '/there');
@@ -159,7 +179,9 @@ test('the observer goes along with whoever comes and goes, and keeps the members
   ] as const) {
     observer.forget();
     await python('reconfig.py', String(port), SUPER, what);
-    const [, kept] = await observer.says(/the members of the ensemble have changed and are saved in (.*\.dynamic\.[0-9a-f]+)/);
+    const [, kept] = await observer.says(
+      /the members of the ensemble have changed and are saved in (.*\.dynamic\.[0-9a-f]+)/,
+    );
     await carries(port, observerPort, path);
     const { options } = await configFromZooCfg(file);
     expect(options.servers.map(({ id }) => id).sort()).toEqual(members);

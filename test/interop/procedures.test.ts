@@ -68,14 +68,22 @@ test('followers of Apache’s apply what procedures do, and read it from their l
   for (const path of ['/bank', '/bank/a', '/bank/b']) await setup.create(path, '100');
   await setup.close();
 
-  const sessions = [await leader.openSession(), await follower.openSession(), await sessionAt(ours[0]), await sessionAt(ours[1])];
+  const sessions = [
+    await leader.openSession(),
+    await follower.openSession(),
+    await sessionAt(ours[0]),
+    await sessionAt(ours[1]),
+  ];
   for (let round = 0; round < 20; round++) {
     const [from, to] = round % 2 === 0 ? ['a', 'b'] : ['b', 'a'];
     await Promise.all(sessions.map((session) => session.call('transfer', { from, to, amount: 7 + round })));
     await expect(sessions[round % 4].call('missing')).rejects.toThrow(
       `UNIMPLEMENTED: procedure missing is not among the procedures of server ${leader.id}, which leads`,
     );
-    await expect(sessions[round % 4].call('transfer')).rejects.toMatchObject({ code: 'SYSTEM_ERROR', procedure: 'transfer' });
+    await expect(sessions[round % 4].call('transfer')).rejects.toMatchObject({
+      code: 'SYSTEM_ERROR',
+      procedure: 'transfer',
+    });
   }
   // Its server knows nothing of the procedure's answer.
   const beside = await sessionAt(apaches[0]);

@@ -1,9 +1,20 @@
 import { connect as dial, type Socket } from 'node:net';
 import Long from 'long';
 import type { SyncRequest, WriteRequest } from '../../src/model/records.ts';
-import { type ConnectRequest, type ConnectResponse, decodeConnectResponse, encodeConnectRequest } from '../../src/wire/client-connect.ts';
+import {
+  type ConnectRequest,
+  type ConnectResponse,
+  decodeConnectResponse,
+  encodeConnectRequest,
+} from '../../src/wire/client-connect.ts';
 import { decodeWatcherEvent, readReplyHeader } from '../../src/wire/client-replies.ts';
-import { encodeReadRequest, isReadOp, type ReadRequest, writeRequestHeader, Xid } from '../../src/wire/client-requests.ts';
+import {
+  encodeReadRequest,
+  isReadOp,
+  type ReadRequest,
+  writeRequestHeader,
+  Xid,
+} from '../../src/wire/client-requests.ts';
 import { JuteReader, JuteWriter } from '../../src/wire/jute.ts';
 import { encodeRequestBody } from '../../src/wire/requests.ts';
 
@@ -37,7 +48,10 @@ export class ConnectionClosed extends Error {
   override readonly name = 'ConnectionClosed';
 }
 
-/** Longest wait for an answer, ms: past it a test fails with the name of what it waits for instead of its own time limit. */
+/**
+ * Longest wait for an answer, ms: past it a test fails with the name of what it waits for instead of its own time
+ * limit.
+ */
 const PATIENCE = 30_000;
 
 const NEW_SESSION: ConnectRequest = {
@@ -152,7 +166,10 @@ export class RawClient {
     return outcome;
   }
 
-  /** Sends any operation with any body. What is sent in one turn of the event loop leaves in one write. The reply has the number of the request, or `answeredAs`. */
+  /**
+   * Sends any operation with any body. What is sent in one turn of the event loop leaves in one write. The reply has
+   * the number of the request, or `answeredAs`.
+   */
   send(op: number, body: Uint8Array, xid = this.nextXid(), answeredAs = xid): Promise<RawReply | 'closed'> {
     const answer = this.expect(answeredAs);
     this.write(frameOf(requestOf(xid, op, body)));

@@ -14,6 +14,11 @@ test('an ensemble moves over and back, the leader last', async () => {
 });
 
 test('with the leader first, reconfig enabled, and clients that sleep whenever a server goes', async () => {
-  const { steps } = await rollingMove({ order: 'leader first', asleep: true, config: { reconfigEnabled: 'true' }, say: console.log });
+  const { steps } = await rollingMove({
+    order: 'leader first',
+    asleep: true,
+    config: { reconfigEnabled: 'true' },
+    say: console.log,
+  });
   expect([steps[0].wasLeader, steps[3].wasLeader]).toEqual([true, true]);
 });

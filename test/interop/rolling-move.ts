@@ -15,8 +15,9 @@ import { PROGRAMS, Seat, type ServerKind } from './move/seat.ts';
 import { equalTrees } from './trees.ts';
 
 /*
- * A running ensemble of three Apache ZooKeeper servers is moved to zab-ensemble, one server at a time, and back: each is told to stop (SIGTERM), the other program is started on its zoo.cfg and
- * its data directory, and the next one follows when it is in sync. Clients write, hold sessions with ephemeral znodes, and watch all the time.
+ * A running ensemble of three Apache ZooKeeper servers is moved to zab-ensemble, one server at a time, and back: each
+ * is told to stop (SIGTERM), the other program is started on its zoo.cfg and its data directory, and the next one
+ * follows when it is in sync. Clients write, hold sessions with ephemeral znodes, and watch all the time.
  */
 
 /** When the leader has its turn: every leader that goes costs an election. */
@@ -28,7 +29,10 @@ export interface MoveOptions {
   readonly clients?: number;
   /** Lines of every zoo.cfg beside the usual ones. */
   readonly config?: Readonly<Record<string, string | number>>;
-  /** The clients stand still (SIGSTOP) while a server goes, and must find out later what they have missed. The gaps then say nothing. @default false */
+  /**
+   * The clients stand still (SIGSTOP) while a server goes, and must find out later what they have missed. The gaps then
+   * say nothing. @default false
+   */
   readonly asleep?: boolean;
   /** Hears what happens, a line each time. */
   readonly say?: (line: string) => void;
@@ -39,7 +43,10 @@ export interface MoveStep {
   readonly server: number;
   readonly to: ServerKind;
   readonly wasLeader: boolean;
-  /** From SIGTERM until the process was gone, from then until the other one served, and until it had all and every voter was in sync. */
+  /**
+   * From SIGTERM until the process was gone, from then until the other one served, and until it had all and every voter
+   * was in sync.
+   */
   readonly stopping: number;
   readonly starting: number;
   readonly syncing: number;
@@ -58,7 +65,10 @@ const SUPER = 'super:secret';
 /** Somebody who goes on when a server goes, and is in no hurry. */
 const SESSION = { timeout: 20_000, openTimeout: 60_000 };
 
-/** Moves an ensemble there and back. Throws an error when anything was lost, anybody's session ended, or a watch did not tell. */
+/**
+ * Moves an ensemble there and back. Throws an error when anything was lost, anybody's session ended, or a watch did not
+ * tell.
+ */
 export async function rollingMove(options: MoveOptions): Promise<MoveReport> {
   requirePackages('/usr/lib/python3/dist-packages/kazoo');
   const move = new RollingMove(options, await freePorts(9));
@@ -81,15 +91,28 @@ class RollingMove {
   readonly #steps: MoveStep[] = [];
   #control: Session | undefined;
 
-  constructor({ order, clients = 3, config = {}, asleep = false, say = () => {} }: MoveOptions, ports: readonly number[]) {
+  constructor(
+    { order, clients = 3, config = {}, asleep = false, say = () => {} }: MoveOptions,
+    ports: readonly number[],
+  ) {
     this.#order = order;
     this.#asleep = asleep;
     this.#say = say;
-    const servers = [1, 2, 3].map((id) => ({ id, host: '127.0.0.1', quorumPort: ports[id - 1], electionPort: ports[id + 2] }));
+    const servers = [1, 2, 3].map((id) => ({
+      id,
+      host: '127.0.0.1',
+      quorumPort: ports[id - 1],
+      electionPort: ports[id + 2],
+    }));
     // All that the servers must agree on stands in the file: zab-ensemble sees no properties of a Java machine.
-    const shared = { extendedTypesEnabled: 'true', 'DigestAuthenticationProvider.superDigest': digestId(SUPER), ...config };
+    const shared = {
+      extendedTypesEnabled: 'true',
+      'DigestAuthenticationProvider.superDigest': digestId(SUPER),
+      ...config,
+    };
     this.#seats = servers.map(
-      ({ id }) => new Seat({ id, dir: join(this.#folder, `${id}`), clientPort: ports[id + 5], servers, config: shared }),
+      ({ id }) =>
+        new Seat({ id, dir: join(this.#folder, `${id}`), clientPort: ports[id + 5], servers, config: shared }),
     );
     this.#crowd = new Crowd(clients, this.#ledger.take);
   }
@@ -111,7 +134,9 @@ class RollingMove {
         await this.#exchange(seat, kind, seat === leader);
       }
       tree = await this.#compare();
-      this.#say(`all on ${PROGRAMS[kind]}: ${tree.size} znodes, equal on all servers; ${this.#ledger.acks} writes acknowledged, none lost`);
+      this.#say(
+        `all on ${PROGRAMS[kind]}: ${tree.size} znodes, equal on all servers; ${this.#ledger.acks} writes acknowledged, none lost`,
+      );
     }
     await this.#crowd.all('close');
     await eventually(
@@ -163,7 +188,9 @@ class RollingMove {
     return leader as Seat;
   }
 
-  /** As an operator would look: the leader counts both others in, and all have what the leader had when it was asked. */
+  /**
+   * As an operator would look: the leader counts both others in, and all have what the leader had when it was asked.
+   */
   async #synced(): Promise<Seat> {
     let leader = await this.#settled();
     let goal: bigint | undefined;
@@ -203,7 +230,16 @@ class RollingMove {
     await this.#progress(monotonicNow());
     const [stopping, starting, syncing] = [0, 1, 2].map((i) => times[i + 1] - times[i]);
     const gaps = { ours: this.#crowd.gaps.take('ours'), kazoo: this.#crowd.gaps.take('kazoo') };
-    const step = { server: seat.id, to, wasLeader, stopping, starting, syncing, leader: { id: leader.id, kind: leader.kind }, gaps };
+    const step = {
+      server: seat.id,
+      to,
+      wasLeader,
+      stopping,
+      starting,
+      syncing,
+      leader: { id: leader.id, kind: leader.kind },
+      gaps,
+    };
     this.#steps.push(step);
     this.#say(describe(step));
     await this.#checkDigests();
@@ -225,7 +261,9 @@ class RollingMove {
 
   async #told(path: string): Promise<void> {
     await eventually('', () => this.#crowd.untold(path).length === 0, 30_000).catch(() => {
-      throw new Error([`watches for ${path} did not tell: ${this.#crowd.untold(path)}`, ...this.#ledger.bad].join('\n'));
+      throw new Error(
+        [`watches for ${path} did not tell: ${this.#crowd.untold(path)}`, ...this.#ledger.bad].join('\n'),
+      );
     });
   }
 
@@ -237,16 +275,21 @@ class RollingMove {
   }
 
   async #checkDigests(): Promise<void> {
-    for (const seat of this.#seats) expect(await digestMismatches(seat), `mismatches of digests at server ${seat.id}`).toBe(0);
+    for (const seat of this.#seats)
+      expect(await digestMismatches(seat), `mismatches of digests at server ${seat.id}`).toBe(0);
   }
 
-  /** While the clients wait: the trees are equal, nothing acknowledged is lost, and every session that has begun lives on with its ephemeral znodes. */
+  /**
+   * While the clients wait: the trees are equal, nothing acknowledged is lost, and every session that has begun lives
+   * on with its ephemeral znodes.
+   */
   async #compare(): Promise<ReadonlyMap<string, DumpedZnode>> {
     await this.#crowd.all('pause');
     const tree = await equalTrees(this.#seats, SUPER);
     if (this.#steps.length > 0) this.#ledger.verify(tree);
     expect([...this.#crowd.sessions.keys()].sort()).toEqual([...this.#crowd.names].sort());
-    for (const { id, path } of this.#crowd.sessions.values()) expect(tree.get(path)?.stat.ephemeralOwner, path).toBe(id);
+    for (const { id, path } of this.#crowd.sessions.values())
+      expect(tree.get(path)?.stat.ephemeralOwner, path).toBe(id);
     await this.#crowd.all('resume');
     return tree;
   }
@@ -255,7 +298,9 @@ class RollingMove {
 const seconds = (ms: number): string => (ms / 1000).toFixed(2);
 
 function describe({ server, to, wasLeader, stopping, starting, syncing, leader, gaps }: MoveStep): string {
-  const waits = CLIENT_KINDS.map((kind) => `${kind} ${gaps[kind].all.toFixed(0)} ms, one client ${gaps[kind].one.toFixed(0)} ms`);
+  const waits = CLIENT_KINDS.map(
+    (kind) => `${kind} ${gaps[kind].all.toFixed(0)} ms, one client ${gaps[kind].one.toFixed(0)} ms`,
+  );
   return [
     `server ${server}${wasLeader ? ' (leader)' : ''} now ${PROGRAMS[to]}: stopped in ${seconds(stopping)} s, serves after ${seconds(starting)} s, in sync after ${seconds(syncing)} s`,
     `leader is ${leader.id} (${PROGRAMS[leader.kind]}); longest without a write: ${waits.join('; ')}`,

@@ -7,7 +7,14 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'tsup';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { freePorts, loopbackServers } from '../../examples/support/ports.ts';
-import { connect, createEnsembleNode, type EnsembleNode, type EnsembleNodeOptions, type Session, ZabError } from '../../src/index.ts';
+import {
+  connect,
+  createEnsembleNode,
+  type EnsembleNode,
+  type EnsembleNodeOptions,
+  type Session,
+  ZabError,
+} from '../../src/index.ts';
 import { IDENTITY_FILE } from '../../src/storage/layout.ts';
 import { treeOf } from '../releases/release.ts';
 
@@ -37,11 +44,15 @@ beforeAll(async () => {
     noExternal: [/^p-/],
     silent: true,
   });
-  released = (createRequire(import.meta.url)(join(folder, 'dist/index.cjs')) as { createEnsembleNode: Version }).createEnsembleNode;
+  released = (createRequire(import.meta.url)(join(folder, 'dist/index.cjs')) as { createEnsembleNode: Version })
+    .createEnsembleNode;
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-/** Clients that create znodes without a pause. Any error but a lost connection fails the test, so their sessions must last. */
+/**
+ * Clients that create znodes without a pause. Any error but a lost connection fails the test, so their sessions must
+ * last.
+ */
 class Writers {
   readonly acknowledged: string[] = [];
   readonly #running: Promise<unknown>;
@@ -121,7 +132,8 @@ test.for([
   expect(writers.acknowledged.filter((path) => !(path in trees[0]))).toEqual([]);
   expect(trees).toEqual([trees[0], trees[0], trees[0]]);
   await Promise.all(nodes.map((node) => node.stop()));
-  for (const { id } of servers) identities.add(readFileSync(join(dataDirOf(id), 'version-2', IDENTITY_FILE), 'utf8').split('\n')[0]);
+  for (const { id } of servers)
+    identities.add(readFileSync(join(dataDirOf(id), 'version-2', IDENTITY_FILE), 'utf8').split('\n')[0]);
   expect([...identities]).toEqual([expect.stringMatching(/^[\da-f]{16}$/)]);
   console.log(`leader ${order}: 9 restarts, ${writers.acknowledged.length} acknowledged writes, none lost`);
 });

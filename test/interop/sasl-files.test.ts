@@ -35,7 +35,12 @@ function java(login: Login, name: string): ProcessDriver {
 
 function kazoo(login: Login): ProcessDriver {
   const driver = fileURLToPath(new URL('matrix/drivers/kazoo_driver.py', import.meta.url));
-  return new ProcessDriver('kazoo', '/usr/bin/python3', [driver], login === null ? {} : { SASL_LOGIN: login.join(':') });
+  return new ProcessDriver(
+    'kazoo',
+    '/usr/bin/python3',
+    [driver],
+    login === null ? {} : { SASL_LOGIN: login.join(':') },
+  );
 }
 
 /** What a client is told that makes a znode of its own, and reads and writes the one of alice. */
@@ -45,9 +50,13 @@ async function visit(driver: ProcessDriver, port: number, name: string): Promise
     const answers: Answer[] = [opened];
     answers.push(await driver.call('create', 's', `/${name}`, '-', '31:auth:', '0'));
     // Who has been turned away gets one error or another, as time goes by.
-    if (answers[1].error !== undefined && answers[1].error !== Err.invalidAcl) return [opened, { refused: 'turned away' }];
+    if (answers[1].error !== undefined && answers[1].error !== Err.invalidAcl)
+      return [opened, { refused: 'turned away' }];
     answers.push(await driver.call('getAcl', 's', `/${name}`), await driver.call('setData', 's', '/alice', '00', '-1'));
-    answers.push(await driver.call('create', 's', `/${name}-odd`, '-', '31:sasl:a/b@C@D', '0'), await driver.call('whoAmI', 's'));
+    answers.push(
+      await driver.call('create', 's', `/${name}-odd`, '-', '31:sasl:a/b@C@D', '0'),
+      await driver.call('whoAmI', 's'),
+    );
     return answers.map(({ stat: ___, ...answer }) => ({ ...answer, ids: answer.ids?.sort() }));
   } finally {
     await driver.end();
@@ -68,12 +77,15 @@ async function play(port: number, mustLogIn: boolean): Promise<unknown[]> {
   await alice.create('/alice', 'x', { acl: [{ perms: 31, scheme: 'sasl', id: 'alice' }] });
   answers.push((await alice.whoAmI()).map(({ scheme, id }) => `${scheme}:${id}`).sort());
   await alice.close();
-  const wrong = await connect(`127.0.0.1:${port}`, { sasl: { username: 'alice', password: 'x' } }).catch((error: ZabError) => error);
+  const wrong = await connect(`127.0.0.1:${port}`, { sasl: { username: 'alice', password: 'x' } }).catch(
+    (error: ZabError) => error,
+  );
   answers.push(wrong instanceof ZabError && wrong.message.replaceAll(/:\d+/g, ''));
   for (const [name, login] of VISITORS) {
     answers.push(['java', name, await visit(java(login, name), port, `java-${name}`)]);
     // kazoo knows passwords in ASCII only, and ends with an exception when a login is demanded.
-    if (name !== 'root' && !(mustLogIn && login === null)) answers.push(['kazoo', name, await visit(kazoo(login), port, `kazoo-${name}`)]);
+    if (name !== 'root' && !(mustLogIn && login === null))
+      answers.push(['kazoo', name, await visit(kazoo(login), port, `kazoo-${name}`)]);
   }
   return answers;
 }
@@ -93,7 +105,12 @@ test.each<[what: string, more: Readonly<Record<string, string>>]>([
       'java.security.auth.login.config': jaas,
       ...more,
     };
-    const apache = apacheServer({ dir: folder, clientPort: port, config, properties: { 'java.security.auth.login.config': jaas } });
+    const apache = apacheServer({
+      dir: folder,
+      clientPort: port,
+      config,
+      properties: { 'java.security.auth.login.config': jaas },
+    });
     await apache.start();
     const mustLogIn = 'sessionRequireClientSASLAuth' in more;
     const theirs = await play(port, mustLogIn);

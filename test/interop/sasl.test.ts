@@ -27,7 +27,11 @@ async function playAt(port: number): Promise<Answer[]> {
   const java = new ProcessDriver('java', 'java', [...JAVA_FLAGS, login, '-cp', `${dir}:${apacheClassPath}`, 'Driver']);
   try {
     const { error, refused, state } = await java.call('connect', 'a', `127.0.0.1:${port}`, '10000');
-    return [{ error, refused, state }, await java.call('await', 'a', 'AuthFailed'), await java.call('getData', 'a', '/', '')];
+    return [
+      { error, refused, state },
+      await java.call('await', 'a', 'AuthFailed'),
+      await java.call('getData', 'a', '/', ''),
+    ];
   } finally {
     await java.end();
   }

@@ -19,7 +19,12 @@ export class Seats {
   private constructor(ports: readonly number[], jaas: string) {
     this.#ports = ports;
     writeFileSync(this.#jaasFile, jaas);
-    const servers = [1, 2, 3].map((id) => ({ id, host: '127.0.0.1', quorumPort: ports[id - 1], electionPort: ports[id + 2] }));
+    const servers = [1, 2, 3].map((id) => ({
+      id,
+      host: '127.0.0.1',
+      quorumPort: ports[id - 1],
+      electionPort: ports[id + 2],
+    }));
     // Apache's server looks for the name of this file only here.
     const properties = { 'java.security.auth.login.config': this.#jaasFile };
     this.seats = servers.map(({ id }) => {
@@ -43,7 +48,14 @@ export class Seats {
     mkdirSync(dataDir, { recursive: true });
     writeFileSync(join(dataDir, 'myid'), `${id}`);
     const all: Lines = {
-      ...{ tickTime: 1000, initLimit: 20, syncLimit: 10, dataDir, clientPort: ports[id + 5], 'admin.enableServer': false },
+      ...{
+        tickTime: 1000,
+        initLimit: 20,
+        syncLimit: 10,
+        dataDir,
+        clientPort: ports[id + 5],
+        'admin.enableServer': false,
+      },
       ...{ '4lw.commands.whitelist': '*', 'DigestAuthenticationProvider.superDigest': digestId(SUPER) },
       ...Object.fromEntries([1, 2, 3].map((k) => [`server.${k}`, `127.0.0.1:${ports[k - 1]}:${ports[k + 2]}`])),
       ...{ 'java.security.auth.login.config': this.#jaasFile, ...lines },
@@ -63,7 +75,9 @@ export class Seats {
       for (const seat of this.seats) seat.check();
       const modes = await Promise.all(this.seats.map((seat) => seat.mode()));
       const leader = this.seats[modes.indexOf('leader')];
-      return modes.every((mode) => mode !== undefined) && (await leader?.gauge('synced_followers')) === this.seats.length - 1;
+      return (
+        modes.every((mode) => mode !== undefined) && (await leader?.gauge('synced_followers')) === this.seats.length - 1
+      );
     };
     await eventually('every server is in sync', look, 60_000);
   }

@@ -57,7 +57,13 @@ async function javaAt(port: number, folder: string, password: string): Promise<u
     'zookeeper.sasl.clientconfig': password,
   };
   const flags = Object.entries(properties).map(([name, value]) => `-D${name}=${value}`);
-  const client = new ProcessDriver('java', 'java', [...JAVA_FLAGS, ...flags, '-cp', `${folder}:${apacheClassPath}`, 'Driver']);
+  const client = new ProcessDriver('java', 'java', [
+    ...JAVA_FLAGS,
+    ...flags,
+    '-cp',
+    `${folder}:${apacheClassPath}`,
+    'Driver',
+  ]);
   try {
     await client.call('connect', 'a', `localhost:${port}`, '10000');
     if (password === 'Wrong') return await client.call('await', 'a', 'AuthFailed');
@@ -105,7 +111,12 @@ test.each(some([PKCS12], OTHERS))('with stores in %s', async (_, key, trust) => 
     await ensemble.start(kinds);
     for (const id of [1, 2]) {
       const port = securePort(id);
-      const seen = [await isServed(port, known), await isServed(port, { ca }), await isServed(port, foreign), await isServed(port)];
+      const seen = [
+        await isServed(port, known),
+        await isServed(port, { ca }),
+        await isServed(port, foreign),
+        await isServed(port),
+      ];
       expect(seen, kinds[id - 1]).toEqual([true, false, false, false]);
       const identities = ['ip:127.0.0.1', 'sasl:alice', 'x509:CN=server,O=Example Org'];
       expect(await javaAt(port, folder, 'Right'), kinds[id - 1]).toEqual(identities);

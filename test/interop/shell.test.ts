@@ -9,7 +9,9 @@ import { apacheAlone, type RunningEnsemble } from './matrix/servers.ts';
 import { comparable, play } from './matrix/shell.ts';
 import { JAVA_FLAGS } from './matrix/tools.ts';
 
-/* `zab-ensemble shell` prints what zkCli prints, at a server of ZooKeeper. docs/operations/shell.md lists what differs. */
+/*
+ * `zab-ensemble shell` prints what zkCli prints, at a server of ZooKeeper. docs/operations/shell.md lists what differs.
+ */
 
 const SCRIPT = `
 create /a one

@@ -59,5 +59,8 @@ test.each<[string, string, TlsClientOptions, number]>([
 ])('is told %s %s', async (code, _how, tls, at) => {
   // A port without TLS may be that of a server which starts, so it is tried until the time is over.
   const openTimeout = code === 'TLS_PLAIN_PORT' ? 1000 : Number.POSITIVE_INFINITY;
-  await expect(connect(`localhost:${ports[at]}`, { tls, openTimeout })).rejects.toMatchObject({ name: 'ZabError', fault: code });
+  await expect(connect(`localhost:${ports[at]}`, { tls, openTimeout })).rejects.toMatchObject({
+    name: 'ZabError',
+    fault: code,
+  });
 });

@@ -64,7 +64,13 @@ function java(keyStore: string): ProcessDriver {
     'zookeeper.ssl.trustStore.location': ca,
   };
   const flags = Object.entries(properties).map(([name, value]) => `-D${name}=${value}`);
-  return new ProcessDriver('java', 'java', [...JAVA_FLAGS, ...flags, '-cp', `${folder.path}:${apacheClassPath}`, 'Driver']);
+  return new ProcessDriver('java', 'java', [
+    ...JAVA_FLAGS,
+    ...flags,
+    '-cp',
+    `${folder.path}:${apacheClassPath}`,
+    'Driver',
+  ]);
 }
 
 test('the Java client', async () => {
@@ -94,7 +100,12 @@ test.each([
 });
 
 const python = (...args: string[]) =>
-  promisify(execFile)('/usr/bin/python3', [fileURLToPath(new URL('tls_client.py', import.meta.url)), String(port), ca, ...args]);
+  promisify(execFile)('/usr/bin/python3', [
+    fileURLToPath(new URL('tls_client.py', import.meta.url)),
+    String(port),
+    ca,
+    ...args,
+  ]);
 
 test('kazoo', async () => {
   expect((await python(files.good)).stdout).toBe('over TLS\n');
@@ -103,7 +114,15 @@ test('kazoo', async () => {
 
 /** Asks for a four-letter word over TLS. */
 function openssl(...args: string[]): Promise<string> {
-  const client = spawn('openssl', ['s_client', '-connect', `127.0.0.1:${port}`, '-CAfile', ca, '-verify_return_error', ...args]);
+  const client = spawn('openssl', [
+    's_client',
+    '-connect',
+    `127.0.0.1:${port}`,
+    '-CAfile',
+    ca,
+    '-verify_return_error',
+    ...args,
+  ]);
   return new Promise((resolve) => {
     let said = '';
     const hear = (chunk: Buffer): void => {

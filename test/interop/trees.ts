@@ -19,23 +19,38 @@ const run = promisify(execFile);
 
 /** Runs a script of this folder; gives what it prints. */
 export async function python(script: string, ...args: string[]): Promise<string> {
-  const { stdout } = await run('/usr/bin/python3', [fileURLToPath(new URL(script, import.meta.url)), ...args], { maxBuffer: 1 << 30 });
+  const { stdout } = await run('/usr/bin/python3', [fileURLToPath(new URL(script, import.meta.url)), ...args], {
+    maxBuffer: 1 << 30,
+  });
   return stdout;
 }
 
 /** A server's tree by path, as its client interface gives it: every znode as one comparable text. */
-export async function dump({ clientPort }: Pick<Server, 'clientPort'>, credential: string): Promise<Map<string, string>> {
+export async function dump(
+  { clientPort }: Pick<Server, 'clientPort'>,
+  credential: string,
+): Promise<Map<string, string>> {
   const stdout = await python('dump.py', String(clientPort), credential);
   return new Map(stdout.split('\n').flatMap((line) => (line === '' ? [] : [comparable(line)])));
 }
 
 function comparable(line: string): [path: string, text: string] {
-  const [path, data, stat, acl] = JSON.parse(line) as [string, string | null, Record<string, string>, DumpedZnode['acl']];
+  const [path, data, stat, acl] = JSON.parse(line) as [
+    string,
+    string | null,
+    Record<string, string>,
+    DumpedZnode['acl'],
+  ];
   // Every server writes its configuration into its own tree when it starts: when, is its own affair.
   const mtime = path === '/zookeeper/config' ? '-' : stat.mtime;
   return [
     path,
-    JSON.stringify({ path, data: data === null ? null : Buffer.from(data, 'base64').toString(), stat: { ...stat, mtime }, acl }),
+    JSON.stringify({
+      path,
+      data: data === null ? null : Buffer.from(data, 'base64').toString(),
+      stat: { ...stat, mtime },
+      acl,
+    }),
   ];
 }
 
@@ -45,7 +60,8 @@ function different(a: ReadonlyMap<string, string>, b: ReadonlyMap<string, string
 }
 
 /**
- * Waits until the trees of `servers` are equal, and gives it by path; when they don't become equal, fails with what differs, if it is no known fault of Apache's. `credential` (user:password) is of somebody who may read all.
+ * Waits until the trees of `servers` are equal, and gives it by path; when they don't become equal, fails with what
+ * differs, if it is no known fault of Apache's. `credential` (user:password) is of somebody who may read all.
  */
 export async function equalTrees(servers: readonly Server[], credential: string): Promise<Map<string, DumpedZnode>> {
   let trees: Map<string, string>[] = [];
@@ -61,7 +77,8 @@ export async function equalTrees(servers: readonly Server[], credential: string)
     return trees.every((tree) => different(tree, trees[0]).length === 0);
   };
   await eventually('equal trees', dumpAll, 30_000).catch(() => {});
-  if (trees.length === 0) throw new Error('there was never a server that all of it could be read from', { cause: refused });
+  if (trees.length === 0)
+    throw new Error('there was never a server that all of it could be read from', { cause: refused });
   const sound = servers.filter((server) => !mayStandAlone(server));
   // With fewer than two there would be nothing to compare.
   const compared = sound.length < 2 ? servers : sound;

@@ -3,7 +3,10 @@ import { defineConfig } from 'vitest/config';
 
 const fromRoot = (path: string) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 
-/** What needs Debian's packages of Apache ZooKeeper and its clients. Three files at a time keep two cores busy: each starts several servers, but often waits. */
+/**
+ * What needs Debian's packages of Apache ZooKeeper and its clients. Three files at a time keep two cores busy: each
+ * starts several servers, but often waits.
+ */
 export default defineConfig({
   root: fromRoot('.'),
   resolve: {

@@ -11,7 +11,10 @@ import type { EnsembleNode } from '../../src/index.ts';
 import { createEnsembleNode } from '../../src/index.ts';
 import { type ApacheServer, apacheClassPath, apacheServer, ask, requirePackages } from './apache.ts';
 
-/* Four-letter words: what ZooKeeper's own tools make of our answers, and how these stand beside those of Apache's server after the same story. */
+/*
+ * Four-letter words: what ZooKeeper's own tools make of our answers, and how these stand beside those of Apache's
+ * server after the same story.
+ */
 
 const SESSION = `
 import sys
@@ -108,7 +111,15 @@ it('ZooKeeper’s own program for words, which its scripts use, gets its answers
     ['srvr', /\nMode: standalone\n/],
     ['conf', /\nserverId=1\n/],
   ] as const) {
-    const { stdout } = await promisify(execFile)('java', ['-Xmx64m', '-cp', apacheClassPath, main, '127.0.0.1', String(ports[0]), word]);
+    const { stdout } = await promisify(execFile)('java', [
+      '-Xmx64m',
+      '-cp',
+      apacheClassPath,
+      main,
+      '127.0.0.1',
+      String(ports[0]),
+      word,
+    ]);
     expect(stdout).toMatch(answer);
   }
 });
@@ -150,5 +161,8 @@ it('counts as Apache’s server does', async () => {
   const theirs = await shown(ports[1]);
   // Apache's server alone keeps no text of its ensemble; ours has it in /zookeeper/config.
   const config = node.tree.getData('/zookeeper/config')!.text().length;
-  expect(await shown(ports[0])).toEqual({ ...theirs, approximate_data_size: String(Number(theirs.approximate_data_size) + config) });
+  expect(await shown(ports[0])).toEqual({
+    ...theirs,
+    approximate_data_size: String(Number(theirs.approximate_data_size) + config),
+  });
 });

@@ -34,7 +34,10 @@ async function play([plain, secure]: readonly number[]): Promise<unknown[]> {
   await using alice = await at('alice');
   await alice.create('/alice', 'x', { acl: [{ perms: 31, scheme: 'auth', id: '' }] });
   const { acl } = await alice.getAcl('/alice');
-  answers.push(acl, await outcome(alice.create('/no-name', 'x', { acl: [{ perms: 31, scheme: 'x509', id: 'alice' }] })));
+  answers.push(
+    acl,
+    await outcome(alice.create('/no-name', 'x', { acl: [{ perms: 31, scheme: 'x509', id: 'alice' }] })),
+  );
   for (const name of ['bob', 'admin'] as const) {
     await using other = await at(name);
     const ids = (await other.whoAmI()).map(({ scheme, id }) => `${scheme}:${id}`).sort();

@@ -14,11 +14,21 @@ import { RawClient } from './raw.ts';
 test('the file that the package ships is taken as it is', async () => {
   requirePackages('/etc/zookeeper/conf/zoo.cfg');
   const { options, warnings } = await configFromZooCfg('/etc/zookeeper/conf/zoo.cfg');
-  expect(options).toMatchObject({ id: 1, standalone: true, tickTime: 2000, initLimit: 10, syncLimit: 5, clientPort: 2181 });
+  expect(options).toMatchObject({
+    id: 1,
+    standalone: true,
+    tickTime: 2000,
+    initLimit: 10,
+    syncLimit: 5,
+    clientPort: 2181,
+  });
   expect(warnings).toEqual(['autopurge.purgeInterval is 0: old snapshots and logs are never deleted']);
 });
 
-/** Adds a znode and gives the names of all that are there, with what the server tells of its configuration, data and Stat. */
+/**
+ * Adds a znode and gives the names of all that are there, with what the server tells of its configuration, data and
+ * Stat.
+ */
 async function visit(port: number, path: string): Promise<{ children: string[]; config: string }> {
   const client = await RawClient.connect(port);
   const made = await client.call({ op: Op.create, path, data: null, acl: OPEN_ACL, flags: 0, ttl: 0 });
@@ -67,8 +77,15 @@ test('a standalone server changes hands: the file and both folders are the same,
 test('a server takes the place of one of three that run, with its file and its folder', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'zab-cfg-'));
   const ports = await freePorts(9);
-  const servers = [0, 1, 2].map((k) => ({ id: k + 1, host: '127.0.0.1', quorumPort: ports[k], electionPort: ports[k + 3] }));
-  const apaches = servers.map(({ id }) => apacheServer({ id, dir: join(dir, `${id}`), clientPort: ports[id + 5], servers }));
+  const servers = [0, 1, 2].map((k) => ({
+    id: k + 1,
+    host: '127.0.0.1',
+    quorumPort: ports[k],
+    electionPort: ports[k + 3],
+  }));
+  const apaches = servers.map(({ id }) =>
+    apacheServer({ id, dir: join(dir, `${id}`), clientPort: ports[id + 5], servers }),
+  );
   const [one, two, three] = apaches;
   // One of them leads: those that a leader has just left may say for a moment longer that they follow.
   const serve = async (...some: ApacheServer[]) => {
@@ -90,7 +107,9 @@ test('a server takes the place of one of three that run, with its file and its f
     const there = await visit(two.clientPort, '/there');
     expect(there.children).toContain('ours');
     expect(dataOf(here.config)).toBe(dataOf(there.config));
-    expect(ours.stderr.match(/WARN {2}\S*zoo\.cfg: .*/g)).toEqual([expect.stringContaining('autopurge.purgeInterval is 0')]);
+    expect(ours.stderr.match(/WARN {2}\S*zoo\.cfg: .*/g)).toEqual([
+      expect.stringContaining('autopurge.purgeInterval is 0'),
+    ]);
     expect((await ours.stop('SIGTERM')).code).toBe(0);
   } finally {
     await Promise.all(apaches.map((server) => server.stop()));

@@ -14,7 +14,9 @@ it('tells how long the event loop was blocked, and nothing after it was stopped'
 
 it.runIf(process.platform === 'linux')('has the files and the memory of this process', () => {
   const meter = nodeProcessMeter();
-  const values = new Map([...meter.gauges(), ...meter.families()].map(({ name, values }) => [name, values[0][1] as number]));
+  const values = new Map(
+    [...meter.gauges(), ...meter.families()].map(({ name, values }) => [name, values[0][1] as number]),
+  );
   expect(values.get('open_file_descriptor_count')).toBeGreaterThan(3);
   expect(values.get('max_file_descriptor_count')).toBeGreaterThan(values.get('open_file_descriptor_count')!);
   expect(values.get('jvm_memory_bytes_used')).toBeLessThan(values.get('jvm_memory_bytes_max')!);

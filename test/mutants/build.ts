@@ -19,7 +19,9 @@ function patternOf(code: string): RegExp {
   return new RegExp(indent + escaped.join('\\s*') + end, 'g');
 }
 
-/** Applies a change to the text of its file. Throws unless `find` matches exactly once, so a stale mutant is noticed. */
+/**
+ * Applies a change to the text of its file. Throws unless `find` matches exactly once, so a stale mutant is noticed.
+ */
 export function mutated({ file, find, replace }: Change, source = readFileSync(file, 'utf8')): string {
   const text = source.replaceAll('\r\n', '\n');
   const parts = text.split(text.includes(find) ? find : patternOf(find));
@@ -59,7 +61,10 @@ function plant(changes: readonly Change[]): Plugin {
 }
 
 /** Builds `entry` into a folder of its own, with these changes of the code; `dispose` removes it. */
-export async function buildWith(entry: string, changes: readonly Change[] = []): Promise<{ file: string; dispose: () => Promise<void> }> {
+export async function buildWith(
+  entry: string,
+  changes: readonly Change[] = [],
+): Promise<{ file: string; dispose: () => Promise<void> }> {
   const outDir = await mkdtemp(join(tmpdir(), 'zab-mutant-'));
   await build({
     entry: { worker: entry },

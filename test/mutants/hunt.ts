@@ -22,8 +22,16 @@ export interface Hunt {
 
 type Judge = Pick<Mutant, 'rule' | 'plan'>;
 
-/** Builds the code with a fault in it, or without, and runs seeds until one fails or ends after `deadline` (ms since 1970). */
-export async function hunt(change: Change | null, seeds: readonly number[], judge: Judge = {}, deadline = Infinity): Promise<Hunt> {
+/**
+ * Builds the code with a fault in it, or without, and runs seeds until one fails or ends after `deadline` (ms since
+ * 1970).
+ */
+export async function hunt(
+  change: Change | null,
+  seeds: readonly number[],
+  judge: Judge = {},
+  deadline = Infinity,
+): Promise<Hunt> {
   let end: Hunt = { seeds: 0, seed: seeds[0], failure: null };
   for await (const report of reports(change, seeds, judge)) {
     end = { seeds: end.seeds + 1, ...report };
@@ -33,16 +41,25 @@ export async function hunt(change: Change | null, seeds: readonly number[], judg
 }
 
 /** Runs all the seeds, unless the process ends. */
-export async function killRate(mutant: Mutant, seeds: readonly number[]): Promise<{ seeds: number; failures: string[] }> {
+export async function killRate(
+  mutant: Mutant,
+  seeds: readonly number[],
+): Promise<{ seeds: number; failures: string[] }> {
   const all: Report[] = [];
   for await (const report of reports(mutant, seeds, mutant)) all.push(report);
   return { seeds: all.length, failures: all.flatMap(({ failure }) => failure ?? []) };
 }
 
-async function* reports(change: Change | null, seeds: readonly number[], { rule, plan = '' }: Judge): AsyncGenerator<Report> {
+async function* reports(
+  change: Change | null,
+  seeds: readonly number[],
+  { rule, plan = '' }: Judge,
+): AsyncGenerator<Report> {
   const entry = `test/mutants/${rule === undefined ? 'worker' : 'rule-worker'}.ts`;
   const { file, dispose } = await buildWith(entry, change === null ? [] : [change]);
-  const child = spawn(process.execPath, [file, rule ?? plan, ...seeds.map(String)], { stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = spawn(process.execPath, [file, rule ?? plan, ...seeds.map(String)], {
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
   const closed = new Promise<number | null>((resolve) => child.on('close', resolve));
   const timer = setTimeout(() => child.kill('SIGKILL'), RUN_TIMEOUT * 1000);
   let done = 0;
@@ -58,7 +75,10 @@ async function* reports(change: Change | null, seeds: readonly number[], { rule,
     }
     if ((await closed) === 0) return;
     const cause = /^\w*Error.*/m.exec(complaint)?.[0] ?? complaint.trim().split('\n').at(-1);
-    yield { seed: seeds[done], failure: child.killed ? `a run did not end within ${RUN_TIMEOUT} s` : `the process ended: ${cause}` };
+    yield {
+      seed: seeds[done],
+      failure: child.killed ? `a run did not end within ${RUN_TIMEOUT} s` : `the process ended: ${cause}`,
+    };
   } finally {
     clearTimeout(timer);
     child.kill('SIGKILL');

@@ -31,17 +31,22 @@ describe('the list', () => {
     expect(mutants.filter(({ seeds }) => !Number.isSafeInteger(seeds) || seeds < 1 || seeds > 300)).toEqual([]);
   });
 
-  it.each(mutants.map((mutant) => [mutant.name, mutant] as const))('%s: finds its place once and changes it', (_name, mutant) => {
-    const source = readFileSync(mutant.file, 'utf8');
-    expect(mutated(mutant)).not.toBe(source);
-  });
+  it.each(mutants.map((mutant) => [mutant.name, mutant] as const))(
+    '%s: finds its place once and changes it',
+    (_name, mutant) => {
+      const source = readFileSync(mutant.file, 'utf8');
+      expect(mutated(mutant)).not.toBe(source);
+    },
+  );
 
   // A mutant that throws a ReferenceError is killed for the wrong reason, or survives where the error is caught.
   it('has no mutant that uses a name which its file lacks', { timeout: 3 * MINUTES }, () => {
     const files = new Set(mutants.map(({ file }) => file));
     const before = new Map([...files].map((file) => [file, unknownNames(readFileSync(file, 'utf8'))]));
     const stale = mutants.flatMap((mutant) =>
-      [...unknownNames(mutated(mutant))].filter((name) => !before.get(mutant.file)!.has(name)).map((name) => `${mutant.name}: ${name}`),
+      [...unknownNames(mutated(mutant))]
+        .filter((name) => !before.get(mutant.file)!.has(name))
+        .map((name) => `${mutant.name}: ${name}`),
     );
     expect(stale).toEqual([]);
   });

@@ -83,7 +83,9 @@ async function huntAll(chosen: readonly Mutant[]): Promise<void> {
   const outcomes = (await queue.addAll(chosen.map((mutant) => () => huntOne(mutant)))).flat();
   const kills = outcomes.filter(({ failure }) => failure !== null);
   const judges = [...new Set(kills.map(({ mutant }) => judgeOf(mutant)))];
-  const controls = await queue.addAll(judges.map((judge) => () => control(kills.filter(({ mutant }) => judgeOf(mutant) === judge))));
+  const controls = await queue.addAll(
+    judges.map((judge) => () => control(kills.filter(({ mutant }) => judgeOf(mutant) === judge))),
+  );
   console.log(`${kills.length} of ${outcomes.length} mutants killed in ${secondsSince(began)} s`);
   for (const { verdict, mutant } of outcomes) if (verdict !== 'killed') console.log(`${verdict}: ${mutant.name}`);
   process.exitCode = controls.includes(false) || outcomes.some(({ verdict }) => verdict === 'SURVIVED') ? 1 : 0;

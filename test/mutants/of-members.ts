@@ -200,7 +200,7 @@ const faults: readonly Mutant[] = [
     name: 'members: a vote changes them during a role',
     why: 'a role counts by the members with which it began',
     file: peer,
-    find: "this.#role.kind !== 'looking' || ",
+    find: "this.#role.kind !== 'looking' ||",
     replace: '',
     seeds: 10,
     plan: 'overtaken-followers',

@@ -2,7 +2,10 @@ import ts from 'typescript';
 
 const OPTIONS: ts.CompilerOptions = { noLib: true, noResolve: true, types: [], target: ts.ScriptTarget.Latest };
 
-/** The variables, types and private members that a source file uses without declaring or importing them. Globals do not count. */
+/**
+ * The variables, types and private members that a source file uses without declaring or importing them. Globals do not
+ * count.
+ */
 export function unknownNames(source: string): Set<string> {
   const file = ts.createSourceFile('mutant.ts', source, ts.ScriptTarget.Latest, true);
   const host = { ...ts.createCompilerHost(OPTIONS), getSourceFile: () => file };

@@ -5,8 +5,8 @@ import type { Mutant } from './mutant.ts';
 export type Verdict = 'killed' | 'late' | 'undecided' | 'SURVIVED';
 
 /**
- * How many seeds a mutant must pass to survive. Every change of the code draws all runs anew. A mutant that states three times its mean
- * passes that many seeds in one hunt of 20, and six times as many in one of 60 million.
+ * How many seeds a mutant must pass to survive. Every change of the code draws all runs anew. A mutant that states
+ * three times its mean passes that many seeds in one hunt of 20, and six times as many in one of 60 million.
  */
 export const patienceFor = ({ seeds }: Pick<Mutant, 'seeds'>): number => 6 * seeds;
 

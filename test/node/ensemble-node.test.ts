@@ -71,7 +71,13 @@ test('stop settles everything and waits for the replica', async () => {
   expect(await isSettled(node.closed)).toBe(false);
   await Promise.all([stopped, node.stop(), node.closed]);
   expect(replica.stops).toBe(1);
-  for (const call of [session.create('/b'), session.exists('/b'), session.close(), node.sync(), node.tree.reached(makeZxid(9, 9))]) {
+  for (const call of [
+    session.create('/b'),
+    session.exists('/b'),
+    session.close(),
+    node.sync(),
+    node.tree.reached(makeZxid(9, 9)),
+  ]) {
     expect(await failure(call)).toMatchObject({ code: 'NODE_STOPPED', outcome: 'not-done' });
   }
   expect([node.role, node.serving, session.state]).toEqual(['stopped', false, 'suspended']);
@@ -281,5 +287,12 @@ test('metrics join the replica’s with those of the sessions', async () => {
   const { node, session } = await openRig();
   session.watch('/a', () => {});
   await session.create('/a');
-  expect(node.metrics()).toEqual({ committed: 7, znodes: 5, localSessions: 1, callsUnderWay: 0, watches: 1, watchEvents: 1 });
+  expect(node.metrics()).toEqual({
+    committed: 7,
+    znodes: 5,
+    localSessions: 1,
+    callsUnderWay: 0,
+    watches: 1,
+    watchEvents: 1,
+  });
 });

@@ -11,7 +11,12 @@ import {
 import { failure } from './fake-replica.ts';
 
 const clock = systemClock();
-const servers: ServerSpec[] = [1, 2, 3].map((id) => ({ id, host: 'memory', quorumPort: 2000 + id, electionPort: 3000 + id }));
+const servers: ServerSpec[] = [1, 2, 3].map((id) => ({
+  id,
+  host: 'memory',
+  quorumPort: 2000 + id,
+  electionPort: 3000 + id,
+}));
 const running: EnsembleNode[] = [];
 
 afterEach(async () => {
@@ -19,7 +24,12 @@ afterEach(async () => {
 });
 
 /** Three serving replicas on one network. */
-async function ensemble(): Promise<{ network: MemoryNetwork; leader: EnsembleNode; follower: EnsembleNode; other: EnsembleNode }> {
+async function ensemble(): Promise<{
+  network: MemoryNetwork;
+  leader: EnsembleNode;
+  follower: EnsembleNode;
+  other: EnsembleNode;
+}> {
   const network = new MemoryNetwork(clock);
   const nodes = servers.map(({ id }) =>
     createEnsembleNode({
@@ -41,8 +51,10 @@ async function ensemble(): Promise<{ network: MemoryNetwork; leader: EnsembleNod
 }
 
 const PATIENCE = 60_000;
-const serves = (node: EnsembleNode, serving: boolean) => expect.poll(() => node.serving, { timeout: PATIENCE }).toBe(serving);
-const becomes = (session: Session, state: string) => expect.poll(() => session.state, { timeout: PATIENCE }).toBe(state);
+const serves = (node: EnsembleNode, serving: boolean) =>
+  expect.poll(() => node.serving, { timeout: PATIENCE }).toBe(serving);
+const becomes = (session: Session, state: string) =>
+  expect.poll(() => session.state, { timeout: PATIENCE }).toBe(state);
 
 test('a session on a follower writes, reads its writes and synchronises with others', async () => {
   const { leader, follower } = await ensemble();
@@ -79,7 +91,9 @@ test('a session outlives the loss of its ensemble, and its watches miss and repe
   await becomes(mine, 'connected');
   await writer.create('/dir/last');
   await mine.sync();
-  expect(created.sort()).toEqual([...Array.from({ length: 200 }, (_, i) => `created /dir/${i}`), 'created /dir/last'].sort());
+  expect(created.sort()).toEqual(
+    [...Array.from({ length: 200 }, (_, i) => `created /dir/${i}`), 'created /dir/last'].sort(),
+  );
   expect(shots).toEqual(['childrenChanged']);
   expect(await mine.getEphemerals()).toEqual(['/dir/mine']);
 });

@@ -80,7 +80,9 @@ test('calls in flight are answered from the history or sent again, behind their 
 
 test('the same leader may commit or refuse old requests after the revalidation; each write is done and audited once', async () => {
   const audited: string[] = [];
-  const { session, replica } = await open({ audit: (_line, { operation, result }) => audited.push(`${operation} ${result}`) });
+  const { session, replica } = await open({
+    audit: (_line, { operation, result }) => audited.push(`${operation} ${result}`),
+  });
   audited.length = 0;
   const writes = [session.setData('/a', '1'), session.setData('/a', '2')];
   const closing = session.close();
@@ -130,13 +132,22 @@ test.each([
   }
   while (!(await isSettled(calls[2]))) replica.step();
   const [, error] = await Promise.all(calls);
-  expect(error).toMatchObject({ code: 'CONNECTION_LOSS', outcome: 'not-done', message: expect.stringContaining(cause) });
+  expect(error).toMatchObject({
+    code: 'CONNECTION_LOSS',
+    outcome: 'not-done',
+    message: expect.stringContaining(cause),
+  });
   expect([ended, node.metrics().callsUnderWay]).toEqual([['call 0', 'call 1', 'call 2'], 0]);
 });
 
 test('a snapshot leaves only the writes in flight unknown', async () => {
   const { session, replica } = await open();
-  const [first, between, second, after] = [session.create('/b'), session.exists('/b'), session.create('/c'), session.exists('/b')];
+  const [first, between, second, after] = [
+    session.create('/b'),
+    session.exists('/b'),
+    session.create('/c'),
+    session.exists('/b'),
+  ];
   replica.serve(false);
   const later = session.create('/d');
   installSnapshot(replica, () => commit(replica, replica.requests[0]));
@@ -152,7 +163,11 @@ test('a call that is aborted before it is sent is never sent, and frees its plac
   const abort = new AbortController();
   const { signal } = abort;
   let events = 0;
-  const calls = [session.create('/b'), session.getData('/a', { signal, watch: () => events++ }), session.create('/c', null, { signal })];
+  const calls = [
+    session.create('/b'),
+    session.getData('/a', { signal, watch: () => events++ }),
+    session.create('/c', null, { signal }),
+  ];
   replica.serve(false);
   commit(replica, replica.requests[0]);
   calls.push(session.create('/d', null, { signal }));
@@ -164,7 +179,12 @@ test('a call that is aborted before it is sent is never sent, and frees its plac
   replica.elsewhere({ op: Op.setData, path: '/a', data: null, version: -1 });
   recover(replica);
   await calls[0];
-  expect([replica.tree.has('/c'), replica.tree.has('/d'), events, node.metrics().callsUnderWay]).toEqual([false, false, 0, 0]);
+  expect([replica.tree.has('/c'), replica.tree.has('/d'), events, node.metrics().callsUnderWay]).toEqual([
+    false,
+    false,
+    0,
+    0,
+  ]);
 });
 
 test('a stop gives the answers that are known, and tells sent calls from waiting ones', async () => {
@@ -172,7 +192,9 @@ test('a stop gives the answers that are known, and tells sent calls from waiting
   const [done, sent] = [session.create('/b'), session.create('/c')];
   replica.serve(false);
   commit(replica, replica.requests[0]);
-  const failures = Promise.all([sent, session.create('/d'), session.close(), node.openSession({ transparentFailover })].map(failure));
+  const failures = Promise.all(
+    [sent, session.create('/d'), session.close(), node.openSession({ transparentFailover })].map(failure),
+  );
   await session[Symbol.asyncDispose]();
   await node.stop();
   expect((await done).path).toBe('/b');
@@ -204,44 +226,53 @@ test('detach waits for the calls before it', async () => {
   expect([session.state, replica.tree.sessions.has(session.id)]).toEqual(['closed', true]);
 });
 
-test.each([true, false])('openSession waits, and opens one session (lost creation committed: %s)', async (isCommitted) => {
-  const { node, replica } = makeRig();
-  replica.manual();
-  const opening = node.openSession({ transparentFailover });
-  await node.start();
-  expect(await isSettled(opening)).toBe(false);
-  replica.serve(false);
-  if (isCommitted) commit(replica, replica.requests[0]);
-  replica.auto = true;
-  replica.serve(true);
-  const { id, password } = await opening;
-  expect([replica.tree.sessions.size, id.equals(replica.requests[0].sessionId)]).toEqual([1, isCommitted]);
-  const resuming = node.openSession({ transparentFailover, resume: { id, password } });
-  replica.serve(false);
-  expect(await isSettled(resuming)).toBe(false);
-  replica.serve(true);
-  expect((await resuming).id).toEqual(id);
-});
+test.each([true, false])(
+  'openSession waits, and opens one session (lost creation committed: %s)',
+  async (isCommitted) => {
+    const { node, replica } = makeRig();
+    replica.manual();
+    const opening = node.openSession({ transparentFailover });
+    await node.start();
+    expect(await isSettled(opening)).toBe(false);
+    replica.serve(false);
+    if (isCommitted) commit(replica, replica.requests[0]);
+    replica.auto = true;
+    replica.serve(true);
+    const { id, password } = await opening;
+    expect([replica.tree.sessions.size, id.equals(replica.requests[0].sessionId)]).toEqual([1, isCommitted]);
+    const resuming = node.openSession({ transparentFailover, resume: { id, password } });
+    replica.serve(false);
+    expect(await isSettled(resuming)).toBe(false);
+    replica.serve(true);
+    expect((await resuming).id).toEqual(id);
+  },
+);
 
-test.each([true, false])('maxOutstandingBytes admits one call alone, and idle sessions within a bound (option: %s)', async (option) => {
-  const { node, replica } = await startRig({ maxOutstandingBytes: 1000, maxRequestBytes: 2000 });
-  const [busy, idle, second, third] = await Promise.all([1, 2, 3, 4].map(() => node.openSession({ transparentFailover: option })));
-  replica.manual();
-  if (option) replica.serve(false);
-  const calls: Promise<unknown>[] = [busy.create('/a', 'x'.repeat(1500)), busy.exists('/a')];
-  await expect(busy.create('/b')).rejects.toMatchObject({
-    code: 'OVERLOADED',
-    outcome: 'not-done',
-    message: expect.stringContaining('maxOutstandingBytes'),
-  });
-  calls.push(idle.create('/c', 'x'.repeat(1000)), second.create('/d', 'x'.repeat(1000)));
-  for (const session of [idle, third]) expect((await failure(session.create('/e', 'x'.repeat(1000)))).code).toBe('OVERLOADED');
-  if (option) replica.serve(true);
-  while (replica.jobs.length > 0) replica.step();
-  await Promise.all(calls);
-  replica.auto = true;
-  await Promise.all([busy.create('/f', 'x'.repeat(300)), busy.create('/g', 'x'.repeat(300))]);
-});
+test.each([true, false])(
+  'maxOutstandingBytes admits one call alone, and idle sessions within a bound (option: %s)',
+  async (option) => {
+    const { node, replica } = await startRig({ maxOutstandingBytes: 1000, maxRequestBytes: 2000 });
+    const [busy, idle, second, third] = await Promise.all(
+      [1, 2, 3, 4].map(() => node.openSession({ transparentFailover: option })),
+    );
+    replica.manual();
+    if (option) replica.serve(false);
+    const calls: Promise<unknown>[] = [busy.create('/a', 'x'.repeat(1500)), busy.exists('/a')];
+    await expect(busy.create('/b')).rejects.toMatchObject({
+      code: 'OVERLOADED',
+      outcome: 'not-done',
+      message: expect.stringContaining('maxOutstandingBytes'),
+    });
+    calls.push(idle.create('/c', 'x'.repeat(1000)), second.create('/d', 'x'.repeat(1000)));
+    for (const session of [idle, third])
+      expect((await failure(session.create('/e', 'x'.repeat(1000)))).code).toBe('OVERLOADED');
+    if (option) replica.serve(true);
+    while (replica.jobs.length > 0) replica.step();
+    await Promise.all(calls);
+    replica.auto = true;
+    await Promise.all([busy.create('/f', 'x'.repeat(300)), busy.create('/g', 'x'.repeat(300))]);
+  },
+);
 
 test('maxOutstanding admits idle sessions up to twice the limit', async () => {
   const { node, replica } = await startRig({ maxOutstanding: 1 });
@@ -259,7 +290,10 @@ test('no more than maxOutstanding calls of openSession wait for a leader', async
   const abort = new AbortController();
   const aborted = failure(node.openSession({ transparentFailover, signal: abort.signal }));
   const waiting = [node.openSession({ transparentFailover }), node.openSession({ transparentFailover })];
-  expect(await failure(node.openSession({ transparentFailover }))).toMatchObject({ code: 'OVERLOADED', outcome: 'not-done' });
+  expect(await failure(node.openSession({ transparentFailover }))).toMatchObject({
+    code: 'OVERLOADED',
+    outcome: 'not-done',
+  });
   abort.abort();
   expect(await aborted).toMatchObject({ code: 'ABORTED' });
   waiting.push(node.openSession({ transparentFailover }));

@@ -18,8 +18,9 @@ import { decodeRequestBody } from '../../src/wire/requests.ts';
 type Job = { readonly request: Request } | { readonly revalidate: Long };
 
 /**
- * A replica without an ensemble: it makes transactions of requests by the real rules and applies them to a real tree, when the test says so (`step`) or by itself soon (`auto`). It keeps the
- * contract of hooks: never called from inside a call.
+ * A replica without an ensemble: it makes transactions of requests by the real rules and applies them to a real tree,
+ * when the test says so (`step`) or by itself soon (`auto`). It keeps the contract of hooks: never called from inside a
+ * call.
  */
 export class FakeReplica implements Engine {
   role: Role = 'stopped';
@@ -139,7 +140,8 @@ export class FakeReplica implements Engine {
   }
 }
 
-const recordOf = ({ record, op, body }: Request): WriteRequest => (record ?? decodeRequestBody(op, body!)) as WriteRequest;
+const recordOf = ({ record, op, body }: Request): WriteRequest =>
+  (record ?? decodeRequestBody(op, body!)) as WriteRequest;
 
 export interface Logged {
   readonly level: LogLevel;

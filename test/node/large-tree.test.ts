@@ -26,7 +26,9 @@ test.each([
     await leader.start();
     const session = await leader.openSession();
     for (let made = 0; made < znodes; made += 200) {
-      await session.multi(Array.from({ length: 200 }, (_, i) => ({ type: 'create', path: `/${made + i}`, data: `${i}` })));
+      await session.multi(
+        Array.from({ length: 200 }, (_, i) => ({ type: 'create', path: `/${made + i}`, data: `${i}` })),
+      );
     }
     const sizes: number[] = [];
     const { expectMany } = ZnodeTable.prototype;

@@ -26,7 +26,13 @@ test.each<[LogLevel, number]>([
 test('json has an object a line, with the stack of an error', () => {
   const [info, warn] = written({ format: 'json' }).map((line) => JSON.parse(line.slice(6)));
   expect(info).toEqual({ time: 'TIME', level: 'info', message: 'b', peer: 2, missing: 'undefined' });
-  expect(warn).toEqual({ time: 'TIME', level: 'warn', message: 'c\n  d', error: 'e', stack: expect.stringContaining('line-logger.test') });
+  expect(warn).toEqual({
+    time: 'TIME',
+    level: 'warn',
+    message: 'c\n  d',
+    error: 'e',
+    stack: expect.stringContaining('line-logger.test'),
+  });
 });
 
 test('no field makes it throw', () => {

@@ -60,8 +60,10 @@ const unlessAborted = (call: Promise<unknown>): Promise<unknown> =>
 const CALLS = {
   createEnsembleNode: (more: Options) => createEnsembleNode({ id: 1, servers: [server], dataDir: folder, ...more }),
   thread: (more: Options) => createEnsembleNode({ id: 1, servers: [server], dataDir: folder, thread: true, ...more }),
-  join: (more: Options) => unlessAborted(createEnsembleNode({ join: '127.0.0.1:3', self, dataDir: folder, signal, ...more })),
-  createNode: (more: Options) => createNode({ id: 1, servers: [server], transport, storage: memoryStorage(), clock, random, ...more }),
+  join: (more: Options) =>
+    unlessAborted(createEnsembleNode({ join: '127.0.0.1:3', self, dataDir: folder, signal, ...more })),
+  createNode: (more: Options) =>
+    createNode({ id: 1, servers: [server], transport, storage: memoryStorage(), clock, random, ...more }),
   connect: (more: Options) => unlessAborted(connect('127.0.0.1:3', { signal, ...more })),
   connectSession: (more: Options) =>
     unlessAborted(connectSession('127.0.0.1:3', { sockets: nodeSockets(), clock, random, signal, ...more })),
@@ -104,7 +106,12 @@ describe('a misspelt option', () => {
       { servers: [{ ...server, client: { host: 'a', port: 5, hosts: 1 } }] },
     ],
     ['createEnsembleNode', 'admin.hostname', 'admin.host', { admin: { port: 5, hostname: '::1' } }],
-    ['createEnsembleNode', 'prometheus.processMetric', 'prometheus.processMetrics', { prometheus: { port: 5, processMetric: false } }],
+    [
+      'createEnsembleNode',
+      'prometheus.processMetric',
+      'prometheus.processMetrics',
+      { prometheus: { port: 5, processMetric: false } },
+    ],
     ['createEnsembleNode', 'quorumTls.crls', 'quorumTls.crl', { quorumTls: { ...tls, crls: 'x' } }],
     ['createEnsembleNode', 'quorumTls.CRL', 'quorumTls.crl', { quorumTls: () => ({ ...tls, CRL: 'x' }) }],
     ['createEnsembleNode', 'quorumSasl.user', 'quorumSasl.users', { quorumSasl: { ...login, user: {} } }],
@@ -114,14 +121,24 @@ describe('a misspelt option', () => {
       'clientTls.clientAuth',
       { secureClientPort: 5, clientTls: { ...tls, clientauth: 'want' } },
     ],
-    ['createEnsembleNode', 'superUsers[0].ids', 'superUsers[0].id', { superUsers: [{ scheme: 'sasl', id: 'root', ids: [] }] }],
+    [
+      'createEnsembleNode',
+      'superUsers[0].ids',
+      'superUsers[0].id',
+      { superUsers: [{ scheme: 'sasl', id: 'root', ids: [] }] },
+    ],
     ['thread', 'thread.modul', 'thread.module', { thread: { modul: '/parts.js' } }],
     ['thread', 'loger', 'logger', { loger: () => {} }],
     ['join', 'self.roles', 'self.role', { self: { ...self, roles: 'observer' } }],
     ['createNode', 'skipACL', 'skipAcl', { skipACL: false }],
     ['connect', 'TLS', 'tls', { TLS: {} }],
     ['connect', 'tls.serverName', 'tls.servername', { tls: { serverName: 'a' } }],
-    ['connect', 'auth[0].credentials', 'auth[0].credential', { auth: [{ scheme: 'digest', credential: 'a:b', credentials: 'c:d' }] }],
+    [
+      'connect',
+      'auth[0].credentials',
+      'auth[0].credential',
+      { auth: [{ scheme: 'digest', credential: 'a:b', credentials: 'c:d' }] },
+    ],
     ['connectSession', 'sasl.userName', 'sasl.username', { sasl: { ...login, userName: 'a' } }],
     ['tcpTransport', 'quorumSASL', 'quorumSasl', { quorumSASL: login }],
     ['nodeSockets', 'listenTLS', 'listenTls', { listenTLS: tls }],
@@ -153,7 +170,9 @@ describe('an unknown option', () => {
 
   test('is reported once, to the logger too, through a join, a thread and its module', async () => {
     const [first, { id: _, ...place }] = await loopbackServers(2);
-    nodes.push(createEnsembleNode({ id: 1, servers: [first], reconfigEnabled: true, storage: memoryStorage(), quorumTls: tls }));
+    nodes.push(
+      createEnsembleNode({ id: 1, servers: [first], reconfigEnabled: true, storage: memoryStorage(), quorumTls: tls }),
+    );
     await nodes[0].start();
     const quorumTls = { ...tls, crls: 'x' };
     const module = join(folder, 'module.mjs');
@@ -164,7 +183,10 @@ describe('an unknown option', () => {
     const logger = (level: string, text: string) => level === 'warn' && text.startsWith('option') && logged.push(text);
     const more = { quorumTls, quorumSASL: login, thread: { module }, logger };
     nodes.push(
-      await within('it joins', createEnsembleNode({ join: `127.0.0.1:${first.electionPort}`, self: place, dataDir: folder, ...more })),
+      await within(
+        'it joins',
+        createEnsembleNode({ join: `127.0.0.1:${first.electionPort}`, self: place, dataDir: folder, ...more }),
+      ),
     );
     expect(warnings).toEqual([
       unknown('quorumSASL', 'quorumSasl'),
@@ -186,12 +208,15 @@ describe('an unknown option', () => {
   test("of TLS still reaches Node, and Node's own cause no warning", async () => {
     await call('nodeSockets', { listenTls: { ...tls, ecdhCurve: 'X25519', honorCipherOrder: true } });
     expect(warnings).toEqual([]);
-    await expect(call('nodeSockets', { connectTls: { secureProtocol: 'none' } })).rejects.toThrow('secureProtocol cannot be used');
+    await expect(call('nodeSockets', { connectTls: { secureProtocol: 'none' } })).rejects.toThrow(
+      'secureProtocol cannot be used',
+    );
   });
 });
 
 const { join: _join, self: _self, signal: _signal, ...STATIC_RULES } = ENSEMBLE_NODE_RULES;
-const without = (rules: object, ...names: string[]): string[] => Object.keys(rules).filter((name) => !names.includes(name));
+const without = (rules: object, ...names: string[]): string[] =>
+  Object.keys(rules).filter((name) => !names.includes(name));
 
 /** The options that each function uses. */
 const NAMES: [Call, readonly string[]][] = [
@@ -214,10 +239,25 @@ const NESTED: [Call, string, readonly string[], (wrong: Options) => Options][] =
     ['id', 'quorumPort', 'electionPort', 'role', 'weight', 'group', 'client'],
     (wrong) => ({ servers: [{ ...server, ...wrong }] }),
   ],
-  ['join', 'self', ['quorumPort', 'electionPort', 'role', 'weight', 'group', 'client'], (wrong) => ({ self: { ...self, ...wrong } })],
-  ['thread', 'admin', ['port', 'idleTimeout', 'pageChanges', 'restore', 'restoreInterval'], (wrong) => ({ admin: { port: 5, ...wrong } })],
+  [
+    'join',
+    'self',
+    ['quorumPort', 'electionPort', 'role', 'weight', 'group', 'client'],
+    (wrong) => ({ self: { ...self, ...wrong } }),
+  ],
+  [
+    'thread',
+    'admin',
+    ['port', 'idleTimeout', 'pageChanges', 'restore', 'restoreInterval'],
+    (wrong) => ({ admin: { port: 5, ...wrong } }),
+  ],
   ['join', 'prometheus', ['port', 'idleTimeout', 'processMetrics'], (wrong) => ({ prometheus: { port: 5, ...wrong } })],
-  ['tcpTransport', 'quorumSasl', ['users', 'learnerRequireSasl', 'serverRequireSasl'], (wrong) => ({ quorumSasl: { ...login, ...wrong } })],
+  [
+    'tcpTransport',
+    'quorumSasl',
+    ['users', 'learnerRequireSasl', 'serverRequireSasl'],
+    (wrong) => ({ quorumSasl: { ...login, ...wrong } }),
+  ],
   [
     'tcpTransport',
     'quorumTls',
@@ -249,19 +289,32 @@ describe('a value of a wrong type', () => {
   });
 
   test.each(NESTED)('is refused by %s in %s', async (name, _, fields, around) => {
-    for (const field of fields) await expect(call(name, around({ [field]: 'false' })), field).rejects.toMatchObject(refusal(field));
+    for (const field of fields)
+      await expect(call(name, around({ [field]: 'false' })), field).rejects.toMatchObject(refusal(field));
   });
 
   test.each<[Call, string, Options]>([
-    ['createEnsembleNode', 'option sslQuorum: must be true or false, not a string', { standalone: true, sslQuorum: 'false' }],
-    ['createEnsembleNode', 'option saslUsers: must be an object, not an instance of Map', { saslUsers: new Map([['alice', 'password']]) }],
+    [
+      'createEnsembleNode',
+      'option sslQuorum: must be true or false, not a string',
+      { standalone: true, sslQuorum: 'false' },
+    ],
+    [
+      'createEnsembleNode',
+      'option saslUsers: must be an object, not an instance of Map',
+      { saslUsers: new Map([['alice', 'password']]) },
+    ],
     [
       'createEnsembleNode',
       'option authProviders.own: matches must be a function',
       { authProviders: { own: { authenticate: () => null, matches: true } } },
     ],
     ['createEnsembleNode', 'option environment: must be a function', { audit: true, environment: [] }],
-    ['createEnsembleNode', 'option clientTls.ca: must be certificates', { secureClientPort: 5, clientTls: { ...tls, ca: '' } }],
+    [
+      'createEnsembleNode',
+      'option clientTls.ca: must be certificates',
+      { secureClientPort: 5, clientTls: { ...tls, ca: '' } },
+    ],
     ['createEnsembleNode', 'option quorumTls.ca: must be certificates', { quorumTls: { ...tls, ca: null } }],
     ['join', 'option self: must be an object, not undefined', { self: undefined }],
     ['join', 'option standalone: must be false with join', { standalone: true }],
@@ -331,7 +384,12 @@ describe('undefined', () => {
     const [clientPort] = await freePorts(1);
     nodes.push(createEnsembleNode({ id: 1, servers: [first], reconfigEnabled: true, storage: memoryStorage() }));
     await nodes[0].start();
-    const own = { self: { ...place, client: undefined }, clientPort, clientHost: '127.0.0.1', storage: memoryStorage() };
+    const own = {
+      self: { ...place, client: undefined },
+      clientPort,
+      clientHost: '127.0.0.1',
+      storage: memoryStorage(),
+    };
     nodes.push(await createEnsembleNode({ join: `127.0.0.1:${first.electionPort}`, ...own }));
     expect(nodes[1].members.servers[1].client).toEqual({ host: '127.0.0.1', port: clientPort });
   });
@@ -341,12 +399,18 @@ describe('undefined', () => {
     const reconfigure = vi.fn(async () => members);
     const done = async (): Promise<void> => {};
     const session = { sync: done, close: done, getConfig: async () => members, reconfigure };
-    await changeMembers({ ready: done, openOwnSession: async () => session as never }, { remove: [2] }, { version: undefined });
+    await changeMembers(
+      { ready: done, openOwnSession: async () => session as never },
+      { remove: [2] },
+      { version: undefined },
+    );
     expect(reconfigure).toHaveBeenCalledWith({ remove: [2] }, { version: members.version });
   });
 
   test('keeps the digest of a simulation, and turns its client port off as documented', () => {
-    expect(sharedOptionsOf({ seed: 1, ensemble: { digest: undefined, clientPort: undefined } })).toStrictEqual({ digest: true });
+    expect(sharedOptionsOf({ seed: 1, ensemble: { digest: undefined, clientPort: undefined } })).toStrictEqual({
+      digest: true,
+    });
   });
 });
 
@@ -356,7 +420,11 @@ test.each<[Call, readonly string[], Options]>([
     ['quorumTls', 'portUnification', 'quorumSasl', 'listenHost'],
     { transport, quorumTls: tls, portUnification: true, quorumSasl: login, listenHost: '::1' },
   ],
-  ['createEnsembleNode', ['quorumTls', 'quorumSasl'], { standalone: true, quorumTls: tls, quorumSasl: login, sslQuorum: false }],
+  [
+    'createEnsembleNode',
+    ['quorumTls', 'quorumSasl'],
+    { standalone: true, quorumTls: tls, quorumSasl: login, sslQuorum: false },
+  ],
   ['join', ['reconfigEnabled'], { reconfigEnabled: false }],
   ['connect', ['tls'], { tls, sockets: nodeSockets() }],
   ['tcpTransport', ['quorumTls'], { quorumTls: tls, quorumSasl: login, sockets: nodeSockets() }],
@@ -368,7 +436,10 @@ test.each<[Call, readonly string[], Options]>([
 
 test('a configuration file reports options without effect by itself', async () => {
   const file = join(folder, 'zoo.cfg');
-  await writeFile(file, `dataDir=${folder}\nclientPort=2181\nautopurge.purgeInterval=1\nsslQuorum=true\nadmin.enableServer=true`);
+  await writeFile(
+    file,
+    `dataDir=${folder}\nclientPort=2181\nautopurge.purgeInterval=1\nsslQuorum=true\nadmin.enableServer=true`,
+  );
   const read = await configFromZooCfg(file);
   createEnsembleNode(read.options);
   expect(read.warnings).toEqual(['sslQuorum has no effect: a standalone server has no port for other servers']);

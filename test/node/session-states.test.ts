@@ -86,7 +86,9 @@ test('states: a session that the leader does not know any more has expired', asy
   replica.serve(true);
   await expect.poll(() => session.state).toBe('expired');
   expect(await failure(session.getData('/'))).toMatchObject({ code: 'SESSION_EXPIRED', outcome: 'not-done' });
-  expect(replica.hooks.applying({ clientId: session.id, cxid: 1, zxid: session.id, time: 0, type: Op.delete })).toBe(false);
+  expect(replica.hooks.applying({ clientId: session.id, cxid: 1, zxid: session.id, time: 0, type: Op.delete })).toBe(
+    false,
+  );
   expect(node.metrics().localSessions).toBe(0);
   await session.close();
 });
@@ -252,11 +254,18 @@ test('going on with a session: one that ends meanwhile has expired', async () =>
 test('going on with a session: needs the password and a session that lives', async () => {
   const { node, session, replica } = await open();
   const expired = { code: 'SESSION_EXPIRED', outcome: 'not-done' };
-  expect(await failure(node.openSession({ resume: { id: session.id, password: new Uint8Array(16) } }))).toEqual(expired);
-  expect(await failure(node.openSession({ resume: { id: session.id } as never }))).toMatchObject({ code: 'BAD_ARGUMENTS' });
+  expect(await failure(node.openSession({ resume: { id: session.id, password: new Uint8Array(16) } }))).toEqual(
+    expired,
+  );
+  expect(await failure(node.openSession({ resume: { id: session.id } as never }))).toMatchObject({
+    code: 'BAD_ARGUMENTS',
+  });
   const gone = Long.fromString('100000000000042', true, 16);
   expect(await failure(node.openSession({ resume: { id: gone, password: sessionPassword(gone) } }))).toEqual(expired);
   expect(session.state).toBe('connected');
   replica.serve(false);
-  expect(await failure(node.openSession({ resume: session }))).toEqual({ code: 'CONNECTION_LOSS', outcome: 'not-done' });
+  expect(await failure(node.openSession({ resume: session }))).toEqual({
+    code: 'CONNECTION_LOSS',
+    outcome: 'not-done',
+  });
 });

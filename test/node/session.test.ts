@@ -31,7 +31,10 @@ test('opening: is refused without an ensemble, and lost when the ensemble is', a
   replica.serve(false);
   expect(await failure(pending)).toEqual({ code: 'CONNECTION_LOSS', outcome: 'unknown' });
   expect(await failure(node.openSession())).toEqual({ code: 'CONNECTION_LOSS', outcome: 'not-done' });
-  expect(await failure(node.openSession({ timeout: Number.NaN }))).toEqual({ code: 'BAD_ARGUMENTS', outcome: 'not-done' });
+  expect(await failure(node.openSession({ timeout: Number.NaN }))).toEqual({
+    code: 'BAD_ARGUMENTS',
+    outcome: 'not-done',
+  });
 });
 
 test('a signal of null is none', async () => {
@@ -137,7 +140,10 @@ test.each([
   ['an ACL entry without scheme', (s: Session) => s.setAcl('/a', [{ perms: 1 } as never])],
   ['an unknown operation in a multi', (s: Session) => s.multi([{ type: 'rename', path: '/a' } as never])],
   ['a request over the limit', (s: Session) => s.setData('/a', new Uint8Array(1025))],
-  ['a multi over the limit', (s: Session) => s.multi([1, 2].map(() => ({ type: 'setData', path: '/a', data: new Uint8Array(600) })))],
+  [
+    'a multi over the limit',
+    (s: Session) => s.multi([1, 2].map(() => ({ type: 'setData', path: '/a', data: new Uint8Array(600) }))),
+  ],
 ])('writes: are refused here for %s', async (_what, call) => {
   const { session, replica } = await open({ maxRequestBytes: 1024 });
   const before = replica.requests.length;
@@ -213,7 +219,11 @@ test('multi: fails as a whole and names the part', async () => {
     ])
     .catch((e) => e);
   expect(error).toMatchObject({ code: 'NO_NODE', path: '/missing', outcome: 'not-done' });
-  expect(error.results.map((e: { code: string } | null) => e?.code)).toEqual([undefined, 'NO_NODE', 'RUNTIME_INCONSISTENCY']);
+  expect(error.results.map((e: { code: string } | null) => e?.code)).toEqual([
+    undefined,
+    'NO_NODE',
+    'RUNTIME_INCONSISTENCY',
+  ]);
   expect(error.results[0]).toBeNull();
   expect(await session.exists('/a')).toBeNull();
 });
@@ -348,7 +358,9 @@ test('identities: decide what a session may see and do', async () => {
   expect(await failure(other.getAcl('/mine'))).toEqual(refused);
   expect(await failure(other.setData('/mine', ''))).toEqual(refused);
   expect(await failure(other.exists('/mine'))).toEqual(refused);
-  expect(await other.multiRead([{ type: 'getData', path: '/mine' }])).toMatchObject([{ type: 'error', error: { code: 'NO_AUTH' } }]);
+  expect(await other.multiRead([{ type: 'getData', path: '/mine' }])).toMatchObject([
+    { type: 'error', error: { code: 'NO_AUTH' } },
+  ]);
   const shown = async (s: Session) => (await s.getAcl('/readable')).acl.map(({ id }) => id);
   expect(await shown(session)).toEqual(['alice:aYXlLOpEooaV1cRAvUL1fp9Qt7E=', 'anyone']);
   expect(await shown(other)).toEqual(['alice:x', 'anyone']);
@@ -431,6 +443,10 @@ test('an AbortSignal: stops the waiting, not the write, and leaves no listener b
   expect(listeners()).toBe(0);
   replica.step();
   expect((await kept).text()).toBe('x');
-  expect(await failure(session.create('/b', null, { signal }))).toEqual({ code: 'ABORTED', outcome: 'not-done', path: '/b' });
+  expect(await failure(session.create('/b', null, { signal }))).toEqual({
+    code: 'ABORTED',
+    outcome: 'not-done',
+    path: '/b',
+  });
   expect(replica.jobs).toHaveLength(0);
 });

@@ -10,7 +10,12 @@ import { TreeLoader } from '../../src/tree/tree-loader.ts';
 import { octetsFromText } from '../../src/util/bytes.ts';
 import { failure, isSettled, makeRig, openRig, startRig } from './fake-replica.ts';
 
-const setData = (path: string, data: string): SetDataRequest => ({ op: Op.setData, path, data: octetsFromText(data), version: -1 });
+const setData = (path: string, data: string): SetDataRequest => ({
+  op: Op.setData,
+  path,
+  data: octetsFromText(data),
+  version: -1,
+});
 const create = (path: string) => ({ op: Op.create, path, data: null, acl: OPEN_ACL, flags: 0, ttl: 0 }) as const;
 const remove = (path: string) => ({ op: Op.delete, path, version: -1 }) as const;
 
@@ -180,7 +185,11 @@ test('removeWatches ends watches of a kind on a path, in turn', async () => {
   session.watch('/a', note);
   session.watch('/b', note);
   await session.removeWatches('/a', 'data');
-  expect(await failure(session.removeWatches('/a', 'data'))).toEqual({ code: 'NO_WATCHER', outcome: 'not-done', path: '/a' });
+  expect(await failure(session.removeWatches('/a', 'data'))).toEqual({
+    code: 'NO_WATCHER',
+    outcome: 'not-done',
+    path: '/a',
+  });
   replica.elsewhere(setData('/a', 'x'));
   expect(seen).toEqual(['dataChanged /a']);
   await session.removeWatches('/a');
@@ -255,7 +264,14 @@ test('a tree that is replaced fires what differs, once', async () => {
   replica.step();
   expect(shots.seen.sort()).toEqual(['changed', 'gone', 'again', 'new', 'parent'].map((name) => shotFor[name]).sort());
   expect(deep.seen.sort()).toEqual(
-    ['created /again', 'created /new', 'created /parent/child', 'dataChanged /changed', 'deleted /again', 'deleted /gone'].sort(),
+    [
+      'created /again',
+      'created /new',
+      'created /parent/child',
+      'dataChanged /changed',
+      'deleted /again',
+      'deleted /gone',
+    ].sort(),
   );
   expect(flat.seen).toEqual(['childrenChanged /parent']);
   // What fired is gone from the table, what did not is still there, and the new tree's events count.

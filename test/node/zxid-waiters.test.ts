@@ -6,7 +6,11 @@ test('removing most waiters takes linear work, and the others are reached in ord
   const waiters = new ZxidWaiters();
   const reached: number[] = [];
   const counters = Array.from({ length: 1000 }, (_, i) => (i * 7) % 1000);
-  const all = counters.map((counter) => ({ counter, zxid: makeZxid(1, counter), reached: () => void reached.push(counter) }));
+  const all = counters.map((counter) => ({
+    counter,
+    zxid: makeZxid(1, counter),
+    reached: () => void reached.push(counter),
+  }));
   for (const waiter of all) waiters.add(waiter);
   const add = vi.spyOn(waiters, 'add');
   for (const waiter of all) if (waiter.counter % 200 !== 0) waiters.remove(waiter);

@@ -17,7 +17,18 @@ test('an install from a git URL builds the package, and the first example of the
   for (const file of files.filter((name) => name !== '')) cpSync(join(root, file), join(repository, file));
   run(repository, 'git', 'init', '--quiet');
   run(repository, 'git', 'add', '--all');
-  run(repository, 'git', '-c', 'user.name=test', '-c', 'user.email=test@localhost', 'commit', '--quiet', '--message', 'Test');
+  run(
+    repository,
+    'git',
+    '-c',
+    'user.name=test',
+    '-c',
+    'user.email=test@localhost',
+    'commit',
+    '--quiet',
+    '--message',
+    'Test',
+  );
 
   const project = join(folder, 'project');
   const { installed } = install(project, `git+file://${repository}`);

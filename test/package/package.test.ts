@@ -4,7 +4,10 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
 import { install, root, run, runFirstExample, temporaryFolder } from './project.ts';
 
-/* What a user gets: the packed tarball, installed by npm in an empty project. Needs `npm run build` first (`npm run pack:check` does both). */
+/*
+ * What a user gets: the packed tarball, installed by npm in an empty project. Needs `npm run build` first (`npm run
+ * pack:check` does both).
+ */
 
 // Type checkers and packers take their time on a small machine.
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 300_000 });
@@ -15,12 +18,13 @@ let installed = '';
 let printed = '';
 
 const node = (...command: string[]): string => run(project, process.execPath, ...command);
-const tool = (name: string, ...args: string[]): string => run(project, join(root, 'node_modules', '.bin', name), ...args);
+const tool = (name: string, ...args: string[]): string =>
+  run(project, join(root, 'node_modules', '.bin', name), ...args);
 
 beforeAll(() => {
-  const [{ filename }] = JSON.parse(run(root, 'npm', 'pack', '--json', '--ignore-scripts', '--pack-destination', project)) as [
-    { filename: string },
-  ];
+  const [{ filename }] = JSON.parse(
+    run(root, 'npm', 'pack', '--json', '--ignore-scripts', '--pack-destination', project),
+  ) as [{ filename: string }];
   tarball = join(project, filename);
   ({ installed, printed } = install(project, tarball));
 });
@@ -47,7 +51,9 @@ test('the tarball holds the build, its types and the papers, and nothing else', 
     expect(names).toContain(name);
   }
   const papers = ['package.json', 'LICENSE', 'README.md', 'CHANGELOG.md', 'docs', 'examples', 'src', 'src/seams'];
-  expect(names.filter((name) => !/^(?:dist|docs|examples|src\/seams)\//.test(name)).sort()).toEqual(['dist', ...papers].sort());
+  expect(names.filter((name) => !/^(?:dist|docs|examples|src\/seams)\//.test(name)).sort()).toEqual(
+    ['dist', ...papers].sort(),
+  );
 });
 
 test('no script runs when it is installed', () => {
@@ -90,7 +96,9 @@ test('p-queue is inside the build, the dependencies are not', () => {
   const imports = files(join(installed, 'dist'))
     .filter((name) => /\.c?js$/.test(name))
     .flatMap((name) => [
-      ...readFileSync(join(installed, 'dist', name), 'utf8').matchAll(/(?:(?:\bfrom |\bimport\()"|= require\(')([^."'][^"']*)["']/g),
+      ...readFileSync(join(installed, 'dist', name), 'utf8').matchAll(
+        /(?:(?:\bfrom |\bimport\()"|= require\(')([^."'][^"']*)["']/g,
+      ),
     ])
     .map((match) => match[1]);
   const outside = imports.filter((name) => !name.startsWith('node:'));
@@ -129,7 +137,9 @@ test('the command runs, from where npm puts it', () => {
   const command = join(project, 'node_modules', '.bin', 'zab-ensemble');
   expect(run(project, command, '--version')).toBe(`${version}\n`);
   writeFileSync(join(project, 'zoo.cfg'), 'dataDir=./data\nclientPort=2181\nautopurge.purgeInterval=1\n');
-  expect(run(project, command, '--check', 'zoo.cfg')).toMatch(/^zoo\.cfg is in order: server 1, standalone, data in \.\/data/);
+  expect(run(project, command, '--check', 'zoo.cfg')).toMatch(
+    /^zoo\.cfg is in order: server 1, standalone, data in \.\/data/,
+  );
 });
 
 test('publint finds nothing', () => {
@@ -139,7 +149,12 @@ test('publint finds nothing', () => {
 test('the types are found by import and require, with every way of module resolution', () => {
   // It fails by its exit code when it finds a problem.
   const report = tool('attw', tarball, '--format', 'ascii', '--no-emoji', '--profile', 'strict');
-  for (const found of [/node10: OK/g, /node16 \(from CJS\): OK \(CJS\)/g, /node16 \(from ESM\): OK \(ESM\)/g, /bundler: OK/g]) {
+  for (const found of [
+    /node10: OK/g,
+    /node16 \(from CJS\): OK \(CJS\)/g,
+    /node16 \(from ESM\): OK \(ESM\)/g,
+    /bundler: OK/g,
+  ]) {
     expect(report.match(found)?.length).toBeGreaterThanOrEqual(2);
   }
 });
@@ -337,7 +352,14 @@ export async function test(): Promise<RunResult> {
 // @ts-expect-error: there is no such fault
 runSeed(1, { scenario: async () => {}, faults: [{ at: 1, kind: 'crush', servers: [1] }] });
 `;
-  const compilerOptions = { module: 'nodenext', target: 'es2022', lib: ['es2022'], types: [], strict: true, noEmit: true };
+  const compilerOptions = {
+    module: 'nodenext',
+    target: 'es2022',
+    lib: ['es2022'],
+    types: [],
+    strict: true,
+    noEmit: true,
+  };
   const names = ['use.mts', 'use.cts', 'tests.mts', 'tests.cts'];
   for (const name of names) writeFileSync(join(project, name), name.startsWith('use') ? text : tests);
   writeFileSync(join(project, 'tsconfig.json'), JSON.stringify({ compilerOptions, files: names }));

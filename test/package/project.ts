@@ -14,15 +14,29 @@ export const temporaryFolder = (): string => mkdtempSync(join(tmpdir(), 'zab-pac
 /** Runs a command to its end and returns what it printed; an error when it fails. */
 export function run(cwd: string, command: string, ...args: string[]): string {
   // Settings of the `npm run` above are not those of a user.
-  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.toLowerCase().startsWith('npm_')));
+  const env = Object.fromEntries(
+    Object.entries(process.env).filter(([name]) => !name.toLowerCase().startsWith('npm_')),
+  );
   return execFileSync(command, args, { cwd, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
 }
 
-/** An empty project in `folder` that has installed the package from `source`. Returns where the package is, and what npm printed, scripts included. */
+/**
+ * An empty project in `folder` that has installed the package from `source`. Returns where the package is, and what npm
+ * printed, scripts included.
+ */
 export function install(folder: string, source: string): { installed: string; printed: string } {
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }');
-  const printed = run(folder, 'npm', 'install', '--no-audit', '--no-fund', '--prefer-offline', '--foreground-scripts', source);
+  const printed = run(
+    folder,
+    'npm',
+    'install',
+    '--no-audit',
+    '--no-fund',
+    '--prefer-offline',
+    '--foreground-scripts',
+    source,
+  );
   return { installed: join(folder, 'node_modules', 'zab-ensemble'), printed };
 }
 

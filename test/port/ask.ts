@@ -14,7 +14,8 @@ export function ask(port: number, text: string, { ends = false, torn = false }: 
   const answer = new Promise<string>((resolve) => {
     let told = '';
     const socket = connect({ port, host: '127.0.0.1', noDelay: true }, async () => {
-      for (const piece of torn ? text : [text]) await new Promise<void>((written) => socket.write(piece, () => setImmediate(written)));
+      for (const piece of torn ? text : [text])
+        await new Promise<void>((written) => socket.write(piece, () => setImmediate(written)));
       if (ends) socket.end();
     });
     socket.on('data', (chunk) => (told += chunk));
@@ -28,5 +29,9 @@ export function ask(port: number, text: string, { ends = false, torn = false }: 
 /** Names and values of a report, one pair a line. */
 export const linesOf = (text: string, between: string): Map<string, string> =>
   new Map(
-    text.split('\n').map((line) => [line.slice(0, line.indexOf(between)), line.slice(line.indexOf(between) + between.length)] as const),
+    text
+      .split('\n')
+      .map(
+        (line) => [line.slice(0, line.indexOf(between)), line.slice(line.indexOf(between) + between.length)] as const,
+      ),
   );

@@ -12,14 +12,18 @@ beforeAll(async () => {
   rig = await PortRig.start({ voters: 3 });
   for (const id of [1, 2, 3]) {
     await rig.stop(id);
-    await rig.start(id, { audit: (_, entry) => told.set(id, [...(told.get(id) ?? []), entry]), environment: () => [['user.name', 'zab']] });
+    await rig.start(id, {
+      audit: (_, entry) => told.set(id, [...(told.get(id) ?? []), entry]),
+      environment: () => [['user.name', 'zab']],
+    });
   }
   await rig.roles();
 });
 beforeEach(() => told.clear());
 afterAll(() => rig.end());
 
-const changes = (id: number) => told.get(id)?.map(({ user, operation, znode, result }) => [user, operation, znode, result].join(' '));
+const changes = (id: number) =>
+  told.get(id)?.map(({ user, operation, znode, result }) => [user, operation, znode, result].join(' '));
 
 test('each change is told by the server of its session, and the end of ephemeral znodes by all', async () => {
   const { leader, others } = await rig.roles();

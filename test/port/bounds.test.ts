@@ -8,7 +8,8 @@ import { ok, PortRig } from './rig.ts';
 /* Small requests that ask for a lot: what a server does for one client is bounded, and nobody else notices. */
 
 const OPEN = [{ perms: 31, scheme: 'world', id: 'anyone' }];
-const create = (path: string, text = '') => ({ op: 1, path, data: octetsFromText(text), acl: OPEN, flags: 0, ttl: 0 }) as const;
+const create = (path: string, text = '') =>
+  ({ op: 1, path, data: octetsFromText(text), acl: OPEN, flags: 0, ttl: 0 }) as const;
 const auth = (credential: string) => ({ op: 100, type: 0, scheme: 'digest', auth: Buffer.from(credential) }) as const;
 const LARGE = 'x'.repeat(500_000);
 

@@ -27,7 +27,10 @@ afterAll(async () => {
 
 describe('many clients', () => {
   it('serves 5,000 sessions with a watch each, and nobody notices those who misbehave', async () => {
-    rig = await PortRig.start({ voters: 3, tickTime: 1000, minSessionTimeout: 60_000, maxSessionTimeout: 120_000 }, folder);
+    rig = await PortRig.start(
+      { voters: 3, tickTime: 1000, minSessionTimeout: 60_000, maxSessionTimeout: 120_000 },
+      folder,
+    );
     const { leader, others } = await rig.roles();
     const writer = await rig.client(leader.id);
     ok(await writer.call({ op: 1, path: '/crowd', data: null, acl: OPEN, flags: 0, ttl: 0 }));
@@ -64,7 +67,10 @@ describe('many clients', () => {
   }, 240_000);
 });
 
-/** A client that does not read what it asks for, one that sends garbage, one that stops in the middle of a frame; returns what ends them. */
+/**
+ * A client that does not read what it asks for, one that sends garbage, one that stops in the middle of a frame;
+ * returns what ends them.
+ */
 async function misbehave(rig: PortRig): Promise<() => Promise<void>> {
   const slow = await rig.client(1);
   slow.pause();

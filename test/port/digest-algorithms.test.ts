@@ -31,7 +31,9 @@ test('digestId stays a callback for map', () => {
 test('an unknown algorithm, and a superDigest by another one, are refused', async () => {
   for (const digestAlg of ['CRC32', '', 5, null, () => 'text'])
     await expect(startServer({ digestAlg } as never)).rejects.toThrow('option digestAlg');
-  await expect(startServer({ digestAlg: 'SHA-256', superDigest: digestId('super:x') })).rejects.toThrow('option superDigest');
+  await expect(startServer({ digestAlg: 'SHA-256', superDigest: digestId('super:x') })).rejects.toThrow(
+    'option superDigest',
+  );
 });
 
 test('a file may name the algorithm after the superDigest, which must be made by it', () => {

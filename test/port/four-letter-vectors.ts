@@ -12,7 +12,8 @@ export function answersOf(file: string): Map<string, string> {
   // Behind each text comes a line end of the file's own.
   const parts = text.split(/^=== (\w+) \(\d+ bytes\)\n/m).slice(1);
   const answers = new Map<string, string>();
-  for (let i = 0; i < parts.length; i += 2) if (!answers.has(parts[i])) answers.set(parts[i], parts[i + 1].slice(0, -1));
+  for (let i = 0; i < parts.length; i += 2)
+    if (!answers.has(parts[i])) answers.set(parts[i], parts[i + 1].slice(0, -1));
   return answers;
 }
 
@@ -102,7 +103,9 @@ const READERS: Readonly<Record<string, (text: string) => Partial<PortView>>> = {
   },
   dump: dumpOf,
   wchp: (text) => ({ watches: () => listsOf(text).map(([path, sessions]) => [path, sessions.map(hex)] as const) }),
-  wchc: (text) => ({ watches: () => listsOf(text).flatMap(([session, paths]) => paths.map((path) => [path, [hex(session)]] as const)) }),
+  wchc: (text) => ({
+    watches: () => listsOf(text).flatMap(([session, paths]) => paths.map((path) => [path, [hex(session)]] as const)),
+  }),
 };
 
 function serverOf(text: string): Partial<PortView> {
@@ -150,7 +153,11 @@ function connectionsOf(text: string): ConnectionView[] {
 function monitorOf(text: string): Partial<PortView> {
   const fields = new Map(fieldsOf(text, '\t').map(([name, value]) => [name.replace(/^zk_/, ''), value]));
   const number = (name: string): number => Number(fields.get(name) ?? -1);
-  const sizes: Sizes = { last: number('last_proposal_size'), min: number('min_proposal_size'), max: number('max_proposal_size') };
+  const sizes: Sizes = {
+    last: number('last_proposal_size'),
+    min: number('min_proposal_size'),
+    max: number('max_proposal_size'),
+  };
   return {
     version: fields.get('version')!.replace('3.8.0-', ''),
     latency: { min: number('min_latency'), average: number('avg_latency'), max: number('max_latency') },
@@ -212,7 +219,9 @@ function settingsOf(text: string): Partial<PortView> {
 }
 
 function dumpOf(text: string): Partial<PortView> {
-  const [, sessions, ephemerals, connections] = text.split(/^SessionTracker dump:\n|^ephemeral nodes dump:\n|^Connections dump:\n/m);
+  const [, sessions, ephemerals, connections] = text.split(
+    /^SessionTracker dump:\n|^ephemeral nodes dump:\n|^Connections dump:\n/m,
+  );
   const timed = (part: string) =>
     listsOf(part)
       .slice(1)
@@ -244,4 +253,9 @@ function dumpOf(text: string): Partial<PortView> {
 }
 
 /** The only names in `mntr` that ZooKeeper does not have. */
-export const OWN_METRICS = ['zk_foreign_refusals_count', 'zk_divergences_count', 'zk_repairs_count', 'zk_overdue_write_ms'];
+export const OWN_METRICS = [
+  'zk_foreign_refusals_count',
+  'zk_divergences_count',
+  'zk_repairs_count',
+  'zk_overdue_write_ms',
+];

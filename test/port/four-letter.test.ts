@@ -42,7 +42,9 @@ describe.each(FILES)('a server like the one of %s answers as it did', (file, mod
   });
 });
 
-/** The lines are those that ZooKeeper's servers have as well, in another order, without those of which we know nothing. */
+/**
+ * The lines are those that ZooKeeper's servers have as well, in another order, without those of which we know nothing.
+ */
 function sameMeasures(own: string, text: string): void {
   const theirs = new Set(text.split('\n'));
   const lines = own.split('\n');
@@ -63,7 +65,8 @@ it('every word of the captures but those for the trace mask is a word, and nothi
 });
 
 it('the white list: srvr is always on it, isro in read-only mode, * is all', () => {
-  const allowed = (list: string[], readOnly = false) => WORDS.filter((word) => isAllowed(word, new Set(list), readOnly));
+  const allowed = (list: string[], readOnly = false) =>
+    WORDS.filter((word) => isAllowed(word, new Set(list), readOnly));
   expect(allowed([])).toEqual(['srvr']);
   expect(allowed([], true)).toEqual(['srvr', 'isro']);
   expect(allowed(['mntr', 'ruok'])).toEqual(['ruok', 'srvr', 'mntr']);
@@ -94,7 +97,9 @@ describe('numbers', () => {
   it('ids and zxids are unsigned hex, digests signed', () => {
     const big = Long.fromString('-1', true);
     expect(answer('srvr', viewWith('standalone', { lastZxid: big }))).toContain('\nZxid: 0xffffffffffffffff\n');
-    expect(answer('hash', viewWith('standalone', { digest: () => ({ zxid: Long.fromInt(0x180, true), value: big }) }))).toBe('180: -1\n');
+    expect(
+      answer('hash', viewWith('standalone', { digest: () => ({ zxid: Long.fromInt(0x180, true), value: big }) })),
+    ).toBe('180: -1\n');
     const sessions = [big, Long.UONE].map((id) => ({ id, timeout: 1 }));
     expect(answer('dump', viewWith('follower', { sessions: () => ({ kind: 'known', sessions }) }))).toContain(
       '(2):\n0xffffffffffffffff\t1ms\n0x1\t1ms\n',
@@ -103,7 +108,9 @@ describe('numbers', () => {
 });
 
 it('names the release of this package', () => {
-  const manifest = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as { version: string };
+  const manifest = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as {
+    version: string;
+  };
   expect(VERSION).toBe(manifest.version);
   expect(VERSION_DATE).toMatch(/^\d{4}-\d\d-\d\d$/);
 });
@@ -130,5 +137,8 @@ it('a server that stops serving while it looks at its disk says so', () => {
   answerWord('conf', view, (text) => told.push(text));
   view.mode = null;
   looked();
-  expect(told).toEqual(['datadir_size: 1\nlogdir_size: 2\n', 'This ZooKeeper instance is not currently serving requests\n']);
+  expect(told).toEqual([
+    'datadir_size: 1\nlogdir_size: 2\n',
+    'This ZooKeeper instance is not currently serving requests\n',
+  ]);
 });

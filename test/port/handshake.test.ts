@@ -54,10 +54,20 @@ it('turns away a client that has seen more than the server has', async () => {
 
 it('lets a client go on at another server, with its watches gone and its old connection told nothing', async () => {
   const first = await rig.client(1);
-  ok(await first.call({ op: 1, path: '/moves', data: null, acl: [{ perms: 31, scheme: 'world', id: 'anyone' }], flags: 1, ttl: 0 }));
+  ok(
+    await first.call({
+      op: 1,
+      path: '/moves',
+      data: null,
+      acl: [{ perms: 31, scheme: 'world', id: 'anyone' }],
+      flags: 1,
+      ttl: 0,
+    }),
+  );
   const second = await rig.client(3, { sessionId: first.sessionId, password: first.password });
   expect(second.sessionId).toEqual(first.sessionId);
-  // The old server learns of it by a write that comes too late, and ends the connection (docs/internals/protocol/sessions.md).
+  // The old server learns of it by a write that comes too late, and ends the connection
+  // (docs/internals/protocol/sessions.md).
   const late = await first.send(2, bodyOf({ op: 2, path: '/moves', version: -1 }));
   expect(late).toBe('closed');
   expect(ok(await second.call({ op: 3, path: '/moves', watch: false })).body).toHaveLength(68);
@@ -73,7 +83,10 @@ it('lets a client go on at the same server, and ends its old connection', async 
 it.each([
   ['a wrong password', (client: RawClient) => ({ sessionId: client.sessionId, password: new Uint8Array(16) })],
   ['no password', (client: RawClient) => ({ sessionId: client.sessionId, password: null })],
-  ['a password that is too long', (client: RawClient) => ({ sessionId: client.sessionId, password: new Uint8Array(64) })],
+  [
+    'a password that is too long',
+    (client: RawClient) => ({ sessionId: client.sessionId, password: new Uint8Array(64) }),
+  ],
 ])('refuses %s, and leaves the session and its connection alone', async (_, wanted) => {
   const owner = await rig.client(1);
   const thief = await rig.dial(1);
@@ -122,7 +135,16 @@ it('waits for the rest of a frame that comes byte by byte', async () => {
 it('ends a session whose client is silent, and its connection; pings keep one alive', async () => {
   const silent = await rig.client(2, { timeout: 400 });
   const lively = await rig.client(2, { timeout: 400 });
-  ok(await silent.call({ op: 1, path: '/silent', data: null, acl: [{ perms: 31, scheme: 'world', id: 'anyone' }], flags: 1, ttl: 0 }));
+  ok(
+    await silent.call({
+      op: 1,
+      path: '/silent',
+      data: null,
+      acl: [{ perms: 31, scheme: 'world', id: 'anyone' }],
+      flags: 1,
+      ttl: 0,
+    }),
+  );
   const { leader } = await rig.roles();
   let open = true;
   const beat = (async () => {

@@ -27,18 +27,21 @@ class Attempts implements WireProbe {
   }
 }
 
-it.each([1, 2, 3, 4])('serves a client that comes during an election on the connection that it has (seed %i)', async (seed) => {
-  using simulation = createSimulation({ seed, ensemble: { clientPort: 2181 } });
-  await simulation.start();
-  const leader = simulation.leader!;
-  const follower = simulation.servers.find((id) => id !== leader)!;
-  simulation.crash(leader);
-  await simulation.until(() => !simulation.node(follower).serving);
-  const attempts = new Attempts(simulation);
-  const session = await simulation.client().connect({ servers: [follower], wire: attempts });
-  expect(session.state).toBe('connected');
-  expect(attempts.all).toMatchObject([{ served: true }]);
-});
+it.each([1, 2, 3, 4])(
+  'serves a client that comes during an election on the connection that it has (seed %i)',
+  async (seed) => {
+    using simulation = createSimulation({ seed, ensemble: { clientPort: 2181 } });
+    await simulation.start();
+    const leader = simulation.leader!;
+    const follower = simulation.servers.find((id) => id !== leader)!;
+    simulation.crash(leader);
+    await simulation.until(() => !simulation.node(follower).serving);
+    const attempts = new Attempts(simulation);
+    const session = await simulation.client().connect({ servers: [follower], wire: attempts });
+    expect(session.state).toBe('connected');
+    expect(attempts.all).toMatchObject([{ served: true }]);
+  },
+);
 
 it('turns clients away when it has been without a quorum for a second, and then at once', async () => {
   using simulation = createSimulation({ seed: 1, ensemble: { clientPort: 2181 } });

@@ -6,7 +6,14 @@ import { connect as connectTls, TLSSocket } from 'node:tls';
 import { queryObjects } from 'node:v8';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
-import { connect, createEnsembleNode, type EnsembleNode, memoryStorage, type Session, type TlsClientOptions } from '../../src/index.ts';
+import {
+  connect,
+  createEnsembleNode,
+  type EnsembleNode,
+  memoryStorage,
+  type Session,
+  type TlsClientOptions,
+} from '../../src/index.ts';
 import { Authority } from '../tls/certificates.ts';
 
 /* What goes wrong in TLS handshakes has a line in the log and no effect on other clients. */
@@ -165,6 +172,8 @@ test('1,000 connections that never finish a handshake are ended, and nothing of 
   await Promise.all(ends.map(({ gone }) => gone));
   expect(log.join('\n')).toContain('the TLS handshake took longer than 10000 ms');
   ends.length = 0;
-  await expect.poll(() => objects() <= before.objects && handshakes() <= before.handshakes, { timeout: 20_000 }).toBe(true);
+  await expect
+    .poll(() => objects() <= before.objects && handshakes() <= before.handshakes, { timeout: 20_000 })
+    .toBe(true);
   await othersNoticeNothing();
 }, 60_000);

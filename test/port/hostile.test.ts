@@ -12,7 +12,10 @@ import { Bystander, HostileRig } from './hostile/rig.ts';
 import { bytesOf } from './hostile/values.ts';
 import { ok } from './rig.ts';
 
-/* Must-be-shown 5: whatever a client sends, the answer is the error of ZooKeeper's rules or a closed connection, nobody else notices, and the log replays. */
+/*
+ * Must-be-shown 5: whatever a client sends, the answer is the error of ZooKeeper's rules or a closed connection, nobody
+ * else notices, and the log replays.
+ */
 
 type Role = 'leader' | 'follower';
 
@@ -39,7 +42,9 @@ beforeAll(async () => {
   await rig.roles();
   const clients = await Promise.all([1, 2, 3].map((id) => rig.client(id, { timeout: 600_000 })));
   heapBefore = heapUsed();
-  bystanders = clients.map((client, i) => new Bystander(client, `/bystander${i}`, () => foes.get(i + 1)?.answered ?? 0));
+  bystanders = clients.map(
+    (client, i) => new Bystander(client, `/bystander${i}`, () => foes.get(i + 1)?.answered ?? 0),
+  );
 });
 afterAll(() => rig.end());
 
@@ -82,7 +87,8 @@ at(
 at('a %s refuses a check outside a multi, with which Apache ZooKeeper spoils its log', async (role) => {
   const client = await rig.client(serverOf(role));
   const good = bodyOf({ op: 13, path: '/', version: -1 });
-  for (const body of [good, good.subarray(0, 6), new Uint8Array(0)]) expect(await client.send(13, body)).toMatchObject({ err: -6 });
+  for (const body of [good, good.subarray(0, 6), new Uint8Array(0)])
+    expect(await client.send(13, body)).toMatchObject({ err: -6 });
 });
 
 at('a %s counts on with quotas that are none, which end Apache ZooKeeper', async (role) => {
@@ -91,7 +97,16 @@ at('a %s counts on with quotas that are none, which end Apache ZooKeeper', async
   const create = (path: string, text: string): AnyRequest => ({ ...NEW, path, data: octetsFromText(text) });
   const remove = (path: string): AnyRequest => ({ op: 2, path, version: -1 });
   const huge = '9'.repeat(400);
-  for (const junk of ['', 'x', 'count', 'count=,bytes=', `count=${huge},bytes=-${huge}`, '=;,;=', '\0\uffff', 'y'.repeat(100_000)]) {
+  for (const junk of [
+    '',
+    'x',
+    'count',
+    'count=,bytes=',
+    `count=${huge},bytes=-${huge}`,
+    '=;,;=',
+    '\0\uffff',
+    'y'.repeat(100_000),
+  ]) {
     const requests = [
       create(place, junk),
       create(`${place}/zookeeper_limits`, junk),
@@ -121,9 +136,19 @@ at('a %s takes a second first frame, and what comes behind the end of a session,
   expect(twice.frames).toMatchObject([{ kind: 'reply', xid: 0, err: -6 }]);
 
   const ended = await rig.client(id);
-  const behind: AnyRequest[] = [{ op: -11 }, { op: 4, path: '/', watch: true }, { op: 5, path: '/', data: null, version: -1 }, { op: -11 }];
+  const behind: AnyRequest[] = [
+    { op: -11 },
+    { op: 4, path: '/', watch: true },
+    { op: 5, path: '/', data: null, version: -1 },
+    { op: -11 },
+  ];
   const answers = await Promise.all(behind.map((request, i) => ended.send(request.op, bodyOf(request), i + 1)));
-  expect(answers.map((answer) => (answer === 'closed' ? answer : answer.err))).toEqual([0, 'closed', 'closed', 'closed']);
+  expect(answers.map((answer) => (answer === 'closed' ? answer : answer.err))).toEqual([
+    0,
+    'closed',
+    'closed',
+    'closed',
+  ]);
 });
 
 at('a %s waits for the rest of a frame, however slowly it comes, and for nobody else', async (role) => {
@@ -166,7 +191,12 @@ test('nobody else has noticed, and every server comes back from its log with the
   await Promise.all(rig.clients.map((client) => client.drop()));
   for (const node of rig.nodes.values()) {
     await eventually('nothing is left of any connection', () => node.metrics().clientConnections === 0);
-    expect(node.metrics()).toMatchObject({ clientSessions: 0, clientRequestsUnderWay: 0, clientBytesToSend: 0, clientWatches: 0 });
+    expect(node.metrics()).toMatchObject({
+      clientSessions: 0,
+      clientRequestsUnderWay: 0,
+      clientBytesToSend: 0,
+      clientWatches: 0,
+    });
   }
   expect(heapUsed() - heapBefore).toBeLessThan(100 << 20);
   const { before, after } = await rig.restart();

@@ -4,7 +4,8 @@ import { type ConnectOptions, connect, nodeSockets, type Session, type Sockets }
 import { Op } from '../../src/model/codes.ts';
 import { PortRig } from './rig.ts';
 
-const at = (servers: PortRig, options: ConnectOptions = {}): Promise<Session> => connect(`127.0.0.1:${servers.port(1)}`, options);
+const at = (servers: PortRig, options: ConnectOptions = {}): Promise<Session> =>
+  connect(`127.0.0.1:${servers.port(1)}`, options);
 const sasl = (username: string): ConnectOptions => ({ sasl: { username, password: username } });
 const only = (scheme: string, id: string) => ({ acl: [{ perms: 31, scheme, id }] });
 
@@ -19,7 +20,13 @@ function withCertificate(peerCertificate: Uint8Array): Sockets {
     ...plain,
     listen(host, port, accept, done, trouble) {
       const value = peerCertificate;
-      plain.listen(host, port, (socket) => accept(Object.defineProperty(socket, 'peerCertificate', { value })), done, trouble);
+      plain.listen(
+        host,
+        port,
+        (socket) => accept(Object.defineProperty(socket, 'peerCertificate', { value })),
+        done,
+        trouble,
+      );
     },
   };
 }

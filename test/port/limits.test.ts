@@ -97,7 +97,12 @@ it('gives everybody a turn while one asks for more than may be under way', async
 
 it('answers pings and reads at once while writes wait for room', async () => {
   rig = await PortRig.start({ voters: 1, globalOutstandingLimit: 1, maxRequestBytes: 4096 });
-  const [writer, second, reader, other] = [await rig.client(), await rig.client(), await rig.client(), await rig.client()];
+  const [writer, second, reader, other] = [
+    await rig.client(),
+    await rig.client(),
+    await rig.client(),
+    await rig.client(),
+  ];
   ok(await writer.call(create('/n')));
   const disk = rig.storages.get(1) as Storage;
   const append = disk.append.bind(disk);
@@ -130,7 +135,11 @@ it('answers pings and reads at once while writes wait for room', async () => {
 
 it('keeps the sessions of those who wait for room', async () => {
   rig = await PortRig.start({ voters: 1, globalOutstandingLimit: 1, maxSessionTimeout: 60_000 });
-  const [writer, second, silent] = [await rig.client(), await rig.client(1, { timeout: 500 }), await rig.client(1, { timeout: 2000 })];
+  const [writer, second, silent] = [
+    await rig.client(),
+    await rig.client(1, { timeout: 500 }),
+    await rig.client(1, { timeout: 2000 }),
+  ];
   ok(await writer.call(create('/n')));
   const disk = rig.storages.get(1) as Storage;
   const append = disk.append.bind(disk);
@@ -156,7 +165,9 @@ it('lets a client that does not read wait, and nobody else', async () => {
   ok(await other.call(create('/large', text)));
   slow.pause();
   let answered = 0;
-  const asked = Array.from({ length: 200 }, () => slow.call({ op: 4, path: '/large', watch: false }).then(() => answered++));
+  const asked = Array.from({ length: 200 }, () =>
+    slow.call({ op: 4, path: '/large', watch: false }).then(() => answered++),
+  );
   const held = () => rig.node(1).metrics().clientBytesToSend;
   await eventually('the server has stopped reading', () => held() > 1_000_000);
   for (let i = 0; i < 20; i++) ok(await other.call({ op: 5, path: '/large', data: octetsFromText(text), version: -1 }));

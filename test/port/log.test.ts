@@ -38,5 +38,7 @@ it('has one line for an address with too many connections, in ZooKeeper’s word
   await rig.client();
   const before = rig.log.length;
   for (let i = 0; i < 5; i++) await (await rig.dial()).closed;
-  expect(linesSince(before)).toEqual([expect.stringContaining('warn Too many connections from 127.0.0.1 - max is 1 (maxClientCnxns)')]);
+  expect(linesSince(before)).toEqual([
+    expect.stringContaining('warn Too many connections from 127.0.0.1 - max is 1 (maxClientCnxns)'),
+  ]);
 });

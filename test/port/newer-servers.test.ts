@@ -72,30 +72,44 @@ it('what was missed at a znode that the client may not read is not told', async 
   ok(await friend.call(create('/kept', ALICES)));
   for (const client of [stranger, friend]) {
     ok(await client.call({ op: 9, path: '/' }));
-    const lists = { data: ['/kept', '/gone'], exist: ['/kept'], child: ['/kept'], persistent: [], persistentRecursive: [] };
+    const lists = {
+      data: ['/kept', '/gone'],
+      exist: ['/kept'],
+      child: ['/kept'],
+      persistent: [],
+      persistentRecursive: [],
+    };
     ok(await client.call({ op: 101, since: Long.UZERO, lists }));
   }
   expect(events(stranger).map(({ type, path }) => `${type} ${path}`)).toEqual(['2 /gone']);
-  expect(events(friend).map(({ type, path }) => `${type} ${path}`)).toEqual(['3 /kept', '2 /gone', '1 /kept', '4 /kept']);
+  expect(events(friend).map(({ type, path }) => `${type} ${path}`)).toEqual([
+    '3 /kept',
+    '2 /gone',
+    '1 /kept',
+    '4 /kept',
+  ]);
 });
 
-it.each(['leader', 'follower'])('at a %s: a create2 in a multi is answered with its Stat (ZOOKEEPER-4026)', async (role) => {
-  const client = await rig.client(role === 'leader' ? leader : follower);
-  const ops: MultiOp[] = [
-    create(`/m-${role}`),
-    { ...create(`/m-${role}/2`), op: 15 },
-    { op: 5, path: `/m-${role}/2`, data: octetsFromText('x'), version: 0 },
-  ];
-  const results = readMultiResults(new JuteReader(ok(await client.call({ op: 14, ops })).body));
-  expect(results).toMatchObject([
-    { type: 1, path: `/m-${role}`, stat: null },
-    // As it was made: the part behind it has changed it since.
-    { type: 15, path: `/m-${role}/2`, stat: { version: 0, dataLength: 0 } },
-    { type: 5, stat: { version: 1, dataLength: 1 } },
-  ]);
-  const failed = readMultiResults(new JuteReader(ok(await client.call({ op: 14, ops })).body));
-  expect(failed.map(({ err }) => err)).toEqual([-110, -2, -2]);
-});
+it.each(['leader', 'follower'])(
+  'at a %s: a create2 in a multi is answered with its Stat (ZOOKEEPER-4026)',
+  async (role) => {
+    const client = await rig.client(role === 'leader' ? leader : follower);
+    const ops: MultiOp[] = [
+      create(`/m-${role}`),
+      { ...create(`/m-${role}/2`), op: 15 },
+      { op: 5, path: `/m-${role}/2`, data: octetsFromText('x'), version: 0 },
+    ];
+    const results = readMultiResults(new JuteReader(ok(await client.call({ op: 14, ops })).body));
+    expect(results).toMatchObject([
+      { type: 1, path: `/m-${role}`, stat: null },
+      // As it was made: the part behind it has changed it since.
+      { type: 15, path: `/m-${role}/2`, stat: { version: 0, dataLength: 0 } },
+      { type: 5, stat: { version: 1, dataLength: 1 } },
+    ]);
+    const failed = readMultiResults(new JuteReader(ok(await client.call({ op: 14, ops })).body));
+    expect(failed.map(({ err }) => err)).toEqual([-110, -2, -2]);
+  },
+);
 
 it.each(['leader', 'follower'])('at a %s: a write that can’t be read reaches no leader', async (role) => {
   const client = await rig.client(role === 'leader' ? leader : follower);

@@ -32,29 +32,32 @@ async function serverOf(role: Role): Promise<number> {
 }
 
 const at = it.each<Role>(['leader', 'follower']);
-at('at a %s: answers in the order asked, reads, writes, syncs and pings mixed, and a read sees the writes before it', async (role) => {
-  const client = await rig.client(await serverOf(role));
-  const path = `/order-${role}`;
-  const replies = await burst(client, [
-    [1, 1, bodyOf(create(path))],
-    [2, 5, bodyOf(setData(path, 'a'))],
-    [3, 4, bodyOf({ op: 4, path, watch: false })],
-    [-2, 11, new Uint8Array(0)],
-    [5, 9, bodyOf({ op: 9, path })],
-    [6, 5, bodyOf(setData(path, 'b'))],
-    [7, 3, bodyOf({ op: 3, path, watch: false })],
-    [8, 2, bodyOf({ op: 2, path: '/nowhere', version: -1 })],
-    [9, 4, bodyOf({ op: 4, path, watch: false })],
-  ]);
-  expect(told(client.frames)).toEqual([1, 2, 3, -2, 5, 6, 7, 8, 9].map((xid) => `reply ${xid}`));
-  expect(replies.map((reply) => ok0(reply))).toEqual([0, 0, 0, 0, 0, 0, 0, -101, 0]);
-  const data = (at: number) => new JuteReader((replies[at] as { body: Uint8Array }).body).octets();
-  expect([data(2), data(8)]).toEqual(['a', 'b']);
-  // A write's reply has its own zxid, any other the last that the server has applied.
-  const zxids = replies.map((reply) => (reply as { zxid: { toString(): string } }).zxid.toString());
-  expect(zxids[2]).toBe(zxids[1]);
-  expect(readStat(new JuteReader((replies[6] as { body: Uint8Array }).body)).mzxid.toString()).toBe(zxids[5]);
-});
+at(
+  'at a %s: answers in the order asked, reads, writes, syncs and pings mixed, and a read sees the writes before it',
+  async (role) => {
+    const client = await rig.client(await serverOf(role));
+    const path = `/order-${role}`;
+    const replies = await burst(client, [
+      [1, 1, bodyOf(create(path))],
+      [2, 5, bodyOf(setData(path, 'a'))],
+      [3, 4, bodyOf({ op: 4, path, watch: false })],
+      [-2, 11, new Uint8Array(0)],
+      [5, 9, bodyOf({ op: 9, path })],
+      [6, 5, bodyOf(setData(path, 'b'))],
+      [7, 3, bodyOf({ op: 3, path, watch: false })],
+      [8, 2, bodyOf({ op: 2, path: '/nowhere', version: -1 })],
+      [9, 4, bodyOf({ op: 4, path, watch: false })],
+    ]);
+    expect(told(client.frames)).toEqual([1, 2, 3, -2, 5, 6, 7, 8, 9].map((xid) => `reply ${xid}`));
+    expect(replies.map((reply) => ok0(reply))).toEqual([0, 0, 0, 0, 0, 0, 0, -101, 0]);
+    const data = (at: number) => new JuteReader((replies[at] as { body: Uint8Array }).body).octets();
+    expect([data(2), data(8)]).toEqual(['a', 'b']);
+    // A write's reply has its own zxid, any other the last that the server has applied.
+    const zxids = replies.map((reply) => (reply as { zxid: { toString(): string } }).zxid.toString());
+    expect(zxids[2]).toBe(zxids[1]);
+    expect(readStat(new JuteReader((replies[6] as { body: Uint8Array }).body)).mzxid.toString()).toBe(zxids[5]);
+  },
+);
 
 at('at a %s: shows nobody his own later write, behind a sync too', async (role) => {
   const client = await rig.client(await serverOf(role));
@@ -88,7 +91,14 @@ at('at a %s: tells of a change before it shows the change', async (role) => {
     [13, 4, bodyOf({ op: 4, path, watch: false })],
     [14, 5, bodyOf(setData(path, 'not watched any more'))],
   ]);
-  expect(told(client.frames)).toEqual([`event 3 ${path}`, 'reply 11', `event 4 ${path}`, 'reply 12', 'reply 13', 'reply 14']);
+  expect(told(client.frames)).toEqual([
+    `event 3 ${path}`,
+    'reply 11',
+    `event 4 ${path}`,
+    'reply 12',
+    'reply 13',
+    'reply 14',
+  ]);
 });
 
 at('at a %s: tells somebody else of a change before it shows it to him', async (role) => {
@@ -110,7 +120,12 @@ at('at a %s: tells somebody else of a change before it shows it to him', async (
 at('at a %s: answers a multi part by part, and applies all of it or nothing', async (role) => {
   const client = await rig.client(await serverOf(role));
   const path = `/multi-${role}`;
-  const good: MultiOp[] = [create(path), { ...create(`${path}/c`), op: 19, flags: 4 }, setData(path, 'x'), { op: 13, path, version: 1 }];
+  const good: MultiOp[] = [
+    create(path),
+    { ...create(`${path}/c`), op: 19, flags: 4 },
+    setData(path, 'x'),
+    { op: 13, path, version: 1 },
+  ];
   const done = readMultiResults(new JuteReader(ok(await client.call({ op: 14, ops: good })).body));
   expect(done.map(({ type, err, path: at }) => [type, err, at])).toEqual([
     [1, 0, path],
@@ -118,7 +133,9 @@ at('at a %s: answers a multi part by part, and applies all of it or nothing', as
     [5, 0, null],
     [13, 0, null],
   ]);
-  const failed = ok(await client.call({ op: 14, ops: [create(`${path}/d`), { op: 2, path, version: 99 }, setData(path, 'y')] }));
+  const failed = ok(
+    await client.call({ op: 14, ops: [create(`${path}/d`), { op: 2, path, version: 99 }, setData(path, 'y')] }),
+  );
   expect(readMultiResults(new JuteReader(failed.body)).map(({ err }) => err)).toEqual([0, -103, -2]);
   expect((await client.call({ op: 3, path: `${path}/d`, watch: false })).err).toBe(-101);
   expect(

@@ -18,7 +18,13 @@ test.each([
   };
   const owner = { drained() {}, overflowed() {} };
   const socket = { isSecure, write } as unknown as ByteSocket;
-  const output = new Output(new OutputPool(), new Turn(clock, () => {}), socket, new ConnectionStats(new PortStats(), 0), owner);
+  const output = new Output(
+    new OutputPool(),
+    new Turn(clock, () => {}),
+    socket,
+    new ConnectionStats(new PortStats(), 0),
+    owner,
+  );
   const reply = (): void => {
     const corked = output.cork();
     output.begin();

@@ -48,7 +48,8 @@ it('serves reads without a quorum to those who ask for it, and nothing else', as
   // The session that was there before the quorum was lost goes on, and one that asks for more than reads is sent away.
   const again = await readOnlyClient(1, { sessionId: before.sessionId, password: before.password });
   expect(again.sessionId).toEqual(before.sessionId);
-  // It can't know of sessions that others have opened since. Whoever comes with one must not take that for the word that it has expired.
+  // It can't know of sessions that others have opened since. Whoever comes with one must not take that for the word
+  // that it has expired.
   const newer = Long.fromNumber(0x1234, true);
   const stranger = await rig.dial(1);
   const refusal = await stranger.hello({ readOnly: true, sessionId: newer, password: sessionPassword(newer) });

@@ -24,7 +24,10 @@ test.each(Object.entries(users))('user %s logs in', async (username, password) =
 });
 
 test('a session logs in again on each connection', async () => {
-  await using session = await at(rig, { sasl: { username: 'alice', password: 'secret' }, auth: [{ scheme: 'digest', credential: 'a:b' }] });
+  await using session = await at(rig, {
+    sasl: { username: 'alice', password: 'secret' },
+    auth: [{ scheme: 'digest', credential: 'a:b' }],
+  });
   const back = new Promise<void>((resolve) => session.on('state', (state) => state === 'connected' && resolve()));
   await rig.stop(1);
   await rig.start(1);
@@ -51,7 +54,9 @@ test.each([
 
 test('a server without users offers no SASL', async () => {
   const open = await PortRig.start({ voters: 1 });
-  await expect(at(open, { sasl: { username: 'alice', password: 'secret' } })).rejects.toThrow('the server offers no SASL');
+  await expect(at(open, { sasl: { username: 'alice', password: 'secret' } })).rejects.toThrow(
+    'the server offers no SASL',
+  );
   await open.end();
 });
 

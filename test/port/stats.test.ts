@@ -36,9 +36,22 @@ it('a connection counts for itself and for its port, and each is reset by itself
   two.packetOut(40);
   one.answered(1, 7, Long.fromInt(9, true), 100.2, 103.6);
   two.answered(11, -2, Long.fromInt(9, true), 100, 100);
-  expect([port.received, port.sent, port.bytesSent, port.latency.spread()]).toEqual([2, 2, 56, { min: 0, average: 1.5, max: 3 }]);
+  expect([port.received, port.sent, port.bytesSent, port.latency.spread()]).toEqual([
+    2,
+    2,
+    56,
+    { min: 0, average: 1.5, max: 3 },
+  ]);
   expect(port.answers).toMatchObject({ last: 40, min: 16, max: 40 });
-  expect(one).toMatchObject({ received: 1, sent: 0, lastOp: 1, lastXid: 7, lastResponse: 103.6, lastLatency: 3, established: 5 });
+  expect(one).toMatchObject({
+    received: 1,
+    sent: 0,
+    lastOp: 1,
+    lastXid: 7,
+    lastResponse: 103.6,
+    lastLatency: 3,
+    established: 5,
+  });
   // A ping has no number.
   expect(two).toMatchObject({ received: 1, sent: 2, lastOp: 11, lastXid: -1, lastLatency: 0 });
   // A clock that is looked at seldom may seem to go back.

@@ -28,7 +28,9 @@ it('words that are not on the white list', async () => {
 it('a standalone server, with a store in memory that takes nothing on the disk', async () => {
   rig = await PortRig.start({ voters: 1, tickTime: 100, standalone: true, fourLetterWords: ['*'] });
   const port = rig.port(1);
-  expect(await ask(port, 'conf')).toMatch(/^clientPort=\d+\nsecureClientPort=-1\ntickTime=100\n(\w+=-?\d+\n)+serverId=1\n$/);
+  expect(await ask(port, 'conf')).toMatch(
+    /^clientPort=\d+\nsecureClientPort=-1\ntickTime=100\n(\w+=-?\d+\n)+serverId=1\n$/,
+  );
   expect(await ask(port, 'dirs')).toBe('datadir_size: 0\nlogdir_size: 0\n');
   expect(await ask(port, 'hash')).toBe('');
   const names = [...linesOf(await ask(port, 'mntr'), '\t').keys()];
@@ -53,7 +55,13 @@ it('times are taken anew: of each answer, and since it serves', async () => {
 });
 
 it('a server that was removed tells the ports that it had as a member', async () => {
-  rig = await PortRig.start({ voters: 2, tickTime: 100, reconfigEnabled: true, skipAcl: true, fourLetterWords: ['conf'] });
+  rig = await PortRig.start({
+    voters: 2,
+    tickTime: 100,
+    reconfigEnabled: true,
+    skipAcl: true,
+    fourLetterWords: ['conf'],
+  });
   const [one] = rig.servers;
   const node = rig.node(2);
   await node.reconfigure({ add: [{ ...one, quorumPort: 2900, electionPort: 3900 }] });

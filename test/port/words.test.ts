@@ -12,7 +12,8 @@ import { ok, PortRig } from './rig.ts';
 /* Four-letter words to an ensemble with a client at each server. */
 
 const OPEN = [{ perms: 31, scheme: 'world', id: 'anyone' }];
-const create = (path: string, flags = 0) => ({ op: 1, path, data: octetsFromText('data'), acl: OPEN, flags, ttl: 0 }) as const;
+const create = (path: string, flags = 0) =>
+  ({ op: 1, path, data: octetsFromText('data'), acl: OPEN, flags, ttl: 0 }) as const;
 
 let rig: PortRig;
 let folder: string;
@@ -30,7 +31,10 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'zab-words-'));
   begin = Date.now();
   const environment = (): [string, string][] => [['host.name', 'test']];
-  rig = await PortRig.start({ voters: 3, observers: 1, tickTime: 500, fourLetterWords: ['*'], digest: true, environment }, folder);
+  rig = await PortRig.start(
+    { voters: 3, observers: 1, tickTime: 500, fourLetterWords: ['*'], digest: true, environment },
+    folder,
+  );
   const roles = await rig.roles();
   leader = roles.leader.id;
   follower = roles.others[0].id;
@@ -69,7 +73,12 @@ it('srvr and stat: each server in its role, at one zxid, with its clients', asyn
   ] as const) {
     const fields = linesOf(await word(id, 'srvr'), ': ');
     // Eight of ours, the five built-in ones, as ZooKeeper counts them.
-    expect([fields.get('Mode'), fields.get('Zxid'), fields.get('Node count'), fields.get('Connections')]).toEqual([mode, zxid, '13', '2']);
+    expect([fields.get('Mode'), fields.get('Zxid'), fields.get('Node count'), fields.get('Connections')]).toEqual([
+      mode,
+      zxid,
+      '13',
+      '2',
+    ]);
     expect(fields.get('Outstanding')).toBe('0');
     expect(fields.get('Latency min/avg/max')).toMatch(/^\d+\/\d+\.\d+\/\d+$/);
     expect(fields.has('Proposal sizes last/min/max')).toBe(id === leader);
@@ -78,13 +87,17 @@ it('srvr and stat: each server in its role, at one zxid, with its clients', asyn
     expect(stat).toMatch(/^ \/127\.0\.0\.1:\d+\[0\]\(queued=0,recved=1,sent=0\)$/m);
     expect(stat).toMatch(/^ \/127\.0\.0\.1:\d+\[1\]\(queued=0,recved=6,sent=[67]\)$/m);
   }
-  expect(linesOf(await word(leader, 'srvr'), ': ').get('Proposal sizes last/min/max')).toMatch(/^[1-9]\d+\/[1-9]\d+\/[1-9]\d+$/);
+  expect(linesOf(await word(leader, 'srvr'), ': ').get('Proposal sizes last/min/max')).toMatch(
+    /^[1-9]\d+\/[1-9]\d+\/[1-9]\d+$/,
+  );
 });
 
 it('cons: what each client did last', async () => {
   const [own] = (await word(follower, 'cons')).split('\n').filter((line) => line.includes('sid='));
   const fields = linesOf(own.replace(/^.*\(|\)$/g, '').replaceAll(',', '\n'), '=');
-  expect([...fields.keys()].join()).toBe('queued,recved,sent,sid,lop,est,to,lcxid,lzxid,lresp,llat,minlat,avglat,maxlat');
+  expect([...fields.keys()].join()).toBe(
+    'queued,recved,sent,sid,lop,est,to,lcxid,lzxid,lresp,llat,minlat,avglat,maxlat',
+  );
   expect([fields.get('sid'), fields.get('lop'), fields.get('to'), fields.get('lcxid')]).toEqual([
     ids[follower - 1],
     'ADDW',
@@ -97,7 +110,9 @@ it('cons: what each client did last', async () => {
 
 it('dump: the leader says when sessions expire, the others which there are; all know the ephemerals', async () => {
   const dump = await word(leader, 'dump');
-  expect(dump).toMatch(/^SessionTracker dump:\nSession Sets \(\d\)\/\(4\):\n\d expire at \w{3} \w{3} \d\d \d\d:\d\d:\d\d UTC \d{4}:\n\t0x/);
+  expect(dump).toMatch(
+    /^SessionTracker dump:\nSession Sets \(\d\)\/\(4\):\n\d expire at \w{3} \w{3} \d\d \d\d:\d\d:\d\d UTC \d{4}:\n\t0x/,
+  );
   for (const id of ids) expect(dump).toContain(`\t${id}\n`);
   const asked = Date.now();
   const other = await word(follower, 'dump');
@@ -109,7 +124,8 @@ it('dump: the leader says when sessions expire, the others which there are; all 
     expect(text).toMatch(/\nConnections dump:\nConnections Sets \(2\)\/\(2\):\n/);
     expect(text).toMatch(/\n\tip: \/127\.0\.0\.1:\d+ sessionId: 0x0\n/);
   }
-  // Whose client has not said who it is is ended in ten seconds, whose is silent by its timeout, and both by the wall clock. Time is counted in seconds.
+  // Whose client has not said who it is is ended in ten seconds, whose is silent by its timeout, and both by the wall
+  // clock. Time is counted in seconds.
   const times = [...other.matchAll(/expire at (.*):$/gm)].map(([, text]) => Date.parse(text)).sort((a, b) => a - b);
   const SLACK = 2000;
   for (const [i, [from, to]] of [
@@ -133,13 +149,15 @@ it('conf, dirs and hash', async () => {
   const conf = await word(follower, 'conf');
   const fields = linesOf(conf, '=');
   const theirs = linesOf(answersOf('ensemble-follower').get('conf')!, '=');
-  expect([...fields.keys()].filter((key) => !/^server\./.test(key))).toEqual([...theirs.keys()].filter((key) => !/^server\./.test(key)));
-  expect([fields.get('clientPort'), fields.get('serverId'), fields.get('tickTime'), fields.get('maxClientCnxns')]).toEqual([
-    String(rig.port(follower)),
-    String(follower),
-    '500',
-    '0',
-  ]);
+  expect([...fields.keys()].filter((key) => !/^server\./.test(key))).toEqual(
+    [...theirs.keys()].filter((key) => !/^server\./.test(key)),
+  );
+  expect([
+    fields.get('clientPort'),
+    fields.get('serverId'),
+    fields.get('tickTime'),
+    fields.get('maxClientCnxns'),
+  ]).toEqual([String(rig.port(follower)), String(follower), '500', '0']);
   expect(fields.get('dataDir')).toBe(`${folder}/${follower}/version-2`);
   expect(conf).toContain('\nmembership: \nserver.1=');
   expect(conf).toContain('server.4=');
@@ -163,7 +181,9 @@ it('mntr: names that ZooKeeper has too, in each role, and numbers that are right
   ] as const) {
     const text = await word(id, 'mntr');
     const fields = linesOf(text, '\t');
-    expect([...fields.keys()].filter((key) => !known(`ensemble-${file}`).has(key) && !key.endsWith('_per_namespace'))).toEqual(OWN_METRICS);
+    expect(
+      [...fields.keys()].filter((key) => !known(`ensemble-${file}`).has(key) && !key.endsWith('_per_namespace')),
+    ).toEqual(OWN_METRICS);
     expect(fields.get('zk_server_state')).toBe(file);
     expect(fields.get('zk_peer_state')).toMatch(/^(lead|follow|observ)ing - broadcast$/);
     const number = (name: string) => Number(fields.get(`zk_${name}`));
@@ -183,13 +203,19 @@ it('mntr: names that ZooKeeper has too, in each role, and numbers that are right
     expect(number('bytes_received_count')).toBeGreaterThan(100);
     expect(number('response_bytes')).toBeGreaterThan(100);
     // A znode's path, and four bytes.
-    const paths = ['/zookeeper', '/zookeeper/quota', '/zookeeper/config', ...[1, 2, 3, 4].flatMap((i) => [`/of-${i}`, `/eph-${i}`])];
+    const paths = [
+      '/zookeeper',
+      '/zookeeper/quota',
+      '/zookeeper/config',
+      ...[1, 2, 3, 4].flatMap((i) => [`/of-${i}`, `/eph-${i}`]),
+    ];
     const config = rig.node(id).tree.getData('/zookeeper/config')!.text().length;
     expect(number('approximate_data_size')).toBe(1 + paths.join('').length + 8 * 4 + config);
     expect(number('uptime')).toBeGreaterThan(0);
   }
   const text = await word(leader, 'mntr');
-  for (const line of ['learners\t3', 'synced_followers\t2', 'synced_observers\t1']) expect(text).toContain(`\nzk_${line}\n`);
+  for (const line of ['learners\t3', 'synced_followers\t2', 'synced_observers\t1'])
+    expect(text).toContain(`\nzk_${line}\n`);
   expect(await word(OBSERVER, 'mntr')).toContain(`\nzk_observer_master_id\t${leader}\n`);
 });
 

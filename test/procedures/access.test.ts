@@ -51,7 +51,13 @@ async function open(name: string | null, defaultAcl?: readonly Acl[]): Promise<S
 }
 
 beforeAll(async () => {
-  rig = await PortRig.start({ voters: 3, procedures, procedureReads: 'caller', superDigest: digestId('super:pw'), enforceQuota: true });
+  rig = await PortRig.start({
+    voters: 3,
+    procedures,
+    procedureReads: 'caller',
+    superDigest: digestId('super:pw'),
+    enforceQuota: true,
+  });
   root = await open('super');
   for (const perms of PERMS) {
     await root.create(`/p${perms}`, 'data', { acl: [user('alice', perms), user('owner', Perms.ALL)] });
@@ -85,7 +91,10 @@ describe.each([
           return read === 'getChildren' ? (value as { children: string[] }).children : value;
         });
         const expected = await outcomeOf(direct);
-        expect(await outcomeOf(session.call('read', { read, path }).then(({ result }) => result)), `${read} ${path}`).toEqual(expected);
+        expect(
+          await outcomeOf(session.call('read', { read, path }).then(({ result }) => result)),
+          `${read} ${path}`,
+        ).toEqual(expected);
       }
     }
     expect(answers).toBe(permitted);
@@ -111,7 +120,9 @@ describe.each([
 
 test('a walk is refused at the first znode that the caller may not read', async () => {
   const alice = await open('alice');
-  await expect(alice.call('walk', '/p31')).rejects.toThrow('NO_AUTH (-102): /p31/closed: the caller of procedure walk may not read it');
+  await expect(alice.call('walk', '/p31')).rejects.toThrow(
+    'NO_AUTH (-102): /p31/closed: the caller of procedure walk may not read it',
+  );
   expect((await root.call('walk', '/p31')).result).toEqual(['/p31', '/p31/closed']);
 });
 
@@ -123,7 +134,10 @@ test('an ACL counts as soon as it is proposed', async () => {
   const { leader } = await rig.roles();
   await using session = await leader.openSession();
   await session.create('/closing', 'data');
-  const [, { result }] = await Promise.all([session.setAcl('/closing', [user('owner', Perms.ALL)]), session.call('attempt', '/closing')]);
+  const [, { result }] = await Promise.all([
+    session.setAcl('/closing', [user('owner', Perms.ALL)]),
+    session.call('attempt', '/closing'),
+  ]);
   expect(result).toBe('NO_AUTH');
 });
 
@@ -156,7 +170,10 @@ test('a hard quota holds for all operations of a call together', async () => {
 test('no procedure runs for a client without the required login', async () => {
   const strict = await PortRig.start({ voters: 1, procedures, enforceAuthSchemes: ['digest'] });
   const address = `127.0.0.1:${strict.port(1)}`;
-  const [anonymous, alice] = [await connect(address), await connect(address, { auth: [{ scheme: 'digest', credential: 'alice:pw' }] })];
+  const [anonymous, alice] = [
+    await connect(address),
+    await connect(address, { auth: [{ scheme: 'digest', credential: 'alice:pw' }] }),
+  ];
   runs = 0;
   expect(await failureOf(anonymous.call('run', []))).toMatchObject({ code: 'AUTH_FAILED' });
   await alice.call('run', []);

@@ -12,7 +12,13 @@ const procedures: Record<string, Procedure> = {
   /** Gives back what it was given, and who asked. */
   echo: (_tree, args, { session, identities, time }) => ({
     operations: [],
-    result: { args, isAbsent: args === undefined, session: session.toString(), schemes: identities.map(({ scheme }) => scheme), time },
+    result: {
+      args,
+      isAbsent: args === undefined,
+      session: session.toString(),
+      schemes: identities.map(({ scheme }) => scheme),
+      time,
+    },
   }),
   /** The operations that it is given. */
   run: (_tree, args: never) => args,
@@ -94,7 +100,9 @@ describe.each(SEATS)('a session %s', (seat) => {
 
   test('the procedure sees writes that are proposed and not committed', async () => {
     const calls = Array.from({ length: 50 }, () => session.call('next', { at: base }));
-    const made = (await Promise.all(calls)).map(({ results: [result] }) => ('path' in result ? result.path : result.type));
+    const made = (await Promise.all(calls)).map(({ results: [result] }) =>
+      'path' in result ? result.path : result.type,
+    );
     expect(made).toEqual(calls.map((_, i) => `${base}/n${i}`));
   });
 
@@ -102,7 +110,10 @@ describe.each(SEATS)('a session %s', (seat) => {
     const args = { text: 'ü\u{1f600}"\n\0', list: [1.5, null, true], left: undefined };
     const { results, result } = await session.call<Record<string, unknown>>('echo', args);
     expect(results).toEqual([]);
-    expect(result).toMatchObject({ args: { text: 'ü\u{1f600}"\n\0', list: [1.5, null, true] }, session: session.id.toString() });
+    expect(result).toMatchObject({
+      args: { text: 'ü\u{1f600}"\n\0', list: [1.5, null, true] },
+      session: session.id.toString(),
+    });
     expect(result.schemes).toEqual(['ip']);
     expect(await session.call('echo')).toMatchObject({ result: { isAbsent: true } });
     expect(await session.call('echo', null)).toMatchObject({ result: { isAbsent: false, args: null } });
@@ -126,8 +137,15 @@ describe.each(SEATS)('a session %s', (seat) => {
 
   test('it can look at all that node.tree shows', async () => {
     const at = `${base}/look`;
-    await session.call('run', [{ type: 'create', path: at, data: 'top', acl: [{ perms: 31, scheme: 'digest', id: 'nobody:x' }] }]);
-    expect((await session.call('inspect', { at })).result).toEqual({ nodes: [`${at} top 0`], count: 0, none: [], perms: [31] });
+    await session.call('run', [
+      { type: 'create', path: at, data: 'top', acl: [{ perms: 31, scheme: 'digest', id: 'nobody:x' }] },
+    ]);
+    expect((await session.call('inspect', { at })).result).toEqual({
+      nodes: [`${at} top 0`],
+      count: 0,
+      none: [],
+      perms: [31],
+    });
     const { result } = await session.call<{ nodes: string[]; count: number }>('inspect', { at: '/' });
     expect(result.nodes).toContain(`${at} top 0`);
     expect(result.count).toBe(result.nodes.length - 1);
@@ -152,7 +170,9 @@ describe.each(SEATS)('a session %s is refused', (seat) => {
     ]);
     const error = (await call.catch((thrown: unknown) => thrown)) as MultiError;
     expect(error).toMatchObject({ code: 'NO_NODE', outcome: 'not-done', path: `${base}/none/x` });
-    expect(error.message).toBe(`NO_NODE (-101): ${base}/none/x: its parent ${base}/none does not exist (part 1 of procedure run)`);
+    expect(error.message).toBe(
+      `NO_NODE (-101): ${base}/none/x: its parent ${base}/none does not exist (part 1 of procedure run)`,
+    );
     expect(error.results.map((result) => result?.code)).toEqual([undefined, 'NO_NODE', 'RUNTIME_INCONSISTENCY']);
     expect((await session.call('run', [{ type: 'create', path }])).results).toHaveLength(1);
   });
@@ -172,11 +192,15 @@ describe.each(SEATS)('a session %s is refused', (seat) => {
   });
 
   test('at once for what can’t be a call', async () => {
-    expect(await refusal(session.call('a/b'))).toMatch(/^BAD_ARGUMENTS not-done .*a procedure's name has 1 to 100 letters/);
+    expect(await refusal(session.call('a/b'))).toMatch(
+      /^BAD_ARGUMENTS not-done .*a procedure's name has 1 to 100 letters/,
+    );
     expect(await refusal(session.call(undefined as never))).toMatch(/^BAD_ARGUMENTS not-done/);
     expect(await refusal(session.call('echo', 1n))).toMatch(/^BAD_ARGUMENTS not-done .*can't be written as JSON/);
     expect(await refusal(session.call('echo', () => 1))).toMatch(/^BAD_ARGUMENTS not-done .*they are a function/);
-    expect(await refusal(session.call('echo', 1, 5 as never))).toMatch(/^BAD_ARGUMENTS not-done .*call\(procedure, args, \{ signal \}\)/);
+    expect(await refusal(session.call('echo', 1, 5 as never))).toMatch(
+      /^BAD_ARGUMENTS not-done .*call\(procedure, args, \{ signal \}\)/,
+    );
     expect(await refusal(session.call('echo', 'x'.repeat(1_048_576)))).toMatch(/^BAD_ARGUMENTS not-done/);
     expect(await refusal(session.call('echo', 1, { signal: AbortSignal.abort() }))).toMatch(/^ABORTED not-done/);
   });

@@ -12,7 +12,13 @@ it('a procedure that uses its own node fails, and the ensemble goes on', async (
   const sessions = new Map<EnsembleNode, Session>();
   const misuse = (node: () => EnsembleNode) => () => {
     const session = sessions.get(node())!;
-    const asked = [session.create('/inside'), session.sync(), node().sync(), node().openSession(), node().openSession({ resume: session })];
+    const asked = [
+      session.create('/inside'),
+      session.sync(),
+      node().sync(),
+      node().openSession(),
+      node().openSession({ resume: session }),
+    ];
     refused.push(...asked.map(failureOf));
     return [{ type: 'create', path: '/outside' }] as const;
   };

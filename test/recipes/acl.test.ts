@@ -11,7 +11,8 @@ type Use = (a: Source, b: Source, path: string, clock: Clock) => Promise<unknown
 
 const SHOP: readonly Acl[] = [{ perms: 31, scheme: 'digest', id: digestId('shop:pw') }];
 
-const pause = (clock: Clock, ms: number): Promise<void> => new Promise((resolve) => clock.setTimer(ms, () => resolve()));
+const pause = (clock: Clock, ms: number): Promise<void> =>
+  new Promise((resolve) => clock.setTimer(ms, () => resolve()));
 
 /** Both clients ask twice at once, so that they have to wait and to hand over. */
 const contending =
@@ -35,10 +36,17 @@ const USES: Readonly<Record<string, Use>> = {
   MultiLock: contending((source, path, clock) => new recipes.MultiLock(source, [`${path}/x`, `${path}/y`], { clock })),
   Semaphore: async (a, b, path, clock) => {
     for (const layout of ['curator', 'kazoo'] as const) {
-      await contending((source) => new recipes.Semaphore(source, `${path}/${layout}`, 1, { layout, clock }))(a, b, path, clock);
+      await contending((source) => new recipes.Semaphore(source, `${path}/${layout}`, 1, { layout, clock }))(
+        a,
+        b,
+        path,
+        clock,
+      );
     }
   },
-  Election: contending((source, path, clock) => ({ run: (work) => new recipes.Election(source, path, { clock }).lead(work as never) })),
+  Election: contending((source, path, clock) => ({
+    run: (work) => new recipes.Election(source, path, { clock }).lead(work as never),
+  })),
   Barrier: async (a, b, path, clock) => {
     const barrier = new recipes.Barrier(a, path, { clock });
     await barrier.set();
@@ -52,7 +60,9 @@ const USES: Readonly<Record<string, Use>> = {
     return Promise.all([first.wait(), first.countDown(), second.countDown()]);
   },
   Queue: async (a, b, path, clock) => {
-    const [producer, consumer] = [a, b].map((source) => new recipes.Queue(source, path, { codec: recipes.text, limit: 1, clock }));
+    const [producer, consumer] = [a, b].map(
+      (source) => new recipes.Queue(source, path, { codec: recipes.text, limit: 1, clock }),
+    );
     const [first] = await Promise.all([consumer.take(), producer.put('one', { delay: 50 })]);
     await first.setAside();
     await consumer.restore();
@@ -62,12 +72,16 @@ const USES: Readonly<Record<string, Use>> = {
     expect(await take()).toBe('two');
   },
   SharedValue: async (a, b, path, clock) => {
-    const [writer, reader] = [a, b].map((source) => new recipes.SharedValue(source, path, { codec: recipes.text, initial: '', clock }));
+    const [writer, reader] = [a, b].map(
+      (source) => new recipes.SharedValue(source, path, { codec: recipes.text, initial: '', clock }),
+    );
     await writer.set('a');
     expect(await reader.update((value) => `${value}b`)).toBe('ab');
   },
-  Counter: (a, b, path, clock) => Promise.all([a, b].map((source) => new recipes.Counter(source, path, { clock }).add())),
-  IdAllocator: (a, b, path, clock) => Promise.all([a, b].map((source) => new recipes.IdAllocator(source, path, { clock }).next())),
+  Counter: (a, b, path, clock) =>
+    Promise.all([a, b].map((source) => new recipes.Counter(source, path, { clock }).add())),
+  IdAllocator: (a, b, path, clock) =>
+    Promise.all([a, b].map((source) => new recipes.IdAllocator(source, path, { clock }).next())),
   Registration: async (a, b, path, clock) => {
     await using first = new recipes.Registration(a, `${path}/entry`, 'a', { clock });
     await first.ready();
@@ -88,8 +102,10 @@ const USES: Readonly<Record<string, Use>> = {
     await using _registration = new recipes.ServiceDiscovery(a, path, { clock }).register({ name: 'mail', id: 'a' });
     await instances.when((found) => found.length === 1);
   },
-  Partitioner: (a, _b, path, clock) => once((work, options) => new recipes.Partitioner(a, path, ['item'], { clock }).run(work, options)),
-  Schedule: (a, _b, path, clock) => once((work, options) => new recipes.Schedule(a, path, { every: 100, clock }).run(work, options)),
+  Partitioner: (a, _b, path, clock) =>
+    once((work, options) => new recipes.Partitioner(a, path, ['item'], { clock }).run(work, options)),
+  Schedule: (a, _b, path, clock) =>
+    once((work, options) => new recipes.Schedule(a, path, { every: 100, clock }).run(work, options)),
   mirrorTree: async (a, b, path, clock) => {
     await using mirror = recipes.mirrorTree(b, path, { clock });
     await mirror.ready();
@@ -99,7 +115,16 @@ const USES: Readonly<Record<string, Use>> = {
 };
 
 /** Base classes, parts of the recipes above, and exports that create no znodes. */
-const OTHERS = ['Acquirable', 'KeptZnode', 'LiveList', 'ServiceInstances', 'ServiceRegistration', 'json', 'keepSession', 'uriOf'];
+const OTHERS = [
+  'Acquirable',
+  'KeptZnode',
+  'LiveList',
+  'ServiceInstances',
+  'ServiceRegistration',
+  'json',
+  'keepSession',
+  'uriOf',
+];
 
 let sim: Simulation;
 let clock: Clock;
@@ -113,7 +138,8 @@ beforeAll(async () => {
   await sim.start();
   sim.addProbe({
     applied: (_server, { body }) => {
-      for (const part of body.type === Op.multi ? body.txns : [body]) if ('ephemeral' in part) created.set(part.path, part.acl);
+      for (const part of body.type === Op.multi ? body.txns : [body])
+        if ('ephemeral' in part) created.set(part.path, part.acl);
     },
   });
   clock = sim.machine(1).clock;

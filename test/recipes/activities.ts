@@ -19,7 +19,8 @@ const aborts = new WeakMap<AbortSignal, Promise<unknown>>();
 /** All callers share one listener of a signal. */
 export function aborted(signal: AbortSignal): Promise<unknown> {
   if (signal.aborted) return Promise.resolve();
-  if (!aborts.has(signal)) aborts.set(signal, new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true })));
+  if (!aborts.has(signal))
+    aborts.set(signal, new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true })));
   return aborts.get(signal)!;
 }
 
@@ -34,7 +35,8 @@ export function expected(error: unknown): void {
 
 /** The recipes that give something to one process at a time. */
 export const EXCLUSIVE: Readonly<Record<string, Activity>> = {
-  Lock: ({ source, path, clock, signal, work }) => new recipes.Lock(source, path, { clock }).run((hold) => work(path, hold), { signal }),
+  Lock: ({ source, path, clock, signal, work }) =>
+    new recipes.Lock(source, path, { clock }).run((hold) => work(path, hold), { signal }),
   ReadWriteLock: async ({ source, path, clock, signal, work }) => {
     const { read, write } = new recipes.ReadWriteLock(source, path, { clock });
     await read.run((hold) => work(path, hold, true), { signal });

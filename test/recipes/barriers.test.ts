@@ -1,6 +1,13 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Session } from 'zab-ensemble';
-import { Barrier, type BarrierOptions, CountdownLatch, DoubleBarrier, keepSession, type Participation } from 'zab-ensemble/recipes';
+import {
+  Barrier,
+  type BarrierOptions,
+  CountdownLatch,
+  DoubleBarrier,
+  keepSession,
+  type Participation,
+} from 'zab-ensemble/recipes';
 import { createSimulation, type Simulation } from 'zab-ensemble/testing';
 
 let sim: Simulation;
@@ -60,7 +67,10 @@ describe('a barrier', () => {
     await expect(sim.run(barrier.wait({ timeout: 100 }))).rejects.toMatchObject({ code: 'OPERATION_TIMEOUT' });
     const waiting = barrier.wait();
     expect(await waits(waiting)).toBe(true);
-    await Promise.all([expect(sim.run(waiting)).rejects.toMatchObject({ code: 'SESSION_EXPIRED' }), sim.run(expire(session))]);
+    await Promise.all([
+      expect(sim.run(waiting)).rejects.toMatchObject({ code: 'SESSION_EXPIRED' }),
+      sim.run(expire(session)),
+    ]);
   });
 });
 
@@ -127,7 +137,10 @@ describe('a member of a double barrier', () => {
 
   it('leaves in the next session when a kept one has ended', async () => {
     const kept = keepSession((signal) => sim.node(1).openSession({ signal }), options);
-    const [own, other] = [new DoubleBarrier(kept, '/double/d', 2, options), new DoubleBarrier(await open(), '/double/d', 2, options)];
+    const [own, other] = [
+      new DoubleBarrier(kept, '/double/d', 2, options),
+      new DoubleBarrier(await open(), '/double/d', 2, options),
+    ];
     const [mine, theirs] = await enterAll([own, other]);
     await sim.run(expire(kept.current!));
     const leaving = mine.leave();
@@ -170,14 +183,20 @@ describe('a member of a double barrier', () => {
     const session = await open();
     await session.createPath('/double/g/_c_1-lock-', '', { mode: 'ephemeralSequential' });
     const entering = new DoubleBarrier(session, '/double/g', 1, options).enter();
-    await expect(sim.run(entering)).rejects.toMatchObject({ code: 'BAD_ARGUMENTS', message: expect.stringContaining('another recipe') });
+    await expect(sim.run(entering)).rejects.toMatchObject({
+      code: 'BAD_ARGUMENTS',
+      message: expect.stringContaining('another recipe'),
+    });
     await sim.until(() => tree().getChildren('/double/g')?.length === 1);
   });
 });
 
 describe('a latch', () => {
   it('opens when everything was counted, each name once', async () => {
-    const [a, b] = [new CountdownLatch(await open(), '/latches/a', 3, options), new CountdownLatch(await open(), '/latches/a', 3, options)];
+    const [a, b] = [
+      new CountdownLatch(await open(), '/latches/a', 3, options),
+      new CountdownLatch(await open(), '/latches/a', 3, options),
+    ];
     const waiting = b.wait();
     expect(await sim.run(a.left())).toBe(3);
     expect(await sim.run(a.countDown({ name: 'east' }))).toBe(2);
@@ -202,7 +221,8 @@ describe('a latch', () => {
     await sim.run(new CountdownLatch(session, '/latches/c', 2, options).countDown());
     const other = new CountdownLatch(session, '/latches/c', 3, options);
     const expected = { code: 'BAD_ARGUMENTS', message: expect.stringContaining('a count of 2, not 3') };
-    for (const call of [other.wait(), other.countDown(), other.left()]) await expect(sim.run(call)).rejects.toMatchObject(expected);
+    for (const call of [other.wait(), other.countDown(), other.left()])
+      await expect(sim.run(call)).rejects.toMatchObject(expected);
     const none = new CountdownLatch(session, '/latches', 3, options);
     await expect(sim.run(none.countDown())).rejects.toMatchObject({ message: expect.stringContaining('no latch') });
   });

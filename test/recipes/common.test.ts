@@ -24,30 +24,40 @@ const PLACES = Object.entries<(sim: Simulation, server: number, signal?: AbortSi
 });
 
 describe.each(PLACES)('doubt %s', (_place, open) => {
-  it.each(['both ways', 'towards the leader'])('every hold is in doubt before it is gone when its server is cut off %s', async (how) => {
-    const { sim, follower, leader } = await started();
-    const { clock } = sim;
-    const source = keepSession((signal) => open(sim, follower, signal), { clock });
-    const holds = new Map<string, AbortSignal>();
-    const work: Part['work'] = async (resource, { signal }) => {
-      holds.set(resource, signal);
-      await aborted(signal);
-    };
-    for (const [name, activity] of Object.entries(EXCLUSIVE)) {
-      activity({ source, clock, label: 'a', path: `/${name}`, signal: new AbortController().signal, work }).catch(expected);
-    }
-    const entry = new Registration(source, '/entry', '', { clock });
-    await sim.advance(10 * TIMEOUT);
-    const session = source.current!;
-    const held = [...holds.values()];
-    expect(Object.keys(EXCLUSIVE).filter((name) => ![...holds.keys()].some((key) => key.startsWith(`/${name}`)))).toEqual([]);
-    expect([held.some((signal) => signal.aborted), entry.state]).toEqual([false, 'registered']);
-    const others = sim.servers.filter((id) => id !== follower);
-    sim.partition([follower], others, { oneWay: how === 'towards the leader' });
-    await sim.until(() => held.every((signal) => signal.aborted) && entry.state === 'doubtful');
-    expect([session.state, sim.treeOf(leader).sessions.has(session.id)]).toEqual(['connected', true]);
-    expect(held[0].reason).toMatchObject({ code: 'CONNECTION_LOSS', message: expect.stringContaining('the leader has not confirmed') });
-  });
+  it.each(['both ways', 'towards the leader'])(
+    'every hold is in doubt before it is gone when its server is cut off %s',
+    async (how) => {
+      const { sim, follower, leader } = await started();
+      const { clock } = sim;
+      const source = keepSession((signal) => open(sim, follower, signal), { clock });
+      const holds = new Map<string, AbortSignal>();
+      const work: Part['work'] = async (resource, { signal }) => {
+        holds.set(resource, signal);
+        await aborted(signal);
+      };
+      for (const [name, activity] of Object.entries(EXCLUSIVE)) {
+        activity({ source, clock, label: 'a', path: `/${name}`, signal: new AbortController().signal, work }).catch(
+          expected,
+        );
+      }
+      const entry = new Registration(source, '/entry', '', { clock });
+      await sim.advance(10 * TIMEOUT);
+      const session = source.current!;
+      const held = [...holds.values()];
+      expect(
+        Object.keys(EXCLUSIVE).filter((name) => ![...holds.keys()].some((key) => key.startsWith(`/${name}`))),
+      ).toEqual([]);
+      expect([held.some((signal) => signal.aborted), entry.state]).toEqual([false, 'registered']);
+      const others = sim.servers.filter((id) => id !== follower);
+      sim.partition([follower], others, { oneWay: how === 'towards the leader' });
+      await sim.until(() => held.every((signal) => signal.aborted) && entry.state === 'doubtful');
+      expect([session.state, sim.treeOf(leader).sessions.has(session.id)]).toEqual(['connected', true]);
+      expect(held[0].reason).toMatchObject({
+        code: 'CONNECTION_LOSS',
+        message: expect.stringContaining('the leader has not confirmed'),
+      });
+    },
+  );
 
   it('a hold is in doubt as soon as its session is being closed, and costs no request after its release', async () => {
     const { sim, follower } = await started();
@@ -98,7 +108,9 @@ describe.each(PLACES)('no quorum %s', (_place, open) => {
     const session = await open(sim, follower);
     for (const id of sim.servers) if (id !== follower) sim.crash(id);
     await sim.until(() => session.state === 'suspended');
-    await expect(sim.run(new Lock(session, '/lock', { clock: sim.clock }).acquire({ timeout: 500 }))).rejects.toMatchObject({
+    await expect(
+      sim.run(new Lock(session, '/lock', { clock: sim.clock }).acquire({ timeout: 500 })),
+    ).rejects.toMatchObject({
       code: 'OPERATION_TIMEOUT',
       path: '/lock',
       message: expect.stringMatching(

@@ -53,7 +53,8 @@ export class Departed {
 
   /** What a server finds in its log when it starts is nowhere told as applied. */
   #lookAround(): void {
-    for (const id of this.#sim.servers) if (this.#sim.isUp(id) && this.#sim.node(id).serving) this.#look(this.#sim.treeOf(id));
+    for (const id of this.#sim.servers)
+      if (this.#sim.isUp(id) && this.#sim.node(id).serving) this.#look(this.#sim.treeOf(id));
   }
 
   /** The data of those that are there. */
@@ -62,7 +63,10 @@ export class Departed {
     return [...this.#living.values()].map(({ label }) => label);
   }
 
-  /** Throws if a znode that is older than `token` and matches still exists, except for those with a label that is `over`. */
+  /**
+   * Throws if a znode that is older than `token` and matches still exists, except for those with a label that is
+   * `over`.
+   */
   mustBeGone(token: Token, matching: RegExp, rule: string, over?: ReadonlySet<string>): void {
     this.#lookAround();
     for (const [name, { czxid, label }] of this.#living) {
@@ -159,13 +163,31 @@ export async function contest(
           await node.start();
           const transparentFailover = chance.fork('transparent failover').chance(0.5);
           const source = keepSession((signal) => node.openSession({ signal, timeout, transparentFailover }), { clock });
-          await contender({ source, timeout, machine: sim.machine(id), clock, sleep, chance, label, turn: turn(label) });
+          await contender({
+            source,
+            timeout,
+            machine: sim.machine(id),
+            clock,
+            sleep,
+            chance,
+            label,
+            turn: turn(label),
+          });
         });
       }
       for (const client of clients) {
         client.spawn(async ({ connect, clock, sleep, chance, name }) => {
           const source = keepSession((signal) => connect({ signal, timeout }), { clock });
-          await contender({ source, timeout, machine: client.machine, clock, sleep, chance, label: name, turn: turn(name) });
+          await contender({
+            source,
+            timeout,
+            machine: client.machine,
+            clock,
+            sleep,
+            chance,
+            label: name,
+            turn: turn(name),
+          });
         });
       }
       await sim.advance(duration);

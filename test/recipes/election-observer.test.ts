@@ -15,10 +15,16 @@ afterEach(() => sim.close());
 const PATH = '/jobs/report';
 
 /** Stands for election until the returned function is called. */
-async function stand(session: Session, label: string, layout?: ElectionOptions['layout']): Promise<() => Promise<void>> {
+async function stand(
+  session: Session,
+  label: string,
+  layout?: ElectionOptions['layout'],
+): Promise<() => Promise<void>> {
   const leaving = new AbortController();
   const done = new Election(session, PATH, { ...options, label, layout })
-    .lead(({ signal }) => new Promise((resolve) => signal.addEventListener('abort', resolve)), { signal: leaving.signal })
+    .lead(({ signal }) => new Promise((resolve) => signal.addEventListener('abort', resolve)), {
+      signal: leaving.signal,
+    })
     .catch(() => {});
   await sim.advance(100);
   return async () => {
@@ -38,26 +44,37 @@ function record(election: Election, signal?: AbortSignal): { readonly seen: stri
   return { seen, done: follow() };
 }
 
-it.each(['curator', 'curator-selector', 'kazoo'] as const)('tells each leader and when there is none, in the layout %s', async (layout) => {
-  const [session, observer] = [await sim.openSession(1), await sim.connect()];
-  const ending = new AbortController();
-  const { seen, done } = record(new Election(observer, PATH, { ...options, layout }), ending.signal);
-  await sim.until(() => seen.length === 1);
-  expect(sim.node(1).tree.exists('/jobs')).toBeUndefined();
-  const [a, b, c] = [await stand(session, 'a', layout), await stand(session, 'b', layout), await stand(session, 'c', layout)];
-  for (const leave of [b, a, c]) await leave();
-  await sim.run(session.deleteTree('/jobs'));
-  for (const name of ['latch-0000000000', 'lock-0000000000']) await sim.run(new Lock(session, `${PATH}/${name}`, options).acquire());
-  await stand(session, 'd', layout);
-  ending.abort();
-  await done;
-  expect(seen).toEqual(['nobody', 'a', 'c', 'nobody', 'd']);
-});
+it.each(['curator', 'curator-selector', 'kazoo'] as const)(
+  'tells each leader and when there is none, in the layout %s',
+  async (layout) => {
+    const [session, observer] = [await sim.openSession(1), await sim.connect()];
+    const ending = new AbortController();
+    const { seen, done } = record(new Election(observer, PATH, { ...options, layout }), ending.signal);
+    await sim.until(() => seen.length === 1);
+    expect(sim.node(1).tree.exists('/jobs')).toBeUndefined();
+    const [a, b, c] = [
+      await stand(session, 'a', layout),
+      await stand(session, 'b', layout),
+      await stand(session, 'c', layout),
+    ];
+    for (const leave of [b, a, c]) await leave();
+    await sim.run(session.deleteTree('/jobs'));
+    for (const name of ['latch-0000000000', 'lock-0000000000'])
+      await sim.run(new Lock(session, `${PATH}/${name}`, options).acquire());
+    await stand(session, 'd', layout);
+    ending.abort();
+    await done;
+    expect(seen).toEqual(['nobody', 'a', 'c', 'nobody', 'd']);
+  },
+);
 
 it('tells when it is not current, and goes on in the next session of a kept one', async () => {
   const first = await stand(await sim.openSession(1), 'a');
   await stand(await sim.openSession(1), 'b');
-  const [single, kept] = [await sim.openSession(1), keepSession((signal) => sim.node(1).openSession({ signal }), options)];
+  const [single, kept] = [
+    await sim.openSession(1),
+    keepSession((signal) => sim.node(1).openSession({ signal }), options),
+  ];
   const [ending, going] = [single, kept].map((source) => record(new Election(source, PATH, options)));
   await sim.until(() => going.seen.length === 1 && ending.seen.length === 1);
   const failed = expect(ending.done).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });

@@ -74,7 +74,9 @@ it('begins no work with a signal that is aborted, whenever the caller leaves', a
     const first = election.lead(() => new Promise<void>((resolve) => void (stepDown = resolve)));
     await sim.until(() => sim.node(1).tree.getChildren('/left')?.length === 1);
     const leaving = new AbortController();
-    const second = election.lead(({ signal }) => void begun.push(signal.aborted), { signal: leaving.signal }).catch(() => {});
+    const second = election
+      .lead(({ signal }) => void begun.push(signal.aborted), { signal: leaving.signal })
+      .catch(() => {});
     await sim.until(() => sim.node(1).tree.getChildren('/left')?.length === 2);
     await sim.advance(100);
     stepDown();
@@ -89,6 +91,8 @@ it('begins no work with a signal that is aborted, whenever the caller leaves', a
 it('refuses an unknown layout and work that is no function', async () => {
   const session = await open();
   expect(() => new Election(session, '/x', { ...options, layout: 'latch' as 'kazoo' })).toThrow('BAD_ARGUMENTS');
-  await expect(new Election(session, '/x', options).lead('work' as unknown as () => void)).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
+  await expect(new Election(session, '/x', options).lead('work' as unknown as () => void)).rejects.toMatchObject({
+    code: 'BAD_ARGUMENTS',
+  });
   expect(sim.node(1).tree.exists('/x')).toBeUndefined();
 });

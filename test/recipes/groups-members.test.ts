@@ -62,7 +62,9 @@ describe.each(['in process', 'over the wire'])('%s', (place) => {
       throw new Error('a mistake of the application');
     };
     await expect(sim.run(group.when(wrong))).rejects.toThrow('a mistake');
-    await expect(sim.run(group.when(undefined as unknown as () => boolean))).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
+    await expect(sim.run(group.when(undefined as unknown as () => boolean))).rejects.toMatchObject({
+      code: 'BAD_ARGUMENTS',
+    });
     await sim.run(group.close());
   });
 });
@@ -87,7 +89,9 @@ it('goes on in the next session, and ends with one that no other follows', async
 
 it('learns what it has missed while it had no connection', async () => {
   const client = sim.client();
-  const group = new Group(await client.connect({ timeout: 30_000 }), '/missed', { clock: sim.machine(client.id).clock });
+  const group = new Group(await client.connect({ timeout: 30_000 }), '/missed', {
+    clock: sim.machine(client.id).clock,
+  });
   const there = new Membership(await open(), '/missed', 'there', options);
   const gone = new Membership(await open(), '/missed', 'gone', options);
   await sim.run(group.when((members) => members.length === 2));
@@ -226,7 +230,10 @@ it('refuses bad arguments at once', async () => {
     expect(make).toThrow(expect.objectContaining({ code: 'BAD_ARGUMENTS', message: expect.stringContaining(reason) }));
   refused(() => new Group(session, 'bad', options), 'does not begin with /');
   refused(() => new Group(undefined as unknown as Session, '/bad', options), 'must be a session');
-  refused(() => new Group(session, '/bad', { ...options, layout: 'party' as 'kazoo' }), 'curator, kazoo, kazoo-shallow, not "party"');
+  refused(
+    () => new Group(session, '/bad', { ...options, layout: 'party' as 'kazoo' }),
+    'curator, kazoo, kazoo-shallow, not "party"',
+  );
   refused(() => new Membership(session, '/bad', 'a/b', options), 'must not have a /');
   refused(() => new Membership(session, '/bad', '', options), 'no znode can have this path');
   refused(() => new Membership(session, '/bad', 7 as unknown as string, options), 'must be a string');

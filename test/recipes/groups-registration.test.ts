@@ -26,7 +26,9 @@ const keep = (): KeptSession => keepSession((signal) => sim.node(1).openSession(
 /** The states that a registration tells, with the codes of their reasons. */
 function storyOf(registration: Registration): string[] {
   const story: string[] = [];
-  registration.on('state', (state, reason) => story.push(reason === undefined ? state : `${state} ${(reason as { code: string }).code}`));
+  registration.on('state', (state, reason) =>
+    story.push(reason === undefined ? state : `${state} ${(reason as { code: string }).code}`),
+  );
   return story;
 }
 
@@ -97,7 +99,10 @@ it('replaces that of a process that was there before, which comes back after it'
   await sim.until(() => story.at(-1) === 'absent NODE_EXISTS');
   await sim.advance(5000);
   expect([textAt('/host-7'), ownerOf('/host-7'), next.state]).toEqual(['new', String(session.id), 'registered']);
-  await expect(sim.run(old.update('older', { timeout: 100 }))).rejects.toMatchObject({ code: 'OPERATION_TIMEOUT', outcome: 'unknown' });
+  await expect(sim.run(old.update('older', { timeout: 100 }))).rejects.toMatchObject({
+    code: 'OPERATION_TIMEOUT',
+    outcome: 'unknown',
+  });
   await sim.run(next.close());
   await sim.run(old.ready());
   expect(textAt('/host-7')).toBe('older');

@@ -16,7 +16,8 @@ beforeAll(async () => {
 });
 
 const open = (): Promise<Session> => sim.openSession(1);
-const discovery = async (path: string): Promise<ServiceDiscovery<Payload>> => new ServiceDiscovery(await open(), path, options);
+const discovery = async (path: string): Promise<ServiceDiscovery<Payload>> =>
+  new ServiceDiscovery(await open(), path, options);
 
 /** What Curator 5.4.0 stores. */
 const BY_CURATOR =
@@ -66,7 +67,11 @@ it('stores and reads instances as Curator does', async () => {
   const ours = services.register({ name, id: 'k', address, port, sslPort, uriSpec, payload: theirs.payload });
   await sim.run(ours.ready());
   const stored = sim.node(1).tree.getData('/curator/mail/k')!.json();
-  expect(stored).toEqual({ ...JSON.parse(BY_CURATOR), id: 'k', registrationTimeUTC: ours.instance.registrationTimeUTC });
+  expect(stored).toEqual({
+    ...JSON.parse(BY_CURATOR),
+    id: 'k',
+    registrationTimeUTC: ours.instance.registrationTimeUTC,
+  });
   expect(id).toBe('j');
   await sim.run(Promise.all([ours.close(), mail.close(), session.close()]));
 });
@@ -77,12 +82,17 @@ it('leaves out what is no instance, and says so', async () => {
   const mail = services.instancesOf('mail');
   const unreadable: string[] = [];
   mail.on('unreadable', (path, error) => unreadable.push(`${path}: ${(error as Error).name}`));
-  for (const [id, data] of Object.entries({ text: 'x', list: '[]', none: null })) await session.createPath(`/odd/mail/${id}`, data);
+  for (const [id, data] of Object.entries({ text: 'x', list: '[]', none: null }))
+    await session.createPath(`/odd/mail/${id}`, data);
   await session.create('/odd/mail/little', '{}');
   const [little] = await sim.run(mail.when(({ length }) => length === 1));
   expect(little).toMatchObject({ id: 'little', name: 'mail', address: null, enabled: true });
   await sim.until(() => unreadable.length === 3);
-  expect(unreadable.sort()).toEqual(['/odd/mail/list: TypeError', '/odd/mail/none: TypeError', '/odd/mail/text: SyntaxError']);
+  expect(unreadable.sort()).toEqual([
+    '/odd/mail/list: TypeError',
+    '/odd/mail/none: TypeError',
+    '/odd/mail/text: SyntaxError',
+  ]);
   await sim.run(mail.close());
 });
 
@@ -103,7 +113,9 @@ it('chooses among the instances that are there and enabled', async () => {
   const settled = (ids: string) =>
     sim.run(
       Promise.all(
-        Object.values(lists).map((list) => list.when((all) => all.map(({ id, enabled }) => (enabled ? id : '')).join('') === ids)),
+        Object.values(lists).map((list) =>
+          list.when((all) => all.map(({ id, enabled }) => (enabled ? id : '')).join('') === ids),
+        ),
       ),
     );
   await settled('abc');
@@ -136,7 +148,11 @@ it('avoids an instance for a time, unless there is no other', async () => {
   // It has come back as another process.
   await sim.run(instances[1].close());
   instances[1] = services.register({ name: 's', id: 'b' });
-  await sim.run(list.when((all) => all.some(({ id, registrationTimeUTC }) => id === 'b' && registrationTimeUTC > b.registrationTimeUTC)));
+  await sim.run(
+    list.when((all) =>
+      all.some(({ id, registrationTimeUTC }) => id === 'b' && registrationTimeUTC > b.registrationTimeUTC),
+    ),
+  );
   expect(new Set(choose(list, 4))).toEqual(new Set('ab'));
   await sim.run(Promise.all([...instances, list].map((one) => one.close())));
 });

@@ -71,7 +71,9 @@ it('takes many waits at a time without a warning of a leak', async () => {
   const warnings: Error[] = [];
   const warned = (warning: Error) => warnings.push(warning);
   process.on('warning', warned);
-  const kept = keepSession(() => Promise.reject(new ZabError('CONNECTION_LOSS', 'nobody is there')), { clock: sim.machine(1).clock });
+  const kept = keepSession(() => Promise.reject(new ZabError('CONNECTION_LOSS', 'nobody is there')), {
+    clock: sim.machine(1).clock,
+  });
   const waits = Array.from({ length: 20 }, () => kept.ready());
   await sim.run(kept.close());
   const results = await Promise.allSettled(waits);
@@ -86,12 +88,14 @@ it('names the path and why no session opens when a wait times out', async () => 
   const { clock } = sim;
   const refusal = new ZabError('AUTH_FAILED', 'AUTH_FAILED: wrong password');
   await using kept = keepSession(() => Promise.reject(refusal), { clock });
-  await expect(sim.run(new Registration(kept, '/entry', '', { clock }).ready({ timeout: 1500 }))).rejects.toMatchObject({
-    code: 'OPERATION_TIMEOUT',
-    message: 'OPERATION_TIMEOUT /entry: not done within 1500 ms: AUTH_FAILED: wrong password',
-    path: '/entry',
-    cause: refusal,
-  });
+  await expect(sim.run(new Registration(kept, '/entry', '', { clock }).ready({ timeout: 1500 }))).rejects.toMatchObject(
+    {
+      code: 'OPERATION_TIMEOUT',
+      message: 'OPERATION_TIMEOUT /entry: not done within 1500 ms: AUTH_FAILED: wrong password',
+      path: '/entry',
+      cause: refusal,
+    },
+  );
 });
 
 it('closes although the function that opens ignores its signal, and closes what that opens later', async () => {
@@ -111,7 +115,10 @@ it.each([
   [{ timeoutMs: 500 }, /is called timeout, not timeoutMs/],
 ])('refuses limits of a wait that it would ignore: %o', async (options, message) => {
   await using kept = keepSession(() => new Promise(() => {}), { clock: sim.clock });
-  await expect(kept.ready(options as never)).rejects.toMatchObject({ code: 'BAD_ARGUMENTS', message: expect.stringMatching(message) });
+  await expect(kept.ready(options as never)).rejects.toMatchObject({
+    code: 'BAD_ARGUMENTS',
+    message: expect.stringMatching(message),
+  });
 });
 
 it('lets a call wait for the next session while the current one is being closed', async () => {

@@ -44,7 +44,9 @@ it('keeps one holder and the order when the sequence counter reaches its ceiling
     runs.push(new Lock(sessions[index], '/lock').run(work));
     await expect.poll(() => node.tree.getChildren('/lock')?.length, { interval: 1 }).toBe(n + 2);
   }
-  expect(node.tree.getChildren('/lock')?.filter((name) => name.endsWith(String(CEILING)))).toHaveLength(turns.length - 1);
+  expect(node.tree.getChildren('/lock')?.filter((name) => name.endsWith(String(CEILING)))).toHaveLength(
+    turns.length - 1,
+  );
   await first.release();
   await Promise.all(runs);
   expect(events).toEqual(turns.flatMap((_, n) => [`begin ${n}`, `end ${n}`]));

@@ -16,7 +16,8 @@ afterEach(() => sim.close());
 function meter(sessions: readonly Session[]): () => number {
   const lists = sessions.map((session) => vi.spyOn(session, 'getChildren').mock);
   const reads = sessions.flatMap((session) => [vi.spyOn(session, 'exists').mock, vi.spyOn(session, 'getData').mock]);
-  const names = (): number[] => lists.flatMap(({ settledResults }) => settledResults.map(({ value }) => value?.children?.length ?? 0));
+  const names = (): number[] =>
+    lists.flatMap(({ settledResults }) => settledResults.map(({ value }) => value?.children?.length ?? 0));
   return () => [...names(), ...reads.map(({ calls }) => calls.length)].reduce((sum, n) => sum + n);
 }
 
@@ -50,7 +51,11 @@ it.each([
 it('reads no nested directory but those that are named like entries', async () => {
   const session = await sim.openSession(1);
   await sim.run(session.create('/orders'));
-  await sim.run(session.multi(Array.from({ length: 500 }, (_, n) => ({ type: 'create', path: `/orders/${String(n).padStart(13, '0')}` }))));
+  await sim.run(
+    session.multi(
+      Array.from({ length: 500 }, (_, n) => ({ type: 'create', path: `/orders/${String(n).padStart(13, '0')}` })),
+    ),
+  );
   const cost = meter([session]);
   await sim.run(new Lock(session, '/orders', options).run(() => {}));
   expect(cost()).toBeLessThan(500 + 5);
@@ -60,9 +65,13 @@ it('fails once for each call when the list is over the reply limit, and leaves t
   const session = await sim.connect({ maxReplyBytes: 2048 });
   const other = await sim.openSession(1);
   await sim.run(other.create('/orders'));
-  await sim.run(other.multi(Array.from({ length: 50 }, (_, n) => ({ type: 'create', path: `/orders/${'x'.repeat(50)}${n}` }))));
+  await sim.run(
+    other.multi(Array.from({ length: 50 }, (_, n) => ({ type: 'create', path: `/orders/${'x'.repeat(50)}${n}` }))),
+  );
   const lists = vi.spyOn(session, 'getChildren');
-  const results = await sim.run(Promise.allSettled(Array.from({ length: 5 }, () => new Lock(session, '/orders', options).acquire())));
+  const results = await sim.run(
+    Promise.allSettled(Array.from({ length: 5 }, () => new Lock(session, '/orders', options).acquire())),
+  );
   const reason = { code: 'MARSHALLING_ERROR', path: '/orders', message: expect.stringContaining('maxReplyBytes') };
   expect(results).toMatchObject(Array(5).fill({ reason }));
   await sim.until(() => sim.node(1).tree.getChildren('/orders')?.length === 50);

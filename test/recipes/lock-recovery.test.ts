@@ -34,7 +34,8 @@ afterEach(() => sim.close());
 
 const tree = () => sim.node(1).tree;
 const labelled = (label: string): LockOptions => ({ ...options, label });
-const pathOf = (label: string): string | undefined => [...tree().walk('/')].find(([, znode]) => znode.text() === label)?.[0];
+const pathOf = (label: string): string | undefined =>
+  [...tree().walk('/')].find(([, znode]) => znode.text() === label)?.[0];
 
 /** Whether a promise is still pending when everything has had time to happen. */
 async function waits(promise: Promise<unknown>): Promise<boolean> {
@@ -44,12 +45,13 @@ async function waits(promise: Promise<unknown>): Promise<boolean> {
   return isPending;
 }
 
-const EXCLUSIVE: Readonly<Record<string, (session: Session, path: string, options: LockOptions) => Acquirable<Held>>> = {
-  Lock: (session, path, options) => new Lock(session, path, options),
-  ReadWriteLock: (session, path, options) => new ReadWriteLock(session, path, options).write,
-  MultiLock: (session, path, options) => new MultiLock(session, [path], options),
-  Semaphore: (session, path, options) => new Semaphore(session, path, 1, options),
-};
+const EXCLUSIVE: Readonly<Record<string, (session: Session, path: string, options: LockOptions) => Acquirable<Held>>> =
+  {
+    Lock: (session, path, options) => new Lock(session, path, options),
+    ReadWriteLock: (session, path, options) => new ReadWriteLock(session, path, options).write,
+    MultiLock: (session, path, options) => new MultiLock(session, [path], options),
+    Semaphore: (session, path, options) => new Semaphore(session, path, 1, options),
+  };
 
 describe.each(Object.entries(EXCLUSIVE))('%s', (_name, make) => {
   const of = (session: Session, label: string) => make(session, '/app/x', labelled(label));
@@ -99,7 +101,9 @@ describe.each(Object.entries(EXCLUSIVE))('%s', (_name, make) => {
     expect(hold.signal.aborted).toBe(false);
     expect(pathOf('b')).toBeDefined();
   });
+});
 
+describe.each(Object.entries(EXCLUSIVE))('%s: cleanup', (_name, make) => {
   it('leaves no directory behind, but keeps one that it has not created', async () => {
     await sim.run(a.create('/kept', 'data'));
     for (const path of ['/gone/1/x', '/gone/2/x', '/kept']) await sim.run(make(a, path, options).run(() => {}));
@@ -115,20 +119,30 @@ describe.each(Object.entries(EXCLUSIVE))('%s', (_name, make) => {
     await sim.until(() => tree().exists('/gone') === undefined);
   });
 
-  it.each(['curator', 'kazoo'] as const)('ignores the directories of other locks in the layout of %s', async (layout) => {
-    const hex = '0'.repeat(32);
-    const names = ['1766650000000', 'lock-0000000000', '_c_1-lock-0000000000', `${hex}__lock__0000000000`, 'x__WRIT__0000000000', hex];
-    for (const name of names) await sim.run(new Lock(c, `/orders/${name}`, options).acquire());
-    const [one, other] = [a, b].map((session) => make(session, '/orders', { ...options, layout }));
-    const hold = (await sim.run(one.tryAcquire()))!;
-    expect(await sim.run(other.tryAcquire())).toBeUndefined();
-    const next = other.acquire();
-    expect(await waits(next)).toBe(true);
-    expect((await sim.run(one.contenders())).map(({ holds }) => holds)).toEqual([true, false]);
-    await sim.run(hold.release());
-    await sim.run((await sim.run(next)).release());
-    await sim.run(one.run(() => {}, { timeout: 1000 }));
-  });
+  it.each(['curator', 'kazoo'] as const)(
+    'ignores the directories of other locks in the layout of %s',
+    async (layout) => {
+      const hex = '0'.repeat(32);
+      const names = [
+        '1766650000000',
+        'lock-0000000000',
+        '_c_1-lock-0000000000',
+        `${hex}__lock__0000000000`,
+        'x__WRIT__0000000000',
+        hex,
+      ];
+      for (const name of names) await sim.run(new Lock(c, `/orders/${name}`, options).acquire());
+      const [one, other] = [a, b].map((session) => make(session, '/orders', { ...options, layout }));
+      const hold = (await sim.run(one.tryAcquire()))!;
+      expect(await sim.run(other.tryAcquire())).toBeUndefined();
+      const next = other.acquire();
+      expect(await waits(next)).toBe(true);
+      expect((await sim.run(one.contenders())).map(({ holds }) => holds)).toEqual([true, false]);
+      await sim.run(hold.release());
+      await sim.run((await sim.run(next)).release());
+      await sim.run(one.run(() => {}, { timeout: 1000 }));
+    },
+  );
 });
 
 describe.each(Object.entries(EXCLUSIVE))('the waits of %s', (_name, make) => {
@@ -136,13 +150,16 @@ describe.each(Object.entries(EXCLUSIVE))('the waits of %s', (_name, make) => {
 
   it('name the path and the obstacle in a timeout', async () => {
     await sim.run(of(a, 'host-7').acquire());
-    const message = expect.stringMatching(/\/app\/x: not done within 500 ms: (waiting behind "host-7"|all 1 leases are taken)/);
+    const message = expect.stringMatching(
+      /\/app\/x: not done within 500 ms: (waiting behind "host-7"|all 1 leases are taken)/,
+    );
     await expect(sim.run(of(b, 'b').acquire({ timeout: 500 }))).rejects.toMatchObject({ path: '/app/x', message });
   });
 
   it('end `run` soon after its signal without a quorum', async () => {
     const leaving = new AbortController();
-    const work = ({ signal }: Held) => new Promise((resolve) => signal.addEventListener('abort', () => resolve('stopped')));
+    const work = ({ signal }: Held) =>
+      new Promise((resolve) => signal.addEventListener('abort', () => resolve('stopped')));
     const running = of(a, 'a').run(work, { signal: leaving.signal });
     expect(await waits(running)).toBe(true);
     for (const id of [2, 3]) sim.crash(id);
@@ -162,7 +179,12 @@ describe.each(Object.entries(EXCLUSIVE))('the waits of %s', (_name, make) => {
     for (const wrong of [500, AbortSignal.abort()] as never[]) {
       expect(() => make(a, '/x', wrong)).toThrow('the options must be an object');
       const lock = of(a, 'a');
-      for (const call of [lock.acquire(wrong), lock.tryAcquire(wrong), lock.run(() => {}, wrong), lock.contenders(wrong)]) {
+      for (const call of [
+        lock.acquire(wrong),
+        lock.tryAcquire(wrong),
+        lock.run(() => {}, wrong),
+        lock.contenders(wrong),
+      ]) {
         await expect(call).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
       }
     }
@@ -286,14 +308,17 @@ describe('a double barrier', () => {
   });
 
   it('neither counts nor refuses the directories of locks', async () => {
-    for (const name of ['x', 'lock-0000000000', '0'.repeat(32)]) await sim.run(new Lock(c, `/app/step/${name}`, options).acquire());
+    for (const name of ['x', 'lock-0000000000', '0'.repeat(32)])
+      await sim.run(new Lock(c, `/app/step/${name}`, options).acquire());
     const first = of(a).run(() => {});
     expect(await waits(first)).toBe(true);
     await sim.run(Promise.all([first, of(b).run(() => {})]));
   });
 
   it('leaves no directory behind, also when the work of all has failed', async () => {
-    await sim.run(Promise.allSettled([a, b].map((session) => of(session).run(() => Promise.reject(new Error('failed'))))));
+    await sim.run(
+      Promise.allSettled([a, b].map((session) => of(session).run(() => Promise.reject(new Error('failed'))))),
+    );
     await sim.until(() => tree().exists('/app') === undefined);
   });
 });
@@ -328,15 +353,23 @@ it('checks the options of elections and barriers, and explains their timeouts', 
   }
   expect(() => election.observe(wrong)).toThrow('BAD_ARGUMENTS');
   await sim.run(barrier.set());
-  await expect(sim.run(barrier.wait({ timeout: 100 }))).rejects.toThrow('/gate: not done within 100 ms: the barrier is set');
-  await expect(sim.run(double.enter({ timeout: 100 }))).rejects.toThrow('/step: not done within 100 ms: waiting for 2 members');
-  await expect(sim.run(latch.wait({ timeout: 100 }))).rejects.toThrow('/latch: not done within 100 ms: fewer than 2 counts');
+  await expect(sim.run(barrier.wait({ timeout: 100 }))).rejects.toThrow(
+    '/gate: not done within 100 ms: the barrier is set',
+  );
+  await expect(sim.run(double.enter({ timeout: 100 }))).rejects.toThrow(
+    '/step: not done within 100 ms: waiting for 2 members',
+  );
+  await expect(sim.run(latch.wait({ timeout: 100 }))).rejects.toThrow(
+    '/latch: not done within 100 ms: fewer than 2 counts',
+  );
 });
 
 it('does not take a znode with a longer name for the result of a lost create', async () => {
   await sim.run(a.createPath('/names/member-10', '', { mode: 'ephemeral' }));
   vi.spyOn(a, 'create').mockRejectedValueOnce(new ZabError('CONNECTION_LOSS', 'lost', 'unknown'));
-  expect(await sim.run(createOnce(a, '/names/member-1', '', { mode: 'ephemeral' }))).toMatchObject({ path: '/names/member-1' });
+  expect(await sim.run(createOnce(a, '/names/member-1', '', { mode: 'ephemeral' }))).toMatchObject({
+    path: '/names/member-1',
+  });
 });
 
 describe('containers', () => {

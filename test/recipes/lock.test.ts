@@ -98,7 +98,9 @@ it('waits on in the next session when one has ended, and rejects without a next 
   const single = await open();
   const hold = await sim.run(new Lock(await open(), '/goes-on', options).acquire());
   const waiting = new Lock(kept, '/goes-on', options).acquire();
-  const failing = expect(new Lock(single, '/goes-on', options).acquire()).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
+  const failing = expect(new Lock(single, '/goes-on', options).acquire()).rejects.toMatchObject({
+    code: 'SESSION_EXPIRED',
+  });
   await sim.until(() => namesIn('/goes-on').length === 3);
   const before = kept.current!;
   await Promise.all([sim.run(expire(before)), sim.run(expire(single))]);
@@ -159,7 +161,10 @@ it('refuses bad input with the reason, and takes no place in the line', async ()
   const refused = (make: () => unknown, reason: string) =>
     expect(make).toThrow(expect.objectContaining({ code: 'BAD_ARGUMENTS', message: expect.stringContaining(reason) }));
   refused(() => new Lock(session, 'locks', options), 'does not begin with /');
-  refused(() => new Lock(session, '/bad', { ...options, layout: 'zookeeper' as 'kazoo' }), 'curator or kazoo, not zookeeper');
+  refused(
+    () => new Lock(session, '/bad', { ...options, layout: 'zookeeper' as 'kazoo' }),
+    'curator or kazoo, not zookeeper',
+  );
   refused(() => new Lock(undefined as unknown as Session, '/bad', options), 'must be a session');
   refused(() => new MultiLock(session, [], options), 'list of paths');
   refused(() => new MultiLock(session, ['/bad', '/bad'], options), '/bad is there twice');

@@ -36,7 +36,9 @@ describe('the marks of a session', () => {
       },
       { recursive: true },
     );
-    const sums = await sim.run(Promise.all(times(count, (n) => new Counter(session, `/${name}/${padding}${n}`, { clock }).add())));
+    const sums = await sim.run(
+      Promise.all(times(count, (n) => new Counter(session, `/${name}/${padding}${n}`, { clock }).add())),
+    );
     expect(sums).toEqual(times(count, () => 1));
     expect(most.count).toBeGreaterThan(10);
     expect(most.count).toBeLessThanOrEqual(1024);
@@ -61,7 +63,8 @@ describe('marks', () => {
     const multi = (operations: MultiOperation[]) =>
       operations[0].path.startsWith('/stuck') ? new Promise(() => {}) : session.multi(operations);
     const stalling = replaced(session, { multi });
-    for (const path of ['/stuck', `/stuck${'x'.repeat(8000)}`]) times(1100, () => ExactlyOnce.of(stalling, path, clock).multi([]));
+    for (const path of ['/stuck', `/stuck${'x'.repeat(8000)}`])
+      times(1100, () => ExactlyOnce.of(stalling, path, clock).multi([]));
     expect(await sim.run(new Counter(stalling, '/beside', { clock }).add(1, { timeout: 1000 }))).toBe(1);
   });
 
@@ -81,8 +84,12 @@ describe('marks', () => {
   it('keep the order of the calls', async () => {
     const session = await sim.openSession(1);
     const create = () =>
-      ExactlyOnce.of(session, '/ordered', clock).multi([{ type: 'create', path: '/ordered/n', mode: 'persistentSequential' }]);
-    const paths = (await sim.run(Promise.all(times(100, create)))).map((results) => (results![0] as { path: string }).path);
+      ExactlyOnce.of(session, '/ordered', clock).multi([
+        { type: 'create', path: '/ordered/n', mode: 'persistentSequential' },
+      ]);
+    const paths = (await sim.run(Promise.all(times(100, create)))).map(
+      (results) => (results![0] as { path: string }).path,
+    );
     expect(paths).toEqual([...paths].sort());
   });
 

@@ -1,6 +1,13 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { digestId, type EnsembleNode, type Session } from 'zab-ensemble';
-import { keepSession, type MirrorChange, type MirrorOptions, mirrorTree, type SubtreeReader, type TreeMirror } from 'zab-ensemble/recipes';
+import {
+  keepSession,
+  type MirrorChange,
+  type MirrorOptions,
+  mirrorTree,
+  type SubtreeReader,
+  type TreeMirror,
+} from 'zab-ensemble/recipes';
 import { createSimulation, type SimClient, type Simulation } from 'zab-ensemble/testing';
 import { atOldServer } from './old-server.ts';
 
@@ -21,7 +28,13 @@ beforeAll(async () => {
 /** All that a reader shows of a subtree. The order of children is not promised. */
 function shownBy(reader: SubtreeReader, path: string): unknown[] {
   return [...reader.walk(path)]
-    .map(([at, { stat, data }]) => [at, data, { ...stat }, reader.getChildren(at)?.sort(), reader.getAllChildrenNumber(at)])
+    .map(([at, { stat, data }]) => [
+      at,
+      data,
+      { ...stat },
+      reader.getChildren(at)?.sort(),
+      reader.getAllChildrenNumber(at),
+    ])
     .sort(([a], [b]) => (String(a) < String(b) ? -1 : 1));
 }
 
@@ -57,7 +70,11 @@ describe.each(Object.keys(SOURCES))('a mirror from %s', (name) => {
     await session.deleteTree(`${base}/a`);
     await sim.until(() => mirror.exists(`${base}/a`) === undefined);
     expect(shownBy(mirror, base)).toEqual(shownBy(node.tree, base));
-    expect(told()).toEqual(['dataChanged /a/b', 'created /a/s-0000000001', ...['deleted /a/s-0000000001', 'deleted /a/b', 'deleted /a']]);
+    expect(told()).toEqual([
+      'dataChanged /a/b',
+      'created /a/s-0000000001',
+      ...['deleted /a/s-0000000001', 'deleted /a/b', 'deleted /a'],
+    ]);
   });
 
   it('finds out about a zxid that another part of the tree has brought', async () => {
@@ -68,7 +85,9 @@ describe.each(Object.keys(SOURCES))('a mirror from %s', (name) => {
     await sim.advance(500);
     await session.setData(`/beside ${name}`, 'x');
     await sim.run(next);
-    await expect(sim.run(mirror.reached(stat.czxid.add(1000), { signal: AbortSignal.abort() }))).rejects.toMatchObject({ code: 'ABORTED' });
+    await expect(sim.run(mirror.reached(stat.czxid.add(1000), { signal: AbortSignal.abort() }))).rejects.toMatchObject({
+      code: 'ABORTED',
+    });
   });
 
   it('refuses what is outside of the subtree, and paths that no znode can have', () => {
@@ -132,7 +151,9 @@ it('leaves out what the session may not read, and tells of it', async () => {
   expect(mirror.getChildren('/guarded')).toEqual(['open']);
   expect(unreadable).toEqual([['NO_AUTH', '/guarded/secret']]);
   await sim.run(mirror.close());
-  await expect(sim.run(mirrorTree(await client.connect(), '/guarded/secret', options).ready())).rejects.toMatchObject({ code: 'NO_AUTH' });
+  await expect(sim.run(mirrorTree(await client.connect(), '/guarded/secret', options).ready())).rejects.toMatchObject({
+    code: 'NO_AUTH',
+  });
 });
 
 /** Ends a session as if it had been silent for its timeout. */
@@ -147,7 +168,8 @@ it('continues in the next session, and reports what has changed in between', asy
   await sim.run(mirror.ready());
   const events: string[] = [];
   mirror.on('change', ({ type, path }) => void events.push(`${type} ${path}`));
-  for (const name of ['current', 'following'] as const) mirror.on(name, (isCurrent) => void events.push(`${name}: ${isCurrent}`));
+  for (const name of ['current', 'following'] as const)
+    mirror.on(name, (isCurrent) => void events.push(`${name}: ${isCurrent}`));
   sim.isolate(client.id);
   await session.deleteTree('/kept/old');
   await session.create('/kept/new');
@@ -172,7 +194,9 @@ it('ends with a plain session, and so do its waits', async () => {
   const plain = await client.connect();
   const mirror = mirrorTree(plain, '/kept', options);
   await sim.run(mirror.ready());
-  const waiting = expect(sim.run(mirror.reached(node.tree.lastZxid.add(1000)))).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
+  const waiting = expect(sim.run(mirror.reached(node.tree.lastZxid.add(1000)))).rejects.toMatchObject({
+    code: 'SESSION_EXPIRED',
+  });
   await expire(plain);
   await waiting;
   await expect(sim.run(mirror.ready())).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });

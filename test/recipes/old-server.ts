@@ -14,11 +14,14 @@ export function replaced<T extends object>(target: T, methods: Readonly<Record<s
 /** A session as at a server of ZooKeeper 3.5: persistent watches end as soon as they are asked for. */
 export function atOldServer(session: Session): Session {
   const signal = AbortSignal.abort();
-  const watch = (path: string, listener: unknown) => (typeof listener === 'function' ? () => {} : session.watch(path, { signal }));
+  const watch = (path: string, listener: unknown) =>
+    typeof listener === 'function' ? () => {} : session.watch(path, { signal });
   return replaced(session, { watch });
 }
 
 /** A kept session whose sessions are all at such servers. */
 export function atOldServers(kept: KeptSession): KeptSession {
-  return replaced(kept, { ready: async (...options: Parameters<KeptSession['ready']>) => atOldServer(await kept.ready(...options)) });
+  return replaced(kept, {
+    ready: async (...options: Parameters<KeptSession['ready']>) => atOldServer(await kept.ready(...options)),
+  });
 }

@@ -73,7 +73,8 @@ export class Operator {
     const paths = await subtree(session, path);
     this.#sim.note(`the operator deletes ${path}`);
     for (const one of paths) this.#targets.add(one);
-    for (const id of this.#sim.servers) if (this.#sim.isUp(id) && this.#sim.node(id).serving) this.#note(this.#sim.treeOf(id));
+    for (const id of this.#sim.servers)
+      if (this.#sim.isUp(id) && this.#sim.node(id).serving) this.#note(this.#sim.treeOf(id));
     // As `deleteall` does it: children first, in one transaction or one after the other.
     const outcomes = chance.chance(0.5)
       ? await Promise.allSettled([session.multi(paths.map((one) => ({ type: 'delete', path: one })))])
@@ -84,7 +85,8 @@ export class Operator {
   #note(tree: ReturnType<Simulation['treeOf']>): void {
     for (const path of this.#targets) {
       const znode = tree.getData(path);
-      if (znode !== undefined) this.#deleted.set(`${znode.stat.czxid} ${path}`, { path, czxid: znode.stat.czxid, label: znode.text() });
+      if (znode !== undefined)
+        this.#deleted.set(`${znode.stat.czxid} ${path}`, { path, czxid: znode.stat.czxid, label: znode.text() });
     }
   }
 }

@@ -28,7 +28,11 @@ export class QueueBed {
 }
 
 /** Counts the calls of a method of a session whose first argument `matches`. */
-export function countCalls(session: Session, method: 'getChildren' | 'exists' | 'multi', matches: RegExp = /(?:)/): () => number {
+export function countCalls(
+  session: Session,
+  method: 'getChildren' | 'exists' | 'multi',
+  matches: RegExp = /(?:)/,
+): () => number {
   const original = session[method] as (...args: unknown[]) => never;
   let count = 0;
   session[method] = (...args: unknown[]) => {

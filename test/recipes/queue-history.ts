@@ -58,18 +58,22 @@ export class QueueHistory {
 
   /** An acknowledged element must have been in the queue. */
   acknowledged(value: string): void {
-    if (!this.#putAt.has(value) && !this.#wasDeleted(value)) this.#fail(`NoLoss: ${value} was acknowledged, and was never there`);
+    if (!this.#putAt.has(value) && !this.#wasDeleted(value))
+      this.#fail(`NoLoss: ${value} was acknowledged, and was never there`);
   }
 
   /** An element must not be delivered after its removal. */
   delivered(value: string): void {
-    if (this.#done.has(value) && !this.#wasDeleted(value)) this.#fail(`Removed: ${value} is delivered after its removal`);
+    if (this.#done.has(value) && !this.#wasDeleted(value))
+      this.#fail(`Removed: ${value} is delivered after its removal`);
   }
 
   /** Whether an element that consumers can use was put more than `ms` ago. */
   hasOlderThan(ms: number): boolean {
     const { now } = this.#sim;
-    return [...this.#elements.values()].some(({ folder, value }) => folder !== 'set-aside' && now - this.#putAt.get(value)! > ms);
+    return [...this.#elements.values()].some(
+      ({ folder, value }) => folder !== 'set-aside' && now - this.#putAt.get(value)! > ms,
+    );
   }
 
   /** The elements that were set aside. */

@@ -78,7 +78,10 @@ describe('a long queue', () => {
     const session = await run(bed.sim.connect({ maxReplyBytes: 4000 }));
     const queue = queueOf(session);
     const lists = countCalls(session, 'getChildren', /(entries|delayed)$/);
-    const error = { code: 'MARSHALLING_ERROR', message: expect.stringMatching(/too many elements in \/queue\/.*maxReplyBytes/) };
+    const error = {
+      code: 'MARSHALLING_ERROR',
+      message: expect.stringMatching(/too many elements in \/queue\/.*maxReplyBytes/),
+    };
     await expect(run(queue.take())).rejects.toMatchObject(error);
     await bed.sim.advance(5000);
     await expect(run(queue.work(() => {}))).rejects.toMatchObject(error);
@@ -103,14 +106,17 @@ it('a take that was given up sends nothing more', async () => {
 });
 
 describe('concurrent puts', () => {
-  it.each([1000, Number.POSITIVE_INFINITY])('share transactions and keep their order with a limit of %d', async (limit) => {
-    const session = await open();
-    const queue = queueOf(session, { limit });
-    const transactions = countCalls(session, 'multi');
-    await run(Promise.all(numbered(100).map((value) => queue.put(value))));
-    expect(transactions()).toBeLessThan(10);
-    expect((await run(queue.takeAll(100))).map(({ value }) => value)).toEqual(numbered(100));
-  });
+  it.each([1000, Number.POSITIVE_INFINITY])(
+    'share transactions and keep their order with a limit of %d',
+    async (limit) => {
+      const session = await open();
+      const queue = queueOf(session, { limit });
+      const transactions = countCalls(session, 'multi');
+      await run(Promise.all(numbered(100).map((value) => queue.put(value))));
+      expect(transactions()).toBeLessThan(10);
+      expect((await run(queue.takeAll(100))).map(({ value }) => value)).toEqual(numbered(100));
+    },
+  );
 
   it('keep their order in a full queue, and one that is given up makes way', async () => {
     const session = await open();

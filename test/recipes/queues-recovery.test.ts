@@ -39,7 +39,10 @@ describe('when an operator deletes', () => {
     const [session, operator] = [await open(), await open()];
     await run(queueOf(session).put('a'));
     const delivery = await run(queueOf(session).take());
-    const [{ sync, exists }, replaced] = [session, operator.delete(`${PATH}/taken/${delivery.id}`).then(() => queueOf(operator).take())];
+    const [{ sync, exists }, replaced] = [
+      session,
+      operator.delete(`${PATH}/taken/${delivery.id}`).then(() => queueOf(operator).take()),
+    ];
     session.sync = (...args) => replaced.then(() => sync.apply(session, args));
     session.exists = (...args) => replaced.then(() => exists.apply(session, args));
     await run(delivery.release());
@@ -110,7 +113,10 @@ describe.each(['in process', 'over the wire'])('without a quorum, %s', (where) =
     const [early, late, aside, released, delayed] = await run(queue.takeAll(5));
     const stop = new AbortController();
     const stopped = new Promise((resolve) => stop.signal.addEventListener('abort', resolve));
-    const calls = [queue.run(() => stopped, { signal: stop.signal }), queue.work(() => stopped, { signal: stop.signal })];
+    const calls = [
+      queue.run(() => stopped, { signal: stop.signal }),
+      queue.work(() => stopped, { signal: stop.signal }),
+    ];
     await sim.until(() => namesIn('taken').length === 7);
     await sim.advance(100);
     for (const id of [2, 3]) sim.crash(id);
@@ -118,7 +124,14 @@ describe.each(['in process', 'over the wire'])('without a quorum, %s', (where) =
     sent.catch(() => {});
     await sim.until(() => session.state === 'suspended');
     stop.abort();
-    const ends = [sent, late.done(), aside.setAside(), released[Symbol.asyncDispose](), delayed.release({ delay: 5 }), ...calls];
+    const ends = [
+      sent,
+      late.done(),
+      aside.setAside(),
+      released[Symbol.asyncDispose](),
+      delayed.release({ delay: 5 }),
+      ...calls,
+    ];
     const code = expect.stringMatching(/^(CONNECTION_LOSS|SESSION_EXPIRED)$/);
     const [notDone, fulfilled] = [{ reason: { code, outcome: 'not-done' } }, { status: 'fulfilled' }];
     expect(await run(Promise.allSettled(ends))).toMatchObject([

@@ -62,7 +62,9 @@ describe('a worker whose handler fails', () => {
     await run(queue.put('killer'));
     for (let i = 0; i < 2; i++) {
       const session = await open();
-      await expect(run(queueOf(session).work(() => session.close(), { attempts: 2 }))).rejects.toMatchObject({ code: 'SESSION_EXPIRED' });
+      await expect(run(queueOf(session).work(() => session.close(), { attempts: 2 }))).rejects.toMatchObject({
+        code: 'SESSION_EXPIRED',
+      });
     }
     await run(queue.work(broken, { attempts: 2, signal: abortedAt(queue, 'deadLetter') }));
     expect(await run(lettersOf(queue))).toMatchObject([
@@ -78,7 +80,8 @@ describe('a worker', () => {
     const stop = new AbortController();
     const running: { readonly finish: () => void; readonly signal: AbortSignal }[] = [];
     let hasEnded = false;
-    const handler = ({ signal }: { signal: AbortSignal }) => new Promise<void>((finish) => running.push({ finish, signal }));
+    const handler = ({ signal }: { signal: AbortSignal }) =>
+      new Promise<void>((finish) => running.push({ finish, signal }));
     const working = queue.work(handler, { concurrency: 3, signal: stop.signal }).then(() => (hasEnded = true));
     await bed.sim.advance(1000);
     expect([running.length, namesIn('taken').length]).toEqual([3, 3]);
@@ -94,7 +97,8 @@ describe('a worker', () => {
 
   it('keeps a failing element that is too large to move, and goes on with the others', async () => {
     const queue = queueOf(await run(bed.sim.connect({ maxRequestBytes: 2000 })));
-    for (let size = 2000; namesIn('entries').length === 0; size -= 8) await run(queue.put('x'.repeat(size)).catch(() => {}));
+    for (let size = 2000; namesIn('entries').length === 0; size -= 8)
+      await run(queue.put('x'.repeat(size)).catch(() => {}));
     await run(queue.put('small'));
     const [stop, errors] = [new AbortController(), [] as string[]];
     queue.on('failed', (error) => errors.push(`${error}`));
@@ -106,7 +110,9 @@ describe('a worker', () => {
   it('stops with the reason if its backoff is wrong, and gives the element back', async () => {
     const queue = queueOf(await open());
     await run(queue.put('a'));
-    await expect(run(queue.work(broken, { backoff: () => Number.NaN }))).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
+    await expect(run(queue.work(broken, { backoff: () => Number.NaN }))).rejects.toMatchObject({
+      code: 'BAD_ARGUMENTS',
+    });
     expect((await run(queue.take())).value).toBe('a');
   });
 
@@ -115,7 +121,8 @@ describe('a worker', () => {
     const wrong = [5, AbortSignal.abort(), { concurrency: 0 }, { attempts: 101 }, { backoff: 1000 }, { timeout: 5 }];
     const calls = [...wrong.map((options) => queue.work(broken, options as never)), queue.work(undefined as never)];
     calls.push(queue.put('a', 5 as never), queue.discard('../entries').then(), queue.retry(undefined as never).then());
-    for (const result of await Promise.allSettled(calls)) expect(result).toMatchObject({ reason: { code: 'BAD_ARGUMENTS' } });
+    for (const result of await Promise.allSettled(calls))
+      expect(result).toMatchObject({ reason: { code: 'BAD_ARGUMENTS' } });
   });
 });
 
@@ -131,7 +138,11 @@ describe('dead letters', () => {
     await run(session.delete(`${PATH}/set-aside/${c.id}`));
     expect(await run(queue.restore())).toBe(1);
     const [stop, calls] = [new AbortController(), [] as string[]];
-    await run(queue.work(({ value }, attempt) => calls.push(`${value} ${attempt}`) === 2 && stop.abort(), { signal: stop.signal }));
+    await run(
+      queue.work(({ value }, attempt) => calls.push(`${value} ${attempt}`) === 2 && stop.abort(), {
+        signal: stop.signal,
+      }),
+    );
     expect(calls).toEqual(['a 1', 'd 1']);
     await bed.sim.until(() => namesIn('marks/failures').length === 0);
   });
@@ -155,7 +166,10 @@ describe('dead letters', () => {
 
 it('codecs and handlers run in the context of their own caller', async () => {
   const storage = new AsyncLocalStorage<string>();
-  const codec = { encode: () => `${storage.getStore()}`, decode: (data: Uint8Array) => `${text.decode(data)} ${storage.getStore()}` };
+  const codec = {
+    encode: () => `${storage.getStore()}`,
+    decode: (data: Uint8Array) => `${text.decode(data)} ${storage.getStore()}`,
+  };
   const queue = queueOf(await open(), { codec });
   const stop = new AbortController();
   await run(Promise.all(['a', 'b', 'c'].map((name) => storage.run(name, () => queue.put('')))));
@@ -186,7 +200,12 @@ describe('a worker in ordinary use', () => {
     const queue = queueOf(await open());
     await run(queue.put('a'));
     const signal = abortedAt(queue, 'deadLetter');
-    await run(queue.work(({ done }) => void done([{ type: 'delete', path: '/missing' }]).catch(() => {}), { attempts: 2, signal }));
+    await run(
+      queue.work(({ done }) => void done([{ type: 'delete', path: '/missing' }]).catch(() => {}), {
+        attempts: 2,
+        signal,
+      }),
+    );
     expect(await run(lettersOf(queue))).toMatchObject([{ attempts: 2, error: expect.stringContaining('/missing') }]);
   });
 
@@ -206,7 +225,10 @@ describe('a worker in ordinary use', () => {
   });
 
   it.each([
-    [new TypeError('fetch failed', { cause: new AggregateError([new Error('refused')]) }), 'fetch failed: AggregateError: refused'],
+    [
+      new TypeError('fetch failed', { cause: new AggregateError([new Error('refused')]) }),
+      'fetch failed: AggregateError: refused',
+    ],
     [{ status: 503 }, '{"status":503}'],
   ])('records the cause of %s', async (thrown, error) => {
     const queue = queueOf(await open());
@@ -217,7 +239,11 @@ describe('a worker in ordinary use', () => {
 
   it('refuses the names that other libraries have for options', async () => {
     const session = await open();
-    await expect(queueOf(session).work(broken, { retries: 0 } as never)).rejects.toThrow('called attempts, not retries');
-    expect(() => new Schedule(session, '/job', { cron: '0 9 * * *', tz: 'Asia/Tokyo' } as never)).toThrow('called timeZone, not tz');
+    await expect(queueOf(session).work(broken, { retries: 0 } as never)).rejects.toThrow(
+      'called attempts, not retries',
+    );
+    expect(() => new Schedule(session, '/job', { cron: '0 9 * * *', tz: 'Asia/Tokyo' } as never)).toThrow(
+      'called timeZone, not tz',
+    );
   });
 });

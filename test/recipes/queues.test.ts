@@ -95,7 +95,10 @@ describe('consumers', () => {
   it('take several at once, and give up a wait without a trace', async () => {
     const [a, b] = [await open(), await open()];
     const [queue, other] = [queueOf(a, '/queues/many'), queueOf(b, '/queues/many')];
-    await expect(sim.run(queue.take({ timeout: 100 }))).rejects.toMatchObject({ code: 'OPERATION_TIMEOUT', outcome: 'not-done' });
+    await expect(sim.run(queue.take({ timeout: 100 }))).rejects.toMatchObject({
+      code: 'OPERATION_TIMEOUT',
+      outcome: 'not-done',
+    });
     await sim.until(() => namesIn('/queues/many/consumers').length === 0);
     await sim.run(queue.putAll(['a', 'b', 'c', 'd', 'e']));
     const three = await sim.run(queue.takeAll(3));
@@ -112,7 +115,9 @@ describe('consumers', () => {
   it('are told that there is nothing only when there is nothing', async () => {
     // The leader's client is faster, and takes the first two of the five that the other one wants.
     const follower = sim.servers.find((id) => id !== sim.leader)!;
-    const [fast, slow] = await Promise.all([sim.leader!, follower].map(async (id) => queueOf(await sim.openSession(id), '/queues/try')));
+    const [fast, slow] = await Promise.all(
+      [sim.leader!, follower].map(async (id) => queueOf(await sim.openSession(id), '/queues/try')),
+    );
     await sim.run(fast.putAll(['a', 'b', 'c', 'd', 'e', 'f', 'g']));
     await sim.until(() => sim.node(follower).tree.getChildren('/queues/try/entries')?.length === 7);
     const calls = [fast, fast, slow, slow, slow, slow, slow].map((queue) => queue.tryTake());
@@ -182,7 +187,10 @@ describe('many', () => {
 
   it('consumers get on when the first one in the line stands still', async () => {
     const idle = sim.client('idle');
-    const stuck = new Queue(await idle.connect({ timeout: 40_000 }), '/queues/stuck', { codec: text, clock: sim.machine(idle.id).clock });
+    const stuck = new Queue(await idle.connect({ timeout: 40_000 }), '/queues/stuck', {
+      codec: text,
+      clock: sim.machine(idle.id).clock,
+    });
     stuck.take().catch(() => {});
     await sim.until(() => namesIn('/queues/stuck/consumers').length === 1);
     const queue = queueOf(await open(), '/queues/stuck');
@@ -233,7 +241,10 @@ describe('a queue with a limit', () => {
     await sim.run(queue.putAll(['a', 'b']));
     await sim.run(queue.put('c', { delay: 60_000 }));
     expect(await sim.run(queue.tryPut('d'))).toBe(false);
-    await expect(sim.run(queue.put('d', { timeout: 100 }))).rejects.toMatchObject({ code: 'OPERATION_TIMEOUT', outcome: 'not-done' });
+    await expect(sim.run(queue.put('d', { timeout: 100 }))).rejects.toMatchObject({
+      code: 'OPERATION_TIMEOUT',
+      outcome: 'not-done',
+    });
     await sim.until(() => namesIn('/queues/full/producers').length === 0);
     const waits = [queue.put('e')];
     await sim.until(() => namesIn('/queues/full/producers').length === 1);
@@ -250,7 +261,9 @@ describe('a queue with a limit', () => {
   });
 
   it('is never over it, however many producers there are', async () => {
-    const queues = (await Promise.all(Array.from({ length: 5 }, open))).map((session) => queueOf(session, '/queues/race', { limit: 4 }));
+    const queues = (await Promise.all(Array.from({ length: 5 }, open))).map((session) =>
+      queueOf(session, '/queues/race', { limit: 4 }),
+    );
     const results = await sim.run(Promise.all(queues.flatMap((queue) => [queue.tryPut('a'), queue.tryPut('b')])));
     expect(results.filter((hasPut) => hasPut)).toHaveLength(4);
     expect(namesIn('/queues/race/entries')).toHaveLength(4);
@@ -294,7 +307,9 @@ describe('an element that cannot be used', () => {
   it('is refused when it is put, with the reason', async () => {
     const session = await open();
     const refused = (make: () => unknown, reason: string) =>
-      expect(make).toThrow(expect.objectContaining({ code: 'BAD_ARGUMENTS', message: expect.stringContaining(reason) }));
+      expect(make).toThrow(
+        expect.objectContaining({ code: 'BAD_ARGUMENTS', message: expect.stringContaining(reason) }),
+      );
     refused(() => new Queue(session, '/refused', undefined as never), 'option codec');
     refused(() => new Queue(session, '/refused', { codec: 'json' as never }), 'not "json"');
     refused(() => queueOf(session, '/refused', { limit: 0 }), 'whole number from 1, not 0');
@@ -313,7 +328,9 @@ describe('an element that cannot be used', () => {
     }
     expect(sim.node(1).tree.exists('/refused')).toBeUndefined();
     await sim.run(session.createPath('/queues/foreign/lock-0000000001'));
-    await expect(sim.run(queueOf(session, '/queues/foreign').put('a'))).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
+    await expect(sim.run(queueOf(session, '/queues/foreign').put('a'))).rejects.toMatchObject({
+      code: 'BAD_ARGUMENTS',
+    });
     expect(namesIn('/queues/foreign')).toHaveLength(1);
   });
 });

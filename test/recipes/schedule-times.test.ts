@@ -24,13 +24,25 @@ describe('a cron expression', () => {
   });
 
   it('has a time of day that daylight saving skips right after the gap, and one that it repeats once', () => {
-    expect(timesAfter('2027-03-27T00:00', 3, '30 2 * * *', 'Europe/Berlin')).toEqual(['03-27T01:30', '03-28T01:00', '03-29T00:30']);
-    expect(timesAfter('2027-10-31T00:00', 3, '30 2,14 * * *', 'Europe/Berlin')).toEqual(['10-31T00:30', '10-31T13:30', '11-01T01:30']);
+    expect(timesAfter('2027-03-27T00:00', 3, '30 2 * * *', 'Europe/Berlin')).toEqual([
+      '03-27T01:30',
+      '03-28T01:00',
+      '03-29T00:30',
+    ]);
+    expect(timesAfter('2027-10-31T00:00', 3, '30 2,14 * * *', 'Europe/Berlin')).toEqual([
+      '10-31T00:30',
+      '10-31T13:30',
+      '11-01T01:30',
+    ]);
   });
 
   it('with a wildcard or a step goes on in real time', () => {
     expect(timesAfter('2027-03-28T00:00', 2, '30 * * * *', 'Europe/Berlin')).toEqual(['03-28T00:30', '03-28T01:30']);
-    expect(timesAfter('2027-10-31T00:00', 3, '30 * * * *', 'Europe/Berlin')).toEqual(['10-31T00:30', '10-31T01:30', '10-31T02:30']);
+    expect(timesAfter('2027-10-31T00:00', 3, '30 * * * *', 'Europe/Berlin')).toEqual([
+      '10-31T00:30',
+      '10-31T01:30',
+      '10-31T02:30',
+    ]);
   });
 
   it.each([
@@ -60,7 +72,11 @@ function jump(ms: number): void {
 }
 
 /** Takes part for `ms` with a clock that is `off`. Resolves to how late each job was. */
-async function takePart(ms: number, off = 0, times: ScheduleOptions | CronScheduleOptions = { every: 2000 }): Promise<number[]> {
+async function takePart(
+  ms: number,
+  off = 0,
+  times: ScheduleOptions | CronScheduleOptions = { every: 2000 },
+): Promise<number[]> {
   const own = replaced(clock, { wall: () => now() + off });
   const [leaving, late] = [new AbortController(), [] as number[]];
   clock.setTimer(ms, () => leaving.abort());
@@ -103,16 +119,19 @@ describe('a schedule', () => {
     expectPunctual(late.slice(-3), 3);
   });
 
-  it.each([DAY, -DAY])('goes on in short-lived processes after a start in which all clocks were %i ms off', async (off) => {
-    await sim.run(takePart(3000));
-    jump(off);
-    await sim.run(takePart(3000, off));
-    jump(-off);
-    const late: number[] = [];
-    for (let i = 0; i < 8; i++) late.push(...(await sim.run(takePart(1500))));
-    expectPunctual(late, 5);
-    expect(new Set(dues).size).toBe(dues.length);
-  });
+  it.each([DAY, -DAY])(
+    'goes on in short-lived processes after a start in which all clocks were %i ms off',
+    async (off) => {
+      await sim.run(takePart(3000));
+      jump(off);
+      await sim.run(takePart(3000, off));
+      jump(-off);
+      const late: number[] = [];
+      for (let i = 0; i < 8; i++) late.push(...(await sim.run(takePart(1500))));
+      expectPunctual(late, 5);
+      expect(new Set(dues).size).toBe(dues.length);
+    },
+  );
 
   it('does not repeat its last job after a start in which all clocks were behind', async () => {
     const daily = { cron: '0 3 * * *' };
@@ -128,8 +147,13 @@ describe('a schedule', () => {
 
   it('runs at the times of a cron expression, in the async context of its caller', async () => {
     const [request, leaving, seen] = [new AsyncLocalStorage<string>(), new AbortController(), [] as unknown[]];
-    const schedule = new Schedule(await sim.openSession(1), '/job', { cron: '*/5 * * * * *', timeZone: 'Asia/Tokyo', clock });
-    const job = ({ due }: { due: Date }) => seen.push([request.getStore(), due.getTime() % 5000]) === 2 && leaving.abort();
+    const schedule = new Schedule(await sim.openSession(1), '/job', {
+      cron: '*/5 * * * * *',
+      timeZone: 'Asia/Tokyo',
+      clock,
+    });
+    const job = ({ due }: { due: Date }) =>
+      seen.push([request.getStore(), due.getTime() % 5000]) === 2 && leaving.abort();
     await sim.run(request.run('own', () => schedule.run(job, { signal: leaving.signal })));
     expect(seen).toEqual([
       ['own', 0],

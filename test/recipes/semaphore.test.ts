@@ -15,7 +15,8 @@ const open = (): Promise<Session> => sim.openSession(1);
 
 describe.each(['curator', 'kazoo'] as const)('a semaphore in the layout of %s', (layout) => {
   const path = `/${layout}`;
-  const of = (session: Session, limit = 2, label = '') => new Semaphore(session, path, limit, { ...options, layout, label });
+  const of = (session: Session, limit = 2, label = '') =>
+    new Semaphore(session, path, limit, { ...options, layout, label });
 
   it('is held by as many as the limit says, in the order of their requests', async () => {
     const session = await open();
@@ -68,5 +69,8 @@ it('refuses another limit than the one that kazoo keeps', async () => {
   const session = await open();
   await sim.run(new Semaphore(session, '/limited', 3, { ...options, layout: 'kazoo' }).run(() => {}));
   const other = new Semaphore(session, '/limited', 4, { ...options, layout: 'kazoo' });
-  await expect(sim.run(other.acquire())).rejects.toMatchObject({ code: 'BAD_ARGUMENTS', message: expect.stringContaining('is 3, not 4') });
+  await expect(sim.run(other.acquire())).rejects.toMatchObject({
+    code: 'BAD_ARGUMENTS',
+    message: expect.stringContaining('is 3, not 4'),
+  });
 });

@@ -33,7 +33,9 @@ function worker(session: Session, id: string, items: readonly string[]) {
     await new Promise((resolve) => signal.addEventListener('abort', resolve));
     for (const set of [held, mine]) set.delete(item);
   };
-  const done = request.run(id, () => new Partitioner(session, '/shards', items, { id, clock }).run(work, { signal: leaving.signal }));
+  const done = request.run(id, () =>
+    new Partitioner(session, '/shards', items, { id, clock }).run(work, { signal: leaving.signal }),
+  );
   const leave = (): Promise<void> => {
     leaving.abort();
     return sim.run(done);
@@ -57,7 +59,8 @@ describe('a partitioner with a long list', () => {
 
   it('takes turns with processes that lock single items', { timeout: 120_000 }, async () => {
     const start = async (id: string, items: readonly string[]) => worker(await sim.openSession(1), id, items);
-    const candidates = (count: number) => sim.until(() => sim.node(1).tree.getChildren('/shards/planner')?.length === count);
+    const candidates = (count: number) =>
+      sim.until(() => sim.node(1).tree.getChildren('/shards/planner')?.length === count);
     const first = await start('first', list(20));
     await candidates(1);
     const slots = await start('slots', LONG);
@@ -85,7 +88,9 @@ describe('a partitioner with a long list', () => {
 
   it('refuses a path that is too long for the locks of its slots', async () => {
     const session = await sim.openSession(1);
-    expect(() => new Partitioner(session, `/${'p'.repeat(700)}`, list(2000))).toThrow('the path is too long for 2000 items');
+    expect(() => new Partitioner(session, `/${'p'.repeat(700)}`, list(2000))).toThrow(
+      'the path is too long for 2000 items',
+    );
     expect(() => new Partitioner(session, `/${'p'.repeat(680)}`, list(2000))).not.toThrow();
   });
 

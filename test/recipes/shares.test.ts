@@ -7,7 +7,8 @@ import { divide, type Plan } from '../../src/recipes/shares/divide.ts';
 const ITEMS = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
 
 describe('the division of items', () => {
-  const sizes = (plan: Plan, members: string[]) => members.map((m) => Object.values(plan).filter((owner) => owner === m).length);
+  const sizes = (plan: Plan, members: string[]) =>
+    members.map((m) => Object.values(plan).filter((owner) => owner === m).length);
   const moved = (from: Plan, to: Plan) => ITEMS.filter((item) => item in from && from[item] !== to[item]).length;
 
   it('gives each member as many items as the others, and moves as few as possible', () => {
@@ -92,7 +93,9 @@ describe('a partitioner', () => {
   it('ends with the error of its work, and leaves its items to the others', async () => {
     const source = keepSession((signal) => node.openSession({ signal }), { clock: clock() });
     const wrong = new Error('a mistake of the application');
-    const failing = new Partitioner(source, '/failing', ['a', 'b'], { clock: clock() }).run(() => Promise.reject(wrong));
+    const failing = new Partitioner(source, '/failing', ['a', 'b'], { clock: clock() }).run(() =>
+      Promise.reject(wrong),
+    );
     await expect(sim.run(failing)).rejects.toBe(wrong);
     const other = worker('other', ['a', 'b'], '/failing');
     await sim.until(() => other.mine.size === 2);

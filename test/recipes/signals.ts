@@ -51,11 +51,16 @@ export class ClearSignals {
 
   #check(resource: string, entries: Set<Entry>): void {
     const { now } = this.#sim;
-    for (const entry of entries) if (entry.signal.aborted || entry.life !== entry.client.machine.life) entries.delete(entry);
-    const isPaused = ({ machine, timeout }: Client): boolean => machine.pausedUntil > 0 && now <= machine.pausedUntil + timeout;
+    for (const entry of entries)
+      if (entry.signal.aborted || entry.life !== entry.client.machine.life) entries.delete(entry);
+    const isPaused = ({ machine, timeout }: Client): boolean =>
+      machine.pausedUntil > 0 && now <= machine.pausedUntil + timeout;
     const clear = [...entries].filter(({ client }) => !isPaused(client));
-    const isBroken = (all: readonly Entry[]): boolean => all.length > this.#limit && all.some(({ isShared }) => !isShared);
+    const isBroken = (all: readonly Entry[]): boolean =>
+      all.length > this.#limit && all.some(({ isShared }) => !isShared);
     if (!isBroken(clear) || !isBroken(clear.filter(({ isDeleted }) => !isDeleted?.()))) return;
-    throw new Error(`ClearSignals: ${clear.map(({ client }) => client.label).join(' and ')} hold ${resource} (${now} ms)`);
+    throw new Error(
+      `ClearSignals: ${clear.map(({ client }) => client.label).join(' and ')} hold ${resource} (${now} ms)`,
+    );
   }
 }

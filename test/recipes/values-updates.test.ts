@@ -23,7 +23,9 @@ const append = (name: string, ms?: number) => (list: string[]) =>
 describe('an async update', () => {
   it('stores its result, in one batch with the others', async () => {
     const value = await shared('/async');
-    const results: string[][] = await sim.run(Promise.all([append('a', 10), append('b'), append('c', 1)].map((one) => value.update(one))));
+    const results: string[][] = await sim.run(
+      Promise.all([append('a', 10), append('b'), append('c', 1)].map((one) => value.update(one))),
+    );
     expect(results).toEqual([['a'], ['a', 'b'], ['a', 'b', 'c']]);
     expect(await sim.run(value.get())).toMatchObject({ value: ['a', 'b', 'c'], version: 1 });
   });
@@ -32,12 +34,19 @@ describe('an async update', () => {
     const value = await shared('/endless');
     const never = (list: string[]) => new Promise<string[]>(() => list.push('altered'));
     const leaving = new AbortController();
-    const given = Promise.allSettled([value.update(never, { timeout: 100 }), value.update(never, { signal: leaving.signal })]);
+    const given = Promise.allSettled([
+      value.update(never, { timeout: 100 }),
+      value.update(never, { signal: leaving.signal }),
+    ]);
     expect(await sim.run(value.update(append('a'), { timeout: 1000 }))).toEqual(['a']);
     leaving.abort();
     expect(await sim.run(given)).toMatchObject([
       {
-        reason: { code: 'OPERATION_TIMEOUT', outcome: 'not-done', message: expect.stringMatching(/\/endless.*function has not returned/) },
+        reason: {
+          code: 'OPERATION_TIMEOUT',
+          outcome: 'not-done',
+          message: expect.stringMatching(/\/endless.*function has not returned/),
+        },
       },
       { reason: { code: 'ABORTED', outcome: 'not-done' } },
     ]);
@@ -59,7 +68,11 @@ describe('an async update', () => {
   it('leaves out a change that rejects, and one whose caller gave up while the batch waited', async () => {
     const value = await shared('/gaps');
     const wrong = new Error('no');
-    const calls = [value.update(append('a'), { timeout: 100 }), value.update(() => Promise.reject(wrong)), value.update(append('b', 200))];
+    const calls = [
+      value.update(append('a'), { timeout: 100 }),
+      value.update(() => Promise.reject(wrong)),
+      value.update(append('b', 200)),
+    ];
     expect(await sim.run(Promise.allSettled(calls))).toMatchObject([
       { reason: { outcome: 'not-done' } },
       { reason: wrong },
@@ -96,7 +109,8 @@ it('refuses what would be stored as something else', async () => {
     encode: (one) => JSON.stringify(one instanceof Map ? [...one] : one),
     decode: json().decode,
   });
-  for (const wrong of [promise, undefined]) await expect(sim.run(own.set(wrong))).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
+  for (const wrong of [promise, undefined])
+    await expect(sim.run(own.set(wrong))).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
   await sim.run(own.set(new Map([[1, 2]])));
   expect(await stored(own)).toEqual([[1, 2]]);
   const session = await sim.openSession(1);
@@ -120,7 +134,11 @@ describe('after an operator has deleted the znode', () => {
     await sim.advance(100);
     await sim.run(session.deleteTree('/deleted'));
     expect(await sim.run(ids.next())).toBe(2);
-    const loss = { code: 'DATA_INCONSISTENCY', path: '/deleted/ids', message: expect.stringContaining('up to at least 2') };
+    const loss = {
+      code: 'DATA_INCONSISTENCY',
+      path: '/deleted/ids',
+      message: expect.stringContaining('up to at least 2'),
+    };
     for (let i = 0; i < 2; i++) await expect(sim.run(ids.next())).rejects.toMatchObject(loss);
     await sim.run(session.createPath('/deleted/ids', '500'));
     expect(await sim.run(ids.next())).toBe(501);
@@ -138,20 +156,23 @@ describe('after an operator has deleted the znode', () => {
   });
 });
 
-it.each(['cold', 'warm'])('an update of a %s value sees that its znode was replaced by one of the same version', async (state) => {
-  const path = `/replaced-${state}`;
-  const operator = await sim.openSession(1);
-  const value = await shared(path, json<number>(), 0);
-  await (state === 'warm' ? sim.run(value.set(5)) : operator.create(path, '5'));
-  let isReplaced = false;
-  const result = value.update(async (old) => {
-    if (!isReplaced) {
-      isReplaced = true;
-      await operator.deleteTree(path);
-      await operator.create(path, '1000');
-      if (state === 'warm') await operator.setData(path, '1000');
-    }
-    return old + 1;
-  });
-  expect(await sim.run(result)).toBe(1001);
-});
+it.each(['cold', 'warm'])(
+  'an update of a %s value sees that its znode was replaced by one of the same version',
+  async (state) => {
+    const path = `/replaced-${state}`;
+    const operator = await sim.openSession(1);
+    const value = await shared(path, json<number>(), 0);
+    await (state === 'warm' ? sim.run(value.set(5)) : operator.create(path, '5'));
+    let isReplaced = false;
+    const result = value.update(async (old) => {
+      if (!isReplaced) {
+        isReplaced = true;
+        await operator.deleteTree(path);
+        await operator.create(path, '1000');
+        if (state === 'warm') await operator.setData(path, '1000');
+      }
+      return old + 1;
+    });
+    expect(await sim.run(result)).toBe(1001);
+  },
+);

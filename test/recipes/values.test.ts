@@ -33,7 +33,9 @@ describe('a shared value', () => {
     expect(await sim.run(second.trySet(['two'], 1))).toBe(true);
     await sim.run(first.set(['three']));
     const names = Array.from({ length: 20 }, (_, n) => `${n}`);
-    await sim.run(Promise.all(names.map((name, n) => (n % 2 === 0 ? first : second).update((list) => [...list, name]))));
+    await sim.run(
+      Promise.all(names.map((name, n) => (n % 2 === 0 ? first : second).update((list) => [...list, name]))),
+    );
     const { value, version } = await sim.run(first.get());
     expect(value.slice(1).sort()).toEqual(names.sort());
     // Changes of one client are written together.
@@ -60,7 +62,10 @@ describe('a shared value', () => {
     });
     const results = await sim.run(Promise.allSettled([...changes, wrong]));
     expect(results.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled', 'rejected']);
-    expect((results[1] as PromiseRejectedResult).reason).toMatchObject({ code: 'BAD_ARGUMENTS', path: '/values/failing' });
+    expect((results[1] as PromiseRejectedResult).reason).toMatchObject({
+      code: 'BAD_ARGUMENTS',
+      path: '/values/failing',
+    });
     expect((await sim.run(value.get())).value).toEqual(['a', 'b']);
   });
 
@@ -136,14 +141,18 @@ describe('a value that is followed', () => {
   it('refuses bad arguments with the reason, and makes no znode', async () => {
     const session = await open();
     const refused = (make: () => unknown, reason: string) =>
-      expect(make).toThrow(expect.objectContaining({ code: 'BAD_ARGUMENTS', message: expect.stringContaining(reason) }));
+      expect(make).toThrow(
+        expect.objectContaining({ code: 'BAD_ARGUMENTS', message: expect.stringContaining(reason) }),
+      );
     refused(() => new SharedValue(session, '/refused', { codec: 'json' as never, initial: 1 }), 'not "json"');
     refused(() => new SharedValue(session, '/refused', { codec: int, initial: 0.5 }), '0.5 is not a whole number');
     refused(() => new SharedValue(session, 'refused', { codec: int, initial: 0 }), 'does not begin with /');
     refused(() => new Counter(undefined as never, '/refused'), 'must be a session');
     refused(() => new IdAllocator(session, '/refused', { block: 0 }), 'whole number from 1, not 0');
     refused(() => new SharedValue(session, '/refused', { codec: int, initial: 0 }).trySet(1, Number.NaN), 'not NaN');
-    await expect(new Counter(session, '/refused', options).add('1' as never)).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
+    await expect(new Counter(session, '/refused', options).add('1' as never)).rejects.toMatchObject({
+      code: 'BAD_ARGUMENTS',
+    });
     expect(sim.node(1).tree.exists('/refused')).toBeUndefined();
   });
 });
@@ -167,7 +176,10 @@ describe('a counter', () => {
 
   it('counts nothing for a call that was given up in time, and says so when it is too late', async () => {
     const counter = new Counter(await open(), '/counters/given-up', options);
-    await expect(sim.run(counter.add(1, { signal: AbortSignal.abort() }))).rejects.toMatchObject({ code: 'ABORTED', outcome: 'not-done' });
+    await expect(sim.run(counter.add(1, { signal: AbortSignal.abort() }))).rejects.toMatchObject({
+      code: 'ABORTED',
+      outcome: 'not-done',
+    });
     expect(await sim.run(counter.add(1))).toBe(1);
     sim.isolate(1);
     const late = [counter.add(1, { timeout: 100 }), counter.add(1, { timeout: 200 })];
@@ -180,7 +192,9 @@ describe('a counter', () => {
 
 describe('ids', () => {
   it('grow without repetition in several processes, and most cost no request', async () => {
-    const allocators = [await open(), await open()].map((session) => new IdAllocator(session, '/ids', { ...options, block: 100 }));
+    const allocators = [await open(), await open()].map(
+      (session) => new IdAllocator(session, '/ids', { ...options, block: 100 }),
+    );
     const before = sim.node(1).tree.lastZxid;
     const lists = allocators.map(async (allocator) => {
       const ids: number[] = [];

@@ -7,7 +7,10 @@ const { factory } = ts;
 type Member = ts.ClassElement | ts.TypeElement;
 type Method = ts.MethodDeclaration | ts.MethodSignature;
 
-/** Interfaces and classes whose objects only the package makes. A program may pass them back to it, so they can have new members. */
+/**
+ * Interfaces and classes whose objects only the package makes. A program may pass them back to it, so they can have new
+ * members.
+ */
 const MADE_HERE = [
   'EnsembleNode',
   'Session',
@@ -36,20 +39,32 @@ const isMethod = (member: Member): member is Method =>
   (ts.isMethodDeclaration(member) || ts.isMethodSignature(member)) && !ts.isComputedPropertyName(member.name);
 
 const isStatic = (member: Member): boolean =>
-  ts.canHaveModifiers(member) && (ts.getModifiers(member) ?? []).some(({ kind }) => kind === ts.SyntaxKind.StaticKeyword);
+  ts.canHaveModifiers(member) &&
+  (ts.getModifiers(member) ?? []).some(({ kind }) => kind === ts.SyntaxKind.StaticKeyword);
 
 /** Whether two methods are overloads of one. */
-const isSame = (one: Method, other: Method): boolean => one.name.getText() === other.name.getText() && isStatic(one) === isStatic(other);
+const isSame = (one: Method, other: Method): boolean =>
+  one.name.getText() === other.name.getText() && isStatic(one) === isStatic(other);
 
 const isMadeHere = (type: ts.TypeNode | undefined): boolean =>
   type !== undefined &&
-  (ts.isUnionTypeNode(type) ? type.types.every(isMadeHere) : ts.isTypeReferenceNode(type) && MADE_HERE.includes(type.typeName.getText()));
+  (ts.isUnionTypeNode(type)
+    ? type.types.every(isMadeHere)
+    : ts.isTypeReferenceNode(type) && MADE_HERE.includes(type.typeName.getText()));
 
 /** The parameters of a function that programs call. */
 const comparableParameters = ({ parameters }: ts.SignatureDeclaration): ts.ParameterDeclaration[] =>
   parameters.map((one) => {
     const type = isMadeHere(one.type) ? factory.createKeywordTypeNode(ts.SyntaxKind.AnyKeyword) : one.type;
-    return factory.updateParameterDeclaration(one, one.modifiers, one.dotDotDotToken, one.name, one.questionToken, type, undefined);
+    return factory.updateParameterDeclaration(
+      one,
+      one.modifiers,
+      one.dotDotDotToken,
+      one.name,
+      one.questionToken,
+      type,
+      undefined,
+    );
   });
 
 function functionType(overloads: readonly Method[]): ts.TypeNode {
@@ -81,14 +96,18 @@ const isEmitter = ({ expression }: ts.ExpressionWithTypeArguments): boolean => e
 /** In place of an emitter's methods: the property `events`, which has the arguments of each event. */
 function eventsOf(heritage: readonly ts.HeritageClause[] = []): ts.TypeElement[] {
   const emitter = heritage.flatMap(({ types }) => types).find(isEmitter);
-  return emitter === undefined ? [] : [factory.createPropertySignature(undefined, 'events', undefined, emitter.typeArguments?.[0])];
+  return emitter === undefined
+    ? []
+    : [factory.createPropertySignature(undefined, 'events', undefined, emitter.typeArguments?.[0])];
 }
 
 /** Classes that other files can name, and the tree that every probe is given. */
 function publicClasses(source: ts.SourceFile): Set<string> {
   const exported = source.statements
     .filter(ts.isExportDeclaration)
-    .flatMap(({ exportClause }) => (exportClause !== undefined && ts.isNamedExports(exportClause) ? [...exportClause.elements] : []))
+    .flatMap(({ exportClause }) =>
+      exportClause !== undefined && ts.isNamedExports(exportClause) ? [...exportClause.elements] : [],
+    )
     .map(({ name, propertyName }) => (propertyName ?? name).text);
   return new Set([...exported, 'ZnodeTree']);
 }
@@ -97,7 +116,8 @@ function publicClasses(source: ts.SourceFile): Set<string> {
  * Rewrites declarations so that TypeScript can compare those of two releases:
  *
  * - Methods become properties, because TypeScript compares only the parameters of those strictly.
- * - Private members, the word `protected` and the brand of `Octets` go: they would make equal types of two releases different.
+ * - Private members, the word `protected` and the brand of `Octets` go: they would make equal types of two releases
+ * different.
  * - A class that is not exported becomes empty: its members are no promise.
  * - What only the package makes is taken from every release.
  */
@@ -113,7 +133,14 @@ export function comparable(path: string, text: string): string {
           clause.types.filter((type) => !isEmitter(type)),
         ),
       );
-      return factory.updateInterfaceDeclaration(node, node.modifiers, node.name, node.typeParameters, heritage, members);
+      return factory.updateInterfaceDeclaration(
+        node,
+        node.modifiers,
+        node.name,
+        node.typeParameters,
+        heritage,
+        members,
+      );
     }
     if (ts.isClassDeclaration(node) && node.name !== undefined) {
       const isPublic = classes.has(node.name.text);

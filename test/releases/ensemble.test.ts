@@ -15,7 +15,12 @@ const HERE = fileURLToPath(new URL('.', import.meta.url));
 const THIS_VERSION = 'this version';
 const releases = readdirSync(HERE).filter((name) => existsSync(join(HERE, name, ENSEMBLE_FILE)));
 
-const HELD = { holders: [['old'], ['old'], ['old']], acquired: [false, false, false], candidates: ['old'], members: ['old'] };
+const HELD = {
+  holders: [['old'], ['old'], ['old']],
+  acquired: [false, false, false],
+  candidates: ['old'],
+  members: ['old'],
+};
 const RECIPES = {
   curator: HELD,
   kazoo: HELD,
@@ -81,6 +86,8 @@ describe.each([...releases, THIS_VERSION])('the ensemble of %s', (release) => {
     await node.start();
     const persistent = Object.entries(expected.tree).filter(([, { stat }]) => stat.ephemeralOwner === '0');
     expect(persistent.length).toBeGreaterThan(30);
-    expect(treeOf(node)).toMatchObject(Object.fromEntries(persistent.map(([path, { data, acl }]) => [path, { data, acl }])));
+    expect(treeOf(node)).toMatchObject(
+      Object.fromEntries(persistent.map(([path, { data, acl }]) => [path, { data, acl }])),
+    );
   });
 });

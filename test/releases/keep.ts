@@ -5,7 +5,10 @@ import { ENSEMBLE_FILE, packEnsemble } from './ensemble.ts';
 import { makeRelease } from './make.ts';
 import { programsOf, releases, root, runProgram } from './programs.ts';
 
-/* `npm run release:keep [-- NAME]`: keeps what the built package publishes, writes and prints, under NAME or its version. */
+/*
+ * `npm run release:keep [-- NAME]`: keeps what the built package publishes, writes and prints, under NAME or its
+ * version.
+ */
 
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
 const version = process.argv[2] ?? manifest.version;

@@ -25,7 +25,11 @@ export async function makeRelease(file: string): Promise<void> {
     await node.start();
     const session = await node.openSession({ timeout: 40_000 });
     await session.create('/open', 'x', { mode: 'ephemeral' });
-    const expected: Expected = { lastZxid: String(node.tree.lastZxid), session: String(session.id), tree: treeOf(node) };
+    const expected: Expected = {
+      lastZxid: String(node.tree.lastZxid),
+      session: String(session.id),
+      tree: treeOf(node),
+    };
     writeFileSync(join(folder, 'expected.json'), JSON.stringify(expected));
     // As a kill at this moment would leave it.
     cpSync(dataDir, join(folder, 'data'), { recursive: true, filter: (path) => !path.includes('.lock') });

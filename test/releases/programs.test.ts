@@ -6,10 +6,11 @@ import { comparable, readDeclarations } from './declarations.ts';
 import { programsOf, releases, root, runProgram } from './programs.ts';
 
 /*
- * A program that was written for a release works with the built package of today. Each release has a folder with its declarations and with programs that use all of it.
+ * A program that was written for a release works with the built package of today. Each release has a folder with its
+ * declarations and with programs that use all of it.
  *
- * To add a release: put programs that use what is new in it into a folder named after its version, and run `npm run release:keep`. Its files never change afterwards, except for a result
- * that was wrong.
+ * To add a release: put programs that use what is new in it into a folder named after its version, and run `npm run
+ * release:keep`. Its files never change afterwards, except for a result that was wrong.
  */
 
 vi.setConfig({ testTimeout: 300_000 });
@@ -20,7 +21,9 @@ const entriesOf = (declarations: ReadonlyMap<string, string>): string[] =>
 
 const today = readDeclarations(join(root, 'dist'));
 
-/** Compiles files, some of which exist in memory only. `types` is the folder in which the package's declarations are. */
+/**
+ * Compiles files, some of which exist in memory only. `types` is the folder in which the package's declarations are.
+ */
 function compile(names: readonly string[], types: string, memory: ReadonlyMap<string, string> = new Map()): ts.Program {
   const { config } = ts.readConfigFile(join(root, 'tsconfig.json'), ts.sys.readFile);
   const { options } = ts.parseJsonConfigFileContent(config, ts.sys, root);
@@ -38,7 +41,8 @@ function complaints(program: ts.Program, names: readonly string[]): string[] {
   return names.flatMap((name) => {
     const source = program.getSourceFile(name);
     return [...program.getSyntacticDiagnostics(source), ...program.getSemanticDiagnostics(source)].map(
-      ({ messageText, start = 0 }) => `${source?.text.slice(start).split('\n')[0]}\n${ts.flattenDiagnosticMessageText(messageText, '\n')}`,
+      ({ messageText, start = 0 }) =>
+        `${source?.text.slice(start).split('\n')[0]}\n${ts.flattenDiagnosticMessageText(messageText, '\n')}`,
     );
   });
 }
@@ -50,7 +54,11 @@ interface Exported {
 }
 
 /** What each entry exports whose declarations are in the folder `types`. */
-function exportsOf(entries: readonly string[], types: string, memory?: ReadonlyMap<string, string>): Map<string, Exported[]> {
+function exportsOf(
+  entries: readonly string[],
+  types: string,
+  memory?: ReadonlyMap<string, string>,
+): Map<string, Exported[]> {
   const paths = entries.map((entry) => join(types, entry));
   const program = compile(paths, types, memory);
   const checker = program.getTypeChecker();
@@ -74,10 +82,15 @@ function refused(before: ReadonlyMap<string, string>, after: ReadonlyMap<string,
   const checks = [...exportsOf(entriesOf(before), join(folder, 'before'), memory)].map(([entry, exported]) => {
     const module = entry.replace('.d.ts', '.js');
     const lines = exported.map(({ name, isValue }) =>
-      isValue ? `export const _${name}: typeof Before.${name} = After.${name};` : `export type { ${name} } from './after/${module}';`,
+      isValue
+        ? `export const _${name}: typeof Before.${name} = After.${name};`
+        : `export type { ${name} } from './after/${module}';`,
     );
     const path = join(folder, `${entry.replaceAll(/\W/g, '-')}.ts`);
-    memory.set(path, `import * as After from './after/${module}';\nimport * as Before from './before/${module}';\n${lines.join('\n')}\n`);
+    memory.set(
+      path,
+      `import * as After from './after/${module}';\nimport * as Before from './before/${module}';\n${lines.join('\n')}\n`,
+    );
     return path;
   });
   return complaints(compile(checks, folder, memory), checks);
@@ -98,7 +111,8 @@ describe.each(versions)('release %s', (version) => {
   });
 
   test('its programs compile with its declarations and with those of today', () => {
-    for (const types of [join(folder, 'types'), join(root, 'dist')]) expect(complaints(compile(files, types), files)).toEqual([]);
+    for (const types of [join(folder, 'types'), join(root, 'dist')])
+      expect(complaints(compile(files, types), files)).toEqual([]);
   });
 
   test('the declarations of today allow all that its own allowed', () => {

@@ -21,7 +21,9 @@ export function runProgram(release: string, name: string): string {
     mkdirSync(join(project, 'node_modules'));
     symlinkSync(root, join(project, 'node_modules', 'zab-ensemble'));
     const text = readFileSync(join(releases, release, `${name}.ts`), 'utf8');
-    const { outputText } = ts.transpileModule(text, { compilerOptions: { target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.ESNext } });
+    const { outputText } = ts.transpileModule(text, {
+      compilerOptions: { target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.ESNext },
+    });
     writeFileSync(join(project, `${name}.mjs`), outputText);
     return execFileSync(process.execPath, [`${name}.mjs`], { cwd: project, encoding: 'utf8', timeout: 240_000 });
   } finally {

@@ -52,7 +52,9 @@ export async function writeRecipes(session: Session): Promise<void> {
   // Waits for a second participant until the session ends.
   new DoubleBarrier(session, '/step', 2, OLD).enter().catch(() => {});
   await new Registration(session, '/hosts/old', 'idle').ready();
-  await new ServiceDiscovery(session, '/services').register({ name: 'mail', id: 'old', port: 25, payload: [1] }).ready();
+  await new ServiceDiscovery(session, '/services')
+    .register({ name: 'mail', id: 'old', port: 25, payload: [1] })
+    .ready();
   const queue = new Queue(session, '/queue', { codec: text });
   await queue.putAll(['aside', 'taken', 'plain']);
   await (await queue.take()).setAside();
@@ -62,7 +64,9 @@ export async function writeRecipes(session: Session): Promise<void> {
   await new Counter(session, '/counter').add(41);
   await new SharedValue(session, '/value', { codec: json(), initial: null }).set({ a: 1 });
   await new IdAllocator(session, '/ids', { block: 10 }).next();
-  await begun((work) => new Partitioner(session, '/shards', ['x', 'y'], { id: 'old' }).run((_item, term) => work(term)));
+  await begun((work) =>
+    new Partitioner(session, '/shards', ['x', 'y'], { id: 'old' }).run((_item, term) => work(term)),
+  );
   await begun((work) => new Schedule(session, '/schedule', { every: 50, ...OLD }).run(work));
 }
 
@@ -107,9 +111,9 @@ export async function readRecipes(session: Session, endOld: () => Promise<void>)
 
   const started: string[] = [];
   const successors = [
-    begun((work) => new Partitioner(session, '/shards', ['x', 'y'], { id: 'new' }).run((_item, term) => work(term))).then(() =>
-      started.push('partitioner'),
-    ),
+    begun((work) =>
+      new Partitioner(session, '/shards', ['x', 'y'], { id: 'new' }).run((_item, term) => work(term)),
+    ).then(() => started.push('partitioner')),
     begun((work) => new Schedule(session, '/schedule', { every: 50 }).run(work)).then(() => started.push('schedule')),
   ];
   // More round trips than either needs to start if nobody is in its way.

@@ -35,7 +35,11 @@ export function treeOf({ tree }: EnsembleNode): Expected['tree'] {
     if (path === FROM_OPTIONS) continue;
     const fields = Object.entries(stat).map(([name, value]) => [name, String(value)]);
     const acl = (tree.getAcl(path)?.acl ?? []).map(({ perms, scheme, id }) => ({ perms, scheme, id }));
-    nodes[path] = { data: data === null ? null : Buffer.from(data).toString('base64'), stat: Object.fromEntries(fields), acl };
+    nodes[path] = {
+      data: data === null ? null : Buffer.from(data).toString('base64'),
+      stat: Object.fromEntries(fields),
+      acl,
+    };
   }
   return nodes;
 }

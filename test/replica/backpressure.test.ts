@@ -41,7 +41,14 @@ describe('FairQueue', () => {
   it('lets small writes pass large ones and procedure calls', () => {
     const large = [1, 2].map((cxid) => request(1, cxid, Op.setData, MIB));
     const calls = [1, 2].map((cxid) => call(2, cxid));
-    expect(drain([...large, ...calls, request(3, 1), request(3, 2)])).toEqual(['1/1', '2/1', '3/1', '3/2', '2/2', '1/2']);
+    expect(drain([...large, ...calls, request(3, 1), request(3, 2)])).toEqual([
+      '1/1',
+      '2/1',
+      '3/1',
+      '3/2',
+      '2/2',
+      '1/2',
+    ]);
   });
 
   it('lets a multi pass the procedure calls of many sessions, but not one of its own', () => {

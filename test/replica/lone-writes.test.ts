@@ -31,7 +31,12 @@ function recording(transport: Transport, sent: (type: number, isUrgent: boolean)
   return {
     open(options, handler, done) {
       const incoming = (link: QuorumLink) => handler.incoming(record(link));
-      const outer = { ...handler, incoming, election: handler.election.bind(handler), electionLink: handler.electionLink.bind(handler) };
+      const outer = {
+        ...handler,
+        incoming,
+        election: handler.election.bind(handler),
+        electionLink: handler.electionLink.bind(handler),
+      };
       transport.open(options, outer, (error, open) => {
         if (open !== undefined) {
           const dial = open.dial.bind(open);

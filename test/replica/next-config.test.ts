@@ -47,23 +47,53 @@ describe('servers that join and leave', () => {
     ['two join', { joining: `${line(4)},${line(5)}` }, [line(1), line(2), line(3), line(4), line(5)]],
     ['two leave', { leaving: '2,3' }, [line(1)]],
     ['one leaves and one joins', { leaving: '3', joining: line(4) }, [line(1), line(2), line(4)]],
-    ['one leaves and joins again', { leaving: '3', joining: line(3, 'observer;1') }, [line(1), line(2), line(3, 'observer;0.0.0.0:1')]],
-    ['one gets another line', { joining: line(3, 'observer;0.0.0.0:1') }, [line(1), line(2), line(3, 'observer;0.0.0.0:1')]],
-    ['the last of two lines counts', { joining: `${line(4, 'observer;1')},${line(4)}` }, [line(1), line(2), line(3), line(4)]],
+    [
+      'one leaves and joins again',
+      { leaving: '3', joining: line(3, 'observer;1') },
+      [line(1), line(2), line(3, 'observer;0.0.0.0:1')],
+    ],
+    [
+      'one gets another line',
+      { joining: line(3, 'observer;0.0.0.0:1') },
+      [line(1), line(2), line(3, 'observer;0.0.0.0:1')],
+    ],
+    [
+      'the last of two lines counts',
+      { joining: `${line(4, 'observer;1')},${line(4)}` },
+      [line(1), line(2), line(3), line(4)],
+    ],
     ['a stranger leaves', { leaving: '9' }, [line(1), line(2), line(3)]],
     ['nothing is asked', {}, [line(1), line(2), line(3)]],
     ['empty lists', { joining: '', leaving: '' }, [line(1), line(2), line(3)]],
     ['the same line again', { joining: line(3) }, [line(1), line(2), line(3)]],
     ['the key may be short', { joining: '4=h4:2888:3888:participant;2181' }, [line(1), line(2), line(3), line(4)]],
-    ['the key may be long', { joining: 'any.thing.4=h4:2888:3888:participant;2181' }, [line(1), line(2), line(3), line(4)]],
-    ['spaces, and a comma too many', { joining: ` server.4 = h4:2888:3888:participant;2181 ,` }, [line(1), line(2), line(3), line(4)]],
+    [
+      'the key may be long',
+      { joining: 'any.thing.4=h4:2888:3888:participant;2181' },
+      [line(1), line(2), line(3), line(4)],
+    ],
+    [
+      'spaces, and a comma too many',
+      { joining: ` server.4 = h4:2888:3888:participant;2181 ,` },
+      [line(1), line(2), line(3), line(4)],
+    ],
     ['no role', { joining: 'server.4=h4:2888:3888;2181' }, [line(1), line(2), line(3), line(4)]],
-    ['a role in upper case', { joining: 'server.4=h4:2888:3888:PARTICIPANT;2181' }, [line(1), line(2), line(3), line(4)]],
-    ['an IPv6 address', { leaving: '2,3', joining: 'server.4=[::1]:1:2;3' }, [line(1), 'server.4=[::1]:1:2:participant;0.0.0.0:3']],
+    [
+      'a role in upper case',
+      { joining: 'server.4=h4:2888:3888:PARTICIPANT;2181' },
+      [line(1), line(2), line(3), line(4)],
+    ],
+    [
+      'an IPv6 address',
+      { leaving: '2,3', joining: 'server.4=[::1]:1:2;3' },
+      [line(1), 'server.4=[::1]:1:2:participant;0.0.0.0:3'],
+    ],
   ])('%s', (_name, asked, lines) => {
     expect(ask(asked)).toEqual(members(...lines));
   });
+});
 
+describe('limits on joining and leaving', () => {
   test.each<[string, Partial<ReconfigRequest>]>([
     ['a line that is none', { joining: 'garbage' }],
     ['two ports', { joining: 'server.4=h4:2888:3888' }],
@@ -94,7 +124,8 @@ describe('servers that join and leave', () => {
   });
 
   test('are refused while the quorum is hierarchical', () => {
-    for (const asked of [{ joining: line(4) }, { leaving: '3' }, {}]) expect(ask(asked, { text: GROUPED })).toBe(Err.badArguments);
+    for (const asked of [{ joining: line(4) }, { leaving: '3' }, {}])
+      expect(ask(asked, { text: GROUPED })).toBe(Err.badArguments);
   });
 });
 
@@ -163,7 +194,13 @@ describe('a change', () => {
     ['a joiner that does not run', text(line(1)), { joining: line(2) }, [1], false],
     ['a joiner that runs', text(line(1)), { joining: line(2) }, [1, 2], true],
     ['an observer becomes the second voter', text(line(1), line(2, 'observer;1')), { joining: line(2) }, [1], false],
-    ['an observer becomes the fourth voter', text(line(1), line(2), line(3), line(4, 'observer;1')), { joining: line(4) }, [1, 2, 3], true],
+    [
+      'an observer becomes the fourth voter',
+      text(line(1), line(2), line(3), line(4, 'observer;1')),
+      { joining: line(4) },
+      [1, 2, 3],
+      true,
+    ],
     ['a fourth that does not run', THREE, { joining: line(4) }, [1, 2, 3], true],
     ['a fourth that does not run, and another is away', THREE, { joining: line(4) }, [1, 2], false],
     ['a leader that leaves does not count', THREE, { leaving: '1' }, [1, 2], false],

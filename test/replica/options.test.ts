@@ -18,14 +18,17 @@ const server = (id: number, more: Partial<ServerSpec> = {}): ServerSpec => ({
 const three = [server(3), server(1), server(2)];
 
 test('defaults are filled in', () => {
-  const { self, servers, transport, storage, clock, random, logger, metrics, processMeter, port, ...rest } = resolveOptions({
-    ...nodeOptions({ servers: three }),
-    logger: undefined,
-  });
+  const { self, servers, transport, storage, clock, random, logger, metrics, processMeter, port, ...rest } =
+    resolveOptions({
+      ...nodeOptions({ servers: three }),
+      logger: undefined,
+    });
   expect(self).toEqual({ ...server(1), role: 'participant', weight: 1, group: undefined });
   expect(servers.map(({ id }) => id)).toEqual([1, 2, 3]);
   expect(
-    [transport.open, storage.open, clock.now, random.below, logger, processMeter.start].every((part) => typeof part === 'function'),
+    [transport.open, storage.open, clock.now, random.below, logger, processMeter.start].every(
+      (part) => typeof part === 'function',
+    ),
   ).toBe(true);
   expect(metrics.commits.value).toBe(0);
   expect(port).toMatchObject({ plain: null, secure: null });
@@ -104,18 +107,33 @@ test.each<[string, Partial<Record<keyof PortableNodeOptions, unknown>>]>([
   ['id: must be a whole number from 0 to 4294967295, not "1"', { id: '1' }],
   ['servers: must be a list', { servers: [] }],
   ['servers[1].id: must differ', { servers: [server(1), server(1)] }],
-  ['servers[1].quorumPort: must differ from servers[0].quorumPort', { servers: [server(1, { host: 'A' }), server(2, { host: 'a' })] }],
+  [
+    'servers[1].quorumPort: must differ from servers[0].quorumPort',
+    { servers: [server(1, { host: 'A' }), server(2, { host: 'a' })] },
+  ],
   ['servers[0].electionPort: must differ from servers[0].quorumPort', { servers: [server(1, { electionPort: 2888 })] }],
-  ['servers[0].quorumPort: must be a whole number from 1 to 65535, not 65536', { servers: [server(1, { quorumPort: 65_536 })] }],
-  ['servers[0].electionPort: must be a whole number from 1 to 65535, not 0', { servers: [server(1, { electionPort: 0 })] }],
+  [
+    'servers[0].quorumPort: must be a whole number from 1 to 65535, not 65536',
+    { servers: [server(1, { quorumPort: 65_536 })] },
+  ],
+  [
+    'servers[0].electionPort: must be a whole number from 1 to 65535, not 0',
+    { servers: [server(1, { electionPort: 0 })] },
+  ],
   ['servers[0].host: must be a name', { servers: [server(1, { host: '' })] }],
   ['servers[0].role: must be', { servers: [server(1, { role: 'leader' as never })] }],
   ['servers: must have at most 31 participants', { servers: Array.from({ length: 32 }, (_, k) => server(k + 1)) }],
   ['servers: must have at least one participant', { servers: [server(1, { role: 'observer' })] }],
-  ['servers: either every participant has a group or none has; server 2 has no group', { servers: [server(1, { group: 1 }), server(2)] }],
+  [
+    'servers: either every participant has a group or none has; server 2 has no group',
+    { servers: [server(1, { group: 1 }), server(2)] },
+  ],
   ['servers[0].weight: is only for servers with a group', { servers: [server(1, { weight: 2 })] }],
   ['servers: at least one participant must have a weight above 0', { servers: [server(1, { weight: 0, group: 1 })] }],
-  ['servers[0].client.port: must be a whole number from 1 to 65535, not 0', { servers: [server(1, { client: { host: 'a', port: 0 } })] }],
+  [
+    'servers[0].client.port: must be a whole number from 1 to 65535, not 0',
+    { servers: [server(1, { client: { host: 'a', port: 0 } })] },
+  ],
   ['servers[0].client.host: must be a name', { servers: [server(1, { client: { host: '', port: 1 } })] }],
   ['standalone: must be false with 3 servers, not true', { standalone: true, servers: three }],
   ['transport: must be an object with open, not undefined', { transport: undefined }],
@@ -173,7 +191,9 @@ test('the client port has defaults', () => {
     environment: expect.any(Function),
     readOnlyMode: false,
   });
-  expect(resolveOptions(nodeOptions({ clientPort: 2181, sockets, maxClientCnxns: 0 })).port.maxClientCnxns).toBe(Number.POSITIVE_INFINITY);
+  expect(resolveOptions(nodeOptions({ clientPort: 2181, sockets, maxClientCnxns: 0 })).port.maxClientCnxns).toBe(
+    Number.POSITIVE_INFINITY,
+  );
 });
 
 test('a bad superDigest is not repeated in the message', () => {

@@ -7,7 +7,11 @@ import type { LogEntry } from '../../src/zab/entry.ts';
 const shown = ({ zxid, bytes }: LogEntry): string => `${zxid} ${Buffer.from(bytes).toString('base64')}`;
 
 test('gives back small entries of several blocks, and one that is larger than a block', () => {
-  const entries = [...sampleEntries(1, 1, 600, '', 1000), ...sampleEntries(2, 1, 1, '', 500_000), ...sampleEntries(3, 1, 2)];
+  const entries = [
+    ...sampleEntries(1, 1, 600, '', 1000),
+    ...sampleEntries(2, 1, 1, '', 500_000),
+    ...sampleEntries(3, 1, 2),
+  ];
   const packed = new PackedEntries(ZXID_NONE);
   expect(entries.every((entry) => packed.add(entry))).toBe(true);
   expect([...packed].map(shown)).toEqual(entries.map(shown));

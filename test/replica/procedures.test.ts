@@ -28,7 +28,8 @@ function leaderWith(procedure: Procedure): { rig: Rig; procedures: Procedures; c
   );
   const rig = new Rig({ procedures });
   rig.run(create('/a'));
-  const call = (args?: unknown) => procedureResult('test', rig.run(procedureRequest('test', args, undefined, true)).results!);
+  const call = (args?: unknown) =>
+    procedureResult('test', rig.run(procedureRequest('test', args, undefined, true)).results!);
   return { rig, procedures, call };
 }
 
@@ -54,20 +55,44 @@ test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
   ['throws', thrower(new Error('not enough')), 'not enough'],
   ['throws a text', thrower('no'), 'no'],
   ['throws what has no text', thrower(Object.create(null)), 'it threw something without a text'],
-  ['is asynchronous', (async () => Promise.reject(new Error('later'))) as never, 'it returned a promise, and must be synchronous'],
-  ['returns nothing', returner(undefined), 'it returned undefined instead of a list of operations or { operations, result }'],
+  [
+    'is asynchronous',
+    (async () => Promise.reject(new Error('later'))) as never,
+    'it returned a promise, and must be synchronous',
+  ],
+  [
+    'returns nothing',
+    returner(undefined),
+    'it returned undefined instead of a list of operations or { operations, result }',
+  ],
   ['returns a text', returner('done'), 'it returned "done" instead of a list of operations or { operations, result }'],
   ['returns other things than operations', returner([5]), /an operation must be an object, not 5$/],
-  ['returns an unknown operation', returner([{ type: 'setAcl', path: '/a' }]), /unknown operation "setAcl" in a multi$/],
-  ['returns an impossible path', returner([{ type: 'delete', path: 'a' }]), /no znode can have this path: it does not begin with \/$/],
+  [
+    'returns an unknown operation',
+    returner([{ type: 'setAcl', path: '/a' }]),
+    /unknown operation "setAcl" in a multi$/,
+  ],
+  [
+    'returns an impossible path',
+    returner([{ type: 'delete', path: 'a' }]),
+    /no znode can have this path: it does not begin with \/$/,
+  ],
   [
     'returns a result that JSON has no form for',
     returner({ operations: [], result: () => 1 }),
     /can't be written as JSON: it is a function$/,
   ],
   ['returns a result that JSON refuses', returner({ operations: [], result: 1n }), /BigInt/],
-  ['returns too much', returner([{ type: 'setData', path: '/a', data: 'x'.repeat(1_048_576) }]), /over the limit of 1048575/],
-  ['returns too large a result', returner({ operations: [], result: 'x'.repeat(1_048_576) }), /over the limit of 1048575/],
+  [
+    'returns too much',
+    returner([{ type: 'setData', path: '/a', data: 'x'.repeat(1_048_576) }]),
+    /over the limit of 1048575/,
+  ],
+  [
+    'returns too large a result',
+    returner({ operations: [], result: 'x'.repeat(1_048_576) }),
+    /over the limit of 1048575/,
+  ],
   [
     'recurses for ever',
     function again(tree, args, caller): never {
@@ -143,7 +168,9 @@ it('refuses requests from within a procedure, and the procedure with them', () =
     return [];
   });
   expect(procedures.refuses()).toBe(false);
-  expect((call() as ZabError).message).toBe(`${fails}it used its node or a session, and may only read the tree that it is given`);
+  expect((call() as ZabError).message).toBe(
+    `${fails}it used its node or a session, and may only read the tree that it is given`,
+  );
   expect(asked).toEqual([true]);
   expect(procedures.refuses()).toBe(false);
 });

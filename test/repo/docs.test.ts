@@ -6,12 +6,17 @@ import ts from 'typescript';
 import { describe, expect, test } from 'vitest';
 import { createSimulation } from 'zab-ensemble/testing';
 
-/* What the manual says can be checked: its code compiles against the sources, and its links, commands and files exist. */
+/*
+ * What the manual says can be checked: its code compiles against the sources, and its links, commands and files exist.
+ */
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 
-const listed = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard', '*.md'], { cwd: root, encoding: 'utf8' });
+const listed = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard', '*.md'], {
+  cwd: root,
+  encoding: 'utf8',
+});
 const pages = listed.split('\n').filter((path) => path !== '' && existsSync(join(root, path)));
 
 /** What the pieces of code that begin in the middle of things may take for granted. */
@@ -87,14 +92,20 @@ describe.each(pages)('%s', (page) => {
   });
 });
 
-const code = execFileSync('git', ['ls-files', 'src/**.ts', 'test/**.ts', 'examples/**.ts'], { cwd: root, encoding: 'utf8' })
+const code = execFileSync('git', ['ls-files', 'src/**.ts', 'test/**.ts', 'examples/**.ts'], {
+  cwd: root,
+  encoding: 'utf8',
+})
   .split('\n')
   .filter((path) => path !== '' && existsSync(join(root, path)));
 
 /** Pages that a comment cites and that are not there, with the anchor. */
 const deadCitations = (text: string): string[] =>
   [...text.matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)]
-    .filter(([, page, anchor]) => !existsSync(join(root, page)) || (anchor !== undefined && !anchorsIn(read(page)).includes(anchor)))
+    .filter(
+      ([, page, anchor]) =>
+        !existsSync(join(root, page)) || (anchor !== undefined && !anchorsIn(read(page)).includes(anchor)),
+    )
     .map(([citation]) => citation);
 
 test('what the code cites is there', () => {
@@ -112,7 +123,10 @@ test('the code in the manual compiles', () => {
 test('every page is linked from the README', () => {
   const links = [...read('README.md').matchAll(/\]\((docs\/[^)#]+)/g)].map((match) => match[1]);
   const reached = new Set(
-    links.flatMap((link) => [link, ...[...read(link).matchAll(/\]\(([\w/.-]+\.md)/g)].map((m) => normalize(join(dirname(link), m[1])))]),
+    links.flatMap((link) => [
+      link,
+      ...[...read(link).matchAll(/\]\(([\w/.-]+\.md)/g)].map((m) => normalize(join(dirname(link), m[1]))),
+    ]),
   );
   expect(pages.filter((page) => page.startsWith('docs/') && !reached.has(page))).toEqual([]);
 });
@@ -120,7 +134,9 @@ test('every page is linked from the README', () => {
 /** Names of the properties of an interface in `src`. */
 function propertiesOf(path: string, name: string): string[] {
   const source = ts.createSourceFile(path, read(path), ts.ScriptTarget.Latest);
-  const found = source.statements.find((statement) => ts.isInterfaceDeclaration(statement) && statement.name.text === name);
+  const found = source.statements.find(
+    (statement) => ts.isInterfaceDeclaration(statement) && statement.name.text === name,
+  );
   return (found as ts.InterfaceDeclaration).members.map((member) => (member.name as ts.Identifier).text);
 }
 
@@ -150,15 +166,12 @@ describe('these checks can fail', () => {
   });
 
   test('of links and files', () => {
-    expect(deadLinks('README.md', '# One\n[a](nowhere.md) [b](#two) [c](#one) [d](docs/reference/options.md#none)')).toEqual([
-      'nowhere.md',
-      '#two',
-      'docs/reference/options.md#none',
-    ]);
-    expect(deadCitations('see docs/nowhere.md, docs/reference/options.md#none and docs/reference/options.md#connect')).toEqual([
-      'docs/nowhere.md',
-      'docs/reference/options.md#none',
-    ]);
+    expect(
+      deadLinks('README.md', '# One\n[a](nowhere.md) [b](#two) [c](#one) [d](docs/reference/options.md#none)'),
+    ).toEqual(['nowhere.md', '#two', 'docs/reference/options.md#none']);
+    expect(
+      deadCitations('see docs/nowhere.md, docs/reference/options.md#none and docs/reference/options.md#connect'),
+    ).toEqual(['docs/nowhere.md', 'docs/reference/options.md#none']);
     expect(missingFiles('`zab/leader.ts` and `zab/nothing.ts`')).toEqual(['zab/nothing.ts']);
   });
 });

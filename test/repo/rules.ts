@@ -1,11 +1,23 @@
 import { builtinModules } from 'node:module';
 import ts from 'typescript';
-import { type Files, findInTree, importsOf, isReference, isSource, isTypeScript, parse, reachable, sourceImports } from './source.ts';
+import {
+  type Files,
+  findInTree,
+  importsOf,
+  isReference,
+  isSource,
+  isTypeScript,
+  parse,
+  reachable,
+  sourceImports,
+} from './source.ts';
 
 /** A rule of this repository: the breaches it finds, each as one line that names the file. */
 export type Rule = (files: Files) => string[];
 
-/** Who may import whom: a layer sees the layers of a lower rank, and itself. Layers of one rank do not see each other. */
+/**
+ * Who may import whom: a layer sees the layers of a lower rank, and itself. Layers of one rank do not see each other.
+ */
 const RANKS: Readonly<Record<string, number>> = {
   util: 0,
   model: 1,
@@ -61,7 +73,9 @@ export const layers: Rule = (files) => {
   const breaches = sourceImports(files).flatMap(({ from, target }) => {
     if (target === undefined) return [];
     const [own, other] = [layerOf(from) ?? '', layerOf(target) ?? ''];
-    return own === other || RANKS[other] < RANKS[own] ? [] : [`${from} (${own}) imports ${target} (${other || 'outside src'})`];
+    return own === other || RANKS[other] < RANKS[own]
+      ? []
+      : [`${from} (${own}) imports ${target} (${other || 'outside src'})`];
   });
   return [...unknown, ...breaches];
 };
@@ -103,13 +117,23 @@ export const portable: Rule = (files) => {
     const text = files.get(path) ?? '';
     const builtins = importsOf(path, text).filter(({ specifier }) => isBuiltin(specifier));
     const globals = findInTree(path, text, (node) =>
-      ts.isIdentifier(node) && (node.text === 'Buffer' || node.text === 'process') && isReference(node) ? `uses ${node.text}` : undefined,
+      ts.isIdentifier(node) && (node.text === 'Buffer' || node.text === 'process') && isReference(node)
+        ? `uses ${node.text}`
+        : undefined,
     );
     return [...builtins.map(({ specifier }) => `${path}: imports ${specifier}`), ...globals];
   });
 };
 
-const HIDDEN_INPUTS = new Set(['setTimeout', 'setInterval', 'setImmediate', 'queueMicrotask', 'performance', 'process', 'Date']);
+const HIDDEN_INPUTS = new Set([
+  'setTimeout',
+  'setInterval',
+  'setImmediate',
+  'queueMicrotask',
+  'performance',
+  'process',
+  'Date',
+]);
 
 /** Time and chance come into the core as arguments, and nothing in it waits. */
 export const deterministicCore: Rule = (files) =>
@@ -145,7 +169,9 @@ export const noBarrels: Rule = (files) =>
     .filter(([path]) => isSource(path) && !ENTRIES.includes(path) && !PART_OF_ENTRY.test(path))
     .filter(([path, text]) => {
       const statements = parse(path, text).statements;
-      return statements.length > 0 && statements.every((s) => ts.isExportDeclaration(s) && s.moduleSpecifier !== undefined);
+      return (
+        statements.length > 0 && statements.every((s) => ts.isExportDeclaration(s) && s.moduleSpecifier !== undefined)
+      );
     })
     .map(([path]) => `${path}: only re-exports`);
 
@@ -162,14 +188,18 @@ export const noModuleState: Rule = (files) =>
       parse(path, text)
         .statements.filter((s): s is ts.VariableStatement => ts.isVariableStatement(s))
         .filter(
-          (s) => (s.declarationList.flags & ts.NodeFlags.Const) === 0 && !s.modifiers?.some((m) => m.kind === ts.SyntaxKind.DeclareKeyword),
+          (s) =>
+            (s.declarationList.flags & ts.NodeFlags.Const) === 0 &&
+            !s.modifiers?.some((m) => m.kind === ts.SyntaxKind.DeclareKeyword),
         )
         .map((s) => `${path}: module-level ${s.declarationList.getText()}`),
     );
 
 export const noDeadFiles: Rule = (files) => {
   const live = reachable(files, ENTRIES);
-  return [...files.keys()].filter((path) => isSource(path) && !live.has(path)).map((path) => `${path}: reachable from no entry`);
+  return [...files.keys()]
+    .filter((path) => isSource(path) && !live.has(path))
+    .map((path) => `${path}: reachable from no entry`);
 };
 
 export const declaredPackages: Rule = (files) => {
@@ -183,18 +213,28 @@ export const declaredPackages: Rule = (files) => {
 
 /** The lock file is for every registry: npm fills in the addresses of the one that it uses. */
 export const noRegistryHosts: Rule = (files) =>
-  files.get('package-lock.json')?.includes('"resolved"') ? ['package-lock.json: names a registry host ("resolved")'] : [];
+  files.get('package-lock.json')?.includes('"resolved"')
+    ? ['package-lock.json: names a registry host ("resolved")']
+    : [];
 
 interface LockedPackage {
   readonly optionalDependencies?: Record<string, string>;
 }
 
-/** `npm ci` refuses a lock file in which a package for another platform has no entry; npm leaves such entries out when it can't look them up. */
+/**
+ * `npm ci` refuses a lock file in which a package for another platform has no entry; npm leaves such entries out when
+ * it can't look them up.
+ */
 export const completeLock: Rule = (files) => {
-  const { packages = {} } = JSON.parse(files.get('package-lock.json') ?? '{}') as { packages?: Record<string, LockedPackage> };
+  const { packages = {} } = JSON.parse(files.get('package-lock.json') ?? '{}') as {
+    packages?: Record<string, LockedPackage>;
+  };
   return Object.entries(packages).flatMap(([path, { optionalDependencies = {} }]) =>
     Object.keys(optionalDependencies)
-      .filter((name) => packages[`${path}/node_modules/${name}`] === undefined && packages[`node_modules/${name}`] === undefined)
+      .filter(
+        (name) =>
+          packages[`${path}/node_modules/${name}`] === undefined && packages[`node_modules/${name}`] === undefined,
+      )
       .map((name) => `package-lock.json: no entry for ${name}, which ${path} may need`),
   );
 };
@@ -206,7 +246,8 @@ const SKIPPED_TESTS: readonly RegExp[] = [/\b(?:it|test|describe)\.(?:ski[p]|onl
 export const noMarks: Rule = (files) =>
   findLines(files, (path) => /\.(?:ts|md|json)$/.test(path) && !path.startsWith('test/vectors/'), MARKS);
 export const noLoopholes: Rule = (files) => findLines(files, isSource, LOOPHOLES);
-export const noSkippedTests: Rule = (files) => findLines(files, (path) => /^(?:test|examples)\/.*\.ts$/.test(path), SKIPPED_TESTS);
+export const noSkippedTests: Rule = (files) =>
+  findLines(files, (path) => /^(?:test|examples)\/.*\.ts$/.test(path), SKIPPED_TESTS);
 
 function findLines(files: Files, wanted: (path: string) => boolean, patterns: readonly RegExp[]): string[] {
   return [...files]
@@ -214,7 +255,9 @@ function findLines(files: Files, wanted: (path: string) => boolean, patterns: re
     .flatMap(([path, text]) =>
       text
         .split('\n')
-        .flatMap((line, i) => (patterns.some((pattern) => pattern.test(line)) ? [`${path}:${i + 1}: ${line.trim().slice(0, 120)}`] : [])),
+        .flatMap((line, i) =>
+          patterns.some((pattern) => pattern.test(line)) ? [`${path}:${i + 1}: ${line.trim().slice(0, 120)}`] : [],
+        ),
     );
 }
 

@@ -48,7 +48,8 @@ export function findInTree(path: string, text: string, visit: (node: ts.Node) =>
   const found: string[] = [];
   const walk = (node: ts.Node): void => {
     const what = visit(node);
-    if (what !== undefined) found.push(`${path}:${source.getLineAndCharacterOfPosition(node.getStart()).line + 1}: ${what}`);
+    if (what !== undefined)
+      found.push(`${path}:${source.getLineAndCharacterOfPosition(node.getStart()).line + 1}: ${what}`);
     ts.forEachChild(node, walk);
   };
   walk(source);
@@ -71,7 +72,8 @@ export function reachable(files: Files, roots: readonly string[]): Set<string> {
   for (let path = open.pop(); path !== undefined; path = open.pop()) {
     if (seen.has(path)) continue;
     seen.add(path);
-    for (const { target } of importsOf(path, files.get(path) ?? '')) if (target !== undefined && files.has(target)) open.push(target);
+    for (const { target } of importsOf(path, files.get(path) ?? ''))
+      if (target !== undefined && files.has(target)) open.push(target);
   }
   return seen;
 }

@@ -7,15 +7,18 @@ import type { Rule } from './rules.ts';
 import * as rules from './rules.ts';
 
 /*
- * The repository checks itself. Each rule runs over the real files, where it must find nothing, and over a small made-up repository with one bad file,
- * where it must find just that: a rule that cannot fail protects nothing.
+ * The repository checks itself. Each rule runs over the real files, where it must find nothing, and over a small
+ * made-up repository with one bad file, where it must find just that: a rule that cannot fail protects nothing.
  */
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** Tracked files and new ones that git does not ignore. */
 function readRepository(): Map<string, string> {
-  const listed = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], { cwd: root, encoding: 'utf8' });
+  const listed = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
+    cwd: root,
+    encoding: 'utf8',
+  });
   const paths = listed.split('\0').filter((path) => path !== '' && existsSync(join(root, path)));
   return new Map(paths.map((path) => [path, readFileSync(join(root, path), 'utf8')]));
 }
@@ -24,7 +27,8 @@ const repository = readRepository();
 
 const good: Record<string, string> = {
   'package.json': '{ "dependencies": { "long": "^5.0.0" } }',
-  'src/index.ts': "export { a } from './util/a.ts';\nexport { run } from './zab/run.ts';\nexport { open } from './host/file.ts';",
+  'src/index.ts':
+    "export { a } from './util/a.ts';\nexport { run } from './zab/run.ts';\nexport { open } from './host/file.ts';",
   'src/testing/index.ts': "export { a } from '../util/a.ts';",
   'src/util/a.ts': "import Long from 'long';\nexport const a = Long.ZERO; // Date.now() in a comment is no use of it",
   'src/zab/run.ts':
@@ -58,7 +62,11 @@ const cases: Record<string, Case> = {
     bad: { 'src/node/n.ts': "export { a } from '../testing/index.ts';" },
     says: /\(node\) imports .*\(testing\)/,
   },
-  'every source file is in a layer': { rule: rules.layers, bad: { 'src/misc/m.ts': line }, says: /src\/misc\/m\.ts: in no layer/ },
+  'every source file is in a layer': {
+    rule: rules.layers,
+    bad: { 'src/misc/m.ts': line },
+    says: /src\/misc\/m\.ts: in no layer/,
+  },
   'relative imports name a file': {
     rule: rules.relativeImportsResolve,
     bad: { 'src/node/n.ts': "import { a } from '../util/a';\nexport { a };" },
@@ -137,7 +145,11 @@ const cases: Record<string, Case> = {
     bad: { 'src/zab/s.ts': 'export let count = 0;' },
     says: /module-level let count/,
   },
-  'no dead files': { rule: rules.noDeadFiles, bad: { 'src/zab/lost.ts': line }, says: /src\/zab\/lost\.ts: reachable from no entry/ },
+  'no dead files': {
+    rule: rules.noDeadFiles,
+    bad: { 'src/zab/lost.ts': line },
+    says: /src\/zab\/lost\.ts: reachable from no entry/,
+  },
   'only declared packages': {
     rule: rules.declaredPackages,
     bad: { 'src/zab/v.ts': "import { test } from 'vitest';\nexport { test };" },
@@ -150,10 +162,16 @@ const cases: Record<string, Case> = {
   },
   'the lock file covers every platform': {
     rule: rules.completeLock,
-    bad: { 'package-lock.json': '{ "packages": { "node_modules/a": { "optionalDependencies": { "a-win32": "1.0.0" } } } }' },
+    bad: {
+      'package-lock.json': '{ "packages": { "node_modules/a": { "optionalDependencies": { "a-win32": "1.0.0" } } } }',
+    },
     says: /no entry for a-win32/,
   },
-  'no marks of unfinished work': { rule: rules.noMarks, bad: { 'src/zab/m.ts': `// ${'TO'}${'DO'} later\n` }, says: /m\.ts:1/ },
+  'no marks of unfinished work': {
+    rule: rules.noMarks,
+    bad: { 'src/zab/m.ts': `// ${'TO'}${'DO'} later\n` },
+    says: /m\.ts:1/,
+  },
   'no way around the type checker': {
     rule: rules.noLoopholes,
     bad: { 'src/zab/m.ts': `export const x = 1 as ${'an'}y;` },
@@ -164,7 +182,11 @@ const cases: Record<string, Case> = {
     bad: { 'test/m.test.ts': `${'it'}.${'only'}('x', () => {});` },
     says: /m\.test\.ts:1/,
   },
-  'nothing unexpected at the top level': { rule: rules.topLevel, bad: { 'notes.txt': 'x' }, says: /notes\.txt: unexpected/ },
+  'nothing unexpected at the top level': {
+    rule: rules.topLevel,
+    bad: { 'notes.txt': 'x' },
+    says: /notes\.txt: unexpected/,
+  },
 };
 
 test('the repository is read', () => {

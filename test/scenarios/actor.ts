@@ -17,7 +17,8 @@ export interface Actor {
 }
 
 /**
- * Connects to a leader as the participant `id`, which must be down, with a FOLLOWERINFO that has accepted nothing. What the leader asks is for the scenario to answer.
+ * Connects to a leader as the participant `id`, which must be down, with a FOLLOWERINFO that has accepted nothing. What
+ * the leader asks is for the scenario to answer.
  */
 export async function playFollower(sim: Simulation, id: number, leader: number): Promise<Actor> {
   const machine = new Machine(sim.kernel, ACTOR);
@@ -44,7 +45,13 @@ export async function playFollower(sim: Simulation, id: number, leader: number):
       drained: () => {},
       closed: (reason) => void (ended = reason),
     });
-    link.send({ type: Packet.FOLLOWERINFO, zxid: ZXID_NONE, serverId: id, protocolVersion: PROTOCOL_VERSION, configVersion: ZXID_NONE });
+    link.send({
+      type: Packet.FOLLOWERINFO,
+      zxid: ZXID_NONE,
+      serverId: id,
+      protocolVersion: PROTOCOL_VERSION,
+      configVersion: ZXID_NONE,
+    });
   });
   await sim.until(() => got.some((message) => message.type === Packet.LEADERINFO));
   return { got, link: link!, ended: () => ended };

@@ -69,13 +69,18 @@ test('ZOOKEEPER-2325, 3056: without its snapshots a server rebuilds the tree fro
   }
   const back = seen.lines.length;
   await sim.start();
-  expect(linesOf(seen, /recovers/, back).sort()).toEqual([1, 2, 3].map((id) => `${id} recovers 0x200000002 epochs 2/2`));
+  expect(linesOf(seen, /recovers/, back).sort()).toEqual(
+    [1, 2, 3].map((id) => `${id} recovers 0x200000002 epochs 2/2`),
+  );
   expect(linesOf(seen, /(TRUNC|SNAP) /, back)).toEqual([]);
   for (const id of sim.servers) expect(names(sim, id)).toEqual(['a', 'b']);
   await finale(sim);
 });
 
-/** Server 3 was brought up to /a, of epoch 1, by a snapshot; its log begins with epoch 2, and so might be taken for a whole one. It is down, with as much as 2 has; 1 was away. */
+/**
+ * Server 3 was brought up to /a, of epoch 1, by a snapshot; its log begins with epoch 2, and so might be taken for a
+ * whole one. It is down, with as much as 2 has; 1 was away.
+ */
 async function logWithoutBeginning(sim: Simulation): Promise<string> {
   await bring(sim, 1, 2);
   await create(await sim.openSession(2), '/a');
@@ -118,7 +123,9 @@ test.each(Object.entries(DAMAGES))(
     );
     expect(linesOf(seen, /^3 (recovers|is|serves)/, back).filter((line) => !line.includes('stopped'))).toEqual([]);
     expect(sim.node(2).serving).toBe(false);
-    expect(files(sim, 3).filter((name) => name.startsWith('log'))).toEqual(before.filter((name) => name.startsWith('log')));
+    expect(files(sim, 3).filter((name) => name.startsWith('log'))).toEqual(
+      before.filter((name) => name.startsWith('log')),
+    );
     await bring(sim, 1, 2);
     expect(names(sim, 1)).toEqual(['a', 'b']);
     // An operator who takes the whole directory away gets it back from the others.
@@ -161,7 +168,10 @@ test('ZOOKEEPER-2325, 3056: a directory that has lost all but its epochs does no
   expect(names(sim, 3)).toEqual(['a', 'b']);
 });
 
-/** Three servers with acknowledged writes behind their snapshots, and the folder that the next process of each takes for its log. */
+/**
+ * Three servers with acknowledged writes behind their snapshots, and the folder that the next process of each takes for
+ * its log.
+ */
 async function withFolders(seed: number) {
   const next = { dataLogDir: '/data' };
   const storage = ({ fs }: ProcessParts) => fileStorage({ dataDir: '/data', ...next, fs, preAllocSize: 4096 });

@@ -132,9 +132,14 @@ test('a digest mismatch is logged and emitted once, and counted', async () => {
   expect(wrong.node.metrics()).toMatchObject({ digestMismatches: 5, divergences: 5, repairs: 0 });
 });
 
-test.each(['follower', 'leader'])('of trees that differ only the wrong one is repaired: that of the %s', async (role) => {
-  const { servers, wrong } = await withWrongTree(role, true);
-  await write(servers, '/b');
-  expect(servers.map(({ node }) => node.metrics().repairs)).toEqual(servers.map((server) => Number(server === wrong)));
-  expect(new Set(servers.map(({ replica }) => String(replica.tree.digest()))).size).toBe(1);
-});
+test.each(['follower', 'leader'])(
+  'of trees that differ only the wrong one is repaired: that of the %s',
+  async (role) => {
+    const { servers, wrong } = await withWrongTree(role, true);
+    await write(servers, '/b');
+    expect(servers.map(({ node }) => node.metrics().repairs)).toEqual(
+      servers.map((server) => Number(server === wrong)),
+    );
+    expect(new Set(servers.map(({ replica }) => String(replica.tree.digest()))).size).toBe(1);
+  },
+);

@@ -15,7 +15,8 @@ import { Held } from './seen.ts';
 function settledVotes(sim: Simulation): string[] {
   const told: string[] = [];
   sim.filterVotes((from, _to, message) => {
-    if (message.kind === 'notification' && message.state !== PeerState.LOOKING) told.push(`${from} ${describeElection(message)}`);
+    if (message.kind === 'notification' && message.state !== PeerState.LOOKING)
+      told.push(`${from} ${describeElection(message)}`);
     return true;
   });
   return told;
@@ -38,7 +39,8 @@ test('ZOOKEEPER-1732, 1818: a server that is restarted after several elections f
     await sim.until(() => sim.leader !== undefined);
     await bring(sim, leader);
   }
-  // Those who were there at the election and those who have come later tell the same of the leader; only then is there a quorum in what they tell.
+  // Those who were there at the election and those who have come later tell the same of the leader; only then is there
+  // a quorum in what they tell.
   const told = settledVotes(sim);
   const leader = sim.leader!;
   for (const id of sim.servers.filter((server) => server !== leader)) {
@@ -102,7 +104,8 @@ test('ZOOKEEPER-3109: a leader whose only supporter changes its mind at the last
   await create(await sim.openSession(3), '/a');
   await level(sim, 3, 1, 2);
   for (const id of sim.servers) sim.crash(id);
-  // The others wait a little for what server 3 has to say, since they have a link to it; server 1, whose clock is slow, longer than server 2.
+  // The others wait a little for what server 3 has to say, since they have a link to it; server 1, whose clock is slow,
+  // longer than server 2.
   sim.machine(1).setClockRate(0.25);
   const first = new Held();
   const better = new Held();
@@ -130,7 +133,9 @@ test('ZOOKEEPER-3109: a leader whose only supporter changes its mind at the last
   await sim.until(() => sim.leader === 2 && sim.serves(1, 2));
   // By initLimit it would be 20 s.
   expect(sim.now - changed).toBeLessThan(3000);
-  expect(sim.story(200)).toContain('server 2  warn: leading ends: server 1 has gone on voting, and no quorum is here yet');
+  expect(sim.story(200)).toContain(
+    'server 2  warn: leading ends: server 1 has gone on voting, and no quorum is here yet',
+  );
   expect(seen.has('3 serves', seen.find('3 dies'))).toBe(false);
   sim.filterVotes(null);
   sim.restart(3);
@@ -151,7 +156,10 @@ class Stranger {
     this.#sockets = sim.network.attach(machine, 'stranger');
   }
 
-  /** Sends a header, and the pieces when that has been taken for a server's; resolves to whether the other side still has the connection some time later. */
+  /**
+   * Sends a header, and the pieces when that has been taken for a server's; resolves to whether the other side still
+   * has the connection some time later.
+   */
   async send(to: number, header: Uint8Array, ...pieces: Uint8Array[]): Promise<boolean> {
     let isOpen = true;
     const socket = this.#sockets.connect(`server${to}`, 3888, {
@@ -172,7 +180,10 @@ class Stranger {
 
 const HEADER = encodeElectionHeader({ sid: 3, addresses: ['server3:3888'] });
 
-/** A good notification as a frame: its length, then its body. The vote is one that nobody else's can beat, unless it is `modest`. */
+/**
+ * A good notification as a frame: its length, then its body. The vote is one that nobody else's can beat, unless it is
+ * `modest`.
+ */
 function frame(modest = false): Uint8Array {
   const w = new JuteWriter(256);
   encodeElectionMessage(w, {
@@ -234,16 +245,19 @@ async function stillVotes(sim: Simulation, meanwhile: () => Promise<unknown> = a
   expect(sim.now - began).toBeLessThan(2000);
 }
 
-test.each(NONSENSE)('ZOOKEEPER-3769: a server that gets %s in the name of another goes on voting', async (_what, bytes, goesOn) => {
-  const { sim, seen } = stage({ seed: 3769 });
-  await bring(sim, 1, 2);
-  const stranger = new Stranger(sim);
-  expect(await stranger.send(1, HEADER, bytes)).toBe(goesOn);
-  await stillVotes(sim, async () => expect(await stranger.send(1, HEADER, bytes)).toBe(goesOn));
-  expect(linesOf(seen, /^1 (dies|stops)/)).toEqual([]);
-  await bring(sim, 3);
-  await finale(sim);
-});
+test.each(NONSENSE)(
+  'ZOOKEEPER-3769: a server that gets %s in the name of another goes on voting',
+  async (_what, bytes, goesOn) => {
+    const { sim, seen } = stage({ seed: 3769 });
+    await bring(sim, 1, 2);
+    const stranger = new Stranger(sim);
+    expect(await stranger.send(1, HEADER, bytes)).toBe(goesOn);
+    await stillVotes(sim, async () => expect(await stranger.send(1, HEADER, bytes)).toBe(goesOn));
+    expect(linesOf(seen, /^1 (dies|stops)/)).toEqual([]);
+    await bring(sim, 3);
+    await finale(sim);
+  },
+);
 
 test('ZOOKEEPER-3769: notifications cut at every length, while the server looks and while it leads, do not stop it from voting', async () => {
   const { sim, seen } = stage({ seed: 37690 });

@@ -14,22 +14,27 @@ function wipe(sim, id) {
 
 const initialize = (sim, id) => sim.disk(id).put('/data/initialize', new Uint8Array(0));
 
-test.each(['fast', 'basic'])('an empty server and one that lags wait for the one with the writes (%s)', async (election) => {
-  const sim = createSimulation({ seed: 1, ensemble: { tickTime, election }, story: 100_000 });
-  await bringLedBy3(sim);
-  sim.crash(1);
-  await create(await sim.openSession(3), '/a');
-  sim.crash(3);
-  wipe(sim, 2);
-  for (const id of [1, 2]) sim.restart(id);
-  await sim.advance(20_000);
-  expect(sim.leader).toBeUndefined();
-  expect(sim.story(100_000)).toMatch(/has no history, so it does not vote|without history \(2\) do not complete a quorum/);
-  await bring(sim, 1, 2, 3);
-  sim.crash(3);
-  await sim.until(() => sim.leader !== undefined);
-  expect(names(sim, sim.leader)).toEqual(['a']);
-});
+test.each(['fast', 'basic'])(
+  'an empty server and one that lags wait for the one with the writes (%s)',
+  async (election) => {
+    const sim = createSimulation({ seed: 1, ensemble: { tickTime, election }, story: 100_000 });
+    await bringLedBy3(sim);
+    sim.crash(1);
+    await create(await sim.openSession(3), '/a');
+    sim.crash(3);
+    wipe(sim, 2);
+    for (const id of [1, 2]) sim.restart(id);
+    await sim.advance(20_000);
+    expect(sim.leader).toBeUndefined();
+    expect(sim.story(100_000)).toMatch(
+      /has no history, so it does not vote|without history \(2\) do not complete a quorum/,
+    );
+    await bring(sim, 1, 2, 3);
+    sim.crash(3);
+    await sim.until(() => sim.leader !== undefined);
+    expect(names(sim, sim.leader)).toEqual(['a']);
+  },
+);
 
 test('a leader that was deposed with the help of a server does not refill its disk', async () => {
   const sim = createSimulation({ seed: 2, ensemble: { tickTime, syncLimit: 100, election: 'basic' } });
@@ -63,33 +68,41 @@ test.each([2, 4])('half of %i voters have every write, so they refill an empty o
   expect(names(sim, servers)).toEqual(['a']);
 });
 
-test.each([1, 2, 3])('two empty servers wait beside survivor %i until the operator gives one a vote', async (survivor) => {
-  const sim = createSimulation({ seed: survivor, ensemble: { tickTime }, story: 100_000 });
-  await sim.start();
-  await create(await sim.openSession(survivor), '/a');
-  const lost = sim.servers.filter((id) => id !== survivor);
-  for (const id of lost) wipe(sim, id);
-  for (const id of lost) sim.restart(id);
-  await sim.advance(20_000);
-  expect(sim.leader).toBeUndefined();
-  expect(sim.story(100_000)).toMatch(new RegExp(`server ${survivor} .*those without history \\(${lost.join(', ')}\\)`));
-  sim.crash(lost[0]);
-  initialize(sim, lost[0]);
-  await bring(sim, 1, 2, 3);
-  expect(lost.map((id) => names(sim, id))).toEqual([['a'], ['a']]);
-});
+test.each([1, 2, 3])(
+  'two empty servers wait beside survivor %i until the operator gives one a vote',
+  async (survivor) => {
+    const sim = createSimulation({ seed: survivor, ensemble: { tickTime }, story: 100_000 });
+    await sim.start();
+    await create(await sim.openSession(survivor), '/a');
+    const lost = sim.servers.filter((id) => id !== survivor);
+    for (const id of lost) wipe(sim, id);
+    for (const id of lost) sim.restart(id);
+    await sim.advance(20_000);
+    expect(sim.leader).toBeUndefined();
+    expect(sim.story(100_000)).toMatch(
+      new RegExp(`server ${survivor} .*those without history \\(${lost.join(', ')}\\)`),
+    );
+    sim.crash(lost[0]);
+    initialize(sim, lost[0]);
+    await bring(sim, 1, 2, 3);
+    expect(lost.map((id) => names(sim, id))).toEqual([['a'], ['a']]);
+  },
+);
 
-test.each(['fast', 'basic'])('without autocreate only servers with the file initialize found an ensemble (%s)', async (election) => {
-  const sim = createSimulation({ seed: 4, ensemble: { tickTime, election, autocreate: false } });
-  initialize(sim, 1);
-  for (const id of sim.servers) sim.restart(id);
-  await sim.advance(20_000);
-  expect(sim.leader).toBeUndefined();
-  sim.crash(2);
-  initialize(sim, 2);
-  await bring(sim, 1, 2, 3);
-  expect(sim.disk(1).get('/data/initialize')).toBeUndefined();
-});
+test.each(['fast', 'basic'])(
+  'without autocreate only servers with the file initialize found an ensemble (%s)',
+  async (election) => {
+    const sim = createSimulation({ seed: 4, ensemble: { tickTime, election, autocreate: false } });
+    initialize(sim, 1);
+    for (const id of sim.servers) sim.restart(id);
+    await sim.advance(20_000);
+    expect(sim.leader).toBeUndefined();
+    sim.crash(2);
+    initialize(sim, 2);
+    await bring(sim, 1, 2, 3);
+    expect(sim.disk(1).get('/data/initialize')).toBeUndefined();
+  },
+);
 
 test.each([true, false])(
   'a server that waits for its first quorum shows no empty tree to read-only clients (wiped: %s)',
@@ -134,15 +147,18 @@ test('initialize founds no empty ensemble beside an observer that has the data',
   expect(sim.story(100_000)).toContain('not founding an ensemble, because server 4 has a history');
 });
 
-test.each([1, 2, 3])('empty voters that start together ask an observer before they found an ensemble (seed %i)', async (seed) => {
-  const sim = createSimulation({ seed, observers: 1, ensemble: { tickTime }, story: 100_000 });
-  await sim.start();
-  await create(await sim.openSession(4), '/a');
-  for (const id of sim.participants) wipe(sim, id);
-  // By now the observer retries only rarely.
-  await sim.advance(10_000);
-  for (const id of sim.participants) sim.restart(id);
-  await sim.advance(10_000);
-  expect(sim.leader).toBeUndefined();
-  expect(sim.story(100_000)).toContain('this server has no history, so it does not vote');
-});
+test.each([1, 2, 3])(
+  'empty voters that start together ask an observer before they found an ensemble (seed %i)',
+  async (seed) => {
+    const sim = createSimulation({ seed, observers: 1, ensemble: { tickTime }, story: 100_000 });
+    await sim.start();
+    await create(await sim.openSession(4), '/a');
+    for (const id of sim.participants) wipe(sim, id);
+    // By now the observer retries only rarely.
+    await sim.advance(10_000);
+    for (const id of sim.participants) sim.restart(id);
+    await sim.advance(10_000);
+    expect(sim.leader).toBeUndefined();
+    expect(sim.story(100_000)).toContain('this server has no history, so it does not vote');
+  },
+);

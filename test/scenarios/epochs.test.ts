@@ -6,13 +6,13 @@ import { bring, create, fileText, isPacket, level, linesOf, names, stage } from 
 import type { Seen } from './seen.ts';
 
 /*
- * The two epochs: what a server has promised, and what history it has. A crash or an error between their writes and those of the history must leave a server that starts again, and that
- * claims no more than it has.
+ * The two epochs: what a server has promised, and what history it has. A crash or an error between their writes and
+ * those of the history must leave a server that starts again, and that claims no more than it has.
  */
 
 /**
- * Everybody has /a, of epoch 1. Then server 3 is elected again and again with 1, and promises itself the epochs 2, 3 and 4, of which nobody hears but `listeners`; and then it dies.
- * Servers 1 and 2 go on in epoch 2.
+ * Everybody has /a, of epoch 1. Then server 3 is elected again and again with 1, and promises itself the epochs 2, 3
+ * and 4, of which nobody hears but `listeners`; and then it dies. Servers 1 and 2 go on in epoch 2.
  */
 async function falseLeader(sim: Simulation, seen: Seen, listeners: readonly number[] = []): Promise<void> {
   await bring(sim, 2, 3);
@@ -68,7 +68,10 @@ const FAULTS: readonly (readonly [code: DiskFault, step: string])[] = [
   ['EIO', 'rename'],
   ['EIO', 'syncDir'],
 ];
-/** The step of the replacement of an epoch file that is to fail. The sync of the folder has no name of the file in it: it is that behind the rename. */
+/**
+ * The step of the replacement of an epoch file that is to fail. The sync of the folder has no name of the file in it:
+ * it is that behind the rename.
+ */
 const stepOf = (step: string, file: string): RegExp =>
   step === 'syncDir' ? /^syncDir .*version-2$/ : new RegExp(`^${step} .*${file}\\.tmp`);
 
@@ -92,7 +95,8 @@ test.each(FAULTS)(
       sim.restart(1);
       await sim.until(() => seen.has(file === 'acceptedEpoch' ? /^1<3 LEADERINFO/ : /^1 accepted epoch 2/, back));
       const forgetIt = sim.disk(1).onStep((line) => {
-        if (step === 'syncDir' && line.startsWith(`rename /data/version-2/${file}.tmp`)) sim.disk(1).failOn(stepOf(step, file), code, 1);
+        if (step === 'syncDir' && line.startsWith(`rename /data/version-2/${file}.tmp`))
+          sim.disk(1).failOn(stepOf(step, file), code, 1);
       });
       if (step !== 'syncDir') sim.disk(1).failOn(stepOf(step, file), code, 1);
       await sim.until(() => !sim.isUp(1));

@@ -11,8 +11,9 @@ import { bring, create, files, level, onDisk, stage } from './kit.ts';
 import type { Seen } from './seen.ts';
 
 /*
- * A snapshot is walked while transactions go on, the newest znodes first: the filler below lies between `/late`, which the walk meets at its end, and `/early`. So what is
- * done in the middle of the walk is in the snapshot below `/late`, and is not below `/early`.
+ * A snapshot is walked while transactions go on, the newest znodes first: the filler below lies between `/late`, which
+ * the walk meets at its end, and `/early`. So what is done in the middle of the walk is in the snapshot below `/late`,
+ * and is not below `/early`.
  */
 const FILLER = 150;
 /** More of them than fit into one piece of a snapshot file, which has 256 KB. */
@@ -22,7 +23,11 @@ const DATA = 'x'.repeat(3000);
 async function fill(session: Session, between: () => Promise<void>): Promise<void> {
   await create(session, '/late', '/filler', '/early');
   await between();
-  const creates = Array.from({ length: FILLER }, (_, k) => ({ type: 'create' as const, path: `/filler/${k}`, data: DATA }));
+  const creates = Array.from({ length: FILLER }, (_, k) => ({
+    type: 'create' as const,
+    path: `/filler/${k}`,
+    data: DATA,
+  }));
   await session.multi(creates);
 }
 
@@ -34,7 +39,8 @@ interface Saving {
 }
 
 /**
- * Lets `during` run while server 2 is in the middle of writing a snapshot, and takes its power away as soon as the snapshot has its name. What its disk has then: `raw` is the snapshot alone.
+ * Lets `during` run while server 2 is in the middle of writing a snapshot, and takes its power away as soon as the
+ * snapshot has its name. What its disk has then: `raw` is the snapshot alone.
  */
 async function fuzzy(seed: number, before: (s: Saving) => Promise<void>, during: (s: Saving) => Promise<void>) {
   const { sim, seen } = stage({ seed, ensemble: { snapCount: 20 } });
@@ -79,7 +85,8 @@ test('ZOOKEEPER-3127: a snapshot that holds the second half of a multi and not t
   expect(compareZxid(found.found.snapshotZxid, mzxid)).toBeLessThan(0);
   // The log has it as well, so a restart finds all of it.
   expect(found.entries.some((entry) => entry.zxid.equals(mzxid))).toBe(true);
-  for (const path of ['/early', '/late']) expect(statOf(found.tree.exists(path))).toEqual(statOf(sim.treeOf(3).exists(path)));
+  for (const path of ['/early', '/late'])
+    expect(statOf(found.tree.exists(path))).toEqual(statOf(sim.treeOf(3).exists(path)));
   sim.restart(2);
   await finale(sim);
 });
@@ -103,12 +110,11 @@ test('ZOOKEEPER-3144: sessions that begin and end while a snapshot is written, a
   );
   // Reached: the sessions are as they were at the beginning of the walk, their znodes partly so.
   expect([raw.sessions.has(ending.id), raw.sessions.has(beginning.id)]).toEqual([true, false]);
-  expect(['/early/ending', '/late/ending', '/early/beginning', '/late/beginning'].map((path) => raw.exists(path) !== undefined)).toEqual([
-    true,
-    false,
-    false,
-    true,
-  ]);
+  expect(
+    ['/early/ending', '/late/ending', '/early/beginning', '/late/beginning'].map(
+      (path) => raw.exists(path) !== undefined,
+    ),
+  ).toEqual([true, false, false, true]);
   // The log behind it makes that good.
   expect([found.tree.sessions.has(ending.id), found.tree.sessions.has(beginning.id)]).toEqual([false, true]);
   expect(found.tree.getChildren('/early')).toEqual(['beginning']);
@@ -124,7 +130,8 @@ test('ZOOKEEPER-3144: sessions that begin and end while a snapshot is written, a
   await sim.settled();
   sim.crash(1);
   await sim.advance(2 * beginning.timeout);
-  for (const id of [2, 3]) for (const path of ['/early', '/late']) expect(sim.treeOf(id).getChildren(path), path).toEqual([]);
+  for (const id of [2, 3])
+    for (const path of ['/early', '/late']) expect(sim.treeOf(id).getChildren(path), path).toEqual([]);
   sim.restart(1);
   await finale(sim);
 });
@@ -156,7 +163,8 @@ test('ZOOKEEPER-3145, 3249: replay over a fuzzy snapshot counts no child twice a
   // And one parent is there as it was, without the children that went meanwhile.
   expect(raw.exists('/filler')!.pzxid.equals(live.exists('/filler')!.pzxid)).toBe(false);
   expect([raw.exists('/filler/gone'), raw.exists('/filler/ephemeral')]).toEqual([undefined, undefined]);
-  for (const path of ['/early', '/late', '/filler']) expect(statOf(found.tree.exists(path)), path).toEqual(statOf(live.exists(path)));
+  for (const path of ['/early', '/late', '/filler'])
+    expect(statOf(found.tree.exists(path)), path).toEqual(statOf(live.exists(path)));
   // 5 creations and 2 deletions.
   expect(live.exists('/late')!.cversion).toBe(7);
   sim.restart(2);
@@ -168,7 +176,9 @@ test('ZOOKEEPER-3145, 3249: replay over a fuzzy snapshot counts no child twice a
   for (const parent of ['/early', '/late']) {
     const before = sim.treeOf(2).getChildren(parent)!;
     expect(before.map((name) => name.slice(-1)).sort()).toEqual(['2', '3', '4']);
-    expect((await session.create(`${parent}/n-`, null, { mode: 'persistentSequential' })).path).toBe(`${parent}/n-0000000005`);
+    expect((await session.create(`${parent}/n-`, null, { mode: 'persistentSequential' })).path).toBe(
+      `${parent}/n-0000000005`,
+    );
   }
   sim.restart(3);
   await finale(sim);
@@ -197,7 +207,9 @@ test('ZOOKEEPER-3104: the snapshot of a learner that joins under writes stands u
   // As many as are sent in one go, so that the rest waits for the learner.
   const size = 2500;
   for (let n = 0; n < 500; n += 250)
-    await session.multi(Array.from({ length: 250 }, (_, k) => ({ type: 'create' as const, path: `/f${n + k}`, data: 'x'.repeat(size) })));
+    await session.multi(
+      Array.from({ length: 250 }, (_, k) => ({ type: 'create' as const, path: `/f${n + k}`, data: 'x'.repeat(size) })),
+    );
   await create(session, '/early');
   const stream = beyondSnap(sim, 1);
   sim.network.slow(3, 1, { bytesPerMs: 10_000 });

@@ -15,30 +15,36 @@ async function ledBy3(ensemble: SharedOptions = {}): Promise<Simulation> {
 
 const told = (sim: Simulation): string => sim.story(10_000);
 
-test.each(['fast', 'basic'] as const)('a follower with a hung disk serves, sits out a %s election and returns', async (election) => {
-  const sim = await ledBy3({ election });
-  sim.disk(2).hang();
-  const session = await sim.openSession(2);
-  await sim.advance(2 * OVERDUE);
-  await create(session, '/a');
-  expect(told(sim)).toMatch(/server 2 +warn: the disk is overdue: a write to the log has not ended after \d+ ms/);
-  expect(sim.node(2).metrics().overdueWrite).toBeGreaterThan(OVERDUE);
+test.each(['fast', 'basic'] as const)(
+  'a follower with a hung disk serves, sits out a %s election and returns',
+  async (election) => {
+    const sim = await ledBy3({ election });
+    sim.disk(2).hang();
+    const session = await sim.openSession(2);
+    await sim.advance(2 * OVERDUE);
+    await create(session, '/a');
+    expect(told(sim)).toMatch(/server 2 +warn: the disk is overdue: a write to the log has not ended after \d+ ms/);
+    expect(sim.node(2).metrics().overdueWrite).toBeGreaterThan(OVERDUE);
 
-  // Server 2 has the longest history in memory.
-  sim.partition([3], [1]);
-  begin(session, '/b');
-  await sim.advance(TICK);
-  sim.crash(3, { power: true });
-  sim.heal();
-  sim.restart(3);
-  await sim.until(() => sim.leader !== undefined && sim.serves(1, sim.leader) && sim.serves(3, sim.leader), 20 * TICK);
-  expect(sim.node(2).role).toBe('looking');
+    // Server 2 has the longest history in memory.
+    sim.partition([3], [1]);
+    begin(session, '/b');
+    await sim.advance(TICK);
+    sim.crash(3, { power: true });
+    sim.heal();
+    sim.restart(3);
+    await sim.until(
+      () => sim.leader !== undefined && sim.serves(1, sim.leader) && sim.serves(3, sim.leader),
+      20 * TICK,
+    );
+    expect(sim.node(2).role).toBe('looking');
 
-  sim.disk(2).resume();
-  await finale(sim);
-  expect(sim.node(2).metrics().overdueWrite).toBe(0);
-  expect(told(sim)).toContain('the overdue write has ended');
-});
+    sim.disk(2).resume();
+    await finale(sim);
+    expect(sim.node(2).metrics().overdueWrite).toBe(0);
+    expect(told(sim)).toContain('the overdue write has ended');
+  },
+);
 
 test('a server whose disk hangs only at the epoch that it has won gives up before initLimit', async () => {
   const sim = createSimulation({ seed: 1, servers: 5, ensemble: { tickTime: TICK, initLimit: 100 } });
@@ -125,7 +131,11 @@ test('stop ends although the disk hangs, and the lock outlasts the write', async
   const isLocked = (): Promise<boolean> =>
     sim.run(
       new Promise((resolve) => {
-        sim.disk(1).lock('/data/zab-ensemble.lock', (error, unlock) => (error === null ? unlock?.(() => resolve(false)) : resolve(true)));
+        sim
+          .disk(1)
+          .lock('/data/zab-ensemble.lock', (error, unlock) =>
+            error === null ? unlock?.(() => resolve(false)) : resolve(true),
+          );
       }),
     );
   expect(await isLocked()).toBe(true);

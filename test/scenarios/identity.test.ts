@@ -65,19 +65,28 @@ async function withForeignDirectory(options) {
   return { sim, other, intruder, members };
 }
 
-test.each(['fast', 'basic'])('a foreign directory neither deposes the leader nor wins a %s election', async (election) => {
-  const { sim, other, intruder, members } = await withForeignDirectory({ election, selfRepair: true });
-  const { epoch, ensembleId } = members[0].node;
-  intruder.start();
-  await sim.advance(10_000);
-  expect([members[0].node.epoch, members[0].node.serving]).toEqual([epoch, true]);
-  const leader = members.find(({ node }) => node.role === 'leading');
-  expect(leader.errors).toEqual([expect.stringMatching(`^FOREIGN: refusing server 1: .*${other.node.ensembleId}.*${ensembleId}`)]);
-  expect(leader.node.metrics().foreignRefusals).toBeGreaterThan(0);
-  expect(intruder.errors[0]).toMatch(new RegExp(`^FOREIGN: .*${ensembleId}.*${other.node.ensembleId}`));
-  await runEpoch(members, '/more');
-  expect([members[0].names, intruder.node.serving, intruder.node.metrics().repairs]).toEqual([['mine', 'more'], false, 0]);
-});
+test.each(['fast', 'basic'])(
+  'a foreign directory neither deposes the leader nor wins a %s election',
+  async (election) => {
+    const { sim, other, intruder, members } = await withForeignDirectory({ election, selfRepair: true });
+    const { epoch, ensembleId } = members[0].node;
+    intruder.start();
+    await sim.advance(10_000);
+    expect([members[0].node.epoch, members[0].node.serving]).toEqual([epoch, true]);
+    const leader = members.find(({ node }) => node.role === 'leading');
+    expect(leader.errors).toEqual([
+      expect.stringMatching(`^FOREIGN: refusing server 1: .*${other.node.ensembleId}.*${ensembleId}`),
+    ]);
+    expect(leader.node.metrics().foreignRefusals).toBeGreaterThan(0);
+    expect(intruder.errors[0]).toMatch(new RegExp(`^FOREIGN: .*${ensembleId}.*${other.node.ensembleId}`));
+    await runEpoch(members, '/more');
+    expect([members[0].names, intruder.node.serving, intruder.node.metrics().repairs]).toEqual([
+      ['mine', 'more'],
+      false,
+      0,
+    ]);
+  },
+);
 
 test('a foreign directory without an identity does not depose the leader', async () => {
   const { sim, intruder, members } = await withForeignDirectory({});
@@ -89,30 +98,39 @@ test('a foreign directory without an identity does not depose the leader', async
   expect([members[0].node.epoch, members[0].names]).toEqual([epoch, ['mine']]);
 });
 
-test.each([true, false])('two ensembles stay apart when one reuses an address of the other (identities: %s)', async (hasIdentity) => {
-  const sim = createSimulation({ seed: 4 });
-  const options = { ...TIMES, reconfigEnabled: true };
-  const [a, b, dead] = outsiders(sim, 10, [1, 2, 3], options);
-  const [founder] = outsiders(sim, 20, [11], options);
-  const storageOf = () => (hasIdentity ? {} : { storage: Object.assign(memoryStorage(), { keepIdentity: undefined }) });
-  await write([a.start(storageOf()), b.start(storageOf())], '/mine');
-  await write([founder.start(storageOf())], '/theirs');
-  const spec = specAt(dead.host, 12);
-  const heir = new Outsider(sim, dead.host, { ...options, id: 12, servers: [...founder.options.servers, { ...spec, role: 'observer' }] });
-  await write([founder, heir.start(storageOf())]);
-  await sim.run(founder.node.reconfigure({ add: [spec] }));
-  b.kill();
-  founder.kill();
-  await sim.advance(20_000);
-  const membersOf = ({ node }) => node.members.servers.map(({ id }) => id);
-  expect([membersOf(a), a.names, membersOf(heir), heir.names]).toEqual([[1, 2, 3], ['mine'], [11, 12], ['theirs']]);
-});
+test.each([true, false])(
+  'two ensembles stay apart when one reuses an address of the other (identities: %s)',
+  async (hasIdentity) => {
+    const sim = createSimulation({ seed: 4 });
+    const options = { ...TIMES, reconfigEnabled: true };
+    const [a, b, dead] = outsiders(sim, 10, [1, 2, 3], options);
+    const [founder] = outsiders(sim, 20, [11], options);
+    const storageOf = () =>
+      hasIdentity ? {} : { storage: Object.assign(memoryStorage(), { keepIdentity: undefined }) };
+    await write([a.start(storageOf()), b.start(storageOf())], '/mine');
+    await write([founder.start(storageOf())], '/theirs');
+    const spec = specAt(dead.host, 12);
+    const heir = new Outsider(sim, dead.host, {
+      ...options,
+      id: 12,
+      servers: [...founder.options.servers, { ...spec, role: 'observer' }],
+    });
+    await write([founder, heir.start(storageOf())]);
+    await sim.run(founder.node.reconfigure({ add: [spec] }));
+    b.kill();
+    founder.kill();
+    await sim.advance(20_000);
+    const membersOf = ({ node }) => node.members.servers.map(({ id }) => id);
+    expect([membersOf(a), a.names, membersOf(heir), heir.names]).toEqual([[1, 2, 3], ['mine'], [11, 12], ['theirs']]);
+  },
+);
 
 /** Replaces the directory of each target by a restore of the first backup of `source`. */
 async function restoreAt(sim, source, targets) {
   const { disk, machine } = source.host;
   // The simulated disk gives directories no size.
-  const stat = (path, done) => (disk.list(path).length > 0 ? machine.clock.defer(() => done(null, 0)) : disk.stat(path, done));
+  const stat = (path, done) =>
+    disk.list(path).length > 0 ? machine.clock.defer(() => done(null, 0)) : disk.stat(path, done);
   const fs = new Proxy(disk, { get: (_, name) => (name === 'stat' ? stat : (disk[name]?.bind?.(disk) ?? disk[name])) });
   const parts = { fs, clock: machine.clock };
   if (disk.list('/restored').length === 0) {
@@ -129,23 +147,26 @@ test.each([
   ['fast', false],
   ['basic', false],
   ['fast', true],
-])('a restored member makes no quorum with one that lags (%s; all began from that backup: %s)', async (election, wasRestored) => {
-  const sim = createSimulation({ seed: 5 });
-  const servers = outsiders(sim, 10, [1, 2, 3], { ...TIMES, election, selfRepair: true });
-  const [restored, lagging, intact] = servers;
-  await runEpoch(servers, '/early');
-  await restoreAt(sim, intact, wasRestored ? servers : []);
-  await runEpoch(servers);
-  lagging.kill();
-  await runEpoch([restored, intact], '/late');
-  await restoreAt(sim, intact, [restored]);
-  intact.kill();
-  for (const server of [restored, lagging]) server.start();
-  await sim.advance(10_000);
-  expect([restored.node.serving, lagging.node.serving]).toEqual([false, false]);
-  await write([restored, lagging, intact.start()]);
-  for (const server of servers) expect(server.names).toEqual(['early', 'late']);
-});
+])(
+  'a restored member makes no quorum with one that lags (%s; all began from that backup: %s)',
+  async (election, wasRestored) => {
+    const sim = createSimulation({ seed: 5 });
+    const servers = outsiders(sim, 10, [1, 2, 3], { ...TIMES, election, selfRepair: true });
+    const [restored, lagging, intact] = servers;
+    await runEpoch(servers, '/early');
+    await restoreAt(sim, intact, wasRestored ? servers : []);
+    await runEpoch(servers);
+    lagging.kill();
+    await runEpoch([restored, intact], '/late');
+    await restoreAt(sim, intact, [restored]);
+    intact.kill();
+    for (const server of [restored, lagging]) server.start();
+    await sim.advance(10_000);
+    expect([restored.node.serving, lagging.node.serving]).toEqual([false, false]);
+    await write([restored, lagging, intact.start()]);
+    for (const server of servers) expect(server.names).toEqual(['early', 'late']);
+  },
+);
 
 const aloneIn = ({ options }) => ({ servers: options.servers.filter(({ id }) => id === options.id) });
 
@@ -184,7 +205,10 @@ test('a single server keeps its identity, also when it gets peers, until it runs
   first.kill();
   first.start({ ...aloneIn(first), ensembleId });
   await sim.until(() => first.fatal !== undefined || first.node.serving);
-  expect(first.fatal).toMatchObject({ code: 'FOREIGN', message: expect.stringContaining('has other members, and the options name none') });
+  expect(first.fatal).toMatchObject({
+    code: 'FOREIGN',
+    message: expect.stringContaining('has other members, and the options name none'),
+  });
 });
 
 test('the last member keeps the identity after the others have been removed', async () => {

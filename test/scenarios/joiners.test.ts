@@ -12,7 +12,9 @@ const ensemble = { reconfigEnabled: true, skipAcl: true, standaloneEnabled: fals
 
 /** Ids of the members that a server knows. */
 const membersAt = (sim: Simulation, id: number): string =>
-  [...(sim.treeOf(id).getData('/zookeeper/config')?.text() ?? '').matchAll(/^server\.(\d+)=/gm)].map((match) => match[1]).join('');
+  [...(sim.treeOf(id).getData('/zookeeper/config')?.text() ?? '').matchAll(/^server\.(\d+)=/gm)]
+    .map((match) => match[1])
+    .join('');
 
 test('a server joins, follows without a vote, and gets one without losing its connection', async () => {
   const { sim, seen } = stage({ seed: 1, ensemble });
@@ -171,7 +173,9 @@ test('with the basic election, too, the servers that are left find each other af
   const behind = old === 1 ? 2 : 1;
   sim.crash(behind);
   await session.reconfigure({ servers: [...joiners, ...sim.specs.filter(({ id }) => id <= 3 && id !== old)] });
-  await sim.until(() => [4, 5].every((id) => sim.leader !== undefined && sim.leader !== old && sim.serves(id, sim.leader)));
+  await sim.until(() =>
+    [4, 5].every((id) => sim.leader !== undefined && sim.leader !== old && sim.serves(id, sim.leader)),
+  );
   // It knows only the members of before, and none of those comes back.
   for (const id of sim.servers) sim.crash(id);
   await bring(sim, behind, 4, 5);

@@ -39,11 +39,13 @@ export function begin(session: Session, path: string): void {
 /** Waits until all servers named have what the first one shows, in memory and on disk. */
 export async function level(sim: Simulation, first: number, ...others: number[]): Promise<void> {
   const { lastZxid } = sim.treeOf(first);
-  const isThere = (id: number): boolean => sim.treeOf(id).lastZxid.equals(lastZxid) && sim.durable.of(id).equals(lastZxid);
+  const isThere = (id: number): boolean =>
+    sim.treeOf(id).lastZxid.equals(lastZxid) && sim.durable.of(id).equals(lastZxid);
   await sim.until(() => [first, ...others].every(isThere));
 }
 
-const namesIn = (tree: ZnodeTree): string[] => (tree.getChildren('/') ?? []).filter((name) => name !== 'zookeeper').sort();
+const namesIn = (tree: ZnodeTree): string[] =>
+  (tree.getChildren('/') ?? []).filter((name) => name !== 'zookeeper').sort();
 
 /** Names of the znodes below the root that a server shows, but for ZooKeeper's own, sorted. */
 export const names = (sim: Simulation, id: number): string[] => namesIn(sim.treeOf(id));
@@ -59,7 +61,8 @@ export function onDisk(sim: Simulation, id: number): RecoveredDisk {
 export const namesOnDisk = (sim: Simulation, id: number): string[] => namesIn(onDisk(sim, id).tree);
 
 /** zxids in the log, behind the snapshot that a restart would begin with. */
-export const zxidsOnDisk = (sim: Simulation, id: number): string[] => onDisk(sim, id).entries.map(({ zxid }) => formatZxid(zxid));
+export const zxidsOnDisk = (sim: Simulation, id: number): string[] =>
+  onDisk(sim, id).entries.map(({ zxid }) => formatZxid(zxid));
 
 /** The text of a file in a server's `version-2`; undefined if there is none. */
 export function fileText(sim: Simulation, id: number, name: string): string | undefined {
@@ -76,14 +79,16 @@ export const files = (sim: Simulation, id: number): string[] =>
     .map((path) => path.slice('/data/version-2/'.length));
 
 /** Whether a message is one of the packets named, such as NEWLEADER. */
-export const isPacket = (message: QuorumMessage, ...packets: string[]): boolean => packets.includes(packetName(message));
+export const isPacket = (message: QuorumMessage, ...packets: string[]): boolean =>
+  packets.includes(packetName(message));
 
 /** The lines that match, from line `from` on. */
-export const linesOf = (seen: Seen, pattern: RegExp, from = 0): string[] => seen.lines.slice(from).filter((line) => pattern.test(line));
+export const linesOf = (seen: Seen, pattern: RegExp, from = 0): string[] =>
+  seen.lines.slice(from).filter((line) => pattern.test(line));
 
 /**
- * Once: lets the first such packet to a server through, keeps from it all that would come behind, and breaks the link in time for the packet to arrive. Takes the place of another filter.
- * Returns whether that has come to pass.
+ * Once: lets the first such packet to a server through, keeps from it all that would come behind, and breaks the link
+ * in time for the packet to arrive. Takes the place of another filter. Returns whether that has come to pass.
  */
 export function cutBehind(sim: Simulation, to: number, packet: string): () => boolean {
   let state: 'waiting' | 'cutting' | 'cut' = 'waiting';

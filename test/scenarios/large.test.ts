@@ -29,16 +29,24 @@ const creates = (
   count: number,
   name: (i: number) => string,
   more: { data?: string; mode?: 'ephemeral' | 'persistentSequential' } = {},
-): MultiOperation[] => Array.from({ length: count }, (_, i) => ({ type: 'create', path: name(i), data: more.data, mode: more.mode }));
+): MultiOperation[] =>
+  Array.from({ length: count }, (_, i) => ({ type: 'create', path: name(i), data: more.data, mode: more.mode }));
 
 /** A tree of 2 MB: more than any buffer between leader and learner takes. */
 async function bigTree(session: Session): Promise<void> {
   await session.create('/big', null);
-  for (let part = 0; part < 4; part++) await session.multi(creates(500, (i) => `/big/${part}-${i}`, { data: 'x'.repeat(1000) }));
+  for (let part = 0; part < 4; part++)
+    await session.multi(creates(500, (i) => `/big/${part}-${i}`, { data: 'x'.repeat(1000) }));
 }
 
 test('ZOOKEEPER-3531: a learner that does not read its snapshot holds up neither writes nor another learner', async () => {
-  const { sim, seen } = stage({ seed: 3531, servers: 3, observers: 2, logSizeLimit: 1 << 22, ensemble: { commitLogCount: 1 } });
+  const { sim, seen } = stage({
+    seed: 3531,
+    servers: 3,
+    observers: 2,
+    logSizeLimit: 1 << 22,
+    ensemble: { commitLogCount: 1 },
+  });
   await bring(sim, 2, 3);
   const session = await sim.openSession(3);
   await bigTree(session);
@@ -76,7 +84,8 @@ test('ZOOKEEPER-3531: a learner that does not read its snapshot holds up neither
 });
 
 test('ZOOKEEPER-3496, 4306: the end of a session with more ephemerals than a request may have bytes is a transaction that all can take', async () => {
-  // A request may have 4 KB, and nobody takes more than twice that and 64 KB of another server but a learner of its leader.
+  // A request may have 4 KB, and nobody takes more than twice that and 64 KB of another server but a learner of its
+  // leader.
   const { sim, seen } = stage({ seed: 4306, ensemble: { maxRequestBytes: 4096, commitLogCount: 1 } });
   const sizes = new Sizes(sim);
   await bring(sim, 2, 3);

@@ -6,23 +6,28 @@ test.each([
   [3, true, 1],
   [3, undefined, 2],
   [5, true, 2],
-])('a write at a follower of %i servers with earlyCommit %s takes %i round trips between them', async (servers, earlyCommit, trips) => {
-  const way = 10;
-  const { sim } = stage({ seed: 1, servers, latency: [way, way], diskLatency: [0, 0], ensemble: { earlyCommit } });
-  await bring(sim, ...sim.servers);
-  const session = await sim.openSession(sim.servers.find((id) => id !== sim.leader)!);
-  await sim.settled();
-  const start = sim.now;
-  await session.create('/a');
-  expect(Math.round((sim.now - start) / (2 * way))).toBe(trips);
-});
+])(
+  'a write at a follower of %i servers with earlyCommit %s takes %i round trips between them',
+  async (servers, earlyCommit, trips) => {
+    const way = 10;
+    const { sim } = stage({ seed: 1, servers, latency: [way, way], diskLatency: [0, 0], ensemble: { earlyCommit } });
+    await bring(sim, ...sim.servers);
+    const session = await sim.openSession(sim.servers.find((id) => id !== sim.leader)!);
+    await sim.settled();
+    const start = sim.now;
+    await session.create('/a');
+    expect(Math.round((sim.now - start) / (2 * way))).toBe(trips);
+  },
+);
 
 test('a follower keeps what it has committed before the leader, though its ACK is lost and another server leads next', async () => {
   const { sim, seen } = stage({ seed: 2, ensemble: { earlyCommit: true } });
   await bringLedBy3(sim);
   const session = await sim.openSession(1);
   await sim.settled();
-  sim.filterSends((from, to, message) => !(from === 1 && isPacket(message, 'ACK')) && !(to === 2 && isPacket(message, 'PROPOSAL')));
+  sim.filterSends(
+    (from, to, message) => !(from === 1 && isPacket(message, 'ACK')) && !(to === 2 && isPacket(message, 'PROPOSAL')),
+  );
   await session.create('/kept');
   expect(names(sim, 3)).toEqual([]);
   const from = seen.lines.length;
@@ -50,7 +55,13 @@ test.each([3, 1])(
     // The question and the ACKs behind it are slow, so the leader answers before it commits.
     sim.filterSends((from, to, message, send) => {
       if (from === 2 && isPacket(message, 'ACK')) return false;
-      if (from !== 1 || to !== 3 || isPacket(message, 'REQUEST') || (held.length === 0 && !isPacket(message, 'REVALIDATE'))) return true;
+      if (
+        from !== 1 ||
+        to !== 3 ||
+        isPacket(message, 'REQUEST') ||
+        (held.length === 0 && !isPacket(message, 'REVALIDATE'))
+      )
+        return true;
       held.push(send);
       return false;
     });

@@ -14,7 +14,8 @@ async function single(ensemble: SharedOptions): Promise<Simulation> {
 async function write(sim: Simulation, count: number, mode: 'overwrite' | 'create'): Promise<void> {
   const session = await sim.node(1).openSession();
   const { path } = await session.create('/a', '', { mode: 'persistentSequential' });
-  for (let i = 0; i < count; i++) await (mode === 'create' ? session.create(`${path}/${i}`, VALUE) : session.setData(path, VALUE));
+  for (let i = 0; i < count; i++)
+    await (mode === 'create' ? session.create(`${path}/${i}`, VALUE) : session.setData(path, VALUE));
   await sim.advance(1000);
 }
 

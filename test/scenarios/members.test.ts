@@ -5,7 +5,8 @@ import type { Simulation } from '../../src/testing/simulation.ts';
 import { create, isPacket, names, stage } from './kit.ts';
 
 /*
- * Changes of the members, and what can come between the proposal and the end. Server 5 leads 1, 2 and 5; servers 3 and 4 follow without a vote.
+ * Changes of the members, and what can come between the proposal and the end. Server 5 leads 1, 2 and 5; servers 3 and
+ * 4 follow without a vote.
  */
 
 async function begin(seed: number): Promise<{ sim: Simulation; session: Session }> {
@@ -119,7 +120,9 @@ test('of two changes at once one is first, and the other finds that out', async 
   const { sim } = await begin(5);
   const sessions = await Promise.all([1, 2].map((id) => sim.openSession(id)));
   const { version } = await sessions[0].getConfig();
-  const changes = [3, 4].map((id, k) => sessions[k].reconfigure({ add: specs(sim, id) }, { version }).then(() => 'done', codeOf));
+  const changes = [3, 4].map((id, k) =>
+    sessions[k].reconfigure({ add: specs(sim, id) }, { version }).then(() => 'done', codeOf),
+  );
   const outcomes = await sim.run(Promise.all(changes));
   expect(outcomes.filter((outcome) => outcome === 'done')).toHaveLength(1);
   expect(['RECONFIG_IN_PROGRESS', 'BAD_VERSION']).toContain(outcomes.find((outcome) => outcome !== 'done'));

@@ -8,7 +8,8 @@ import type { Simulation } from '../../src/testing/simulation.ts';
 import { bring, create, fileText, level, names, namesOnDisk, onDisk, stage } from './kit.ts';
 
 /*
- * A crash at each single disk step of a synchronisation, from the plan to the ACK of NEWLEADER: history and currentEpoch are two things on disk, and one of them is first.
+ * A crash at each single disk step of a synchronisation, from the plan to the ACK of NEWLEADER: history and
+ * currentEpoch are two things on disk, and one of them is first.
  */
 
 /** What server 1 has on disk after the crash. */
@@ -29,8 +30,8 @@ const CASES: readonly (readonly [plan: Plan, moment: CrashMoment, kept: DiskRema
 ];
 
 /**
- * Runs a script again and again, each time with the crash one disk step of server 1 later, from its DIFF or SNAP on, until it acknowledges NEWLEADER before that.
- * Returns what each crash has left.
+ * Runs a script again and again, each time with the crash one disk step of server 1 later, from its DIFF or SNAP on,
+ * until it acknowledges NEWLEADER before that. Returns what each crash has left.
  */
 async function atEachStep(
   seed: number,
@@ -50,14 +51,21 @@ async function atEachStep(
     await sim.until(() => !sim.isUp(1) || isAcked());
     if (isAcked()) return all;
     const { lastZxid } = onDisk(sim, 1).found;
-    const remains = { currentEpoch: Number(fileText(sim, 1, 'currentEpoch') ?? 0), reached: epochOf(lastZxid), names: namesOnDisk(sim, 1) };
+    const remains = {
+      currentEpoch: Number(fileText(sim, 1, 'currentEpoch') ?? 0),
+      reached: epochOf(lastZxid),
+      names: namesOnDisk(sim, 1),
+    };
     all.push(remains);
     await after(sim, remains);
     await finale(sim);
   }
 }
 
-/** Server 3 leads epoch 1, and /a is there; server 1 has it if it is to get a DIFF, and nothing but the epoch if it is to get a SNAP. */
+/**
+ * Server 3 leads epoch 1, and /a is there; server 1 has it if it is to get a DIFF, and nothing but the epoch if it is
+ * to get a SNAP.
+ */
 async function firstEpoch(sim: Simulation, plan: Plan): Promise<Session> {
   await bring(sim, 2, 3);
   await bring(sim, 1);

@@ -53,7 +53,8 @@ test('ZOOKEEPER-4646: a follower that is cut off between the write and the flush
   const seen = new Seen(sim);
   await onlyOnServer3(sim, seen);
   const from = seen.lines.length;
-  // A disk on which a write and its flush are two steps, and so slow that NEWLEADER comes meanwhile. The first write to a new file is its header.
+  // A disk on which a write and its flush are two steps, and so slow that NEWLEADER comes meanwhile. The first write to
+  // a new file is its header.
   const disk = sim.disk(1);
   disk.durableWrites = false;
   disk.latency = { cached: [1, 2], durable: [5, 10] };

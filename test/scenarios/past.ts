@@ -14,7 +14,10 @@ import { LogEntry } from '../../src/zab/entry.ts';
 /** A file for a data directory. */
 export type PastFile = readonly [name: string, content: Uint8Array];
 
-/** A history from before the simulation, and files that hold parts of it, as a server leaves them: to start from directories that no script could bring about. */
+/**
+ * A history from before the simulation, and files that hold parts of it, as a server leaves them: to start from
+ * directories that no script could bring about.
+ */
 export class Past {
   readonly entries: LogEntry[] = [];
   readonly #tree = new ZnodeTree({ digest: true });
@@ -57,7 +60,10 @@ export const epochFiles = (accepted: number, current: number): PastFile[] => [
   ['version-2/currentEpoch', octetsToBytes(octetsFromText(String(current)))],
 ];
 
-/** Puts files into the data directory of a server that has never been started, and tells the checks of the history behind them. Histories may share their beginning. */
+/**
+ * Puts files into the data directory of a server that has never been started, and tells the checks of the history
+ * behind them. Histories may share their beginning.
+ */
 export function prepareDisk(sim: Simulation, id: number, files: readonly PastFile[], past: Past): void {
   for (const [name, content] of files) sim.disk(id).put(`/data/${name}`, content);
   sim.checks.preload(ZXID_NONE, past.entries);

@@ -5,7 +5,10 @@ import type { Simulation } from '../../src/testing/simulation.ts';
 import { bring, bringLedBy3, create, isPacket, level, linesOf, names, stage } from './kit.ts';
 import { Held } from './seen.ts';
 
-/* Changes of members that have failed in Apache ZooKeeper, under the names of the reports. Server 3 leads 1, 2 and 3 at first. */
+/*
+ * Changes of members that have failed in Apache ZooKeeper, under the names of the reports. Server 3 leads 1, 2 and 3 at
+ * first.
+ */
 
 const ensemble = { reconfigEnabled: true, skipAcl: true, standaloneEnabled: false };
 
@@ -13,7 +16,9 @@ const specs = (sim: Simulation, ...ids: number[]): ServerSpec[] => sim.specs.fil
 
 const membersAt = (sim: Simulation, id: number): number[] => sim.node(id).members.servers.map((server) => server.id);
 
-async function begin(seed: number): Promise<{ sim: Simulation; session: Session; seen: ReturnType<typeof stage>['seen'] }> {
+async function begin(
+  seed: number,
+): Promise<{ sim: Simulation; session: Session; seen: ReturnType<typeof stage>['seen'] }> {
   const { sim, seen } = stage({ seed, ensemble });
   await bringLedBy3(sim);
   const session = await sim.openSession(3, { timeout: 60_000 });
@@ -120,7 +125,9 @@ test('ZOOKEEPER-4708: a leader whose name leads to another address than at its s
   sim.network.readdress(3, '10.1.0.3');
   sim.restart(3);
   // Server 1 learns by a time-out alone that the old address is silent.
-  await sim.until(() => sim.leader === 3 && [1, 2].every((id) => sim.serves(id, 3) && sim.node(id).epoch === sim.node(3).epoch));
+  await sim.until(
+    () => sim.leader === 3 && [1, 2].every((id) => sim.serves(id, 3) && sim.node(id).epoch === sim.node(3).epoch),
+  );
   const { epoch } = sim.node(3);
   const session = await sim.openSession(3);
   const four = sim.addServer({ id: 4 });
@@ -168,12 +175,19 @@ test('ZOOKEEPER-2746: when the server that was named as the next leader dies at 
 
 test('ZOOKEEPER-2865: a server joins by an outdated list, of which one member is still where it was', async () => {
   const { sim, session } = await begin(2865);
-  const moved = specs(sim, 2, 3).map((server) => ({ ...server, quorumPort: 2900 + server.id, electionPort: 3900 + server.id }));
+  const moved = specs(sim, 2, 3).map((server) => ({
+    ...server,
+    quorumPort: 2900 + server.id,
+    electionPort: 3900 + server.id,
+  }));
   for (const server of moved) await sim.run(sim.node(1).reconfigure({ add: [server] }));
   await sim.settled();
   const four = sim.addServer({ id: 4 });
   await sim.until(() => sim.isUp(4) && sim.node(4).serving);
-  expect(sim.node(4).members.servers.find(({ id }) => id === 3)).toMatchObject({ quorumPort: 2903, electionPort: 3903 });
+  expect(sim.node(4).members.servers.find(({ id }) => id === 3)).toMatchObject({
+    quorumPort: 2903,
+    electionPort: 3903,
+  });
   await sim.run(sim.node(4).reconfigure({ add: [four] }));
   await session.ready();
   await create(session, '/after');

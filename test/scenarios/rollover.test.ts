@@ -6,8 +6,9 @@ import type { Simulation } from '../../src/testing/simulation.ts';
 import { begin, bring, create, level, linesOf, onDisk, stage } from './kit.ts';
 
 /*
- * Every election starts an epoch at counter 0, and its end is four thousand million writes away. Here the counter of the first epoch jumps once, as it does with ZooKeeper's
- * property for such tests (docs/internals/protocol/quorum-port.md#broadcast).
+ * Every election starts an epoch at counter 0, and its end is four thousand million writes away. Here the counter of
+ * the first epoch jumps once, as it does with ZooKeeper's property for such tests
+ * (docs/internals/protocol/quorum-port.md#broadcast).
  */
 const FROM = 5;
 const jump = vi.hoisted(() => ({ to: 0xffffff00 }));

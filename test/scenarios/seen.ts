@@ -14,13 +14,14 @@ import type { QuorumMessage } from '../../src/zab/messages.ts';
 export type Sight = string | RegExp;
 
 /**
- * Everything that the servers do from now on, a line each, so that a scenario can wait for a moment, and show that it was reached. Such as:
+ * Everything that the servers do from now on, a line each, so that a scenario can wait for a moment, and show that it
+ * was reached. Such as:
  *
- *     1>2 DIFF 0x100000003         handed to the network by server 1
- *     2<1 DIFF 0x100000003         reached server 2
- *     2 logs 0x100000004           handed to the store
- *     2 has 0x100000004            durable up to there
- *     2 applies 0x100000004 create /a
+ * 1>2 DIFF 0x100000003         handed to the network by server 1
+ * 2<1 DIFF 0x100000003         reached server 2
+ * 2 logs 0x100000004           handed to the store
+ * 2 has 0x100000004            durable up to there
+ * 2 applies 0x100000004 create /a
  */
 export class Seen extends Blind {
   readonly lines: string[] = [];
@@ -32,7 +33,9 @@ export class Seen extends Blind {
 
   /** Index of the first such line, from `from` on; -1 if there is none. */
   find(sight: Sight, from = 0): number {
-    return this.lines.findIndex((line, at) => at >= from && (typeof sight === 'string' ? line.includes(sight) : sight.test(line)));
+    return this.lines.findIndex(
+      (line, at) => at >= from && (typeof sight === 'string' ? line.includes(sight) : sight.test(line)),
+    );
   }
 
   has(sight: Sight, from = 0): boolean {
@@ -133,7 +136,10 @@ export class Held {
   }
 }
 
-/** Starts only these servers and waits until they serve: the highest id leads, if none of them knows more than the others. */
+/**
+ * Starts only these servers and waits until they serve: the highest id leads, if none of them knows more than the
+ * others.
+ */
 export async function startOnly(sim: Simulation, ids: readonly number[]): Promise<void> {
   for (const id of ids) sim.restart(id);
   await sim.settled();

@@ -4,12 +4,25 @@ import type { Session, SessionOptions } from '../../src/api/session.ts';
 import { sessionPassword } from '../../src/session/session-id.ts';
 import { finale } from '../../src/testing/explore/finale.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';
-import { begin, bring, bringLedBy3, create, isPacket, level, linesOf, names, namesOnDisk, stage, zxidsOnDisk } from './kit.ts';
+import {
+  begin,
+  bring,
+  bringLedBy3,
+  create,
+  isPacket,
+  level,
+  linesOf,
+  names,
+  namesOnDisk,
+  stage,
+  zxidsOnDisk,
+} from './kit.ts';
 import { Held } from './seen.ts';
 
 /*
- * Sessions that move, end or expire while something of them is still on its way. There are no local sessions here and so no upgrades: every session is made by a transaction, and only
- * the leader counts its time. What is left of these faults is a createSession that is under way.
+ * Sessions that move, end or expire while something of them is still on its way. There are no local sessions here and
+ * so no upgrades: every session is made by a transaction, and only the leader counts its time. What is left of these
+ * faults is a createSession that is under way.
  */
 
 /** ms; the shortest that the ensemble gives. */
@@ -210,32 +223,37 @@ test('ZOOKEEPER-3526: the closing of a session that a leader without a quorum ha
 test.each([
   ['DIFF', 0],
   ['SNAP', 3],
-] as const)('ZOOKEEPER-4837: the ephemerals of a session that expired behind a partition are gone after a %s back', async (plan, tail) => {
-  const { sim, seen } = stage({ seed: 4837 });
-  await bringLedBy3(sim);
-  // Who leads has a tail when it comes back, and so gets a snapshot.
-  const away = plan === 'SNAP' ? 3 : 1;
-  const rest = sim.servers.filter((id) => id !== away);
-  const session = await sim.openSession(away, { timeout: TIMEOUT });
-  for (const path of ['/held', '/also']) await session.create(path, null, { mode: 'ephemeral' });
-  await level(sim, 3, 1, 2);
-  sim.isolate(away);
-  for (let i = 0; i < tail; i++) outcomeOf(session.create(`/late-${i}`, null, { mode: 'ephemeral' }));
-  await sim.until(() => sim.treeOf(2).getChildren('/')!.length === 1, 60_000);
-  await create(await sim.openSession(2), '/after');
-  await sim.until(() => session.state === 'suspended');
-  expect(names(sim, away)).toEqual(['also', 'held']);
-  sim.heal();
-  const back = seen.lines.length;
-  await sim.until(() => session.state === 'expired');
-  expect(linesOf(seen, new RegExp(`^${away}<\\d (DIFF|TRUNC|SNAP)`), back)[0]).toMatch(new RegExp(`^${away}<${sim.leader} ${plan}`));
-  await finale(sim);
-  expect(rest).not.toContain(away);
-  for (const id of sim.servers) {
-    expect(namesOnDisk(sim, id)).toEqual(['after']);
-    expect(sim.treeOf(id).getEphemerals(session.id)).toEqual([]);
-  }
-});
+] as const)(
+  'ZOOKEEPER-4837: the ephemerals of a session that expired behind a partition are gone after a %s back',
+  async (plan, tail) => {
+    const { sim, seen } = stage({ seed: 4837 });
+    await bringLedBy3(sim);
+    // Who leads has a tail when it comes back, and so gets a snapshot.
+    const away = plan === 'SNAP' ? 3 : 1;
+    const rest = sim.servers.filter((id) => id !== away);
+    const session = await sim.openSession(away, { timeout: TIMEOUT });
+    for (const path of ['/held', '/also']) await session.create(path, null, { mode: 'ephemeral' });
+    await level(sim, 3, 1, 2);
+    sim.isolate(away);
+    for (let i = 0; i < tail; i++) outcomeOf(session.create(`/late-${i}`, null, { mode: 'ephemeral' }));
+    await sim.until(() => sim.treeOf(2).getChildren('/')!.length === 1, 60_000);
+    await create(await sim.openSession(2), '/after');
+    await sim.until(() => session.state === 'suspended');
+    expect(names(sim, away)).toEqual(['also', 'held']);
+    sim.heal();
+    const back = seen.lines.length;
+    await sim.until(() => session.state === 'expired');
+    expect(linesOf(seen, new RegExp(`^${away}<\\d (DIFF|TRUNC|SNAP)`), back)[0]).toMatch(
+      new RegExp(`^${away}<${sim.leader} ${plan}`),
+    );
+    await finale(sim);
+    expect(rest).not.toContain(away);
+    for (const id of sim.servers) {
+      expect(namesOnDisk(sim, id)).toEqual(['after']);
+      expect(sim.treeOf(id).getEphemerals(session.id)).toEqual([]);
+    }
+  },
+);
 
 test('ZOOKEEPER-4837: the last words of the cut-off server bring no session back whose end is decided', async () => {
   const { sim, seen } = stage({ seed: 48370 });

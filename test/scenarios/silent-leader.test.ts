@@ -125,7 +125,9 @@ test.each([
 });
 
 test('a timeout that is too short is refused', async () => {
-  await expect(simulation({ ensemble: { leaderTimeout: 49 } }).start()).rejects.toThrow(/leaderTimeout.*0 or at least 50 ms/);
+  await expect(simulation({ ensemble: { leaderTimeout: 49 } }).start()).rejects.toThrow(
+    /leaderTimeout.*0 or at least 50 ms/,
+  );
 });
 
 test('the timeout grows with the ephemerals of the largest session, whose end blocks a leader', async () => {
@@ -170,7 +172,9 @@ test('a server logs once that a voter lacks the option', async () => {
   announce(sim, 3, undefined);
   await sim.start();
   await sim.advance(5 * TIMEOUT);
-  expect(sim.story(10_000).match(/server 1 .*server \d has no leaderTimeout/g)).toEqual([expect.stringContaining('server 3 has')]);
+  expect(sim.story(10_000).match(/server 1 .*server \d has no leaderTimeout/g)).toEqual([
+    expect.stringContaining('server 3 has'),
+  ]);
 });
 
 test('a voter without the option turns it off, also if it was no member when it said so', async () => {

@@ -10,8 +10,9 @@ import { bringLedBy3, linesOf } from './kit.ts';
 import { Held, Seen, startOnly } from './seen.ts';
 
 /*
- * Server 3 leads with server 2; server 1 joins late, while writes are under way. What of them comes before, between and behind the packets of its synchronisation
- * is decided by what is held back of 2's acknowledgements and of 3's packets to 1.
+ * Server 3 leads with server 2; server 1 joins late, while writes are under way. What of them comes before, between and
+ * behind the packets of its synchronisation is decided by what is held back of 2's acknowledgements and of 3's packets
+ * to 1.
  */
 
 interface Late {
@@ -77,7 +78,14 @@ test('ZOOKEEPER-4685: a proposal between the synchronisation and NEWLEADER is ac
   await sim.until(() => seen.has('1 serves', from));
   // Reached: the proposal was on disk before NEWLEADER could be acknowledged.
   seen.inOrder(
-    ['1<3 DIFF', '1<3 PROPOSAL 0x100000005', '1<3 NEWLEADER', '1 has 0x100000005', '1>3 ACK 0x100000000', '1>3 ACK 0x100000005'],
+    [
+      '1<3 DIFF',
+      '1<3 PROPOSAL 0x100000005',
+      '1<3 NEWLEADER',
+      '1 has 0x100000005',
+      '1>3 ACK 0x100000000',
+      '1>3 ACK 0x100000005',
+    ],
     from,
   );
   seen.inOrder(['1<3 NEWLEADER', '1 has 0x100000005', '1 current epoch 1', '1>3 ACK 0x100000000'], from);
@@ -105,7 +113,8 @@ test('ZOOKEEPER-4685: a leader that gets the ACK of a proposal before that of NE
   await sim.advance(50);
   expect(ended()).toBeNull();
   expect(seen.has('3 applies 0x100000005', from)).toBe(false);
-  // 2 has it on disk; the leader has not heard of that. So this one makes the quorum, now that it has acknowledged NEWLEADER.
+  // 2 has it on disk; the leader has not heard of that. So this one makes the quorum, now that it has acknowledged
+  // NEWLEADER.
   link.send({ type: Packet.ACK, zxid: makeZxid(1, 0) });
   await sim.until(() => has(Packet.UPTODATE));
   expect(seen.has('3 applies 0x100000005', from)).toBe(true);
@@ -123,7 +132,9 @@ test('ZOOKEEPER-4394: PROPOSAL, NEWLEADER, COMMIT, UPTODATE in this order do not
   // The leader of this project sends COMMITs behind UPTODATE. ZooKeeper's does not, so UPTODATE is held up here.
   const upToDate = new Held();
   sim.filterSends(
-    keepAcks(acks, (_from, to, message, send) => (to === 1 && message.type === Packet.UPTODATE ? upToDate.keep(send) : true)),
+    keepAcks(acks, (_from, to, message, send) =>
+      to === 1 && message.type === Packet.UPTODATE ? upToDate.keep(send) : true,
+    ),
   );
   sim.restart(1);
   await sim.until(() => seen.has('1<3 COMMIT 0x100000005', from));
@@ -153,7 +164,9 @@ test('Zab.tla issue 1: a proposal made between NEWLEADER and its ACK goes to the
   const { sim, seen, acks, from, outstanding } = await beforeLateJoin(1);
   const newLeader = new Held();
   sim.filterSends(
-    keepAcks(acks, (sender, to, message, send) => (sender === 1 && to === 3 && message.type === Packet.ACK ? newLeader.keep(send) : true)),
+    keepAcks(acks, (sender, to, message, send) =>
+      sender === 1 && to === 3 && message.type === Packet.ACK ? newLeader.keep(send) : true,
+    ),
   );
   sim.restart(1);
   await sim.until(() => newLeader.count > 0);
@@ -166,7 +179,10 @@ test('Zab.tla issue 1: a proposal made between NEWLEADER and its ACK goes to the
   expect(seen.has('3>1 COMMIT 0x100000005', from)).toBe(false);
   newLeader.release();
   await sim.until(() => seen.has('1 serves', from));
-  seen.inOrder(['3>1 NEWLEADER', '3>1 PROPOSAL 0x100000005', '3 applies 0x100000005', '3>1 UPTODATE', '3>1 COMMIT 0x100000005'], from);
+  seen.inOrder(
+    ['3>1 NEWLEADER', '3>1 PROPOSAL 0x100000005', '3 applies 0x100000005', '3>1 UPTODATE', '3>1 COMMIT 0x100000005'],
+    from,
+  );
   sim.filterSends(null);
   // Nothing else is written: what brings it level is that COMMIT.
   await finale(sim);
@@ -181,7 +197,9 @@ test('Zab.tla issue 2: what is committed between the plan of the synchronisation
   await outstanding('/e');
   const newLeader = new Held();
   sim.filterSends(
-    keepAcks(acks, (_from, to, message, send) => (to === 1 && message.type === Packet.NEWLEADER ? newLeader.keep(send) : true)),
+    keepAcks(acks, (_from, to, message, send) =>
+      to === 1 && message.type === Packet.NEWLEADER ? newLeader.keep(send) : true,
+    ),
   );
   sim.restart(1);
   await sim.until(() => newLeader.count > 0);
@@ -220,7 +238,10 @@ test('Zab.tla issue 3: a proposal that comes twice, before and behind NEWLEADER,
   again();
   acks.release();
   await sim.until(() => seen.count(/^1<3 PROPOSAL 0x100000005/) === 4);
-  seen.inOrder(['1<3 PROPOSAL 0x100000005', '1<3 PROPOSAL 0x100000005', '1<3 NEWLEADER', '1<3 PROPOSAL 0x100000005', '1 serves'], from);
+  seen.inOrder(
+    ['1<3 PROPOSAL 0x100000005', '1<3 PROPOSAL 0x100000005', '1<3 NEWLEADER', '1<3 PROPOSAL 0x100000005', '1 serves'],
+    from,
+  );
   sim.filterSends(null);
   await finale(sim);
   expectOneSynchronisation(seen, from);
@@ -243,7 +264,9 @@ test('ZOOKEEPER-4925: what came in the synchronisation is handed on without a ho
   await session.create('/c');
   // /d is outstanding while 2 joins: its PROPOSAL comes in the synchronisation, its COMMIT behind it.
   const acks = new Held();
-  sim.filterSends((sender, to, message, send) => (to === 5 && sender !== 2 && message.type === Packet.ACK ? acks.keep(send) : true));
+  sim.filterSends((sender, to, message, send) =>
+    to === 5 && sender !== 2 && message.type === Packet.ACK ? acks.keep(send) : true,
+  );
   const outstanding = session.create('/d');
   await sim.until(() => acks.count === 2);
   const joined = seen.lines.length;
@@ -283,7 +306,10 @@ test('ZOOKEEPER-4925: a leader that leaves a hole in the synchronisation is left
   sim.restart(1);
   await sim.until(() => seen.has('1 serves', from));
   expect(lost).toBe(4);
-  seen.inOrder(['1<3 PROPOSAL 0x100000004', '1<3 LEADERINFO', '1<3 PROPOSAL 0x100000003', '1<3 PROPOSAL 0x100000004', '1 serves'], from);
+  seen.inOrder(
+    ['1<3 PROPOSAL 0x100000004', '1<3 LEADERINFO', '1<3 PROPOSAL 0x100000003', '1<3 PROPOSAL 0x100000004', '1 serves'],
+    from,
+  );
   expect(seen.find('1 logs 0x100000004', from)).toBeGreaterThan(seen.find('1 logs 0x100000003', from));
   sim.filterSends(null);
   await finale(sim);

@@ -18,7 +18,8 @@ import {
 } from './kit.ts';
 
 /*
- * A synchronisation that breaks off, or that is served from a log with a hole: nobody may take for done what has not come.
+ * A synchronisation that breaks off, or that is served from a log with a hole: nobody may take for done what has not
+ * come.
  */
 
 test('ZOOKEEPER-2355: a DIFF that breaks off before its proposals is sent again, and the ephemeral of a closed session goes', async () => {
@@ -49,7 +50,10 @@ test('ZOOKEEPER-2355: a DIFF that breaks off before its proposals is sent again,
   await finale(sim);
 });
 
-/** Server 1 of five ends at /old; 5, which has a tail of its own, is brought back by a snapshot, and leads the epoch after that. */
+/**
+ * Server 1 of five ends at /old; 5, which has a tail of its own, is brought back by a snapshot, and leads the epoch
+ * after that.
+ */
 async function holeIn5(sim: Simulation): Promise<void> {
   await bring(sim, 3, 4, 5);
   await bring(sim, 1, 2);
@@ -135,38 +139,44 @@ test('ZOOKEEPER-3642: the same when the process dies instead of the leader', asy
 test.each([
   ['process', false],
   ['node in its process', true],
-])('ZOOKEEPER-4882: who applied what its own disk then failed to write ends, and its next %s gets it again', async (_what, node) => {
-  const { sim, seen } = stage({ seed: 4882 });
-  await bring(sim, 2, 3);
-  await bring(sim, 1);
-  const session = await sim.openSession(3);
-  await create(session, '/a');
-  await level(sim, 3, 1, 2);
-  // The quorum of the others commits long before the write here comes to its end.
-  const { latency } = sim.disk(1);
-  sim.disk(1).latency = { cached: [0.01, 0.05], durable: [300, 300] };
-  sim.disk(1).failOn(/^write .*\/log\./, 'EIO', 1);
-  await create(session, '/b');
-  await sim.until(() => !sim.isUp(1));
-  expect(seen.has('1 applies 0x100000003 create2 /b')).toBe(true);
-  expect(seen.has('1 has 0x100000003')).toBe(false);
-  expect(sim.errorOf(1)?.message).toMatch(/EIO/);
-  expect(sim.disk(1).counts.EIO).toBe(1);
-  await create(session, '/c');
+])(
+  'ZOOKEEPER-4882: who applied what its own disk then failed to write ends, and its next %s gets it again',
+  async (_what, node) => {
+    const { sim, seen } = stage({ seed: 4882 });
+    await bring(sim, 2, 3);
+    await bring(sim, 1);
+    const session = await sim.openSession(3);
+    await create(session, '/a');
+    await level(sim, 3, 1, 2);
+    // The quorum of the others commits long before the write here comes to its end.
+    const { latency } = sim.disk(1);
+    sim.disk(1).latency = { cached: [0.01, 0.05], durable: [300, 300] };
+    sim.disk(1).failOn(/^write .*\/log\./, 'EIO', 1);
+    await create(session, '/b');
+    await sim.until(() => !sim.isUp(1));
+    expect(seen.has('1 applies 0x100000003 create2 /b')).toBe(true);
+    expect(seen.has('1 has 0x100000003')).toBe(false);
+    expect(sim.errorOf(1)?.message).toMatch(/EIO/);
+    expect(sim.disk(1).counts.EIO).toBe(1);
+    await create(session, '/c');
 
-  sim.disk(1).latency = latency;
-  const back = seen.lines.length;
-  const { life } = sim.machine(1);
-  sim.restart(1, { node });
-  await sim.settled();
-  expect(sim.machine(1).life === life).toBe(node);
-  expect(linesOf(seen, /^1 recovers|^1>3 ACKEPOCH/, back)).toEqual(['1 recovers 0x100000002 epochs 1/1', '1>3 ACKEPOCH 0x100000002']);
-  expect(linesOf(seen, /^1 logs/, back)).toEqual(['1 logs 0x100000003', '1 logs 0x100000004']);
-  await create(session, '/d');
-  await level(sim, 3, 1, 2);
-  sim.crash(1, { power: true });
-  await bring(sim, 1);
-  expect(names(sim, 1)).toEqual(['a', 'b', 'c', 'd']);
-  expect(zxidsOnDisk(sim, 1)).toHaveLength(5);
-  await finale(sim);
-});
+    sim.disk(1).latency = latency;
+    const back = seen.lines.length;
+    const { life } = sim.machine(1);
+    sim.restart(1, { node });
+    await sim.settled();
+    expect(sim.machine(1).life === life).toBe(node);
+    expect(linesOf(seen, /^1 recovers|^1>3 ACKEPOCH/, back)).toEqual([
+      '1 recovers 0x100000002 epochs 1/1',
+      '1>3 ACKEPOCH 0x100000002',
+    ]);
+    expect(linesOf(seen, /^1 logs/, back)).toEqual(['1 logs 0x100000003', '1 logs 0x100000004']);
+    await create(session, '/d');
+    await level(sim, 3, 1, 2);
+    sim.crash(1, { power: true });
+    await bring(sim, 1);
+    expect(names(sim, 1)).toEqual(['a', 'b', 'c', 'd']);
+    expect(zxidsOnDisk(sim, 1)).toHaveLength(5);
+    await finale(sim);
+  },
+);

@@ -6,13 +6,16 @@ import { bring, bringLedBy3, level, linesOf, stage } from './kit.ts';
 import type { Seen } from './seen.ts';
 
 /*
- * A leader that has been deposed and does not know. It goes on leading in its own eyes until syncLimit, which its slow clock makes long, and its side of the ensemble has not heard of what the
- * other side has committed.
+ * A leader that has been deposed and does not know. It goes on leading in its own eyes until syncLimit, which its slow
+ * clock makes long, and its side of the ensemble has not heard of what the other side has committed.
  */
 
 const text = async (session: Session): Promise<string> => (await session.getData('/value')).text();
 
-/** Server 5 of five leads, with 4, in its own eyes; the others follow 3 and have written 'new'. Gives a session at the server `at`. */
+/**
+ * Server 5 of five leads, with 4, in its own eyes; the others follow 3 and have written 'new'. Gives a session at the
+ * server `at`.
+ */
 async function deposed(at: number): Promise<{ sim: Simulation; seen: Seen; session: Session }> {
   const { sim, seen } = stage({ seed: 1675, servers: 5 });
   await bring(sim, 3, 4, 5);
@@ -42,40 +45,46 @@ const syncedRead = (session: Session): Promise<string> =>
 test.each([
   ['the deposed leader', 5],
   ['a follower of the deposed leader', 4],
-])('ZOOKEEPER-1675, 2136: a sync at %s fails when that leader learns that it is none, and never before', async (_what, at) => {
-  const { sim, seen, session } = await deposed(at);
-  const read = syncedRead(session);
-  const confirmed = sim.node(at).sync();
-  const outcome = confirmed.then(
-    () => 'done',
-    (error: { code: string }) => error.code,
-  );
-  await sim.advance(10_000);
-  expect([sim.node(5).role, linesOf(seen, /^4<5 SYNC/)]).toEqual(['leading', []]);
-  expect(await sim.run(read)).toBe('CONNECTION_LOSS');
-  expect(await sim.run(outcome)).toBe('CONNECTION_LOSS');
-  for (const id of [4, 5]) sim.machine(id).setClockRate(1);
-  sim.heal();
-  await finale(sim);
-  await sim.until(() => session.state === 'connected');
-  expect(await syncedRead(session)).toBe('new');
-});
+])(
+  'ZOOKEEPER-1675, 2136: a sync at %s fails when that leader learns that it is none, and never before',
+  async (_what, at) => {
+    const { sim, seen, session } = await deposed(at);
+    const read = syncedRead(session);
+    const confirmed = sim.node(at).sync();
+    const outcome = confirmed.then(
+      () => 'done',
+      (error: { code: string }) => error.code,
+    );
+    await sim.advance(10_000);
+    expect([sim.node(5).role, linesOf(seen, /^4<5 SYNC/)]).toEqual(['leading', []]);
+    expect(await sim.run(read)).toBe('CONNECTION_LOSS');
+    expect(await sim.run(outcome)).toBe('CONNECTION_LOSS');
+    for (const id of [4, 5]) sim.machine(id).setClockRate(1);
+    sim.heal();
+    await finale(sim);
+    await sim.until(() => session.state === 'connected');
+    expect(await syncedRead(session)).toBe('new');
+  },
+);
 
 test.each([
   ['the deposed leader', 5],
   ['a follower of the deposed leader', 4],
-])('ZOOKEEPER-1675, 2136: a sync at %s that is still waiting when the network heals is not answered with the past', async (_what, at) => {
-  const { sim, session } = await deposed(at);
-  const read = syncedRead(session);
-  await sim.advance(500);
-  expect(sim.node(5).role).toBe('leading');
-  sim.heal();
-  for (const id of [4, 5]) sim.machine(id).setClockRate(1);
-  expect(['new', 'CONNECTION_LOSS']).toContain(await sim.run(read));
-  await finale(sim);
-  await sim.until(() => session.state === 'connected');
-  expect(await syncedRead(session)).toBe('new');
-});
+])(
+  'ZOOKEEPER-1675, 2136: a sync at %s that is still waiting when the network heals is not answered with the past',
+  async (_what, at) => {
+    const { sim, session } = await deposed(at);
+    const read = syncedRead(session);
+    await sim.advance(500);
+    expect(sim.node(5).role).toBe('leading');
+    sim.heal();
+    for (const id of [4, 5]) sim.machine(id).setClockRate(1);
+    expect(['new', 'CONNECTION_LOSS']).toContain(await sim.run(read));
+    await finale(sim);
+    await sim.until(() => session.state === 'connected');
+    expect(await syncedRead(session)).toBe('new');
+  },
+);
 
 test('ZOOKEEPER-1675, 2136: answers to heartbeats that were sent before the sync confirm nothing', async () => {
   const { sim, seen } = stage({ seed: 2136 });

@@ -1,7 +1,19 @@
 import { expect, test } from 'vitest';
 import { finale } from '../../src/testing/explore/finale.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';
-import { beganAnew, begin, bring, create, cutBehind, level, linesOf, names, namesOnDisk, stage, zxidsOnDisk } from './kit.ts';
+import {
+  beganAnew,
+  begin,
+  bring,
+  create,
+  cutBehind,
+  level,
+  linesOf,
+  names,
+  namesOnDisk,
+  stage,
+  zxidsOnDisk,
+} from './kit.ts';
 
 /*
  * What a leader logged alone: its tail has to go, from the log and from memory, whichever way it comes back.
@@ -9,7 +21,10 @@ import { beganAnew, begin, bring, create, cutBehind, level, linesOf, names, name
 
 const EPOCH_1 = ['0x100000001', '0x100000002', '0x100000003'];
 
-/** Server 3 leads epoch 1: a session and /a, /b are everywhere, and then it logs /lost as 0x100000004 (and more) with nobody to hear of it. */
+/**
+ * Server 3 leads epoch 1: a session and /a, /b are everywhere, and then it logs /lost as 0x100000004 (and more) with
+ * nobody to hear of it.
+ */
 async function tailOn3(sim: Simulation, lost: readonly string[] = ['/lost']): Promise<void> {
   await bring(sim, 2, 3);
   await bring(sim, 1);

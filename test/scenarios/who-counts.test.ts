@@ -14,20 +14,23 @@ const STEPS = [
   { kept: 'ACK', reached: /^3<4 ACK 0x100000000/, never: /^\d serves$/ },
 ];
 
-test.each(STEPS)('ZOOKEEPER-2959: observers are no quorum for a leader that waits for $kept', async ({ kept, reached, never }) => {
-  const { sim, seen } = stage({ seed: 2959, servers: VOTERS, observers: 3 });
-  sim.filterSends((from, to, message) => !(from === 2 && to === 3 && isPacket(message, kept)));
-  for (const id of [2, 3, ...OBSERVERS]) sim.restart(id);
-  await sim.until(() => seen.has(reached));
-  for (const id of OBSERVERS) await sim.until(() => seen.has(new RegExp(reached.source.replace('<4', `<${id}`))));
-  // More than one initLimit.
-  await sim.advance(25 * sim.tickTime);
-  expect(linesOf(seen, never)).toEqual([]);
-  expect(linesOf(seen, /^\d serves$/)).toEqual([]);
-  sim.filterSends(null);
-  sim.restart(1);
-  await finale(sim);
-});
+test.each(STEPS)(
+  'ZOOKEEPER-2959: observers are no quorum for a leader that waits for $kept',
+  async ({ kept, reached, never }) => {
+    const { sim, seen } = stage({ seed: 2959, servers: VOTERS, observers: 3 });
+    sim.filterSends((from, to, message) => !(from === 2 && to === 3 && isPacket(message, kept)));
+    for (const id of [2, 3, ...OBSERVERS]) sim.restart(id);
+    await sim.until(() => seen.has(reached));
+    for (const id of OBSERVERS) await sim.until(() => seen.has(new RegExp(reached.source.replace('<4', `<${id}`))));
+    // More than one initLimit.
+    await sim.advance(25 * sim.tickTime);
+    expect(linesOf(seen, never)).toEqual([]);
+    expect(linesOf(seen, /^\d serves$/)).toEqual([]);
+    sim.filterSends(null);
+    sim.restart(1);
+    await finale(sim);
+  },
+);
 
 test('ZOOKEEPER-2959: a leader that has only observers left stops, and what it proposed meanwhile is not committed', async () => {
   const { sim, seen } = stage({ seed: 29590, servers: VOTERS, observers: 3 });

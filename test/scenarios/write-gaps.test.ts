@@ -4,8 +4,8 @@ import type { Simulation } from '../../src/testing/simulation.ts';
 import { bring, stage } from './kit.ts';
 
 /*
- * How long the writes of a client wait while servers stop, start, join and leave. Network and disks take the same short time for each step, so only a pause could make a write wait for
- * long.
+ * How long the writes of a client wait while servers stop, start, join and leave. Network and disks take the same short
+ * time for each step, so only a pause could make a write wait for long.
  */
 
 const quick = { latency: [0.2, 0.2], diskLatency: [0.5, 0.5] } as const;
@@ -67,26 +67,29 @@ test.each([2, 3])('seed %i: less than 10 ms while three servers restart one by o
   }
 });
 
-test.each([2, 3])('seed %i: less than 10 ms while three servers are replaced, and while all but one leave', async (seed) => {
-  const { sim } = stage({ seed, ensemble, ...quick });
-  await bring(sim, 1, 2, 3);
-  const writer = new Writer(sim, await sim.connect({ followMembers: true }));
-  const join = async (id: number): Promise<void> => {
-    const server: ServerSpec = { ...sim.addServer({ id }), client: { host: `server${id}`, port: 2181 } };
-    await sim.settled();
-    await sim.node(id).reconfigure({ add: [server] });
-  };
-  const leaders = new Set([sim.leader]);
-  const leave = async (id: number): Promise<void> => {
-    await sim.run(sim.node(id).leave());
-    await sim.settled();
-    leaders.add(sim.leader);
-  };
-  for (const id of [1, 2, 3]) {
-    expect(await writer.gapOf(() => join(id + 3)), `server ${id + 3} joins`).toBeLessThan(3);
-    expect(await writer.gapOf(() => leave(id)), `server ${id} leaves`).toBeLessThan(10);
-  }
-  for (const id of [4, 5]) expect(await writer.gapOf(() => leave(id)), `server ${id} leaves`).toBeLessThan(10);
-  // Each next leader is one of the last to leave.
-  expect(leaders.size).toBeLessThan(4);
-});
+test.each([2, 3])(
+  'seed %i: less than 10 ms while three servers are replaced, and while all but one leave',
+  async (seed) => {
+    const { sim } = stage({ seed, ensemble, ...quick });
+    await bring(sim, 1, 2, 3);
+    const writer = new Writer(sim, await sim.connect({ followMembers: true }));
+    const join = async (id: number): Promise<void> => {
+      const server: ServerSpec = { ...sim.addServer({ id }), client: { host: `server${id}`, port: 2181 } };
+      await sim.settled();
+      await sim.node(id).reconfigure({ add: [server] });
+    };
+    const leaders = new Set([sim.leader]);
+    const leave = async (id: number): Promise<void> => {
+      await sim.run(sim.node(id).leave());
+      await sim.settled();
+      leaders.add(sim.leader);
+    };
+    for (const id of [1, 2, 3]) {
+      expect(await writer.gapOf(() => join(id + 3)), `server ${id + 3} joins`).toBeLessThan(3);
+      expect(await writer.gapOf(() => leave(id)), `server ${id} leaves`).toBeLessThan(10);
+    }
+    for (const id of [4, 5]) expect(await writer.gapOf(() => leave(id)), `server ${id} leaves`).toBeLessThan(10);
+    // Each next leader is one of the last to leave.
+    expect(leaders.size).toBeLessThan(4);
+  },
+);

@@ -32,13 +32,19 @@ test('without a listener of listenerError the logger gets it, and without a logg
   const logged = emitter(logger);
   logged.on('state', throws);
   logged.emit('state', 'closed');
-  expect(logger).toHaveBeenCalledWith('error', 'a listener of the application failed', { listener: 'event state', error });
+  expect(logger).toHaveBeenCalledWith('error', 'a listener of the application failed', {
+    listener: 'event state',
+    error,
+  });
 
   const shown = vi.spyOn(console, 'error').mockImplementation(() => {});
   const events = emitter(silent);
   events.on('state', throws);
   events.emit('state', 'closed');
-  expect(shown).toHaveBeenCalledWith(expect.stringContaining('a listener of the application failed (event state)'), error);
+  expect(shown).toHaveBeenCalledWith(
+    expect.stringContaining('a listener of the application failed (event state)'),
+    error,
+  );
 });
 
 test('a listener of listenerError that fails itself is logged', () => {
@@ -47,7 +53,9 @@ test('a listener of listenerError that fails itself is logged', () => {
   events.on('state', throws);
   events.on('listenerError', throws);
   events.emit('state', 'closed');
-  expect(logger.mock.calls).toEqual([['error', 'a listener of the application failed', { listener: 'event listenerError', error }]]);
+  expect(logger.mock.calls).toEqual([
+    ['error', 'a listener of the application failed', { listener: 'event listenerError', error }],
+  ]);
 });
 
 test('otherwise it is the emitter that it extends', () => {

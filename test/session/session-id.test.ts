@@ -25,7 +25,8 @@ describe('session passwords', () => {
   test('are those that ZooKeeper gave', () => {
     const granted = handshakes();
     expect(granted).toHaveLength(37);
-    for (const { id, password } of granted) expect(hex(sessionPassword(Long.fromString(id.slice(2), true, 16)))).toBe(password);
+    for (const { id, password } of granted)
+      expect(hex(sessionPassword(Long.fromString(id.slice(2), true, 16)))).toBe(password);
   });
 
   test('of ids with all bits in use follow the same generator', () => {
@@ -68,7 +69,8 @@ describe('session ids', () => {
     expect(id.unsigned).toBe(true);
   });
 
-  const first = (server: number, wall = 0x123456789ab): Long => new SessionIds(server, clockAt(wall), { below: () => 0 }).next(never);
+  const first = (server: number, wall = 0x123456789ab): Long =>
+    new SessionIds(server, clockAt(wall), { below: () => 0 }).next(never);
 
   test('of server 0 have no top byte', () => {
     expect(first(0).toString(16)).toBe('23456789ab0000');
@@ -86,7 +88,8 @@ describe('session ids', () => {
           .and(Long.fromNumber(2 ** 40 - 1, true))
           .toNumber() / 86_400_000,
     );
-    for (const [i, a] of days.entries()) for (const b of days.slice(i + 1)) expect(Math.abs(a - b)).toBeGreaterThan(100);
+    for (const [i, a] of days.entries())
+      for (const b of days.slice(i + 1)) expect(Math.abs(a - b)).toBeGreaterThan(100);
   });
 
   test.each([255, 511, 1023, 0xffffffff])('of server %i are never taken for a TTL', (server) => {

@@ -40,7 +40,12 @@ function accident(script: (scene: Scene) => Promise<void>, variation: Variation 
       simulation: { servers: drawn.pick([3, 3, 3, 4, 5]), transport, storage: undefined },
       async script(sim, chance, control) {
         const victim = chance.pick(sim.participants);
-        const host = { name: `server${victim}`, machine: sim.machine(victim), disk: sim.disk(victim), sockets: sockets.get(victim)! };
+        const host = {
+          name: `server${victim}`,
+          machine: sim.machine(victim),
+          disk: sim.disk(victim),
+          sockets: sockets.get(victim)!,
+        };
         await ticks(sim, chance.between(0, 4));
         await script({ sim, chance, control, options, victim, host });
         control.calm();
@@ -107,7 +112,8 @@ export const flippedBit = accident(async (scene) => {
   control.calmExcept(absent);
   await ticks(sim, chance.between(10, 20));
   if (!isRefused) return;
-  if (options.selfRepair) throw new Violation('SelfRepair', `server ${victim} has stopped instead of repairing ${path}`);
+  if (options.selfRepair)
+    throw new Violation('SelfRepair', `server ${victim} has stopped instead of repairing ${path}`);
   // The operator replaces the disk.
   sim.crash(victim);
   host.disk.remove('/data');
@@ -129,7 +135,8 @@ export const foreignDisk = accident(async (scene) => {
   for (let i = 0; i < epochs; i++) await runEpoch([other], `/foreign-${i}`);
   other.kill();
   copyDirectory(other.host.disk, OUTSIDE, host.disk);
-  if (!hasIdentity) for (const name of ['identity', 'watermark']) host.disk.remove(`${OUTSIDE}/version-2/zab-ensemble.${name}`);
+  if (!hasIdentity)
+    for (const name of ['identity', 'watermark']) host.disk.remove(`${OUTSIDE}/version-2/zab-ensemble.${name}`);
   const selfRepair = hasIdentity && options.selfRepair;
   const intruder = new Outsider(sim, host, { ...options, selfRepair, id: victim, servers: sim.specs }).start();
   const release = sim.always('ForeignStaysOut', () => !intruder.node.serving);
@@ -174,17 +181,21 @@ export const reusedAddress = accident(
     await sim.until(() => second.every(({ node }) => node.serving), 120_000);
     for (const { names, node } of second) {
       const seen = `${names} with ${node.members.servers.map((server) => server.host).sort()}`;
-      if (seen !== `foreign with ${hosts.map(({ name }) => name)}`) throw new Violation('EnsemblesStayApart', `the second one has ${seen}`);
+      if (seen !== `foreign with ${hosts.map(({ name }) => name)}`)
+        throw new Violation('EnsemblesStayApart', `the second one has ${seen}`);
     }
     for (const server of second) server.kill();
   },
   { ensemble: { reconfigEnabled: true } },
 );
 
-/** A copy of all directories runs elsewhere and gives out the same zxids. The victim returns with the copy's directory. */
+/**
+ * A copy of all directories runs elsewhere and gives out the same zxids. The victim returns with the copy's directory.
+ */
 export const divergedDisk = accident(
   async ({ sim, chance, control, victim, host, options }) => {
-    const paths = (prefix: string): string[] => Array.from({ length: chance.between(1, 6) }, (_, i) => `/${prefix}-${i}`);
+    const paths = (prefix: string): string[] =>
+      Array.from({ length: chance.between(1, 6) }, (_, i) => `/${prefix}-${i}`);
     const create = async (prefix: string): Promise<void> => {
       const session = await sim.openSession(sim.leader!);
       for (const path of paths(prefix)) await session.create(path);
@@ -217,7 +228,8 @@ export const divergedDisk = accident(
       if (selfRepair || !returned.errors[0]?.startsWith('DIVERGED')) throw returned.fatal;
     } else if (`${returned.names}` !== `${own.sort()}`)
       throw new Violation('DivergenceIsDetected', `server ${victim} serves ${returned.names}`);
-    else if (host.disk.list(`${OUTSIDE}/version-2/quarantine`).length === 0) throw new Violation('HistoryIsQuarantined', 'it was deleted');
+    else if (host.disk.list(`${OUTSIDE}/version-2/quarantine`).length === 0)
+      throw new Violation('HistoryIsQuarantined', 'it was deleted');
     returned.kill();
     // Its own directory does not know what the copy has promised.
     sim.checks.forgot(victim, 0);

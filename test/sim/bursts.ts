@@ -25,7 +25,8 @@ function flood(session: Session, path: string, syncEvery: number) {
 /** SessionOrder: the n-th write of a burst makes version n, so none was skipped or overtaken. */
 async function checkOrder({ results }: ReturnType<typeof flood>, mayFail: boolean): Promise<void> {
   for (const [i, result] of (await results).entries()) {
-    if (result.status === 'rejected' && !mayFail) throw new Violation('WaitFree', `write ${i + 1} of a burst fails: ${result.reason}`);
+    if (result.status === 'rejected' && !mayFail)
+      throw new Violation('WaitFree', `write ${i + 1} of a burst fails: ${result.reason}`);
     if (result.status === 'fulfilled' && result.value.version !== i + 1)
       throw new Violation('SessionOrder', `write ${i + 1} of a burst makes version ${result.value.version}`);
   }
@@ -43,7 +44,8 @@ async function burst(sim: Simulation, chance: Chance, leader: number): Promise<v
   await sim.advance(chance.between(0, 3));
   await quiet.sync();
   await quiet.create(`${path}-quiet`, '', { mode: 'ephemeral' });
-  if (load.progress.answered === BURST) throw new Violation('WaitFree', 'a sync and a write wait for the whole burst of another session');
+  if (load.progress.answered === BURST)
+    throw new Violation('WaitFree', 'a sync and a write wait for the whole burst of another session');
   await Promise.all([quiet.close(), checkOrder(load, false)]);
   await flooder.close();
   if (sim.node(leader).epoch !== epoch) throw new Violation('WaitFree', 'a burst ends the epoch');
@@ -66,13 +68,18 @@ async function interruptedBurst(sim: Simulation, chance: Chance, leader: number,
   await sim.advance(TICK);
   const after = await flooder.getData(path);
   if (after.stat.version !== before.stat.version || after.text() !== `${after.stat.version}`)
-    throw new Violation('SessionOrder', `after a sync ${path} goes from version ${before.stat.version} to write ${after.text()}`);
+    throw new Violation(
+      'SessionOrder',
+      `after a sync ${path} goes from version ${before.stat.version} to write ${after.text()}`,
+    );
   await flooder.close();
 }
 
 /** NoHang: the calls of a round are answered. */
 async function bounded(sim: Simulation, round: Promise<void>): Promise<void> {
-  const timer = sim.clock.setTimer(100 * TICK, () => sim.kernel.fail(new Violation('NoHang', 'a burst is not answered')));
+  const timer = sim.clock.setTimer(100 * TICK, () =>
+    sim.kernel.fail(new Violation('NoHang', 'a burst is not answered')),
+  );
   await round.finally(() => sim.clock.clearTimer(timer));
 }
 

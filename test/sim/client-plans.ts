@@ -35,7 +35,9 @@ export const flappingClients: Plan = narrow({
   ]),
 });
 
-/** One server is cut off and read-only. At times clients find no other, with sessions and zxids that it does not know. */
+/**
+ * One server is cut off and read-only. At times clients find no other, with sessions and zxids that it does not know.
+ */
 export const strandedServers: Plan = narrow({
   ...OVER_THE_WIRE,
   ensemble: { readOnlyMode: true },
@@ -79,7 +81,9 @@ export const waitingClients: Plan = narrow({
   faults: () => [{ at: 3 * TICK, kind: 'isolate', servers: [CLIENTS[0]], ms: 45 * TICK }],
 });
 
-/** A follower is unheard for longer than its sessions last, and stays connected. Their requests arrive after the expiry. */
+/**
+ * A follower is unheard for longer than its sessions last, and stays connected. Their requests arrive after the expiry.
+ */
 export const lateRequests: Plan = narrow({
   ensemble: { syncLimit: 15 },
   workload: { ...only({ register: 2, ephemeral: 1 }), timeout: [2, 4], sessionCalls: [100, 1000] },
@@ -91,7 +95,10 @@ export const lateRequests: Plan = narrow({
   }),
 });
 
-/** The leader dies or is cut off, or a follower returns to it while its proposals lack a quorum. A second fault may follow at once. */
+/**
+ * The leader dies or is cut off, or a follower returns to it while its proposals lack a quorum. A second fault may
+ * follow at once.
+ */
 const failovers = rounds(async (sim, chance, leader, [follower, other]) => {
   const fault = chance.pick(['reconnect', 'crash', 'partition']);
   if (fault === 'reconnect') {
@@ -117,11 +124,21 @@ const failovers = rounds(async (sim, chance, leader, [follower, other]) => {
   if (chance.chance(0.5)) sim.network.reset(follower, chance.pick([leader, other]));
 });
 
-/** Sessions with `transparentFailover` have calls in flight at each failover. Every third seed has its replicas in threads. */
+/**
+ * Sessions with `transparentFailover` have calls in flight at each failover. Every third seed has its replicas in
+ * threads.
+ */
 export const transparentFailovers: Plan = (seed) =>
   narrow({
     simulation: { diskLatency: [0.5, 15], threadLatency: seed % 3 === 0 ? [0.01, 10] : undefined },
-    workload: { transparentFailover: 1, pause: [0, TICK], pipelined: 0.4, pipeline: 5, sessionCalls: [5, 60], timeout: [4, 20] },
+    workload: {
+      transparentFailover: 1,
+      pause: [0, TICK],
+      pipelined: 0.4,
+      pipeline: 5,
+      sessionCalls: [5, 60],
+      timeout: [4, 20],
+    },
     ticks: 40,
     script: failovers,
   })(seed);

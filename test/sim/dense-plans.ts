@@ -4,7 +4,10 @@ import type { Plan } from './proof.ts';
 
 const COMMON_FAULTS = ['crash', 'powerLoss', 'partition', 'reset', 'crashAll'] as const;
 
-/** Every kind of call, session and common fault in one short run. It finds most mutants sooner than runs that draw a few of each. */
+/**
+ * Every kind of call, session and common fault in one short run. It finds most mutants sooner than runs that draw a few
+ * of each.
+ */
 export const dense: Plan = narrow({
   simulation: { observers: 1, diskLatency: [0.02, 10], logSizeLimit: 4096 },
   ensemble: { snapCount: 30, commitLogCount: 20, digest: true, containerCheckInterval: 200 },

@@ -20,7 +20,10 @@ export interface Stage {
   readonly syncLimit: number;
 }
 
-/** The members change to any others, while faults of all kinds happen. Often the leader dies or is cut off in the middle of a change. */
+/**
+ * The members change to any others, while faults of all kinds happen. Often the leader dies or is cut off in the middle
+ * of a change.
+ */
 export function drawChanges(chance: Chance, { duration, servers, tickTime }: Stage): Fault[] {
   const faults: Fault[] = drawFaults(chance, servers, duration, {
     kinds: chance.chance(0.5) ? ['crash', 'powerLoss', 'partition', 'isolate', 'reset'] : ALL_KINDS,
@@ -36,7 +39,8 @@ export function drawChanges(chance: Chance, { duration, servers, tickTime }: Sta
     const others = chance.shuffle(servers).slice(0, chance.between(1, servers.length));
     if (chance.chance(0.3)) faults.push({ ...change, how: 'only', servers: others, ms: 10 * tickTime });
     const at = change.at + chance.between(0, 8);
-    if (chance.chance(0.3)) faults.push({ ...LEADER, at, kind: chance.pick(['crash', 'isolate']), ms: chance.between(1, 8) * tickTime });
+    if (chance.chance(0.3))
+      faults.push({ ...LEADER, at, kind: chance.pick(['crash', 'isolate']), ms: chance.between(1, 8) * tickTime });
   }
   return faults.sort((a, b) => a.at - b.at);
 }
@@ -55,8 +59,9 @@ export function drawMix(chance: Chance, { tickTime }: Stage): FaultMix | false {
 const LEADER = { servers: [0], amount: 0, how: '' };
 
 /**
- * Leaders are cut off, or stand still, for longer than the others wait. They have proposals in their logs that nobody else has: such a tail must go when they come back. And what they believe
- * to know is out of date. At times the next leader goes as soon as it has begun, or when the first one comes back.
+ * Leaders are cut off, or stand still, for longer than the others wait. They have proposals in their logs that nobody
+ * else has: such a tail must go when they come back. And what they believe to know is out of date. At times the next
+ * leader goes as soon as it has begun, or when the first one comes back.
  */
 export function drawDepositions(chance: Chance, { duration, servers, tickTime, syncLimit }: Stage): Fault[] {
   const faults: Fault[] = [];
@@ -64,17 +69,27 @@ export function drawDepositions(chance: Chance, { duration, servers, tickTime, s
   for (let at = 4 * tickTime; at < duration; at += chance.between(10, 20) * tickTime) {
     const ms = chance.between(syncLimit + 1, syncLimit + 6) * tickTime;
     faults.push({ ...LEADER, at, kind: chance.pick(kinds), ms });
-    if (chance.chance(0.3)) faults.push({ ...LEADER, at: at + chance.pick([9 * tickTime, ms]), kind: 'crash', ms: tickTime });
+    if (chance.chance(0.3))
+      faults.push({ ...LEADER, at: at + chance.pick([9 * tickTime, ms]), kind: 'crash', ms: tickTime });
     if (!chance.chance(0.5)) continue;
     // It writes its two epochs in ten steps, and then what clients ask for.
     const steps = { amount: chance.between(5, 20), how: 'after process' };
     for (const id of chance.shuffle(servers).slice(0, 2))
-      faults.push({ at: at + tickTime, kind: 'crashAtStep', servers: [id], ...steps, ms: chance.between(1, 8) * tickTime });
+      faults.push({
+        at: at + tickTime,
+        kind: 'crashAtStep',
+        servers: [id],
+        ...steps,
+        ms: chance.between(1, 8) * tickTime,
+      });
   }
   return faults;
 }
 
-/** A leader is cut off and dies there, so that it comes back with its tail out of its log, perhaps before anything new is committed. */
+/**
+ * A leader is cut off and dies there, so that it comes back with its tail out of its log, perhaps before anything new
+ * is committed.
+ */
 export function drawLonely(chance: Chance, { duration, tickTime, syncLimit }: Stage): Fault[] {
   const faults: Fault[] = [];
   for (let at = chance.between(0, 3) * tickTime; at < duration; at += chance.between(20, 30) * tickTime) {
@@ -86,7 +101,10 @@ export function drawLonely(chance: Chance, { duration, tickTime, syncLimit }: St
   return faults;
 }
 
-/** Followers leave the leader and are back before it could commit what they have acknowledged: links break all the time, and disks are slow. */
+/**
+ * Followers leave the leader and are back before it could commit what they have acknowledged: links break all the time,
+ * and disks are slow.
+ */
 export function drawReconnections(chance: Chance, { duration, servers, tickTime }: Stage): Fault[] {
   const faults: Fault[] = [];
   for (const id of servers)

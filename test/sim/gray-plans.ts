@@ -30,8 +30,8 @@ export const hungLeaders: Plan = narrow({
 });
 
 /**
- * The leader of five servers reaches one healthy follower, and at times a second one whose disk hangs. It keeps the best vote,
- * which that follower passes on to the servers that it does not reach.
+ * The leader of five servers reaches one healthy follower, and at times a second one whose disk hangs. It keeps the
+ * best vote, which that follower passes on to the servers that it does not reach.
  */
 export const partialPartitions: Plan = narrow({
   simulation: { servers: 5 },
@@ -77,14 +77,19 @@ async function undisturbed(sim: Simulation, what: string, fault: () => void): Pr
   stop();
 }
 
-/** With `leaderTimeout` far below a tick and `finalizeWait`: a silent leader is replaced before those, and nothing else deposes one. */
+/**
+ * With `leaderTimeout` far below a tick and `finalizeWait`: a silent leader is replaced before those, and nothing else
+ * deposes one.
+ */
 export const silentLeaders: Plan = narrow({
   ensemble: { election: 'fast', leaderTimeout: LEADER_TIMEOUT, tickTime: 10 * TICK, finalizeWait: 10 * TICK },
   ticks: 15,
   workload: FEW_CALLS,
   script: rounds(async (sim, chance, leader, others) => {
     await sim.advance(LEADER_TIMEOUT);
-    await undisturbed(sim, 'one follower is cut off', () => sim.partition([leader], [others[0]], { oneWay: chance.chance(0.5) }));
+    await undisturbed(sim, 'one follower is cut off', () =>
+      sim.partition([leader], [others[0]], { oneWay: chance.chance(0.5) }),
+    );
     await undisturbed(sim, 'all servers pause', () => {
       const ms = chance.pick([1.5, 1.5, 3]) * LEADER_TIMEOUT;
       for (const id of sim.servers) sim.pause(id, ms);
@@ -93,7 +98,8 @@ export const silentLeaders: Plan = narrow({
     await sim.advance(TICK);
     await majorityCommits(sim, others, 2 * LEADER_TIMEOUT, `with the silent leader ${leader}`);
     await sim.advance(LEADER_TIMEOUT / 2);
-    if (sim.node(leader).serving) throw new Violation('LeaderStepsDown', `server ${leader} still leads without a quorum`);
+    if (sim.node(leader).serving)
+      throw new Violation('LeaderStepsDown', `server ${leader} still leads without a quorum`);
     sim.heal();
   }),
 });

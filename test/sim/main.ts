@@ -66,9 +66,11 @@ interface Told {
 
 async function one(seed: number): Promise<void> {
   let result = await runSeed(seed, runOf(seed, plan));
-  if (result.failure !== null && values.shrink !== undefined) result = await shrink(result, runOf(seed, plan), Number(values.shrink));
+  if (result.failure !== null && values.shrink !== undefined)
+    result = await shrink(result, runOf(seed, plan), Number(values.shrink));
   if (result.failure === null) {
-    if (values.story !== undefined) for (const line of result.story.slice(-Number(values.story))) console.log(formatLine(line));
+    if (values.story !== undefined)
+      for (const line of result.story.slice(-Number(values.story))) console.log(formatLine(line));
     console.log(
       `seed ${seed}, plan ${plan ?? planOf(seed)}: ${result.events} events in ${(result.simulatedMs / 1000).toFixed(1)} simulated seconds, nothing found`,
     );
@@ -90,7 +92,10 @@ async function work(share: Share): Promise<void> {
   for (let index = 0; index < share.first.length + share.seeds && Date.now() <= share.until; index++) {
     const seed = seedAt(share, index);
     const result = await runSeed(seed, runOf(seed, plan));
-    const told: Told = { totals: totalsOf(result), failure: result.failure === null ? null : [...report(result, 40), pageHint(seed)] };
+    const told: Told = {
+      totals: totalsOf(result),
+      failure: result.failure === null ? null : [...report(result, 40), pageHint(seed)],
+    };
     await new Promise<void>((resolve) => void process.send?.(told, () => resolve()));
   }
   process.disconnect();

@@ -7,8 +7,16 @@ import type { Chance } from '../../src/testing/time/chance.ts';
 /** The longest wait of a looking server before it repeats its vote, ms. */
 const RESEND = 2000;
 
-/** MajorityCommits: a connected majority with healthy disks commits within a bound, whatever the others suffer meanwhile. */
-export async function majorityCommits(sim: Simulation, majority: readonly number[], bound: number, despite: string): Promise<void> {
+/**
+ * MajorityCommits: a connected majority with healthy disks commits within a bound, whatever the others suffer
+ * meanwhile.
+ */
+export async function majorityCommits(
+  sim: Simulation,
+  majority: readonly number[],
+  bound: number,
+  despite: string,
+): Promise<void> {
   const deadline = sim.now + bound;
   let hasCommitted = false;
   const write = async (id: number): Promise<void> => {
@@ -22,7 +30,10 @@ export async function majorityCommits(sim: Simulation, majority: readonly number
   // Several at a time, because a write to a leader that is gone waits until that is noticed.
   for (let i = 0; !hasCommitted; i++) {
     if (sim.now > deadline)
-      throw new Violation('MajorityCommits', `servers ${majority} commit nothing within ${bound} ms, ${despite}; ${sim.states()}`);
+      throw new Violation(
+        'MajorityCommits',
+        `servers ${majority} commit nothing within ${bound} ms, ${despite}; ${sim.states()}`,
+      );
     const id = majority[i % majority.length];
     if (sim.isUp(id) && sim.node(id).serving) write(id).catch(unlessRefused);
     await sim.advance(bound / 100);
@@ -43,7 +54,12 @@ export function slowDown(sim: Simulation, id: number, min: number, max: number):
  * The servers of a minority get hung disks, slow disks or no network, at times while DNS is down. The rest must commit,
  * also after the loss of their leader, before any of this ends.
  */
-export async function grayMinority(sim: Simulation, chance: Chance, minority: readonly number[], options: SharedOptions): Promise<void> {
+export async function grayMinority(
+  sim: Simulation,
+  chance: Chance,
+  minority: readonly number[],
+  options: SharedOptions,
+): Promise<void> {
   const { tickTime } = sim;
   const [initTime, syncTime] = [(options.initLimit ?? 10) * tickTime, (options.syncLimit ?? 5) * tickTime];
   const majority = sim.servers.filter((id) => !minority.includes(id));

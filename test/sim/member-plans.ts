@@ -8,13 +8,16 @@ import type { Plan, Variation } from './proof.ts';
 
 type Round = Parameters<typeof rounds>[0];
 
-const votersOf = ({ members }: EnsembleNode): number[] => members.servers.filter(({ role }) => role !== 'observer').map(({ id }) => id);
+const votersOf = ({ members }: EnsembleNode): number[] =>
+  members.servers.filter(({ role }) => role !== 'observer').map(({ id }) => id);
 
 /** Asks the leader for these members, and waits for its answer, which may be a refusal. */
 async function change(sim: Simulation, voters: readonly number[], observers: readonly number[] = []): Promise<void> {
   await sim.until(() => sim.leader !== undefined, 100 * TICK);
   const roleOf = (id: number): ServerSpec['role'] => (observers.includes(id) ? 'observer' : 'participant');
-  const servers = sim.specs.filter(({ id }) => [...voters, ...observers].includes(id)).map((spec) => ({ ...spec, role: roleOf(spec.id) }));
+  const servers = sim.specs
+    .filter(({ id }) => [...voters, ...observers].includes(id))
+    .map((spec) => ({ ...spec, role: roleOf(spec.id) }));
   let isAnswered = false;
   const answered = (): void => {
     isAnswered = true;

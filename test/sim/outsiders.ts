@@ -33,10 +33,20 @@ export const OUTSIDE = '/outside';
 export function newHost(sim: Simulation, number: number): Host {
   const machine = new Machine(sim.kernel, number);
   const name = `outside${number}`;
-  return { name, machine, disk: new SimDisk(machine, new Chance(sim.seed, name)), sockets: sim.network.attach(machine, name) };
+  return {
+    name,
+    machine,
+    disk: new SimDisk(machine, new Chance(sim.seed, name)),
+    sockets: sim.network.attach(machine, name),
+  };
 }
 
-export const specAt = (host: Host, id: number): ServerSpec => ({ id, host: host.name, quorumPort: 2888, electionPort: 3888 });
+export const specAt = (host: Host, id: number): ServerSpec => ({
+  id,
+  host: host.name,
+  quorumPort: 2888,
+  electionPort: 3888,
+});
 
 /** Replaces the data directory of an outsider by a copy. */
 export function copyDirectory(from: SimDisk, folder: string, to: SimDisk): void {
@@ -97,7 +107,12 @@ export class Outsider {
 }
 
 /** Servers of one ensemble with these ids, on new hosts that are numbered from `firstHost`. None is started. */
-export function outsiders(sim: Simulation, firstHost: number, ids: readonly number[], options: Partial<OutsiderOptions>): Outsider[] {
+export function outsiders(
+  sim: Simulation,
+  firstHost: number,
+  ids: readonly number[],
+  options: Partial<OutsiderOptions>,
+): Outsider[] {
   const hosts = ids.map((_, i) => newHost(sim, firstHost + i));
   const servers = hosts.map((host, i) => specAt(host, ids[i]));
   return hosts.map((host, i) => new Outsider(sim, host, { ...options, id: ids[i], servers }));

@@ -9,12 +9,22 @@ import { type Plan, proof, type Variation } from './proof.ts';
 /** The tick of a narrow plan, ms. */
 export const TICK = 100;
 
-/** A plan on three fast servers with busy clients, and with no faults but its own. It repeats one situation many times in a short run. */
+/**
+ * A plan on three fast servers with busy clients, and with no faults but its own. It repeats one situation many times
+ * in a short run.
+ */
 export const narrow =
   ({ simulation, ensemble, workload, ...rest }: Variation): Plan =>
   (seed) =>
     proof(seed, {
-      simulation: { servers: 3, latency: [0.05, 2], diskLatency: [0.02, 3], snapshotPause: 0, threadLatency: undefined, ...simulation },
+      simulation: {
+        servers: 3,
+        latency: [0.05, 2],
+        diskLatency: [0.02, 3],
+        snapshotPause: 0,
+        threadLatency: undefined,
+        ...simulation,
+      },
       ensemble: { tickTime: TICK, syncLimit: 3, finalizeWait: 20, minSessionTimeout: 2 * TICK, ...ensemble },
       workload: { clientsPerServer: 2, pause: [0, TICK], large: 0, timeout: [10, 20], ...workload },
       ticks: 80,
@@ -47,7 +57,8 @@ export const every =
   (chance: Chance, stage: Stage): Fault[] => {
     const period = ticks * stage.tickTime;
     const faults: Fault[] = [];
-    for (let at = period; at < stage.duration; at += period) faults.push(...draw(at - chance.below(period >> 2), chance, stage));
+    for (let at = period; at < stage.duration; at += period)
+      faults.push(...draw(at - chance.below(period >> 2), chance, stage));
     return faults;
   };
 

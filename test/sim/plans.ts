@@ -81,7 +81,11 @@ export const PLANS = {
   reconnections: (seed) => proof(seed, { faults: drawReconnections }),
   // Only the first leader has clients, and servers keep as little of the log in memory as they can.
   'lonely-leader': (seed) =>
-    proof(seed, { ensemble: { commitLogCount: 1 }, places: (sim) => [Math.max(...sim.participants)], faults: drawLonely }),
+    proof(seed, {
+      ensemble: { commitLogCount: 1 },
+      places: (sim) => [Math.max(...sim.participants)],
+      faults: drawLonely,
+    }),
   restores,
   bursts,
   'link-order': (seed) => proof(seed, { linkOrder: true }),
@@ -97,7 +101,9 @@ export function planNamed(name: string): PlanName {
   return name as PlanName;
 }
 
-/** The plan of a seed in the general exploration. The broad plans get 70% of the seeds, and all plans share the rest. */
+/**
+ * The plan of a seed in the general exploration. The broad plans get 70% of the seeds, and all plans share the rest.
+ */
 export function planOf(seed: number): PlanName {
   const chance = new Chance(seed, 'which plan');
   const percent = chance.below(100);

@@ -33,7 +33,10 @@ export interface Variation {
   readonly faults?: (chance: Chance, stage: Stage) => RunOptions['faults'];
   /** Runs beside the faults, for those that depend on the state of the ensemble. The faults end only after it. */
   readonly script?: (sim: Simulation, chance: Chance, control: RunControl) => Promise<void>;
-  /** Whether learners need all answers in the order of their requests, as Apache's do. @default in some runs, once they have connected again */
+  /**
+   * Whether learners need all answers in the order of their requests, as Apache's do. @default in some runs, once they
+   * have connected again
+   */
   readonly linkOrder?: boolean;
   readonly workload?: Partial<WorkloadPlan>;
   /** How many processes have their sessions over the wire. */
@@ -44,7 +47,11 @@ export interface Variation {
 
 function drawEnsemble(seed: number, variation: Variation): SimulationOptions {
   const drawn = { ...drawOptions(seed), ...variation.simulation };
-  const ensemble = { ...drawn.ensemble, earlyCommit: new Chance(seed, 'early commit').chance(0.5), ...variation.ensemble };
+  const ensemble = {
+    ...drawn.ensemble,
+    earlyCommit: new Chance(seed, 'early commit').chance(0.5),
+    ...variation.ensemble,
+  };
   const storage = new Chance(seed, 'folders').chance(0.1) ? movingLog(drawn) : undefined;
   return { storage, ...drawThreads(seed), ...drawn, ensemble };
 }
@@ -55,7 +62,13 @@ export function movingLog({
   logSizeLimit,
 }: Pick<SimulationOptions, 'preAllocSize' | 'logSizeLimit'>): (parts: ProcessParts) => Storage {
   return ({ fs, chance }) =>
-    fileStorage({ dataDir: '/data', dataLogDir: chance.pick(['/data', '/data/a', '/data/b']), fs, preAllocSize, logSizeLimit });
+    fileStorage({
+      dataDir: '/data',
+      dataLogDir: chance.pick(['/data', '/data/a', '/data/b']),
+      fs,
+      preAllocSize,
+      logSizeLimit,
+    });
 }
 
 /** In some runs every application has its replica in another thread, at times behind a slow link. */
@@ -81,7 +94,8 @@ export function proof(seed: number, variation: Variation = {}): RunOptions {
       if (variation.linkOrder) for (const id of sim.servers) if (id !== sim.leader) sim.network.reset(sim.leader!, id);
       for (let i = variation.clients ?? drawClients(seed); i > 0; i--) sim.client();
     },
-    scenario: (sim, control) => run(sim, control, { ...variation, ensemble }, 8 * initLimit * tickTime + 4 * syncLimit * tickTime + 20_000),
+    scenario: (sim, control) =>
+      run(sim, control, { ...variation, ensemble }, 8 * initLimit * tickTime + 4 * syncLimit * tickTime + 20_000),
   };
 }
 
@@ -97,7 +111,10 @@ function askForLinkOrder(sim: Simulation): void {
 /** How many processes have their sessions over the wire. */
 const drawClients = (seed: number): number => new Chance(seed, 'clients').pick([0, 0, 1, 2, 3]);
 
-/** Where clients are in the servers' processes: mostly everywhere. With clients at one server alone nothing covers up what only that server has; and with none of them those over the wire are alone. */
+/**
+ * Where clients are in the servers' processes: mostly everywhere. With clients at one server alone nothing covers up
+ * what only that server has; and with none of them those over the wire are alone.
+ */
 function drawPlaces(sim: Simulation): readonly number[] {
   const chance = new Chance(sim.seed, 'places');
   if (sim.clients.length > 1 && chance.fork('none').chance(0.4)) return [];
@@ -105,7 +122,12 @@ function drawPlaces(sim: Simulation): readonly number[] {
   return [chance.chance(0.7) ? Math.max(...sim.participants) : chance.pick(sim.servers)];
 }
 
-async function run(sim: Simulation, control: RunControl, variation: Variation, patience: number): Promise<Map<string, number>> {
+async function run(
+  sim: Simulation,
+  control: RunControl,
+  variation: Variation,
+  patience: number,
+): Promise<Map<string, number>> {
   const { reconfigEnabled: changesMembers = false, containerCheckInterval = 60_000 } = variation.ensemble ?? {};
   const workload = new Workload({
     chance: new Chance(sim.seed, 'workload'),
@@ -131,7 +153,12 @@ async function run(sim: Simulation, control: RunControl, variation: Variation, p
   await within(sim, patience, 'everybody serves', allServe);
   const gray = new Chance(sim.seed, 'gray');
   if (!changesMembers && gray.chance(0.25)) {
-    await grayMinority(sim, gray, drawLost(sim, gray, new QuorumRules(sim.specs.filter(isVoter))), variation.ensemble ?? {});
+    await grayMinority(
+      sim,
+      gray,
+      drawLost(sim, gray, new QuorumRules(sim.specs.filter(isVoter))),
+      variation.ensemble ?? {},
+    );
     await within(sim, patience, 'everybody serves after gray failures', allServe);
   }
   // The clients' pauses run out as well.
@@ -155,11 +182,15 @@ class CleanLinks extends Blind {
   }
 
   override did(server: number, what: Deed): void {
-    if (what === 'badInput') this.#sim.kernel.fail(new Violation('NoBadInput', `server ${server} can't read what another has sent`));
+    if (what === 'badInput')
+      this.#sim.kernel.fail(new Violation('NoBadInput', `server ${server} can't read what another has sent`));
   }
 }
 
-/** NoGapAfterTrunc: proposals continue where a TRUNC has cut. A follower hides a gap by reconnecting, so no other check sees it. */
+/**
+ * NoGapAfterTrunc: proposals continue where a TRUNC has cut. A follower hides a gap by reconnecting, so no other check
+ * sees it.
+ */
 function noGapAfterTrunc(sim: Simulation): Partial<Probe> {
   const cuts = new Map<number, { link: number; zxid: Zxid }>();
   return {
@@ -171,7 +202,12 @@ function noGapAfterTrunc(sim: Simulation): Partial<Probe> {
       cuts.delete(to);
       const { zxid } = message.entry;
       if (compareZxid(zxid, cut.zxid) > 0 && !followsInHistory(cut.zxid, zxid))
-        sim.kernel.fail(new Violation('NoGapAfterTrunc', `server ${to} gets ${formatZxid(zxid)} after a TRUNC to ${formatZxid(cut.zxid)}`));
+        sim.kernel.fail(
+          new Violation(
+            'NoGapAfterTrunc',
+            `server ${to} gets ${formatZxid(zxid)} after a TRUNC to ${formatZxid(cut.zxid)}`,
+          ),
+        );
     },
   };
 }
@@ -192,7 +228,10 @@ function drawBounded(sim: Simulation, duration: number): WorkloadPlan {
   return { ...plan, pause: [0, Math.max(plan.pause[1], pause)] };
 }
 
-/** Safety is not enough: with nothing but a quorum left there must be progress, and whoever is cut off from it must know that. */
+/**
+ * Safety is not enough: with nothing but a quorum left there must be progress, and whoever is cut off from it must know
+ * that.
+ */
 async function core(sim: Simulation, control: RunControl, changesMembers: boolean, patience: number): Promise<void> {
   const chance = new Chance(sim.seed, 'core');
   if (!control.mayLose) return;
@@ -239,14 +278,17 @@ async function guideStrays(sim: Simulation, patience: number): Promise<void> {
   if (leader === undefined || membersOf(sim) !== null) return;
   const { members } = sim.node(leader);
   for (const id of sim.servers) {
-    if (sim.isUp(id) && !sim.serves(id, leader) && !knowsOneOf(sim.node(id).members.servers, members.servers, id)) sim.guide(id, members);
+    if (sim.isUp(id) && !sim.serves(id, leader) && !knowsOneOf(sim.node(id).members.servers, members.servers, id))
+      sim.guide(id, members);
   }
 }
 
 /** Whether server `id` knows another one where it is, as a participant: it asks no others for the leader. */
 const knowsOneOf = (known: readonly ServerSpec[], present: readonly ServerSpec[], id: number): boolean =>
   present.some(
-    (server) => server.id !== id && known.some((one) => isVoter(one) && one.id === server.id && one.electionPort === server.electionPort),
+    (server) =>
+      server.id !== id &&
+      known.some((one) => isVoter(one) && one.id === server.id && one.electionPort === server.electionPort),
   );
 
 /** Somebody can open and close a session. */
@@ -264,7 +306,8 @@ async function writes(sim: Simulation, chance: Chance, servers: readonly number[
     } catch (error) {
       if (sim.failure !== null || !(error instanceof ZabError)) throw error;
     }
-    if (sim.now > deadline) throw new Violation('Liveness', `servers ${servers} alone can write nothing within ${patience} ms`);
+    if (sim.now > deadline)
+      throw new Violation('Liveness', `servers ${servers} alone can write nothing within ${patience} ms`);
     await sim.advance(100);
   }
 }
@@ -293,7 +336,9 @@ async function beginChange(
   const begun = (): void => {
     isUnderWay = true;
   };
-  sim.addProbe({ appending: (_server, entries) => entries.some((entry) => txnOf(entry).header.type === Op.reconfig) && begun() });
+  sim.addProbe({
+    appending: (_server, entries) => entries.some((entry) => txnOf(entry).header.type === Op.reconfig) && begun(),
+  });
   sim.node(leader!).reconfigure({ servers: next }).then(begun, begun);
   await within(sim, patience, 'the leader answers a change of members', () => isUnderWay);
   await sim.advance(chance.between(0, chance.pick([2, 10, 50])));
@@ -318,7 +363,10 @@ async function within(sim: Simulation, ms: number, what: string, condition: () =
   } catch (error) {
     throw (
       sim.failure ??
-      new Violation('Liveness', `not within ${ms} simulated ms after the faults: ${what}; ${sim.states()} (${(error as Error).name})`)
+      new Violation(
+        'Liveness',
+        `not within ${ms} simulated ms after the faults: ${what}; ${sim.states()} (${(error as Error).name})`,
+      )
     );
   }
 }
@@ -328,6 +376,7 @@ function countsOf(statistics: WorkloadStatistics): Map<string, number> {
   for (const [kind, outcomes] of Object.entries(statistics.calls))
     for (const [outcome, count] of Object.entries(outcomes)) counts.set(`${kind}: ${outcome}`, count);
   const { committed, sessions, resumed, expired, watchEvents, untold } = statistics;
-  for (const [name, count] of Object.entries({ committed, sessions, resumed, expired, watchEvents, untold })) counts.set(name, count);
+  for (const [name, count] of Object.entries({ committed, sessions, resumed, expired, watchEvents, untold }))
+    counts.set(name, count);
   return counts;
 }

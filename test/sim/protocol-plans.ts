@@ -7,8 +7,8 @@ import type { Plan } from './proof.ts';
 import { withThresholds } from './tiny-sizes.ts';
 
 /**
- * A server that has missed commits is elected, and meets voters with a longer history. Outdated votes can cause that. Here its votes
- * overstate its history, because safety must not depend on whom the election names.
+ * A server that has missed commits is elected, and meets voters with a longer history. Outdated votes can cause that.
+ * Here its votes overstate its history, because safety must not depend on whom the election names.
  */
 export const longerHistory: Plan = narrow({
   ensemble: { election: 'fast' },
@@ -34,7 +34,9 @@ export const longerHistory: Plan = narrow({
   }),
 });
 
-/** The first ACKEPOCH of each follower is lost with its link, so it returns to an epoch that it has already accepted. */
+/**
+ * The first ACKEPOCH of each follower is lost with its link, so it returns to an epoch that it has already accepted.
+ */
 export const lostPromises: Plan = narrow({
   ticks: 40,
   script: rounds(async (sim, _chance, leader) => {
@@ -51,7 +53,9 @@ export const lostPromises: Plan = narrow({
   }),
 });
 
-/** A deposed leader has the highest zxid, and the only server that it can reach has a later epoch without a transaction. */
+/**
+ * A deposed leader has the highest zxid, and the only server that it can reach has a later epoch without a transaction.
+ */
 export const emptyEpoch: Plan = (seed) =>
   narrow({
     ensemble: { election: seed % 2 === 0 ? 'basic' : 'fast' },
@@ -59,7 +63,9 @@ export const emptyEpoch: Plan = (seed) =>
     script: rounds(async (sim, _chance, leader, others) => {
       sim.partition([leader], others);
       const { epoch } = sim.node(leader);
-      sim.filterSends((_from, _to, message) => message.type !== Packet.PROPOSAL || epochOf(message.entry.zxid) <= epoch);
+      sim.filterSends(
+        (_from, _to, message) => message.type !== Packet.PROPOSAL || epochOf(message.entry.zxid) <= epoch,
+      );
       await sim.until(() => others.includes(sim.leader!), 100 * TICK);
       const next = sim.leader!;
       sim.heal();
@@ -71,7 +77,10 @@ export const emptyEpoch: Plan = (seed) =>
     }),
   })(seed);
 
-/** ACKs of proposals are lost for a while, and then a follower reconnects or restarts. At times it hears nothing after a TRUNC, and loses power. */
+/**
+ * ACKs of proposals are lost for a while, and then a follower reconnects or restarts. At times it hears nothing after a
+ * TRUNC, and loses power.
+ */
 const returnWithTails = rounds(async (sim, chance, leader, [follower, other]) => {
   const isLost = (to: number, message: QuorumMessage): boolean =>
     to === leader && message.type === Packet.ACK && counterOf(message.zxid) !== 0;
@@ -192,5 +201,8 @@ const withLaggingVoter: Plan = narrow({
   }),
 });
 
-/** The leader dies with proposals in flight, and its successor needs the vote of a server that only a snapshot brings up to date. */
+/**
+ * The leader dies with proposals in flight, and its successor needs the vote of a server that only a snapshot brings up
+ * to date.
+ */
 export const laggingVoters: Plan = (seed) => withThresholds({ logSyncBytes: 1 }, withLaggingVoter(seed));

@@ -49,7 +49,11 @@ const KINDS: readonly FaultKind[] = [
 export function restores(seed: number): RunOptions {
   const chance = new Chance(seed, 'restores');
   const { simulation, duration, faults } = proof(seed, {
-    faults: (_, { tickTime }) => ({ kinds: KINDS, density: chance.pick([1, 4, 10]) * (500 / tickTime), longest: 10 * tickTime }),
+    faults: (_, { tickTime }) => ({
+      kinds: KINDS,
+      density: chance.pick([1, 4, 10]) * (500 / tickTime),
+      longest: 10 * tickTime,
+    }),
   });
   return { simulation, duration, faults, scenario: (sim, control) => new RestoreRun(sim).run(control) };
 }
@@ -66,7 +70,8 @@ interface Attempt {
 }
 
 type Znodes = (readonly [path: string, znode: ZnodeData])[];
-const written = (tree: Pick<TreeReader, 'walk'>): Znodes => [...tree.walk('/')].filter(([path]) => path.startsWith('/w'));
+const written = (tree: Pick<TreeReader, 'walk'>): Znodes =>
+  [...tree.walk('/')].filter(([path]) => path.startsWith('/w'));
 const textOf = (znodes: Znodes): string =>
   znodes
     .map(([path, znode]) => `${path}=${znode.text()}`)
@@ -170,14 +175,21 @@ class RestoreRun {
     const point = restorePoint(tree.table);
     const where = `server ${server} at ${formatZxid(tree.lastZxid)}, after the restore ${formatZxid(point)},`;
     if (!point.isZero()) {
-      const attempt = this.#attempts.find(({ state, pointBefore }) => !pointBefore.eq(point) && restorePoint(state.tree.table).eq(point));
+      const attempt = this.#attempts.find(
+        ({ state, pointBefore }) => !pointBefore.eq(point) && restorePoint(state.tree.table).eq(point),
+      );
       const old = textOf(written(tree).filter(([, { stat }]) => stat.czxid.lte(point)));
-      this.#require(old === attempt?.content, 'RestoredState', `${where} has [${old}] instead of [${attempt?.content}]`);
+      this.#require(
+        old === attempt?.content,
+        'RestoredState',
+        `${where} has [${old}] instead of [${attempt?.content}]`,
+      );
       if (attempt !== undefined) this.#effective.set(attempt, point);
     }
     this.#require(!this.#hasRestoreIn(point, tree.lastZxid), 'RestoredState', `${where} lacks a later restore`);
     for (const [path, zxid] of this.#acknowledged) {
-      if (zxid.gt(point) && zxid.lte(tree.lastZxid)) this.#require(tree.has(path), 'RestoredState', `${where} lacks ${path}`);
+      if (zxid.gt(point) && zxid.lte(tree.lastZxid))
+        this.#require(tree.has(path), 'RestoredState', `${where} lacks ${path}`);
     }
   }
 
@@ -191,14 +203,19 @@ class RestoreRun {
     while (!this.#isQuiet) {
       await sleep(chance.below(2 * this.#sim.tickTime));
       try {
-        if (session === undefined || session.state === 'expired') [session, first] = [await node.openSession(), undefined];
+        if (session === undefined || session.state === 'expired')
+          [session, first] = [await node.openSession(), undefined];
         const floor = [...this.#effective.keys()].map(({ issued }) => issued).reduce(maxZxid, this.#latest);
         const mode = chance.chance(0.2) ? 'ephemeral' : 'persistent';
         const { path, stat } = await session.create(`/w${++this.#writes}`, 'own', { mode });
         const what = `${path} has ${formatZxid(stat.czxid)}`;
         first ??= stat.czxid;
         this.#require(stat.czxid.gt(floor), 'ZxidsGrow', `${what}, after ${formatZxid(floor)} was issued`);
-        this.#require(!this.#hasRestoreIn(first, stat.czxid), 'RestoreEndsSessions', `${what}, by a session of ${formatZxid(first)}`);
+        this.#require(
+          !this.#hasRestoreIn(first, stat.czxid),
+          'RestoreEndsSessions',
+          `${what}, by a session of ${formatZxid(first)}`,
+        );
         this.#latest = maxZxid(this.#latest, stat.czxid);
         if (mode === 'persistent') this.#acknowledged.set(path, stat.czxid);
       } catch (error) {
@@ -218,7 +235,8 @@ class RestoreRun {
     node.watch('/', update, { recursive: true });
     while (node.role !== 'stopped') {
       const [kept, shown] = [textOf([...copy].filter(([path]) => path.startsWith('/w'))), textOf(written(node.tree))];
-      if (node.serving) this.#require(kept === shown, 'WatchesFollow', `server ${server} has [${shown}], its watch knows [${kept}]`);
+      if (node.serving)
+        this.#require(kept === shown, 'WatchesFollow', `server ${server} has [${shown}], its watch knows [${kept}]`);
       await sleep(2 * this.#sim.tickTime);
     }
   }

@@ -9,8 +9,16 @@ function unlessRefused(error: unknown): undefined {
   if (!(error instanceof ZabError)) throw error;
 }
 
-/** Sessions own these ephemerals in turn, with a `gap` in ms between two. Each changes the first one just before it closes. */
-async function ownInTurn({ node, chance, sleep }: Program, paths: readonly string[], gap: number, isOver: () => boolean): Promise<void> {
+/**
+ * Sessions own these ephemerals in turn, with a `gap` in ms between two. Each changes the first one just before it
+ * closes.
+ */
+async function ownInTurn(
+  { node, chance, sleep }: Program,
+  paths: readonly string[],
+  gap: number,
+  isOver: () => boolean,
+): Promise<void> {
   const own = chance.fork(paths[0]);
   while (!isOver()) {
     const session = await node.openSession().catch(unlessRefused);
@@ -43,23 +51,31 @@ const overFuzzySnapshots: Plan = narrow({
 });
 
 /** Servers restart from snapshots during which much has changed, and closeSession lists all ephemerals, few or none. */
-export const fuzzySnapshots: Plan = (seed) => withThresholds({ closeSessionBytes: [1000, 0, 30][seed % 3] }, overFuzzySnapshots(seed));
+export const fuzzySnapshots: Plan = (seed) =>
+  withThresholds({ closeSessionBytes: [1000, 0, 30][seed % 3] }, overFuzzySnapshots(seed));
 
 const bySnapshot: Plan = narrow({
   simulation: { syncPause: 2 },
   ensemble: { commitLogCount: 1 },
   workload: { nodeWatch: 1, oneShot: 0.5, keys: 2, sessionCalls: [100, 1000] },
-  faults: every(8, (at, chance, { servers }) => [{ at, kind: 'isolate', servers: [chance.pick(servers)], ms: 4 * TICK }]),
+  faults: every(8, (at, chance, { servers }) => [
+    { at, kind: 'isolate', servers: [chance.pick(servers)], ms: 4 * TICK },
+  ]),
   script: async (sim, chance, control) => {
     const after = trigger(sim, control);
-    sim.addProbe({ installing: (id) => chance.chance(0.5) && after(chance.below(15), () => reboot(sim, id, chance.chance(0.5))) });
+    sim.addProbe({
+      installing: (id) => chance.chance(0.5) && after(chance.below(15), () => reboot(sim, id, chance.chance(0.5))),
+    });
   },
 });
 
 /** Every server that has missed something gets a snapshot in many slices, and some die while they install it. */
 export const snapshotSyncs: Plan = (seed) => withThresholds({ logSyncBytes: 1, syncSliceZnodes: 1 }, bySnapshot(seed));
 
-/** A process dies between a write and its sync, and the next one loses power soon after its start or after it has stored an epoch. */
+/**
+ * A process dies between a write and its sync, and the next one loses power soon after its start or after it has stored
+ * an epoch.
+ */
 export const doubleCrashes: Plan = narrow({
   simulation: { diskLatency: [0.02, 10] },
   script: async (sim, chance, control) => {

@@ -98,7 +98,10 @@ export function resetThresholds(): void {
   Object.assign(THRESHOLDS, PRODUCTION);
 }
 
-/** The run with other thresholds. They are set each time it starts, also when it is repeated. Those in `ending` end with the faults. */
+/**
+ * The run with other thresholds. They are set each time it starts, also when it is repeated. Those in `ending` end with
+ * the faults.
+ */
 export function withThresholds(
   values: Partial<Thresholds>,
   run: RunOptions,
@@ -133,5 +136,8 @@ export function tinySizes(seed: number): RunOptions {
   };
   const simulation = chance.chance(0.2) ? { threadLatency: [0.01, 5] as const } : {};
   // A value of 300 kB in tiny pieces would outlast every timeout.
-  return withThresholds(drawThresholds(chance), proof(seed, { simulation, ensemble, faults, workload: { largeSize: 5000 } }));
+  return withThresholds(
+    drawThresholds(chance),
+    proof(seed, { simulation, ensemble, faults, workload: { largeSize: 5000 } }),
+  );
 }

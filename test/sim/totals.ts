@@ -9,7 +9,15 @@ export interface Totals {
   readonly clients: Record<string, number>;
 }
 
-export const emptyTotals = (): Totals => ({ runs: 0, events: 0, simulatedMs: 0, failed: [], faults: {}, transitions: {}, clients: {} });
+export const emptyTotals = (): Totals => ({
+  runs: 0,
+  events: 0,
+  simulatedMs: 0,
+  failed: [],
+  faults: {},
+  transitions: {},
+  clients: {},
+});
 
 export function addTo(totals: Totals, more: Totals): void {
   totals.runs += more.runs;

@@ -38,7 +38,14 @@ class Soak {
           for (const [path, what] of note as Acknowledged[]) this.#acknowledged.set(path, what);
         };
         // Small numbers, so that snapshots, purges and every kind of synchronisation happen often.
-        const options = { election: this.election, tickTime: 200, initLimit: 100, syncLimit: 50, snapCount: 3000, commitLogCount: 300 };
+        const options = {
+          election: this.election,
+          tickTime: 200,
+          initLimit: 100,
+          syncLimit: 50,
+          snapCount: 3000,
+          commitLogCount: 300,
+        };
         await replica.call('start', {
           id,
           servers: this.servers,
@@ -82,7 +89,10 @@ class Soak {
     return problems;
   }
 
-  /** The trees of all at one and the same time: sessions of those that were killed still expire, and take their ephemeral znodes with them. */
+  /**
+   * The trees of all at one and the same time: sessions of those that were killed still expire, and take their
+   * ephemeral znodes with them.
+   */
   async #trees(replicas: readonly Child<SoakHandlers>[]): Promise<Contents['znodes'][]> {
     for (let tries = 1; ; tries++) {
       await Promise.all(replicas.map((replica) => replica.call('sync', undefined)));
@@ -99,7 +109,11 @@ class Soak {
 
 async function main(): Promise<void> {
   const { values } = parseArgs({
-    options: { rounds: { type: 'string', default: '20' }, election: { type: 'string', default: 'fast' }, help: { type: 'boolean' } },
+    options: {
+      rounds: { type: 'string', default: '20' },
+      election: { type: 'string', default: 'fast' },
+      help: { type: 'boolean' },
+    },
   });
   if (values.help) return console.log(USAGE);
   const rounds = Number(values.rounds);

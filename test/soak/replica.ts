@@ -4,7 +4,10 @@ import { ReplicaProcess } from '../../examples/support/replica.ts';
 
 /* One replica of the soak, in a process of its own, with clients that write to it until they are told to stop. */
 
-/** What the parent hears of a path: the czxid of an acknowledged create, that a delete was sent, that it was acknowledged. */
+/**
+ * What the parent hears of a path: the czxid of an acknowledged create, that a delete was sent, that it was
+ * acknowledged.
+ */
 export type Acknowledged = readonly [path: string, czxid: string | 'deleting' | 'deleted'];
 
 const replica = new ReplicaProcess();
@@ -28,7 +31,8 @@ async function write(node: EnsembleNode, prefix: string): Promise<void> {
   let session: Session | undefined;
   for (let n = 1; !stopping; n++) {
     try {
-      if (session === undefined || session.state === 'expired' || session.state === 'closed') session = await node.openSession();
+      if (session === undefined || session.state === 'expired' || session.state === 'closed')
+        session = await node.openSession();
       const path = `${prefix}-${n}`;
       if (n % 7 === 0) {
         await session.create(path, 'mine', { mode: 'ephemeral' });
@@ -41,7 +45,8 @@ async function write(node: EnsembleNode, prefix: string): Promise<void> {
       await session.delete(path);
       tell(path, 'deleted');
     } catch (error) {
-      if (!(error instanceof ZabError) || !['CONNECTION_LOSS', 'SESSION_EXPIRED', 'NODE_STOPPED'].includes(error.code)) throw error;
+      if (!(error instanceof ZabError) || !['CONNECTION_LOSS', 'SESSION_EXPIRED', 'NODE_STOPPED'].includes(error.code))
+        throw error;
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
   }

@@ -4,8 +4,8 @@ import { systemClock } from '../../src/seams/system-clock.ts';
 import { SampleSource, StorageCalls, sampleEntry } from '../../src/testing/conformance/storage-kit.ts';
 
 /*
- * A process that opens the data directory given to it and appends until it is killed. It prints `<what> <zxid counter>` lines, for entries that were
- * reported durable, and for snapshots.
+ * A process that opens the data directory given to it and appends until it is killed. It prints `<what> <zxid counter>`
+ * lines, for entries that were reported durable, and for snapshots.
  */
 const [, , dataDir] = process.argv;
 const calls = new StorageCalls(fileStorage({ dataDir, preAllocSize: 65536, logSizeLimit: 40_000 }), systemClock());

@@ -54,7 +54,8 @@ it('only an accepted epoch is written beside a configuration', async () => {
   calls.isRecovered = true;
   let finish = (): void => {};
   // Time enough for the call behind to begin, if nothing keeps it from that.
-  const finishLater = (turns: number): void => void setImmediate(() => (turns === 0 ? finish() : finishLater(turns - 1)));
+  const finishLater = (turns: number): void =>
+    void setImmediate(() => (turns === 0 ? finish() : finishLater(turns - 1)));
   const slow = (): Steps<void> =>
     step((done) => {
       seen.push('config begins');

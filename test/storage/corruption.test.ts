@@ -12,9 +12,11 @@ const z = makeZxid;
 const NEWEST = `${V2}/log.300000001`;
 const WATERMARK = `${V2}/zab-ensemble.watermark`;
 const CONFIG_PATH = '/d/zab-ensemble.config';
-const endOfRecord = (count: number): number => LOG_HEADER_BYTES + count * (sampleEntry(1, 1).bytes.length + RECORD_OVERHEAD);
+const endOfRecord = (count: number): number =>
+  LOG_HEADER_BYTES + count * (sampleEntry(1, 1).bytes.length + RECORD_OVERHEAD);
 const cut = (disk: LabDisk, path: string, size: number): void => disk.put(path, disk.get(path)!.slice(0, size));
-const contentOf = (disk: LabDisk): string[] => disk.list().map((path) => `${path} ${Buffer.from(disk.get(path)!).toString('hex')}`);
+const contentOf = (disk: LabDisk): string[] =>
+  disk.list().map((path) => `${path} ${Buffer.from(disk.get(path)!).toString('hex')}`);
 
 const DAMAGES: Record<string, (disk: LabDisk) => void> = {
   'a flipped bit in the last record': (disk) => flip(disk, NEWEST, endOfRecord(4) - 9),
@@ -50,7 +52,13 @@ describe.each(['stop', 'kill', 'power loss'])('after a %s', (ending) => {
     await calls.close();
     await calls.open();
     const identity = name.includes('identity') ? undefined : 'ours';
-    expect(await calls.recover()).toMatchObject({ lastZxid: z(0, 0), acceptedEpoch: 7, currentEpoch: 0, whenEmpty: 'wait', identity });
+    expect(await calls.recover()).toMatchObject({
+      lastZxid: z(0, 0),
+      acceptedEpoch: 7,
+      currentEpoch: 0,
+      whenEmpty: 'wait',
+      identity,
+    });
     expect(calls.config).toBe(name.includes('configuration') ? undefined : CONFIG);
   });
 });
@@ -106,7 +114,9 @@ describe('the watermark', () => {
     await calls.setAcceptedEpoch(8);
     await calls.setCurrentEpoch(8);
     await calls.append(sampleEntry(8, 1));
-    expect(new Set(disk.journal.slice(from).filter((line) => line.includes(WATERMARK)))).toEqual(new Set([`write ${WATERMARK}`]));
+    expect(new Set(disk.journal.slice(from).filter((line) => line.includes(WATERMARK)))).toEqual(
+      new Set([`write ${WATERMARK}`]),
+    );
   });
 });
 
@@ -114,7 +124,10 @@ it('every truncation is logged with its zxids', async () => {
   const logger = vi.fn();
   const { disk, calls } = await filled('/d', logger);
   await calls.truncate(z(3, 3));
-  expect(logger).toHaveBeenCalledWith('info', 'truncating the log', { lastKept: '0x300000003', lastDropped: '0x300000004' });
+  expect(logger).toHaveBeenCalledWith('info', 'truncating the log', {
+    lastKept: '0x300000003',
+    lastDropped: '0x300000004',
+  });
   await calls.append(...sampleEntries(4, 1, 3, '', 1500));
   const torn = new LabDisk(1, disk.image());
   torn.put(`${V2}/log.400000001`, torn.get(`${V2}/log.400000001`)!.fill(0, 512, 1024));
@@ -131,13 +144,17 @@ it('an unsupported format and an I/O error are not corruption', async () => {
   await expect((await opened(failing)).recover()).rejects.toMatchObject({ code: 'EIO' });
   disk.remove(`${V2}/snapshot.100000002`);
   disk.put(`${V2}/snapshot.100000002.snappy`, Buffer.from('packed'));
-  await expect((await opened(disk)).recover()).rejects.toMatchObject({ name: 'Error', message: expect.stringContaining('snappy') });
+  await expect((await opened(disk)).recover()).rejects.toMatchObject({
+    name: 'Error',
+    message: expect.stringContaining('snappy'),
+  });
 });
 
 it('a start deletes only its own temporary files', async () => {
   const disk = new LabDisk();
   const others = ['/d/tmp.1f', '/d/tmp.cache/a', '/d/tmp.db', `${V2}/tmp.notes`, '/l/tmp.db'];
-  for (const path of [...others, '/d/myid.tmp', `${V2}/tmp.1f`, '/l/version-2/tmp.log.1f']) disk.put(path, Buffer.from('x'));
+  for (const path of [...others, '/d/myid.tmp', `${V2}/tmp.1f`, '/l/version-2/tmp.log.1f'])
+    disk.put(path, Buffer.from('x'));
   await opened(disk, '/l');
   expect(disk.list().filter((path) => path.includes('tmp'))).toEqual(others);
 });

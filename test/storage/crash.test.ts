@@ -49,7 +49,10 @@ class Driver {
   async append(epoch: number, from: number, to: number, mark = ''): Promise<void> {
     const { base, entries } = this.#now;
     const all = sampleEntries(epoch, from, to, mark);
-    const prefixes = Array.from({ length: all.length + 1 }, (_, n) => ({ base, entries: [...entries, ...all.slice(0, n)] }));
+    const prefixes = Array.from({ length: all.length + 1 }, (_, n) => ({
+      base,
+      entries: [...entries, ...all.slice(0, n)],
+    }));
     await this.#change(prefixes, () =>
       Promise.all(
         all.map((entry, i) =>
@@ -65,12 +68,17 @@ class Driver {
   async truncate(zxid: Long): Promise<void> {
     const { base, entries } = this.#now;
     const kept = entries.filter((entry) => compareZxid(entry.zxid, zxid) <= 0).length;
-    const shorter = Array.from({ length: entries.length - kept + 1 }, (_, n) => ({ base, entries: entries.slice(0, entries.length - n) }));
+    const shorter = Array.from({ length: entries.length - kept + 1 }, (_, n) => ({
+      base,
+      entries: entries.slice(0, entries.length - n),
+    }));
     await this.#change(shorter, () => this.calls.truncate(zxid));
   }
 
   async install(zxid: Long): Promise<void> {
-    await this.#change([this.#now, { base: zxid, entries: [] }], () => this.calls.installSnapshot(new SampleSource(zxid, 200, 300)));
+    await this.#change([this.#now, { base: zxid, entries: [] }], () =>
+      this.calls.installSnapshot(new SampleSource(zxid, 200, 300)),
+    );
   }
 
   async save(zxid: Long): Promise<void> {
@@ -104,21 +112,26 @@ function verify(found: RecoveredHistory, { histories, accepted, current }: Allow
     return at >= 0 && JSON.stringify(rest) === JSON.stringify(found.entries);
   });
   if (fitting === undefined)
-    throw new Error(`${what}: history up to ${formatZxid(found.lastZxid)} from ${found.snapshot} is none of those up to ${lasts}`);
+    throw new Error(
+      `${what}: history up to ${formatZxid(found.lastZxid)} from ${found.snapshot} is none of those up to ${lasts}`,
+    );
   expect(found.acceptedEpoch, `${what}: accepted epoch`).toBeGreaterThanOrEqual(accepted[0]);
   expect(found.currentEpoch, `${what}: current epoch`).toBeGreaterThanOrEqual(current[0]);
   expect(found.currentEpoch).toBeLessThanOrEqual(found.acceptedEpoch);
   return fitting;
 }
 
-/** A reader of the log gets what belongs behind an entry, or an error, but never a part with a hole (ZOOKEEPER-2846). */
+/**
+ * A reader of the log gets what belongs behind an entry, or an error, but never a part with a hole (ZOOKEEPER-2846).
+ */
 async function verifyReads(calls: StorageCalls, entries: readonly LogEntry[], what: string): Promise<void> {
   const last = entries.at(-1)?.zxid ?? ZXID_NONE;
   // Not every entry each time: which ones changes with where the crash came.
   for (let i = what.length % 3; i < entries.length; i += 3) {
     const entry = entries[i];
     const read = await calls.readLog(entry.zxid, last).catch(() => null);
-    if (read !== null) expect(read, `${what}: the log after ${formatZxid(entry.zxid)}`).toEqual(entries.slice(i + 1).map(showEntry));
+    if (read !== null)
+      expect(read, `${what}: the log after ${formatZxid(entry.zxid)}`).toEqual(entries.slice(i + 1).map(showEntry));
   }
 }
 
@@ -129,7 +142,10 @@ const storageOn = (disk: LabDisk): StorageCalls =>
 const BESIDE = 'snapshots and purges beside appends';
 
 /** Scripts, each with what comes before the steps that are made to fail. */
-const SCRIPTS: Record<string, { before: (driver: Driver) => Promise<unknown>; script: (driver: Driver) => Promise<unknown> }> = {
+const SCRIPTS: Record<
+  string,
+  { before: (driver: Driver) => Promise<unknown>; script: (driver: Driver) => Promise<unknown> }
+> = {
   'the first start and the first appends': {
     before: async () => {},
     async script(driver) {
@@ -281,8 +297,8 @@ async function revive(disk: LabDisk, allowed: Allowed, what: string): Promise<vo
 }
 
 /**
- * The process starts again after a kill, on a system that still has in its cache what the disk has not: what it has then read counts as durable, for it tells others of it,
- * and so must be there after a power loss as well.
+ * The process starts again after a kill, on a system that still has in its cache what the disk has not: what it has
+ * then read counts as durable, for it tells others of it, and so must be there after a power loss as well.
  */
 async function restartThenLosePower(disk: LabDisk, what: string): Promise<void> {
   disk.machine.boot();
@@ -324,7 +340,9 @@ describe.each(Object.keys(SCRIPTS))('%s', (name) => {
     async (fault) => {
       for (let step = 1; ; step++) {
         const disk = new LabDisk(step);
-        const { driver, outcome } = await play(disk, name, () => disk.failOn(step, fault, step % 2 === 0 ? Number.POSITIVE_INFINITY : 1));
+        const { driver, outcome } = await play(disk, name, () =>
+          disk.failOn(step, fault, step % 2 === 0 ? Number.POSITIVE_INFINITY : 1),
+        );
         if (disk.counts[fault] === 0) break;
         const what = `step ${step} (${disk.journal.at(-1)})`;
         if (outcome instanceof Error) expect(outcome.message, what).toMatch(fault);

@@ -5,7 +5,10 @@ import { TreeLoader } from '../../src/tree/tree-loader.ts';
 import { Past, type PastFile } from '../scenarios/past.ts';
 import { LabDisk } from '../testing/lab-disk.ts';
 
-/** Finds out whether an entry follows a snapshot that has begun and not ended: programs with a sink of their own would keep a part of it. */
+/**
+ * Finds out whether an entry follows a snapshot that has begun and not ended: programs with a sink of their own would
+ * keep a part of it.
+ */
 class StrictRecovery extends TreeRecovery {
   #isOpen = false;
 

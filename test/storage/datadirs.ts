@@ -16,7 +16,8 @@ export const DIRECTORIES = [
   'standalone-snappy',
 ];
 
-const vector = (name: string): Buffer => readFileSync(fileURLToPath(new URL(`../vectors/datadir/${name}`, import.meta.url)));
+const vector = (name: string): Buffer =>
+  readFileSync(fileURLToPath(new URL(`../vectors/datadir/${name}`, import.meta.url)));
 
 export interface DecodedRecord {
   readonly offset: number;
@@ -58,7 +59,8 @@ export function unpack(name: string): Map<string, Buffer> {
   const tar = gunzipSync(vector(`${name}.tar.gz`));
   const files = new Map<string, Buffer>();
   for (let at = 0; at + 512 <= tar.length && tar[at] !== 0; ) {
-    const field = (from: number, length: number): string => tar.toString('latin1', at + from, at + from + length).replace(/\0.*$/s, '');
+    const field = (from: number, length: number): string =>
+      tar.toString('latin1', at + from, at + from + length).replace(/\0.*$/s, '');
     const size = Number.parseInt(field(124, 12).trim() || '0', 8);
     const body = tar.subarray(at + 512, at + 512 + size);
     if (field(156, 1) === '0' || field(156, 1) === '') files.set(field(0, 100).replace(/^(?:\.\/)?[^/]*\//, ''), body);

@@ -31,7 +31,11 @@ test('every call succeeds durably if two of three file descriptors are refused, 
 
   const after = new LabDisk(1, disk.image()).storage(OPTIONS);
   await after.open();
-  expect(await after.recover()).toMatchObject({ lastZxid: makeZxid(1, 8), snapshotZxid: makeZxid(1, 5), currentEpoch: 1 });
+  expect(await after.recover()).toMatchObject({
+    lastZxid: makeZxid(1, 8),
+    snapshotZxid: makeZxid(1, 5),
+    currentEpoch: 1,
+  });
 });
 
 test('a store closes while calls wait for a file descriptor, and reports none of them as durable', async () => {

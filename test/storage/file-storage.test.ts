@@ -32,7 +32,10 @@ async function recovered(disk: LabDisk): Promise<RecoveredHistory> {
 }
 
 /** What a fresh store leaves after `work`. */
-async function worked(work: (calls: StorageCalls) => Promise<unknown>, options: Partial<FileStorageOptions> = {}): Promise<LabDisk> {
+async function worked(
+  work: (calls: StorageCalls) => Promise<unknown>,
+  options: Partial<FileStorageOptions> = {},
+): Promise<LabDisk> {
   const disk = new LabDisk();
   const calls = on(disk, options);
   await calls.open();
@@ -80,7 +83,10 @@ describe('the end of the newest log', () => {
 
   it('may be a file that was only begun', async () => {
     for (const size of [0, 1, 7, 8, 15, 16, 17, 40]) {
-      const begun = Buffer.concat([logFile([sampleEntry(1, 5)]).subarray(0, size), Buffer.alloc(size % 2 === 0 ? 0 : 500)]);
+      const begun = Buffer.concat([
+        logFile([sampleEntry(1, 5)]).subarray(0, size),
+        Buffer.alloc(size % 2 === 0 ? 0 : 500),
+      ]);
       const disk = diskWith({ 'log.100000001': whole, 'log.100000005': begun });
       const calls = on(disk);
       await calls.open();
@@ -93,7 +99,10 @@ describe('the end of the newest log', () => {
 });
 
 describe('damage anywhere else is refused with file and offset, and nothing is touched', () => {
-  const parts = { 'log.100000001': logFile(sampleEntries(1, 1, 5)), 'log.100000006': logFile(sampleEntries(1, 6, 9), 900) };
+  const parts = {
+    'log.100000001': logFile(sampleEntries(1, 1, 5)),
+    'log.100000006': logFile(sampleEntries(1, 6, 9), 900),
+  };
 
   async function refused(files: Record<string, Buffer>, message: RegExp): Promise<void> {
     const disk = diskWith(files);
@@ -124,13 +133,19 @@ describe('damage anywhere else is refused with file and offset, and nothing is t
 
   it('a missing file, and missing records at the start of a file', async () => {
     const third = { 'log.10000000a': logFile(sampleEntries(1, 10, 12)) };
-    await refused({ 'log.100000001': parts['log.100000001'], ...third }, /log\.10000000a: after 0x100000005 .*0x10000000a at offset 16/);
+    await refused(
+      { 'log.100000001': parts['log.100000001'], ...third },
+      /log\.10000000a: after 0x100000005 .*0x10000000a at offset 16/,
+    );
     await refused({ 'log.200000001': logFile([...sampleEntries(2, 2, 3)]) }, /missing before 0x200000002/);
   });
 
   it('an older file that is torn, if the history does not go on where it broke off', async () => {
     const torn = parts['log.100000001'].subarray(0, -20);
-    await refused({ 'log.100000001': torn, 'log.200000001': logFile(sampleEntries(2, 1, 2)) }, /log\.100000001: damaged at offset/);
+    await refused(
+      { 'log.100000001': torn, 'log.200000001': logFile(sampleEntries(2, 1, 2)) },
+      /log\.100000001: damaged at offset/,
+    );
     const resumed = diskWith({ 'log.100000001': torn, 'log.100000005': logFile(sampleEntries(1, 5, 9)) });
     expect((await recovered(resumed)).entries).toEqual(shown(sampleEntries(1, 1, 9)));
   });
@@ -170,7 +185,8 @@ describe('a history without its snapshot', () => {
   });
 
   it('does not jump over a hole between epochs that only a damaged snapshot covered', async () => {
-    // As a ZooKeeper 3.8 follower leaves it after SNAP: the old log stays, ends at 1.5, and goes on at 2.1; the snapshot stood at 1.9 (ZOOKEEPER-2846).
+    // As a ZooKeeper 3.8 follower leaves it after SNAP: the old log stays, ends at 1.5, and goes on at 2.1; the
+    // snapshot stood at 1.9 (ZOOKEEPER-2846).
     const disk = await worked((calls) => calls.saveSnapshot(new SampleSource(z(1, 9))));
     disk.put(`${V2}/log.100000001`, logFile(sampleEntries(1, 1, 5)));
     disk.put(`${V2}/log.200000001`, logFile(sampleEntries(2, 1, 5)));
@@ -185,14 +201,19 @@ describe('a history without its snapshot', () => {
 describe('a snapshot that cannot be unpacked here', () => {
   it('is named with the reason, and passed over where an older history leads to it', async () => {
     const packed = { 'snapshot.100000003.gz': Buffer.from([0x1f, 0x8b, 8, 0]) };
-    await expect(recovered(diskWith(packed))).rejects.toThrow(/snapshot\.100000003\.gz.*compressed with gzip, and this storage has no/);
+    await expect(recovered(diskWith(packed))).rejects.toThrow(
+      /snapshot\.100000003\.gz.*compressed with gzip, and this storage has no/,
+    );
     const whole = diskWith({ ...packed, 'log.100000001': logFile(sampleEntries(1, 1, 4)) });
     expect((await recovered(whole)).entries).toEqual(shown(sampleEntries(1, 1, 4)));
   });
 });
 
 describe('records that ZooKeeper 3.8 has written twice (docs/internals/protocol/versions.md)', () => {
-  const twice = { 'log.100000001': logFile(sampleEntries(1, 1, 7)), 'log.100000006': logFile(sampleEntries(1, 6, 9), 100) };
+  const twice = {
+    'log.100000001': logFile(sampleEntries(1, 1, 7)),
+    'log.100000006': logFile(sampleEntries(1, 6, 9), 100),
+  };
 
   it('are passed over', async () => {
     expect((await recovered(diskWith(twice))).entries).toEqual(shown(sampleEntries(1, 1, 9)));
@@ -212,7 +233,9 @@ describe('records that ZooKeeper 3.8 has written twice (docs/internals/protocol/
       await calls.truncate(z(1, last));
       await calls.append(sampleEntry(1, last + 1, 'new'));
       await calls.close();
-      expect((await recovered(disk)).entries).toEqual(shown([...sampleEntries(1, 1, last), sampleEntry(1, last + 1, 'new')]));
+      expect((await recovered(disk)).entries).toEqual(
+        shown([...sampleEntries(1, 1, last), sampleEntry(1, last + 1, 'new')]),
+      );
     }
   });
 });
@@ -235,24 +258,36 @@ describe('the epoch files', () => {
   it('are refused when they cannot be right', async () => {
     const log = logFile(sampleEntries(3, 1, 2));
     const base = { 'log.1': log };
-    await expect(recovered(diskWith({ ...base, acceptedEpoch: Buffer.from('two') }))).rejects.toThrow(/acceptedEpoch.*"two"/);
+    await expect(recovered(diskWith({ ...base, acceptedEpoch: Buffer.from('two') }))).rejects.toThrow(
+      /acceptedEpoch.*"two"/,
+    );
     await expect(recovered(diskWith({ ...base, acceptedEpoch: Buffer.from('') }))).rejects.toThrow(/acceptedEpoch/);
     await expect(recovered(diskWith({ ...base, acceptedEpoch: Buffer.from('2') }))).rejects.toThrow(
       /lower than the epoch of the last transaction/,
     );
     const swapped = { ...base, acceptedEpoch: Buffer.from('4'), currentEpoch: Buffer.from('5') };
     await expect(recovered(diskWith(swapped))).rejects.toThrow(/lower than currentEpoch/);
-    await expect(recovered(diskWith({ ...base, currentEpoch: Buffer.from('5') }))).rejects.toThrow(/missing.*lower than currentEpoch/);
+    await expect(recovered(diskWith({ ...base, currentEpoch: Buffer.from('5') }))).rejects.toThrow(
+      /missing.*lower than currentEpoch/,
+    );
   });
 
   it('are healed after a crash between a synchronisation and its last write (ZOOKEEPER-1653, ZOOKEEPER-2354)', async () => {
-    const disk = diskWith({ 'log.1': logFile(sampleEntries(3, 1, 2)), acceptedEpoch: Buffer.from('4'), currentEpoch: Buffer.from('2') });
+    const disk = diskWith({
+      'log.1': logFile(sampleEntries(3, 1, 2)),
+      acceptedEpoch: Buffer.from('4'),
+      currentEpoch: Buffer.from('2'),
+    });
     expect(await recovered(disk)).toMatchObject({ acceptedEpoch: 4, currentEpoch: 3 });
     expect(text(disk, 'currentEpoch')).toBe('3');
   });
 
   it('lose their unfinished predecessors at the start (ZOOKEEPER-2307, ZOOKEEPER-4269)', async () => {
-    const disk = diskWith({ 'acceptedEpoch.tmp': Buffer.from('9'), 'tmp.100000001': Buffer.from('x'), acceptedEpoch: Buffer.from('2') });
+    const disk = diskWith({
+      'acceptedEpoch.tmp': Buffer.from('9'),
+      'tmp.100000001': Buffer.from('x'),
+      acceptedEpoch: Buffer.from('2'),
+    });
     expect(await recovered(disk)).toMatchObject({ acceptedEpoch: 2, currentEpoch: 0 });
     expect(disk.list()).toEqual([`/d/myid`, `${V2}/acceptedEpoch`, `${V2}/zab-ensemble.watermark`]);
   });
@@ -352,7 +387,13 @@ describe('zeros ahead', () => {
   it('go with a small write that reaches into the hole, enough for many to come', async () => {
     const written = await bytesOfEach({ preAllocSize: 0x100000 });
     // The second large one would only write more; then the hole is reached again.
-    expect(written.map((bytes) => bytes > 0x20000)).toEqual([true, ...small.slice(1).map(() => false), false, false, true]);
+    expect(written.map((bytes) => bytes > 0x20000)).toEqual([
+      true,
+      ...small.slice(1).map(() => false),
+      false,
+      false,
+      true,
+    ]);
   });
 
   it('are not more than was allocated, and none where they spare nothing', async () => {
@@ -376,7 +417,12 @@ describe('log files', () => {
       { logSizeLimit: 1000 },
     );
     const names = disk.list().filter((file) => file.includes('log.'));
-    expect(names.map((file) => file.slice(V2.length + 5))).toEqual(['100000001', '100000005', '100000007', '10000001f']);
+    expect(names.map((file) => file.slice(V2.length + 5))).toEqual([
+      '100000001',
+      '100000005',
+      '100000007',
+      '10000001f',
+    ]);
     expect((await recovered(disk)).entries.length).toBe(29);
   });
 
@@ -395,7 +441,9 @@ describe('log files', () => {
 describe('what it takes on the disk', () => {
   const usageOf = (disk: LabDisk, { storage }: StorageCalls) =>
     disk.kernel.keepRunning(
-      new Promise((resolve, reject) => storage.usage!((error, usage) => (error === null ? resolve(usage) : reject(error)))),
+      new Promise((resolve, reject) =>
+        storage.usage!((error, usage) => (error === null ? resolve(usage) : reject(error))),
+      ),
     );
 
   it('is the bytes of all files, in one folder or in two', async () => {
@@ -414,7 +462,12 @@ describe('what it takes on the disk', () => {
           .filter((path) => path.startsWith(folder))
           .reduce((total, path) => total + bytesOf(disk, path).length, 0);
       const logs = `${dataLogDir}/version-2`;
-      expect(await usageOf(disk, calls)).toEqual({ dataDir: V2, dataBytes: sum(V2), logDir: logs, logBytes: sum(logs) });
+      expect(await usageOf(disk, calls)).toEqual({
+        dataDir: V2,
+        dataBytes: sum(V2),
+        logDir: logs,
+        logBytes: sum(logs),
+      });
       expect(sum(logs)).toBeGreaterThan(4000);
       expect(sum(V2)).toBeGreaterThan(100);
       await calls.close();
@@ -431,7 +484,11 @@ describe('the end of a store', () => {
       await calls.open();
       await calls.recover();
       const outcomes = sampleEntries(1, 1, 50).map((entry) => calls.append(entry).catch(() => 'failed'));
-      const others = [calls.saveSnapshot(new SampleSource(z(1, 1))), calls.setAcceptedEpoch(1), calls.truncate(ZXID_NONE)];
+      const others = [
+        calls.saveSnapshot(new SampleSource(z(1, 1))),
+        calls.setAcceptedEpoch(1),
+        calls.truncate(ZXID_NONE),
+      ];
       const settled = Promise.allSettled([...outcomes, ...others]);
       await disk.kernel.sleep(waits * 0.2);
       await calls.close();

@@ -46,7 +46,9 @@ it('takes undefined for a success, which is what Deno calls back with', async ()
   const files = nodeFileSystem();
   const errorOf = (call: (done: (error: Error | null) => void) => void): Promise<unknown> => new Promise(call);
   const file = await new Promise<OpenFile>((resolve, reject) =>
-    files.open(join(folder, 'a'), 'create', (error, opened) => (opened === undefined ? reject(error) : resolve(opened))),
+    files.open(join(folder, 'a'), 'create', (error, opened) =>
+      opened === undefined ? reject(error) : resolve(opened),
+    ),
   );
   expect(await errorOf((done) => file.truncate(10, done))).toBeNull();
   expect(await errorOf((done) => file.datasync(done))).toBeNull();
@@ -70,16 +72,20 @@ it.runIf(process.platform === 'linux')('makes folders durable, each in the one a
   expect(await mkdir(join(folder, 'file/x'))).toMatchObject({ code: 'ENOTDIR' });
 });
 
-it.runIf(process.platform === 'linux')('syncs new directories at the second attempt if the first had no file descriptor', async () => {
-  const files = nodeFileSystem();
-  const make = (): Promise<unknown> => new Promise((resolve) => files.mkdir(join(folder, 'a/b'), resolve));
-  const refuse = (...args: unknown[]): void => void setImmediate(args.at(-1) as () => void, ...([{ code: 'EMFILE' }] as unknown as []));
-  vi.spyOn(fs, 'open').mockImplementationOnce(refuse);
-  syncBuiltinESMExports();
-  expect(await make()).toMatchObject({ code: 'EMFILE' });
-  expect(await make()).toBeNull();
-  expect(synced).toEqual(['a', '']);
-});
+it.runIf(process.platform === 'linux')(
+  'syncs new directories at the second attempt if the first had no file descriptor',
+  async () => {
+    const files = nodeFileSystem();
+    const make = (): Promise<unknown> => new Promise((resolve) => files.mkdir(join(folder, 'a/b'), resolve));
+    const refuse = (...args: unknown[]): void =>
+      void setImmediate(args.at(-1) as () => void, ...([{ code: 'EMFILE' }] as unknown as []));
+    vi.spyOn(fs, 'open').mockImplementationOnce(refuse);
+    syncBuiltinESMExports();
+    expect(await make()).toMatchObject({ code: 'EMFILE' });
+    expect(await make()).toBeNull();
+    expect(synced).toEqual(['a', '']);
+  },
+);
 
 it('turns the event loop between the replies of an I/O thread', async () => {
   const path = join(folder, 'file');

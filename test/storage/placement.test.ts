@@ -5,7 +5,13 @@ import { describe, expect, it } from 'vitest';
 import { fileStorage } from '../../src/index.ts';
 import { makeZxid } from '../../src/model/zxid.ts';
 import { systemClock } from '../../src/seams/system-clock.ts';
-import { type RecoveredHistory, SampleSource, StorageCalls, sampleEntries, showEntry } from '../../src/testing/conformance/storage-kit.ts';
+import {
+  type RecoveredHistory,
+  SampleSource,
+  StorageCalls,
+  sampleEntries,
+  showEntry,
+} from '../../src/testing/conformance/storage-kit.ts';
 import type { DiskFault } from '../../src/testing/disk/disk-faults.ts';
 import type { LogEntry } from '../../src/zab/entry.ts';
 import { LabDisk } from '../testing/lab-disk.ts';
@@ -25,7 +31,8 @@ const OTHER: Homes = { dataDir: '/d', dataLogDir: '/m' };
 const SWAPPED: Homes = { dataDir: '/l', dataLogDir: '/d' };
 const NEW_DATA: Homes = { dataDir: '/n', dataLogDir: '/d' };
 
-const storageOn = (disk: LabDisk, homes: Homes): StorageCalls => disk.storage({ ...homes, preAllocSize: 4096, logSizeLimit: 500 });
+const storageOn = (disk: LabDisk, homes: Homes): StorageCalls =>
+  disk.storage({ ...homes, preAllocSize: 4096, logSizeLimit: 500 });
 
 const shown = (entries: readonly LogEntry[]): string[] => entries.map(showEntry);
 
@@ -68,7 +75,12 @@ async function lived(disk: LabDisk, homes: Homes): Promise<void> {
 }
 
 /** Nothing is missing, and each kind of file lies in its folder only, as ZooKeeper demands. */
-function expectWhole(disk: LabDisk, { dataDir, dataLogDir = dataDir }: Homes, found: RecoveredHistory, entries = BEHIND): void {
+function expectWhole(
+  disk: LabDisk,
+  { dataDir, dataLogDir = dataDir }: Homes,
+  found: RecoveredHistory,
+  entries = BEHIND,
+): void {
   expect(found.entries).toEqual(shown(entries));
   expect([found.acceptedEpoch, found.currentEpoch]).toEqual([3, 2]);
   if (dataLogDir === dataDir) return;
@@ -97,50 +109,56 @@ describe.each(CHANGES)('%s', (_how, before, after) => {
     expectWhole(disk, after, await visit(disk, after), all);
   });
 
-  it.each(['before', 'torn', 'after'] as const)('a crash %s any step loses nothing, whichever options come next', async (moment) => {
-    for (let step = 1; ; step++) {
-      const disk = new LabDisk(step);
-      await lived(disk, before);
-      const opening = storageOn(disk, after).open();
-      const crashed = new Promise<'crash'>((resolve) => {
-        disk.crashAt(step, moment, () => {
-          resolve('crash');
-          disk.kill();
+  it.each(['before', 'torn', 'after'] as const)(
+    'a crash %s any step loses nothing, whichever options come next',
+    async (moment) => {
+      for (let step = 1; ; step++) {
+        const disk = new LabDisk(step);
+        await lived(disk, before);
+        const opening = storageOn(disk, after).open();
+        const crashed = new Promise<'crash'>((resolve) => {
+          disk.crashAt(step, moment, () => {
+            resolve('crash');
+            disk.kill();
+          });
         });
-      });
-      const outcome = await Promise.race([crashed, opening.then(() => 'end' as const)]);
-      for (const remains of ['nothing', 'all'] as const) {
-        const left = disk.image(remains);
-        for (const homes of before.dataDir === after.dataDir ? [after, before] : [after]) {
-          const next = new LabDisk(step, left);
-          const found = await visit(next, homes).catch((error: Error) => error);
-          const what = `step ${step} (${disk.journal.at(-1)}), ${remains} remains, then ${JSON.stringify(homes)}`;
-          if (found instanceof Error) throw new Error(`${what}: ${found.message}; ${next.list().join(' ')}`);
-          expect(found.entries, what).toEqual(shown(BEHIND));
-          expect([found.acceptedEpoch, found.currentEpoch], what).toEqual([3, 2]);
+        const outcome = await Promise.race([crashed, opening.then(() => 'end' as const)]);
+        for (const remains of ['nothing', 'all'] as const) {
+          const left = disk.image(remains);
+          for (const homes of before.dataDir === after.dataDir ? [after, before] : [after]) {
+            const next = new LabDisk(step, left);
+            const found = await visit(next, homes).catch((error: Error) => error);
+            const what = `step ${step} (${disk.journal.at(-1)}), ${remains} remains, then ${JSON.stringify(homes)}`;
+            if (found instanceof Error) throw new Error(`${what}: ${found.message}; ${next.list().join(' ')}`);
+            expect(found.entries, what).toEqual(shown(BEHIND));
+            expect([found.acceptedEpoch, found.currentEpoch], what).toEqual([3, 2]);
+          }
         }
+        if (outcome === 'crash') continue;
+        expect(step).toBeGreaterThan(10);
+        break;
       }
-      if (outcome === 'crash') continue;
-      expect(step).toBeGreaterThan(10);
-      break;
-    }
-  });
+    },
+  );
 
-  it.each<DiskFault>(['EIO', 'ENOSPC'])('an %s at any step is told, and the next start finds everything', async (fault) => {
-    for (let step = 1; ; step++) {
-      const disk = new LabDisk(step);
-      await lived(disk, before);
-      disk.failOn(step, fault);
-      const error = await start(disk, after).then(
-        ({ calls }) => calls.close(),
-        (thrown: Error) => thrown,
-      );
-      if (disk.counts[fault] === 0) break;
-      if (error instanceof Error) expect(error.message).toMatch(fault);
-      disk.heal();
-      expect((await visit(disk, after)).entries).toEqual(shown(BEHIND));
-    }
-  });
+  it.each<DiskFault>(['EIO', 'ENOSPC'])(
+    'an %s at any step is told, and the next start finds everything',
+    async (fault) => {
+      for (let step = 1; ; step++) {
+        const disk = new LabDisk(step);
+        await lived(disk, before);
+        disk.failOn(step, fault);
+        const error = await start(disk, after).then(
+          ({ calls }) => calls.close(),
+          (thrown: Error) => thrown,
+        );
+        if (disk.counts[fault] === 0) break;
+        if (error instanceof Error) expect(error.message).toMatch(fault);
+        disk.heal();
+        expect((await visit(disk, after)).entries).toEqual(shown(BEHIND));
+      }
+    },
+  );
 });
 
 /** A start by a program that looks only where the options point, and leaves no record of its folders. */
@@ -261,7 +279,9 @@ describe('a log that is in none of the folders named', () => {
     await lived(disk, TWO);
     await visit(disk, TWO, (calls) => calls.saveSnapshot(new SampleSource(makeZxid(2, 9))));
     for (const name of ['log-dir', 'watermark']) disk.remove(`/d/version-2/zab-ensemble.${name}`);
-    await expect(start(disk, OTHER)).rejects.toThrow(/\/m\/version-2: the log is missing.*snapshot\.200000009, snapshot\.100000004/);
+    await expect(start(disk, OTHER)).rejects.toThrow(
+      /\/m\/version-2: the log is missing.*snapshot\.200000009, snapshot\.100000004/,
+    );
     expectWhole(disk, TWO, await visit(disk, TWO), []);
   });
 
@@ -323,7 +343,9 @@ it('two names of one folder are one folder', async () => {
       await calls.append(...sampleEntries(1, ++count, count));
       await calls.close();
     }
-    expect((await readdir(join(dataDir, 'version-2'))).filter((name) => !name.startsWith('log.'))).toEqual(['zab-ensemble.watermark']);
+    expect((await readdir(join(dataDir, 'version-2'))).filter((name) => !name.startsWith('log.'))).toEqual([
+      'zab-ensemble.watermark',
+    ]);
   } finally {
     await rm(folder, { recursive: true });
   }
@@ -333,7 +355,10 @@ it('refuses the log volume of another server', async () => {
   const disk = new LabDisk();
   await lived(disk, TWO);
   disk.put('/l/zab-ensemble.log-id', new TextEncoder().encode('2-77'));
-  await expect(visit(disk, TWO)).rejects.toMatchObject({ code: 'FOREIGN', message: expect.stringContaining('mount the right volume') });
+  await expect(visit(disk, TWO)).rejects.toMatchObject({
+    code: 'FOREIGN',
+    message: expect.stringContaining('mount the right volume'),
+  });
 });
 
 describe('a log whose data directory is lost', () => {
@@ -347,7 +372,10 @@ describe('a log whose data directory is lost', () => {
   it('is refused at every start, until the operator accepts it', async () => {
     const disk = await orphaned();
     const files = disk.list('/l');
-    const refusal = { code: 'CORRUPT', message: expect.stringMatching(/^\/d is empty, but \/l holds.*delete \/l\/zab-ensemble.log-id/) };
+    const refusal = {
+      code: 'CORRUPT',
+      message: expect.stringMatching(/^\/d is empty, but \/l holds.*delete \/l\/zab-ensemble.log-id/),
+    };
     for (let i = 0; i < 2; i++) await expect(visit(disk, TWO)).rejects.toMatchObject(refusal);
     expect(disk.list('/l')).toEqual(files);
     disk.remove('/l/zab-ensemble.log-id');

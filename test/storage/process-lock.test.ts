@@ -38,7 +38,10 @@ function take(notes: Partial<LockNotes> = {}, times?: LockTimes): Promise<() => 
   return new Promise((resolve, reject) => {
     const taken = (error: Error | null, unlock?: (done: FileDone) => void): void => {
       if (unlock === undefined) reject(error);
-      else resolve(() => new Promise((done, failed) => unlock((failure) => (failure === null ? done() : failed(failure)))));
+      else
+        resolve(
+          () => new Promise((done, failed) => unlock((failure) => (failure === null ? done() : failed(failure)))),
+        );
     };
     takeLock(path, taken, all, times);
   });
@@ -96,7 +99,9 @@ describe.runIf(process.platform === 'linux')('a holder with another boot id', ()
   it('is judged by its heartbeat if it has no socket, also on a local disk', async () => {
     const file = `${path}.7.100.abc.${'0'.repeat(16)}1${'a'.repeat(12)}`;
     writeFileSync(file, '');
-    await expect(take({ waiting: () => writeFileSync(file, '1') }, { beat: 20, patience: 60_000 })).rejects.toThrow('in use by process 7');
+    await expect(take({ waiting: () => writeFileSync(file, '1') }, { beat: 20, patience: 60_000 })).rejects.toThrow(
+      'in use by process 7',
+    );
   });
 });
 
@@ -125,7 +130,9 @@ describe('a holder that only its heartbeat can tell of', () => {
     let beats = 0;
     writeFileSync(foreign(), '');
     const waiting = vi.fn(() => writeFileSync(foreign(), String(++beats)));
-    await expect(take({ waiting }, { beat: 20, patience: 60_000 })).rejects.toThrow('in use by process 7 of another machine');
+    await expect(take({ waiting }, { beat: 20, patience: 60_000 })).rejects.toThrow(
+      'in use by process 7 of another machine',
+    );
     expect(waiting).toHaveBeenCalledTimes(1);
     expect(readdirSync(folder)).toEqual([foreign().slice(folder.length + 1)]);
   });
@@ -143,7 +150,9 @@ describe('a holder that only its heartbeat can tell of', () => {
     const release = await take({ lost }, { beat: 20, patience: 200 });
     rmSync(folder, { recursive: true });
     mkdirSync(folder);
-    await vi.waitFor(() => expect(lost).toHaveBeenCalledWith(expect.objectContaining({ message: expect.stringMatching(/was removed/) })));
+    await vi.waitFor(() =>
+      expect(lost).toHaveBeenCalledWith(expect.objectContaining({ message: expect.stringMatching(/was removed/) })),
+    );
     await release();
   });
 

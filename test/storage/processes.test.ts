@@ -29,7 +29,9 @@ const storage = () => new StorageCalls(fileStorage({ dataDir }), clock);
 /** A process that appends; resolves with the highest counter it has reported after `lines` lines, when it is dead. */
 async function appendAndKill(lines: number): Promise<{ started: number; durable: number }> {
   const program = fileURLToPath(new URL('appender.ts', import.meta.url));
-  const child = spawn(process.execPath, ['--import', 'tsx', program, dataDir], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const child = spawn(process.execPath, ['--import', 'tsx', program, dataDir], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
   children.push(child);
   let started = -1;
   let durable = 0;
@@ -75,7 +77,9 @@ describe('the lock of a data directory', () => {
 
   it('keeps out another process, until that is killed', async () => {
     const program = fileURLToPath(new URL('appender.ts', import.meta.url));
-    const child = spawn(process.execPath, ['--import', 'tsx', program, dataDir], { stdio: ['ignore', 'pipe', 'inherit'] });
+    const child = spawn(process.execPath, ['--import', 'tsx', program, dataDir], {
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
     children.push(child);
     await once(child.stdout, 'data');
     await expect(storage().open()).rejects.toThrow(new RegExp(`in use by process ${child.pid}`));

@@ -51,7 +51,10 @@ class Collected implements RecoverySink {
   }
 }
 
-async function start(dataDir: string, serverId: number): Promise<{ calls: StorageCalls; found: Recovered; sink: Collected }> {
+async function start(
+  dataDir: string,
+  serverId: number,
+): Promise<{ calls: StorageCalls; found: Recovered; sink: Collected }> {
   const calls = new StorageCalls(fileStorage({ dataDir, preAllocSize: 65536 }), clock);
   await calls.open(serverId);
   const sink = new Collected();
@@ -66,7 +69,8 @@ async function start(dataDir: string, serverId: number): Promise<{ calls: Storag
   }
 }
 
-const serverOf = async (dataDir: string): Promise<number> => Number(await readFile(join(dataDir, 'myid'), 'utf8').catch(() => '1'));
+const serverOf = async (dataDir: string): Promise<number> =>
+  Number(await readFile(join(dataDir, 'myid'), 'utf8').catch(() => '1'));
 
 /** All records of a directory, by the independent reader. */
 const records = (name: string) =>
@@ -153,7 +157,9 @@ describe.each(DIRECTORIES.filter((name) => snapshots(name).length > 0))('damage 
         const { calls, found, sink } = await start(dataDir, await serverOf(dataDir));
         const base = `0x${names[good].split('.')[1]}`;
         expect(formatZxid(found.snapshotZxid)).toBe(base);
-        expect(sink.zxids).toEqual(all.filter((record) => BigInt(record.zxid) > BigInt(base)).map((record) => record.zxid));
+        expect(sink.zxids).toEqual(
+          all.filter((record) => BigInt(record.zxid) > BigInt(base)).map((record) => record.zxid),
+        );
         await calls.close();
       }
     }

@@ -12,12 +12,20 @@ const five = write(1, 1, text('a'), 5);
 const six = write(1, 2, text('b'), 6);
 
 function asks(s: Story, op: number, session: number, from = 2): void {
-  const request = { sessionId: Long.fromNumber(session, true), cxid: 1, op, auth: [], record: null, body: new Uint8Array(0) };
+  const request = {
+    sessionId: Long.fromNumber(session, true),
+    cxid: 1,
+    op,
+    auth: [],
+    record: null,
+    body: new Uint8Array(0),
+  };
   s.receive(from, 1, { type: Packet.REQUEST, request }, from);
 }
 const commits = (s: Story, { zxid }: LogEntry, to = 2): void => s.send(1, to, { type: Packet.COMMIT, zxid }, to);
 const ping = (s: Story, to = 2): void => s.send(1, to, { type: Packet.PING, zxid: ZXID_NONE, touches: null }, to);
-const pong = (s: Story, from = 2): void => s.receive(from, 1, { type: Packet.PING, zxid: ZXID_NONE, touches: [] }, from);
+const pong = (s: Story, from = 2): void =>
+  s.receive(from, 1, { type: Packet.PING, zxid: ZXID_NONE, touches: [] }, from);
 /** The next message shows that the leader's step has ended. */
 function answersSync(s: Story, to = 2): void {
   s.send(1, to, { type: Packet.SYNC, zxid: ZXID_NONE }, to);

@@ -6,11 +6,23 @@ import { broken, type Story, write } from './story.ts';
 
 const [a, b, c] = [1, 2, 3].map((counter) => write(1, counter));
 
-const leaderInfo = (epoch: number): QuorumMessage => ({ type: Packet.LEADERINFO, zxid: makeZxid(epoch, 0), protocolVersion: 0x10000 });
-const newLeader = (epoch: number): QuorumMessage => ({ type: Packet.NEWLEADER, zxid: makeZxid(epoch, 0), config: null });
+const leaderInfo = (epoch: number): QuorumMessage => ({
+  type: Packet.LEADERINFO,
+  zxid: makeZxid(epoch, 0),
+  protocolVersion: 0x10000,
+});
+const newLeader = (epoch: number): QuorumMessage => ({
+  type: Packet.NEWLEADER,
+  zxid: makeZxid(epoch, 0),
+  config: null,
+});
 const diff = (to: LogEntry): QuorumMessage => ({ type: Packet.DIFF, zxid: to.zxid });
 const proposal = (entry: LogEntry): QuorumMessage => ({ type: Packet.PROPOSAL, entry });
-const ackEpoch = (last: LogEntry, currentEpoch: number): QuorumMessage => ({ type: Packet.ACKEPOCH, zxid: last.zxid, currentEpoch });
+const ackEpoch = (last: LogEntry, currentEpoch: number): QuorumMessage => ({
+  type: Packet.ACKEPOCH,
+  zxid: last.zxid,
+  currentEpoch,
+});
 
 describe('CommittedOnQuorum', () => {
   it('something is delivered that only a minority has, by the word of its stores', () => {

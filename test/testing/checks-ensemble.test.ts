@@ -9,8 +9,9 @@ import type { Server } from '../zab/server.ts';
 import { lookAt } from './zab-probe.ts';
 
 /*
- * The checks over the seeded ensemble of protocol cores: crashes at every point of a write, partitions, silent cuts, pauses, learners that get DIFF, TRUNC and SNAP. All of it is
- * legal, so no rule may speak. With a fault in the protocol the right one must.
+ * The checks over the seeded ensemble of protocol cores: crashes at every point of a write, partitions, silent cuts,
+ * pauses, learners that get DIFF, TRUNC and SNAP. All of it is legal, so no rule may speak. With a fault in the
+ * protocol the right one must.
  */
 const SEEDS = 40;
 
@@ -78,11 +79,23 @@ function firstBroken(wanted: string, { outbox, cluster: change }: Fault): Set<st
 
 it.each<[rule: string, fault: string, Fault]>([
   ['DurableBeforeAck', 'messages do not wait for the disk', { outbox: (out) => void (out.sendDurable = out.send) }],
-  ['DurableBeforeAck', 'the current epoch is not written', { outbox: (out) => void (out.setCurrentEpoch = () => out.seq) }],
+  [
+    'DurableBeforeAck',
+    'the current epoch is not written',
+    { outbox: (out) => void (out.setCurrentEpoch = () => out.seq) },
+  ],
   ['NoGap', 'a TRUNC is not carried out', { outbox: (out) => void (out.truncate = () => {}) }],
-  ['Leadership2', 'everybody is a quorum', { cluster: ({ servers }) => void (servers[0].config.quorum.isQuorum = () => true) }],
+  [
+    'Leadership2',
+    'everybody is a quorum',
+    { cluster: ({ servers }) => void (servers[0].config.quorum.isQuorum = () => true) },
+  ],
   ['DurableIsKept', 'a crash takes an entry from the disk', { cluster: atCrash(({ disk }) => void disk.log.pop()) }],
-  ['EpochsNeverGoBack', 'a crash takes an epoch from the disk', { cluster: atCrash(({ disk }) => void (disk.currentEpoch = 0)) }],
+  [
+    'EpochsNeverGoBack',
+    'a crash takes an epoch from the disk',
+    { cluster: atCrash(({ disk }) => void (disk.currentEpoch = 0)) },
+  ],
   [
     'TimeNeverBack',
     'a commit is carried out twice',

@@ -5,8 +5,16 @@ import { broken, type Story } from './story.ts';
 
 /* Who may lead: the rules Leadership1, Leadership2 and NoObserverVotes. */
 
-const leaderInfo = (epoch: number): QuorumMessage => ({ type: Packet.LEADERINFO, zxid: makeZxid(epoch, 0), protocolVersion: 0x10000 });
-const newLeader = (epoch: number): QuorumMessage => ({ type: Packet.NEWLEADER, zxid: makeZxid(epoch, 0), config: null });
+const leaderInfo = (epoch: number): QuorumMessage => ({
+  type: Packet.LEADERINFO,
+  zxid: makeZxid(epoch, 0),
+  protocolVersion: 0x10000,
+});
+const newLeader = (epoch: number): QuorumMessage => ({
+  type: Packet.NEWLEADER,
+  zxid: makeZxid(epoch, 0),
+  config: null,
+});
 
 /** The followers promise the epoch to the leader, as far as it knows. */
 function promise(s: Story, leader: number, epoch: number, ...followers: number[]): void {

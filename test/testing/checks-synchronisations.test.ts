@@ -5,7 +5,10 @@ import { broken, type Story, write } from './story.ts';
 
 const [a, b, c] = [1, 2, 3].map((counter) => write(1, counter));
 
-/** All is written in epoch 1 and only a is committed; then server 1 leads epoch 2, and server 3, which has more than it, follows. */
+/**
+ * All is written in epoch 1 and only a is committed; then server 1 leads epoch 2, and server 3, which has more than it,
+ * follows.
+ */
 const rulesOf = (tell: (s: Story) => void): string[] =>
   broken((s) => {
     s.reign(1, 3, 1, 2);
@@ -20,7 +23,8 @@ const rulesOf = (tell: (s: Story) => void): string[] =>
   });
 
 const snapshotComes = (s: Story): void => s.receive(1, 3, { type: Packet.SNAP, zxid: a.zxid });
-const newLeaderComes = (s: Story): void => s.receive(1, 3, { type: Packet.NEWLEADER, zxid: makeZxid(2, 0), config: null });
+const newLeaderComes = (s: Story): void =>
+  s.receive(1, 3, { type: Packet.NEWLEADER, zxid: makeZxid(2, 0), config: null });
 
 describe('KeptUntilNewLeader', () => {
   it('a snapshot takes effect with NEWLEADER', () => {

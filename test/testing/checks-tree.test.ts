@@ -104,7 +104,8 @@ describe('EphemeralsGone and TreeComplete when a transaction is applied', () => 
       s.checks.applied(1, entry.txn as Txn, s.tree(1));
     });
   }
-  const apply = (tree: ZnodeTree, body: TxnBody, counter = 3): void => void tree.apply(write(1, counter, body, SESSION).txn as Txn, false);
+  const apply = (tree: ZnodeTree, body: TxnBody, counter = 3): void =>
+    void tree.apply(write(1, counter, body, SESSION).txn as Txn, false);
 
   it('an ephemeral is left after the end of its session', () => {
     expect(applied(closed, (tree) => apply(tree, create('/g')))).toContain('EphemeralsGone');
@@ -169,7 +170,9 @@ describe('TreeComplete when a tree is shown', () => {
     expect(shown(opened, write(1, 2, openSession, 0x77), created, created2)).toContain('TreeComplete');
     expect(shown(opened, write(1, 2, closeSession, SESSION), created, created2)).toContain('TreeComplete');
     expect(shown(opened, write(1, 2, create('/x'), SESSION), created2)).toContain('TreeComplete');
-    expect(shown(write(1, 1, { ...openSession, timeout: 1 } as TxnBody, SESSION), created, created2)).toContain('TreeComplete');
+    expect(shown(write(1, 1, { ...openSession, timeout: 1 } as TxnBody, SESSION), created, created2)).toContain(
+      'TreeComplete',
+    );
   });
 });
 
@@ -182,7 +185,13 @@ it('TreeComplete: an ephemeral without a session is one too many whatever the hi
 });
 
 describe('compareTrees', () => {
-  const entries = [opened, created, write(1, 3, create('/p', false)), write(1, 4, create('/p/q', false)), write(1, 5, text('d', '/p'))];
+  const entries = [
+    opened,
+    created,
+    write(1, 3, create('/p', false)),
+    write(1, 4, create('/p/q', false)),
+    write(1, 5, text('d', '/p')),
+  ];
 
   function treeOf(...more: LogEntry[]): ZnodeTree {
     const tree = new ZnodeTree({ digest: true });
@@ -200,7 +209,8 @@ describe('compareTrees', () => {
     (body: TxnBody, session = 0) =>
     (tree: ZnodeTree) =>
       void tree.apply(write(1, 6, body, session).txn as Txn, false);
-  const word = (path: string, at: number, value: number) => (tree: ZnodeTree) => tree.table.set(tree.table.find(path), at, value);
+  const word = (path: string, at: number, value: number) => (tree: ZnodeTree) =>
+    tree.table.set(tree.table.find(path), at, value);
 
   it('finds no difference between trees made in different ways', () => {
     expect(compareTrees(treeOf(), treeOf())).toBeNull();
@@ -216,8 +226,14 @@ describe('compareTrees', () => {
     [/^\/p\/q, ctime/, word('/p/q', CTIME + 1, 7)],
     [/^\/p, version/, word('/p', VERSION, 9)],
     [/^\/p, ACL/, word('/p', ACL_KEY, 999)],
-    [/^session 0x42, timeout: 4000 and null|^session 0x42, timeout: null and 4000/, (tree) => void tree.sessions.delete(id)],
-    [/^session 0x42, timeout: 4000 and 5|^session 0x42, timeout: 5 and 4000/, put({ type: Op.createSession, timeout: 5 }, SESSION)],
+    [
+      /^session 0x42, timeout: 4000 and null|^session 0x42, timeout: null and 4000/,
+      (tree) => void tree.sessions.delete(id),
+    ],
+    [
+      /^session 0x42, timeout: 4000 and 5|^session 0x42, timeout: 5 and 4000/,
+      put({ type: Op.createSession, timeout: 5 }, SESSION),
+    ],
     [/^lastZxid: "0x100000005" and "0x1/, (tree) => tree],
   ])('finds %s', (says, spoil) => {
     const other = spoilt(spoil);

@@ -61,7 +61,14 @@ test.each(['from', 'to'] as const)('what a client says is held up, or what it is
       const asked: number[] = [];
       await sim.advance(10);
       const [client] = sim.clients;
-      const wire = { asks: (id: number) => void asked.push(id), answered() {}, sent() {}, replied() {}, told() {}, ended() {} };
+      const wire = {
+        asks: (id: number) => void asked.push(id),
+        answered() {},
+        sent() {},
+        replied() {},
+        told() {},
+        ended() {},
+      };
       await expect(client.connect({ openTimeout: 1000, wire })).rejects.toMatchObject({ code: 'CONNECTION_LOSS' });
       // Without an answer to the first packet there is no connection at all.
       expect(asked).toEqual([]);
@@ -90,7 +97,12 @@ const SERVERS_ONLY: readonly FaultKind[] = [
 ];
 
 test.each(FAULT_KINDS)('a client and %s', async (kind) => {
-  const run = runSeed(5, { ...QUICK, faults: [{ at: 0, kind, servers: [-1, 2] }], setup: withClients(1), scenario: waits });
+  const run = runSeed(5, {
+    ...QUICK,
+    faults: [{ at: 0, kind, servers: [-1, 2] }],
+    setup: withClients(1),
+    scenario: waits,
+  });
   if (SERVERS_ONLY.includes(kind)) await expect(run).rejects.toThrow('a client can only be hit by crash, powerLoss,');
   else expect((await run).failure).toBeNull();
 });

@@ -63,57 +63,86 @@ const create = (data: string, at: number, to: number, told: Told = { answer: { s
   call('create', at, to, { parts: [part('create', data)], ...told });
 const set = (data: string, version: number, at: number, to: number, told: Told) =>
   call('setData', at, to, { parts: [part('setData', data, version)], ...told });
-const remove = (at: number, to: number, told: Told = {}) => call('delete', at, to, { parts: [part('delete')], ...told });
+const remove = (at: number, to: number, told: Told = {}) =>
+  call('delete', at, to, { parts: [part('delete')], ...told });
 const sync = (at: number, to: number) => call('sync', at, to, {});
 const read = (synced: Call | null, at: number, to: number, octets: string, version: number, czxid = 1) =>
   call('getData', at, to, { sync: synced, answer: { octets: octets as Octets, stat: stat(version, czxid) } });
 const refused = (code: ErrorCode): Told => ({ outcome: 'refused', code });
 const version = (n: number): Told => ({ answer: { stat: stat(n) } });
 
+const cases: [string, number, Call[]][] = [
+  [
+    'in order',
+    0,
+    [
+      create('a', 1, 2),
+      set('b', 0, 3, 4, version(1)),
+      read(sync(5, 7), 6, 8, 'b', 1),
+      remove(9, 10),
+      create('c', 11, 12, version(0)),
+    ],
+  ],
+  [
+    'a synced read that misses a write',
+    1,
+    [create('a', 1, 2), set('b', 0, 3, 4, version(1)), read(sync(5, 7), 6, 8, 'a', 0)],
+  ],
+  ['a plain read that misses a write', 0, [create('a', 1, 2), set('b', 0, 3, 4, version(1)), read(null, 6, 8, 'a', 0)]],
+  [
+    'a sync that was called before the write',
+    0,
+    [create('a', 1, 2), read(sync(3, 7), 6, 8, 'a', 0), set('b', 0, 4, 5, version(1))],
+  ],
+  ['two creations without a deletion', 1, [create('a', 1, 2), create('b', 3, 4)]],
+  ['a creation refused without reason', 1, [create('a', 1, 2, refused('NODE_EXISTS'))]],
+  ['a lost update', 1, [create('a', 1, 2), set('b', 0, 3, 9, version(1)), set('c', 0, 4, 8, version(1))]],
+  [
+    'of two at once one is refused',
+    0,
+    [create('a', 1, 2), set('b', 0, 3, 9, version(1)), set('c', 0, 4, 8, refused('BAD_VERSION'))],
+  ],
+  [
+    'an unknown write that shows',
+    0,
+    [create('a', 1, 2), set('b', -1, 3, 4, { outcome: 'unknown' }), read(sync(5, 7), 6, 8, 'b', 1)],
+  ],
+  [
+    'an unknown write that shows and is gone',
+    1,
+    [
+      create('a', 1, 2),
+      set('b', -1, 3, 4, { outcome: 'unknown' }),
+      read(sync(5, 7), 6, 8, 'b', 1),
+      read(sync(9, 11), 10, 12, 'a', 0),
+    ],
+  ],
+  [
+    'a write that was not done shows',
+    1,
+    [create('a', 1, 2), set('b', -1, 3, 4, { outcome: 'not-done' }), read(sync(5, 7), 6, 8, 'b', 1)],
+  ],
+  ['the same data in another znode', 1, [create('a', 1, 2), read(sync(5, 7), 6, 8, 'a', 0, 3)]],
+  [
+    'a multi is one step',
+    1,
+    [
+      create('a', 1, 2),
+      call('multi', 3, 9, {
+        parts: [part('setData', 'b'), part('setData', 'c')],
+        answer: {
+          results: [
+            { type: 'setData', stat: stat(1) },
+            { type: 'setData', stat: stat(2) },
+          ],
+        },
+      }),
+      read(sync(4, 7), 6, 8, 'b', 1),
+    ],
+  ],
+];
+
 describe('writes and synced reads of one znode', () => {
-  const cases: [string, number, Call[]][] = [
-    [
-      'in order',
-      0,
-      [create('a', 1, 2), set('b', 0, 3, 4, version(1)), read(sync(5, 7), 6, 8, 'b', 1), remove(9, 10), create('c', 11, 12, version(0))],
-    ],
-    ['a synced read that misses a write', 1, [create('a', 1, 2), set('b', 0, 3, 4, version(1)), read(sync(5, 7), 6, 8, 'a', 0)]],
-    ['a plain read that misses a write', 0, [create('a', 1, 2), set('b', 0, 3, 4, version(1)), read(null, 6, 8, 'a', 0)]],
-    ['a sync that was called before the write', 0, [create('a', 1, 2), read(sync(3, 7), 6, 8, 'a', 0), set('b', 0, 4, 5, version(1))]],
-    ['two creations without a deletion', 1, [create('a', 1, 2), create('b', 3, 4)]],
-    ['a creation refused without reason', 1, [create('a', 1, 2, refused('NODE_EXISTS'))]],
-    ['a lost update', 1, [create('a', 1, 2), set('b', 0, 3, 9, version(1)), set('c', 0, 4, 8, version(1))]],
-    ['of two at once one is refused', 0, [create('a', 1, 2), set('b', 0, 3, 9, version(1)), set('c', 0, 4, 8, refused('BAD_VERSION'))]],
-    ['an unknown write that shows', 0, [create('a', 1, 2), set('b', -1, 3, 4, { outcome: 'unknown' }), read(sync(5, 7), 6, 8, 'b', 1)]],
-    [
-      'an unknown write that shows and is gone',
-      1,
-      [create('a', 1, 2), set('b', -1, 3, 4, { outcome: 'unknown' }), read(sync(5, 7), 6, 8, 'b', 1), read(sync(9, 11), 10, 12, 'a', 0)],
-    ],
-    [
-      'a write that was not done shows',
-      1,
-      [create('a', 1, 2), set('b', -1, 3, 4, { outcome: 'not-done' }), read(sync(5, 7), 6, 8, 'b', 1)],
-    ],
-    ['the same data in another znode', 1, [create('a', 1, 2), read(sync(5, 7), 6, 8, 'a', 0, 3)]],
-    [
-      'a multi is one step',
-      1,
-      [
-        create('a', 1, 2),
-        call('multi', 3, 9, {
-          parts: [part('setData', 'b'), part('setData', 'c')],
-          answer: {
-            results: [
-              { type: 'setData', stat: stat(1) },
-              { type: 'setData', stat: stat(2) },
-            ],
-          },
-        }),
-        read(sync(4, 7), 6, 8, 'b', 1),
-      ],
-    ],
-  ];
   test.each(cases)('%s', (_, violations, calls) => {
     const result = checkRegisters(calls, (path) => path === PATH, 10_000);
     expect(result.violations, result.violations.join()).toHaveLength(violations);
@@ -133,7 +162,9 @@ test('a server whose tree is not what the transactions make', async () => {
 
 describe('sessions', () => {
   test('one that its process keeps alive must not expire', async () => {
-    const { sim, workload, violations } = clientRun(2, { plan: { timeout: [2, 4], left: 0, sessionCalls: [1000, 1000] } });
+    const { sim, workload, violations } = clientRun(2, {
+      plan: { timeout: [2, 4], left: 0, sessionCalls: [1000, 1000] },
+    });
     await sim.start();
     workload.calm();
     await sim.advance(10_000);
@@ -141,7 +172,9 @@ describe('sessions', () => {
     const { session } = workload.history.calls.at(-1) as { session: string };
     const header = { clientId: Long.fromString(session, true, 16), cxid: 0, zxid: makeZxid(9, 1), time: 0, type: -11 };
     workload.probe.applied(1, { header, body: { type: -11, paths: null }, digest: null }, sim.treeOf(1));
-    expect(violations.map((violation) => violation.message)).toContainEqual(expect.stringMatching(/^SessionExpiry: .*kept it alive/));
+    expect(violations.map((violation) => violation.message)).toContainEqual(
+      expect.stringMatching(/^SessionExpiry: .*kept it alive/),
+    );
   });
 
   test('one that nobody has must expire', async () => {

@@ -12,12 +12,14 @@ import type { ZnodeData } from '../../src/tree/znode-data.ts';
 import { type ClientRunOptions, clientRun, conclude, overlay, withSessions } from './clients-rig.ts';
 
 /*
- * A checker that cannot fail proves nothing. Here something between the clients and a good ensemble breaks one promise each, and the checker of that promise must say so.
+ * A checker that cannot fail proves nothing. Here something between the clients and a good ensemble breaks one promise
+ * each, and the checker of that promise must say so.
  */
 
 /** Runs clients until a rule is broken; its name and what it says. */
 async function broken(options: ClientRunOptions, seed = 5): Promise<{ rule: string; what: string }> {
-  // One call at a time, unless a test wants otherwise: what stands between takes its time, and answers out of turn would be found first.
+  // One call at a time, unless a test wants otherwise: what stands between takes its time, and answers out of turn
+  // would be found first.
   const run = clientRun(seed, { ...options, plan: { pipelined: 0, ...options.plan } });
   const { sim, violations } = run;
   try {
@@ -30,7 +32,9 @@ async function broken(options: ClientRunOptions, seed = 5): Promise<{ rule: stri
   return violations.length === 0 ? { rule: 'none', what: '' } : violations[0];
 }
 
-const session = (change: (session: Session) => Partial<Session>) => ({ between: (node: EnsembleNode) => withSessions(node, change) });
+const session = (change: (session: Session) => Partial<Session>) => ({
+  between: (node: EnsembleNode) => withSessions(node, change),
+});
 
 /** Counts calls, and is true from the nth on. */
 function from(n: number): () => boolean {
@@ -105,7 +109,9 @@ describe('writes', () => {
   test('one with another value', async () => {
     const now = from(20);
     const { rule } = await broken(
-      session((inner) => ({ setData: (path, data, ...rest) => inner.setData(path, now() ? `${String(data)}!` : data, ...rest) })),
+      session((inner) => ({
+        setData: (path, data, ...rest) => inner.setData(path, now() ? `${String(data)}!` : data, ...rest),
+      })),
     );
     expect(rule).toBe('AcknowledgedWrites');
   });
@@ -113,7 +119,9 @@ describe('writes', () => {
   test('a version that was not looked at', async () => {
     const now = from(20);
     const { rule } = await broken(
-      session((inner) => ({ delete: (path, options) => inner.delete(path, now() ? { ...options, version: -1 } : options) })),
+      session((inner) => ({
+        delete: (path, options) => inner.delete(path, now() ? { ...options, version: -1 } : options),
+      })),
     );
     expect(rule).toBe('AcknowledgedWrites');
   });
@@ -177,7 +185,9 @@ describe('calls', () => {
   test('an error that is none of ours', async () => {
     const now = nth(20);
     const { rule } = await broken(
-      session((inner) => ({ exists: (...args) => (now() ? Promise.reject(new TypeError('oops')) : inner.exists(...args)) })),
+      session((inner) => ({
+        exists: (...args) => (now() ? Promise.reject(new TypeError('oops')) : inner.exists(...args)),
+      })),
     );
     expect(rule).toBe('OnlyZabErrors');
   });
@@ -232,7 +242,9 @@ describe('reads', () => {
 
   test('a sync that waits for nothing, on a server that lags behind', async () => {
     const lagging = (node: EnsembleNode, program: Program): EnsembleNode =>
-      program.server === 1 ? withSessions(node, (inner) => ({ sync: async () => void inner.sync().catch(() => {}) })) : node;
+      program.server === 1
+        ? withSessions(node, (inner) => ({ sync: async () => void inner.sync().catch(() => {}) }))
+        : node;
     const { rule } = await broken({ latency: [5, 60], between: lagging });
     expect(rule).toBe('SyncedReads');
   });
@@ -281,7 +293,9 @@ describe('watches', () => {
 
   test('an event says another zxid', async () => {
     const now = nth(5);
-    const { rule } = await broken(watching((deliver, event) => deliver(now() ? { ...event, zxid: event.zxid.add(1) } : event), true));
+    const { rule } = await broken(
+      watching((deliver, event) => deliver(now() ? { ...event, zxid: event.zxid.add(1) } : event), true),
+    );
     expect(rule).toBe('Watches');
   });
 });
@@ -291,7 +305,10 @@ describe('one-shot watches', () => {
     session((inner) => ({
       getData: (path, options) => {
         const { watch } = options ?? {};
-        return inner.getData(path, watch === undefined ? options : { ...options, watch: (event) => change(watch, event) });
+        return inner.getData(
+          path,
+          watch === undefined ? options : { ...options, watch: (event) => change(watch, event) },
+        );
       },
     }));
 
@@ -320,14 +337,18 @@ describe('one-shot watches', () => {
 
   test('a one-shot watch is told that its session is lost, and it is not', async () => {
     const now = from(5);
-    const { rule, what } = await broken(oneShot((deliver, event) => deliver(now() ? { ...event, type: 'overflow' } : event)));
+    const { rule, what } = await broken(
+      oneShot((deliver, event) => deliver(now() ? { ...event, type: 'overflow' } : event)),
+    );
     expect([rule, what]).toEqual(['Watches', expect.stringMatching(/got overflow while the session is connected/)]);
   });
 
   test('a one-shot watch is not told that its session has expired', () => {
     const said: string[] = [];
     const handle = { name: 'a', state: 'expired', session: { state: 'expired' } } as Handle;
-    const watches = ['/told', '/untold', '/failed'].map((path) => new LostWatch((_rule, what) => said.push(what), handle, path));
+    const watches = ['/told', '/untold', '/failed'].map(
+      (path) => new LostWatch((_rule, what) => said.push(what), handle, path),
+    );
     for (const [index, watch] of watches.entries()) watch.settled({ outcome: index === 2 ? 'error' : 'ok' } as Call);
     expect(watches[0].isChange({ type: 'overflow', path: '/told', zxid: ZXID_NONE })).toBe(false);
     for (const watch of watches) watch.finish();
@@ -343,7 +364,9 @@ describe('iterators', () => {
         watch: ((path: string, ...rest: [object]) => {
           const stream = inner.watch(path, ...rest) as unknown as AsyncIterableIterator<WatchEvent>;
           if (typeof rest[0] === 'function') return stream;
-          return overlay(stream, { next: async () => (now() ? stream.next().then(() => stream.next()) : stream.next()) });
+          return overlay(stream, {
+            next: async () => (now() ? stream.next().then(() => stream.next()) : stream.next()),
+          });
         }) as Session['watch'],
       })),
     );

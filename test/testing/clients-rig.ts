@@ -63,7 +63,11 @@ export interface ClientRunOptions extends Omit<SimulationOptions, 'seed'> {
 /** A simulated ensemble with the clients of a workload in each process. The first violation ends it. */
 export function clientRun(seed: number, { plan, bounds, ...rest }: ClientRunOptions = {}): ClientRun {
   const { between = (node) => node, overWire = 0, betweenWire = () => ({}), ...options } = rest;
-  const sim = createSimulation({ ...options, seed, ensemble: { tickTime: 500, containerCheckInterval: 1000, ...options.ensemble } });
+  const sim = createSimulation({
+    ...options,
+    seed,
+    ensemble: { tickTime: 500, containerCheckInterval: 1000, ...options.ensemble },
+  });
   const violations: Violation[] = [];
   const workload = new Workload({
     chance: new Chance(seed, 'workload'),

@@ -5,7 +5,8 @@ import { ZabError } from '../../src/model/errors.ts';
 import { type ClientRun, type ClientRunOptions, clientRun, conclude, PLAN } from './clients-rig.ts';
 
 /*
- * Clients whose sessions are over the wire, and the checks on what they see. A checker that cannot fail proves nothing: so something between the clients and their sessions breaks one promise each.
+ * Clients whose sessions are over the wire, and the checks on what they see. A checker that cannot fail proves nothing:
+ * so something between the clients and their sessions breaks one promise each.
  */
 
 /** Servers and clients are killed and cut off, one after the other. */
@@ -40,8 +41,22 @@ test('clients see nothing wrong over the wire, whatever happens to servers and c
   const { calls, linearizability, untold } = statistics;
   expect(run.violations).toEqual([]);
   expect(linearizability).toMatchObject({ linearizable: 3, undecided: 0, violations: [] });
-  expect(calls.create).toMatchObject({ ok: expect.any(Number), refused: expect.any(Number), unknown: expect.any(Number) });
-  for (const kind of ['setData', 'delete', 'getData', 'exists', 'getChildren', 'sync', 'close', 'detach', 'resume'] as const)
+  expect(calls.create).toMatchObject({
+    ok: expect.any(Number),
+    refused: expect.any(Number),
+    unknown: expect.any(Number),
+  });
+  for (const kind of [
+    'setData',
+    'delete',
+    'getData',
+    'exists',
+    'getChildren',
+    'sync',
+    'close',
+    'detach',
+    'resume',
+  ] as const)
     expect(calls[kind]?.ok, kind).toBeGreaterThan(0);
   expect(calls.nodeSync).toBeUndefined();
   expect(linearizability.operations).toBeGreaterThan(300);
@@ -57,7 +72,12 @@ async function broken(
   options: ClientRunOptions = {},
   seed = 6,
 ): Promise<{ rule: string; what: string }> {
-  const run = clientRun(seed, { overWire: 2, betweenWire, ...options, plan: { pipelined: 0, sessionCalls: [50, 100], ...options.plan } });
+  const run = clientRun(seed, {
+    overWire: 2,
+    betweenWire,
+    ...options,
+    plan: { pipelined: 0, sessionCalls: [50, 100], ...options.plan },
+  });
   try {
     await trouble(run);
     await conclude(run);
@@ -87,7 +107,9 @@ describe('calls', () => {
         inner.setData(...args).catch((error: ZabError) => {
           if (error.outcome !== 'unknown') throw error;
           return new Promise((resolve, reject) =>
-            inner.once('state', (state) => (state === 'connected' ? inner.setData(...args).then(resolve, reject) : reject(error))),
+            inner.once('state', (state) =>
+              state === 'connected' ? inner.setData(...args).then(resolve, reject) : reject(error),
+            ),
           );
         }),
     }));
@@ -148,14 +170,17 @@ describe('watches', () => {
   });
 
   test('nobody says that something was missed', async () => {
-    const { rule, what } = await broken(onEvents((event, listener) => (event.type === 'overflow' ? undefined : listener(event))));
+    const { rule, what } = await broken(
+      onEvents((event, listener) => (event.type === 'overflow' ? undefined : listener(event))),
+    );
     expect([rule, what]).toEqual(['Watches', expect.stringContaining('missed')]);
   });
 
   test('a one-shot watch that forgets', async () => {
     const now = from(10);
     const { rule, what } = await broken((inner) => ({
-      getData: (path, options) => inner.getData(path, options?.watch !== undefined && now() ? { ...options, watch: () => {} } : options),
+      getData: (path, options) =>
+        inner.getData(path, options?.watch !== undefined && now() ? { ...options, watch: () => {} } : options),
     }));
     expect([rule, what]).toEqual(['Watches', expect.stringContaining('one-shot data watch')]);
   });

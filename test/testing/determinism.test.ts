@@ -11,10 +11,11 @@ const runs = fixedRuns();
 /*
  * The same seed gives the same run, event for event, on every machine and with every version of Node.
  *
- * `fixed-runs.txt` holds what these runs came to when they were last written down. It changes with nearly every change of the code below, since a run is every packet and every write to disk: then
- * look whether the change should have changed runs at all, and renew the file with
+ * `fixed-runs.txt` holds what these runs came to when they were last written down. It changes with nearly every change
+ * of the code below, since a run is every packet and every write to disk: then look whether the change should have
+ * changed runs at all, and renew the file with
  *
- *     npx vitest run --config test/vitest.config.ts test/testing/determinism.test.ts -u
+ * npx vitest run --config test/vitest.config.ts test/testing/determinism.test.ts -u
  *
  * What must never happen is that it differs between two machines, two versions of Node, or two times of the day.
  */

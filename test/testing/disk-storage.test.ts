@@ -28,7 +28,12 @@ for (const [kind, { durableWrites = true, ...options }] of Object.entries(kinds)
         disk.durableWrites = durableWrites;
         const { clock } = disk.machine;
         const make = () => fileStorage({ dataDir: '/d', fs: disk, ...options });
-        const harness = async (): Promise<StorageHarness> => ({ storage: make(), clock, reopen: make, dispose: async () => {} });
+        const harness = async (): Promise<StorageHarness> => ({
+          storage: make(),
+          clock,
+          reopen: make,
+          dispose: async () => {},
+        });
         const test = storageConformance(harness).find((one) => one.name === name);
         await disk.kernel.keepRunning(test?.run() ?? Promise.reject(new Error('no such test')));
         expect(disk.openFiles).toBe(0);
@@ -91,7 +96,11 @@ describe('what a restart would find', () => {
     const { lastZxid } = tree;
     await server.work(41, 50);
     const saved = server.recovered();
-    expect([saved.found.snapshotZxid, saved.found.lastZxid, saved.tree.lastZxid]).toEqual([lastZxid, tree.lastZxid, tree.lastZxid]);
+    expect([saved.found.snapshotZxid, saved.found.lastZxid, saved.tree.lastZxid]).toEqual([
+      lastZxid,
+      tree.lastZxid,
+      tree.lastZxid,
+    ]);
     expect(saved.entries.map((entry) => entry.zxid)).toEqual(
       server.rig.log.map((txn) => txn.header.zxid).filter((zxid) => zxid.greaterThan(lastZxid)),
     );
@@ -103,7 +112,11 @@ describe('what a restart would find', () => {
   });
 
   it('is nothing on an empty disk, and lacks what is not durable', async () => {
-    expect(recoverFrom(new LabDisk().image())).toMatchObject({ error: null, entries: [], found: { lastZxid: ZXID_NONE } });
+    expect(recoverFrom(new LabDisk().image())).toMatchObject({
+      error: null,
+      entries: [],
+      found: { lastZxid: ZXID_NONE },
+    });
     const server = new Server();
     await server.start();
     await server.work(1, 3);
@@ -135,6 +148,8 @@ describe('what a restart would find', () => {
     await server.work(11, 20);
     server.disk.remove(`/s3/version-2/log.${makeZxid(1, 1).toString(16)}`);
     server.disk.remove(server.disk.list().find((path) => path.includes('snapshot')) as string);
-    expect(recoverFrom(server.disk.image()).error?.message).toMatch(/there is no snapshot and transactions are missing before 0x100000010/);
+    expect(recoverFrom(server.disk.image()).error?.message).toMatch(
+      /there is no snapshot and transactions are missing before 0x100000010/,
+    );
   });
 });

@@ -16,7 +16,9 @@ class Files {
   constructor(readonly disk: LabDisk) {}
 
   call<T>(start: (done: (error: Error | null, value?: T) => void) => void): Promise<T> {
-    const promise = new Promise<T>((resolve, reject) => start((error, value) => (error === null ? resolve(value as T) : reject(error))));
+    const promise = new Promise<T>((resolve, reject) =>
+      start((error, value) => (error === null ? resolve(value as T) : reject(error))),
+    );
     return this.disk.kernel.keepRunning(promise);
   }
 
@@ -144,7 +146,11 @@ describe('an image', () => {
     const changed = await new Files(copy).open('/d/a', 'modify');
     await new Files(copy).write(changed, 'other');
     await new Files(copy).sync(changed);
-    expect([text(copy, '/d/a'), text(new LabDisk(1, images[0]), '/d/a'), text(disk, '/d/a')]).toEqual(['other', 'first', 'third!']);
+    expect([text(copy, '/d/a'), text(new LabDisk(1, images[0]), '/d/a'), text(disk, '/d/a')]).toEqual([
+      'other',
+      'first',
+      'third!',
+    ]);
   });
 });
 
@@ -235,7 +241,11 @@ describe('time', () => {
     const digest = async (seed: number): Promise<string> => {
       const { disk, files } = lab(seed);
       const file = await files.make('/d/a', 'first');
-      await Promise.all([files.write(file, 'x'.repeat(seed > 8 ? 9 : 8), 4), files.make('/d/b', 'second'), files.syncDir('/d')]);
+      await Promise.all([
+        files.write(file, 'x'.repeat(seed > 8 ? 9 : 8), 4),
+        files.make('/d/b', 'second'),
+        files.syncDir('/d'),
+      ]);
       disk.crash('power');
       return `${disk.kernel.trace.digest} ${disk.kernel.now} ${disk.list()} ${text(disk, '/d/a')}`;
     };

@@ -38,8 +38,11 @@ async function untilItIsAlone({ node, server, note }: Program): Promise<void> {
 
 async function failure(options: ExploreOptions): Promise<{ failed: ExplorationFailed; printed: string }> {
   const lines: string[] = [];
-  const failed = await explore({ player: false, print: (line) => lines.push(line), ...options }).catch((error: unknown) => error);
-  if (!(failed instanceof ExplorationFailed)) throw new Error(`explore has not failed but given ${JSON.stringify(failed)}`);
+  const failed = await explore({ player: false, print: (line) => lines.push(line), ...options }).catch(
+    (error: unknown) => error,
+  );
+  if (!(failed instanceof ExplorationFailed))
+    throw new Error(`explore has not failed but given ${JSON.stringify(failed)}`);
   return { failed, printed: lines.join('\n') };
 }
 
@@ -54,7 +57,9 @@ const stamp = ({ digest, failure, simulatedMs, faults }: RunResult): unknown => 
 const onePartition: RunOptions = {
   ...QUICK,
   scenario: async (sim, { duration }) => {
-    sim.always('Together', () => sim.servers.every((id) => !sim.isUp(id) || id !== 2 || sim.node(id).role !== 'looking'));
+    sim.always('Together', () =>
+      sim.servers.every((id) => !sim.isUp(id) || id !== 2 || sim.node(id).role !== 'looking'),
+    );
     await sim.advance(duration);
   },
 };
@@ -206,7 +211,9 @@ test.each([
 });
 
 test('every kind of fault can be in a plan with nothing but a server', async () => {
-  const faults = FAULT_KINDS.map((kind, i): Fault => ({ at: 50 * i, kind, servers: [(i % 3) + 1, ((i + 1) % 3) + 1], ms: 40 }));
+  const faults = FAULT_KINDS.map(
+    (kind, i): Fault => ({ at: 50 * i, kind, servers: [(i % 3) + 1, ((i + 1) % 3) + 1], ms: 40 }),
+  );
   const result = await runSeed(3, { ...QUICK, faults, scenario: (sim, { duration }) => sim.advance(duration) });
   expect(result.failure).toBeNull();
 });
@@ -283,9 +290,11 @@ test('a program ends without ado when its node does, and its own errors count', 
         if (error.code === 'CONNECTION_LOSS') return null;
         throw error;
       });
-      await session?.create('/n-', String(server), { mode: 'ephemeralSequential' }).catch((error: { code?: string }) => {
-        if (error.code !== 'CONNECTION_LOSS') throw error;
-      });
+      await session
+        ?.create('/n-', String(server), { mode: 'ephemeralSequential' })
+        .catch((error: { code?: string }) => {
+          if (error.code !== 'CONNECTION_LOSS') throw error;
+        });
       await sleep(50);
     }
   };

@@ -10,7 +10,15 @@ const OPTIONS: Omit<SimulationOptions, 'seed'> = {
   diskLatency: [0.1, 3],
   preAllocSize: 8192,
   logSizeLimit: 4096,
-  ensemble: { tickTime: 500, initLimit: 10, syncLimit: 4, snapCount: 30, commitLogCount: 10, maxSessionTimeout: 10_000, digest: true },
+  ensemble: {
+    tickTime: 500,
+    initLimit: 10,
+    syncLimit: 4,
+    snapCount: 30,
+    commitLogCount: 10,
+    maxSessionTimeout: 10_000,
+    digest: true,
+  },
 };
 
 /** Writes of all kinds one after the other, whatever becomes of each; the order of all answers is what counts. */

@@ -174,7 +174,14 @@ describe('chance', () => {
       const chance = new Chance(seed, name);
       return Array.from({ length: 8 }, () => chance.below(1 << 30)).join();
     };
-    const all = [draw(1, 'a'), draw(2, 'a'), draw(1, 'b'), draw(1 + 2 ** 32, 'a'), draw(1 + 2 ** 33, 'a'), draw(1, 'aa')];
+    const all = [
+      draw(1, 'a'),
+      draw(2, 'a'),
+      draw(1, 'b'),
+      draw(1 + 2 ** 32, 'a'),
+      draw(1 + 2 ** 33, 'a'),
+      draw(1, 'aa'),
+    ];
     expect(new Set(all).size).toBe(all.length);
   });
 

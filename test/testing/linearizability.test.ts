@@ -41,10 +41,18 @@ const cases: [name: string, verdict: 'linearizable' | 'violated', history: Opera
   ['an unknown write takes effect late', 'linearizable', [write(1, 0, open), read(0, 1, 2), read(1, 30, 31)]],
   ['an unknown write never takes effect', 'linearizable', [write(1, 0, open), read(0, 1, 2), read(0, 30, 31)]],
   ['an unknown write takes effect before it was called', 'violated', [read(1, 0, 1), write(1, 2, open)]],
-  ['an unknown write takes effect twice', 'violated', [write(1, 0, open), read(1, 1, 2), write(2, 3, 4), read(2, 5, 6), read(1, 7, 8)]],
+  [
+    'an unknown write takes effect twice',
+    'violated',
+    [write(1, 0, open), read(1, 1, 2), write(2, 3, 4), read(2, 5, 6), read(1, 7, 8)],
+  ],
   ['an unknown write is undone', 'violated', [write(1, 0, open), read(1, 1, 2), read(0, 3, 4)]],
   ['both of two swaps of one value succeed', 'violated', [swap(0, 1, 0, 9), swap(0, 2, 0, 9)]],
-  ['a chain of swaps called in the wrong order', 'linearizable', [swap(2, 3, 0, 9), swap(1, 2, 0, 9), swap(0, 1, 0, 9), read(3, 10, 11)]],
+  [
+    'a chain of swaps called in the wrong order',
+    'linearizable',
+    [swap(2, 3, 0, 9), swap(1, 2, 0, 9), swap(0, 1, 0, 9), read(3, 10, 11)],
+  ],
   [
     'a chain needs an unknown one in its middle',
     'linearizable',

@@ -86,7 +86,8 @@ export class Rig {
           this.accepted[id].push(side);
           return side;
         };
-        const done = (error: Error | null, listener?: Listener): void => (error === null ? resolve(listener!) : reject(error));
+        const done = (error: Error | null, listener?: Listener): void =>
+          error === null ? resolve(listener!) : reject(error);
         this.sockets[id].listen(`host${id}`, port, accept, done, () => {});
       }),
     );

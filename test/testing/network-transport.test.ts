@@ -32,15 +32,22 @@ function harness(rig: Rig): TransportHarness {
 describe('the TCP transport over simulated sockets keeps the contract of transports', () => {
   const torn = { latency: { min: 0.1, max: 5 }, tear: 1, segment: 2000, window: 30_000, bytesPerMs: 10_000 };
   const kinds = {
-    'fast network whose connections break when they are cut': { make: async () => harness(new Rig(9, 1, { breakAfter: 300 })), cuts: true },
-    'network that tears everything': { make: async () => harness(new Rig(9, 2, { ...torn, breakAfter: Infinity })), stalls: true },
+    'fast network whose connections break when they are cut': {
+      make: async () => harness(new Rig(9, 1, { breakAfter: 300 })),
+      cuts: true,
+    },
+    'network that tears everything': {
+      make: async () => harness(new Rig(9, 2, { ...torn, breakAfter: Infinity })),
+      stalls: true,
+    },
   };
   for (const [kind, { make, ...abilities }] of Object.entries(kinds))
     for (const { name, run } of transportConformance(make, abilities)) it(`${kind}: ${name}`, run);
 });
 
 /** The two numbers of a message in a storm: of its link, and of itself. */
-const numbersOf = (message: QuorumMessage): [number, number] => ('zxid' in message ? [message.zxid.high, message.zxid.low] : [0, 0]);
+const numbersOf = (message: QuorumMessage): [number, number] =>
+  'zxid' in message ? [message.zxid.high, message.zxid.low] : [0, 0];
 
 /** Transports of four servers that dial, send and close by chance, while the network has every fault there is. */
 class Storm {
@@ -113,7 +120,9 @@ class Storm {
   }
 
   #acceptedOf(link: number): LinkLog | undefined {
-    return this.stations.flatMap(({ accepted }) => accepted).find(({ got }) => got.length > 0 && numbersOf(got[0])[0] === link + 1);
+    return this.stations
+      .flatMap(({ accepted }) => accepted)
+      .find(({ got }) => got.length > 0 && numbersOf(got[0])[0] === link + 1);
   }
 
   /** What a side has got must be the beginning of what the other side has sent. */

@@ -29,7 +29,9 @@ const recordingIn = (page: string): Recording => JSON.parse(/<script id="run"[^>
 test('explore writes a page beside its report', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'zab-player-'));
   const lines: string[] = [];
-  await explore({ ...cutOff, seeds: 1, player: join(folder, 'new'), print: (line) => lines.push(line) }).catch(() => {});
+  await explore({ ...cutOff, seeds: 1, player: join(folder, 'new'), print: (line) => lines.push(line) }).catch(
+    () => {},
+  );
   const path = join(folder, 'new', 'seed-1.html');
   expect(lines.at(-1)).toBe(`step by step: ${path}`);
   const run = recordingIn(readFileSync(path, 'utf8'));
@@ -51,7 +53,9 @@ test('of a long run the last part is kept, with the state that it begins in', as
   expect(part.story).toEqual(all.story.slice(-50));
   expect(part.dropped).toBe(all.story.length - 50);
   const rolesIn = (run: Recording): unknown =>
-    Object.fromEntries(run.changes.filter(([, , , field]) => field === 'role').map(([, , server, , role]) => [server, role]));
+    Object.fromEntries(
+      run.changes.filter(([, , , field]) => field === 'role').map(([, , server, , role]) => [server, role]),
+    );
   expect(rolesIn(part)).toEqual(rolesIn(all));
 });
 
@@ -65,7 +69,10 @@ beforeAll(async () => {
 afterAll(() => browser?.close());
 
 /** Opens a page. Whatever it asks the network for, or throws, ends in `troubles`. */
-async function opened(html: string, options: Parameters<Browser['newPage']>[0] = {}): Promise<{ page: Page; troubles: string[] }> {
+async function opened(
+  html: string,
+  options: Parameters<Browser['newPage']>[0] = {},
+): Promise<{ page: Page; troubles: string[] }> {
   const page = await browser.newPage(options);
   const troubles: string[] = [];
   page.on('request', (request) => troubles.push(request.url()));
@@ -135,7 +142,10 @@ describe.skipIf(!hasBrowser)(`in a browser${reason}`, () => {
 describe.skipIf(!hasBrowser)(`in a browser, a long run${reason}`, () => {
   it('takes 100,000 events', async () => {
     const count = 100_000;
-    const story = Array.from({ length: count }, (_, i): StoryLine => [i / 10, 1 + (i % 3), i % 10 === 0 ? 0 : 1, `event ${i}`]);
+    const story = Array.from(
+      { length: count },
+      (_, i): StoryLine => [i / 10, 1 + (i % 3), i % 10 === 0 ? 0 : 1, `event ${i}`],
+    );
     const many: Recording = {
       ...recordingIn(failed),
       simulatedMs: count / 10,

@@ -3,10 +3,14 @@ import type { Session } from '../../src/api/session.ts';
 import { createSimulation } from '../../src/testing/simulation.ts';
 
 /*
- * A session that goes on at a server whose leader was deposed without knowing it yet. What that leader says of the session, and what it shows, may be old.
+ * A session that goes on at a server whose leader was deposed without knowing it yet. What that leader says of the
+ * session, and what it shows, may be old.
  */
 
-/** An ensemble whose leader stood still while the others elected another one; `session` is open at one of them. What `resume` does at the old leader comes first when it goes on. */
+/**
+ * An ensemble whose leader stood still while the others elected another one; `session` is open at one of them. What
+ * `resume` does at the old leader comes first when it goes on.
+ */
 async function deposed(
   opened: 'before' | 'after',
   resume: (session: Session, resume: () => Promise<Session>) => Promise<void>,

@@ -87,7 +87,9 @@ test('what a client waits for ends with its process, and its session after its t
   const worker = sim.client('worker');
   const session = await worker.connect({ timeout: 3000 });
   await session.create('/worker', null, { mode: 'ephemeral' });
-  const calls = [session.setData('/worker', 'x'), worker.connect()].map((call) => call.catch((error: unknown) => error));
+  const calls = [session.setData('/worker', 'x'), worker.connect()].map((call) =>
+    call.catch((error: unknown) => error),
+  );
   sim.crash(worker.id);
   for (const error of await Promise.all(calls)) {
     expect(error).toBeInstanceOf(ProcessDied);
@@ -172,7 +174,10 @@ test('the same seed gives the same run, clients included', async () => {
 });
 
 test('what happens to sessions over the wire is counted', async () => {
-  const sim = createSimulation({ seed: 15, ensemble: { tickTime: TICK, readOnlyMode: true, globalOutstandingLimit: 1 } });
+  const sim = createSimulation({
+    seed: 15,
+    ensemble: { tickTime: TICK, readOnlyMode: true, globalOutstandingLimit: 1 },
+  });
   const coverage = new Coverage();
   sim.addProbe(coverage);
   await sim.start();
@@ -188,7 +193,10 @@ test('what happens to sessions over the wire is counted', async () => {
   sim.network.reset(worker.id, 2);
   sim.network.reset(worker.id, 3);
   await away.setData('/a', '3');
-  await sim.until(() => session.state === 'connected' && coverage.counts.get('client is told what it has missed') === 1, 10_000);
+  await sim.until(
+    () => session.state === 'connected' && coverage.counts.get('client is told what it has missed') === 1,
+    10_000,
+  );
   // Nobody leads, and the one that is left only reads; then there is a leader again.
   const [left, ...others] = followersOf(sim);
   const there = await worker.connect({ servers: [left], readOnly: true });

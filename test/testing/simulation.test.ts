@@ -11,7 +11,10 @@ const outcomeOf = (promise: Promise<unknown>): Promise<string> =>
     (error: Error & { code?: string }) => error.code ?? error.name,
   );
 
-async function started(seed: number, options: Omit<Parameters<typeof createSimulation>[0], 'seed'> = {}): Promise<Simulation> {
+async function started(
+  seed: number,
+  options: Omit<Parameters<typeof createSimulation>[0], 'seed'> = {},
+): Promise<Simulation> {
   const sim = createSimulation({ seed, ...options });
   await sim.start();
   return sim;
@@ -40,7 +43,12 @@ test('servers are chosen one by one, with roles, weights and groups', async () =
     { id: 20, role: 'observer' as const },
   ];
   const sim = await started(2, { servers, observers: 1 });
-  expect([sim.servers, sim.leader, sim.node(20).role, sim.node(21).role]).toEqual([[7, 3, 20, 21], 7, 'observing', 'observing']);
+  expect([sim.servers, sim.leader, sim.node(20).role, sim.node(21).role]).toEqual([
+    [7, 3, 20, 21],
+    7,
+    'observing',
+    'observing',
+  ]);
   expect(() => sim.node(1)).toThrow(RangeError);
   expect(() => sim.crash(1)).toThrow('there is no server 1');
 });
@@ -89,7 +97,8 @@ test('until looks after every event, and rejects when it takes too long or throw
 test('run lets time pass for promises that are not of the simulation', async () => {
   const sim = await started(6);
   const { now } = sim;
-  const timer = (ms: number): Promise<string> => new Promise((resolve) => void sim.clock.setTimer(ms, () => resolve('rung')));
+  const timer = (ms: number): Promise<string> =>
+    new Promise((resolve) => void sim.clock.setTimer(ms, () => resolve('rung')));
   expect(await sim.run(timer(50))).toBe('rung');
   expect(await sim.run(async () => `${await timer(20)} ${await timer(30)}`)).toBe('rung rung');
   expect(sim.now).toBeCloseTo(now + 100);
@@ -101,7 +110,11 @@ test('several wait at once, each for its own', async () => {
   const { now } = sim;
   const order: string[] = [];
   const note = (what: string) => () => void order.push(`${what} ${(sim.now - now).toFixed(3)}`);
-  await Promise.all([sim.advance(300).then(note('c')), sim.advance(100).then(note('a')), sim.advance(200).then(note('b'))]);
+  await Promise.all([
+    sim.advance(300).then(note('c')),
+    sim.advance(100).then(note('a')),
+    sim.advance(200).then(note('b')),
+  ]);
   expect(order).toEqual(['a 100.000', 'b 200.000', 'c 300.000']);
 });
 
@@ -400,7 +413,10 @@ test('a finale names who does not come together, and in what they differ', async
   const sim = await started(25);
   sim.isolate(1);
   await sim.advance(20_000);
-  await expect(finale(sim, 20_000)).rejects.toMatchObject({ rule: 'Liveness', what: expect.stringContaining('server 1 is looking') });
+  await expect(finale(sim, 20_000)).rejects.toMatchObject({
+    rule: 'Liveness',
+    what: expect.stringContaining('server 1 is looking'),
+  });
   sim.heal();
   await finale(sim);
   for (const path of sim.disk(2).list('/data/version-2')) sim.disk(2).rot(path);
@@ -498,6 +514,8 @@ test('a listener that fails ends the run as a program would, unless the applicat
     await sim.advance(100);
     expect(told).toEqual([bug]);
     session.off('listenerError', heard);
-    await expect(sim.run(session.setData('/a', '2')).then(() => sim.advance(1000))).rejects.toThrow('a bug of the application');
+    await expect(sim.run(session.setData('/a', '2')).then(() => sim.advance(1000))).rejects.toThrow(
+      'a bug of the application',
+    );
   }
 });

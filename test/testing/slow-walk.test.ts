@@ -33,7 +33,8 @@ class Timers implements Clock {
 
 function begin(pause: number) {
   const tree = new ZnodeTree({ digest: true });
-  const applied = (counter: number, path: string): unknown => tree.apply(write(1, counter, create(path, false)).txn as Txn, false);
+  const applied = (counter: number, path: string): unknown =>
+    tree.apply(write(1, counter, create(path, false)).txn as Txn, false);
   for (let i = 1; i <= 20; i++) applied(i, `/${i}`);
   const source = tree.openSnapshot();
   let closed = 0;

@@ -10,22 +10,47 @@ import { Packet, type QuorumMessage } from '../../src/zab/messages.ts';
 import { entryOf } from './zab-probe.ts';
 
 /** A transaction of some session, by default one that writes to the root. */
-export function write(epoch: number, counter: number, body: TxnBody = text(`${epoch}.${counter}`), session = 0): LogEntry {
-  const header = { clientId: Long.fromNumber(session, true), cxid: 1, zxid: makeZxid(epoch, counter), time: 1000, type: body.type };
+export function write(
+  epoch: number,
+  counter: number,
+  body: TxnBody = text(`${epoch}.${counter}`),
+  session = 0,
+): LogEntry {
+  const header = {
+    clientId: Long.fromNumber(session, true),
+    cxid: 1,
+    zxid: makeZxid(epoch, counter),
+    time: 1000,
+    type: body.type,
+  };
   return entryOf({ header, body, digest: null });
 }
 
-export const text = (data: string, path = '/'): TxnBody => ({ type: Op.setData, path, data: octetsFromText(data), version: 1 });
+export const text = (data: string, path = '/'): TxnBody => ({
+  type: Op.setData,
+  path,
+  data: octetsFromText(data),
+  version: 1,
+});
 export const openSession: TxnBody = { type: Op.createSession, timeout: 4000 };
 export const closeSession: TxnBody = { type: Op.closeSession, paths: null };
 export const remove = (path: string): TxnBody => ({ type: Op.delete, path });
 
 export function create(path: string, ephemeral = true): TxnBody {
-  return { type: Op.create, path, data: null, acl: [{ perms: 31, scheme: 'world', id: 'anyone' }], ephemeral, parentCVersion: -1, ttl: 0 };
+  return {
+    type: Op.create,
+    path,
+    data: null,
+    acl: [{ perms: 31, scheme: 'world', id: 'anyone' }],
+    ephemeral,
+    parentCVersion: -1,
+    ttl: 0,
+  };
 }
 
 /**
- * A run told by hand to all checks. Servers 1 to `voters` are participants, the `observers` come behind them. `broken` is what was reported, by rule.
+ * A run told by hand to all checks. Servers 1 to `voters` are participants, the `observers` come behind them. `broken`
+ * is what was reported, by rule.
  */
 export class Story {
   readonly broken: string[] = [];

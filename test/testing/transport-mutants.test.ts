@@ -1,5 +1,11 @@
 import { expect, it } from 'vitest';
-import type { OpenTransport, QuorumLink, QuorumLinkHandler, Transport, TransportHandler } from '../../src/seams/transport.ts';
+import type {
+  OpenTransport,
+  QuorumLink,
+  QuorumLinkHandler,
+  Transport,
+  TransportHandler,
+} from '../../src/seams/transport.ts';
 import type { TransportHarness } from '../../src/testing/conformance/transport-bench.ts';
 import { transportConformance } from '../../src/testing/conformance/transport-conformance.ts';
 import { Kernel } from '../../src/testing/time/kernel.ts';
@@ -23,7 +29,12 @@ interface Spoil {
   drained?(next: () => void, link: SpoiltLink): void;
   closed?(next: () => void, link: SpoiltLink): void;
   dial?(next: () => QuorumLink, peer: number, handler: QuorumLinkHandler): QuorumLink;
-  sendElection?(next: (message: ElectionMessage) => void, peer: number, message: ElectionMessage, open: OpenTransport): void;
+  sendElection?(
+    next: (message: ElectionMessage) => void,
+    peer: number,
+    message: ElectionMessage,
+    open: OpenTransport,
+  ): void;
   election?(next: (message: ElectionMessage) => void, message: ElectionMessage, from: number): void;
   electionLink?(next: (up: boolean) => void, up: boolean): void;
   electionLinkUp?(value: boolean): boolean;
@@ -170,8 +181,12 @@ const mutants: Record<string, () => Spoil> = {
   'open that calls back twice': () => ({ open: twice }),
   'open that never tells of a failure': () => ({ failedOpen: never }),
   'open that tells of a failure twice': () => ({ failedOpen: twice }),
-  'open without an error at an address that is taken': () => ({ failedOpen: (_next, done) => done(null, deafTransport) }),
-  'a message lost in a hundred': () => ({ send: (next, message, link) => (link.sent % 100 === 99 ? undefined : next(message)) }),
+  'open without an error at an address that is taken': () => ({
+    failedOpen: (_next, done) => done(null, deafTransport),
+  }),
+  'a message lost in a hundred': () => ({
+    send: (next, message, link) => (link.sent % 100 === 99 ? undefined : next(message)),
+  }),
   'the first message lost, as before the link stands': () => ({
     send: (next, message, link) => (link.sent === 1 ? undefined : next(message)),
   }),
@@ -265,16 +280,20 @@ const mutants: Record<string, () => Spoil> = {
       ),
   }),
   'requests without their identities': () => ({
-    send: (next, message) => next(message.type === Packet.REQUEST ? { ...message, request: { ...message.request, auth: [] } } : message),
+    send: (next, message) =>
+      next(message.type === Packet.REQUEST ? { ...message, request: { ...message.request, auth: [] } } : message),
   }),
   'a NEWLEADER whose null config becomes empty': () => ({
-    send: (next, message) => next(message.type === Packet.NEWLEADER ? { ...message, config: message.config ?? '' } : message),
+    send: (next, message) =>
+      next(message.type === Packet.NEWLEADER ? { ...message, config: message.config ?? '' } : message),
   }),
   'a PING with no touches that becomes one with null': () => ({
-    send: (next, message) => next(message.type === Packet.PING && message.touches?.length === 0 ? { ...message, touches: null } : message),
+    send: (next, message) =>
+      next(message.type === Packet.PING && message.touches?.length === 0 ? { ...message, touches: null } : message),
   }),
   'a large transaction that is refused': () => ({
-    send: (next, message, link) => ('entry' in message && message.entry.bytes.length > 1_048_575 ? link.close('too large') : next(message)),
+    send: (next, message, link) =>
+      'entry' in message && message.entry.bytes.length > 1_048_575 ? link.close('too large') : next(message),
   }),
   'a large request that is let through': () => ({
     send: (next, message) =>
@@ -335,9 +354,12 @@ const mutants: Record<string, () => Spoil> = {
     election: (next, message) =>
       next(message.kind === 'notification' ? notification(message, { peerEpoch: message.peerEpoch ?? 0 }) : message),
   }),
-  'a notification without its config': () => ({ election: (next, message) => next(notification(message, { config: null })) }),
+  'a notification without its config': () => ({
+    election: (next, message) => next(notification(message, { config: null })),
+  }),
   'ids of the basic election cut to seven bits': () => ({
-    election: (next, message) => next(message.kind === 'voteResponse' ? { ...message, leader: message.leader & 127 } : message),
+    election: (next, message) =>
+      next(message.kind === 'voteResponse' ? { ...message, leader: message.leader & 127 } : message),
   }),
   'that a link is up is not told': () => ({ electionLink: (next, up) => (up ? undefined : next(up)) }),
   'that a link is down is not told': () => ({ electionLink: (next, up) => (up ? next(up) : undefined) }),

@@ -14,13 +14,18 @@ import type { Cluster } from '../zab/cluster.ts';
 import type { End, Sequence, Server } from '../zab/server.ts';
 
 /*
- * Lets a probe look at the seeded ensemble of protocol cores, where a transaction is a number: here it becomes a real one, and each server's sequence a real tree.
+ * Lets a probe look at the seeded ensemble of protocol cores, where a transaction is a number: here it becomes a real
+ * one, and each server's sequence a real tree.
  */
 
 /** A transaction for a request's number: most write to the root, some open or close a session. */
 function txnFor(zxid: Long, cxid: number): Txn {
   const header = (type: number, clientId: Long): Txn['header'] => ({ clientId, cxid, zxid, time: 1000 + cxid, type });
-  const txn = (body: TxnBody, clientId = Long.UZERO): Txn => ({ header: header(body.type, clientId), body, digest: null });
+  const txn = (body: TxnBody, clientId = Long.UZERO): Txn => ({
+    header: header(body.type, clientId),
+    body,
+    digest: null,
+  });
   if (cxid % 7 === 0) return txn({ type: Op.createSession, timeout: 4000 + cxid }, Long.fromNumber(cxid, true));
   if (cxid % 7 === 3) return txn({ type: Op.closeSession, paths: [] }, Long.fromNumber(cxid - 10, true));
   return txn({ type: Op.setData, path: '/', data: octetsFromText(String(cxid)), version: cxid });
@@ -65,7 +70,8 @@ class Adapter {
       probe.sent(end.server.id, end.other.server.id, this.#number(end), this.#message(message));
       send(end, message);
     };
-    cluster.delivered = (end, message) => probe.received(end.other.server.id, end.server.id, this.#number(end), this.#message(message));
+    cluster.delivered = (end, message) =>
+      probe.received(end.other.server.id, end.server.id, this.#number(end), this.#message(message));
   }
 
   #attach(server: Server): void {
@@ -177,7 +183,8 @@ class Adapter {
   #tree(sequence: Sequence): ZnodeTree {
     let known = this.#trees.get(sequence);
     if (known === undefined) this.#trees.set(sequence, (known = { tree: new ZnodeTree({ digest: true }), count: 0 }));
-    while (known.count < sequence.items.length) known.tree.apply(this.#entry(sequence.items[known.count++]).txn as Txn, false);
+    while (known.count < sequence.items.length)
+      known.tree.apply(this.#entry(sequence.items[known.count++]).txn as Txn, false);
     return known.tree;
   }
 
@@ -188,7 +195,10 @@ class Adapter {
   }
 }
 
-/** From now on `probe` sees what the ensemble does. Before anybody of it has started. `spoil` may change what every new process's protocol asks for. */
+/**
+ * From now on `probe` sees what the ensemble does. Before anybody of it has started. `spoil` may change what every new
+ * process's protocol asks for.
+ */
 export function lookAt(cluster: Cluster, probe: Probe, spoil: (out: Outbox, server: Server) => void = () => {}): void {
   new Adapter(cluster, probe, spoil);
 }

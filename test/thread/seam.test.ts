@@ -76,9 +76,11 @@ async function started(maxUnread?: number): Promise<Threads> {
   return threads;
 }
 
-const create = (path: string, data = '') => ({ op: Op.create, path, data: data as Octets, acl: OPEN_ACL, flags: 0, ttl: 0 }) as const;
+const create = (path: string, data = '') =>
+  ({ op: Op.create, path, data: data as Octets, acl: OPEN_ACL, flags: 0, ttl: 0 }) as const;
 
-const isKept = ({ replica }: Threads, id: Long): boolean => replica.hooks.liveSessions().some(({ sessionId }) => sessionId.equals(id));
+const isKept = ({ replica }: Threads, id: Long): boolean =>
+  replica.hooks.liveSessions().some(({ sessionId }) => sessionId.equals(id));
 
 test('the application’s tree begins with a snapshot and follows the replica’s', async () => {
   const { node, replica } = await started();
@@ -119,7 +121,10 @@ test('a blocked application keeps its sessions, and finds everything in order', 
   threads.isBlocked = true;
   const late = node.openSession();
   const created = session.create('/mine');
-  await eventually('both have reached the replica', () => replica.tree.sessions.size === 2 && replica.tree.has('/mine'));
+  await eventually(
+    'both have reached the replica',
+    () => replica.tree.sessions.size === 2 && replica.tree.has('/mine'),
+  );
   for (const { id } of replica.tree.sessions.values()) expect(isKept(threads, id)).toBe(true);
   replica.elsewhere(create('/theirs'));
   expect(seen).toEqual([]);

@@ -90,7 +90,10 @@ test('a thread that dies ends the node, and its calls are told that nobody knows
     'the node has ended',
     node.closed.catch((e) => e),
   )) as ZabError;
-  expect(error).toMatchObject({ code: 'NODE_STOPPED', message: 'NODE_STOPPED: the thread of the replica has ended: exit code 7' });
+  expect(error).toMatchObject({
+    code: 'NODE_STOPPED',
+    message: 'NODE_STOPPED: the thread of the replica has ended: exit code 7',
+  });
   expect(node.role).toBe('stopped');
 });
 
@@ -141,7 +144,10 @@ test('clients, log lines and the audit log', async () => {
   await client.detach();
   expect(node.metrics().clientConnections).toBeDefined();
   expect(lines).toContainEqual(expect.stringMatching(/^info .* 1$/));
-  await eventually('both writes are in the audit log', () => audited.filter((line) => line.includes('znode=/a')).length === 2);
+  await eventually(
+    'both writes are in the audit log',
+    () => audited.filter((line) => line.includes('znode=/a')).length === 2,
+  );
   expect(audited.filter((line) => line.includes('serverStart'))).toHaveLength(1);
 });
 
@@ -150,7 +156,13 @@ test('a server with a thread joins an ensemble, and leaves it', async () => {
   const [quorumPort, electionPort] = await freePorts(2);
   const { host, electionPort: known } = first.members.servers[0];
   const self = { host: '127.0.0.1', quorumPort, electionPort };
-  const joined = await createEnsembleNode({ join: `${host}:${known}`, self, dataDir: join(folder, 'new'), thread: true, tickTime: 100 });
+  const joined = await createEnsembleNode({
+    join: `${host}:${known}`,
+    self,
+    dataDir: join(folder, 'new'),
+    thread: true,
+    tickTime: 100,
+  });
   nodes.push(joined);
   expect(joined.members.servers).toHaveLength(2);
   await joined.leave();

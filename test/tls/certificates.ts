@@ -38,18 +38,39 @@ export class Authority {
 
   intermediate(name: string, { extensions = [], ...options }: CertificateOptions = {}): Authority {
     return new Authority(
-      this.sign({ ...options, subject: `/CN=${name}`, extensions: ['basicConstraints=critical,CA:TRUE', ...extensions] }),
+      this.sign({
+        ...options,
+        subject: `/CN=${name}`,
+        extensions: ['basicConstraints=critical,CA:TRUE', ...extensions],
+      }),
     );
   }
 
   sign(options: CertificateOptions = {}): Identity {
     const { subject = '/CN=test', names = LOOPBACK, days = [-1, 30], use, extensions = [], hash = 'sha256' } = options;
-    return this.#ca([`subjectAltName=${names}`, use === undefined ? '' : `extendedKeyUsage=${use}`, ...extensions], (at, ca) => {
-      run(['req', '-new', ...NEW_KEY, '-keyout', at('key'), '-out', at('request'), '-subj', subject]);
-      const [from, to] = days.map(utc);
-      run([...ca, '-notext', '-md', hash, '-rand_serial', '-startdate', from, '-enddate', to, '-in', at('request'), '-out', at('cert')]);
-      return { cert: readFileSync(at('cert'), 'utf8'), key: readFileSync(at('key'), 'utf8') };
-    });
+    return this.#ca(
+      [`subjectAltName=${names}`, use === undefined ? '' : `extendedKeyUsage=${use}`, ...extensions],
+      (at, ca) => {
+        run(['req', '-new', ...NEW_KEY, '-keyout', at('key'), '-out', at('request'), '-subj', subject]);
+        const [from, to] = days.map(utc);
+        run([
+          ...ca,
+          '-notext',
+          '-md',
+          hash,
+          '-rand_serial',
+          '-startdate',
+          from,
+          '-enddate',
+          to,
+          '-in',
+          at('request'),
+          '-out',
+          at('cert'),
+        ]);
+        return { cert: readFileSync(at('cert'), 'utf8'), key: readFileSync(at('key'), 'utf8') };
+      },
+    );
   }
 
   /** The list of revoked certificates, with this one. */
@@ -80,17 +101,45 @@ export class Authority {
       ];
       writeFileSync(at('conf'), settings.join('\n'));
       const names = extensions.length === 0 ? [] : ['-extensions', 'names'];
-      return work(at, ['ca', '-batch', '-config', at('conf'), '-name', 'ca', '-cert', at('ca.cert'), '-keyfile', at('ca.key'), ...names]);
+      return work(at, [
+        'ca',
+        '-batch',
+        '-config',
+        at('conf'),
+        '-name',
+        'ca',
+        '-cert',
+        at('ca.cert'),
+        '-keyfile',
+        at('ca.key'),
+        ...names,
+      ]);
     });
   }
 }
 
-/** A self-signed certificate for the loopback address with these extensions. As those of keytool, it has no authority key identifier. */
+/**
+ * A self-signed certificate for the loopback address with these extensions. As those of keytool, it has no authority
+ * key identifier.
+ */
 export function selfSigned(name: string, ...extensions: readonly string[]): Identity {
   return openssl((folder) => {
-    const added = [`subjectAltName=${LOOPBACK}`, 'authorityKeyIdentifier=none', ...extensions].flatMap((line) => ['-addext', line]);
+    const added = [`subjectAltName=${LOOPBACK}`, 'authorityKeyIdentifier=none', ...extensions].flatMap((line) => [
+      '-addext',
+      line,
+    ]);
     const subject = ['-subj', `/CN=${name}`, '-days', '30', '-config', '/dev/null'];
-    run(['req', '-x509', ...NEW_KEY, '-keyout', join(folder, 'key'), '-out', join(folder, 'cert'), ...subject, ...added]);
+    run([
+      'req',
+      '-x509',
+      ...NEW_KEY,
+      '-keyout',
+      join(folder, 'key'),
+      '-out',
+      join(folder, 'cert'),
+      ...subject,
+      ...added,
+    ]);
     return { cert: text(folder, 'cert'), key: text(folder, 'key') };
   });
 }
@@ -99,17 +148,35 @@ export function selfSigned(name: string, ...extensions: readonly string[]): Iden
 export function pkcs12({ key, cert }: Identity, password: string, ...options: readonly string[]): Buffer {
   return openssl((folder) => {
     writeFileSync(join(folder, 'pem'), key + cert);
-    run(['pkcs12', '-export', '-in', join(folder, 'pem'), '-out', join(folder, 'p12'), '-passout', `pass:${password}`, ...options]);
+    run([
+      'pkcs12',
+      '-export',
+      '-in',
+      join(folder, 'pem'),
+      '-out',
+      join(folder, 'p12'),
+      '-passout',
+      `pass:${password}`,
+      ...options,
+    ]);
     return readFileSync(join(folder, 'p12'));
   });
 }
 
 const LOOPBACK = 'DNS:localhost,IP:127.0.0.1';
 const NEW_KEY = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
-const SIGNING = ['default_md=sha256', 'policy=any', 'unique_subject=no', '[any]', 'commonName=optional', 'organizationName=optional'];
+const SIGNING = [
+  'default_md=sha256',
+  'policy=any',
+  'unique_subject=no',
+  '[any]',
+  'commonName=optional',
+  'organizationName=optional',
+];
 
 /** A day as `openssl ca` wants it. */
-const utc = (days: number): string => `${new Date(Date.now() + days * 86_400_000).toISOString().replace(/[-:T]|\..*/g, '')}Z`;
+const utc = (days: number): string =>
+  `${new Date(Date.now() + days * 86_400_000).toISOString().replace(/[-:T]|\..*/g, '')}Z`;
 
 const text = (folder: string, name: string): string => readFileSync(join(folder, name), 'utf8');
 

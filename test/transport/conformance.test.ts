@@ -31,7 +31,11 @@ const memoryInSimulatedTime = (delay: (from: number, to: number) => number) => a
   machine.boot();
   const network = new MemoryNetwork(machine.clock);
   network.setDelay(delay);
-  return { clock: machine.clock, ...memory(network), until: (condition, what) => kernel.until(condition, 10_000, () => what) };
+  return {
+    clock: machine.clock,
+    ...memory(network),
+    until: (condition, what) => kernel.until(condition, 10_000, () => what),
+  };
 };
 
 async function loopback(): Promise<TransportHarness> {
@@ -51,7 +55,11 @@ async function loopback(): Promise<TransportHarness> {
 const kinds: [string, () => Promise<TransportHarness>, TransportAbilities][] = [
   ['memory network', memoryInRealTime, { cuts: true, stalls: true }],
   ['memory network in simulated time', memoryInSimulatedTime(() => 0), { cuts: true, stalls: true }],
-  ['memory network with delays', memoryInSimulatedTime((from, to) => 0.3 * from + 2.7 * to), { cuts: true, stalls: true }],
+  [
+    'memory network with delays',
+    memoryInSimulatedTime((from, to) => 0.3 * from + 2.7 * to),
+    { cuts: true, stalls: true },
+  ],
   ['TCP on this machine', loopback, { cuts: true }],
 ];
 

@@ -51,7 +51,9 @@ let three: Station;
 
 function open(id: number): Station {
   const station = new Station(servers[id - 1], new Referee());
-  openStation(network.transport(), station, { servers, clock, connectTimeout: 500 }, (error) => expect(error).toBeNull());
+  openStation(network.transport(), station, { servers, clock, connectTimeout: 500 }, (error) =>
+    expect(error).toBeNull(),
+  );
   clock.run();
   return station;
 }

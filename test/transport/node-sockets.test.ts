@@ -12,7 +12,9 @@ import { until } from './rig.ts';
 const KNOWN = ['far.test', 'localhost', ''];
 const lookup: LookupFunction = (host, options, callback) => {
   const error = KNOWN.includes(host) ? null : Object.assign(new Error(`ENOTFOUND ${host}`), { code: 'ENOTFOUND' });
-  setImmediate(() => (options.all ? callback(error, [{ address: '127.0.0.1', family: 4 }]) : callback(error, '127.0.0.1', 4)));
+  setImmediate(() =>
+    options.all ? callback(error, [{ address: '127.0.0.1', family: 4 }]) : callback(error, '127.0.0.1', 4),
+  );
 };
 
 async function harness(): Promise<SocketsHarness> {
@@ -111,7 +113,13 @@ it('a listener that has closed and sockets that are gone leave no handle', async
       socket.destroy();
       return quiet;
     };
-    sockets.listen('127.0.0.1', port, accept, (error, made) => (made === undefined ? reject(error) : resolve(made)), expect.unreachable);
+    sockets.listen(
+      '127.0.0.1',
+      port,
+      accept,
+      (error, made) => (made === undefined ? reject(error) : resolve(made)),
+      expect.unreachable,
+    );
   });
   const dialled = sockets.connect('127.0.0.1', port, { ...quiet, ended: () => dialled.destroy() });
   await until(() => gone === 2);

@@ -14,7 +14,16 @@ function open(codes: string[]): Promise<{ error: Error | null; opened?: Listener
     clock.defer(() => (code === undefined ? done(null, listener) : done(Object.assign(new Error(code), { code }))));
   };
   const logger = (_level: string, line: string) => void lines.push(line);
-  const options = { sockets: { listen }, clock, logger, host: '127.0.0.1', port: 2888, bindRetry: 1, lookupTime: 0, waitsForPort: false };
+  const options = {
+    sockets: { listen },
+    clock,
+    logger,
+    host: '127.0.0.1',
+    port: 2888,
+    bindRetry: 1,
+    lookupTime: 0,
+    waitsForPort: false,
+  };
   return new Promise((resolve) => {
     openPort(options as PortOptions, (error, opened) => resolve({ error, opened, lines }));
   });

@@ -28,7 +28,8 @@ interface Pair {
 async function pair(one: QuorumSecurity, two: QuorumSecurity, connectTimeout = 10_000): Promise<Pair> {
   const servers = await addresses([1, 2]);
   const log: string[] = [];
-  const logger = (_: string, text: string, fields?: object): void => void log.push(`${text}: ${JSON.stringify(fields)}`);
+  const logger = (_: string, text: string, fields?: object): void =>
+    void log.push(`${text}: ${JSON.stringify(fields)}`);
   const opened: Station[] = [];
   for (const [i, security] of [one, two].entries()) {
     opened.push(await start(tcpTransport(security), servers[i], servers, { logger, connectTimeout }));
@@ -80,7 +81,13 @@ test.each<[what: string, one: keyof typeof steps, two: keyof typeof steps, here:
     /logs in by SASL, which is off at this server/,
     /is SASL on at the other/,
   ],
-  ['a server without SASL at one that requires it', 'requiring', 'without SASL', /does not log in, and serverRequireSasl is on/, /./],
+  [
+    'a server without SASL at one that requires it',
+    'requiring',
+    'without SASL',
+    /does not log in, and serverRequireSasl is on/,
+    /./,
+  ],
 ])('%s: the log says what is wrong', async (_, a, b, here, there) => {
   const { two, log } = await pair(steps[a], steps[b]);
   two.sendElection(1, vote(2));
@@ -120,10 +127,18 @@ test.each<[what: string, dialler: Partial<QuorumSaslOptions>, reason: RegExp]>([
   const { one, two, log } = await pair(sasl(), sasl(options));
   const link = two.dial(1);
   await until(() => link.ends.length > 0, 'the end');
-  expect(link.ends).toEqual(['the login failed: the other server refuses the login: the user, the password, or all logins']);
+  expect(link.ends).toEqual([
+    'the login failed: the other server refuses the login: the user, the password, or all logins',
+  ]);
   two.sendElection(1, vote(2));
-  await until(() => log.some((line) => /^Cannot open channel to 1 .*refuses the login/.test(line)), 'a line at the dialler');
-  await until(() => log.some((line) => /^election connection refused/.test(line) && reason.test(line)), 'a line at the other');
+  await until(
+    () => log.some((line) => /^Cannot open channel to 1 .*refuses the login/.test(line)),
+    'a line at the dialler',
+  );
+  await until(
+    () => log.some((line) => /^election connection refused/.test(line) && reason.test(line)),
+    'a line at the other',
+  );
   expect(log.join()).not.toContain('between');
   expect(one.from(2)).toEqual([]);
 });
@@ -157,7 +172,11 @@ test('a login that stalls ends, and holds up nobody', async () => {
 test.each<[what: string, options: object, message: string]>([
   ['no password', { password: undefined }, 'quorumSasl.password: must be a text that is not empty'],
   ['an empty name', { username: '' }, 'quorumSasl.username: must be a text that is not empty'],
-  ['a user without a password', { users: { peer: 1 } }, 'quorumSasl.users: must be an object of passwords by user name'],
+  [
+    'a user without a password',
+    { users: { peer: 1 } },
+    'quorumSasl.users: must be an object of passwords by user name',
+  ],
   [
     'only the server’s side',
     { learnerRequireSasl: false, serverRequireSasl: true },

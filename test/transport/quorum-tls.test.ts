@@ -8,7 +8,10 @@ import { Authority, type CertificateOptions, pkcs12 } from '../tls/certificates.
 import { addresses, start, until } from './rig.ts';
 
 const authority = new Authority('authority');
-const identity = (options?: CertificateOptions): QuorumTlsOptions => ({ ...authority.sign(options), ca: authority.cert });
+const identity = (options?: CertificateOptions): QuorumTlsOptions => ({
+  ...authority.sign(options),
+  ca: authority.cert,
+});
 const good = identity();
 
 const stations: Station[] = [];
@@ -22,7 +25,10 @@ afterEach(async () => {
 });
 
 /** Two servers; the log has what the one that is dialled says. */
-async function pair(dialler: QuorumSecurity, dialled: QuorumSecurity): Promise<{ from: Station; to: Station; log: string[] }> {
+async function pair(
+  dialler: QuorumSecurity,
+  dialled: QuorumSecurity,
+): Promise<{ from: Station; to: Station; log: string[] }> {
   const servers = await addresses([2, 1]);
   const log: string[] = [];
   const to = await start(tcpTransport(dialled), servers[1], servers, {
@@ -73,14 +79,26 @@ test('elections are held over TLS too', async () => {
 
 const stranger = new Authority('stranger');
 const bad: [what: string, certificate: QuorumTlsOptions, reason: RegExp][] = [
-  ['for another name', identity({ names: 'DNS:other.example' }), /certificate is (refused: it is neither for 127.0.0.1|for another name)/],
+  [
+    'for another name',
+    identity({ names: 'DNS:other.example' }),
+    /certificate is (refused: it is neither for 127.0.0.1|for another name)/,
+  ],
   ['that is out of date', identity({ days: [-2, -1] }), /certificate is out of date/],
-  ['of an unknown authority', { ...stranger.sign(), ca: authority.cert }, /certificate is not from an authority that is trusted/],
+  [
+    'of an unknown authority',
+    { ...stranger.sign(), ca: authority.cert },
+    /certificate is not from an authority that is trusted/,
+  ],
 ];
 
 test('a CA in the key store admits no server, in either direction', async () => {
   const own = stranger.sign();
-  const quorumTls = { pfx: pkcs12({ ...own, cert: own.cert + stranger.cert }, 'secret'), passphrase: 'secret', ca: authority.cert };
+  const quorumTls = {
+    pfx: pkcs12({ ...own, cert: own.cert + stranger.cert }, 'secret'),
+    passphrase: 'secret',
+    ca: authority.cert,
+  };
   const ca = [authority.cert, stranger.cert];
   const [trusted, sibling] = [good, stranger.sign()].map((other) => ({ quorumTls: { ...other, ca } }));
   expect(await reaches(await pair(trusted, { quorumTls }))).toBe(true);
@@ -119,13 +137,16 @@ test.each([...bad, ['for servers only', identity({ use: 'serverAuth' }), /certif
   },
 );
 
-test.each(bad)('a server that is dialled and has a certificate %s is left, with the reason', async (_, quorumTls, reason) => {
-  const { from, to } = await pair(secure, { quorumTls });
-  const link = from.dial(1);
-  await until(() => link.ends.length > 0, 'the end');
-  expect(link.ends[0]).toMatch(reason);
-  expect(to.accepted).toEqual([]);
-});
+test.each(bad)(
+  'a server that is dialled and has a certificate %s is left, with the reason',
+  async (_, quorumTls, reason) => {
+    const { from, to } = await pair(secure, { quorumTls });
+    const link = from.dial(1);
+    await until(() => link.ends.length > 0, 'the end');
+    expect(link.ends[0]).toMatch(reason);
+    expect(to.accepted).toEqual([]);
+  },
+);
 
 test.each<[string, QuorumSecurity]>([
   ['TLS', secure],
@@ -168,9 +189,11 @@ test('new certificates are for new connections', async () => {
   expect(servers.to.accepted[0].ends).toEqual([]);
 });
 
-test.each([{ sslQuorum: true }, { portUnification: true }, { quorumTls: {} }, { quorumTls: good, sslQuorum: 'yes' as never }])(
-  'refused options: %j',
-  (options) => {
-    expect(() => tcpTransport(options)).toThrow(expect.objectContaining({ code: 'BAD_OPTIONS' }));
-  },
-);
+test.each([
+  { sslQuorum: true },
+  { portUnification: true },
+  { quorumTls: {} },
+  { quorumTls: good, sslQuorum: 'yes' as never },
+])('refused options: %j', (options) => {
+  expect(() => tcpTransport(options)).toThrow(expect.objectContaining({ code: 'BAD_OPTIONS' }));
+});

@@ -31,7 +31,9 @@ export function start(
 ): Promise<Station> {
   const station = new Station(self, new Referee());
   return new Promise((resolve, reject) => {
-    openStation(transport, station, { servers, clock, ...options }, (error) => (error === null ? resolve(station) : reject(error)));
+    openStation(transport, station, { servers, clock, ...options }, (error) =>
+      error === null ? resolve(station) : reject(error),
+    );
   });
 }
 

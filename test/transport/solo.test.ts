@@ -8,9 +8,19 @@ const turn = () => new Promise<void>((resolve) => clock.defer(resolve));
 
 const open = (): Promise<OpenTransport> => {
   const self = { id: 1, host: 'localhost', quorumPort: 1, electionPort: 2 };
-  const options = { self, servers: [self], clock, logger: () => {}, election: 'fast', connectTimeout: 100, maxPacket: 1024 } as const;
+  const options = {
+    self,
+    servers: [self],
+    clock,
+    logger: () => {},
+    election: 'fast',
+    connectTimeout: 100,
+    maxPacket: 1024,
+  } as const;
   return new Promise((resolve, reject) => {
-    soloTransport().open(options, {} as TransportHandler, (error, transport) => (transport ? resolve(transport) : reject(error)));
+    soloTransport().open(options, {} as TransportHandler, (error, transport) =>
+      transport ? resolve(transport) : reject(error),
+    );
   });
 };
 

@@ -37,7 +37,16 @@ function learnerLink(before: readonly QuorumMessage[]) {
     resume: () => void (socket.isPaused = false),
   };
   const [dialled, released, gone] = [vi.fn(), vi.fn(), vi.fn()];
-  const options = { clock, remote: '', maxPacket: 1 << 20, logins: null, connectTimeout: 1000, dialled, released, gone };
+  const options = {
+    clock,
+    remote: '',
+    maxPacket: 1 << 20,
+    logins: null,
+    connectTimeout: 1000,
+    dialled,
+    released,
+    gone,
+  };
   const link = new TcpQuorumLink({ side: 'learner', ...options });
   link.carry(socket as unknown as ByteSocket);
   const received: QuorumMessage[] = [];
@@ -50,7 +59,11 @@ function learnerLink(before: readonly QuorumMessage[]) {
 
 test.each([
   ['a synchronisation', [], proposals],
-  ['the COMMITs that waited for UPTODATE', [upToDate], entries.flatMap(({ zxid }) => Array(10).fill({ type: Packet.COMMIT, zxid }))],
+  [
+    'the COMMITs that waited for UPTODATE',
+    [upToDate],
+    entries.flatMap(({ zxid }) => Array(10).fill({ type: Packet.COMMIT, zxid })),
+  ],
 ])('reads %s in small pieces, in order, though the socket uses its chunk again', async (_what, before, messages) => {
   const { clock, socket, link, received } = learnerLink(before);
   let left = encoded(messages);
@@ -66,7 +79,10 @@ test.each([
 });
 
 test('reads about a hundred COMMITs at a time after NEWLEADER', async () => {
-  const { clock, link, received } = learnerLink([{ type: Packet.NEWLEADER, zxid: entries[0].zxid, config: null }, upToDate]);
+  const { clock, link, received } = learnerLink([
+    { type: Packet.NEWLEADER, zxid: entries[0].zxid, config: null },
+    upToDate,
+  ]);
   link.data(encoded(entries.slice(0, 500).map(({ zxid }) => ({ type: Packet.COMMIT, zxid }))));
   await new Promise<void>((resolve) => clock.defer(resolve));
   expect(received).toHaveLength(102);

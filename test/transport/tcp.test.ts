@@ -47,7 +47,9 @@ function logOf(): { lines: string[]; logger: TransportOptions['logger'] } {
 const leadingTo =
   (address: () => string): LookupFunction =>
   (_host, options, callback) =>
-    setImmediate(() => (options.all ? callback(null, [{ address: address(), family: 4 }]) : callback(null, address(), 4)));
+    setImmediate(() =>
+      options.all ? callback(null, [{ address: address(), family: 4 }]) : callback(null, address(), 4),
+    );
 
 let cleanup: (() => Promise<unknown> | unknown)[] = [];
 afterEach(async () => {
@@ -138,7 +140,9 @@ describe('the election port in ZooKeeper terms', () => {
     await until(() => two.open.electionLinkUp(1));
     link.socket.write(frame(vote(1)));
     await until(() => two.elections.length === 1);
-    expect(toHex(link.received)).toBe(toHex(encodeElectionHeader({ sid: 2, addresses: [`127.0.0.1:${servers[1].electionPort}`] })));
+    expect(toHex(link.received)).toBe(
+      toHex(encodeElectionHeader({ sid: 2, addresses: [`127.0.0.1:${servers[1].electionPort}`] })),
+    );
   });
 
   it('a new valid connection replaces the old one, without a word of a loss', async () => {
@@ -257,7 +261,9 @@ describe('bad input on the quorum port', () => {
       const quorum = i % 2 === 0;
       const raw = await rawConnect(quorum ? servers[0].quorumPort : servers[0].electionPort);
       const good = bytesOf([ack(1), { type: Packet.PROPOSAL, entry: entry(3, 90) }]);
-      raw.socket.write(i % 4 < 2 ? Uint8Array.from({ length: random(500) }, () => random(256)) : good.subarray(0, random(good.length)));
+      raw.socket.write(
+        i % 4 < 2 ? Uint8Array.from({ length: random(500) }, () => random(256)) : good.subarray(0, random(good.length)),
+      );
       if (random(2) === 0) raw.socket.resetAndDestroy();
       else raw.socket.end();
     }
@@ -267,18 +273,21 @@ describe('bad input on the quorum port', () => {
 });
 
 describe('links that end', () => {
-  it.each(['end', 'resetAndDestroy'] as const)('%s of the other side closes the link at once, though it stays half open', async (how) => {
-    const servers = await addresses([1, 2]);
-    const peer = await rawServer(servers[1].quorumPort);
-    const one = await run(servers[0], servers);
-    const out = one.dial(2);
-    const raw = await until(() => peer.connections[0]);
-    out.link.send(ack(1));
-    await until(() => raw.received.length > 0);
-    raw.socket[how]();
-    await until(() => out.ends.length === 1, undefined, 1000);
-    out.link.send(ack(2));
-  });
+  it.each(['end', 'resetAndDestroy'] as const)(
+    '%s of the other side closes the link at once, though it stays half open',
+    async (how) => {
+      const servers = await addresses([1, 2]);
+      const peer = await rawServer(servers[1].quorumPort);
+      const one = await run(servers[0], servers);
+      const out = one.dial(2);
+      const raw = await until(() => peer.connections[0]);
+      out.link.send(ack(1));
+      await until(() => raw.received.length > 0);
+      raw.socket[how]();
+      await until(() => out.ends.length === 1, undefined, 1000);
+      out.link.send(ack(2));
+    },
+  );
 
   it('an attempt to connect is given up in time', async () => {
     const servers = await addresses([1]);
@@ -350,7 +359,7 @@ describe('a captured ZooKeeper leader', () => {
   });
 });
 
-describe('names and ports', () => {
+describe('ports', () => {
   it('a port in use is an error that names it, and nothing stays open', async () => {
     const servers = await addresses([1]);
     await rawServer(servers[0].electionPort);
@@ -369,14 +378,18 @@ describe('names and ports', () => {
     one.open.sendElection(2, vote(1));
     await until(() => out.ends.length === 1 && one.ups.includes('2 down'));
   });
+});
 
+describe('name resolution', () => {
   it('a name that cannot be resolved is a failed attempt, and is tried again (ZOOKEEPER-3320, ZOOKEEPER-3756)', async () => {
     const servers = await addresses([1, 2]);
     let broken = true;
     const lookup: LookupFunction = (host, options, callback) => {
       const error: NodeJS.ErrnoException | null =
         broken && host !== '127.0.0.1' ? Object.assign(new Error(`ENOTFOUND ${host}`), { code: 'ENOTFOUND' }) : null;
-      setImmediate(() => (options.all ? callback(error, [{ address: '127.0.0.1', family: 4 }]) : callback(error, '127.0.0.1', 4)));
+      setImmediate(() =>
+        options.all ? callback(error, [{ address: '127.0.0.1', family: 4 }]) : callback(error, '127.0.0.1', 4),
+      );
     };
     const named = servers.map((server) => ({ ...server, host: `server${server.id}.invalid` }));
     setTimeout(() => {
@@ -413,7 +426,9 @@ describe('names and ports', () => {
     two.dial(1).link.send(ack(1));
     await until(() => one.accepted[0]?.got.length === 1);
     expect(hung).toBe(1);
-    expect(lines[0]).toMatch(/^warn Cannot resolve one.invalid; using its last known address 127.0.0.3: no answer in time/);
+    expect(lines[0]).toMatch(
+      /^warn Cannot resolve one.invalid; using its last known address 127.0.0.3: no answer in time/,
+    );
     // The transport closes while this one waits for its address.
     two.dial(1);
   });
@@ -422,7 +437,12 @@ describe('names and ports', () => {
     const [server] = await addresses([1]);
     const lookup: LookupFunction = (_host, _options, callback) => callback(new Error('no such name'), '');
     await expect(
-      run({ ...server, host: 'nobody.invalid' }, [server], { lookup }, { connectTimeout: 200, electionPortBindRetry: 1 }),
+      run(
+        { ...server, host: 'nobody.invalid' },
+        [server],
+        { lookup },
+        { connectTimeout: 200, electionPortBindRetry: 1 },
+      ),
     ).rejects.toThrow(/nobody.invalid.*no such name/);
   });
 });
@@ -586,7 +606,12 @@ describe('closing', () => {
     await rawServer(server.quorumPort);
     const counted = countingClock();
     const named = { ...server, host: 'own.invalid' };
-    const opening = run(named, [named], { lookup: leadingTo(() => '127.0.0.1') }, { clock: counted, electionPortBindRetry: 1 });
+    const opening = run(
+      named,
+      [named],
+      { lookup: leadingTo(() => '127.0.0.1') },
+      { clock: counted, electionPortBindRetry: 1 },
+    );
     await expect(opening).rejects.toThrow(/EADDRINUSE/);
     expect(counted.timers()).toBe(0);
   });

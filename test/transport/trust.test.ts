@@ -47,7 +47,10 @@ async function serve(listenTls: TlsServerOptions): Promise<Server> {
 }
 
 /** Sends data before the handshake is done. */
-function dial({ port }: Server, connectTls: TlsClientOptions): Promise<{ opened: boolean; reason: string; code?: string }> {
+function dial(
+  { port }: Server,
+  connectTls: TlsClientOptions,
+): Promise<{ opened: boolean; reason: string; code?: string }> {
   return new Promise((resolve) => {
     let opened = false;
     const socket = nodeSockets({ connectTls }).connect('127.0.0.1', port, {
@@ -71,7 +74,12 @@ const withChain = ({ key, cert }: Identity, ...issuers: { cert: string }[]): Ide
 /** The identity of the side whose trust is tested. */
 const company = new Authority('company');
 const own = company.sign();
-const keyStore = { key: undefined, cert: undefined, pfx: pkcs12(withChain(own, company), 'secret'), passphrase: 'secret' };
+const keyStore = {
+  key: undefined,
+  cert: undefined,
+  pfx: pkcs12(withChain(own, company), 'secret'),
+  passphrase: 'secret',
+};
 
 const leaf = issuing.sign({ subject: '/CN=leaf' });
 const other = issuing.sign({ subject: '/CN=leaf' });
@@ -86,7 +94,9 @@ const mailCa = root.intermediate('mail', { use: 'emailProtection' });
 const constrainedCa = root.intermediate('constrained', { extensions: ['nameConstraints=permitted;DNS:example.org'] });
 const twins = [selfSigned('twin'), selfSigned('twin'), selfSigned('twin')];
 const twinCas = [new Authority('twin CA'), new Authority('twin CA'), new Authority('twin CA')];
-const constrainedTwin = new Authority(selfSigned('twin CA', 'basicConstraints=CA:TRUE', 'nameConstraints=permitted;DNS:example.org'));
+const constrainedTwin = new Authority(
+  selfSigned('twin CA', 'basicConstraints=CA:TRUE', 'nameConstraints=permitted;DNS:example.org'),
+);
 const WITHOUT_KEY_ID = { extensions: ['authorityKeyIdentifier=none'] };
 const weak = { ...twinCas[1].sign({ ...WITHOUT_KEY_ID, hash: 'sha1' }), ciphers: 'DEFAULT@SECLEVEL=0' };
 const twinTrust = { ca: [twins[0].cert, twins[1].cert] };
@@ -129,7 +139,12 @@ const CASES: [what: string, trust: TlsOptions, peer: Identity, refusal?: RegExp]
   ['a peer of the first root of one subject', twinCaTrust, twinCas[0].sign(WITHOUT_KEY_ID)],
   ['a peer of the second', twinCaTrust, twinCas[1].sign(WITHOUT_KEY_ID)],
   ['a peer of a third that is not in the store', twinCaTrust, twinCas[2].sign(WITHOUT_KEY_ID), UNUSABLE],
-  ['a peer of the second for another purpose', twinCaTrust, twinCas[1].sign({ ...WITHOUT_KEY_ID, use: 'emailProtection' }), UNUSABLE],
+  [
+    'a peer of the second for another purpose',
+    twinCaTrust,
+    twinCas[1].sign({ ...WITHOUT_KEY_ID, use: 'emailProtection' }),
+    UNUSABLE,
+  ],
   ['a peer of the second with a weak signature', twinCaTrust, weak, ANY],
   ['a peer of one with name constraints', twinCaTrust, constrainedTwin.sign(WITHOUT_KEY_ID), ANY],
   ['a peer that is not revoked', revocation, other],
@@ -163,7 +178,9 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('over %s', (maxVersion) => {
     const reused: boolean[] = [];
     for (let round = 0; round < 2; round++) {
       const socket = connect({ host: '127.0.0.1', port: server.port, ...leaf, ca: company.cert, session });
-      socket.on('session', (next) => void (session = next)).on('secureConnect', () => reused.push(socket.isSessionReused()));
+      socket
+        .on('session', (next) => void (session = next))
+        .on('secureConnect', () => reused.push(socket.isSessionReused()));
       await once(socket.end('x').resume(), 'close');
     }
     expect([reused, server.heard]).toEqual([
@@ -174,12 +191,17 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('over %s', (maxVersion) => {
 });
 
 test('a client without `ca` does not trust the CA in its key store', async () => {
-  expect(await dial(await serve({ ...own, clientAuth: 'none' }), keyStore)).toMatchObject({ code: 'TLS_UNKNOWN_AUTHORITY' });
+  expect(await dial(await serve({ ...own, clientAuth: 'none' }), keyStore)).toMatchObject({
+    code: 'TLS_UNKNOWN_AUTHORITY',
+  });
 });
 
 test('a pinned server must have the right name', async () => {
   const server = await serve({ ...leaf, clientAuth: 'none' });
-  expect(await dial(server, { ca: leaf.cert, servername: 'other.example' })).toMatchObject({ opened: false, code: 'TLS_WRONG_NAME' });
+  expect(await dial(server, { ca: leaf.cert, servername: 'other.example' })).toMatchObject({
+    opened: false,
+    code: 'TLS_WRONG_NAME',
+  });
   expect(server.heard).toEqual([]);
 });
 
@@ -219,7 +241,11 @@ test.each<[what: string, options: TlsOptions, reason: string]>([
   ['a file name as ca', { ca: '/etc/ca.pem' }, 'ca has no certificate'],
   ['a corrupt ca', { ca: root.cert.replace('MII', 'AAA') }, 'ca has a corrupt certificate'],
   ['crl without a root', { ca: issuing.cert, crl: revocation.crl }, 'crl needs the root CA'],
-  ['a wrong passphrase', { ...keyStore, passphrase: 'wrong', ca: root.cert }, 'pfx cannot be used: the password is wrong'],
+  [
+    'a wrong passphrase',
+    { ...keyStore, passphrase: 'wrong', ca: root.cert },
+    'pfx cannot be used: the password is wrong',
+  ],
 ])('a server with %s is refused', (_, options, reason) => {
   expect(() => nodeSockets({ listenTls: { ...own, ...options } })).toThrow(
     expect.objectContaining({ code: 'BAD_OPTIONS', message: expect.stringContaining(reason) }),

@@ -20,7 +20,8 @@ describe('digest ids', () => {
       const text = 'é'.repeat(n % 7) + 'x'.repeat(n);
       expect(Buffer.from(sha1(text)).toString('hex'), `${n}`).toBe(createHash('sha1').update(text).digest('hex'));
     }
-    for (let n = 0; n < 6; n++) expect(base64(new Uint8Array(n).fill(0xfe))).toBe(Buffer.alloc(n, 0xfe).toString('base64'));
+    for (let n = 0; n < 6; n++)
+      expect(base64(new Uint8Array(n).fill(0xfe))).toBe(Buffer.alloc(n, 0xfe).toString('base64'));
   });
 });
 
@@ -87,7 +88,15 @@ describe('ip', () => {
 
 describe('fixAcl', () => {
   it('refuses lists that are not well formed', () => {
-    for (const bad of [null, [], [acl('world', 'bob')], [acl('what', 'x')], [acl('super', '')], [acl('x509', 'dn')], [acl('auth', '')]]) {
+    for (const bad of [
+      null,
+      [],
+      [acl('world', 'bob')],
+      [acl('what', 'x')],
+      [acl('super', '')],
+      [acl('x509', 'dn')],
+      [acl('auth', '')],
+    ]) {
       expect(fixAcl(bad, [{ scheme: 'ip', id: '1.1.1.1' }]), JSON.stringify(bad)).toBeNull();
     }
     for (const bad of ['nocolon', 'a:', ':', 'a:b:c', '']) expect(fixAcl([acl('digest', bad)], []), bad).toBeNull();
@@ -101,8 +110,18 @@ describe('fixAcl', () => {
       { scheme: 'digest', id: 'a:x' },
       { scheme: 'sasl', id: 's' },
     ];
-    const list = [acl('auth', 'whatever', 3), acl('world', 'anyone', 1), acl('world', 'anyone', 1), acl('world', 'anyone', 2)];
-    expect(fixAcl(list, own)).toEqual([acl('digest', 'a:x', 3), acl('sasl', 's', 3), acl('world', 'anyone', 1), acl('world', 'anyone', 2)]);
+    const list = [
+      acl('auth', 'whatever', 3),
+      acl('world', 'anyone', 1),
+      acl('world', 'anyone', 1),
+      acl('world', 'anyone', 2),
+    ];
+    expect(fixAcl(list, own)).toEqual([
+      acl('digest', 'a:x', 3),
+      acl('sasl', 's', 3),
+      acl('world', 'anyone', 1),
+      acl('world', 'anyone', 2),
+    ]);
   });
 
   it('looks at each entry once, however many there are', () => {
@@ -129,7 +148,10 @@ describe('fixAcl', () => {
   });
 
   it('hides secrets from those who may not administer', () => {
-    expect(hideDigests([acl('digest', 'a:secret'), acl('ip', '1.1.1.1')])).toEqual([acl('digest', 'a:x'), acl('ip', '1.1.1.1')]);
+    expect(hideDigests([acl('digest', 'a:secret'), acl('ip', '1.1.1.1')])).toEqual([
+      acl('digest', 'a:x'),
+      acl('ip', '1.1.1.1'),
+    ]);
   });
 });
 

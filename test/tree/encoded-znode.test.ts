@@ -101,22 +101,25 @@ test('a tree that is expected to be large is the same, also after changes of its
   expect(large.tree.table.bytes).toBe(plain.tree.table.bytes);
 });
 
-test.each([700, 50_000])('znodes written from their bytes are those that leave as records, in pieces of %i bytes', (pieceBytes) => {
-  const tree = new ZnodeTree();
-  const { table } = tree;
-  table.expectMany();
-  for (let i = 0; i < 5000; i++) {
-    const name = i % 211 === 0 ? ['ä', 'abcä', '€'][i % 3] : 'n'.repeat(i % 5);
-    const data = i % 9 === 0 ? null : text(i % 701 === 0 ? 'z'.repeat(9000) : 'ü'.repeat(i % 4) + 'x'.repeat(i % 7));
-    const slot = table.insert(`/${i}${name}`, table.find(''), data);
-    table.setCreated(slot, makeZxid(3, i), 2 ** 40 + i, 0, 0);
-    table.set(slot, ACL_KEY, (i % 3) - 1);
-    if (i % 2 === 0) for (let word = 0; word < STAT_WORDS; word++) table.set(slot, word, 100 * i + word);
-  }
-  const source = tree.openSnapshot();
-  const next = vi.spyOn(source, 'next');
-  const fast = fileOf(tree, source, pieceBytes);
-  const slow = fileOf(tree, Object.assign(tree.openSnapshot(), { encode: undefined }));
-  expect(next.mock.results.flatMap(({ value }) => value).length).toBeLessThan(4500);
-  expect(Buffer.concat(fast).equals(Buffer.concat(slow))).toBe(true);
-});
+test.each([700, 50_000])(
+  'znodes written from their bytes are those that leave as records, in pieces of %i bytes',
+  (pieceBytes) => {
+    const tree = new ZnodeTree();
+    const { table } = tree;
+    table.expectMany();
+    for (let i = 0; i < 5000; i++) {
+      const name = i % 211 === 0 ? ['ä', 'abcä', '€'][i % 3] : 'n'.repeat(i % 5);
+      const data = i % 9 === 0 ? null : text(i % 701 === 0 ? 'z'.repeat(9000) : 'ü'.repeat(i % 4) + 'x'.repeat(i % 7));
+      const slot = table.insert(`/${i}${name}`, table.find(''), data);
+      table.setCreated(slot, makeZxid(3, i), 2 ** 40 + i, 0, 0);
+      table.set(slot, ACL_KEY, (i % 3) - 1);
+      if (i % 2 === 0) for (let word = 0; word < STAT_WORDS; word++) table.set(slot, word, 100 * i + word);
+    }
+    const source = tree.openSnapshot();
+    const next = vi.spyOn(source, 'next');
+    const fast = fileOf(tree, source, pieceBytes);
+    const slow = fileOf(tree, Object.assign(tree.openSnapshot(), { encode: undefined }));
+    expect(next.mock.results.flatMap(({ value }) => value).length).toBeLessThan(4500);
+    expect(Buffer.concat(fast).equals(Buffer.concat(slow))).toBe(true);
+  },
+);

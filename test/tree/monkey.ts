@@ -106,7 +106,9 @@ export class Monkey {
   #quota(): WriteRequest {
     const parts = ['/zookeeper/quota/a', '/zookeeper/quota/a/zookeeper_limits', '/zookeeper/quota/a/zookeeper_stats'];
     const path = this.#one(parts);
-    return this.#random(4) === 0 ? del(path) : create(path, { data: (path.endsWith('limits') ? 'count=5,bytes=-1' : '') as never });
+    return this.#random(4) === 0
+      ? del(path)
+      : create(path, { data: (path.endsWith('limits') ? 'count=5,bytes=-1' : '') as never });
   }
 
   step(rig: Rig): void {

@@ -40,7 +40,8 @@ it.each([
     if (i % 1000 === 999) for (let k = i - 999; k < i - 500; k++) if (k % 3 === 1) remove(pathOf(k));
   }
   expect(index.size).toBe(known.size);
-  for (let i = 0; i < 20_000; i++) if (index.find(pathOf(i)) !== (known.get(pathOf(i)) ?? 0)) throw new Error(`wrong at ${i}`);
+  for (let i = 0; i < 20_000; i++)
+    if (index.find(pathOf(i)) !== (known.get(pathOf(i)) ?? 0)) throw new Error(`wrong at ${i}`);
   for (const path of [...known.keys()]) remove(path);
   expect(index.size).toBe(0);
   expect(index.find(pathOf(1))).toBe(0);

@@ -7,7 +7,10 @@ import { Rig } from './support.ts';
 
 const NAMES = ['a', 'b', 'c'];
 /** Every path that the monkey may write, but for sequential ones, which are found as children. */
-const PATHS = ['/', ...NAMES.flatMap((a) => [`/${a}`, ...NAMES.flatMap((b) => [`/${a}/${b}`, ...NAMES.map((c) => `/${a}/${b}/${c}`)])])];
+const PATHS = [
+  '/',
+  ...NAMES.flatMap((a) => [`/${a}`, ...NAMES.flatMap((b) => [`/${a}/${b}`, ...NAMES.map((c) => `/${a}/${b}/${c}`)])]),
+];
 
 /** What a tree shows at a path, in a form that can be compared. */
 function look(tree: PendingTree | ZnodeTree, path: string): unknown {

@@ -254,7 +254,9 @@ describe('a multi that succeeds', () => {
         create('/d', { op: 21, flags: 0, ttl: 5 }),
       ),
     );
-    expect((rig.log[0].body as unknown as { txns: { type: number }[] }).txns.map((part) => part.type)).toEqual([1, 19, 1, 1]);
+    expect((rig.log[0].body as unknown as { txns: { type: number }[] }).txns.map((part) => part.type)).toEqual([
+      1, 19, 1, 1,
+    ]);
   });
 });
 
@@ -265,10 +267,18 @@ describe('a multi that fails', () => {
     rig.propose(set('/m', 'first', 0));
     rig.propose(create('/m/kept'));
     const before = rig.propose(set('/m/kept', 'x'));
-    const failed = rig.propose(multi(set('/m', 'second', 1), create('/m/n'), del('/m/kept'), set('/m/none', 'x'), create('/m/o')));
+    const failed = rig.propose(
+      multi(set('/m', 'second', 1), create('/m/n'), del('/m/kept'), set('/m/none', 'x'), create('/m/o')),
+    );
     expect(failed.body).toMatchObject({
       type: 14,
-      txns: [{ type: 5 }, { type: 1 }, { type: 2 }, { type: -1, err: Err.noNode }, { type: -1, err: Err.runtimeInconsistency }],
+      txns: [
+        { type: 5 },
+        { type: 1 },
+        { type: 2 },
+        { type: -1, err: Err.noNode },
+        { type: -1, err: Err.runtimeInconsistency },
+      ],
     });
     expect(failed.header.type).toBe(14);
     expect(failed.digest).toEqual(before.digest);
@@ -308,7 +318,14 @@ describe('what a create writes', () => {
     rig.run(ttl('/ttl', 0xffffffffff));
     rig.run(create('/ttlseq-', { op: 21, flags: 6, ttl: 5 }));
     expect(rig.log.map((txn) => txn.header.type)).toEqual([1, 19, 19, 21, 21]);
-    expect(rig.tree.getChildren('/')).toEqual(['zookeeper', 'plain', 'cont', 'contseq-0000000002', 'ttl', 'ttlseq-0000000004']);
+    expect(rig.tree.getChildren('/')).toEqual([
+      'zookeeper',
+      'plain',
+      'cont',
+      'contseq-0000000002',
+      'ttl',
+      'ttlseq-0000000004',
+    ]);
     expect(rig.tree.owners.containers.size).toBe(2);
     expect(rig.tree.owners.ttls.size).toBe(2);
     expect(rig.tree.exists('/ttl')?.ephemeralOwner.isZero()).toBe(true);
@@ -327,9 +344,9 @@ describe('what a create writes', () => {
       { perms: 31, ...alice },
       { perms: 1, ...alice },
     ]);
-    expect(rig.err(create('/m', { acl: [{ perms: 1, scheme: 'auth', id: '' }] }), SERVER, [{ scheme: 'ip', id: '1.2.3.4' }])).toBe(
-      Err.invalidAcl,
-    );
+    expect(
+      rig.err(create('/m', { acl: [{ perms: 1, scheme: 'auth', id: '' }] }), SERVER, [{ scheme: 'ip', id: '1.2.3.4' }]),
+    ).toBe(Err.invalidAcl);
   });
 });
 
@@ -383,7 +400,10 @@ describe('quotas', () => {
     rig.run(create('/qq'));
     rig.run(del('/q/one'));
     expect(stats(rig.tree)).toBe('count=2,bytes=4');
-    expect({ ...rig.tree.exists('/zookeeper/quota/q/zookeeper_stats'), dataLength: 0 }).toEqual({ ...before, dataLength: 0 });
+    expect({ ...rig.tree.exists('/zookeeper/quota/q/zookeeper_stats'), dataLength: 0 }).toEqual({
+      ...before,
+      dataLength: 0,
+    });
     expect(rig.tree.digestMismatches).toBe(0);
     expect(stats(reload(rig.tree))).toBe('count=2,bytes=4');
     rig.run(del('/zookeeper/quota/q/zookeeper_limits'));
@@ -420,7 +440,10 @@ describe('hard quotas and proposed changes', () => {
     const rig = withQuota(HARD);
     rig.propose({ op: 14, ops: [empty('/q/a'), empty('/q/b'), empty('/q/c')] });
     rig.propose({ op: 14, ops: [set('/q', '12345678'), set('/q/one', '123')] });
-    rig.propose({ op: 14, ops: [empty('/q/a'), empty('/q/b'), del('/q/one'), create('/q/c', { data: text('12345') })] });
+    rig.propose({
+      op: 14,
+      ops: [empty('/q/a'), empty('/q/b'), del('/q/one'), create('/q/c', { data: text('12345') })],
+    });
     expect(errors(rig)).toEqual([Err.quotaExceeded, Err.quotaExceeded, 0]);
     expect(stats(rig.tree)).toBe('count=4,bytes=10');
   });

@@ -99,7 +99,9 @@ function rigListing(listed: number | null): Rig {
   const prepare = rig.preparer.prepare.bind(rig.preparer);
   rig.preparer.prepare = (...request): Txn => {
     const txn = prepare(...request);
-    return txn.body.type === -11 ? { ...txn, body: { type: -11, paths: listed === null ? null : txn.body.paths!.slice(0, listed) } } : txn;
+    return txn.body.type === -11
+      ? { ...txn, body: { type: -11, paths: listed === null ? null : txn.body.paths!.slice(0, listed) } }
+      : txn;
   };
   return rig;
 }

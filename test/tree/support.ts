@@ -24,9 +24,16 @@ export const set = (path: string, data: string | null, version = -1): WriteReque
   version,
 });
 export const check = (path: string, version: number): WriteRequest & { op: 13 } => ({ op: 13, path, version });
-export const setAcl = (path: string, acl: readonly Acl[] | null, version = -1): WriteRequest => ({ op: 7, path, acl, version });
+export const setAcl = (path: string, acl: readonly Acl[] | null, version = -1): WriteRequest => ({
+  op: 7,
+  path,
+  acl,
+  version,
+});
 
-/** A leader's tree with its preparer. `run` prepares and applies at once, `propose` leaves the transaction outstanding. */
+/**
+ * A leader's tree with its preparer. `run` prepares and applies at once, `propose` leaves the transaction outstanding.
+ */
 export class Rig {
   readonly tree: ZnodeTree;
   readonly preparer: Preparer;
@@ -89,7 +96,12 @@ export function dump(tree: ZnodeTree): unknown {
     const path = table.path(slot);
     // The stats of a quota that was taken away stay as they happened to be.
     const stale = path.endsWith('/zookeeper_stats') && !tree.has(path.replace(/stats$/, 'limits'));
-    nodes[path] = { words, data: stale ? '' : table.data(slot), acl: tree.aclOf(slot), children: (tree.getChildren(path) ?? []).sort() };
+    nodes[path] = {
+      words,
+      data: stale ? '' : table.data(slot),
+      acl: tree.aclOf(slot),
+      children: (tree.getChildren(path) ?? []).sort(),
+    };
     if (tree.owners.containers.has(slot)) owners[path] = 'container';
     if (tree.owners.ttls.has(slot)) owners[path] = 'ttl';
   }
@@ -97,11 +109,26 @@ export function dump(tree: ZnodeTree): unknown {
     for (const slot of slots) owners[table.path(slot)] = longAt(table.page(slot), table.at(slot) + 13).toString(16);
   }
   const sessions = [...tree.sessions.values()].map((s) => `${s.id.toString(16)} ${s.timeout}`).sort();
-  return { nodes, owners, sessions, digest: tree.digest().toString(16), lastZxid: tree.lastZxid.toString(16), count: tree.nodeCount };
+  return {
+    nodes,
+    owners,
+    sessions,
+    digest: tree.digest().toString(16),
+    lastZxid: tree.lastZxid.toString(16),
+    count: tree.nodeCount,
+  };
 }
 
-/** Loads a tree from another's snapshot, taken in slices of `slice` with `between` called after each. `before` is the tree that it will replace. */
-export function reload(tree: ZnodeTree, slice = 1000, between: () => void = () => {}, before: ZnodeTree | null = null): ZnodeTree {
+/**
+ * Loads a tree from another's snapshot, taken in slices of `slice` with `between` called after each. `before` is the
+ * tree that it will replace.
+ */
+export function reload(
+  tree: ZnodeTree,
+  slice = 1000,
+  between: () => void = () => {},
+  before: ZnodeTree | null = null,
+): ZnodeTree {
   const source = tree.openSnapshot();
   const loader = new TreeLoader({ digest: tree.digestOn, before });
   loader.begin(source.zxid, source.head);
@@ -119,7 +146,8 @@ export function reload(tree: ZnodeTree, slice = 1000, between: () => void = () =
 // biome-ignore lint/suspicious/noExplicitAny: rows of recordings have as many shapes as there are packets
 export type Row = any;
 
-export const readVector = (name: string): string => readFileSync(new URL(`../vectors/${name}`, import.meta.url), 'utf8');
+export const readVector = (name: string): string =>
+  readFileSync(new URL(`../vectors/${name}`, import.meta.url), 'utf8');
 export const readRows = (name: string): Row[] =>
   readVector(name)
     .split('\n')
@@ -127,8 +155,10 @@ export const readRows = (name: string): Row[] =>
     .map((line) => JSON.parse(line));
 
 export const hexLong = (hex: string): Long => parseZxidHex(hex.slice(2)) as Long;
-export const hexOctets = (hex: string | null): Octets | null => (hex === null ? null : octetsFromBytes(Buffer.from(hex, 'hex')));
-export const rowAcl = (acl: Row[] | null): Acl[] | null => acl?.map((a) => ({ perms: a.perms, scheme: a.id.scheme, id: a.id.id })) ?? null;
+export const hexOctets = (hex: string | null): Octets | null =>
+  hex === null ? null : octetsFromBytes(Buffer.from(hex, 'hex'));
+export const rowAcl = (acl: Row[] | null): Acl[] | null =>
+  acl?.map((a) => ({ perms: a.perms, scheme: a.id.scheme, id: a.id.id })) ?? null;
 
 /** A Stat of the recordings in our form. */
 export function rowStat(stat: Row): Stat {
@@ -155,7 +185,15 @@ function rowBody(type: number, txn: Row): TxnBody {
     case 21: {
       const { path, parentCVersion } = txn;
       const data = hexOctets(txn.data);
-      return { type, path, data, acl: rowAcl(txn.acl) ?? [], ephemeral: txn.ephemeral ?? false, parentCVersion, ttl: Number(txn.ttl ?? 0) };
+      return {
+        type,
+        path,
+        data,
+        acl: rowAcl(txn.acl) ?? [],
+        ephemeral: txn.ephemeral ?? false,
+        parentCVersion,
+        ttl: Number(txn.ttl ?? 0),
+      };
     }
     case 2:
     case 20:
@@ -182,9 +220,16 @@ function rowBody(type: number, txn: Row): TxnBody {
 /** A transaction of the recordings in our form. */
 export function rowTxn({ hdr, txn, digest }: Row): Txn {
   return {
-    header: { clientId: hexLong(hdr.clientId), cxid: hdr.cxid, zxid: hexLong(hdr.zxid), time: Number(hdr.time), type: hdr.type },
+    header: {
+      clientId: hexLong(hdr.clientId),
+      cxid: hdr.cxid,
+      zxid: hexLong(hdr.zxid),
+      time: Number(hdr.time),
+      type: hdr.type,
+    },
     body: rowBody(hdr.type, txn),
-    digest: digest === undefined || digest === null ? null : { version: digest.version, value: hexLong(digest.treeDigest) },
+    digest:
+      digest === undefined || digest === null ? null : { version: digest.version, value: hexLong(digest.treeDigest) },
   };
 }
 

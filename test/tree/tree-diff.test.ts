@@ -57,7 +57,11 @@ describe('a comparison of trees', () => {
     expect(lines.slice(0, 3)).toEqual(['deleted /a/b/c', 'deleted /a/d', 'deleted /a/b']);
     expect(lines.slice(3).sort()).toEqual(['created /a/d', 'created /a/n', 'created /a/n/m', 'data /a']);
     expect(lines.indexOf('created /a/n')).toBeLessThan(lines.indexOf('created /a/n/m'));
-    expect(told(TreeComparison.of(after.table, before.table)).slice(0, 3)).toEqual(['deleted /a/n/m', 'deleted /a/n', 'deleted /a/d']);
+    expect(told(TreeComparison.of(after.table, before.table)).slice(0, 3)).toEqual([
+      'deleted /a/n/m',
+      'deleted /a/n',
+      'deleted /a/d',
+    ]);
   });
 
   it('finds the same while the new tree is loaded and changed', () => {

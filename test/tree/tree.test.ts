@@ -36,7 +36,12 @@ function loaded(tree: ZnodeTree, zxid: Long, value: Long): ZnodeTree {
 describe('a fresh tree', () => {
   it('has the built-in znodes with their Stats', () => {
     const tree = new ZnodeTree({ digest: true });
-    expect([...tree.walk('/')].map(([path]) => path)).toEqual(['/', '/zookeeper', '/zookeeper/config', '/zookeeper/quota']);
+    expect([...tree.walk('/')].map(([path]) => path)).toEqual([
+      '/',
+      '/zookeeper',
+      '/zookeeper/config',
+      '/zookeeper/quota',
+    ]);
     expect(tree.exists('/')).toMatchObject({ cversion: -1, numChildren: 1, version: 0, ctime: 0, dataLength: 0 });
     expect(tree.exists('/zookeeper')).toMatchObject({ cversion: -2, numChildren: 2 });
     expect(tree.exists('/zookeeper/config')).toMatchObject({ aversion: -1, version: 0 });
@@ -107,7 +112,12 @@ describe('what a read gives', () => {
 describe('a replay', () => {
   it('keeps the counter of a parent, and its pzxid, from going back (ZOOKEEPER-3249, ZOOKEEPER-3145)', () => {
     const tree = new ZnodeTree();
-    const history = [txn(1, created('/p', 1)), txn(2, created('/p/a', 1)), txn(3, { type: 2, path: '/p/a' }), txn(4, created('/p/b', 2))];
+    const history = [
+      txn(1, created('/p', 1)),
+      txn(2, created('/p/a', 1)),
+      txn(3, { type: 2, path: '/p/a' }),
+      txn(4, created('/p/b', 2)),
+    ];
     for (const t of history) tree.apply(t, false);
     const expected = dump(tree);
     for (const t of history.slice(1)) tree.apply(t, false);
@@ -363,7 +373,10 @@ describe('snapshots from elsewhere', () => {
   });
 
   it('may refer to lists that come later, under numbers that nobody else gets', () => {
-    const tree = load([record(''), record('/a', { aclKey: 9 }), record('/b', { aclKey: 7 })], [{ key: 7, acl: READ_ACL }]);
+    const tree = load(
+      [record(''), record('/a', { aclKey: 9 }), record('/b', { aclKey: 7 })],
+      [{ key: 7, acl: READ_ACL }],
+    );
     expect(tree.getAcl('/a')?.acl).toEqual([{ perms: 0, scheme: 'world', id: 'anyone' }]);
     tree.apply(txn(6, created('/c', 1, { acl: [{ perms: 3, scheme: 'world', id: 'anyone' }] })), false);
     expect(tree.getAcl('/a')?.acl).toHaveLength(1);

@@ -17,7 +17,14 @@ function requestOf(body: TxnBody): WriteRequest {
     case 19:
     case 21: {
       const flags = body.type === 19 ? 4 : body.type === 21 ? 5 : Number(body.ephemeral);
-      return { op: body.type, path: body.path, data: body.data, acl: body.acl, flags, ttl: body.type === 21 ? body.ttl : -1 };
+      return {
+        op: body.type,
+        path: body.path,
+        data: body.data,
+        acl: body.acl,
+        flags,
+        ttl: body.type === 21 ? body.ttl : -1,
+      };
     }
     case 2:
       return { op: 2, path: body.path, version: -1 };
@@ -29,7 +36,12 @@ function requestOf(body: TxnBody): WriteRequest {
       return { op: 13, path: body.path, version: body.version - 1 };
     case 14:
       // The only error within a multi of these recordings is a bad version.
-      return { op: 14, ops: body.txns.map((part) => (part.type === -1 ? { op: 13, path: '/', version: 999 } : requestOf(part))) as never };
+      return {
+        op: 14,
+        ops: body.txns.map((part) =>
+          part.type === -1 ? { op: 13, path: '/', version: 999 } : requestOf(part),
+        ) as never,
+      };
     case -10:
       return { op: -10, timeout: body.timeout };
     case -11:
@@ -77,7 +89,9 @@ describe('data directories of real servers', () => {
       })),
     );
     const block = snapshot.digest;
-    loader.end(block == null ? null : { zxid: hexLong(block.zxid), version: block.digestVersion, value: hexLong(block.digest) });
+    loader.end(
+      block == null ? null : { zxid: hexLong(block.zxid), version: block.digestVersion, value: hexLong(block.digest) },
+    );
   };
 
   /** Who read the expected trees. */
@@ -154,7 +168,8 @@ class Replay {
     if (decoded.kind !== 'Reply') return;
     let request = this.#pending.get(conn)?.shift();
     // One request is never answered: a bare check.
-    while (request !== undefined && request.decoded.header.xid !== decoded.header.xid) request = this.#pending.get(conn)?.shift();
+    while (request !== undefined && request.decoded.header.xid !== decoded.header.xid)
+      request = this.#pending.get(conn)?.shift();
     if (request !== undefined) this.#reply(request.decoded, decoded, conn, `${row.seq} ${row.step}`);
   }
 
@@ -171,7 +186,8 @@ class Replay {
   /** The recording leaves out zxids of what is not a reply: expiries and requests that broke their connection. */
   #write(record: WriteRequest, id: Long, zxid: Long | undefined): TxnResult {
     const at = zxid ?? this.tree.lastZxid.add(1);
-    while (zxid !== undefined && this.tree.lastZxid.add(1).compare(zxid) < 0) this.#write({ op: -1, err: -5 }, id, undefined);
+    while (zxid !== undefined && this.tree.lastZxid.add(1).compare(zxid) < 0)
+      this.#write({ op: -1, err: -5 }, id, undefined);
     const txn = this.preparer.prepare(id, 0, this.#idsOf(id), record, at, this.#time++);
     const result = this.tree.apply(txn, true) as TxnResult;
     this.preparer.applied(at);
@@ -188,7 +204,10 @@ class Replay {
     const { body, header } = request;
     if (header.type === 100 && reply.header.err === 0) {
       const ids = this.#auth.get(id.toString()) ?? [];
-      this.#auth.set(id.toString(), [...ids, { scheme: 'digest', id: digestId(Buffer.from(body.auth, 'hex').toString()) }]);
+      this.#auth.set(id.toString(), [
+        ...ids,
+        { scheme: 'digest', id: digestId(Buffer.from(body.auth, 'hex').toString()) },
+      ]);
       return;
     }
     const record = body === undefined || body?.path === null ? null : rowRequest(header.type, body);
@@ -203,7 +222,11 @@ class Replay {
     if (record.op === 14 && reply.header.err === 0) {
       const parts = reply.body.filter((part: Row) => !part.header.done);
       expect(
-        result.results?.map((part: OpResult) => [part.type, part.err, part.type === 1 || part.type === 15 ? part.path : null]),
+        result.results?.map((part: OpResult) => [
+          part.type,
+          part.err,
+          part.type === 1 || part.type === 15 ? part.path : null,
+        ]),
         what,
       ).toEqual(parts.map((part: Row) => [part.header.type, part.header.err, part.body?.path ?? null]));
       parts.forEach((part: Row, i: number) => {

@@ -47,7 +47,9 @@ describe('which watches fire', () => {
       const persistent = kind === 'persistent' || kind === 'recursive';
       expect(fired(type, '/p')).toEqual(persistent ? hit : []);
       expect(table.hasAny).toBe(persistent || hit.length === 0);
-      expect(fired(type, '/p/below')).toEqual(kind === 'recursive' && type !== nodeChildrenChanged ? [`1 ${NAMES[type]} /p/below`] : []);
+      expect(fired(type, '/p/below')).toEqual(
+        kind === 'recursive' && type !== nodeChildrenChanged ? [`1 ${NAMES[type]} /p/below`] : [],
+      );
       expect(fired(type, '/pp')).toEqual([]);
       expect(fired(type, '/')).toEqual([]);
     }

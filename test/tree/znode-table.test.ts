@@ -33,12 +33,12 @@ describe('ZnodeTable', () => {
     const table = new ZnodeTable();
     const root = table.insert('', 0, null);
     const a = table.insert('/a', root, null);
-    expect([table.findParent('/a/b'), table.findParent('/a/c'), table.findParent('/ab/c'), table.findParent('/b')]).toEqual([
-      a,
-      a,
-      0,
-      root,
-    ]);
+    expect([
+      table.findParent('/a/b'),
+      table.findParent('/a/c'),
+      table.findParent('/ab/c'),
+      table.findParent('/b'),
+    ]).toEqual([a, a, 0, root]);
     expect(table.findParent('/a/b')).toBe(a);
     table.remove(a);
     expect(table.findParent('/b')).toBe(root);
@@ -107,7 +107,10 @@ it('keeps the Stat of a znode that has changed, and nothing of a deleted one', (
 
   table.remove(second);
   const again = table.insert('/again', root, null);
-  expect([again, stat(again)]).toEqual([second, { ...created[0], czxid: ZERO, mzxid: ZERO, pzxid: ZERO, ctime: 0, mtime: 0 }]);
+  expect([again, stat(again)]).toEqual([
+    second,
+    { ...created[0], czxid: ZERO, mzxid: ZERO, pzxid: ZERO, ctime: 0, mtime: 0 },
+  ]);
   table.set(again, VERSION, 3);
   expect([first, third, owned].map(stat)).toEqual([created[0], created[2], created[3]]);
 });
@@ -138,7 +141,22 @@ describe('rows', () => {
 
 describe('paths', () => {
   it('are checked as ZooKeeper does', () => {
-    const good = ['/', '/a', '/a/b', '/...', '/a.b', '/.a', '/a..', '/ ', '/a\ud7ff', '/\u00a0', '/é', '/\uf900', '/~', '/a/..b'];
+    const good = [
+      '/',
+      '/a',
+      '/a/b',
+      '/...',
+      '/a.b',
+      '/.a',
+      '/a..',
+      '/ ',
+      '/a\ud7ff',
+      '/\u00a0',
+      '/é',
+      '/\uf900',
+      '/~',
+      '/a/..b',
+    ];
     const bad = [
       '',
       'a',
@@ -164,6 +182,11 @@ describe('paths', () => {
   });
 
   it('get suffixes of ten characters', () => {
-    expect([0, 2147483647, -1, -2147483648].map(sequenceSuffix)).toEqual(['0000000000', '2147483647', '-000000001', '-2147483648']);
+    expect([0, 2147483647, -1, -2147483648].map(sequenceSuffix)).toEqual([
+      '0000000000',
+      '2147483647',
+      '-000000001',
+      '-2147483648',
+    ]);
   });
 });

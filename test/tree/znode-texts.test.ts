@@ -40,12 +40,16 @@ describe('ZnodeTexts', () => {
       }
     }
     for (const [ref, itsPath, itsData] of known.values()) {
-      expect([texts.path(ref), texts.data(ref), texts.dataLength(ref)]).toEqual([itsPath, itsData, itsData?.length ?? 0]);
-      expect([texts.isPath(ref, itsPath), texts.isPath(ref, `${itsPath}x`), texts.isPath(ref, `x${itsPath.slice(1)}`)]).toEqual([
-        true,
-        false,
-        false,
+      expect([texts.path(ref), texts.data(ref), texts.dataLength(ref)]).toEqual([
+        itsPath,
+        itsData,
+        itsData?.length ?? 0,
       ]);
+      expect([
+        texts.isPath(ref, itsPath),
+        texts.isPath(ref, `${itsPath}x`),
+        texts.isPath(ref, `x${itsPath.slice(1)}`),
+      ]).toEqual([true, false, false]);
     }
   });
 });

@@ -5,7 +5,12 @@ import { formatZxid } from '../../src/model/zxid.ts';
 import { OPEN_ACL } from '../../src/tree/acl.ts';
 import { STAT_WORDS, statOf } from '../../src/tree/store/row.ts';
 import { asBytes } from '../../src/util/bytes.ts';
-import { decodeConnectRequest, decodeConnectResponse, encodeConnectRequest, encodeConnectResponse } from '../../src/wire/client-connect.ts';
+import {
+  decodeConnectRequest,
+  decodeConnectResponse,
+  encodeConnectRequest,
+  encodeConnectResponse,
+} from '../../src/wire/client-connect.ts';
 import {
   decodeWatcherEvent,
   encodeWatcherEvent,
@@ -29,7 +34,13 @@ import {
   writeReplyHeader,
   writeStat,
 } from '../../src/wire/client-replies.ts';
-import { decodeReadRequest, encodeReadRequest, isReadOp, writeRequestHeader, Xid } from '../../src/wire/client-requests.ts';
+import {
+  decodeReadRequest,
+  encodeReadRequest,
+  isReadOp,
+  writeRequestHeader,
+  Xid,
+} from '../../src/wire/client-requests.ts';
 import { JuteError, JuteReader, JuteWriter } from '../../src/wire/jute.ts';
 import { decodeRequestBody, encodeRequestBody } from '../../src/wire/requests.ts';
 import { type ClientRow, clientRows } from './client-vectors.ts';
@@ -135,7 +146,8 @@ function* exchanges(rows: readonly ClientRow[]): Generator<[row: ClientRow, op: 
 /** What the server answered to each request, by connection and xid. */
 function answers(rows: readonly ClientRow[]): Map<string, number> {
   const errs = new Map<string, number>();
-  for (const { conn, decoded } of rows) if (decoded.kind === 'Reply') errs.set(`${conn} ${decoded.header.xid}`, decoded.header.err);
+  for (const { conn, decoded } of rows)
+    if (decoded.kind === 'Reply') errs.set(`${conn} ${decoded.header.xid}`, decoded.header.err);
   return errs;
 }
 
@@ -167,16 +179,22 @@ describe.each(['client-session.jsonl', 'edge-cversion-overflow.jsonl'])('%s', (f
 
   it('decodes and encodes every frame to the same bytes', () => {
     for (const { row, body, result } of results) {
-      // The leader's own request (docs/internals/protocol/versions.md): its body is the bytes of a path, whatever a client puts there.
+      // The leader's own request (docs/internals/protocol/versions.md): its body is the bytes of a path, whatever a
+      // client puts there.
       if ('refused' in result || row.decoded.op === 'deleteContainer') continue;
-      // What stands behind a complete body is not kept (docs/internals/protocol/encoding.md); an ErrorResponse of addWatch is known here and not to the capture's reader.
+      // What stands behind a complete body is not kept (docs/internals/protocol/encoding.md); an ErrorResponse of
+      // addWatch is known here and not to the capture's reader.
       const ignored = row.step === 'raw: trailing bytes after body' ? fromHex(row.decoded.trailing ?? '') : fromHex('');
-      expect(`${row.seq} ${toHex(result.bytes)}`).toBe(`${row.seq} ${toHex(body.subarray(0, body.length - ignored.length))}`);
+      expect(`${row.seq} ${toHex(result.bytes)}`).toBe(
+        `${row.seq} ${toHex(body.subarray(0, body.length - ignored.length))}`,
+      );
     }
   });
 
   it('refuses what the server refused, and nothing else', () => {
-    const refused = results.flatMap(({ row, result }) => ('refused' in result ? [[row.seq, row.step, result.refused]] : []));
+    const refused = results.flatMap(({ row, result }) =>
+      'refused' in result ? [[row.seq, row.step, result.refused]] : [],
+    );
     const expected = rows.flatMap((row) => {
       if (row.decoded.kind === 'malformed first frame' && row.frame.length < 2 * (4 + 28))
         return [[row.seq, row.step, Err.marshallingError]];
@@ -185,7 +203,8 @@ describe.each(['client-session.jsonl', 'edge-cversion-overflow.jsonl'])('%s', (f
       if (err === Err.marshallingError) return [[row.seq, row.step, err]];
       // Operations that nobody has, which close the connection.
       if (row.decoded.op === '?') return [[row.seq, row.step, Err.marshallingError]];
-      // 3.8.0 never answers a check outside a multi and spoils its log with it (docs/internals/protocol/transactions.md).
+      // 3.8.0 never answers a check outside a multi and spoils its log with it
+      // (docs/internals/protocol/transactions.md).
       return row.decoded.op === 'check' ? [[row.seq, row.step, Err.unimplemented]] : [];
     });
     expect(refused).toEqual(expected);
@@ -201,10 +220,17 @@ describe.each(['client-session.jsonl', 'edge-cversion-overflow.jsonl'])('%s', (f
           timeout: decoded.timeOut,
           readOnly: typeof decoded.readOnly === 'boolean' ? decoded.readOnly : null,
         });
-        expect([formatZxid(record.sessionId), formatZxid(record.lastZxidSeen)]).toEqual([decoded.sessionId, decoded.lastZxidSeen]);
+        expect([formatZxid(record.sessionId), formatZxid(record.lastZxidSeen)]).toEqual([
+          decoded.sessionId,
+          decoded.lastZxidSeen,
+        ]);
       } else if (decoded.kind === 'WatcherEvent') {
         readReplyHeader(r);
-        expect(decodeWatcherEvent(r)).toEqual({ type: decoded.body.type, state: decoded.body.state, path: decoded.body.path });
+        expect(decodeWatcherEvent(r)).toEqual({
+          type: decoded.body.type,
+          state: decoded.body.state,
+          path: decoded.body.path,
+        });
       } else if (decoded.op === 'getData' && decoded.kind === 'Reply' && decoded.body !== undefined) {
         readReplyHeader(r);
         const { stat } = readDataAndStat(r);

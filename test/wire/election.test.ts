@@ -42,7 +42,9 @@ describe('captured election connections', () => {
     for (const chunk of [bytes.length, 1, 50]) {
       const { header, messages, ignored } = decode(bytes, 'fast', chunk, withHeader);
       expect(ignored).toBe(0);
-      const again = withHeader ? [encodeElectionHeader(header as ElectionHeader), encode(messages)] : [encode(messages)];
+      const again = withHeader
+        ? [encodeElectionHeader(header as ElectionHeader), encode(messages)]
+        : [encode(messages)];
       expect(toHex(concat(again))).toBe(toHex(bytes));
     }
   });
@@ -76,7 +78,8 @@ describe('header', () => {
 
   it('is null until complete', () => {
     const bytes = encodeElectionHeader({ sid: 3, addresses: ['127.0.0.1:3888'] });
-    for (let cut = 0; cut < bytes.length; cut++) expect(decode(bytes.subarray(0, cut), 'fast', undefined, true).header).toBeNull();
+    for (let cut = 0; cut < bytes.length; cut++)
+      expect(decode(bytes.subarray(0, cut), 'fast', undefined, true).header).toBeNull();
   });
 
   it('refuses other versions and lengths outside 1..2048', () => {
@@ -157,7 +160,8 @@ describe('messages', () => {
   });
 
   it('refuses lengths that are not positive or above 512 KiB', () => {
-    for (const hex of ['00000000', 'ffffffff', '00080001', '7fffffff']) expect(() => decode(fromHex(hex))).toThrow(JuteError);
+    for (const hex of ['00000000', 'ffffffff', '00080001', '7fffffff'])
+      expect(() => decode(fromHex(hex))).toThrow(JuteError);
     expect(decode(fromHex('00080000')).messages).toEqual([]);
   });
 });

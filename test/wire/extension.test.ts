@@ -13,12 +13,23 @@ function roundTrip(message) {
   const [w, out] = [new JuteWriter(64), []];
   const isVote = 'kind' in message;
   (isVote ? encodeElectionMessage : encodeQuorumMessage)(w, message);
-  const decoder = isVote ? new ElectionDecoder({ header: false, algorithm: 'fast' }) : new QuorumDecoder('learner', 1024);
+  const decoder = isVote
+    ? new ElectionDecoder({ header: false, algorithm: 'fast' })
+    : new QuorumDecoder('learner', 1024);
   for (const byte of w.copy()) decoder.push(Uint8Array.of(byte), out);
   return out;
 }
 
-const vote = { kind: 'notification', state: 0, leader: 1, zxid, electionEpoch: 1, peerEpoch: 1, version: 2, config: 'version=0' };
+const vote = {
+  kind: 'notification',
+  state: 0,
+  leader: 1,
+  zxid,
+  electionEpoch: 1,
+  peerEpoch: 1,
+  version: 2,
+  config: 'version=0',
+};
 
 test.each([
   vote,
@@ -27,7 +38,9 @@ test.each([
   { type: Packet.PING, zxid, touches: null },
   { type: Packet.NEWLEADER, zxid, config: 'version=0' },
 ])('message %# keeps its extension', (message) => {
-  expect(roundTrip({ ...message, extension: { ...extension, fromLaterRelease: 1 } })).toEqual([{ ...message, extension }]);
+  expect(roundTrip({ ...message, extension: { ...extension, fromLaterRelease: 1 } })).toEqual([
+    { ...message, extension },
+  ]);
 });
 
 test('a message with a malformed extension does not pass for one without', () => {

@@ -5,17 +5,20 @@ import { frames } from './vectors.ts';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
-test.each(['peers-good-election', 'peers-good-quorum', 'peers-bad-password-election'])('the packets of the captured login %s', (file) => {
-  const packets = frames(`sasl/${file}.jsonl`).filter(({ decoded }) => decoded.kind === 'QuorumAuthPacket');
-  expect(packets.length).toBeGreaterThan(3);
-  for (const { frame, decoded } of packets) {
-    const bytes = Buffer.from(frame, 'hex');
-    expect(hex(encodeAuthPacket(decoded.status, Buffer.from(decoded.token)))).toBe(frame);
-    const packet = readAuthPacket(new JuteReader(bytes, 0, bytes.length));
-    expect([packet?.status, Buffer.from(packet?.token ?? []).toString()]).toEqual([decoded.status, decoded.token]);
-    expect(startsLogin(bytes)).toBe(true);
-  }
-});
+test.each(['peers-good-election', 'peers-good-quorum', 'peers-bad-password-election'])(
+  'the packets of the captured login %s',
+  (file) => {
+    const packets = frames(`sasl/${file}.jsonl`).filter(({ decoded }) => decoded.kind === 'QuorumAuthPacket');
+    expect(packets.length).toBeGreaterThan(3);
+    for (const { frame, decoded } of packets) {
+      const bytes = Buffer.from(frame, 'hex');
+      expect(hex(encodeAuthPacket(decoded.status, Buffer.from(decoded.token)))).toBe(frame);
+      const packet = readAuthPacket(new JuteReader(bytes, 0, bytes.length));
+      expect([packet?.status, Buffer.from(packet?.token ?? []).toString()]).toEqual([decoded.status, decoded.token]);
+      expect(startsLogin(bytes)).toBe(true);
+    }
+  },
+);
 
 test('another packet is left for others to read', () => {
   const bytes = Buffer.from('0000000b00000000000000000000001400000000', 'hex');

@@ -71,7 +71,11 @@ describe('captured streams', () => {
       if ('zxid' in m) expect(formatZxid(m.zxid)).toBe(row.zxid);
       if ('entry' in m) expect(formatZxid(m.entry.zxid)).toBe(row.zxid);
       if (m.type === Packet.REQUEST) {
-        expect([formatZxid(m.request.sessionId), m.request.cxid, m.request.op]).toEqual([row.sessionId, row.cxid, row.opType]);
+        expect([formatZxid(m.request.sessionId), m.request.cxid, m.request.op]).toEqual([
+          row.sessionId,
+          row.cxid,
+          row.opType,
+        ]);
         expect(m.request.auth).toEqual(row.authinfo ?? []);
       }
     }
@@ -135,27 +139,30 @@ const node = (path: string, data: string): ZnodeRecord => ({
 });
 
 describe('what captures do not hold', () => {
-  it.each([{}, { znodes: 5001 }])('carries a snapshot of many nodes in any chunks and goes on behind it: %o', (size) => {
-    const nodes = [node('', ''), ...Array.from({ length: 5000 }, (_, i) => node(`/n${i}`, 'x'.repeat(i % 50)))];
-    const head = {
-      sessions: [{ id: makeZxid(0xff000000, 9), timeout: 4000 }],
-      acls: [{ key: 1, acl: [{ perms: 31, scheme: 'world', id: 'anyone' }] }],
-    };
-    const sent: QuorumMessage[] = [
-      { type: Packet.SNAP, zxid: makeZxid(1, 9), ...size },
-      { type: Packet.SNAPSHOT_HEAD, head },
-      { type: Packet.SNAPSHOT_NODES, nodes },
-      { type: Packet.SNAPSHOT_END },
-      { type: Packet.NEWLEADER, zxid: makeZxid(2, 0), config: 'version=0' },
-    ];
-    for (const chunk of [13, 4096, 1 << 20]) {
-      const got = decode('learner', encode(sent), chunk);
-      expect(got[0]).toEqual(sent[0]);
-      expect(got[1]).toEqual(sent[1]);
-      expect(got.flatMap((m) => (m.type === Packet.SNAPSHOT_NODES ? m.nodes : []))).toEqual(nodes);
-      expect(got.slice(-2)).toEqual(sent.slice(-2));
-    }
-  });
+  it.each([{}, { znodes: 5001 }])(
+    'carries a snapshot of many nodes in any chunks and goes on behind it: %o',
+    (size) => {
+      const nodes = [node('', ''), ...Array.from({ length: 5000 }, (_, i) => node(`/n${i}`, 'x'.repeat(i % 50)))];
+      const head = {
+        sessions: [{ id: makeZxid(0xff000000, 9), timeout: 4000 }],
+        acls: [{ key: 1, acl: [{ perms: 31, scheme: 'world', id: 'anyone' }] }],
+      };
+      const sent: QuorumMessage[] = [
+        { type: Packet.SNAP, zxid: makeZxid(1, 9), ...size },
+        { type: Packet.SNAPSHOT_HEAD, head },
+        { type: Packet.SNAPSHOT_NODES, nodes },
+        { type: Packet.SNAPSHOT_END },
+        { type: Packet.NEWLEADER, zxid: makeZxid(2, 0), config: 'version=0' },
+      ];
+      for (const chunk of [13, 4096, 1 << 20]) {
+        const got = decode('learner', encode(sent), chunk);
+        expect(got[0]).toEqual(sent[0]);
+        expect(got[1]).toEqual(sent[1]);
+        expect(got.flatMap((m) => (m.type === Packet.SNAPSHOT_NODES ? m.nodes : []))).toEqual(nodes);
+        expect(got.slice(-2)).toEqual(sent.slice(-2));
+      }
+    },
+  );
 
   it('takes the short forms of LearnerInfo', () => {
     const packet = (length: number): QuorumMessage => {
@@ -204,7 +211,9 @@ describe('what captures do not hold', () => {
     const sent = ['1.1.1.1', '1.1.1.1', '1.1.1.2', '', '', '1.1.1.2'].map(request);
     expect(decode('leader', encode(sent))).toEqual(sent);
   });
+});
 
+describe('large input', () => {
   it('keeps payloads apart and intact over many blocks', () => {
     const entries = Array.from({ length: 2000 }, (_, i) => txnOf(makeZxid(1, i + 1), `${i}`.repeat(i % 70)));
     const big = txnOf(makeZxid(1, 2001), 'b'.repeat(900_000));
@@ -213,7 +222,8 @@ describe('what captures do not hold', () => {
     expect(got.length).toBe(sent.length);
     for (const [i, m] of got.entries()) {
       const entry = i < 2000 ? entries[i] : big;
-      if (m.type !== Packet.PROPOSAL || toHex(m.entry.bytes) !== toHex(entry.bytes)) throw new Error(`entry ${i} differs`);
+      if (m.type !== Packet.PROPOSAL || toHex(m.entry.bytes) !== toHex(entry.bytes))
+        throw new Error(`entry ${i} differs`);
     }
   });
 
@@ -279,9 +289,11 @@ describe('bad bytes', () => {
     bad('learner', `${toHex(snap)}0000000000000000000000012f0000000a42656e5761734865726f`);
     bad('learner', `${toHex(snap)}ffffffff`);
     bad('learner', `${toHex(snap)}00000000fffffffe`);
-    expect(decode('learner', fromHex(`${toHex(snap)}0000000000000000000000012f0000000a42656e57617348657265`)).map((m) => m.type)).toEqual([
-      15, -1, -3,
-    ]);
+    expect(
+      decode('learner', fromHex(`${toHex(snap)}0000000000000000000000012f0000000a42656e57617348657265`)).map(
+        (m) => m.type,
+      ),
+    ).toEqual([15, -1, -3]);
   });
 
   it('delivers what came before the bad bytes', () => {

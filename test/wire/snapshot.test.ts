@@ -1,6 +1,12 @@
 import Long from 'long';
 import { describe, expect, it } from 'vitest';
-import type { SnapshotDigest, SnapshotHead, SnapshotSink, SnapshotSource, ZnodeRecord } from '../../src/model/records.ts';
+import type {
+  SnapshotDigest,
+  SnapshotHead,
+  SnapshotSink,
+  SnapshotSource,
+  ZnodeRecord,
+} from '../../src/model/records.ts';
 import { makeZxid, parseZxidHex } from '../../src/model/zxid.ts';
 import { SampleSource } from '../../src/testing/conformance/storage-kit.ts';
 import { octetsToBytes } from '../../src/util/bytes.ts';
@@ -96,10 +102,17 @@ describe.each(DIRECTORIES.filter((name) => !/gz|snappy/.test(name)))('the snapsh
         expect(kept.all.map(shown)).toEqual(decoded.nodes);
         expect(kept.head.sessions.map(({ id, timeout }) => ({ id: hex(id), timeout }))).toEqual(decoded.sessions);
         expect(
-          kept.head.acls.map(({ key, acl }) => [String(key), acl.map(({ perms, scheme, id }) => ({ perms, id: { scheme, id } }))]),
+          kept.head.acls.map(({ key, acl }) => [
+            String(key),
+            acl.map(({ perms, scheme, id }) => ({ perms, id: { scheme, id } })),
+          ]),
         ).toEqual(decoded.aclCache.map(({ key, acl }) => [key, acl]));
         const { digest } = decoded;
-        const found = kept.ended && { zxid: hex(kept.ended.zxid), digestVersion: kept.ended.version, digest: hex(kept.ended.value) };
+        const found = kept.ended && {
+          zxid: hex(kept.ended.zxid),
+          digestVersion: kept.ended.version,
+          digest: hex(kept.ended.value),
+        };
         expect(found).toEqual(digest ?? null);
         expect(Buffer.compare(write(kept), file)).toBe(0);
       }
@@ -152,7 +165,13 @@ describe('a snapshot file', () => {
 
   it('may end without a digest block, and may have unknown things behind its last seal', () => {
     const bare = source();
-    const plain = write({ zxid: bare.zxid, head: bare.head, next: (n) => bare.next(n), digest: () => null, close() {} });
+    const plain = write({
+      zxid: bare.zxid,
+      head: bare.head,
+      next: (n) => bare.next(n),
+      digest: () => null,
+      close() {},
+    });
     expect(plain.length).toBe(file.length - 33);
     expect(read(plain).ended).toBe(null);
     // Newer servers put the last zxid and a third seal there (docs/internals/protocol/files.md#snapshots).

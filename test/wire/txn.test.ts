@@ -96,8 +96,12 @@ describe('transactions', () => {
 
   it('refuses a null path, a null ACL and a multi inside a multi', () => {
     expect(() => decodeTxnBody(new JuteReader(fromHex('ffffffff')), 2)).toThrow(JuteError);
-    expect(() => decodeTxnBody(new JuteReader(fromHex('000000022f61ffffffffffffffff0000000001')), 1)).toThrow(/null ACL/);
-    expect(() => decodeTxnBody(new JuteReader(fromHex('000000010000000e0000000400000000')), 14)).toThrow(/inside a multi/);
+    expect(() => decodeTxnBody(new JuteReader(fromHex('000000022f61ffffffffffffffff0000000001')), 1)).toThrow(
+      /null ACL/,
+    );
+    expect(() => decodeTxnBody(new JuteReader(fromHex('000000010000000e0000000400000000')), 14)).toThrow(
+      /inside a multi/,
+    );
     expect(() => decodeTxnBody(new JuteReader(fromHex('000000010000000200000fff')), 14)).toThrow(JuteError);
     expect(() => decodeTxnBody(new JuteReader(fromHex('ffffffff')), 14)).toThrow(JuteError);
   });
@@ -146,7 +150,17 @@ describe('request bodies', () => {
   });
 
   it('read the client port captures', () => {
-    const writes = new Set(['create', 'create2', 'createContainer', 'createTTL', 'delete', 'setData', 'setACL', 'sync', 'multi']);
+    const writes = new Set([
+      'create',
+      'create2',
+      'createContainer',
+      'createTTL',
+      'delete',
+      'setData',
+      'setACL',
+      'sync',
+      'multi',
+    ]);
     let read = 0;
     for (const { frame, decoded } of frames('client-session.jsonl')) {
       const opName = decoded?.op ?? decoded?.opName;
@@ -169,8 +183,10 @@ describe('request bodies', () => {
   });
 
   it('a multi with an operation that may not be there is invalid as a whole', () => {
-    const multi = (op: number) => fromHex(`${(op >>> 0).toString(16).padStart(8, '0')}00ffffffff000000022f61${'00'.repeat(40)}`);
-    for (const op of [7, 14, -10, -11, 9, 4, 16, -1, 99]) expect(decodeRequestBody(14, multi(op))).toEqual({ op: -1, err: -5 });
+    const multi = (op: number) =>
+      fromHex(`${(op >>> 0).toString(16).padStart(8, '0')}00ffffffff000000022f61${'00'.repeat(40)}`);
+    for (const op of [7, 14, -10, -11, 9, 4, 16, -1, 99])
+      expect(decodeRequestBody(14, multi(op))).toEqual({ op: -1, err: -5 });
   });
 
   it('refuses what ZooKeeper refuses outside a multi', () => {
@@ -178,19 +194,25 @@ describe('request bodies', () => {
   });
 
   it('fails on null paths, cut bodies and operations that are no write', () => {
-    for (const op of [1, 2, 9, 15, 19, 21]) expect(() => decodeRequestBody(op, fromHex(`ffffffff${'00'.repeat(40)}`))).toThrow(JuteError);
+    for (const op of [1, 2, 9, 15, 19, 21])
+      expect(() => decodeRequestBody(op, fromHex(`ffffffff${'00'.repeat(40)}`))).toThrow(JuteError);
     expect(() => decodeRequestBody(14, fromHex('0000000200ffffffffffffffff00000000'))).toThrow(JuteError);
     for (const op of [3, 4, 8, 11, 99, 100]) expect(() => decodeRequestBody(op, new Uint8Array(64))).toThrow(JuteError);
     for (const record of requests.filter((r) => r.op !== 20 && r.op !== -11)) {
       const body = bodyOf(record);
-      for (let cut = 0; cut < body.length; cut++) expect(() => decodeRequestBody(record.op, body.subarray(0, cut))).toThrow(JuteError);
+      for (let cut = 0; cut < body.length; cut++)
+        expect(() => decodeRequestBody(record.op, body.subarray(0, cut))).toThrow(JuteError);
     }
   });
 
   it('takes a null path for one out of rule where ZooKeeper does', () => {
     const nullPath = fromHex(`ffffffff${'00'.repeat(40)}`);
     for (const op of [5, 7]) expect(decodeRequestBody(op, nullPath)).toMatchObject({ op, path: '' });
-    const multi = Uint8Array.from([...fromHex('0000000500ffffffff'), ...nullPath.subarray(0, 12), ...fromHex('ffffffff01ffffffff')]);
+    const multi = Uint8Array.from([
+      ...fromHex('0000000500ffffffff'),
+      ...nullPath.subarray(0, 12),
+      ...fromHex('ffffffff01ffffffff'),
+    ]);
     expect(() => decodeRequestBody(14, multi)).toThrow(JuteError);
   });
 

@@ -32,7 +32,8 @@ function read(file: Uint8Array, chunk = 1 << 20, most = Number.MAX_SAFE_INTEGER)
     payloads.push(payload);
     return true;
   });
-  for (let at = 0; at < file.length && reader.wantsMore; at += chunk) reader.push(Uint8Array.from(file.subarray(at, at + chunk)));
+  for (let at = 0; at < file.length && reader.wantsMore; at += chunk)
+    reader.push(Uint8Array.from(file.subarray(at, at + chunk)));
   const end = reader.end();
   expect(reader.records).toBe(zxids.length + (end.kind === 'stopped' ? 1 : 0));
   return { zxids, offsets, payloads, end };
@@ -64,7 +65,9 @@ describe.each(DIRECTORIES)('the logs of %s', (directory) => {
         const { zxids, offsets, payloads, end } = read(file, chunk);
         expect(zxids).toEqual(decoded.records.map((record) => record.decoded.hdr.zxid));
         expect(offsets).toEqual(decoded.records.map((record) => record.offset));
-        expect(payloads.map((payload) => Buffer.from(payload).toString('hex'))).toEqual(decoded.records.map((record) => record.hex));
+        expect(payloads.map((payload) => Buffer.from(payload).toString('hex'))).toEqual(
+          decoded.records.map((record) => record.hex),
+        );
         expect(end).toEqual({ kind: 'padding', offset: decoded.paddingAt, reason: '' });
       }
     }
@@ -178,7 +181,9 @@ describe('a log with zeros in place of data', () => {
     for (const sector of [1, 3, 5]) {
       const damaged = padded(bytes);
       damaged.fill(0, sector * 512, sector * 512 + 512);
-      const firstLost = starts.findIndex((start, i) => (starts[i + 1] ?? bytes.length) > sector * 512 && start < (sector + 1) * 512);
+      const firstLost = starts.findIndex(
+        (start, i) => (starts[i + 1] ?? bytes.length) > sector * 512 && start < (sector + 1) * 512,
+      );
       expect(read(damaged).end).toMatchObject({ kind: 'torn', offset: starts[firstLost] });
       // Less than a sector of zeros is no lost sector.
       const partly = padded(bytes);

@@ -11,17 +11,29 @@ const NO_DATABASE = z(0xffffffff, 0xffffffff);
 const withHistory = { committed: [z(1, 1)], acceptedEpoch: 1, currentEpoch: 1 };
 
 function looking(leader, zxid, peerEpoch) {
-  return { kind: 'notification', state: PeerState.LOOKING, leader, zxid, peerEpoch, electionEpoch: 1, version: 2, config: null };
+  return {
+    kind: 'notification',
+    state: PeerState.LOOKING,
+    leader,
+    zxid,
+    peerEpoch,
+    electionEpoch: 1,
+    version: 2,
+    config: null,
+  };
 }
 
-it.each([ZXID_NONE, NO_DATABASE])('an empty follower at %s does not complete a quorum, and gets a snapshot after one', (zxid) => {
-  const e = new Ensemble(withHistory);
-  e.info('empty', 2).disk().effects();
-  expect(e.ackEpoch('empty', zxid, 0).effects()).toEqual([]);
-  e.join('a', 3, z(1, 1), 1).disk().effects();
-  expect(e.ack('a').effects()).toEqual(['a <- UPTODATE', 'a <- PING 2.0']);
-  expect(e.pong('a').effects()).toEqual(['empty <- SNAP 1.1', 'stream empty']);
-});
+it.each([ZXID_NONE, NO_DATABASE])(
+  'an empty follower at %s does not complete a quorum, and gets a snapshot after one',
+  (zxid) => {
+    const e = new Ensemble(withHistory);
+    e.info('empty', 2).disk().effects();
+    expect(e.ackEpoch('empty', zxid, 0).effects()).toEqual([]);
+    e.join('a', 3, z(1, 1), 1).disk().effects();
+    expect(e.ack('a').effects()).toEqual(['a <- UPTODATE', 'a <- PING 2.0']);
+    expect(e.pong('a').effects()).toEqual(['empty <- SNAP 1.1', 'stream empty']);
+  },
+);
 
 it.each([
   ['a longer history', z(7, 1), 7, false],

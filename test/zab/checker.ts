@@ -23,7 +23,8 @@ export class Checker implements Watch {
   /** PrefixConsistency, one entry at a time. */
   committed(server: Server, entry: LogEntry): void {
     const at = server.tree.items.length - 1;
-    if (server.tree.items[at] !== entry) throw new Violation(`server ${server.id} applied ${formatZxid(entry.zxid)} again`);
+    if (server.tree.items[at] !== entry)
+      throw new Violation(`server ${server.id} applied ${formatZxid(entry.zxid)} again`);
     this.#agree(server, at);
   }
 
@@ -50,7 +51,8 @@ export class Checker implements Watch {
   synced(server: Server, cxid: number): void {
     const wanted = server.syncs.get(cxid);
     server.syncs.delete(cxid);
-    if (wanted !== undefined && server.tree.items.length < wanted) throw new Violation(`server ${server.id}: stale sync`);
+    if (wanted !== undefined && server.tree.items.length < wanted)
+      throw new Violation(`server ${server.id}: stale sync`);
   }
 
   /** How many committed entries are safe on the server's disk. */
@@ -61,16 +63,22 @@ export class Checker implements Watch {
     return count;
   }
 
-  /** Whatever is committed stays on the disks of a quorum, at every moment. A server may lose an entry that it had not acknowledged. */
+  /**
+   * Whatever is committed stays on the disks of a quorum, at every moment. A server may lose an entry that it had not
+   * acknowledged.
+   */
   diskChanged(server: Server, before: number): void {
-    for (let at = this.committedOnDisk(server); at < before; at++) this.#heldByQuorum(at, `server ${server.id} removed`);
+    for (let at = this.committedOnDisk(server); at < before; at++)
+      this.#heldByQuorum(at, `server ${server.id} removed`);
   }
 
   #agree(server: Server, at: number): void {
     const entry = server.tree.items[at];
     if (at < this.history.length) {
       if (same(entry, this.history[at])) return;
-      throw new Violation(`server ${server.id} has ${formatZxid(entry.zxid)} at ${at}, others ${formatZxid(this.history[at].zxid)}`);
+      throw new Violation(
+        `server ${server.id} has ${formatZxid(entry.zxid)} at ${at}, others ${formatZxid(this.history[at].zxid)}`,
+      );
     }
     this.history.push(entry);
     this.#heldByQuorum(at, `server ${server.id} committed`);
@@ -84,7 +92,9 @@ export class Checker implements Watch {
       if (at < items.length && same(items[at], entry)) holders |= this.quorum.bit(s.id);
     }
     if (!this.quorum.isQuorum(holders)) {
-      throw new Violation(`${what} ${formatZxid(entry.zxid)}, which is on the disks of no quorum (${holders.toString(2)})`);
+      throw new Violation(
+        `${what} ${formatZxid(entry.zxid)}, which is on the disks of no quorum (${holders.toString(2)})`,
+      );
     }
   }
 

@@ -9,8 +9,8 @@ import { Checker } from './checker.ts';
 import { Dice, End, Server, type World } from './server.ts';
 
 /*
- * An ensemble of protocol cores in one synchronous loop: a seed chooses every next event, so a run repeats exactly. Each server has a disk whose writes become
- * durable as events of their own; a crash loses what is not durable.
+ * An ensemble of protocol cores in one synchronous loop: a seed chooses every next event, so a run repeats exactly.
+ * Each server has a disk whose writes become durable as events of their own; a crash loses what is not durable.
  */
 
 const BYTES = new Uint8Array(0);
@@ -20,7 +20,9 @@ export interface ClusterOptions {
   readonly voters: number;
   readonly observers: number;
   readonly algorithm: 'fast' | 'basic';
-  /** Whether leaders now and then restore a state, which the simulator's checks take for one that nobody has proposed. */
+  /**
+   * Whether leaders now and then restore a state, which the simulator's checks take for one that nobody has proposed.
+   */
   readonly restores?: boolean;
 }
 
@@ -73,7 +75,8 @@ export class Cluster implements World {
     this.servers[a - 1].running && this.servers[b - 1].running && !this.#cut.has(this.#pair(a, b));
 
   send(end: End, m: QuorumMessage): void {
-    // After a break nothing more gets through, even where the break is not noticed yet: a link loses its end, never its middle.
+    // After a break nothing more gets through, even where the break is not noticed yet: a link loses its end, never its
+    // middle.
     if (!end.closed && !end.ended && !end.mute && !end.other.closed && !end.other.ended) end.other.inbox.push(m);
   }
 
@@ -192,7 +195,8 @@ export class Cluster implements World {
     if (kind === 6) this.cut(any(), any(), silent);
     else if (kind === 7) {
       const side = dice.below(1 << (servers.length + 1));
-      for (const a of servers) for (const b of servers) if ((((side >> a.id) ^ (side >> b.id)) & 1) === 1) this.cut(a.id, b.id, silent);
+      for (const a of servers)
+        for (const b of servers) if ((((side >> a.id) ^ (side >> b.id)) & 1) === 1) this.cut(a.id, b.id, silent);
     } else if (kind < 10) this.heal();
     else if (kind === 10) this.reset(any(), any());
     else if (dice.chance(0.2)) this.now += dice.below(1200);
@@ -224,7 +228,9 @@ export class Cluster implements World {
       events[this.dice.below(events.length)]();
       return;
     }
-    const due = this.servers.map((s) => (this.now < s.pausedUntil ? s.pausedUntil : (s.peer?.deadline ?? Number.POSITIVE_INFINITY)));
+    const due = this.servers.map((s) =>
+      this.now < s.pausedUntil ? s.pausedUntil : (s.peer?.deadline ?? Number.POSITIVE_INFINITY),
+    );
     const next = Math.min(...due);
     this.now = Number.isFinite(next) ? Math.max(this.now, next) : this.now + 100;
   }

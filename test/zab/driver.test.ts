@@ -18,14 +18,26 @@ it('a step that breaks a rule of the protocol ends the node with its error, neve
       queueMicrotask(() => done(null, open));
     },
   };
-  const address = (id: number) => ({ id, host: 'h', quorumPort: id, electionPort: 100 + id, role: 'participant' as const });
+  const address = (id: number) => ({
+    id,
+    host: 'h',
+    quorumPort: id,
+    electionPort: 100 + id,
+    role: 'participant' as const,
+  });
   const node = createEnsembleNode({ id: 1, servers: [address(1), address(2)], transport, storage: memoryStorage() });
   const starting = node.start();
   starting.catch(() => {});
   await expect.poll(() => handler).toBeDefined();
   await new Promise((resolve) => setImmediate(resolve));
   // No transport hands over such a message: it stands for any fault inside a step.
-  const broken = { kind: 'notification', state: 0, leader: 2, peerEpoch: 0, electionEpoch: 1 } as unknown as ElectionMessage;
+  const broken = {
+    kind: 'notification',
+    state: 0,
+    leader: 2,
+    peerEpoch: 0,
+    electionEpoch: 1,
+  } as unknown as ElectionMessage;
   expect(() => handler?.election(2, broken)).not.toThrow();
   await expect(node.closed).rejects.toThrow();
   await expect(starting).rejects.toThrow();

@@ -4,14 +4,30 @@ import { BasicElection } from '../../src/zab/basic-election.ts';
 import type { Decision } from '../../src/zab/election.ts';
 import { configText } from '../../src/zab/ensemble-config.ts';
 import { FastElection } from '../../src/zab/fast-election.ts';
-import { type ElectionMessage, NON_VOTER, type Notification, PeerState, type PeerStateCode } from '../../src/zab/messages.ts';
+import {
+  type ElectionMessage,
+  NON_VOTER,
+  type Notification,
+  PeerState,
+  type PeerStateCode,
+} from '../../src/zab/messages.ts';
 import { FakeContext, type Shape, z } from './fake.ts';
 
 const { LOOKING, FOLLOWING, LEADING, OBSERVING } = PeerState;
 
 /** A notification that votes for `leader`; round 1, epoch 1 and a last zxid of 1.1 if nothing else is said. */
 function vote(state: PeerStateCode, leader: number, more: Partial<Notification> = {}): Notification {
-  return { kind: 'notification', state, leader, zxid: z(1, 1), electionEpoch: 1, peerEpoch: 1, version: 2, config: null, ...more };
+  return {
+    kind: 'notification',
+    state,
+    leader,
+    zxid: z(1, 1),
+    electionEpoch: 1,
+    peerEpoch: 1,
+    version: 2,
+    config: null,
+    ...more,
+  };
 }
 
 class Fast {
@@ -49,7 +65,10 @@ class Fast {
 
 describe('fast election: one round', () => {
   it('begins a new round with its own vote, and tells all other voters', () => {
-    expect(new Fast({}, [2, 3], 6).effects()).toEqual(['election 2: 0 1 1.1 round 7 epoch 1', 'election 3: 0 1 1.1 round 7 epoch 1']);
+    expect(new Fast({}, [2, 3], 6).effects()).toEqual([
+      'election 2: 0 1 1.1 round 7 epoch 1',
+      'election 3: 0 1 1.1 round 7 epoch 1',
+    ]);
   });
 
   it('of one voter is decided at once', () => {
@@ -127,7 +146,11 @@ describe('fast election: other rounds, other states', () => {
     ['the vote of a non-voter', 2, vote(LOOKING, NON_VOTER, { peerEpoch: NON_VOTER })],
     ['a vote without an epoch', 2, vote(LOOKING, 3, { peerEpoch: undefined })],
     ['what an observing server says', 2, vote(OBSERVING, 3)],
-    ['a message of the basic election', 2, { kind: 'voteResponse', xid: 1, id: 2, leader: 3, zxid: z(1, 1) } as ElectionMessage],
+    [
+      'a message of the basic election',
+      2,
+      { kind: 'voteResponse', xid: 1, id: 2, leader: 3, zxid: z(1, 1) } as ElectionMessage,
+    ],
   ])('ignores %s', (_name, from, message) => {
     const e = new Fast({ observers: [4] }, [2, 3, 4]);
     e.hear(from, message);
@@ -165,7 +188,9 @@ describe('fast election: settled servers, silence, weights', () => {
   });
 
   it('does not take itself for the leader of an earlier round', () => {
-    const e = new Fast({}, [2, 3], 7).hear(2, vote(FOLLOWING, 1, { electionEpoch: 5 })).hear(3, vote(FOLLOWING, 1, { electionEpoch: 5 }));
+    const e = new Fast({}, [2, 3], 7)
+      .hear(2, vote(FOLLOWING, 1, { electionEpoch: 5 }))
+      .hear(3, vote(FOLLOWING, 1, { electionEpoch: 5 }));
     expect(e.leader).toBeUndefined();
   });
 
@@ -210,7 +235,10 @@ describe('fast election: settled servers, silence, weights', () => {
   });
 
   it('with a vote follows nobody without a quorum', () => {
-    const e = new Fast({ voters: [1, 2, 3, 4, 5] }, [2, 3]).hear(2, vote(LEADING, 2, { electionEpoch: 7, peerEpoch: 3 }));
+    const e = new Fast({ voters: [1, 2, 3, 4, 5] }, [2, 3]).hear(
+      2,
+      vote(LEADING, 2, { electionEpoch: 7, peerEpoch: 3 }),
+    );
     expect(e.wait(1000).leader).toBeUndefined();
   });
 });
@@ -243,8 +271,16 @@ describe('fast election of a server without a vote', () => {
   });
 
   it('does so too when a change that is not committed would give it a vote', () => {
-    const servers = [1, 2, 3, 4, 5, 6, 7].map((id) => ({ id, host: `h${id}`, quorumPort: 10 + id, electionPort: 20 + id }));
-    const e = new Fast({ id: 4, observers: [4], voters: [1, 2, 3, 5, 6, 7], pending: configText(servers, z(1, 2)) }, [1, 2, 3]);
+    const servers = [1, 2, 3, 4, 5, 6, 7].map((id) => ({
+      id,
+      host: `h${id}`,
+      quorumPort: 10 + id,
+      electionPort: 20 + id,
+    }));
+    const e = new Fast(
+      { id: 4, observers: [4], voters: [1, 2, 3, 5, 6, 7], pending: configText(servers, z(1, 2)) },
+      [1, 2, 3],
+    );
     expect(e.ctx.config.quorum.isVoter(4)).toBe(true);
     e.hear(2, vote(LEADING, 2, { electionEpoch: 7, peerEpoch: 3 }));
     expect(e.wait(200).decision).toMatchObject({ vote: { leader: 2 }, round: 7 });
@@ -290,7 +326,11 @@ class Basic {
 
 describe('basic election', () => {
   it('asks every other voter', () => {
-    expect(new Basic().ctx.effects()).toEqual(['election 2: voteRequest', 'election 3: voteRequest', 'reconnectElection']);
+    expect(new Basic().ctx.effects()).toEqual([
+      'election 2: voteRequest',
+      'election 3: voteRequest',
+      'reconnectElection',
+    ]);
     expect(new Basic({ voters: [1] }).leader).toBe(1);
   });
 

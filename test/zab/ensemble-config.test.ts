@@ -14,13 +14,19 @@ const servers = [1, 2, 3].map((id) => ({ id, host: 'h', quorumPort: 10 + id, ele
 const at = (id: number, rest: string): string => `server.${id}=${rest}`;
 /** As Apache ZooKeeper writes it: names and client addresses of its own. */
 const theirs = (version: string, third = '127.0.0.1:13:23:participant'): string =>
-  [at(1, '127.0.0.1:11:21:participant;127.0.0.1:2181'), at(2, 'a:12:22|b:12:22:participant'), at(3, third), `version=${version}`].join(
-    '\n',
-  );
+  [
+    at(1, '127.0.0.1:11:21:participant;127.0.0.1:2181'),
+    at(2, 'a:12:22|b:12:22:participant'),
+    at(3, third),
+    `version=${version}`,
+  ].join('\n');
 
 /** Who belongs to it, and where. */
 const places = ({ servers }: EnsembleConfig): string[] =>
-  servers.map(({ id, host, quorumPort, electionPort, role }) => `${id} ${host}:${quorumPort}:${electionPort} ${role ?? 'participant'}`);
+  servers.map(
+    ({ id, host, quorumPort, electionPort, role }) =>
+      `${id} ${host}:${quorumPort}:${electionPort} ${role ?? 'participant'}`,
+  );
 
 describe('the configuration that a server knows', () => {
   it('is that of its options, of version 0 unless they say another', () => {
@@ -55,7 +61,12 @@ describe('the configuration that a server knows', () => {
 
   it.each([
     ['an observer that votes here', theirs('100000000', '127.0.0.1:13:23:observer;2181'), [1, 2], [1, 2, 3]],
-    ['a server that is not known here', `${at(4, 'x:1:2:participant')}\n${theirs('100000000')}`, [1, 2, 3, 4], [4, 1, 2, 3]],
+    [
+      'a server that is not known here',
+      `${at(4, 'x:1:2:participant')}\n${theirs('100000000')}`,
+      [1, 2, 3, 4],
+      [4, 1, 2, 3],
+    ],
     ['one without a role', `${at(4, 'x:1:2')}\n${theirs('100000000')}`, [1, 2, 3, 4], [4, 1, 2, 3]],
     ['a server less', theirs('100000000').replace(/server\.3.*\n/, ''), [1, 2], [1, 2]],
     ['groups', `${theirs('100000000')}\ngroup.1=1:2:3\nweight.1=2`, [1, 2, 3], [1, 2, 3]],
@@ -66,7 +77,9 @@ describe('the configuration that a server knows', () => {
     config.take(text);
     expect([config.quorum.ids, [...config.ids]]).toEqual([voters, all]);
     expect(places(config).slice(0, 2)).toEqual(
-      all[0] === 4 ? ['4 x:1:2 participant', '1 h:11:21 participant'] : ['1 h:11:21 participant', '2 h:12:22 participant'],
+      all[0] === 4
+        ? ['4 x:1:2 participant', '1 h:11:21 participant']
+        : ['1 h:11:21 participant', '2 h:12:22 participant'],
     );
     expect(config.quorum.weight(1)).toBe(text.includes('weight') ? 2 : 1);
   });
@@ -77,7 +90,10 @@ describe('a configuration of an ensemble', () => {
     ['with a line that is none', `${at(4, 'h:1')}\n${theirs('100000000')}`],
     ['in which one voter is in no group', `${theirs('100000000')}\ngroup.1=1:2`],
     ['without a voter', theirs('100000000').replaceAll('participant', 'observer')],
-    ['with more voters than can be', `${Array.from({ length: 40 }, (_, i) => at(i + 4, 'h:1:2')).join('\n')}\n${theirs('100000000')}`],
+    [
+      'with more voters than can be',
+      `${Array.from({ length: 40 }, (_, i) => at(i + 4, 'h:1:2')).join('\n')}\n${theirs('100000000')}`,
+    ],
   ])('cannot be kept to %s', (_name, text) => {
     expect(new EnsembleConfig(1, servers).compare(text)).toBe('unreadable');
   });
@@ -135,12 +151,20 @@ describe('a change of members that may be committed', () => {
     expect([config.announcedTo(2).includes('server.4='), config.announcedTo(3)]).toEqual([true, config.text]);
     expect(new EnsembleConfig(3, servers).compare(config.announcedTo(2))).toBe('old');
     const other = new EnsembleConfig(2, servers, z(1, 0));
-    expect([other.hear(1, config.announcedTo(2)), other.mayLead(4), other.quorum.isVoter(4)]).toEqual([true, true, false]);
+    expect([other.hear(1, config.announcedTo(2)), other.mayLead(4), other.quorum.isVoter(4)]).toEqual([
+      true,
+      true,
+      false,
+    ]);
   });
 
   it('makes a follower of an observer to which a later change gives a vote', () => {
     const leader = new EnsembleConfig(1, servers, z(1, 0));
-    const observing = new EnsembleConfig(4, [...servers, { id: 4, host: 'x', quorumPort: 1, electionPort: 2, role: 'observer' }], z(1, 0));
+    const observing = new EnsembleConfig(
+      4,
+      [...servers, { id: 4, host: 'x', quorumPort: 1, electionPort: 2, role: 'observer' }],
+      z(1, 0),
+    );
     leader.hear(4, observing.text);
     leader.pend(`${at(4, 'x:1:2')}\n${theirs('100000005')}`);
     expect(observing.isObserver).toBe(true);
@@ -163,7 +187,8 @@ describe('a change of members that may be committed', () => {
 describe('the text of a configuration', () => {
   it('changes nothing without a version, or with none that is a number', () => {
     const config = new EnsembleConfig(1, servers);
-    for (const text of ['', 'version=', 'version=x', theirs('10000000000000000')]) expect(config.compare(text)).toBe('old');
+    for (const text of ['', 'version=', 'version=x', theirs('10000000000000000')])
+      expect(config.compare(text)).toBe('old');
   });
 });
 
@@ -256,14 +281,18 @@ class Looking {
     this.out.clear();
     const vote = { leader: 2, zxid: ZXID_NONE, electionEpoch: 1, peerEpoch: 0, state: PeerState.LOOKING };
     this.peer.electionMessage(2, { kind: 'notification', ...vote, version: 2, config } satisfies Notification);
-    return this.out.actions.map((action) => (action.kind === 'log' ? `${action.level} ${action.text.slice(0, 23)}` : action.kind));
+    return this.out.actions.map((action) =>
+      action.kind === 'log' ? `${action.level} ${action.text.slice(0, 23)}` : action.kind,
+    );
   }
 }
 
 describe('an election', () => {
   it('spreads a later version', () => {
     const looking = new Looking();
-    expect(looking.vote(theirs('100000000'))).toEqual(expect.arrayContaining(['info the ensemble has the co', 'configChanged']));
+    expect(looking.vote(theirs('100000000'))).toEqual(
+      expect.arrayContaining(['info the ensemble has the co', 'configChanged']),
+    );
     const told = looking.out.actions.find((action) => action.kind === 'election');
     expect(told).toMatchObject({ message: { config: theirs('100000000') } });
   });
@@ -294,7 +323,11 @@ const following = (): Looking => {
 describe('a server among other members', () => {
   it('votes by later members as soon as another server knows them', () => {
     const looking = new Looking();
-    expect(looking.vote(third('100000000')).slice(0, 3)).toEqual(['info the ensemble has the co', 'serversChanged', 'configChanged']);
+    expect(looking.vote(third('100000000')).slice(0, 3)).toEqual([
+      'info the ensemble has the co',
+      'serversChanged',
+      'configChanged',
+    ]);
     expect([looking.peer.kind, looking.peer.leaderId, looking.ensemble.quorum.ids]).toEqual(['following', 2, [1, 2]]);
   });
 
@@ -325,7 +358,11 @@ describe('a committed change of members', () => {
     const looking = following();
     looking.peer.activate(text, named);
     looking.peer.tick();
-    expect([looking.peer.kind, looking.peer.leaderId, kinds(looking)]).toEqual(['following', 2, ['serversChanged', 'configChanged']]);
+    expect([looking.peer.kind, looking.peer.leaderId, kinds(looking)]).toEqual([
+      'following',
+      2,
+      ['serversChanged', 'configChanged'],
+    ]);
   });
 
   it('connects again in another role, to the leader that is named', () => {
@@ -411,13 +448,16 @@ describe('a server whose log has later members', () => {
       peer.stop();
       looking.out.clear();
       peer.start();
-      return looking.out.actions.flatMap((action) => (action.kind === 'log' ? [`${action.level} ${action.text.slice(0, 29)}`] : []));
+      return looking.out.actions.flatMap((action) =>
+        action.kind === 'log' ? [`${action.level} ${action.text.slice(0, 29)}`] : [],
+      );
     };
     // Servers 1, 4 and 5.
     state.config = theirs('100000000').replace('server.2=', 'server.4=').replace('server.3=', 'server.5=');
     expect(again()).toEqual(['warn the log knows later members, ']);
     expect([[...ensemble.ids], ensemble.version, ensemble.latest]).toEqual([[1, 2, 3, 4, 5], ZXID_NONE, state.config]);
-    const isQuorum = (...ids: number[]) => ensemble.quorum.isQuorum(ids.reduce((set, id) => set | ensemble.quorum.bit(id), 0));
+    const isQuorum = (...ids: number[]) =>
+      ensemble.quorum.isQuorum(ids.reduce((set, id) => set | ensemble.quorum.bit(id), 0));
     expect([isQuorum(1, 2), isQuorum(1, 4), isQuorum(2, 3, 4), isQuorum(1, 2, 4), isQuorum(2, 3, 4, 5)]).toEqual([
       false,
       false,

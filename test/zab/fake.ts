@@ -166,7 +166,10 @@ export class FakeContext implements ZabContext {
     return this.up.has(peer);
   }
 
-  /** The effects since the last call, as text, in the order the driver carries them out; log lines and what is only counted are left out. */
+  /**
+   * The effects since the last call, as text, in the order the driver carries them out; log lines and what is only
+   * counted are left out.
+   */
   effects(): string[] {
     const { out } = this;
     const lines: string[] = [];
@@ -177,7 +180,8 @@ export class FakeContext implements ZabContext {
       else if (op.kind === 'truncate') lines.push(`truncate ${short(op.zxid)}${op.reload ? ' reload' : ''}`);
       else lines.push(`${op.kind} ${op.epoch}`);
     }
-    for (const [i, link] of out.sendLinks.entries()) lines.push(`${nameOf(link)} <- ${messageText(out.sendMessages[i])}`);
+    for (const [i, link] of out.sendLinks.entries())
+      lines.push(`${nameOf(link)} <- ${messageText(out.sendMessages[i])}`);
     for (const { link, message } of out.durableSends) lines.push(`${nameOf(link)} <- durable ${messageText(message)}`);
     if (out.committed.length > 0) lines.push(`commit ${out.committed.map((e) => short(e.zxid)).join(' ')}`);
     for (const action of out.actions) {
@@ -190,7 +194,9 @@ export class FakeContext implements ZabContext {
       else if (action.kind === 'election') {
         const m = action.message;
         const text =
-          m.kind === 'notification' ? `${m.state} ${m.leader} ${short(m.zxid)} round ${m.electionEpoch} epoch ${m.peerEpoch}` : m.kind;
+          m.kind === 'notification'
+            ? `${m.state} ${m.leader} ${short(m.zxid)} round ${m.electionEpoch} epoch ${m.peerEpoch}`
+            : m.kind;
         lines.push(`election ${action.peer}: ${text}`);
       } else lines.push(action.kind);
     }

@@ -45,6 +45,12 @@ describe('the leader’s ACK', () => {
     e.leader.closed(e.link('a'));
     e.effects();
     e.info('a2', 2, 1).ackEpoch('a2', z(1, 3), -1);
-    expect(e.effects()).toEqual(['a2 <- LEADERINFO 1.0', 'a2 <- TRUNC 1.2', 'a2 <- PROPOSAL 1.3', 'a2 <- NEWLEADER 1.0', 'commit 1.1 1.2']);
+    expect(e.effects()).toEqual([
+      'a2 <- LEADERINFO 1.0',
+      'a2 <- TRUNC 1.2',
+      'a2 <- PROPOSAL 1.3',
+      'a2 <- NEWLEADER 1.0',
+      'commit 1.1 1.2',
+    ]);
   });
 });

@@ -58,6 +58,14 @@ describe('broadcast', () => {
     e.ack('b', z(1, 2)).disk();
     expect(e.effects()).toEqual([]);
   });
+});
+
+describe('invalid acknowledgements', () => {
+  beforeEach(() => {
+    e = new Ensemble({ observers: [4] }).establish();
+    e.join('o', 4, ZXID_NONE, 0, true).ack('o');
+    e.effects();
+  });
 
   it('closes the link of who acknowledges what was never proposed', () => {
     e.leader.request(request(WRITE), null);
@@ -80,7 +88,12 @@ describe('broadcast', () => {
     // Its link breaks, and it comes back before our own disk has 1.2: its log ends beyond what is committed.
     e.leader.closed(e.link('a'));
     e.info('a2', 2, 1).ackEpoch('a2', z(1, 2), -1);
-    expect(e.effects()).toEqual(['a2 <- LEADERINFO 1.0', 'a2 <- TRUNC 1.1', 'a2 <- PROPOSAL 1.2', 'a2 <- NEWLEADER 1.0']);
+    expect(e.effects()).toEqual([
+      'a2 <- LEADERINFO 1.0',
+      'a2 <- TRUNC 1.1',
+      'a2 <- PROPOSAL 1.2',
+      'a2 <- NEWLEADER 1.0',
+    ]);
     e.disk();
     expect(e.effects()).toEqual([]);
     e.ack('a2');
@@ -132,7 +145,13 @@ describe('a late joiner (Zab.tla issues 1-3)', () => {
 
 describe('a snapshot to a learner', () => {
   it('carries the committed state; the leader that is not established sends its tail behind it (ZOOKEEPER-3104)', () => {
-    e = new Ensemble({ recentLimit: 1, committed: [z(1, 1), z(1, 2)], tail: [z(2, 1)], acceptedEpoch: 2, currentEpoch: 2 });
+    e = new Ensemble({
+      recentLimit: 1,
+      committed: [z(1, 1), z(1, 2)],
+      tail: [z(2, 1)],
+      acceptedEpoch: 2,
+      currentEpoch: 2,
+    });
     e.info('a', 2).disk().effects();
     e.ackEpoch('a', ZXID_NONE, 1);
     expect(e.effects()).toEqual(['currentEpoch 3', 'a <- SNAP 1.2', 'stream a']);
@@ -149,7 +168,13 @@ describe('a snapshot to a learner', () => {
     e.leader.request(request(WRITE), null);
     e.disk().ack('a', z(1, 5)).effects();
     e.leader.snapshotStreamed(e.link('b'));
-    expect(e.effects()).toEqual(['b <- PROPOSAL 1.4', 'b <- PROPOSAL 1.5', 'b <- COMMIT 1.4', 'b <- COMMIT 1.5', 'b <- NEWLEADER 1.0']);
+    expect(e.effects()).toEqual([
+      'b <- PROPOSAL 1.4',
+      'b <- PROPOSAL 1.5',
+      'b <- COMMIT 1.4',
+      'b <- COMMIT 1.5',
+      'b <- NEWLEADER 1.0',
+    ]);
   });
 
   /** What was read from the log after 1.1. */
@@ -161,7 +186,12 @@ describe('a snapshot to a learner', () => {
 
   it('takes the place of a log that cannot be read, or has a hole (ZOOKEEPER-2846)', () => {
     for (const entries of [null, packed(), packed(z(1, 2)), packed(z(1, 3))]) {
-      e = new Ensemble({ recentLimit: 1, committed: [z(1, 1), z(1, 2), z(1, 3), z(1, 4)], acceptedEpoch: 1, currentEpoch: 1 });
+      e = new Ensemble({
+        recentLimit: 1,
+        committed: [z(1, 1), z(1, 2), z(1, 3), z(1, 4)],
+        acceptedEpoch: 1,
+        currentEpoch: 1,
+      });
       e.info('a', 2).disk().ackEpoch('a', z(1, 1), 1);
       expect(e.effects()).toContain('read log 1.1..1.3');
       e.leader.logRead(e.link('a'), entries);
@@ -262,7 +292,8 @@ describe('SYNC of a learner', () => {
 
   it('is answered before what came after it is committed to that learner', () => {
     e.join('b', 3).ack('b').effects();
-    const sync = (cxid: number) => e.leader.message(e.link('a'), { type: Packet.REQUEST, request: request(SYNC, cxid) });
+    const sync = (cxid: number) =>
+      e.leader.message(e.link('a'), { type: Packet.REQUEST, request: request(SYNC, cxid) });
     const write = () => e.leader.message(e.link('a'), { type: Packet.REQUEST, request: request(WRITE) });
     write();
     sync(7);

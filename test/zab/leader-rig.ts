@@ -62,7 +62,13 @@ export class Ensemble {
     return this;
   }
   /** Joins a server up to NEWLEADER. A late one has synchronised before, so its disk is not empty. */
-  join(name: string, serverId: number, zxid = ZXID_NONE, currentEpoch = this.leader.serving ? 1 : 0, observer = false): this {
+  join(
+    name: string,
+    serverId: number,
+    zxid = ZXID_NONE,
+    currentEpoch = this.leader.serving ? 1 : 0,
+    observer = false,
+  ): this {
     return this.info(name, serverId, 0, observer).ackEpoch(name, zxid, currentEpoch);
   }
   /** Leads with server 2 behind it over link `a`; the outbox is empty. */

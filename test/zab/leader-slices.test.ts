@@ -18,8 +18,10 @@ function commit(count: number): void {
   }
 }
 
-const sent = (): string[] => e.effects().flatMap((line) => (line.startsWith('b <- ') ? line.slice(5) : line === 'nextSlice' ? line : []));
-const pairs = (...counters: number[]): string[] => counters.flatMap((counter) => [`PROPOSAL 1.${counter}`, `COMMIT 1.${counter}`]);
+const sent = (): string[] =>
+  e.effects().flatMap((line) => (line.startsWith('b <- ') ? line.slice(5) : line === 'nextSlice' ? line : []));
+const pairs = (...counters: number[]): string[] =>
+  counters.flatMap((counter) => [`PROPOSAL 1.${counter}`, `COMMIT 1.${counter}`]);
 
 function next(): string[] {
   e.leader.nextSlice(e.link('b'));

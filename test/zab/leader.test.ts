@@ -65,6 +65,12 @@ describe('discovery', () => {
     e.info('a', 3);
     expect(e.effects()).toEqual(['acceptedEpoch 4', 'a <- LEADERINFO 4.0']);
   });
+});
+
+describe('links during discovery', () => {
+  beforeEach(() => {
+    e = new Ensemble({ observers: [4, 5, 6], acceptedEpoch: 3, committed: [z(2, 1)], currentEpoch: 2 });
+  });
 
   it('keeps the newer of two links of one server', () => {
     e.info('a', 2).disk().effects();
@@ -76,11 +82,18 @@ describe('discovery', () => {
     ['ACKEPOCH before FOLLOWERINFO', (ens: Ensemble) => ens.ackEpoch('x')],
     ['FOLLOWERINFO twice', (ens: Ensemble) => ens.info('x', 3).info('x', 3)],
     ['PING before UPTODATE', (ens: Ensemble) => ens.info('x', 3).pong('x')],
-    ['a packet that only leaders send', (ens: Ensemble) => ens.leader.message(ens.link('x'), { type: Packet.UPTODATE, zxid: ZXID_NONE })],
-    ['REQUEST before UPTODATE', (ens: Ensemble) => ens.leader.message(ens.link('x'), { type: Packet.REQUEST, request: request(WRITE) })],
+    [
+      'a packet that only leaders send',
+      (ens: Ensemble) => ens.leader.message(ens.link('x'), { type: Packet.UPTODATE, zxid: ZXID_NONE }),
+    ],
+    [
+      'REQUEST before UPTODATE',
+      (ens: Ensemble) => ens.leader.message(ens.link('x'), { type: Packet.REQUEST, request: request(WRITE) }),
+    ],
     [
       'REVALIDATE before UPTODATE',
-      (ens: Ensemble) => ens.leader.message(ens.link('x'), { type: Packet.REVALIDATE, sessionId: ZXID_NONE, timeout: 1 }),
+      (ens: Ensemble) =>
+        ens.leader.message(ens.link('x'), { type: Packet.REVALIDATE, sessionId: ZXID_NONE, timeout: 1 }),
     ],
   ])('closes only the link that brings %s', (_name, act) => {
     e.info('a', 2).disk().effects();
@@ -98,7 +111,13 @@ describe('the acknowledgements of the epoch', () => {
 
   it('lead to currentEpoch and the first synchronisation', () => {
     e.ackEpoch('a', z(2, 1), 2);
-    expect(e.effects()).toEqual(['currentEpoch 4', 'a <- DIFF 2.2', 'a <- PROPOSAL 2.2', 'a <- COMMIT 2.2', 'a <- NEWLEADER 4.0']);
+    expect(e.effects()).toEqual([
+      'currentEpoch 4',
+      'a <- DIFF 2.2',
+      'a <- PROPOSAL 2.2',
+      'a <- COMMIT 2.2',
+      'a <- NEWLEADER 4.0',
+    ]);
   });
 
   it('do not count as -1: that server has promised this epoch to somebody before', () => {

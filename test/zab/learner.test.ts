@@ -36,7 +36,11 @@ class Rig {
   }
 }
 
-const leaderInfo = (epoch: number): QuorumMessage => ({ type: Packet.LEADERINFO, zxid: z(epoch, 0), protocolVersion: PROTOCOL_VERSION });
+const leaderInfo = (epoch: number): QuorumMessage => ({
+  type: Packet.LEADERINFO,
+  zxid: z(epoch, 0),
+  protocolVersion: PROTOCOL_VERSION,
+});
 const diff = (zxid: Long): QuorumMessage => ({ type: Packet.DIFF, zxid });
 const trunc = (zxid: Long): QuorumMessage => ({ type: Packet.TRUNC, zxid });
 const proposal = (zxid: Long): QuorumMessage => ({ type: Packet.PROPOSAL, entry: entry(zxid) });
@@ -87,15 +91,24 @@ describe('discovery', () => {
     ['COMMIT of what was not sent', [leaderInfo(5), diff(ZXID_NONE), commit(z(1, 1))]],
     ['a gap (ZOOKEEPER-4925)', [leaderInfo(5), diff(z(1, 3)), proposal(z(1, 1)), proposal(z(1, 3))]],
     ['a gap behind a snapshot', [leaderInfo(5), ...snap(z(1, 3)), proposal(z(1, 5))]],
-    ['the end of a snapshot that never began', [leaderInfo(5), diff(ZXID_NONE), { type: Packet.SNAPSHOT_END } as QuorumMessage]],
+    [
+      'the end of a snapshot that never began',
+      [leaderInfo(5), diff(ZXID_NONE), { type: Packet.SNAPSHOT_END } as QuorumMessage],
+    ],
     ['NEWLEADER inside a snapshot', [leaderInfo(5), ...snap(z(1, 3)).slice(0, 3), newLeader(5)]],
     ['a proposal inside a snapshot', [leaderInfo(5), ...snap(z(1, 3)).slice(0, 3), proposal(z(1, 4))]],
     [
       'SYNC that nobody asked for',
       [leaderInfo(5), diff(ZXID_NONE), newLeader(5), upToDate, { type: Packet.SYNC, zxid: ZXID_NONE } as QuorumMessage],
     ],
-    ['REVALIDATE without an answer', [leaderInfo(5), { type: Packet.REVALIDATE, sessionId: ZXID_NONE } as QuorumMessage]],
-    ['a packet that only learners send', [leaderInfo(5), { type: Packet.ACKEPOCH, zxid: ZXID_NONE, currentEpoch: 1 } as QuorumMessage]],
+    [
+      'REVALIDATE without an answer',
+      [leaderInfo(5), { type: Packet.REVALIDATE, sessionId: ZXID_NONE } as QuorumMessage],
+    ],
+    [
+      'a packet that only learners send',
+      [leaderInfo(5), { type: Packet.ACKEPOCH, zxid: ZXID_NONE, currentEpoch: 1 } as QuorumMessage],
+    ],
   ])('leaves a leader that sends %s', (_name, messages) => {
     rig = new Rig({ acceptedEpoch: 4 });
     const effects = rig.get(...messages);
@@ -103,7 +116,9 @@ describe('discovery', () => {
     expect(rig.ctx.left).toContain('bad leader');
     expect(effects.some((line) => line.includes('ACK '))).toBe(messages.at(-1)?.type === Packet.SYNC);
   });
+});
 
+describe('stale and invalid input', () => {
   it('leaves a leader whose proposal or snapshot makes no sense, and logs nothing of it', () => {
     rig = new Rig().discover(5);
     rig.ctx.app.readableEntries = false;
@@ -136,13 +151,29 @@ describe('NEWLEADER', () => {
   it('is acknowledged after log and currentEpoch, in this order; proposals not before it (ZOOKEEPER-3023, ZOOKEEPER-4646, ZOOKEEPER-4643, ZOOKEEPER-4685)', () => {
     rig = new Rig().discover(5);
     expect(
-      rig.get(diff(z(1, 2)), proposal(z(1, 1)), commit(z(1, 1)), proposal(z(1, 2)), commit(z(1, 2)), proposal(z(5, 1)), newLeader(5)),
+      rig.get(
+        diff(z(1, 2)),
+        proposal(z(1, 1)),
+        commit(z(1, 1)),
+        proposal(z(1, 2)),
+        commit(z(1, 2)),
+        proposal(z(5, 1)),
+        newLeader(5),
+      ),
     ).toEqual(['append 1.1 1.2 5.1', 'currentEpoch 5', 'L <- durable ACK 5.0', 'L <- durable ACK 5.1']);
   });
 
   it('applies nothing before UPTODATE, and then what is committed (ZOOKEEPER-3023)', () => {
     rig = new Rig().discover(5);
-    rig.get(diff(z(1, 2)), proposal(z(1, 1)), commit(z(1, 1)), proposal(z(1, 2)), commit(z(1, 2)), proposal(z(5, 1)), newLeader(5));
+    rig.get(
+      diff(z(1, 2)),
+      proposal(z(1, 1)),
+      commit(z(1, 1)),
+      proposal(z(1, 2)),
+      commit(z(1, 2)),
+      proposal(z(5, 1)),
+      newLeader(5),
+    );
     expect(rig.get(commit(z(5, 1)))).toEqual([]);
     expect(rig.learner.serving).toBe(false);
     expect(rig.get(upToDate)).toEqual(['L <- durable ACK 5.0', 'commit 1.1 1.2 5.1']);
@@ -263,7 +294,9 @@ describe('much that is committed at UPTODATE', () => {
 
   it('is applied at once when a change of members names the next leader', () => {
     rig.ctx.app.changes.set(z(5, 4).toString(), 'earlier').set(z(5, 6).toString(), 'later');
-    expect(rig.get({ type: Packet.COMMITANDACTIVATE, zxid: z(5, 6), designatedLeader: 2 })).toEqual(['commit 5.3 5.4 5.5 5.6']);
+    expect(rig.get({ type: Packet.COMMITANDACTIVATE, zxid: z(5, 6), designatedLeader: 2 })).toEqual([
+      'commit 5.3 5.4 5.5 5.6',
+    ]);
     expect(rig.ctx.activated).toEqual([
       ['earlier', null],
       ['later', 2],
@@ -346,7 +379,11 @@ describe('broadcast', () => {
   });
 
   it('acknowledges a proposal when it is durable, and applies it at its COMMIT', () => {
-    expect(rig.get(proposal(z(5, 1)), proposal(z(5, 2)))).toEqual(['append 5.1 5.2', 'L <- durable ACK 5.1', 'L <- durable ACK 5.2']);
+    expect(rig.get(proposal(z(5, 1)), proposal(z(5, 2)))).toEqual([
+      'append 5.1 5.2',
+      'L <- durable ACK 5.1',
+      'L <- durable ACK 5.2',
+    ]);
     expect(rig.get(commit(z(5, 1)))).toEqual(['commit 5.1']);
     expect(rig.get(commit(z(5, 2)), commit(z(5, 2)))).toEqual(['commit 5.2']);
   });

@@ -29,7 +29,8 @@ class Rig {
     this.out.clear();
     this.peer.electionMessage(peer, { kind: 'voteRequest', xid: 5 });
     for (const action of this.out.actions) {
-      if (action.kind === 'election' && action.peer === peer && action.message.kind === 'voteResponse') return action.message;
+      if (action.kind === 'election' && action.peer === peer && action.message.kind === 'voteResponse')
+        return action.message;
     }
     return undefined;
   }
@@ -39,7 +40,8 @@ class Rig {
     const xid = asked?.kind === 'election' && asked.message.kind === 'voteRequest' ? asked.message.xid : -1;
     this.peer.electionLink(2, true);
     this.peer.electionLink(3, true);
-    for (const from of [2, 3]) this.peer.electionMessage(from, { kind: 'voteResponse', xid, id: from, leader: 3, zxid: ZXID_NONE });
+    for (const from of [2, 3])
+      this.peer.electionMessage(from, { kind: 'voteResponse', xid, id: from, leader: 3, zxid: ZXID_NONE });
     return this;
   }
 }

@@ -69,11 +69,21 @@ describe('zxids', () => {
     expect(formatZxid(zxid)).toBe(text);
     expect(parseZxidHex(text.slice(2))).toEqual(zxid);
   });
+});
 
+describe('parsing zxids', () => {
   it('come back from whatever a program has kept them in', () => {
     for (const zxid of [z(0, 0), z(1, 0xffffffff), z(0xffffffff, 1), z(0x80000000, 0x80000000)]) {
       const json: unknown = JSON.parse(JSON.stringify(zxid));
-      const kept = [zxid, zxid.toSigned(), json, zxid.toString(), zxid.toSigned().toString(), zxid.toBigInt(), formatZxid(zxid)];
+      const kept = [
+        zxid,
+        zxid.toSigned(),
+        json,
+        zxid.toString(),
+        zxid.toSigned().toString(),
+        zxid.toBigInt(),
+        formatZxid(zxid),
+      ];
       expect(kept.map(longOf)).toEqual(kept.map(() => zxid));
     }
     const none = [

@@ -7,7 +7,9 @@ import { isRestored } from './server.ts';
 const FAULTY_EVENTS = 2000;
 const CALM_EVENTS = 30_000;
 
-/** Faults and requests at random; then none, and everybody must come together. Returns how long that took, simulated ms. */
+/**
+ * Faults and requests at random; then none, and everybody must come together. Returns how long that took, simulated ms.
+ */
 export function run(cluster: Cluster): { healMs: number; committed: number; restored: number } {
   const { dice, servers } = cluster;
   for (const s of servers) cluster.restart(s.id);
@@ -49,5 +51,7 @@ function together({ servers, watch }: Cluster): boolean {
   const leader = servers.find((s) => s.serving && s.peer?.kind === 'leading');
   if (leader === undefined) return false;
   const { length } = watch.history;
-  return servers.every((s) => s.serving && s.peer?.leaderId === leader.id && s.tree.items.length === length && s.ops.length === 0);
+  return servers.every(
+    (s) => s.serving && s.peer?.leaderId === leader.id && s.tree.items.length === length && s.ops.length === 0,
+  );
 }

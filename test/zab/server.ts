@@ -10,8 +10,8 @@ import { type Action, type DurableSend, Outbox, type PersistOp } from '../../src
 import { Peer } from '../../src/zab/peer.ts';
 
 /*
- * One server of the seeded ensemble: the protocol core with a driver that does what the real one does, in the same order, over a disk whose writes become
- * durable one by one, as events of their own.
+ * One server of the seeded ensemble: the protocol core with a driver that does what the real one does, in the same
+ * order, over a disk whose writes become durable one by one, as events of their own.
  */
 
 const BYTES = new Uint8Array(0);
@@ -89,12 +89,14 @@ export class Disk {
     return this.log.at(-1)?.zxid ?? this.base.zxid;
   }
   append(entry: LogEntry): void {
-    if (!followsInHistory(this.last, entry.zxid)) throw new Error(`disk: ${formatZxid(entry.zxid)} after ${formatZxid(this.last)}`);
+    if (!followsInHistory(this.last, entry.zxid))
+      throw new Error(`disk: ${formatZxid(entry.zxid)} after ${formatZxid(this.last)}`);
     this.log.push(entry);
   }
   truncate(zxid: Long): void {
     const at = this.log.findIndex((e) => zxidEquals(e.zxid, zxid));
-    if (at < 0 && !zxidEquals(zxid, this.base.zxid)) throw new Error(`disk: truncation point ${formatZxid(zxid)} is not there`);
+    if (at < 0 && !zxidEquals(zxid, this.base.zxid))
+      throw new Error(`disk: truncation point ${formatZxid(zxid)} is not there`);
     this.log.length = at + 1;
   }
   /** The state that a start would bring back. */
@@ -174,7 +176,15 @@ export class Server implements StateMachine {
     this.history.currentEpoch = this.disk.currentEpoch;
     this.tree = new Sequence();
     this.incoming = this.disk.replay();
-    this.peer = new Peer(this.config, this.history, new Identity(this.out, null), this.out, this, algorithm, dice.below(1 << 20));
+    this.peer = new Peer(
+      this.config,
+      this.history,
+      new Identity(this.out, null),
+      this.out,
+      this,
+      algorithm,
+      dice.below(1 << 20),
+    );
     this.step((peer) => peer.start());
   }
 
@@ -203,7 +213,8 @@ export class Server implements StateMachine {
   }
 
   /**
-   * Restores a state, if this server leads: all that it has proposed, and one entry in the place of the change. So the rules about entries hold for the change too.
+   * Restores a state, if this server leads: all that it has proposed, and one entry in the place of the change. So the
+   * rules about entries hold for the change too.
    */
   restore(highest: Long): void {
     if (!this.serving || !this.awake || this.peer?.mayReplace !== true) return;
@@ -325,7 +336,8 @@ export class Server implements StateMachine {
   #persist(op: PersistOp): void {
     const { seq } = op;
     const { disk } = this;
-    const add = (run: () => void, last = true, entries?: readonly LogEntry[]) => this.ops.push({ seq, run, last, entries });
+    const add = (run: () => void, last = true, entries?: readonly LogEntry[]) =>
+      this.ops.push({ seq, run, last, entries });
     switch (op.kind) {
       case 'append': {
         const { entries } = op;
@@ -333,13 +345,15 @@ export class Server implements StateMachine {
       }
       case 'acceptedEpoch':
         return void add(() => {
-          if (op.epoch < disk.acceptedEpoch) throw new Error(`disk: acceptedEpoch ${op.epoch} below ${disk.acceptedEpoch}`);
+          if (op.epoch < disk.acceptedEpoch)
+            throw new Error(`disk: acceptedEpoch ${op.epoch} below ${disk.acceptedEpoch}`);
           disk.acceptedEpoch = op.epoch;
           this.history.acceptedEpoch = op.epoch;
         });
       case 'currentEpoch':
         return void add(() => {
-          if (op.epoch < disk.currentEpoch) throw new Error(`disk: currentEpoch ${op.epoch} below ${disk.currentEpoch}`);
+          if (op.epoch < disk.currentEpoch)
+            throw new Error(`disk: currentEpoch ${op.epoch} below ${disk.currentEpoch}`);
           disk.currentEpoch = op.epoch;
           this.history.currentEpoch = op.epoch;
         });
@@ -381,9 +395,12 @@ export class Server implements StateMachine {
         const { link, after, upTo } = action;
         return void this.reads.push(() => {
           const { base, log } = this.disk;
-          const known = !dice.chance(0.3) && (zxidEquals(after, base.zxid) || log.some((e) => zxidEquals(e.zxid, after)));
+          const known =
+            !dice.chance(0.3) && (zxidEquals(after, base.zxid) || log.some((e) => zxidEquals(e.zxid, after)));
           const part = log.filter((e) => compareZxid(e.zxid, after) > 0 && compareZxid(e.zxid, upTo) <= 0);
-          this.step((peer) => peer.logRead(link, known ? Object.assign(part, { last: part.at(-1)?.zxid ?? after }) : null));
+          this.step((peer) =>
+            peer.logRead(link, known ? Object.assign(part, { last: part.at(-1)?.zxid ?? after }) : null),
+          );
         });
       }
       case 'nextSlice':

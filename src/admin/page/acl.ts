@@ -13,7 +13,8 @@ const SCHEMES = ['world', 'auth', 'digest', 'ip', 'sasl', 'x509'];
 export const OPEN: readonly AclEntry[] = [{ scheme: 'world', id: 'anyone', perms: 31 }];
 
 export function aclTable(acl: readonly AclEntry[]): HTMLElement {
-  const permitted = (perms: number): string => PERMISSIONS.flatMap(([bit, name]) => ((perms & bit) === 0 ? [] : [name])).join(', ');
+  const permitted = (perms: number): string =>
+    PERMISSIONS.flatMap(([bit, name]) => ((perms & bit) === 0 ? [] : [name])).join(', ');
   const rows = acl.map(({ scheme, id, perms }) => [`${scheme}:${id}`, permitted(perms)]);
   return h('div', { class: 'acl' }, table(['who', 'may'], rows));
 }
@@ -25,7 +26,11 @@ export class AclField {
     'div',
     {},
     this.#rows,
-    h('button', { type: 'button', onclick: () => this.#add({ scheme: 'auth', id: '', perms: 31 }).focus() }, 'Add an entry'),
+    h(
+      'button',
+      { type: 'button', onclick: () => this.#add({ scheme: 'auth', id: '', perms: 31 }).focus() },
+      'Add an entry',
+    ),
     h('p', { class: 'soft' }, 'auth is whoever has the credentials that are in use on this page.'),
   );
   readonly #entries = new Map<HTMLElement, () => AclEntry>();

@@ -7,7 +7,12 @@ export interface Member {
   /** Whether the configuration names its client port. */
   readonly isAsked: boolean;
   /** What the member itself answers; null if it does not. */
-  readonly state: { readonly mode: string; readonly zxid: string; readonly connections: number; readonly latency: number } | null;
+  readonly state: {
+    readonly mode: string;
+    readonly zxid: string;
+    readonly connections: number;
+    readonly latency: number;
+  } | null;
 }
 
 export interface Overview {
@@ -21,7 +26,12 @@ export interface Overview {
   readonly time: number;
   readonly hasPast: boolean;
   readonly members: readonly Member[];
-  readonly learners: readonly { readonly id: number | null; readonly isActive: boolean; readonly zxid: string; readonly waiting: number }[];
+  readonly learners: readonly {
+    readonly id: number | null;
+    readonly isActive: boolean;
+    readonly zxid: string;
+    readonly waiting: number;
+  }[];
   /** Null if these credentials may not monitor the server. */
   readonly metrics: Readonly<Record<string, number>> | null;
 }
@@ -29,7 +39,13 @@ export interface Overview {
 /** Only the name of a child that these credentials may not read. */
 export type ChildView =
   | { readonly name: string; readonly isHidden: true }
-  | { readonly name: string; readonly isHidden?: false; readonly children: number; readonly bytes: number; readonly isEphemeral: boolean };
+  | {
+      readonly name: string;
+      readonly isHidden?: false;
+      readonly children: number;
+      readonly bytes: number;
+      readonly isEphemeral: boolean;
+    };
 
 export interface AclEntry {
   readonly perms: number;
@@ -97,7 +113,8 @@ const CREDENTIALS = 'authorization';
 
 export const credentials = {
   get: (): string => sessionStorage.getItem(CREDENTIALS) ?? '',
-  set: (text: string): void => (text === '' ? sessionStorage.removeItem(CREDENTIALS) : sessionStorage.setItem(CREDENTIALS, text)),
+  set: (text: string): void =>
+    text === '' ? sessionStorage.removeItem(CREDENTIALS) : sessionStorage.setItem(CREDENTIALS, text),
 };
 
 const proof = (): Record<string, string> => {
@@ -117,7 +134,11 @@ async function answerOf<T>(asking: Promise<Response>): Promise<T> {
   throw new Failure(answer.error ?? `status ${response.status}`);
 }
 
-export function ask<T>(name: string, parameters: Readonly<Record<string, string | number | undefined>>, signal: AbortSignal): Promise<T> {
+export function ask<T>(
+  name: string,
+  parameters: Readonly<Record<string, string | number | undefined>>,
+  signal: AbortSignal,
+): Promise<T> {
   const query = new URLSearchParams();
   for (const [key, value] of Object.entries(parameters)) if (value !== undefined) query.set(key, String(value));
   return answerOf(fetch(`api/${name}?${query}`, { signal, headers: proof() }));

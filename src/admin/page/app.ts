@@ -27,7 +27,9 @@ async function show(): Promise<void> {
   const { signal } = leaving.controller;
   const [address, query] = location.hash.replace(/^#\/?/, '').split('?');
   const [page, ...rest] = address.split('/');
-  const links = PAGES.map(([name, title]) => h('a', { href: `#/${name}`, 'aria-current': name === page && 'page' }, title));
+  const links = PAGES.map(([name, title]) =>
+    h('a', { href: `#/${name}`, 'aria-current': name === page && 'page' }, title),
+  );
   fill(nav, ...links, logoutButton());
   document.title = `${PAGES.find(([name]) => name === page)?.[1] ?? 'zab-ensemble'} · zab-ensemble`;
   try {
@@ -40,7 +42,11 @@ async function show(): Promise<void> {
   } catch (error) {
     if (signal.aborted) return;
     const again = h('button', { type: 'button', onclick: () => void show() }, 'Try again');
-    fill(main, h('p', { class: 'error', role: 'alert' }, (error as Error).message), error instanceof Denied ? credentialsForm() : again);
+    fill(
+      main,
+      h('p', { class: 'error', role: 'alert' }, (error as Error).message),
+      error instanceof Denied ? credentialsForm() : again,
+    );
   }
 }
 
@@ -48,7 +54,11 @@ async function show(): Promise<void> {
 async function showServer(): Promise<void> {
   try {
     const { id, mode, epoch } = await ask<Overview>('overview', {}, new AbortController().signal);
-    fill(server, h('span', { class: mode === null ? 'bad' : 'good' }, '● '), `server ${id}, ${mode ?? 'no quorum'}, epoch ${epoch}`);
+    fill(
+      server,
+      h('span', { class: mode === null ? 'bad' : 'good' }, '● '),
+      `server ${id}, ${mode ?? 'no quorum'}, epoch ${epoch}`,
+    );
   } catch (error) {
     const [state, text] = error instanceof Denied ? ['warn', 'access denied'] : ['bad', 'the server does not answer'];
     fill(server, h('span', { class: state }, '● '), text);

@@ -37,7 +37,13 @@ export function changeButtons(znode: Znode, signal: AbortSignal): HTMLElement[] 
 }
 
 function creating({ path }: Znode): Editing {
-  const name = h('input', { required: true, pattern: '[^\\/]+', autocapitalize: 'off', autocomplete: 'off', spellcheck: 'false' });
+  const name = h('input', {
+    required: true,
+    pattern: '[^\\/]+',
+    autocapitalize: 'off',
+    autocomplete: 'off',
+    spellcheck: 'false',
+  });
   const isNumbered = h('input', { type: 'checkbox' });
   const data = new DataField(new Uint8Array());
   const acl = new AclField(OPEN);
@@ -45,7 +51,12 @@ function creating({ path }: Znode): Editing {
   return {
     title: `New child of ${path}`,
     action: 'Create',
-    fields: [h('label', {}, 'Name', name), h('label', {}, isNumbered, 'with the next number at its end'), data.element, more],
+    fields: [
+      h('label', {}, 'Name', name),
+      h('label', {}, isNumbered, 'with the next number at its end'),
+      data.element,
+      more,
+    ],
     change: () => ({
       kind: 'create',
       path: `${path === '/' ? '' : path}/${name.value}`,
@@ -103,7 +114,10 @@ function deleting({ path, stat }: Znode): Editing {
 }
 
 /** Asks in a dialog until the change is made or given up. */
-function open({ title, action, fields, change, conflict, next = (path) => path, ...from }: Editing, signal: AbortSignal): void {
+function open(
+  { title, action, fields, change, conflict, next = (path) => path, ...from }: Editing,
+  signal: AbortSignal,
+): void {
   let { version = 0 } = from;
   const message = h('div', { role: 'alert' });
   const button = h('button', { class: 'main' }, action);

@@ -2,7 +2,8 @@ import { ask, type SessionView } from './api.ts';
 import { card, fill, h, table } from './dom.ts';
 import { count, duration } from './format.ts';
 
-const linkTo = (path: string): HTMLElement => h('a', { href: `#/tree${path.split('/').map(encodeURIComponent).join('/')}` }, path);
+const linkTo = (path: string): HTMLElement =>
+  h('a', { href: `#/tree${path.split('/').map(encodeURIComponent).join('/')}` }, path);
 
 /** More than a few are shown when they are asked for. */
 function lines(items: readonly HTMLElement[]): HTMLElement {
@@ -11,21 +12,32 @@ function lines(items: readonly HTMLElement[]): HTMLElement {
 }
 
 export async function showSessions(main: HTMLElement, signal: AbortSignal): Promise<void> {
-  const { total, server, sessions } = await ask<{ total: number; server: number; sessions: SessionView[] }>('sessions', {}, signal);
+  const { total, server, sessions } = await ask<{ total: number; server: number; sessions: SessionView[] }>(
+    'sessions',
+    {},
+    signal,
+  );
   const rows = sessions.map(({ id, timeout, client, ephemerals }) => [
     id,
     duration(timeout),
-    client === undefined ? h('span', { class: 'soft' }, 'elsewhere') : `${client.remote}${client.isSecure ? ' (TLS)' : ''}`,
+    client === undefined
+      ? h('span', { class: 'soft' }, 'elsewhere')
+      : `${client.remote}${client.isSecure ? ' (TLS)' : ''}`,
     client === undefined ? '' : `${count(client.latency.average)} ms, at most ${count(client.latency.max)}`,
     lines(ephemerals.map(linkTo)),
   ]);
   const heads = ['session', 'timeout', `client at server ${server}`, 'latency', 'ephemeral znodes'];
-  const title = total > sessions.length ? `The first ${sessions.length} of ${count(total)}` : `${count(total)} in the ensemble`;
+  const title =
+    total > sessions.length ? `The first ${sessions.length} of ${count(total)}` : `${count(total)} in the ensemble`;
   fill(main, h('h1', {}, 'Sessions'), card(title, table(heads, rows)));
 }
 
 export async function showWatches(main: HTMLElement, signal: AbortSignal): Promise<void> {
-  const { total, watches } = await ask<{ total: number; watches: { path: string; sessions: string[] }[] }>('watches', {}, signal);
+  const { total, watches } = await ask<{ total: number; watches: { path: string; sessions: string[] }[] }>(
+    'watches',
+    {},
+    signal,
+  );
   const rows = watches.map(({ path, sessions }) => [linkTo(path), lines(sessions.map((id) => h('span', {}, id)))]);
   const title =
     total > watches.length

@@ -13,8 +13,16 @@ export class DataField {
 
   constructor(data: Uint8Array) {
     const forms = ['text', 'json', 'hex'] as const;
-    this.#buttons = forms.map((form) => [form, h('button', { type: 'button', onclick: () => this.#change(form) }, form)]);
-    fill(this.element, h('div', { class: 'row' }, ...this.#buttons.map(([, button]) => button)), this.#area, this.#problem);
+    this.#buttons = forms.map((form) => [
+      form,
+      h('button', { type: 'button', onclick: () => this.#change(form) }, form),
+    ]);
+    fill(
+      this.element,
+      h('div', { class: 'row' }, ...this.#buttons.map(([, button]) => button)),
+      this.#area,
+      this.#problem,
+    );
     this.#show(data, isEditable(data) ? bestForm(data) : 'hex');
   }
 
@@ -30,7 +38,8 @@ export class DataField {
     fill(this.#problem);
     try {
       const data = this.data();
-      if (form !== 'hex' && !isEditable(data)) throw new Error('These bytes are no text that a field could keep as it is.');
+      if (form !== 'hex' && !isEditable(data))
+        throw new Error('These bytes are no text that a field could keep as it is.');
       this.#show(data, form);
     } catch (error) {
       fill(this.#problem, (error as Error).message);

@@ -17,7 +17,9 @@ export function h<K extends keyof HTMLElementTagNameMap>(
 
 /** Replaces what is in an element. */
 export function fill(element: Element, ...children: readonly Child[]): void {
-  element.replaceChildren(...children.filter((child) => child !== null && child !== undefined && child !== false).map(asNode));
+  element.replaceChildren(
+    ...children.filter((child) => child !== null && child !== undefined && child !== false).map(asNode),
+  );
 }
 
 const asNode = (child: Node | string | number): Node | string => (child instanceof Node ? child : String(child));

@@ -9,7 +9,11 @@ export function credentialsForm(): HTMLElement {
     'select',
     { 'aria-label': 'Scheme' },
     h('option', { value: 'digest' }, 'digest'),
-    h('option', { value: 'sasl', disabled: !isSecureContext }, isSecureContext ? 'SASL' : 'SASL (needs HTTPS or localhost)'),
+    h(
+      'option',
+      { value: 'sasl', disabled: !isSecureContext },
+      isSecureContext ? 'SASL' : 'SASL (needs HTTPS or localhost)',
+    ),
   );
   const input = h('input', {
     type: 'password',

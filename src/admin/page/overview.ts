@@ -14,14 +14,20 @@ export async function showOverview(main: HTMLElement, signal: AbortSignal): Prom
   const latency = new Chart('Latency of writes, ms', ['median', 'p99']);
   const disk = new Chart('Durable write to the log, average in ms', ['fsync']);
   const charts = h('div', { class: 'grid' }, rates.element, latency.element, disk.element);
-  fill(main, h('h1', {}, 'Ensemble'), h('div', { class: 'grid' }, card('Members', members), card('This server', facts)), charts);
+  fill(
+    main,
+    h('h1', {}, 'Ensemble'),
+    h('div', { class: 'grid' }, card('Members', members), card('This server', facts)),
+    charts,
+  );
   let before: Overview | undefined;
   while (!signal.aborted) {
     const now = await ask<Overview>('overview', {}, signal);
     fill(members, memberTable(now));
     fill(facts, ...factsOf(now));
     const { time, metrics } = now;
-    if (metrics === null) charts.replaceWith(h('p', { class: 'soft' }, 'The metrics of this server are for super users.'));
+    if (metrics === null)
+      charts.replaceWith(h('p', { class: 'soft' }, 'The metrics of this server are for super users.'));
     else {
       const seconds = before === undefined ? 0 : (time - before.time) / 1000;
       const rate = (name: string): number | null =>
@@ -57,7 +63,8 @@ function roleOf({ id, role, isAsked, state }: Member, now: Overview): HTMLElemen
   const learner = now.learners.find((one) => one.id === id);
   if (state !== null) return h('span', { class: 'good' }, state.mode);
   if (id === now.leader && !isAsked) return h('span', { class: 'good' }, 'leader');
-  if (learner !== undefined) return h('span', { class: learner.isActive ? 'good' : 'warn' }, learner.isActive ? 'in step' : 'synchronises');
+  if (learner !== undefined)
+    return h('span', { class: learner.isActive ? 'good' : 'warn' }, learner.isActive ? 'in step' : 'synchronises');
   if (isAsked || (now.role === 'leading' && now.metrics !== null)) return h('span', { class: 'bad' }, 'no answer');
   return h('span', { class: 'soft' }, role);
 }
@@ -66,7 +73,9 @@ function roleOf({ id, role, isAsked, state }: Member, now: Overview): HTMLElemen
 function lagOf({ id, state }: Member, now: Overview): string {
   const zxid = id === now.id ? now.zxid : (state?.zxid ?? now.learners.find((one) => one.id === id)?.zxid);
   if (zxid === undefined) return '';
-  const newest = now.members.map((member) => member.state?.zxid ?? '0x0').reduce((a, b) => (BigInt(a) > BigInt(b) ? a : b), now.zxid);
+  const newest = now.members
+    .map((member) => member.state?.zxid ?? '0x0')
+    .reduce((a, b) => (BigInt(a) > BigInt(b) ? a : b), now.zxid);
   const [own, last] = [BigInt(zxid), BigInt(newest)];
   if (own >> 32n !== last >> 32n) return own === 0n ? '' : 'an epoch';
   return count(Number(last - own));

@@ -7,7 +7,12 @@ import { linkTo } from './links.ts';
 import { credentialsForm } from './login.ts';
 
 /** A znode with its children, its data and its past. */
-export async function showTree(main: HTMLElement, signal: AbortSignal, path: string, at: number | undefined): Promise<void> {
+export async function showTree(
+  main: HTMLElement,
+  signal: AbortSignal,
+  path: string,
+  at: number | undefined,
+): Promise<void> {
   const left = h('div', { class: 'card' });
   const right = h('div', { class: 'stack' });
   const slider = h('div', { class: 'row' });
@@ -24,7 +29,10 @@ export async function showTree(main: HTMLElement, signal: AbortSignal, path: str
 function crumbs(path: string, at: number | undefined): (HTMLElement | string)[] {
   const names = path === '/' ? [] : path.slice(1).split('/');
   const links = names.map((name, i) => h('a', { href: linkTo(`/${names.slice(0, i + 1).join('/')}`, at) }, name));
-  return [h('a', { href: linkTo('/', at), 'aria-label': 'root' }, '/'), ...links.flatMap((link, i) => (i === 0 ? [link] : ['/', link]))];
+  return [
+    h('a', { href: linkTo('/', at), 'aria-label': 'root' }, '/'),
+    ...links.flatMap((link, i) => (i === 0 ? [link] : ['/', link])),
+  ];
 }
 
 // ---- the past ----
@@ -71,7 +79,12 @@ async function fillHistory(element: HTMLElement, path: string, signal: AbortSign
     ]);
     const more = total > changes.length ? `The last ${changes.length} of ${count(total)} changes.` : '';
     if (rows.length === 0) return fill(element, isHidden ? 'hidden by its ACL' : 'no change since the oldest log');
-    fill(element, table(['time', 'change', 'zxid', 'session', 'data'], rows), more, isHidden && ' An earlier ACL hides older changes.');
+    fill(
+      element,
+      table(['time', 'change', 'zxid', 'session', 'data'], rows),
+      more,
+      isHidden && ' An earlier ACL hides older changes.',
+    );
   } catch (error) {
     if (!signal.aborted) fill(element, (error as Error).message);
   }
@@ -92,14 +105,26 @@ function aboutChild(child: ChildView): string {
   return child.isEphemeral ? 'ephemeral' : bytes(child.bytes);
 }
 
-function fillChildren(element: HTMLElement, { path, children = [], isHidden }: Znode, at: number | undefined, signal: AbortSignal): void {
+function fillChildren(
+  element: HTMLElement,
+  { path, children = [], isHidden }: Znode,
+  at: number | undefined,
+  signal: AbortSignal,
+): void {
   const list = h('ul', { class: 'list' });
   const showAll = (): void => {
     const prefix = path === '/' ? '/' : `${path}/`;
     const links = children.map((child) =>
-      h('li', {}, h('a', { href: linkTo(prefix + child.name, at) }, child.name, h('span', { class: 'soft' }, aboutChild(child)))),
+      h(
+        'li',
+        {},
+        h('a', { href: linkTo(prefix + child.name, at) }, child.name, h('span', { class: 'soft' }, aboutChild(child))),
+      ),
     );
-    fill(list, ...(links.length > 0 ? links : [h('li', { class: 'soft' }, isHidden ? 'hidden by its ACL' : 'no children')]));
+    fill(
+      list,
+      ...(links.length > 0 ? links : [h('li', { class: 'soft' }, isHidden ? 'hidden by its ACL' : 'no children')]),
+    );
   };
   let searching = new AbortController();
   const search = async (text: string): Promise<void> => {
@@ -109,7 +134,11 @@ function fillChildren(element: HTMLElement, { path, children = [], isHidden }: Z
     const both = AbortSignal.any([signal, searching.signal]);
     const { found, isAll } = await ask<{ found: string[]; isAll: boolean }>('search', { text, at }, both);
     const links = found.map((one) => h('li', {}, h('a', { href: linkTo(one, at) }, one)));
-    fill(list, ...links, h('li', { class: 'soft' }, found.length === 0 ? 'nothing found' : isAll ? '' : `the first ${found.length}`));
+    fill(
+      list,
+      ...links,
+      h('li', { class: 'soft' }, found.length === 0 ? 'nothing found' : isAll ? '' : `the first ${found.length}`),
+    );
   };
   const input = h('input', {
     type: 'search',
@@ -130,7 +159,12 @@ function detailsOf(znode: Znode): HTMLElement[] {
     name,
     /^[cm]time$/.test(name) && value !== 0 ? time(Number(value)) : String(value ?? ''),
   ]);
-  const about = h('div', { class: 'grid' }, card('Stat', table(['field', 'value'], stat)), card('ACL', aclTable(znode.acl ?? [])));
+  const about = h(
+    'div',
+    { class: 'grid' },
+    card('Stat', table(['field', 'value'], stat)),
+    card('ACL', aclTable(znode.acl ?? [])),
+  );
   return [znode.isHidden ? hiddenCard() : dataCard(znode.data ?? null), about];
 }
 
@@ -153,7 +187,12 @@ function changesOf(znode: Znode, signal: AbortSignal): HTMLElement[] {
   if (znode.may === undefined) return [];
   const buttons = changeButtons(znode, signal);
   const none = buttons.length === 0 && h('span', { class: 'soft' }, 'These credentials permit no change here.');
-  const who = h('details', {}, h('summary', {}, credentials.get() === '' ? 'Use credentials' : 'Use other credentials'), credentialsForm());
+  const who = h(
+    'details',
+    {},
+    h('summary', {}, credentials.get() === '' ? 'Use credentials' : 'Use other credentials'),
+    credentialsForm(),
+  );
   return [h('div', { class: 'row', role: 'group', 'aria-label': 'Changes' }, ...buttons, none, !znode.isHidden && who)];
 }
 

@@ -59,7 +59,10 @@ export async function runFileCommand(
     }
     const code = error instanceof ZabError ? error.code : 'FAILED';
     // The code is for programs.
-    output.report(code, (error instanceof Error ? error.message : String(error)).replace(/^BAD_ARGUMENTS(?: \(-8\)(?: \S+)?)?: /, ''));
+    output.report(
+      code,
+      (error instanceof Error ? error.message : String(error)).replace(/^BAD_ARGUMENTS(?: \(-8\)(?: \S+)?)?: /, ''),
+    );
     return EXIT.failed;
   }
 }
@@ -93,7 +96,9 @@ function readMoment(option: string, text: string | undefined): Moment | undefine
   if (zxid !== undefined) return { zxid };
   const time = /^\d{4}-\d\d-\d\d/.test(text) ? Date.parse(text) : Number.NaN;
   if (Number.isNaN(time))
-    throw new UsageError(`${option} must be a zxid such as 0x500000123 or a time such as 2026-12-19T08:00Z, not ${text}`);
+    throw new UsageError(
+      `${option} must be a zxid such as 0x500000123 or a time such as 2026-12-19T08:00Z, not ${text}`,
+    );
   return { time };
 }
 
@@ -132,7 +137,9 @@ export class Output {
 
   /** Tells on the standard error what went wrong. */
   report(code: string, message: string): void {
-    this.#stderr.write(this.isJson ? `${jsonText({ error: code, message })}\n` : `zab-ensemble: ${printableLines(message)}\n`);
+    this.#stderr.write(
+      this.isJson ? `${jsonText({ error: code, message })}\n` : `zab-ensemble: ${printableLines(message)}\n`,
+    );
   }
 
   /** Adds one line, whatever characters the text has. */

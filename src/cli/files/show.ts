@@ -71,7 +71,8 @@ async function kindOf(path: string): Promise<'log' | 'snapshot' | 'gzip'> {
     if (magic === 'ZKLG') return 'log';
     if (magic === 'ZKSN') return 'snapshot';
     if (magic.startsWith('\x1f\x8b')) return 'gzip';
-    if (start.toString('latin1', 1, 7) === 'SNAPPY') throw new Error(`${path}: it is compressed with snappy, which is not supported`);
+    if (start.toString('latin1', 1, 7) === 'SNAPPY')
+      throw new Error(`${path}: it is compressed with snappy, which is not supported`);
   } finally {
     await file.close();
   }

@@ -25,7 +25,12 @@ const LETTERS = [
 ] as const;
 
 export const aclText = (acl: readonly Acl[]): string =>
-  acl.map(({ scheme, id, perms }) => `${scheme}:${id}:${LETTERS.map(([bit, letter]) => (perms & bit ? letter : '')).join('')}`).join(',');
+  acl
+    .map(
+      ({ scheme, id, perms }) =>
+        `${scheme}:${id}:${LETTERS.map(([bit, letter]) => (perms & bit ? letter : '')).join('')}`,
+    )
+    .join(',');
 
 /** Any field: a number as it is, a zxid or an id in hex, bytes and ACLs as above. */
 export function valueText(value: unknown): string {

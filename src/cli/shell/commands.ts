@@ -40,7 +40,12 @@ export interface Command extends Form {
 const withStat = (args: Arguments, stat: Stat): readonly string[] => (args.has('s') ? statLines(stat) : []);
 const DONE: Answer = { value: null };
 
-const LIMITS: Readonly<Record<string, keyof Limits>> = { n: 'count', b: 'bytes', N: 'countHardLimit', B: 'byteHardLimit' };
+const LIMITS: Readonly<Record<string, keyof Limits>> = {
+  n: 'count',
+  b: 'bytes',
+  N: 'countHardLimit',
+  B: 'byteHardLimit',
+};
 
 /** The paths of a subtree, in zkCli's order. */
 async function* below(session: Session, path: string): AsyncGenerator<string> {
@@ -75,17 +80,20 @@ function serverOf(entry: string): NonNullable<MembersChange['add']>[number] {
   }
 }
 
-const listOf = (texts: readonly string[]): string[] => texts.flatMap((text) => text.split(',')).filter((text) => text.trim() !== '');
+const listOf = (texts: readonly string[]): string[] =>
+  texts.flatMap((text) => text.split(',')).filter((text) => text.trim() !== '');
 
 export const COMMANDS: Readonly<Record<string, Command>> = {
   addWatch: {
-    usage: '[-m mode] path # optional mode is one of [PERSISTENT, PERSISTENT_RECURSIVE] - default is PERSISTENT_RECURSIVE',
+    usage:
+      '[-m mode] path # optional mode is one of [PERSISTENT, PERSISTENT_RECURSIVE] - default is PERSISTENT_RECURSIVE',
     values: 'm',
     words: [1, 1],
     run: async ({ session, watcher, watches }, args) => {
       const [path] = args.words;
       const mode = args.text('m')?.toUpperCase() ?? 'PERSISTENT_RECURSIVE';
-      if (mode !== 'PERSISTENT' && mode !== 'PERSISTENT_RECURSIVE') throw new UsageError(`${mode} is not a mode of a watch`);
+      if (mode !== 'PERSISTENT' && mode !== 'PERSISTENT_RECURSIVE')
+        throw new UsageError(`${mode} is not a mode of a watch`);
       watches.get(path)?.();
       watches.set(path, session.watch(path, watcher, { recursive: mode === 'PERSISTENT_RECURSIVE' }));
       return DONE;
@@ -105,7 +113,9 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
     run: async ({ session, watcher }, args) => {
       const znode = await session.getData('/zookeeper/config', args.has('w') ? { watch: watcher } : {});
       const members = await session.getConfig();
-      const clients = members.servers.map(({ client }) => (client === undefined ? '' : `${client.host}:${client.port}`));
+      const clients = members.servers.map(({ client }) =>
+        client === undefined ? '' : `${client.host}:${client.port}`,
+      );
       const text = args.has('c') ? `${formatZxid(members.version).slice(2)} ${clients.join(',')}` : znode.text();
       return { lines: [text, ...withStat(args, znode.stat)], value: members };
     },
@@ -119,7 +129,11 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
       const [path, data, acl] = args.words;
       const ttl = args.number('t');
       const mode = modeOf(args);
-      const made = await session.create(path, data ?? null, { mode, ttl, acl: acl === undefined ? undefined : readAcl(acl) });
+      const made = await session.create(path, data ?? null, {
+        mode,
+        ttl,
+        acl: acl === undefined ? undefined : readAcl(acl),
+      });
       return { note: `Created ${made.path}`, value: made };
     },
   },
@@ -150,7 +164,9 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
     run: async ({ session }, args) => {
       const [path] = args.words;
       const limits = Object.entries(LIMITS).flatMap(([option, limit]) => (args.has(option) ? [limit] : []));
-      return (await deleteQuota(session, path, limits)) ? DONE : { lines: [`Quota does not exist for ${path}`], value: null };
+      return (await deleteQuota(session, path, limits))
+        ? DONE
+        : { lines: [`Quota does not exist for ${path}`], value: null };
     },
   },
   get: {
@@ -160,7 +176,10 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
     run: async ({ session, watcher }, args) => {
       const [path] = args.words;
       const znode = await session.getData(path, args.has('w') ? { watch: watcher } : {});
-      return { lines: [dataText(znode), ...withStat(args, znode.stat)], value: { path, data: znode.data, stat: znode.stat } };
+      return {
+        lines: [dataText(znode), ...withStat(args, znode.stat)],
+        value: { path, data: znode.data, stat: znode.stat },
+      };
     },
   },
   getAcl: {
@@ -214,7 +233,8 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
     },
   },
   reconfig: {
-    usage: '[-s] [-v version] [[-file path] | [-members list]] | [-add serverId=host:port1:port2;port3[,...]]* [-remove serverId[,...]*]',
+    usage:
+      '[-s] [-v version] [[-file path] | [-members list]] | [-add serverId=host:port1:port2;port3[,...]]* [-remove serverId[,...]*]',
     flags: 's',
     values: 'v file members add remove',
     run: async ({ session }, args) => {
@@ -283,9 +303,13 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
     values: 'n b N B',
     words: [1, 1],
     run: async ({ session }, args) => {
-      const change = Object.entries(LIMITS).flatMap(([option, limit]) => (args.has(option) ? [[limit, args.number(option)]] : []));
+      const change = Object.entries(LIMITS).flatMap(([option, limit]) =>
+        args.has(option) ? [[limit, args.number(option)]] : [],
+      );
       if (change.length === 0)
-        throw new UsageError('Missing required option: [-n num soft quota, -b bytes soft quota, -N num hard quota, -B bytes hard quota]');
+        throw new UsageError(
+          'Missing required option: [-n num soft quota, -b bytes soft quota, -N num hard quota, -B bytes hard quota]',
+        );
       const warnings = await setQuota(session, args.words[0], Object.fromEntries(change));
       return { lines: warnings, value: { warnings } };
     },
@@ -313,7 +337,10 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
     usage: '',
     run: async ({ session }) => {
       const ids = await session.whoAmI();
-      return { lines: ['Auth scheme: User', ...ids.map(({ scheme, id }) => printable(`${scheme}: ${id}`))], value: ids };
+      return {
+        lines: ['Auth scheme: User', ...ids.map(({ scheme, id }) => printable(`${scheme}: ${id}`))],
+        value: ids,
+      };
     },
   },
 };

@@ -31,7 +31,10 @@ function readLimits(text: string): Limits {
 }
 
 /** The limits and what the servers have counted; undefined if there is no quota. */
-export async function quotaOf(session: Session, path: string): Promise<{ readonly limits: Limits; readonly used: string } | undefined> {
+export async function quotaOf(
+  session: Session,
+  path: string,
+): Promise<{ readonly limits: Limits; readonly used: string } | undefined> {
   if ((await session.exists(limitsOf(path))) === null) return undefined;
   const [limits, used] = await Promise.all([session.getData(limitsOf(path)), session.getData(statsOf(path))]);
   return { limits: readLimits(limits.text()), used: used.text() };
@@ -68,7 +71,8 @@ async function writeLimits(session: Session, path: string, change: Partial<Limit
 async function refuseOverlap(session: Session, path: string): Promise<void> {
   for (let above = path; above.lastIndexOf('/') > 0; ) {
     above = above.slice(0, above.lastIndexOf('/'));
-    if ((await quotaOf(session, above)) !== undefined) throw new UsageError(`${path} has a parent ${above} which has a quota`);
+    if ((await quotaOf(session, above)) !== undefined)
+      throw new UsageError(`${path} has a parent ${above} which has a quota`);
   }
   const below = async (folder: string): Promise<string | undefined> => {
     if ((await session.exists(folder)) === null) return undefined;
@@ -87,7 +91,10 @@ export async function deleteQuota(session: Session, path: string, limits: readon
   const old = await quotaOf(session, path);
   if (old === undefined) return false;
   if (limits.length > 0) {
-    await session.setData(limitsOf(path), limitsText({ ...old.limits, ...Object.fromEntries(limits.map((name) => [name, -1])) }));
+    await session.setData(
+      limitsOf(path),
+      limitsText({ ...old.limits, ...Object.fromEntries(limits.map((name) => [name, -1])) }),
+    );
     return true;
   }
   await session.delete(limitsOf(path));

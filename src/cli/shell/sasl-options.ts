@@ -15,7 +15,8 @@ export function loginOf(given: readonly string[], jaasFile: string | undefined):
       logins.push({ username, password });
     }
   }
-  if (logins.length > 1) throw new Error('a session logs in by SASL once: give --jaas or one --auth sasl:user:password');
+  if (logins.length > 1)
+    throw new Error('a session logs in by SASL once: give --jaas or one --auth sasl:user:password');
   return { auth, sasl: logins[0] };
 }
 

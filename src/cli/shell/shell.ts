@@ -96,7 +96,8 @@ const OPTIONS = {
 
 const isCommand = (word: string): boolean => Object.hasOwn(COMMANDS, word) || Object.hasOwn(OWN, word);
 
-const takesValue = (word: string): boolean => Object.entries(OPTIONS).some(([name, { type }]) => word === `--${name}` && type === 'string');
+const takesValue = (word: string): boolean =>
+  Object.entries(OPTIONS).some(([name, { type }]) => word === `--${name}` && type === 'string');
 
 /** Options and the address stand before the command, which has options of its own. */
 function readBeginning(given: readonly string[]): Beginning {
@@ -111,10 +112,17 @@ function readBeginning(given: readonly string[]): Beginning {
   }
   const { values, positionals } = parseArgs({ args: given.slice(0, at), allowPositionals: true, options: OPTIONS });
   const timeout = Number(values.timeout);
-  if (!Number.isSafeInteger(timeout) || timeout <= 0) throw new Error(`--timeout must be a number of ms, not ${values.timeout}`);
+  if (!Number.isSafeInteger(timeout) || timeout <= 0)
+    throw new Error(`--timeout must be a number of ms, not ${values.timeout}`);
   return {
     servers: positionals[0] ?? 'localhost:2181',
-    options: { timeout, ...loginOf(values.auth, values.jaas), readOnly: values['read-only'], openTimeout: timeout, tls: tlsOf(values) },
+    options: {
+      timeout,
+      ...loginOf(values.auth, values.jaas),
+      readOnly: values['read-only'],
+      openTimeout: timeout,
+      tls: tlsOf(values),
+    },
     isJson: values.json,
     isHelp: values.help,
     command: given.slice(at),
@@ -184,10 +192,14 @@ class Shell {
       }
       case 'printwatches':
         if (word !== '') this.#printsWatches = word === 'on';
-        return { lines: word === '' ? [`printwatches is ${this.#printsWatches ? 'on' : 'off'}`] : [], value: this.#printsWatches };
+        return {
+          lines: word === '' ? [`printwatches is ${this.#printsWatches ? 'on' : 'off'}`] : [],
+          value: this.#printsWatches,
+        };
       case 'redo': {
         const line = this.#lines[Number(word)];
-        if (word === '' || line === undefined || line.startsWith('redo')) throw new UsageError('Command index out of range');
+        if (word === '' || line === undefined || line.startsWith('redo'))
+          throw new UsageError('Command index out of range');
         await this.run(wordsOf(line));
         return { value: null };
       }
@@ -232,7 +244,8 @@ class Shell {
   /** Completes the name of a command, or a path. */
   async #complete(line: string): Promise<[string[], string]> {
     const last = line.slice(line.lastIndexOf(' ') + 1);
-    if (last === line) return [[...Object.keys(COMMANDS), ...Object.keys(OWN)].filter((name) => name.startsWith(line)).sort(), line];
+    if (last === line)
+      return [[...Object.keys(COMMANDS), ...Object.keys(OWN)].filter((name) => name.startsWith(line)).sort(), line];
     if (!last.startsWith('/')) return [[], last];
     const folder = last.slice(0, last.lastIndexOf('/')) || '/';
     try {

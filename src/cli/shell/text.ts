@@ -46,7 +46,10 @@ export const listText = (names: readonly string[]): string => `[${names.join(', 
 const PERMISSIONS = 'rwcda';
 
 export const aclLines = (acl: readonly Acl[]): string[] =>
-  acl.flatMap(({ scheme, id, perms }) => [printable(`'${scheme},'${id}`), `: ${[...'cdrwa'].filter((c) => perms & bitOf(c)).join('')}`]);
+  acl.flatMap(({ scheme, id, perms }) => [
+    printable(`'${scheme},'${id}`),
+    `: ${[...'cdrwa'].filter((c) => perms & bitOf(c)).join('')}`,
+  ]);
 
 const bitOf = (letter: string): number => 1 << PERMISSIONS.indexOf(letter);
 
@@ -75,7 +78,8 @@ const SAYINGS: Readonly<Record<string, string>> = {
 };
 
 export function errorText(error: unknown): string {
-  if (error instanceof ZabError && SAYINGS[error.code] !== undefined && error.path !== undefined) return SAYINGS[error.code] + error.path;
+  if (error instanceof ZabError && SAYINGS[error.code] !== undefined && error.path !== undefined)
+    return SAYINGS[error.code] + error.path;
   return error instanceof Error ? error.message : String(error);
 }
 

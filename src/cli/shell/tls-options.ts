@@ -32,11 +32,13 @@ export function tlsOf(values: TlsValues): TlsClientOptions | undefined {
   const { tls, ca, cert, key, 'passphrase-file': secret, servername, insecure } = values;
   if (!tls && [ca, cert, key, secret, servername].every((value) => value === undefined) && !insecure) return undefined;
   if (key !== undefined && cert === undefined) throw new Error('--key needs --cert');
-  const passphrase = secret === undefined ? '' : readAt('passphrase-file', secret, (bytes) => bytes.toString().replace(/\r?\n$/, ''));
+  const passphrase =
+    secret === undefined ? '' : readAt('passphrase-file', secret, (bytes) => bytes.toString().replace(/\r?\n$/, ''));
   // One file may have both.
   const keyBytes = key === undefined ? Buffer.alloc(0) : readAt('key', key, (bytes) => bytes);
   return {
-    ...(cert !== undefined && readAt('cert', cert, (bytes) => readKeyStore(Buffer.concat([bytes, keyBytes]), passphrase))),
+    ...(cert !== undefined &&
+      readAt('cert', cert, (bytes) => readKeyStore(Buffer.concat([bytes, keyBytes]), passphrase))),
     ...(ca !== undefined && { ca: readAt('ca', ca, (bytes) => readTrustStore(bytes, passphrase)) }),
     ...(servername !== undefined && { servername }),
     rejectUnauthorized: !insecure,

@@ -3,7 +3,9 @@ export class UsageError extends Error {}
 
 /** The words of a line, as zkCli reads them: blanks separate them, and quotes of either kind hold a word together. */
 export function wordsOf(line: string): string[] {
-  return [...line.matchAll(/'([^']*)'|"([^"]*)"|([^\s"']+)/g)].map(([, single, double, bare]) => single ?? double ?? bare);
+  return [...line.matchAll(/'([^']*)'|"([^"]*)"|([^\s"']+)/g)].map(
+    ([, single, double, bare]) => single ?? double ?? bare,
+  );
 }
 
 /** What a command takes. */
@@ -23,7 +25,11 @@ export class Arguments {
   readonly #options = new Map<string, string[]>();
 
   /** Throws a {@link UsageError} for what the form does not allow. */
-  constructor(name: string, { usage, flags = '', values = '', words: [least, most] = [0, 0] }: Form, given: readonly string[]) {
+  constructor(
+    name: string,
+    { usage, flags = '', values = '', words: [least, most] = [0, 0] }: Form,
+    given: readonly string[],
+  ) {
     const words: string[] = [];
     for (let i = 0; i < given.length; i++) {
       const [, option] = /^--?([A-Za-z]+)$/.exec(given[i]) ?? [];

@@ -25,5 +25,8 @@ export function adminTlsFromFiles(
     const clientAuth = admin.needClientAuth ? 'need' : 'want';
     return { tls: tlsFromFiles({ ...tls.client, keyStore: own.keyStore, clientAuth, reload }, 'ssl'), portUnification };
   }
-  return { tls: admin.needClientAuth ? tlsFromFiles({ ...own, clientAuth: 'need' }, prefix) : anonymous, portUnification };
+  return {
+    tls: admin.needClientAuth ? tlsFromFiles({ ...own, clientAuth: 'need' }, prefix) : anonymous,
+    portUnification,
+  };
 }

@@ -49,7 +49,8 @@ async function nearest(path: string): Promise<string> {
     return path;
   } catch (error) {
     const above = dirname(path);
-    const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT' || (error as NodeJS.ErrnoException).code === 'ENOTDIR';
+    const isMissing =
+      (error as NodeJS.ErrnoException).code === 'ENOENT' || (error as NodeJS.ErrnoException).code === 'ENOTDIR';
     return isMissing && above !== path ? nearest(above) : path;
   }
 }

@@ -33,7 +33,9 @@ export class DryRunFileSystem implements FileSystem {
       const folder = realPath(path);
       const real = this.#folders.has(folder) ? [] : readdirSync(folder).map((name) => join(folder, name));
       const all = [...new Set([...real, ...this.#files.keys(), ...this.#folders])];
-      return all.filter((entry) => dirname(entry) === folder && this.#files.get(entry) !== null).map((entry) => basename(entry));
+      return all
+        .filter((entry) => dirname(entry) === folder && this.#files.get(entry) !== null)
+        .map((entry) => basename(entry));
     });
   }
 
@@ -78,7 +80,8 @@ export class DryRunFileSystem implements FileSystem {
 }
 
 /** Resolves the links in the part of a path that exists. */
-const realPath = (path: string): string => (existsSync(path) ? realpathSync(path) : join(realPath(dirname(resolve(path))), basename(path)));
+const realPath = (path: string): string =>
+  existsSync(path) ? realpathSync(path) : join(realPath(dirname(resolve(path))), basename(path));
 
 function opened(draft: Draft): OpenFile {
   const fd = draft.origin === undefined ? undefined : openSync(draft.origin, 'r');
@@ -104,7 +107,10 @@ function opened(draft: Draft): OpenFile {
       succeed(done);
     },
     truncate(size, done) {
-      draft.writes = draft.writes.map(({ position, bytes }) => ({ position, bytes: bytes.subarray(0, Math.max(0, size - position)) }));
+      draft.writes = draft.writes.map(({ position, bytes }) => ({
+        position,
+        bytes: bytes.subarray(0, Math.max(0, size - position)),
+      }));
       draft.kept = Math.min(draft.kept, size);
       draft.size = size;
       succeed(done);

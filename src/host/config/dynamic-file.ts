@@ -58,7 +58,11 @@ export async function keepMembers(
 }
 
 /** What followed from the server lines of a file, and would change with their move to a dynamic file. */
-function impliedSettings(properties: readonly Property[], servers: readonly ServerSpec[], id: number | undefined): string[] {
+function impliedSettings(
+  properties: readonly Property[],
+  servers: readonly ServerSpec[],
+  id: number | undefined,
+): string[] {
   const own = new MemberLines();
   for (const { key, value } of properties) if (key === `server.${id}`) own.take(key, value);
   const secure = [...own.servers.values()][0]?.secure;

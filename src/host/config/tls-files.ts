@@ -10,7 +10,10 @@ import { withAbsolutePaths } from '../disk/absolute-path.ts';
 /** The beginning of the keys: for clients, or for TLS between servers. */
 type Prefix = 'ssl' | 'ssl.quorum';
 
-/** How long unchanged stores that could not be used are not read again, in ms. Deriving their keys is too slow for every connection. */
+/**
+ * How long unchanged stores that could not be used are not read again, in ms. Deriving their keys is too slow for every
+ * connection.
+ */
 const RETRY_DELAY = 10_000;
 
 function readTlsFiles(settings: TlsSettings, prefix: Prefix): QuorumTlsOptions {
@@ -25,7 +28,8 @@ function readTlsFiles(settings: TlsSettings, prefix: Prefix): QuorumTlsOptions {
     }
   };
   const own = open('keyStore', keyStore, readKeyStore);
-  // Without a trust store a server dials with the public CAs, and only the check of names keeps out everybody with such a certificate.
+  // Without a trust store a server dials with the public CAs, and only the check of names keeps out everybody with such
+  // a certificate.
   const dialsAnyName = prefix === 'ssl.quorum' && settings.hostnameVerification === false;
   const needsTrust = trustStore.location !== undefined || clientAuth !== 'none' || dialsAnyName;
   const ca = needsTrust ? open('trustStore', trustStore, readTrustStore) : undefined;
@@ -35,14 +39,22 @@ function readTlsFiles(settings: TlsSettings, prefix: Prefix): QuorumTlsOptions {
 }
 
 /** Between servers names are checked unless that is turned off, those of clients only on request. */
-function nameChecks({ hostnameVerification = true, clientHostnameVerification }: TlsSettings, prefix: Prefix): Partial<QuorumTlsOptions> {
+function nameChecks(
+  { hostnameVerification = true, clientHostnameVerification }: TlsSettings,
+  prefix: Prefix,
+): Partial<QuorumTlsOptions> {
   const unchecked = (): undefined => undefined;
   if (prefix === 'ssl.quorum') {
     const checksClients = hostnameVerification && clientHostnameVerification !== false;
-    return { ...(!hostnameVerification && { checkServerIdentity: unchecked }), ...(!checksClients && { checkClientIdentity: unchecked }) };
+    return {
+      ...(!hostnameVerification && { checkServerIdentity: unchecked }),
+      ...(!checksClients && { checkClientIdentity: unchecked }),
+    };
   }
   if (!hostnameVerification || clientHostnameVerification !== true) return {};
-  return { checkClientIdentity: (address, certificate) => checkServerIdentity(address, certificate as PeerCertificate) };
+  return {
+    checkClientIdentity: (address, certificate) => checkServerIdentity(address, certificate as PeerCertificate),
+  };
 }
 
 function openStore<T>(key: string, store: StoreSettings, read: (bytes: Buffer, password: string) => T): T {

@@ -37,19 +37,29 @@ export async function configFromZooCfg(path: string): Promise<ZooCfgFile> {
   const dynamic = dynamicFile === undefined ? undefined : await contentOf(dynamicFile);
   const forms = [formWarning('this file', file), formWarning('myid', myid), formWarning('the dynamic file', dynamic)];
   try {
-    const { options, warnings, autocreate, tls, sasl, auth, admin } = parseZooCfg(text, { myid: myid?.text, dynamicText: dynamic?.text });
+    const { options, warnings, autocreate, tls, sasl, auth, admin } = parseZooCfg(text, {
+      myid: myid?.text,
+      dynamicText: dynamic?.text,
+    });
     if (!autocreate) await mustExist(options);
     const usesTls = !options.standalone && (options.sslQuorum || options.portUnification);
     const quorumTls = usesTls ? tlsFromFiles(tls.quorum, 'ssl.quorum') : undefined;
     const usesClientTls = options.secureClientPort !== undefined || options.clientPortUnification;
     const clientTls = usesClientTls ? tlsFromFiles(tls.client, 'ssl') : undefined;
-    const https = options.admin && { admin: { ...options.admin, ...adminTlsFromFiles(admin, tls, clientTls !== undefined) } };
+    const https = options.admin && {
+      admin: { ...options.admin, ...adminTlsFromFiles(admin, tls, clientTls !== undefined) },
+    };
     const logins = sasl.jaasFile === undefined ? {} : await loginsFrom(sasl.jaasFile, sasl, auth, options);
     if (sasl.jaasFile !== undefined && logins.saslUsers === undefined && !sasl.quorum.enableSasl) {
-      warnings.push(`java.security.auth.login.config: there is no section ${auth.section} in the file, so clients cannot log in`);
+      warnings.push(
+        `java.security.auth.login.config: there is no section ${auth.section} in the file, so clients cannot log in`,
+      );
     }
     const authProviders = await loadAuthProviders(auth.providers);
-    return { options: { ...options, quorumTls, clientTls, ...https, ...logins, authProviders }, warnings: [...forms.flat(), ...warnings] };
+    return {
+      options: { ...options, quorumTls, clientTls, ...https, ...logins, authProviders },
+      warnings: [...forms.flat(), ...warnings],
+    };
   } catch (error) {
     if (!(error instanceof ZabError)) throw error;
     const lines = error.message.split('\n').map((line) => `${path}: ${line}`);
@@ -58,11 +68,18 @@ export async function configFromZooCfg(path: string): Promise<ZooCfgFile> {
 }
 
 /** Who may log in, as the JAAS file says. */
-function loginsFrom(path: string, { quorum }: SaslSettings, auth: ClientAuthSettings, options: ZooCfgOptions): Promise<Logins> {
+function loginsFrom(
+  path: string,
+  { quorum }: SaslSettings,
+  auth: ClientAuthSettings,
+  options: ZooCfgOptions,
+): Promise<Logins> {
   return fromJaasFile(path, (jaas) => {
     const saslUsers = clientUsersFrom(jaas, auth);
     if (saslUsers === undefined && options.enforceAuthSchemes?.join() === 'sasl') {
-      throw new RangeError(`there is no section ${auth.section}, with the users that may log in, and clients must log in`);
+      throw new RangeError(
+        `there is no section ${auth.section}, with the users that may log in, and clients must log in`,
+      );
     }
     const usesQuorum = !options.standalone && quorum.enableSasl;
     return { saslUsers, quorumSasl: usesQuorum ? quorumSaslFrom(jaas, quorum) : undefined };
@@ -100,6 +117,7 @@ function settingIn(text: string, key: string): string | undefined {
 async function mustExist({ dataDir, dataLogDir = dataDir }: ZooCfgOptions): Promise<void> {
   for (const folder of new Set([dataDir, dataLogDir])) {
     const found = await stat(folder).catch(() => undefined);
-    if (!found?.isDirectory()) throw new ZabError('BAD_OPTIONS', `${folder}: there is no such folder, and datadir.autocreate=false`);
+    if (!found?.isDirectory())
+      throw new ZabError('BAD_OPTIONS', `${folder}: there is no such folder, and datadir.autocreate=false`);
   }
 }

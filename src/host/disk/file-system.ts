@@ -125,7 +125,13 @@ class NodeFile implements OpenFile {
     this.#fd = fd;
   }
 
-  read(into: Uint8Array, at: number, length: number, position: number, done: (error: Error | null, count: number) => void): void {
+  read(
+    into: Uint8Array,
+    at: number,
+    length: number,
+    position: number,
+    done: (error: Error | null, count: number) => void,
+  ): void {
     const next = (from: number): void => {
       this.#calls.read(this.#fd, into, at + from, length - from, position + from, (error, n) => {
         if (error) done(error, 0);

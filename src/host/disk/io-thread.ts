@@ -21,7 +21,11 @@ Promise.all([import('node:fs'), import('node:worker_threads')]).then(([fs, { par
   });
 });`;
 
-type Reply = readonly [failure: { readonly message: string; readonly code?: string } | null, value?: unknown, bytes?: Uint8Array];
+type Reply = readonly [
+  failure: { readonly message: string; readonly code?: string } | null,
+  value?: unknown,
+  bytes?: Uint8Array,
+];
 type Callback = (error: Error | null, value?: unknown, bytes?: Uint8Array) => void;
 
 /**

@@ -173,7 +173,9 @@ class ProcessLock {
   /** Looks for a living holder other than `own`, and removes the files of dead ones. */
   async #findHolder(own: Holder): Promise<Holder | null> {
     const names = await fs.readdir(dirname(this.#path));
-    const others = names.map((name) => parse(this.#path, name)).filter((holder) => holder !== null && holder.file !== own.file) as Holder[];
+    const others = names
+      .map((name) => parse(this.#path, name))
+      .filter((holder) => holder !== null && holder.file !== own.file) as Holder[];
     return new Promise((resolve, reject) => {
       const looks = others.map(async (other) => {
         if (await this.#isAlive(other, own)) return resolve(other);
@@ -209,7 +211,9 @@ class ProcessLock {
     const first = await look(file);
     if (first === null) return false;
     const end = monotonicNow() + patience;
-    this.#notes?.waiting(`${file}: waiting up to ${patience / 1000} s to see whether its process is alive`, () => this.#givenUp.abort());
+    this.#notes?.waiting(`${file}: waiting up to ${patience / 1000} s to see whether its process is alive`, () =>
+      this.#givenUp.abort(),
+    );
     while (monotonicNow() < end) {
       await new Promise((resolve) => setTimeout(resolve, beat / 2));
       if (signal.aborted) throw new Error(`${this.#path}: gave up waiting for the lock`);
@@ -239,7 +243,12 @@ async function look(file: string): Promise<string | null> {
 
 function newHolder(path: string, isOwnDisk: boolean): Holder {
   const { pid } = process;
-  const [started, boot, pidNamespace, token] = [startOf(pid), ownBoot(), ownPidNamespace(), randomBytes(6).toString('hex')];
+  const [started, boot, pidNamespace, token] = [
+    startOf(pid),
+    ownBoot(),
+    ownPidNamespace(),
+    randomBytes(6).toString('hex'),
+  ];
   const file = `${path}.${pid}.${started}.${boot}.${pidNamespace}${isOwnDisk ? 1 : 0}${token}`;
   return { file, pid, started, boot, life: { pidNamespace, isOwnDisk, socket: socketOf(path, token) } };
 }
@@ -247,10 +256,13 @@ function newHolder(path: string, isOwnDisk: boolean): Holder {
 function parse(path: string, name: string): Holder | null {
   const lock = basename(path);
   if (!name.startsWith(`${lock}.`)) return null;
-  const parts = /^(\d+)\.(\d+)\.([\da-f-]+)\.(?:([\da-f]{16})([01]))?([\da-f]{1,12})$/.exec(name.slice(lock.length + 1));
+  const parts = /^(\d+)\.(\d+)\.([\da-f-]+)\.(?:([\da-f]{16})([01]))?([\da-f]{1,12})$/.exec(
+    name.slice(lock.length + 1),
+  );
   if (parts === null) return null;
   const [, pid, started, boot, pidNamespace, disk, token] = parts;
-  const life = pidNamespace === undefined ? null : { pidNamespace, isOwnDisk: disk === '1', socket: socketOf(path, token) };
+  const life =
+    pidNamespace === undefined ? null : { pidNamespace, isOwnDisk: disk === '1', socket: socketOf(path, token) };
   return { file: `${dirname(path)}/${name}`, pid: Number(pid), started, boot, life };
 }
 
@@ -259,7 +271,9 @@ const socketOf = (path: string, token: string): string => `${path}.${token}.sock
 
 function describe({ pid, boot, life }: Holder, own: Holder): string {
   if (boot !== own.boot && life?.isOwnDisk === false) return `process ${pid} of another machine`;
-  return life === null || life.pidNamespace === own.life!.pidNamespace ? `process ${pid}` : `process ${pid} of another container`;
+  return life === null || life.pidNamespace === own.life!.pidNamespace
+    ? `process ${pid}`
+    : `process ${pid} of another container`;
 }
 
 // ---- what the system tells ----
@@ -291,7 +305,10 @@ function startOf(pid: number): string {
  * a volume apart.
  */
 function ownBoot(): string {
-  return tell(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')).trim() || createHash('sha1').update(hostname()).digest('hex');
+  return (
+    tell(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')).trim() ||
+    createHash('sha1').update(hostname()).digest('hex')
+  );
 }
 
 /**

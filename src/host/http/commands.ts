@@ -20,8 +20,17 @@ export function commandRoutes(options: AdminOptions): Route[] {
     .join('');
   const commands = [...COMMANDS.map(reportRoute), snapshotRoute(options, new Turns()), restoreRoute(options)];
   return [
-    { paths: [base, `${base}/`], policy: everybody, isCrossSite: true, answer: () => ({ type: 'text/html; charset=utf-8', body: links }) },
-    ...commands.map((route) => ({ ...route, paths: route.paths.map((name) => `${base}/${name}`), format: commandRefusal(route.paths[0]) })),
+    {
+      paths: [base, `${base}/`],
+      policy: everybody,
+      isCrossSite: true,
+      answer: () => ({ type: 'text/html; charset=utf-8', body: links }),
+    },
+    ...commands.map((route) => ({
+      ...route,
+      paths: route.paths.map((name) => `${base}/${name}`),
+      format: commandRefusal(route.paths[0]),
+    })),
   ];
 }
 
@@ -40,7 +49,8 @@ const reportRoute = (command: Command): Route => ({
   answer: async ({ host, caller }) => commandAnswer(await answerCommand(command, host, caller)),
 });
 
-const SNAPSHOT_OFF = 'The command snapshot is switched off: admin.snapshot.enabled (option admin.snapshot) switches it on';
+const SNAPSHOT_OFF =
+  'The command snapshot is switched off: admin.snapshot.enabled (option admin.snapshot) switches it on';
 
 const snapshotRoute = ({ snapshot = true }: AdminOptions, turns: Turns): Route => ({
   paths: ['snapshot', 'snap'],
@@ -55,5 +65,9 @@ function download({ host: { report, audit }, caller }: Exchange, turns: Turns): 
   if (report.mode === null) return commandAnswer({ command: 'snapshot', error: NOT_SERVING }, 503);
   const source = report.openSnapshot();
   audit?.command('snapshot', caller.ids, 'success');
-  return { type: 'application/octet-stream', headers: { last_zxid: formatZxid(source.zxid) }, body: snapshotFile(source, turns) };
+  return {
+    type: 'application/octet-stream',
+    headers: { last_zxid: formatZxid(source.zxid) },
+    body: snapshotFile(source, turns),
+  };
 }

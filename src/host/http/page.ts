@@ -22,7 +22,8 @@ const FILES: readonly (readonly [path: string, name: string, type: string])[] = 
 const FOLDER = new URL(import.meta.url.endsWith('.ts') ? '../../../dist/page/' : './page/', import.meta.url);
 
 /** Nothing from elsewhere is loaded, and no other page may show this one. */
-const CONTENT_POLICY = "default-src 'self'; img-src 'self' data:; style-src 'self' 'unsafe-inline'; frame-ancestors 'none'";
+const CONTENT_POLICY =
+  "default-src 'self'; img-src 'self' data:; style-src 'self' 'unsafe-inline'; frame-ancestors 'none'";
 
 /** The longest request for a change, bytes: the largest data that the page shows, in base64, and an ACL. */
 const MAX_CHANGE = 2 << 20;
@@ -34,8 +35,11 @@ export function pageRoutes(archive: PageArchive | undefined, takesChanges: boole
   const tree = new PageTree(archive, takesChanges);
   const queue = new LongRequests();
   const queued = (exchange: Exchange, work: () => Promise<unknown>): Promise<unknown> => {
-    if (queue.isFull) throw new PageError(429, 'Too many requests for the past and searches are waiting. Try again later.');
-    return queue.run(work, exchange.signal).catch((error: unknown) => Promise.reject(withoutFileNames(error, exchange)));
+    if (queue.isFull)
+      throw new PageError(429, 'Too many requests for the past and searches are waiting. Try again later.');
+    return queue
+      .run(work, exchange.signal)
+      .catch((error: unknown) => Promise.reject(withoutFileNames(error, exchange)));
   };
   const znode = (exchange: Exchange): Promise<unknown> =>
     exchange.url.searchParams.has('at') ? queued(exchange, () => tree.znode(exchange)) : tree.znode(exchange);
@@ -47,7 +51,9 @@ export function pageRoutes(archive: PageArchive | undefined, takesChanges: boole
     apiRoute('znode', clients, znode),
     apiRoute('search', clients, (exchange) => queued(exchange, () => tree.search(exchange))),
     apiRoute('history', clients, (exchange) => queued(exchange, () => tree.history(exchange))),
-    apiRoute('beginning', clients, (exchange) => queued(exchange, async () => ({ time: (await archive?.beginning()) ?? null }))),
+    apiRoute('beginning', clients, (exchange) =>
+      queued(exchange, async () => ({ time: (await archive?.beginning()) ?? null })),
+    ),
     {
       ...apiRoute('change', clients, async (exchange) => tree.change(await readJson(exchange.request), exchange)),
       method: 'POST',
@@ -66,7 +72,11 @@ const fileRoute = ([path, name, type]: (typeof FILES)[number]): Route => ({
   paths: [path],
   policy: everybody,
   isCrossSite: true,
-  answer: async () => ({ type, headers: { 'Content-Security-Policy': CONTENT_POLICY }, body: await readFile(new URL(name, FOLDER)) }),
+  answer: async () => ({
+    type,
+    headers: { 'Content-Security-Policy': CONTENT_POLICY },
+    body: await readFile(new URL(name, FOLDER)),
+  }),
 });
 
 const apiRoute = (name: string, policy: Policy, answer: (exchange: Exchange) => unknown): Route => ({
@@ -83,7 +93,11 @@ const apiRoute = (name: string, policy: Policy, answer: (exchange: Exchange) => 
   },
 });
 
-const json = (status: number, value: unknown): HttpAnswer => ({ status, type: 'application/json', body: JSON.stringify(value ?? null) });
+const json = (status: number, value: unknown): HttpAnswer => ({
+  status,
+  type: 'application/json',
+  body: JSON.stringify(value ?? null),
+});
 
 /** A form of another site cannot send this type, and a script of one would have to ask first. */
 async function readJson(request: IncomingMessage): Promise<unknown> {

@@ -32,11 +32,19 @@ function credentialIn(header: string): Credential {
  * name to this server (DNS rebinding), so the name must be one of this server's. Over TLS the browser
  * has checked the name against the certificate.
  */
-export function crossSiteRefusal(request: IncomingMessage, names: readonly string[], { node }: ServiceHost): Refusal | undefined {
+export function crossSiteRefusal(
+  request: IncomingMessage,
+  names: readonly string[],
+  { node }: ServiceHost,
+): Refusal | undefined {
   const { host = '', origin, 'sec-fetch-site': site = 'none' } = request.headers;
   const name = host.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
   const own = ['localhost', hostname(), ...node.members.servers.map((server) => server.host), ...names];
-  if (!(request.socket instanceof TLSSocket) && isIP(name) === 0 && !own.some((one) => one.toLowerCase() === name.toLowerCase())) {
+  if (
+    !(request.socket instanceof TLSSocket) &&
+    isIP(name) === 0 &&
+    !own.some((one) => one.toLowerCase() === name.toLowerCase())
+  ) {
     const error = `The Host ${JSON.stringify(name)} is not a name of this server: add it to admin.allowedHosts, or use an address.`;
     return { status: 403, error };
   }

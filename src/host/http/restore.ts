@@ -28,7 +28,8 @@ export function restoreRoute({ restore = false, restoreInterval = 300_000 }: Adm
   };
 }
 
-const audit = ({ host, caller }: Exchange, result: AuditEntry['result']): void => host.audit?.command('restore', caller.ids, result);
+const audit = ({ host, caller }: Exchange, result: AuditEntry['result']): void =>
+  host.audit?.command('restore', caller.ids, result);
 
 /**
  * The command that replaces the state of the ensemble by the snapshot in the request. Its statuses
@@ -60,7 +61,10 @@ class RestoreCommand {
   #refusal({ node, report }: ServiceHost): HttpAnswer | undefined {
     if (report.mode === null) return failed(503, NOT_SERVING);
     if (node.role !== 'leading') {
-      return failed(409, `Server ${node.leaderId} leads. Send the snapshot there, once: it replaces the state of every server`);
+      return failed(
+        409,
+        `Server ${node.leaderId} leads. Send the snapshot there, once: it replaces the state of every server`,
+      );
     }
     if (this.#isBusy) return failed(429, 'Another restore is under way');
     const wait = Math.ceil((this.#nextAt - monotonicNow()) / 1000);
@@ -75,7 +79,8 @@ class RestoreCommand {
     const fields = { server: node.id, client: caller.address };
     try {
       const limit = roomFor();
-      if (Number(request.headers['content-length'] ?? 0) > limit) throw new TooLarge(`there is memory for ${limit} bytes`);
+      if (Number(request.headers['content-length'] ?? 0) > limit)
+        throw new TooLarge(`there is memory for ${limit} bytes`);
       const state = await readSnapshot(bodyOf(request), report.digest() !== null, limit);
       // The ACLs may have changed during the upload.
       const denied = ownersOfAll(caller, host);
@@ -86,7 +91,11 @@ class RestoreCommand {
       // From here on the connection is silent until the ensemble has the state.
       request.socket.setTimeout(0);
       if (state.isExact === false)
-        logger('warn', 'restore: the snapshot was made while its tree changed, and may have parts of some changes', fields);
+        logger(
+          'warn',
+          'restore: the snapshot was made while its tree changed, and may have parts of some changes',
+          fields,
+        );
       // Written first, so that a restore whose outcome stays unknown has a line too.
       audit(exchange, 'invoked');
       const zxid = await host.restore(state);
@@ -104,7 +113,8 @@ class RestoreCommand {
       logger('warn', `restore: ${message}`, fields);
       if (!isUnknown) audit(exchange, 'failure');
       if (error instanceof TooLarge) return failed(413, `The snapshot is too large: ${message}. Nothing was changed`);
-      if (!(error instanceof ZabError)) return failed(500, `The snapshot cannot be used: ${message}. Nothing was changed`);
+      if (!(error instanceof ZabError))
+        return failed(500, `The snapshot cannot be used: ${message}. Nothing was changed`);
       return failed(isUnknown || error.code === 'BAD_ARGUMENTS' ? 500 : 503, message);
     }
   }

@@ -55,7 +55,8 @@ export function router(routes: readonly Route[], options: RouterOptions): HttpHa
     const route = byPath.get(path);
     const methods = route?.method === undefined ? ['GET', 'HEAD'] : [route.method];
     if (!methods.includes(request.method ?? '')) return notAllowed(methods);
-    if (route === undefined) return options.missing?.(path) ?? { status: 404, body: `There is nothing at ${url.pathname}.\n` };
+    if (route === undefined)
+      return options.missing?.(path) ?? { status: 404, body: `There is nothing at ${url.pathname}.\n` };
 
     // Probes do not wait behind other requests.
     if (route.policy !== everybody) await turns.take();
@@ -64,11 +65,15 @@ export function router(routes: readonly Route[], options: RouterOptions): HttpHa
     const closed = new AbortController();
     const exchange: Exchange = { url, request, host, caller, signal: closed.signal };
     const refusal =
-      (route.isCrossSite ? undefined : crossSiteRefusal(request, options.hosts, host)) ?? route.disabled ?? route.policy(caller, host);
+      (route.isCrossSite ? undefined : crossSiteRefusal(request, options.hosts, host)) ??
+      route.disabled ??
+      route.policy(caller, host);
     if (refusal !== undefined) {
       const { address } = caller;
       if (caller.isRejected && failedLogins.admits(address, monotonicNow()))
-        host.logger('warn', `the credentials of an HTTP request from ${address} were refused`, { server: host.node.id });
+        host.logger('warn', `the credentials of an HTTP request from ${address} were refused`, {
+          server: host.node.id,
+        });
       route.refused?.(exchange);
       return (route.format ?? jsonRefusal)(refusal);
     }
@@ -90,7 +95,11 @@ function decoded(path: string): string | undefined {
   }
 }
 
-const jsonRefusal = ({ status, error }: Refusal): HttpAnswer => ({ status, type: 'application/json', body: JSON.stringify({ error }) });
+const jsonRefusal = ({ status, error }: Refusal): HttpAnswer => ({
+  status,
+  type: 'application/json',
+  body: JSON.stringify({ error }),
+});
 
 const notAllowed = (methods: readonly string[]): HttpAnswer => ({
   status: 405,

@@ -63,7 +63,9 @@ export class HttpService implements Service {
     server.maxConnections = MAX_CONNECTIONS;
     if (this.#handshakes !== null) this.#secure(server, this.#handshakes, host);
     const url = `${this.#handshakes === null ? 'http' : 'https'}://${listenHost.includes(':') ? `[${listenHost}]` : listenHost}:${port}`;
-    server.on('error', (error) => host.logger('error', `${this.#name} cannot listen on ${listenHost}:${port}: ${error.message}`, fields));
+    server.on('error', (error) =>
+      host.logger('error', `${this.#name} cannot listen on ${listenHost}:${port}: ${error.message}`, fields),
+    );
     server.listen({ port, host: listenHost }, () => host.logger('info', `${this.#name} on ${url}`, fields));
     this.#server = server;
   }
@@ -78,7 +80,8 @@ export class HttpService implements Service {
         socket.resume();
       },
       refused: (reason) => {
-        if (refusals.admits(reason, monotonicNow())) logger('warn', `${this.#name}, TLS: ${reason}`, { server: node.id });
+        if (refusals.admits(reason, monotonicNow()))
+          logger('warn', `${this.#name}, TLS: ${reason}`, { server: node.id });
       },
     };
     server.removeAllListeners('connection');
@@ -144,7 +147,8 @@ export async function* bodyOf(request: IncomingMessage): AsyncGenerator<Uint8Arr
 function checkAddress(option: string, { port, host = '127.0.0.1', idleTimeout = 1 }: HttpAddress): void {
   wholeOption(`${option}.port`, port, 1, 65535);
   wholeOption(`${option}.idleTimeout`, idleTimeout, 1);
-  if (typeof host !== 'string' || host === '') throw badOption(`${option}.host`, 'must be a name or an IP address', host);
+  if (typeof host !== 'string' || host === '')
+    throw badOption(`${option}.host`, 'must be a name or an IP address', host);
 }
 
 function handshakesOf(option: string, { tls, portUnification = false }: HttpAddress): Handshakes | null {
@@ -155,7 +159,9 @@ function handshakesOf(option: string, { tls, portUnification = false }: HttpAddr
   try {
     return new Handshakes(withDefaultClientAuth(tls), portUnification);
   } catch (error) {
-    throw new ZabError('BAD_OPTIONS', `option ${option}.tls: ${(error as Error).message}`, undefined, undefined, { cause: error });
+    throw new ZabError('BAD_OPTIONS', `option ${option}.tls: ${(error as Error).message}`, undefined, undefined, {
+      cause: error,
+    });
   }
 }
 
@@ -165,13 +171,17 @@ function withDefaultClientAuth(tls: Renewable<TlsServerOptions>): Renewable<TlsS
   let filled: TlsServerOptions;
   return () => {
     const options = typeof tls === 'function' ? tls() : tls;
-    if (options !== given) filled = { ...options, clientAuth: options.clientAuth ?? (options.ca === undefined ? 'none' : 'need') };
+    if (options !== given)
+      filled = { ...options, clientAuth: options.clientAuth ?? (options.ca === undefined ? 'none' : 'need') };
     given = options;
     return filled;
   };
 }
 
-function send(response: ServerResponse, { status = 200, type = 'text/plain; charset=utf-8', headers = {}, body }: HttpAnswer): void {
+function send(
+  response: ServerResponse,
+  { status = 200, type = 'text/plain; charset=utf-8', headers = {}, body }: HttpAnswer,
+): void {
   const bytes = typeof body === 'string' ? Buffer.from(body) : body;
   response.writeHead(status, {
     'Content-Type': type,

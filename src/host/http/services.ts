@@ -16,7 +16,9 @@ export interface Surroundings {
   needsCertificate(): boolean;
 }
 
-/** Everything that the admin port serves. Of two routes with one path, which `commandUrl` can cause, the later counts. */
+/**
+ * Everything that the admin port serves. Of two routes with one path, which `commandUrl` can cause, the later counts.
+ */
 export const adminRoutes = (options: AdminOptions, archive: PageArchive | undefined): Route[] => [
   { paths: ['/livez'], policy: everybody, isCrossSite: true, answer: ({ host }) => health(false, host) },
   { paths: ['/readyz'], policy: everybody, isCrossSite: true, answer: ({ host }) => health(true, host) },
@@ -27,7 +29,11 @@ export const adminRoutes = (options: AdminOptions, archive: PageArchive | undefi
 export function adminService(options: AdminOptions, { archive, needsCertificate }: Surroundings): Service {
   const { host: listenHost = '127.0.0.1', allowedHosts = [], tls, portUnification } = options;
   const missing = (path: string): HttpAnswer | undefined => unknownCommand(path, options);
-  const handler = router(adminRoutes(options, archive), { hosts: [listenHost, ...allowedHosts], needsCertificate, missing });
+  const handler = router(adminRoutes(options, archive), {
+    hosts: [listenHost, ...allowedHosts],
+    needsCertificate,
+    missing,
+  });
   const http = new HttpService('admin', 'admin server', options, handler);
   const isExposed = !LOOPBACK.test(listenHost) && (tls === undefined || portUnification === true);
   return {
@@ -65,4 +71,9 @@ export const prometheusRoutes = ({ processMetrics = true }: PrometheusOptions): 
 ];
 
 export const prometheusService = (options: PrometheusOptions, { needsCertificate }: Surroundings): Service =>
-  new HttpService('prometheus', 'metrics for Prometheus', options, router(prometheusRoutes(options), { hosts: [], needsCertificate }));
+  new HttpService(
+    'prometheus',
+    'metrics for Prometheus',
+    options,
+    router(prometheusRoutes(options), { hosts: [], needsCertificate }),
+  );

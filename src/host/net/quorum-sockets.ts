@@ -24,7 +24,9 @@ export function quorumSockets(
     const fits = (name: string): boolean => checkServerIdentity(name, certificate as PeerCertificate) === undefined;
     // An address of IPv4 has this prefix on a port of both families.
     const names = [address.replace(/^::ffff:/, ''), ...hosts];
-    return names.some(fits) ? undefined : new Error(`it is neither for ${names[0]} nor for the host of a server of the ensemble`);
+    return names.some(fits)
+      ? undefined
+      : new Error(`it is neither for ${names[0]} nor for the host of a server of the ensemble`);
   };
   return {
     sockets: nodeSockets({
@@ -39,14 +41,18 @@ export function quorumSockets(
   };
 }
 
-/** Warns once about options that accept servers of every public CA. Only those with `clientAuth: 'none'` may lack `ca`. */
+/**
+ * Warns once about options that accept servers of every public CA. Only those with `clientAuth: 'none'` may lack `ca`.
+ */
 function withWarning(source: Renewable<QuorumTlsOptions>): () => QuorumTlsOptions {
   let hasWarned = false;
   return () => {
     const options = typeof source === 'function' ? source() : source;
     if (!hasWarned && !options.ca && options.clientAuth === 'none') {
       hasWarned = true;
-      emitHostWarning("quorumTls has no ca (ssl.quorum.trustStore.location), so the other servers are verified against Node's public CAs");
+      emitHostWarning(
+        "quorumTls has no ca (ssl.quorum.trustStore.location), so the other servers are verified against Node's public CAs",
+      );
     }
     return options;
   };
@@ -61,7 +67,8 @@ function withCheck(
   let checked: TlsServerOptions = {};
   return () => {
     const options = typeof source === 'function' ? source() : source;
-    if (options !== given) checked = { ...options, checkClientIdentity: options.checkClientIdentity ?? checkClientIdentity };
+    if (options !== given)
+      checked = { ...options, checkClientIdentity: options.checkClientIdentity ?? checkClientIdentity };
     given = options;
     return checked;
   };

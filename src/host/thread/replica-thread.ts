@@ -109,5 +109,11 @@ class WorkerLink implements ReplicaLink {
 }
 
 function endOf(why: string, cause?: Error): ZabError {
-  return new ZabError('NODE_STOPPED', `NODE_STOPPED: the thread of the replica has ended: ${why}`, 'unknown', undefined, { cause });
+  return new ZabError(
+    'NODE_STOPPED',
+    `NODE_STOPPED: the thread of the replica has ended: ${why}`,
+    'unknown',
+    undefined,
+    { cause },
+  );
 }

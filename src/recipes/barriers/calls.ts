@@ -29,7 +29,11 @@ export class Calls {
   }
 
   /** `cause` describes what the call waits for, for the error of its timeout. */
-  run<T>(options: WaitOptions | undefined, work: (session: Session, signal: AbortSignal) => Promise<T>, cause?: () => unknown): Promise<T> {
+  run<T>(
+    options: WaitOptions | undefined,
+    work: (session: Session, signal: AbortSignal) => Promise<T>,
+    cause?: () => unknown,
+  ): Promise<T> {
     const [source, path] = [this.#source, this.#path];
     return within({ clock: this.clock, source, path, cause }, options, ({ signal }) =>
       inSession(source, signal, (session) => work(session, signal), true),

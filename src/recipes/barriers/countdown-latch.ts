@@ -38,7 +38,8 @@ export class CountdownLatch {
   constructor(source: Session | KeptSession, path: string, count: number, options: BarrierOptions = {}) {
     this.#calls = new Calls(source, path, options);
     this.#path = checkedTarget(path);
-    if (!Number.isInteger(count) || count < 1) throw badArgument(`the count must be a whole number from 1, not ${show(count)}`, path);
+    if (!Number.isInteger(count) || count < 1)
+      throw badArgument(`the count must be a whole number from 1, not ${show(count)}`, path);
     this.#count = count;
   }
 
@@ -57,7 +58,10 @@ export class CountdownLatch {
 
   /** How many counts are left. */
   left(options?: WaitOptions): Promise<number> {
-    return this.#calls.run(options, async (session, signal) => (await this.#read(session, signal))?.left ?? this.#count);
+    return this.#calls.run(
+      options,
+      async (session, signal) => (await this.#read(session, signal))?.left ?? this.#count,
+    );
   }
 
   /** Resolves when no count is left. */
@@ -80,7 +84,8 @@ export class CountdownLatch {
 
   /** The path of the znode that stands for a count. */
   #markOf(name: string): string {
-    if (String(name).includes('/')) throw badArgument(`the name of a count must have no slash, unlike ${show(name)}`, this.#path);
+    if (String(name).includes('/'))
+      throw badArgument(`the name of a count must have no slash, unlike ${show(name)}`, this.#path);
     return checkedTarget(inFolder(this.#path, `count-${name}`));
   }
 
@@ -116,7 +121,8 @@ export class CountdownLatch {
       const znode = await steadily(session, signal, () => session.getData(this.#path, { signal }));
       const [, left, count] = /^(\d+)\/(\d+)$/.exec(znode.text()) ?? [];
       if (count === undefined) throw badArgument('this znode is no latch', this.#path);
-      if (Number(count) !== this.#count) throw badArgument(`the latch has a count of ${count}, not ${this.#count}`, this.#path);
+      if (Number(count) !== this.#count)
+        throw badArgument(`the latch has a count of ${count}, not ${this.#count}`, this.#path);
       return { left: Number(left), version: znode.stat.version };
     } catch (error) {
       if (error instanceof ZabError && error.code === 'NO_NODE') return undefined;

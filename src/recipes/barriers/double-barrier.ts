@@ -42,7 +42,8 @@ export class DoubleBarrier {
   constructor(source: Session | KeptSession, path: string, size: number, options: DoubleBarrierOptions = {}) {
     this.#calls = new Calls(source, path, options);
     this.#path = checkedPath(path);
-    if (!Number.isInteger(size) || size < 1) throw badArgument(`the size must be a whole number from 1, not ${show(size)}`, path);
+    if (!Number.isInteger(size) || size < 1)
+      throw badArgument(`the size must be a whole number from 1, not ${show(size)}`, path);
     this.#size = size;
     this.#label = copyOfData(options?.label ?? '');
   }

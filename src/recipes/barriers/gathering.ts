@@ -31,7 +31,8 @@ const membersAmong = (children: readonly string[]): string[] => children.filter(
  * The zxid that began the last round that one of our members opened, which also sets the folder's data
  * to null. It outlasts `ready`.
  */
-const lastOpening = ({ version, dataLength, mzxid }: Stat): Long | undefined => (version > 0 && dataLength === 0 ? mzxid : undefined);
+const lastOpening = ({ version, dataLength, mzxid }: Stat): Long | undefined =>
+  version > 0 && dataLength === 0 ? mzxid : undefined;
 
 /**
  * The folder of a double barrier, as one session sees it. Each member has an ephemeral znode there.
@@ -66,7 +67,9 @@ export class Gathering {
       // The members first: a round that begins after this read changes the folder's version.
       const { names, folder } = await this.#list(path, signal);
       const stat = await ready.look(signal);
-      const round = [stat?.czxid, lastOpening(folder)].find((zxid) => zxid !== undefined && compareZxid(zxid, czxid) > 0);
+      const round = [stat?.czxid, lastOpening(folder)].find(
+        (zxid) => zxid !== undefined && compareZxid(zxid, czxid) > 0,
+      );
       if (round !== undefined) return round;
       // Members of kazoo delete it as soon as they leave.
       if (isOpen) return this.#session.lastZxid;
@@ -99,7 +102,9 @@ export class Gathering {
       // The first member of kazoo would wait for the end of `ready` too.
       if (OF_KAZOO.test(next)) await until(signal, remove(this.#session, this.#ready));
       await this.#outlast(next, signal);
-      others = isFirst ? others.slice(others.indexOf(next) + 1) : membersAmong(await namesIn(this.#session, this.#folder, signal));
+      others = isFirst
+        ? others.slice(others.indexOf(next) + 1)
+        : membersAmong(await namesIn(this.#session, this.#folder, signal));
     }
     await until(signal, isFirst ? this.#close(path) : this.#tidy());
   }
@@ -117,16 +122,21 @@ export class Gathering {
 
   /** Throws if the member at `own` is gone, or the folder has the line of another recipe in it. */
   async #list(own: string, signal: AbortSignal): Promise<{ readonly names: readonly string[]; readonly folder: Stat }> {
-    const found = await unlessMissing(steadily(this.#session, signal, () => this.#session.getChildren(this.#folder, { signal })));
+    const found = await unlessMissing(
+      steadily(this.#session, signal, () => this.#session.getChildren(this.#folder, { signal })),
+    );
     if (!found?.children.includes(split(own)[1])) throw new DeletedError(own);
     const listing = await until(signal, Listing.of(this.#session, this.#folder, found.children));
     const foreign = await until(signal, listing.intruder([]));
-    if (foreign !== undefined) throw badArgument(`this is the folder of another recipe, which has ${foreign.name} in it`, this.#folder);
+    if (foreign !== undefined)
+      throw badArgument(`this is the folder of another recipe, which has ${foreign.name} in it`, this.#folder);
     return { names: membersAmong(found.children), folder: found.stat };
   }
 
   async #hasVersion(version: number, signal: AbortSignal): Promise<boolean> {
-    return (await steadily(this.#session, signal, () => this.#session.exists(this.#folder, { signal })))?.version === version;
+    return (
+      (await steadily(this.#session, signal, () => this.#session.exists(this.#folder, { signal })))?.version === version
+    );
   }
 
   #stats(names: readonly string[], signal: AbortSignal): ReturnType<typeof childStats<{ readonly name: string }>> {
@@ -179,7 +189,8 @@ export class Gathering {
       await unlessGivenUp(this.#session, undefined, this.#session.multi(operations, { signal }));
       return true;
     } catch (error) {
-      const hasChanged = error instanceof ZabError && ['NO_NODE', 'NODE_EXISTS', 'BAD_VERSION', 'CONNECTION_LOSS'].includes(error.code);
+      const hasChanged =
+        error instanceof ZabError && ['NO_NODE', 'NODE_EXISTS', 'BAD_VERSION', 'CONNECTION_LOSS'].includes(error.code);
       if (!hasChanged) throw error;
       return false;
     }

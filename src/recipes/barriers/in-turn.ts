@@ -10,7 +10,9 @@ export function inTurn<T>(session: Session, path: string, signal: AbortSignal, w
   const paths = getOrAdd(tails, session, () => new Map<string, Promise<unknown>>());
   const earlier = paths.get(path);
   const result = earlier === undefined ? work() : until(signal, earlier).then(work);
-  const tail: Promise<unknown> = Promise.allSettled([earlier, result]).then(() => paths.get(path) === tail && paths.delete(path));
+  const tail: Promise<unknown> = Promise.allSettled([earlier, result]).then(
+    () => paths.get(path) === tail && paths.delete(path),
+  );
   paths.set(path, tail);
   return result;
 }

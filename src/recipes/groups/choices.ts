@@ -28,7 +28,10 @@ function indexAfter(instances: readonly ServiceInstance[], id: string): number {
 function inTurn<Payload>(random: Random): Choice<Payload> {
   let last: string | undefined;
   return (instances) => {
-    const next = last === undefined ? randomly<Payload>(random)(instances) : (instances[indexAfter(instances, last)] ?? instances[0]);
+    const next =
+      last === undefined
+        ? randomly<Payload>(random)(instances)
+        : (instances[indexAfter(instances, last)] ?? instances[0]);
     last = next.id;
     return next;
   };

@@ -119,7 +119,12 @@ export class Claim {
   /** Whether the znode of another session may be deleted. Throws if it is of no session. */
   #mayReplace({ ephemeralOwner }: Stat): boolean {
     if (ephemeralOwner.isZero()) {
-      throw new ZabError('NODE_EXISTS', `NODE_EXISTS: ${this.path} is there and belongs to no session`, 'not-done', this.path);
+      throw new ZabError(
+        'NODE_EXISTS',
+        `NODE_EXISTS: ${this.path} is there and belongs to no session`,
+        'not-done',
+        this.path,
+      );
     }
     return this.#accepted === undefined || this.#makers.has(String(ephemeralOwner));
   }
@@ -157,4 +162,7 @@ function contentOf(data: DataInput): Content {
 
 /** The ensemble does not take the data. */
 const isRefusal = (error: unknown, session: Session): boolean =>
-  error instanceof ZabError && error.outcome === 'not-done' && error.code !== 'CONNECTION_LOSS' && session.state === 'connected';
+  error instanceof ZabError &&
+  error.outcome === 'not-done' &&
+  error.code !== 'CONNECTION_LOSS' &&
+  session.state === 'connected';

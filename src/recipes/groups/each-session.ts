@@ -48,7 +48,8 @@ export async function inEachSession(
 }
 
 /** Whether an error says that the session is ending, or goes on at another handle. */
-export const isEnding = (error: unknown): boolean => hasCode(error, 'SESSION_EXPIRED') || hasCode(error, 'SESSION_MOVED');
+export const isEnding = (error: unknown): boolean =>
+  hasCode(error, 'SESSION_EXPIRED') || hasCode(error, 'SESSION_MOVED');
 
 /** Whether an error says that a reply was over `maxReplyBytes`. */
 export const isTooLong = (error: unknown): boolean => hasCode(error, 'MARSHALLING_ERROR');

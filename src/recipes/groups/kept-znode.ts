@@ -28,7 +28,10 @@ export interface RegistrationEvents {
   state: [state: RegistrationState, reason: unknown];
   /** The ensemble has refused the entry. It is tried again every second. */
   failed: [error: unknown];
-  /** A listener of another event has thrown, or its promise was rejected. Without a listener of this event the console tells of it. */
+  /**
+   * A listener of another event has thrown, or its promise was rejected. Without a listener of this event the console
+   * tells of it.
+   */
   listenerError: [error: unknown, listener: string];
 }
 
@@ -84,7 +87,12 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
   }
 
   get #subject(): Subject {
-    return { clock: this.#clock, source: this.#source, path: this.#claim.path || this.#place, cause: () => this.#reason };
+    return {
+      clock: this.#clock,
+      source: this.#source,
+      path: this.#claim.path || this.#place,
+      cause: () => this.#reason,
+    };
   }
 
   /**
@@ -92,7 +100,9 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
    * there: with SESSION_EXPIRED when a session has ended that no other one follows.
    */
   ready(options?: WaitOptions): Promise<void> {
-    return within(this.#subject, options, ({ signal }) => this.#waiters.when(() => this.#state === 'registered', signal));
+    return within(this.#subject, options, ({ signal }) =>
+      this.#waiters.when(() => this.#state === 'registered', signal),
+    );
   }
 
   /** Removes the entry. Resolves when it is gone, or when the session has been suspended for its timeout. */
@@ -122,8 +132,15 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
         return this.#waiters.when(() => this.#claim.isWritten && this.#state === 'registered', signal);
       });
     } catch (error) {
-      if (!isWanted || !(error instanceof ZabError) || !(error.code === 'ABORTED' || error.code === 'OPERATION_TIMEOUT')) throw error;
-      throw new ZabError(error.code, `${error.message}; the data may still be written`, 'unknown', this.#claim.path, { cause: error });
+      if (
+        !isWanted ||
+        !(error instanceof ZabError) ||
+        !(error.code === 'ABORTED' || error.code === 'OPERATION_TIMEOUT')
+      )
+        throw error;
+      throw new ZabError(error.code, `${error.message}; the data may still be written`, 'unknown', this.#claim.path, {
+        cause: error,
+      });
     }
   }
 
@@ -173,7 +190,10 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
           this.#become('registered');
           stopDoubt = onDoubt(session, claim.path, (reason) => this.#doubt(reason));
         } else
-          this.#become('absent', new ZabError('NODE_EXISTS', `NODE_EXISTS: another session has ${claim.path}`, 'not-done', claim.path));
+          this.#become(
+            'absent',
+            new ZabError('NODE_EXISTS', `NODE_EXISTS: another session has ${claim.path}`, 'not-done', claim.path),
+          );
         await this.#change(session, isThere, this.#wake.signal);
       }
     } finally {
@@ -194,7 +214,12 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
     const closing = this.#closing.signal;
     const either = firstOf([closing, wake]);
     try {
-      await znodeWhen(session, path, (znode) => (isThere ? !isOf(session, znode?.stat ?? null) : znode === null), either.signal);
+      await znodeWhen(
+        session,
+        path,
+        (znode) => (isThere ? !isOf(session, znode?.stat ?? null) : znode === null),
+        either.signal,
+      );
       if (isThere) this.#become('absent', new ZabError('NO_NODE', `NO_NODE: ${path} was deleted`, 'not-done', path));
     } catch (error) {
       if (closing.aborted || !wake.aborted) throw error;

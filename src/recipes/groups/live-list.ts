@@ -20,7 +20,10 @@ export interface LiveListEvents<Item> {
   unreadable: [path: string, error: unknown];
   /** The folder cannot be read. It is tried again every second, or every minute if its list is over `maxReplyBytes`. */
   failed: [error: unknown];
-  /** A listener of another event has thrown, or its promise was rejected. Without a listener of this event the console tells of it. */
+  /**
+   * A listener of another event has thrown, or its promise was rejected. Without a listener of this event the console
+   * tells of it.
+   */
   listenerError: [error: unknown, listener: string];
 }
 
@@ -56,7 +59,9 @@ export abstract class LiveList<Item extends { readonly id: string }>
     this.#done = this.#run(source);
   }
 
-  /** What a znode stands for. Undefined for one that does not belong in the list. Throws for one that cannot be read. */
+  /**
+   * What a znode stands for. Undefined for one that does not belong in the list. Throws for one that cannot be read.
+   */
   protected abstract read(name: string, znode: ZnodeData): Item | undefined;
 
   /** The list as it was read last. */
@@ -73,15 +78,23 @@ export abstract class LiveList<Item extends { readonly id: string }>
    * Resolves to the list as soon as it is current and `accept` takes it. Rejects when the folder may
    * not be read, and with SESSION_EXPIRED when a session has ended that no other one follows.
    */
-  async when(accept: (items: readonly Item[]) => boolean | Promise<boolean>, options?: WaitOptions): Promise<readonly Item[]> {
+  async when(
+    accept: (items: readonly Item[]) => boolean | Promise<boolean>,
+    options?: WaitOptions,
+  ): Promise<readonly Item[]> {
     if (typeof accept !== 'function') throw badArgument('the condition must be a function');
-    const cause = (): unknown => this.#failure ?? (this.isCurrent ? `the list has ${this.#items.length} entries` : undefined);
-    return within({ clock: this.clock, source: this.#source, path: this.folder, cause }, options, async ({ signal }) => {
-      // The condition is called from here, so that it runs in the async context of this call.
-      for (let items = await this.#next(null, signal); ; items = await this.#next(items, signal)) {
-        if (await until(signal, Promise.resolve(accept(items)))) return items;
-      }
-    });
+    const cause = (): unknown =>
+      this.#failure ?? (this.isCurrent ? `the list has ${this.#items.length} entries` : undefined);
+    return within(
+      { clock: this.clock, source: this.#source, path: this.folder, cause },
+      options,
+      async ({ signal }) => {
+        // The condition is called from here, so that it runs in the async context of this call.
+        for (let items = await this.#next(null, signal); ; items = await this.#next(items, signal)) {
+          if (await until(signal, Promise.resolve(accept(items)))) return items;
+        }
+      },
+    );
   }
 
   /** Resolves to the current list as soon as it is not `seen`. */
@@ -118,7 +131,9 @@ export abstract class LiveList<Item extends { readonly id: string }>
       },
     });
     this.#isWhole = false;
-    this.#waiters.end(signal.aborted ? new ZabError('ABORTED', `ABORTED: the list of ${this.folder} was closed`) : reason);
+    this.#waiters.end(
+      signal.aborted ? new ZabError('ABORTED', `ABORTED: the list of ${this.folder} was closed`) : reason,
+    );
   }
 
   async #follow(session: Session): Promise<never> {

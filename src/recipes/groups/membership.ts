@@ -23,7 +23,12 @@ export interface MembershipOptions extends RegistrationOptions {
 export class Membership extends KeptZnode {
   readonly id: string;
 
-  constructor(source: Session | KeptSession, path: string, id: string, { data, layout, clock = systemClock() }: MembershipOptions = {}) {
+  constructor(
+    source: Session | KeptSession,
+    path: string,
+    id: string,
+    { data, layout, clock = systemClock() }: MembershipOptions = {},
+  ) {
     const { nameOf, isIdData, hasContainers } = memberLayoutOf(layout);
     if (typeof id !== 'string') throw badArgument(`the id must be a string, not ${show(id)}`);
     if (isIdData && data !== undefined) throw badArgument('a member in the layout kazoo has an id and no other data');

@@ -42,23 +42,30 @@ export function encodeInstance(instance: ServiceInstance): string {
       throw badArgument(`the ${field} must be a whole number from 0 to 65535, not ${show(value)}`);
     }
   }
-  if (address !== null && typeof address !== 'string') throw badArgument(`the address must be a string, not ${show(address)}`);
+  if (address !== null && typeof address !== 'string')
+    throw badArgument(`the address must be a string, not ${show(address)}`);
   const stored = { name, id, address, port, sslPort, payload, registrationTimeUTC, serviceType };
   const parts = uriSpec === null ? null : { parts: uriParts(uriSpec) };
   try {
     return JSON.stringify({ ...stored, uriSpec: parts, ...(enabled ? {} : { enabled }) });
   } catch (error) {
-    throw badArgument(`the payload cannot be written as JSON: ${error instanceof Error ? error.message : String(error)}`);
+    throw badArgument(
+      `the payload cannot be written as JSON: ${error instanceof Error ? error.message : String(error)}`,
+    );
   }
 }
 
 /** Throws when the data is not that of an instance. `Payload` is what registrations put there. */
-export function decodeInstance<Payload>(service: string, znodeName: string, znode: ZnodeData): ServiceInstance<Payload> {
+export function decodeInstance<Payload>(
+  service: string,
+  znodeName: string,
+  znode: ZnodeData,
+): ServiceInstance<Payload> {
   const stored = znode.json();
-  if (typeof stored !== 'object' || stored === null || Array.isArray(stored)) throw new TypeError('the data is no ServiceInstance');
-  const { name, id, address, port, sslPort, payload, registrationTimeUTC, serviceType, uriSpec, enabled } = stored as Partial<
-    Omit<ServiceInstance<Payload>, 'uriSpec'> & { uriSpec: { parts?: readonly UriPart[] } | null }
-  >;
+  if (typeof stored !== 'object' || stored === null || Array.isArray(stored))
+    throw new TypeError('the data is no ServiceInstance');
+  const { name, id, address, port, sslPort, payload, registrationTimeUTC, serviceType, uriSpec, enabled } =
+    stored as Partial<Omit<ServiceInstance<Payload>, 'uriSpec'> & { uriSpec: { parts?: readonly UriPart[] } | null }>;
   return {
     name: name ?? service,
     id: id ?? znodeName,

@@ -27,9 +27,17 @@ export class ServiceInstances<Payload = unknown> extends LiveList<ServiceInstanc
   /** Until when instances are avoided, by the clock. */
   readonly #avoided = new Map<string, number>();
   /** Those that can be chosen, for as long as the list is `of` and the same ones are avoided. */
-  #eligible: { readonly of: readonly ServiceInstance<Payload>[]; readonly instances: readonly ServiceInstance<Payload>[] } | null = null;
+  #eligible: {
+    readonly of: readonly ServiceInstance<Payload>[];
+    readonly instances: readonly ServiceInstance<Payload>[];
+  } | null = null;
 
-  constructor(source: Session | KeptSession, basePath: string, name: string, options: ServiceInstancesOptions<Payload> = {}) {
+  constructor(
+    source: Session | KeptSession,
+    basePath: string,
+    name: string,
+    options: ServiceInstancesOptions<Payload> = {},
+  ) {
     const choice = choiceOf(options.choice ?? 'round-robin', options.random ?? systemRandom());
     super(source, inFolder(basePath, checkedName('name', name)), options.clock);
     this.name = name;
@@ -57,9 +65,12 @@ export class ServiceInstances<Payload = unknown> extends LiveList<ServiceInstanc
     return instances.length === 0 ? undefined : this.#choice(instances);
   }
 
-  /** Chooses others for so many ms, because this instance has failed. One that registers anew is not avoided any more. */
+  /**
+   * Chooses others for so many ms, because this instance has failed. One that registers anew is not avoided any more.
+   */
   avoid(instance: ServiceInstance<Payload>, ms: number = AVOIDED): void {
-    if (!(typeof ms === 'number' && ms >= 0)) throw badArgument(`the time must be a number of ms from 0, not ${show(ms)}`);
+    if (!(typeof ms === 'number' && ms >= 0))
+      throw badArgument(`the time must be a number of ms from 0, not ${show(ms)}`);
     this.#avoided.set(keyOf(instance), this.clock.now() + ms);
     this.#eligible = null;
   }

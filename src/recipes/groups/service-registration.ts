@@ -60,12 +60,16 @@ export class ServiceRegistration<Payload = unknown> extends KeptZnode {
 }
 
 /** A deep copy of an instance that was encoded without an error. The next update stores it again. */
-const copyOf = <Payload>(instance: ServiceInstance<Payload>): ServiceInstance<Payload> => JSON.parse(JSON.stringify(instance));
+const copyOf = <Payload>(instance: ServiceInstance<Payload>): ServiceInstance<Payload> =>
+  JSON.parse(JSON.stringify(instance));
 
 const NO_DETAILS = { address: null, port: null, sslPort: null, payload: null, uriSpec: null, enabled: true };
 
 /** The details with these changes. What is undefined stays as it is. */
-function changed<Payload>(details: Required<ServiceDetails<Payload>>, changes: ServiceDetails<Payload>): Required<ServiceDetails<Payload>> {
+function changed<Payload>(
+  details: Required<ServiceDetails<Payload>>,
+  changes: ServiceDetails<Payload>,
+): Required<ServiceDetails<Payload>> {
   const {
     address = details.address,
     port = details.port,

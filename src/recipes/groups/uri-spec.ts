@@ -23,11 +23,15 @@ export function uriParts(spec: string): UriPart[] {
 /** The text that {@link uriParts} makes these of. */
 export const uriSpecOf = (parts: readonly UriPart[]): string =>
   parts
-    .map(({ value, variable }) => (variable ? `{${value}}` : value.replaceAll(/[{}]/g, (brace) => (brace === '{' ? '{[}' : '{]}'))))
+    .map(({ value, variable }) =>
+      variable ? `{${value}}` : value.replaceAll(/[{}]/g, (brace) => (brace === '{' ? '{[}' : '{]}')),
+    )
     .join('');
 
 /** The URI with the fields filled in. Unknown ones are left out, as Curator does. */
 export const buildUri = (spec: string, fields: Readonly<Record<string, unknown>>): string =>
   uriParts(spec)
-    .map(({ value, variable }) => (variable ? String(BRACES[value] ?? (Object.hasOwn(fields, value) ? (fields[value] ?? '') : '')) : value))
+    .map(({ value, variable }) =>
+      variable ? String(BRACES[value] ?? (Object.hasOwn(fields, value) ? (fields[value] ?? '') : '')) : value,
+    )
     .join('');

@@ -18,7 +18,8 @@ export abstract class Acquirable<H extends Held = Hold> {
 
   /** `path` is for errors. */
   protected constructor(source: Session | KeptSession, clock: Clock = systemClock(), path?: string) {
-    if (typeof source?.on !== 'function') throw new ZabError('BAD_ARGUMENTS', 'BAD_ARGUMENTS: the first argument must be a session');
+    if (typeof source?.on !== 'function')
+      throw new ZabError('BAD_ARGUMENTS', 'BAD_ARGUMENTS: the first argument must be a session');
     this.source = source;
     this.clock = clock;
     this.#path = path;
@@ -59,15 +60,27 @@ export abstract class Acquirable<H extends Held = Hold> {
   protected abstract list(session: Session, signal: AbortSignal): Promise<Contender[]>;
 
   /** Gets a hold in one session. Undefined is only for those who are not `patient`. */
-  protected abstract enter(session: Session, signal: AbortSignal, isPatient: boolean, report?: Report): Promise<H | undefined>;
+  protected abstract enter(
+    session: Session,
+    signal: AbortSignal,
+    isPatient: boolean,
+    report?: Report,
+  ): Promise<H | undefined>;
 
   /** Waits within the limits, and calls `use` with a hold whose signal is clear at that moment. */
-  async #take<T>(options: WaitOptions | undefined, isPatient: boolean, use: (hold: H | undefined) => T | Promise<T>): Promise<T> {
+  async #take<T>(
+    options: WaitOptions | undefined,
+    isPatient: boolean,
+    use: (hold: H | undefined) => T | Promise<T>,
+  ): Promise<T> {
     let cause: (() => string) | undefined;
     const report: Report = (latest) => {
       cause = latest;
     };
-    const wait = new Wait({ clock: this.clock, source: this.source, path: this.#path, cause: () => cause?.() }, options);
+    const wait = new Wait(
+      { clock: this.clock, source: this.source, path: this.#path, cause: () => cause?.() },
+      options,
+    );
     let hold: H | undefined;
     try {
       for (;;) {

@@ -64,7 +64,9 @@ export async function readAll(
 ): Promise<(readonly [name: string, znode: ZnodeData])[]> {
   const found: (readonly [string, ZnodeData])[] = [];
   const read = async (name: string): Promise<void> => {
-    const znode = await unlessMissing(steadily(session, signal, () => session.getData(inFolder(folder, name), { signal })));
+    const znode = await unlessMissing(
+      steadily(session, signal, () => session.getData(inFolder(folder, name), { signal })),
+    );
     if (znode !== undefined) found.push([name, znode]);
   };
   for (let at = 0; at < names.length; at += BATCH) await Promise.all(names.slice(at, at + BATCH).map(read));

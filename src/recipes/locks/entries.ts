@@ -36,7 +36,8 @@ export function entryOf(name: string): LineEntry | undefined {
   return sequence > CEILING ? undefined : { name, stem: name.slice(0, -DIGITS), sequence };
 }
 
-export const hasMark = ({ stem }: LineEntry, marks: readonly string[]): boolean => marks.some((mark) => stem.endsWith(mark));
+export const hasMark = ({ stem }: LineEntry, marks: readonly string[]): boolean =>
+  marks.some((mark) => stem.endsWith(mark));
 
 /** The order of a line. */
 export const compare = (a: LineEntry, b: LineEntry): number =>
@@ -53,4 +54,5 @@ const OF_KAZOO = /(?:^|\/)[\da-f]{32}[^/]+$/;
  * Tells an entry from a directory that is named like one. Entries are ephemeral, except for those of
  * kazoo's `acquire(ephemeral=False)`, which unlike a directory have never had a child.
  */
-export const isEntry = (name: string, stat: Stat): boolean => isEphemeral(stat) || (OF_KAZOO.test(name) && stat.cversion === 0);
+export const isEntry = (name: string, stat: Stat): boolean =>
+  isEphemeral(stat) || (OF_KAZOO.test(name) && stat.cversion === 0);

@@ -24,7 +24,9 @@ export const handingOver = (place: string): MultiOperation[] => [
   { type: 'delete', path: place },
 ];
 
-/** Does so, however often the connection is lost. Resolves when the place is gone, also because its session has ended. */
+/**
+ * Does so, however often the connection is lost. Resolves when the place is gone, also because its session has ended.
+ */
 export async function handOver(session: Session, place: string): Promise<void> {
   try {
     await steadily(session, undefined, () => session.multi(handingOver(place)));

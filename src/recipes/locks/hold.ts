@@ -20,7 +20,9 @@ export interface Held extends AsyncDisposable {
   readonly signal: AbortSignal;
   /** Aborted when the hold is over for certain. After a short loss of the connection it may go on. */
   readonly lost: AbortSignal;
-  /** Lets the next one have it. Resolves when that is certain, or when the session has been suspended for its timeout. */
+  /**
+   * Lets the next one have it. Resolves when that is certain, or when the session has been suspended for its timeout.
+   */
   release(): Promise<void>;
 }
 

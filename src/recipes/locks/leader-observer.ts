@@ -13,7 +13,8 @@ export interface Leadership {
   readonly isCurrent: boolean;
 }
 
-const isSame = (a: Contender | undefined, b: Contender | undefined): boolean => (a && b ? a.token.equals(b.token) : a === b);
+const isSame = (a: Contender | undefined, b: Contender | undefined): boolean =>
+  a && b ? a.token.equals(b.token) : a === b;
 
 /** Follows the leader of an election for one consumer, across reconnects and sessions. */
 export class LeaderObserver {
@@ -34,7 +35,9 @@ export class LeaderObserver {
     const subject = { clock: this.#clock, source: this.#source, path: this.#path };
     for (let last: Leadership | undefined; ; ) {
       try {
-        last = await within(subject, { signal, timeout: last ? undefined : timeout }, (wait) => this.#next(last, wait.signal));
+        last = await within(subject, { signal, timeout: last ? undefined : timeout }, (wait) =>
+          this.#next(last, wait.signal),
+        );
       } catch (error) {
         if (!signal?.aborted) throw error;
       }
@@ -46,7 +49,8 @@ export class LeaderObserver {
   /** Resolves to the first state that differs from `last`. */
   async #next(last: Leadership | undefined, signal: AbortSignal): Promise<Leadership> {
     for (;;) {
-      if (last?.isCurrent && this.#succession?.session.state !== 'connected') return Object.freeze({ ...last, isCurrent: false });
+      if (last?.isCurrent && this.#succession?.session.state !== 'connected')
+        return Object.freeze({ ...last, isCurrent: false });
       const session = await sessionOf(this.#source, signal);
       const interruption = new AbortController();
       const either = firstOf([signal, interruption.signal]);
@@ -63,7 +67,11 @@ export class LeaderObserver {
     }
   }
 
-  async #nextLeader(session: Session, last: Leadership | undefined, signal: AbortSignal): Promise<Contender | undefined> {
+  async #nextLeader(
+    session: Session,
+    last: Leadership | undefined,
+    signal: AbortSignal,
+  ): Promise<Contender | undefined> {
     if (this.#succession?.session !== session) this.#succession = new Succession(session, this.#path, this.#mark);
     // The server may be behind, and show a leader whose term is long over.
     if (!last?.isCurrent) await steadily(session, signal, () => session.sync(this.#path, { signal }));

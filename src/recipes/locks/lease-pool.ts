@@ -49,7 +49,12 @@ export class LeasePool {
       if (znode !== undefined) {
         const known = Number.parseInt(znode.text(), 10);
         if (Number.isNaN(known) || known === this.#limit) return;
-        throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS: the limit of ${path} is ${known}, not ${limit}`, 'not-done', path);
+        throw new ZabError(
+          'BAD_ARGUMENTS',
+          `BAD_ARGUMENTS: the limit of ${path} is ${known}, not ${limit}`,
+          'not-done',
+          path,
+        );
       }
       await makeFolder(session, path, signal, limit);
     }
@@ -110,7 +115,9 @@ export class LeasePool {
 
   /** The oldest comes first. */
   async holders(session: Session, signal: AbortSignal): Promise<Contender[]> {
-    const names = (await namesIn(session, this.#folder, signal)).filter((name) => !this.#isKazoo || KAZOO_LEASE.test(name));
+    const names = (await namesIn(session, this.#folder, signal)).filter(
+      (name) => !this.#isKazoo || KAZOO_LEASE.test(name),
+    );
     const znodes = await readAll(session, this.#folder, names, signal);
     return znodes.filter(([, { stat }]) => isEphemeral(stat)).map(([, znode]) => contenderOf(znode, true));
   }

@@ -89,7 +89,9 @@ export class Place implements OwnZnode {
     const create = (parents?: readonly MultiOperation[]): Promise<OwnZnode> =>
       createOnce(session, inFolder(folder, prefix), data, { mode: 'ephemeralSequential', parents }, signal, sent);
     try {
-      const own = await (hasContainers ? inContainers(session, folder, create, 'data') : inMadeFolder(session, folder, create, signal));
+      const own = await (hasContainers
+        ? inContainers(session, folder, create, 'data')
+        : inMadeFolder(session, folder, create, signal));
       return new Place(session, own, line, since);
     } catch (error) {
       line.leave();
@@ -108,7 +110,13 @@ export class Place implements OwnZnode {
    * `family` has the marks of all entries that may stand in this line. Rejects with a `DeletedError`
    * when somebody deletes the znode.
    */
-  async turn(kind: EntryKind, family: readonly string[], signal?: AbortSignal, isPatient = true, report?: Report): Promise<boolean> {
+  async turn(
+    kind: EntryKind,
+    family: readonly string[],
+    signal?: AbortSignal,
+    isPatient = true,
+    report?: Report,
+  ): Promise<boolean> {
     this.#isExclusive = family.every((mark) => kind.waitsFor.includes(mark));
     const neighbour = this.#line.tail;
     const { presence } = this;
@@ -153,7 +161,8 @@ export class Place implements OwnZnode {
     report?.(() => 'waiting behind a writer');
     // If the other reader still exists, the directory was not replaced between the two.
     return (
-      (await until(signal, hasTurn)) && (await znodeWhen(this.#session, inFolder(this.#folder, entry.name), () => true, signal)) !== null
+      (await until(signal, hasTurn)) &&
+      (await znodeWhen(this.#session, inFolder(this.#folder, entry.name), () => true, signal)) !== null
     );
   }
 
@@ -174,13 +183,22 @@ export class Place implements OwnZnode {
    * Apart from `#advance`, which would keep the listing in memory while it waits. With `mayGuess` the
    * result may be gone already or be a directory, which saves a request.
    */
-  async #predecessor({ kind, family, signal }: Turn, floor: LineEntry | undefined, mayGuess: boolean): Promise<Predecessor | undefined> {
+  async #predecessor(
+    { kind, family, signal }: Turn,
+    floor: LineEntry | undefined,
+    mayGuess: boolean,
+  ): Promise<Predecessor | undefined> {
     const blockers = (await this.#look(family, signal)).select(kind.waitsFor);
     const [nearest, second] = blockers.before(this.#entry, floor);
     if (nearest === undefined) return undefined;
     if (mayGuess && GENERATED.test(nearest.name)) return { name: nearest.name, isOnly: second === undefined };
     this.#mustTell = this.#isExclusive;
-    for await (const [{ name, index }, stat] of childStats(this.#session, this.#folder, blockers.before(this.#entry, floor), signal)) {
+    for await (const [{ name, index }, stat] of childStats(
+      this.#session,
+      this.#folder,
+      blockers.before(this.#entry, floor),
+      signal,
+    )) {
       if (stat !== null && isEntry(name, stat)) return { name, isOnly: second === undefined };
       blockers.drop(index);
     }

@@ -90,20 +90,29 @@ export class Listing {
       if (entry !== undefined) (entry.sequence === CEILING ? tied : entries).push(entry);
     }
     if (tied.length > 0) {
-      for await (const [entry, stat] of childStats(session, folder, tied)) if (stat !== null) entries.push({ ...entry, czxid: stat.czxid });
+      for await (const [entry, stat] of childStats(session, folder, tied))
+        if (stat !== null) entries.push({ ...entry, czxid: stat.czxid });
     }
     return new Listing(session, folder, entries);
   }
 
   select(marks: readonly string[]): Selection {
-    return getOrAdd(this.#selections, marks.join('/'), () => new Selection(this.#entries.filter((entry) => hasMark(entry, marks))));
+    return getOrAdd(
+      this.#selections,
+      marks.join('/'),
+      () => new Selection(this.#entries.filter((entry) => hasMark(entry, marks))),
+    );
   }
 
   /** The head of the line, if it belongs to another recipe or layout than the one with these marks. */
   intruder(family: readonly string[]): Promise<LineEntry | undefined> {
     return getOrAdd(this.#intruders, family.join('/'), async () => {
       if (this.#entries.every((entry) => hasMark(entry, family) || !hasMark(entry, ALL_MARKS))) return undefined;
-      for await (const [entry, stat] of childStats(this.#session, this.#folder, this.select([...family, ...ALL_MARKS]).entries)) {
+      for await (const [entry, stat] of childStats(
+        this.#session,
+        this.#folder,
+        this.select([...family, ...ALL_MARKS]).entries,
+      )) {
         if (stat !== null && isEntry(entry.name, stat)) return hasMark(entry, family) ? undefined : entry;
       }
       return undefined;

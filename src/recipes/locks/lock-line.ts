@@ -38,7 +38,12 @@ export class LockLine {
   readonly #family: readonly string[];
 
   /** `kinds` are all that may stand in the line, `kind` among them. */
-  constructor(path: string, { label, layout, clock }: LockOptions, kind: EntryKind, kinds: readonly EntryKind[] = [kind]) {
+  constructor(
+    path: string,
+    { label, layout, clock }: LockOptions,
+    kind: EntryKind,
+    kinds: readonly EntryKind[] = [kind],
+  ) {
     this.path = checkedPath(path);
     // Curator fails to list contenders when one of them has null for its data.
     this.#label = copyOfData(label ?? '');

@@ -13,12 +13,23 @@ export class LineLock extends Acquirable {
   readonly #line: LockLine;
 
   /** `kinds` are all that may stand in the line, `kind` among them. */
-  constructor(source: Session | KeptSession, path: string, options: LockOptions, kind: EntryKind, kinds?: readonly EntryKind[]) {
+  constructor(
+    source: Session | KeptSession,
+    path: string,
+    options: LockOptions,
+    kind: EntryKind,
+    kinds?: readonly EntryKind[],
+  ) {
     super(source, options.clock, path);
     this.#line = new LockLine(path, options, kind, kinds);
   }
 
-  protected async enter(session: Session, signal: AbortSignal, isPatient: boolean, report?: Report): Promise<Hold | undefined> {
+  protected async enter(
+    session: Session,
+    signal: AbortSignal,
+    isPatient: boolean,
+    report?: Report,
+  ): Promise<Hold | undefined> {
     const place = await this.#line.take(session, signal, isPatient, report);
     return place && new ZnodeHold(session, place, () => place.release());
   }

@@ -27,16 +27,23 @@ export class MultiLock extends Acquirable<MultiHold> {
   constructor(source: Session | KeptSession, paths: readonly string[], options: LockOptions = {}) {
     super(source, checkedOptions(options).clock, Array.isArray(paths) ? paths[0] : undefined);
     const checked = checkedOptions(options);
-    if (!Array.isArray(paths) || paths.length === 0) throw new ZabError('BAD_ARGUMENTS', 'BAD_ARGUMENTS: there must be a list of paths');
+    if (!Array.isArray(paths) || paths.length === 0)
+      throw new ZabError('BAD_ARGUMENTS', 'BAD_ARGUMENTS: there must be a list of paths');
     const sorted = [...paths].sort();
     const twice = sorted.find((path, i) => path === sorted[i - 1]);
-    if (twice !== undefined) throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS: ${twice} is there twice`, 'not-done', twice);
+    if (twice !== undefined)
+      throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS: ${twice} is there twice`, 'not-done', twice);
     const { lock } = layoutOf(checked.layout);
     this.#lines = sorted.map((path) => new LockLine(path, checked, lock));
   }
 
   /** The holds begin together at the end, so a lost connection during the wait puts none of them in doubt. */
-  protected async enter(session: Session, signal: AbortSignal, isPatient: boolean, report?: Report): Promise<MultiHold | undefined> {
+  protected async enter(
+    session: Session,
+    signal: AbortSignal,
+    isPatient: boolean,
+    report?: Report,
+  ): Promise<MultiHold | undefined> {
     const places: Place[] = [];
     const passAll = (): Promise<unknown> => Promise.all(places.map((place) => place.pass()));
     // If a place is deleted all are given up: taking it again while later locks are held could deadlock.
@@ -52,7 +59,11 @@ export class MultiLock extends Acquirable<MultiHold> {
       if (await takeRest(signal)) {
         do for (const { presence } of places) await presence.confirm(signal);
         while (!places.every(({ presence }) => presence.isCertain));
-        return new AllHolds(new Map(places.map((place, i) => [this.#lines[i].path, new ZnodeHold(session, place, () => place.release())])));
+        return new AllHolds(
+          new Map(
+            places.map((place, i) => [this.#lines[i].path, new ZnodeHold(session, place, () => place.release())]),
+          ),
+        );
       }
     } catch (error) {
       passAll().catch(() => {});

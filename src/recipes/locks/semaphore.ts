@@ -26,7 +26,12 @@ export class Semaphore extends Acquirable {
   constructor(source: Session | KeptSession, path: string, limit: number, options: LockOptions = {}) {
     super(source, checkedOptions(options).clock, path);
     if (!Number.isInteger(limit) || limit < 1) {
-      throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS: the limit must be a whole number from 1, not ${String(limit)}`, 'not-done', path);
+      throw new ZabError(
+        'BAD_ARGUMENTS',
+        `BAD_ARGUMENTS: the limit must be a whole number from 1, not ${String(limit)}`,
+        'not-done',
+        path,
+      );
     }
     const checked = checkedOptions(options);
     const line = checked.layout === 'kazoo' ? `${checkedPath(path)}-__lock__` : inFolder(checkedPath(path), 'locks');
@@ -35,9 +40,16 @@ export class Semaphore extends Acquirable {
     this.#pool = new LeasePool(path, limit, checked);
   }
 
-  protected async enter(session: Session, signal: AbortSignal, isPatient: boolean, report?: Report): Promise<Hold | undefined> {
+  protected async enter(
+    session: Session,
+    signal: AbortSignal,
+    isPatient: boolean,
+    report?: Report,
+  ): Promise<Hold | undefined> {
     await this.#pool.agree(session, signal);
-    const place = isPatient ? await this.#line.take(session, signal, true, report) : await this.#takeUnlessFull(session, signal);
+    const place = isPatient
+      ? await this.#line.take(session, signal, true, report)
+      : await this.#takeUnlessFull(session, signal);
     if (place === undefined) return undefined;
     try {
       if (isPatient) {

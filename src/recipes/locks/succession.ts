@@ -51,7 +51,8 @@ export class Succession {
       const entry = entryOf(name);
       return entry !== undefined && hasMark(entry, this.#marks) && !this.#directories.has(name);
     };
-    if ((await childrenWhen(this.session, this.#folder, (names) => names?.some(isCandidate) ?? true, signal)) !== null) return;
+    if ((await childrenWhen(this.session, this.#folder, (names) => names?.some(isCandidate) ?? true, signal)) !== null)
+      return;
     using created = new Sentinel(this.session, this.#folder);
     if ((await created.look(signal)) === null) await created.next(signal);
   }

@@ -140,7 +140,11 @@ export class CopiedMirror extends MirrorView implements FollowerHost {
   /** Nothing is followed from now on. The last state stays. */
   #finish(error: unknown): void {
     if (this.#end !== null) return;
-    const end = this.#closing.signal.aborted ? closed(this.path) : error instanceof ZabError ? error : broken(this.path, error);
+    const end = this.#closing.signal.aborted
+      ? closed(this.path)
+      : error instanceof ZabError
+        ? error
+        : broken(this.path, error);
     this.#end = end;
     this.#ready.fail(() => end);
     this.tree.stop(() => end);
@@ -164,7 +168,9 @@ export class CopiedMirror extends MirrorView implements FollowerHost {
 }
 
 const broken = (path: string, cause: unknown): ZabError =>
-  new ZabError('SYSTEM_ERROR', `SYSTEM_ERROR: the mirror of ${path} has ended because of an error`, 'not-done', path, { cause });
+  new ZabError('SYSTEM_ERROR', `SYSTEM_ERROR: the mirror of ${path} has ended because of an error`, 'not-done', path, {
+    cause,
+  });
 
 /** Resolves when the session is not connected. */
 function suspended(session: Session, signal: AbortSignal): Promise<void> {

@@ -184,7 +184,8 @@ export class SubtreeFollower {
     this.#looks.set(path, look);
     this.#reads++;
     try {
-      const { znode, names } = this.#readOptions === undefined ? await this.#read(path, lists) : await this.#readAndWatch(path);
+      const { znode, names } =
+        this.#readOptions === undefined ? await this.#read(path, lists) : await this.#readAndWatch(path);
       if (counts()) {
         this.#copy.found(path, znode);
         if (names !== undefined) this.#compare(path, names, lists);

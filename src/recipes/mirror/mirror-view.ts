@@ -27,7 +27,10 @@ export interface MirrorEvents {
    * `maxReplyBytes`: the mirror ends.
    */
   unreadable: [error: ZabError];
-  /** A listener of another event has thrown, or its promise was rejected. Without a listener of this event the console tells of it. */
+  /**
+   * A listener of another event has thrown, or its promise was rejected. Without a listener of this event the console
+   * tells of it.
+   */
   listenerError: [error: unknown, listener: string];
 }
 
@@ -49,7 +52,8 @@ export interface TreeMirror extends SubtreeReader, EventEmitter<MirrorEvents>, A
 }
 
 /** The error of a wait at a mirror that was closed. */
-export const closed = (path: string): ZabError => new ZabError('ABORTED', `ABORTED: the mirror of ${path} was closed`, 'not-done', path);
+export const closed = (path: string): ZabError =>
+  new ZabError('ABORTED', `ABORTED: the mirror of ${path} was closed`, 'not-done', path);
 
 export abstract class MirrorView extends GuardedEmitter<MirrorEvents> implements TreeMirror {
   readonly path: string;
@@ -116,6 +120,11 @@ export abstract class MirrorView extends GuardedEmitter<MirrorEvents> implements
   #inside(path: string): string {
     if (path === this.path || (typeof path === 'string' && path.startsWith(this.#prefix))) return path;
     if ((checkedPath(path) || '/') === this.path) return path;
-    throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS ${path}: the mirror has ${this.path} and what is below it`, 'not-done', path);
+    throw new ZabError(
+      'BAD_ARGUMENTS',
+      `BAD_ARGUMENTS ${path}: the mirror has ${this.path} and what is below it`,
+      'not-done',
+      path,
+    );
   }
 }

@@ -25,13 +25,20 @@ export interface MirrorOptions {
  * node of this process it is the node's own tree, without a copy. With a `KeptSession` it continues
  * after an expiry. With a plain session it ends with that.
  */
-export function mirrorTree(source: EnsembleNode | Session | KeptSession, path: string, options: MirrorOptions = {}): TreeMirror {
+export function mirrorTree(
+  source: EnsembleNode | Session | KeptSession,
+  path: string,
+  options: MirrorOptions = {},
+): TreeMirror {
   const { maxDelay = 1000, clock = systemClock() } = options;
   if (typeof source?.on !== 'function') {
     throw new ZabError('BAD_ARGUMENTS', 'BAD_ARGUMENTS: the first argument must be a node or a session');
   }
   if (!(typeof maxDelay === 'number' && maxDelay > 0)) {
-    throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS: maxDelay must be a number of ms above 0, not ${String(maxDelay)}`);
+    throw new ZabError(
+      'BAD_ARGUMENTS',
+      `BAD_ARGUMENTS: maxDelay must be a number of ms above 0, not ${String(maxDelay)}`,
+    );
   }
   return 'tree' in source ? new NodeMirror(source, path, clock) : new CopiedMirror(source, path, { clock, maxDelay });
 }

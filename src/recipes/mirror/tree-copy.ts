@@ -74,7 +74,8 @@ export class TreeCopy {
     this.#draft = new Map();
     for (const [path, znode] of draft) {
       const slot = this.#tree.table.find(path);
-      if (slot !== 0 && (znode === null || !zxidEquals(this.#tree.stat(slot).czxid, znode.stat.czxid))) this.#remove(slot, changes);
+      if (slot !== 0 && (znode === null || !zxidEquals(this.#tree.stat(slot).czxid, znode.stat.czxid)))
+        this.#remove(slot, changes);
     }
     for (const path of draft.keys()) this.#enter(path, draft, changes);
     const isFirst = this.#shown !== this.#tree;

@@ -45,7 +45,9 @@ export class Backlog {
   /** The backlog that the session is watching, or else `previous` if it is of this session, or a new one. */
   static of(place: Workplace, previous: Backlog | undefined): Backlog {
     const shared = watching.get(place.session)?.get(place.folders.entries);
-    return shared ?? (previous !== undefined && previous.#place.session === place.session ? previous : new Backlog(place));
+    return (
+      shared ?? (previous !== undefined && previous.#place.session === place.session ? previous : new Backlog(place))
+    );
   }
 
   /** How long a consumer may wait for a change before it calls `first` again, ms. */

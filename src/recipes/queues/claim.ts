@@ -122,16 +122,21 @@ export class Claim {
   async bury(failure: Failure): Promise<string> {
     const { folders } = this.place;
     const name = deadLetterName(this.entry.priority, this.token.toString());
-    await this.#move([{ type: 'create', path: inFolder(folders.setAside, name), data: this.data }, failureRecord(folders, name, failure)]);
+    await this.#move([
+      { type: 'create', path: inFolder(folders.setAside, name), data: this.data },
+      failureRecord(folders, name, failure),
+    ]);
     sweepFailures(this.place).catch(() => {});
     return name;
   }
 
   async #moveTo(directory: string, prefix: string, signal?: AbortSignal): Promise<void> {
     const path = inFolder(directory, prefix);
-    await this.#move([{ type: 'create', path, data: this.data, mode: 'persistentSequential' }], signal).catch((error: unknown) => {
-      throw explained(error, path);
-    });
+    await this.#move([{ type: 'create', path, data: this.data, mode: 'persistentSequential' }], signal).catch(
+      (error: unknown) => {
+        throw explained(error, path);
+      },
+    );
   }
 
   async #move(creates: readonly MultiOperation[], signal?: AbortSignal): Promise<void> {
@@ -150,7 +155,12 @@ export class Claim {
   }
 
   /** One transaction, in the generation of the element. `own` has the operations on the element and the claim. */
-  async #write(own: readonly MultiOperation[], others: readonly MultiOperation[], signal?: AbortSignal, done?: () => void): Promise<void> {
+  async #write(
+    own: readonly MultiOperation[],
+    others: readonly MultiOperation[],
+    signal?: AbortSignal,
+    done?: () => void,
+  ): Promise<void> {
     const guarded: MultiOperation[] = [{ type: 'check', path: this.#generation }, ...own];
     this.#isWriting = true;
     try {

@@ -81,7 +81,8 @@ export class Consumer {
       return () => {
         this.#requests.delete(request);
         const search = this.#search;
-        if (search?.requests.delete(request) && search.requests.size === 0 && signal.aborted) search.stop.abort(signal.reason);
+        if (search?.requests.delete(request) && search.requests.size === 0 && signal.aborted)
+          search.stop.abort(signal.reason);
       };
     });
   }

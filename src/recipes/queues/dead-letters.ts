@@ -64,7 +64,11 @@ export async function readDeadLetter(
 }
 
 /** Resolves to false if it is gone. */
-export async function retryDeadLetter(place: Workplace, { name, priority }: Entry, signal: AbortSignal): Promise<boolean> {
+export async function retryDeadLetter(
+  place: Workplace,
+  { name, priority }: Entry,
+  signal: AbortSignal,
+): Promise<boolean> {
   const wasThere = await enqueue(place, inFolder(place.folders.setAside, name), { priority, attempts: 0 }, signal);
   if (wasThere) forgetFailure(place, name);
   return wasThere;

@@ -42,7 +42,11 @@ export function patiently({ place }: Claim, stop: AbortSignal | undefined, clean
 }
 
 /** Runs a write whose outcome the caller must know. It is cancelled when {@link patiently} stops waiting. */
-export async function decided(claim: Claim, stop: AbortSignal | undefined, write: (signal: AbortSignal) => Promise<void>): Promise<void> {
+export async function decided(
+  claim: Claim,
+  stop: AbortSignal | undefined,
+  write: (signal: AbortSignal) => Promise<void>,
+): Promise<void> {
   const patience = new AbortController();
   const writing = write(patience.signal);
   await patiently(claim, stop, writing);
@@ -51,7 +55,8 @@ export async function decided(claim: Claim, stop: AbortSignal | undefined, write
     await writing;
   } catch (error) {
     if (!(error instanceof ZabError) || error.code !== 'ABORTED') throw error;
-    const result = error.outcome === 'unknown' ? 'the request was sent and may have been applied' : 'the element stays in the queue';
+    const result =
+      error.outcome === 'unknown' ? 'the request was sent and may have been applied' : 'the element stays in the queue';
     throw new ZabError(
       'CONNECTION_LOSS',
       `CONNECTION_LOSS ${claim.path}: the ensemble does not answer; ${result}`,
@@ -107,7 +112,9 @@ export class ElementDelivery<T> implements Delivery<T> {
     return this.#isOver;
   }
 
-  /** After the work: removes the element unless the work has ended the delivery, also by a call that it did not await. */
+  /**
+   * After the work: removes the element unless the work has ended the delivery, also by a call that it did not await.
+   */
   async finish(): Promise<void> {
     if (this.#ending !== undefined) await this.#ending;
     else if (!this.#isOver) await this.done();
@@ -161,7 +168,13 @@ export class ElementDelivery<T> implements Delivery<T> {
 
   async #end(how: () => Promise<void>): Promise<void> {
     if (this.lost.aborted) throw this.lost.reason;
-    if (this.#isOver) throw new ZabError('NO_NODE', `NO_NODE: this delivery of ${this.id} has ended`, 'not-done', this.#claim.takenPath);
+    if (this.#isOver)
+      throw new ZabError(
+        'NO_NODE',
+        `NO_NODE: this delivery of ${this.id} has ended`,
+        'not-done',
+        this.#claim.takenPath,
+      );
     this.#isOver = true;
     try {
       await (this.#ending = how());

@@ -45,9 +45,15 @@ export const failureRecord = (folders: QueueFolders, name: string, { attempts, e
 });
 
 /** Undefined if the element was set aside without a record, or if the record is corrupt. */
-export async function readFailure({ session, folders }: Workplace, name: string, signal: AbortSignal): Promise<Failure | undefined> {
+export async function readFailure(
+  { session, folders }: Workplace,
+  name: string,
+  signal: AbortSignal,
+): Promise<Failure | undefined> {
   try {
-    const record = await steadily(session, signal, () => session.getData(inFolder(failuresOf(folders), name), { signal }));
+    const record = await steadily(session, signal, () =>
+      session.getData(inFolder(failuresOf(folders), name), { signal }),
+    );
     const { attempts, error } = Object(JSON.parse(record.text())) as Partial<Failure>;
     return typeof attempts === 'number' && typeof error === 'string' ? { attempts, error } : undefined;
   } catch (error) {

@@ -17,10 +17,17 @@ import type { Workplace } from './workplace.ts';
 const PREFIX = 'generation-';
 
 /** `czxid` is that of `entries`. */
-export const generationPath = ({ marks }: QueueFolders, czxid: Long): string => inFolder(marks, PREFIX + czxid.toString(16));
+export const generationPath = ({ marks }: QueueFolders, czxid: Long): string =>
+  inFolder(marks, PREFIX + czxid.toString(16));
 
-/** Makes the transactions of earlier generations fail. Deleting the current one does no harm: consumers create it again. */
-export async function endGenerations({ session, folders }: Workplace, signal?: AbortSignal, except?: string): Promise<void> {
+/**
+ * Makes the transactions of earlier generations fail. Deleting the current one does no harm: consumers create it again.
+ */
+export async function endGenerations(
+  { session, folders }: Workplace,
+  signal?: AbortSignal,
+  except?: string,
+): Promise<void> {
   const names = (await namesIn(session, folders.marks, signal)).filter((name) => name.startsWith(PREFIX));
   const paths = names.map((name) => inFolder(folders.marks, name)).filter((path) => path !== except);
   await until(signal, Promise.all(paths.map((path) => remove(session, path))));

@@ -61,7 +61,8 @@ const digits = (value: number, length: number): string => String(value).padStart
  * Each attempt is one more zero before the sequence number. So the count moves with the element in
  * one transaction, its data is untouched, and released clients parse the same number.
  */
-const suffix = (priority: number, attempts: number): string => `${digits(priority, 3)}-${'0'.repeat(Math.min(attempts, MAX_ATTEMPTS))}`;
+const suffix = (priority: number, attempts: number): string =>
+  `${digits(priority, 3)}-${'0'.repeat(Math.min(attempts, MAX_ATTEMPTS))}`;
 
 /** What stands before the sequence number of an element. */
 export const entryPrefix = (priority: number, attempts = 0): string => `entry-${suffix(priority, attempts)}`;
@@ -69,7 +70,8 @@ export const delayedPrefix = (now: number, delay: number, priority: number, atte
   `due-${digits(now + delay, 15)}-${delay}-${suffix(priority, attempts)}`;
 
 /** A dead letter is numbered by the zxid of its claim, because its record needs the name in the same transaction. */
-export const deadLetterName = (priority: number, zxid: string): string => entryPrefix(priority) + zxid.padStart(20, '0');
+export const deadLetterName = (priority: number, zxid: string): string =>
+  entryPrefix(priority) + zxid.padStart(20, '0');
 
 /** Sequence numbers can be negative where the counter reaches its ceiling. */
 const NAME = /^(?:entry|due-(\d{15})-(\d+))-(\d{3})-(0*(?=\d{10}$|-)|)(-?\d+)$/;
@@ -79,7 +81,14 @@ export function entryOf(name: string): Entry | undefined {
   const match = NAME.exec(name);
   if (match === null) return undefined;
   const [, due = 0, delay = 0, priority, zeros, sequence] = match;
-  return { name, due: Number(due), delay: Number(delay), priority: Number(priority), attempts: zeros.length, sequence: Number(sequence) };
+  return {
+    name,
+    due: Number(due),
+    delay: Number(delay),
+    priority: Number(priority),
+    attempts: zeros.length,
+    sequence: Number(sequence),
+  };
 }
 
 /** The order in which elements are taken. The difference has 32 bits, so that negative numbers come last. */
@@ -101,4 +110,7 @@ export function explained(error: unknown, prefix: string): unknown {
 
 /** Whether a request was refused because a znode is missing: any one, or that at `path`. */
 export const isMissing = (error: unknown, path?: string): boolean =>
-  error instanceof ZabError && error.code === 'NO_NODE' && error.outcome === 'not-done' && (path === undefined || error.path === path);
+  error instanceof ZabError &&
+  error.code === 'NO_NODE' &&
+  error.outcome === 'not-done' &&
+  (path === undefined || error.path === path);

@@ -64,8 +64,10 @@ export class Listing {
     // Events precede the reply. Some are missing only if the server withholds them, as for an ACL.
     if (this.isWatched && ((this.#version - stat.cversion) | 0) >= 0) return;
     const tooLong = this.#tooLong;
-    if (tooLong !== undefined && count > LONG && (count >= tooLong.count || clock.now() - tooLong.at < BACKOFF)) throw tooLong.error;
-    if (count > LONG) this.#stopWatch ??= session.watch(this.#path, (event) => this.#changed(event), { recursive: true });
+    if (tooLong !== undefined && count > LONG && (count >= tooLong.count || clock.now() - tooLong.at < BACKOFF))
+      throw tooLong.error;
+    if (count > LONG)
+      this.#stopWatch ??= session.watch(this.#path, (event) => this.#changed(event), { recursive: true });
     await this.#list(count, signal);
   }
 
@@ -96,7 +98,11 @@ export class Listing {
       if (isMissing(error)) return this.#become(new Set());
       if (!(error instanceof ZabError) || error.code !== 'MARSHALLING_ERROR') throw error;
       const what = `${error.message}. The queue has too many elements in ${this.#path} to list: raise maxReplyBytes, and give producers a limit`;
-      this.#tooLong = { error: new ZabError(error.code, what, 'not-done', this.#path, { cause: error }), count, at: clock.now() };
+      this.#tooLong = {
+        error: new ZabError(error.code, what, 'not-done', this.#path, { cause: error }),
+        count,
+        at: clock.now(),
+      };
       throw this.#tooLong.error;
     } finally {
       this.#meanwhile = undefined;

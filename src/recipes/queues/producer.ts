@@ -116,7 +116,9 @@ export class Producer {
     if (!isSent && put === this.#first) this.#step.abort(reason);
     const what = isSent ? 'the elements were sent and may still be stored' : 'the elements were not stored';
     put.reject(
-      new ZabError('ABORTED', `ABORTED: ${what}`, isSent ? 'unknown' : 'not-done', this.#place.folders.entries, { cause: reason }),
+      new ZabError('ABORTED', `ABORTED: ${what}`, isSent ? 'unknown' : 'not-done', this.#place.folders.entries, {
+        cause: reason,
+      }),
     );
   }
 
@@ -158,7 +160,9 @@ export class Producer {
       // An element that moves between the two directories meanwhile is counted twice, or changes
       // the version.
       const [before, later, now] = await steadily(session, signal, () =>
-        Promise.all([folders.entries, folders.delayed, folders.entries].map((path) => session.exists(path, { signal }))),
+        Promise.all(
+          [folders.entries, folders.delayed, folders.entries].map((path) => session.exists(path, { signal })),
+        ),
       );
       const length = (later?.numChildren ?? 0) + (now?.numChildren ?? 0);
       if (before !== null) return { free: limit - length, version: before.version };
@@ -192,7 +196,8 @@ export class Producer {
     if (puts.length === 0) return;
     const operations = puts.flatMap((put) => creates(this.#place, put));
     // Each producer with a limit changes the version, so no other one has used the room.
-    if (room.version !== undefined) operations.unshift({ type: 'setData', path: entries, data: null, version: room.version });
+    if (room.version !== undefined)
+      operations.unshift({ type: 'setData', path: entries, data: null, version: room.version });
     const sent = new Set(puts);
     this.#sent = sent;
     try {

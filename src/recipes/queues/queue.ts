@@ -141,7 +141,8 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
 
   /** Waits until there is an element, and takes up to `most` of those that are there. */
   async takeAll(most: number, options?: WaitOptions): Promise<Delivery<T>[]> {
-    if (!Number.isInteger(most) || most < 1 || most > MOST) throw badArgument(`takeAll takes 1 to ${MOST} elements, not ${show(most)}`);
+    if (!Number.isInteger(most) || most < 1 || most > MOST)
+      throw badArgument(`takeAll takes 1 to ${MOST} elements, not ${show(most)}`);
     return this.#take(most, options);
   }
 
@@ -181,7 +182,8 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
   async work(handler: (delivery: Delivery<T>, attempt: number) => unknown, options?: WorkOptions): Promise<void> {
     const host: WorkerHost<T> = {
       path: this.#path,
-      claim: (count, stop) => this.#work({ signal: stop }, (place, signal) => this.#consumer.take(place, Math.min(count, MOST), signal)),
+      claim: (count, stop) =>
+        this.#work({ signal: stop }, (place, signal) => this.#consumer.take(place, Math.min(count, MOST), signal)),
       decode: (claim) => this.#decode(claim),
       failed: (error, id, attempt) => this.emit('failed', error, { id, attempt }),
       buried: (id, why) => this.emit('deadLetter', { id, ...why }),
@@ -197,7 +199,8 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
       const letters = await this.#work(options, (place, signal) =>
         Promise.all(page.map(({ name }) => readDeadLetter(place, name, signal))),
       );
-      for (const letter of letters) if (letter !== undefined) yield { ...letter, value: this.#valueOrNothing(letter.data) };
+      for (const letter of letters)
+        if (letter !== undefined) yield { ...letter, value: this.#valueOrNothing(letter.data) };
     }
   }
 
@@ -222,13 +225,19 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
   counts(options?: WaitOptions): Promise<QueueCounts> {
     return this.#work(options, async ({ session, folders }, signal) => {
       const paths = [folders.entries, folders.taken, folders.delayed, folders.setAside];
-      const stats = await steadily(session, signal, () => Promise.all(paths.map((path) => session.exists(path, { signal }))));
+      const stats = await steadily(session, signal, () =>
+        Promise.all(paths.map((path) => session.exists(path, { signal }))),
+      );
       const [entries, taken, delayed, setAside] = stats.map((stat) => stat?.numChildren ?? 0);
       return { entries, taken, delayed, setAside };
     });
   }
 
-  async #put(elements: readonly T[], options: (PutOptions & WaitOptions) | undefined, waits: boolean): Promise<boolean> {
+  async #put(
+    elements: readonly T[],
+    options: (PutOptions & WaitOptions) | undefined,
+    waits: boolean,
+  ): Promise<boolean> {
     const { priority = 100, delay = 0 } = checkedWait(options, this.#path);
     if (!Array.isArray(elements)) throw badArgument(`putAll takes a list of elements, not ${show(elements)}`);
     if (!Number.isInteger(priority) || priority < 0 || priority > 999) {
@@ -236,11 +245,16 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
     }
     if (elements.length > this.#limit)
       throw badArgument(`${elements.length} elements are more than the limit of ${this.#limit}`, this.#path);
-    const batch = { elements: elements.map((element) => encoded(this.#codec, element, this.#path)), priority, delay: checkedDelay(delay) };
+    const batch = {
+      elements: elements.map((element) => encoded(this.#codec, element, this.#path)),
+      priority,
+      delay: checkedDelay(delay),
+    };
     if (elements.length === 0) return true;
     const terms = { limit: this.#limit, waits };
     let where: Workplace | undefined;
-    const cause = (): unknown => (where && Producer.isFull(where, terms) ? `the queue is full at its limit of ${this.#limit}` : undefined);
+    const cause = (): unknown =>
+      where && Producer.isFull(where, terms) ? `the queue is full at its limit of ${this.#limit}` : undefined;
     return this.#work(options, (place, signal) => Producer.put((where = place), terms, batch, signal), cause);
   }
 

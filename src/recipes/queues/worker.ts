@@ -37,7 +37,8 @@ export interface WorkerHost<T> {
 
 const exponential = (attempt: number): number => Math.min(1000 * 2 ** (attempt - 1), 300_000);
 
-const NO_RESULT = 'the last attempt ended without a result: its process died, its session ended, or it released the element';
+const NO_RESULT =
+  'the last attempt ended without a result: its process died, its session ended, or it released the element';
 
 /** Runs a handler for each element, and retries those for which it fails. */
 export class Worker<T> {
@@ -56,7 +57,11 @@ export class Worker<T> {
     const { path } = host;
     const { signal, concurrency = 1, attempts = 5, backoff = exponential } = checkedWait(options, path);
     if (typeof handler !== 'function') throw badArgument(`the handler must be a function, not ${show(handler)}`, path);
-    refuseLookalikes(options ?? {}, { retries: 'attempts', maxRetries: 'attempts', retryLimit: 'attempts', maxAttempts: 'attempts' }, path);
+    refuseLookalikes(
+      options ?? {},
+      { retries: 'attempts', maxRetries: 'attempts', retryLimit: 'attempts', maxAttempts: 'attempts' },
+      path,
+    );
     if (options && 'timeout' in options) throw badArgument('a worker has no timeout: stop it with a signal', path);
     if (!Number.isSafeInteger(concurrency) || concurrency < 1) {
       throw badArgument(`the concurrency must be a whole number from 1, not ${show(concurrency)}`, path);
@@ -64,7 +69,8 @@ export class Worker<T> {
     if (!Number.isInteger(attempts) || attempts < 1 || attempts > MAX_ATTEMPTS) {
       throw badArgument(`the attempts must be a whole number from 1 to ${MAX_ATTEMPTS}, not ${show(attempts)}`, path);
     }
-    if (typeof backoff !== 'function') throw badArgument(`the backoff must be a function such as () => 1000, not ${show(backoff)}`, path);
+    if (typeof backoff !== 'function')
+      throw badArgument(`the backoff must be a function such as () => 1000, not ${show(backoff)}`, path);
     this.#host = host;
     this.#handler = handler;
     this.#signal = signal;
@@ -177,5 +183,7 @@ const isTooLarge = (error: unknown): boolean =>
 /** Whether an error means only that this consumer has lost the element or its connection. */
 function isInterruption(error: unknown, { place: { session }, lost }: Claim): boolean {
   if (!(error instanceof ZabError)) return false;
-  return error === lost.reason || error.outcome === 'unknown' || error.code === 'CONNECTION_LOSS' || isUnusable(session);
+  return (
+    error === lost.reason || error.outcome === 'unknown' || error.code === 'CONNECTION_LOSS' || isUnusable(session)
+  );
 }

@@ -11,4 +11,5 @@ export interface Workplace {
 }
 
 /** The transactions of a session on a queue. Each is applied exactly once, also when its answer is lost. */
-export const transactions = ({ session, folders, clock }: Workplace): ExactlyOnce => ExactlyOnce.of(session, folders.marks, clock);
+export const transactions = ({ session, folders, clock }: Workplace): ExactlyOnce =>
+  ExactlyOnce.of(session, folders.marks, clock);

@@ -53,7 +53,10 @@ export class ClockPoll {
     await inSession(this.#source, signal, (session) => this.#answer(session, signal), true).catch(() => {});
   }
 
-  /** The agreed time. It polls if the last poll is older than `maxAge` ms, or if since then the wall clock was set or a process came or went. */
+  /**
+   * The agreed time. It polls if the last poll is older than `maxAge` ms, or if since then the wall clock was set or a
+   * process came or went.
+   */
   async now(maxAge: number, signal: AbortSignal): Promise<number> {
     const clock = this.#clock;
     const session = await sessionOf(this.#source, signal);
@@ -98,7 +101,9 @@ export class ClockPoll {
     for (let pause = FIRST_PAUSE; ; pause *= 2) {
       const names = (await namesIn(session, this.#folder, signal)).filter((name) => name.startsWith(PREFIX));
       const znodes = await Promise.all(names.map((name) => read(session, inFolder(this.#folder, name), signal)));
-      const answers = znodes.filter((znode) => znode !== undefined && compareZxid(znode.stat.mzxid, poll.mzxid) > 0) as ZnodeData[];
+      const answers = znodes.filter(
+        (znode) => znode !== undefined && compareZxid(znode.stat.mzxid, poll.mzxid) > 0,
+      ) as ZnodeData[];
       const left = deadline - this.#clock.now();
       if (answers.length === names.length || left <= 0) {
         return answers.map((znode) => Number(znode.text()) - Number(znode.stat.mtime)).filter(Number.isFinite);
@@ -118,7 +123,8 @@ function median(votes: readonly number[]): number {
   return all.sort((a, b) => a - b)[all.length >> 1];
 }
 
-const hasCode = (error: unknown, ...codes: readonly string[]): boolean => error instanceof ZabError && codes.includes(error.code);
+const hasCode = (error: unknown, ...codes: readonly string[]): boolean =>
+  error instanceof ZabError && codes.includes(error.code);
 
 /** Sets the data of a znode, which is created if it is missing. `data` is asked for each attempt. */
 async function write(
@@ -134,9 +140,11 @@ async function write(
     } catch (error) {
       if (!hasCode(error, 'NO_NODE')) throw error;
     }
-    await steadily(session, signal, () => session.createPath(path, data(), { mode, signal })).catch((error: unknown) => {
-      if (!hasCode(error, 'NODE_EXISTS', 'NO_NODE')) throw error;
-    });
+    await steadily(session, signal, () => session.createPath(path, data(), { mode, signal })).catch(
+      (error: unknown) => {
+        if (!hasCode(error, 'NODE_EXISTS', 'NO_NODE')) throw error;
+      },
+    );
   }
 }
 

@@ -81,7 +81,10 @@ export class Division {
     let planning: Promise<unknown> | undefined;
     try {
       look();
-      await until(signal, (planning = election(this.plannerPath).lead((term) => this.#divide(group, plan, term.signal), { signal })));
+      await until(
+        signal,
+        (planning = election(this.plannerPath).lead((term) => this.#divide(group, plan, term.signal), { signal })),
+      );
     } finally {
       plan.off('change', look);
       await works.end();
@@ -91,7 +94,8 @@ export class Division {
 
   /** Takes all items away from their members. Only while nobody else can be the planner. */
   async clearPlan(signal: AbortSignal): Promise<void> {
-    while (Object.keys((await this.#plan.get({ signal })).value).length > 0) await this.#plan.set({}, { signal }).catch(unlessUnknown);
+    while (Object.keys((await this.#plan.get({ signal })).value).length > 0)
+      await this.#plan.set({}, { signal }).catch(unlessUnknown);
   }
 
   /** Keeps the plan right for the members that there are. One process at a time does this. */

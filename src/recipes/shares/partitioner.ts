@@ -51,7 +51,10 @@ export class Partitioner {
     this.#clock = clock;
     this.#hasSlots = lockBytes(path, items) > LOCK_BUDGET;
     if (this.#hasSlots && lockBytes(slotsPath(path), SLOTS) > LOCK_BUDGET) {
-      throw badArgument(`the path is too long for ${items.length} items: their locks would take more than ${LOCK_BUDGET} bytes`, path);
+      throw badArgument(
+        `the path is too long for ${items.length} items: their locks would take more than ${LOCK_BUDGET} bytes`,
+        path,
+      );
     }
   }
 
@@ -60,7 +63,10 @@ export class Partitioner {
    * each item that this process gets. It should end soon after the signal of its term is aborted: only
    * then another process gets the item. An error of the work ends the run, and `run` rejects with it.
    */
-  async run(work: (item: string, term: Term) => unknown, options: { readonly signal?: AbortSignal } = {}): Promise<void> {
+  async run(
+    work: (item: string, term: Term) => unknown,
+    options: { readonly signal?: AbortSignal } = {},
+  ): Promise<void> {
     if (typeof work !== 'function') throw badArgument('the work must be a function');
     const { signal } = checkedWait(options, this.#path);
     const failure = new AbortController();
@@ -69,7 +75,8 @@ export class Partitioner {
     try {
       const id = this.#id ?? uniqueId(await sessionOf(this.#source, end.signal), this.#clock.wall());
       const [source, path, clock] = [this.#source, this.#path, this.#clock];
-      if (this.#hasSlots) await shareSlots(source, path, SLOTS, clock, { id, work: slotWork(this.#items, work, fail), fail }, end.signal);
+      if (this.#hasSlots)
+        await shareSlots(source, path, SLOTS, clock, { id, work: slotWork(this.#items, work, fail), fail }, end.signal);
       else await new Division(source, path, this.#items, clock).takePart({ id, work, fail }, end.signal);
     } catch (error) {
       if (failure.signal.aborted) throw failure.signal.reason;

@@ -41,7 +41,10 @@ export interface Occurrence extends Term {
 export interface ScheduleEvents {
   /** The job has failed. It is not repeated before its next time. */
   failed: [error: unknown, due: Date];
-  /** A listener of another event has thrown, or its promise was rejected. Without a listener of this event the console tells of it. */
+  /**
+   * A listener of another event has thrown, or its promise was rejected. Without a listener of this event the console
+   * tells of it.
+   */
   listenerError: [error: unknown, listener: string];
 }
 
@@ -78,7 +81,8 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
   constructor(source: Session | KeptSession, path: string, options: ScheduleOptions | CronScheduleOptions) {
     super(logListenerErrors(silent));
     const { label, clock = systemClock() } = checkedOptions(options, path);
-    const time = (name: string): SharedValue<number> => new SharedValue(source, inFolder(path, name), { codec: json(), initial: 0, clock });
+    const time = (name: string): SharedValue<number> =>
+      new SharedValue(source, inFolder(path, name), { codec: json(), initial: 0, clock });
     if (options && 'cron' in options) refuseLookalikes(options, { timezone: 'timeZone', tz: 'timeZone' }, path);
     this.#times = timetableOf(options ?? {});
     this.#path = checkedPath(path);
@@ -120,7 +124,8 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
       const step = await this.#nextStep(last, signal);
       // The znode tells that this time has had its start, before the job begins. A process that
       // believes that it still leads fails here.
-      if (step === undefined || !(await this.#last.trySet(step.time, version, { signal }).catch(unlessUnknown))) continue;
+      if (step === undefined || !(await this.#last.trySet(step.time, version, { signal }).catch(unlessUnknown)))
+        continue;
       last = step.time;
       if (step.isDue) await this.#do(job, { ...term, due: new Date(last) });
     }

@@ -66,7 +66,8 @@ async function excluding(
   const { path } = own;
   const lost = new AbortController();
   const end = firstOf([signal, lost.signal]);
-  const lose = (error?: unknown): void => lost.abort(error ?? new ZabError('NO_NODE', `NO_NODE: ${path} was deleted`, 'not-done', path));
+  const lose = (error?: unknown): void =>
+    lost.abort(error ?? new ZabError('NO_NODE', `NO_NODE: ${path} was deleted`, 'not-done', path));
   gone(session, path, end.signal).then(() => lose(), lose);
   try {
     await reachFront(session, own, end.signal);
@@ -109,7 +110,8 @@ async function reachFront(session: Session, own: OwnZnode, signal: AbortSignal):
 async function deleteLocks(session: Session, folder: string, signal: AbortSignal): Promise<void> {
   const names = [...(await namesIn(session, folder, signal))];
   const deleteSome = async (): Promise<void> => {
-    for (let name = names.pop(); name !== undefined; name = names.pop()) await deleteLock(session, inFolder(folder, name), signal);
+    for (let name = names.pop(); name !== undefined; name = names.pop())
+      await deleteLock(session, inFolder(folder, name), signal);
   };
   await until(signal, Promise.all(Array.from({ length: PARALLEL }, deleteSome)));
 }

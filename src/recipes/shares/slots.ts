@@ -12,7 +12,9 @@ export function slotOf(item: string): number {
   return ((hash ^ (hash >>> 16)) >>> 0) % SLOTS.length;
 }
 
-/** The work on a slot, which is that on all of its items. `fail` gets an error at once, while the other items still run. */
+/**
+ * The work on a slot, which is that on all of its items. `fail` gets an error at once, while the other items still run.
+ */
 export function slotWork(items: readonly string[], work: Work, fail: (error: unknown) => void): Work {
   const slots: string[][] = SLOTS.map(() => []);
   for (const item of items) slots[slotOf(item)].push(item);

@@ -39,7 +39,8 @@ function calendar(expression: string, timeZone = 'UTC'): Timetable {
   const cron = parsed(expression, checkedZone(timeZone));
   return {
     next: (time) => cron.nextRun(new Date(time))?.getTime() ?? Number.POSITIVE_INFINITY,
-    latest: (time) => cron.previousRuns(1, new Date((Math.floor(time / 1000) + 1) * 1000))[0]?.getTime() ?? Number.NEGATIVE_INFINITY,
+    latest: (time) =>
+      cron.previousRuns(1, new Date((Math.floor(time / 1000) + 1) * 1000))[0]?.getTime() ?? Number.NEGATIVE_INFINITY,
   };
 }
 
@@ -52,7 +53,9 @@ function parsed(expression: string, timezone: string): Cron {
     if (cron.nextRun(new Date(0)) === null) throw new RangeError('no date matches it');
     return cron;
   } catch (error) {
-    throw badArgument(`cron must be an expression such as "30 2 * * *", not ${show(expression)}: ${(error as Error).message}`);
+    throw badArgument(
+      `cron must be an expression such as "30 2 * * *", not ${show(expression)}: ${(error as Error).message}`,
+    );
   }
 }
 

@@ -13,7 +13,10 @@ export interface Codec<T> {
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** Bytes as they are. */
-export const bytes: Codec<Uint8Array> = Object.freeze<Codec<Uint8Array>>({ encode: checkedBytes, decode: (data) => data });
+export const bytes: Codec<Uint8Array> = Object.freeze<Codec<Uint8Array>>({
+  encode: checkedBytes,
+  decode: (data) => data,
+});
 
 /** Text in UTF-8. */
 export const text: Codec<string> = Object.freeze<Codec<string>>({
@@ -55,7 +58,8 @@ export const decimal: Codec<number> = Object.freeze<Codec<number>>({
 /** A whole number in 4 bytes, as Curator's `SharedCount` keeps it. */
 export const int: Codec<number> = Object.freeze<Codec<number>>({
   encode: (value) => {
-    if (typeof value !== 'number' || (value | 0) !== value) throw new RangeError(`${show(value)} is not a whole number of 32 bits`);
+    if (typeof value !== 'number' || (value | 0) !== value)
+      throw new RangeError(`${show(value)} is not a whole number of 32 bits`);
     return filled(4, (view) => view.setInt32(0, value));
   },
   decode: (data) => viewOf(data, 4).getInt32(0),
@@ -84,8 +88,10 @@ export const isThenable = (value: unknown): value is PromiseLike<unknown> =>
 function refuseOpaque(key: string, value: unknown): unknown {
   const where = key === '' ? 'it' : `its property ${show(key)}`;
   if (isThenable(value)) throw new TypeError(`${where} is a promise: await it first`);
-  if (value instanceof Map && value.size > 0) throw new TypeError(`${where} is a Map, which has no form in JSON: use an object`);
-  if (value instanceof Set && value.size > 0) throw new TypeError(`${where} is a Set, which has no form in JSON: use an array`);
+  if (value instanceof Map && value.size > 0)
+    throw new TypeError(`${where} is a Map, which has no form in JSON: use an object`);
+  if (value instanceof Set && value.size > 0)
+    throw new TypeError(`${where} is a Set, which has no form in JSON: use an array`);
   return value;
 }
 
@@ -117,7 +123,10 @@ export function checkedCodec<T>(codec: Codec<T>): Codec<T> {
   throw badArgument(`option codec must be json(), text or another object with encode and decode, not ${show(codec)}`);
 }
 
-/** The data of a value, which later changes of the value do not affect. Throws BAD_ARGUMENTS for a value that the codec refuses. */
+/**
+ * The data of a value, which later changes of the value do not affect. Throws BAD_ARGUMENTS for a value that the codec
+ * refuses.
+ */
 export function encoded<T>(codec: Codec<T>, value: T, path: string): Uint8Array | string {
   try {
     if (isThenable(value)) throw new TypeError('it is a promise: await it first');
@@ -126,9 +135,15 @@ export function encoded<T>(codec: Codec<T>, value: T, path: string): Uint8Array 
       throw new TypeError(`the codec returned ${data === undefined ? data : 'a promise'} instead of data`);
     return copyOfData(data);
   } catch (cause) {
-    throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS ${path}: the value cannot be stored: ${reasonOf(cause)}`, 'not-done', path, {
-      cause,
-    });
+    throw new ZabError(
+      'BAD_ARGUMENTS',
+      `BAD_ARGUMENTS ${path}: the value cannot be stored: ${reasonOf(cause)}`,
+      'not-done',
+      path,
+      {
+        cause,
+      },
+    );
   }
 }
 

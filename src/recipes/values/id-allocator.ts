@@ -82,7 +82,8 @@ export class IdAllocator {
     if (next > last) return undefined;
     this.#block.next++;
     // An error is told to the call that finds no id left.
-    if (last - next < this.#size / 2 && this.#spare === undefined && this.#loss === undefined) this.#reserve().catch(() => {});
+    if (last - next < this.#size / 2 && this.#spare === undefined && this.#loss === undefined)
+      this.#reserve().catch(() => {});
     return next;
   }
 

@@ -15,7 +15,10 @@ export interface LiveValueEvents<T> {
   unreadable: [error: ZabError];
   /** There will be no more changes, because the session has ended and no other one follows. */
   end: [error: unknown];
-  /** A listener of another event has thrown, or its promise was rejected. Without a listener of this event the console tells of it. */
+  /**
+   * A listener of another event has thrown, or its promise was rejected. Without a listener of this event the console
+   * tells of it.
+   */
   listenerError: [error: unknown, listener: string];
 }
 
@@ -31,7 +34,11 @@ export interface LiveValue<T> extends EventEmitter<LiveValueEvents<T>>, AsyncDis
 }
 
 /** Resolves when the first value is known. */
-export async function follow<T>(source: Session | KeptSession, znode: ValueZnode<T>, signal: AbortSignal): Promise<LiveValue<T>> {
+export async function follow<T>(
+  source: Session | KeptSession,
+  znode: ValueZnode<T>,
+  signal: AbortSignal,
+): Promise<LiveValue<T>> {
   let follower: Follower<T> | undefined;
   const first = new Promise<void>((resolve, reject) => {
     follower = new Follower(source, znode, resolve, reject);
@@ -55,7 +62,12 @@ class Follower<T> extends GuardedEmitter<LiveValueEvents<T>> implements LiveValu
   #session: Session | undefined;
   #current: Versioned<T> | undefined;
 
-  constructor(source: Session | KeptSession, znode: ValueZnode<T>, begun: () => void, failed: (error: unknown) => void) {
+  constructor(
+    source: Session | KeptSession,
+    znode: ValueZnode<T>,
+    begun: () => void,
+    failed: (error: unknown) => void,
+  ) {
     super(logListenerErrors(silent));
     this.#znode = znode;
     this.#begun = begun;

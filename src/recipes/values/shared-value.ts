@@ -40,9 +40,14 @@ export class SharedValue<T> {
     this.#updates = new Updates(source, this.#znode, clock);
   }
 
-  /** The value as the session's server has it, which may be a little behind. `session.sync()` before it makes it current. */
+  /**
+   * The value as the session's server has it, which may be a little behind. `session.sync()` before it makes it
+   * current.
+   */
   get(options?: WaitOptions): Promise<Versioned<T>> {
-    return within(this.#subject, options, ({ signal }) => inSession(this.#source, signal, (session) => this.#znode.read(session, signal)));
+    return within(this.#subject, options, ({ signal }) =>
+      inSession(this.#source, signal, (session) => this.#znode.read(session, signal)),
+    );
   }
 
   /** Sets the value, whatever it was. */
@@ -52,7 +57,8 @@ export class SharedValue<T> {
 
   /** Sets the value if it still has that version. Otherwise resolves to false. */
   trySet(value: T, version: number, options?: WaitOptions): Promise<boolean> {
-    if (!Number.isInteger(version) || version < -1) throw badArgument(`the version must be that of a value, not ${show(version)}`);
+    if (!Number.isInteger(version) || version < -1)
+      throw badArgument(`the version must be that of a value, not ${show(version)}`);
     return this.#write(value, version, options);
   }
 
@@ -72,7 +78,8 @@ export class SharedValue<T> {
 
   async #write(value: T, version: number | undefined, options: WaitOptions | undefined): Promise<boolean> {
     const data = this.#znode.encode(value);
-    const write = (signal: AbortSignal) => inSession(this.#source, signal, (session) => this.#znode.write(session, data, version, signal));
+    const write = (signal: AbortSignal) =>
+      inSession(this.#source, signal, (session) => this.#znode.write(session, data, version, signal));
     return within(this.#subject, options, ({ signal }) => write(signal));
   }
 }

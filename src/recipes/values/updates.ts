@@ -37,13 +37,18 @@ export class Updates<T> {
     this.#clock = clock;
   }
 
-  /** Resolves to the value after this change. A function that is not the application's needs no async context, which is faster. */
+  /**
+   * Resolves to the value after this change. A function that is not the application's needs no async context, which is
+   * faster.
+   */
   submit(make: Make<T>, options: WaitOptions | undefined, needsContext: boolean): Promise<T> {
     const { path } = this.#znode;
     let change: Change<T> | undefined;
     const cause = (): string | undefined => {
       if (change?.isPending)
-        return change.took > 0 ? 'the value changed each time before its function returned' : 'its function has not returned';
+        return change.took > 0
+          ? 'the value changed each time before its function returned'
+          : 'its function has not returned';
       return this.#awaited && 'it waits for the function of another update';
     };
     return within({ clock: this.#clock, source: this.#source, path, cause }, options, async ({ signal }) => {
@@ -110,7 +115,8 @@ export class Updates<T> {
           return;
         }
       } catch (error) {
-        if (error instanceof ZabError && error.outcome === 'not-done') for (const [change] of applied) change.isSent = false;
+        if (error instanceof ZabError && error.outcome === 'not-done')
+          for (const [change] of applied) change.isSent = false;
         throw error;
       }
       for (const [change] of applied) change.isSent = false;
@@ -139,7 +145,10 @@ export class Updates<T> {
     return applied;
   }
 
-  /** The result of an async function, or undefined if the batch goes on without it. Then it waits again when it has returned. */
+  /**
+   * The result of an async function, or undefined if the batch goes on without it. Then it waits again when it has
+   * returned.
+   */
   #inTime(change: Change<T>, later: Promise<Result<T>>): Promise<Result<T>> {
     const clock = this.#clock;
     const begun = clock.now();

@@ -37,7 +37,8 @@ export interface Reading<T> extends Versioned<T>, Stored<T> {
 /** The version of a znode that does not exist. */
 export const MISSING = -1;
 
-export const octetsOf = (data: Uint8Array | string): Octets => (typeof data === 'string' ? octetsFromText(data) : octetsFromBytes(data));
+export const octetsOf = (data: Uint8Array | string): Octets =>
+  typeof data === 'string' ? octetsFromText(data) : octetsFromBytes(data);
 
 /** A znode whose data is one value. */
 export class ValueZnode<T> {
@@ -69,7 +70,14 @@ export class ValueZnode<T> {
     try {
       const { data, stat } = await steadily(session, signal, () => session.getData(this.path, { signal }));
       const stored = this.#stored(data);
-      return { value: stored.value, data: stored.data, version: stat.version, zxid: stat.mzxid, czxid: stat.czxid, pzxid: stat.pzxid };
+      return {
+        value: stored.value,
+        data: stored.data,
+        version: stat.version,
+        zxid: stat.mzxid,
+        czxid: stat.czxid,
+        pzxid: stat.pzxid,
+      };
     } catch (error) {
       if (!(error instanceof ZabError) || error.code !== 'NO_NODE') throw error;
       return { ...this.copyOf(this.#initial), version: MISSING, zxid: ZXID_NONE, czxid: ZXID_NONE, pzxid: ZXID_NONE };
@@ -80,7 +88,12 @@ export class ValueZnode<T> {
    * Sets the data exactly once, if the znode has the version `basis`, or is unchanged since that
    * reading. Without one it may be in any state. Resolves to false if it has changed.
    */
-  async write(session: Session, data: Uint8Array | string, basis?: number | Reading<T>, signal?: AbortSignal): Promise<boolean> {
+  async write(
+    session: Session,
+    data: Uint8Array | string,
+    basis?: number | Reading<T>,
+    signal?: AbortSignal,
+  ): Promise<boolean> {
     const version = typeof basis === 'object' ? basis.version : basis;
     const expected = version === MISSING ? 0 : version;
     let reading = typeof basis === 'object' ? basis : undefined;

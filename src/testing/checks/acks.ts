@@ -131,18 +131,25 @@ export class Acks extends Blind {
 
   #promised(server: number, epoch: number): void {
     const { accepted } = this.#epochs.of(server);
-    if (accepted < epoch) this.#violated(`server ${server} sends NEWLEADER of epoch ${epoch}, it has accepted ${accepted}`);
+    if (accepted < epoch)
+      this.#violated(`server ${server} sends NEWLEADER of epoch ${epoch}, it has accepted ${accepted}`);
   }
 
   #ackEpoch(server: number, link: Link, { zxid, currentEpoch }: AckEpochMessage): void {
     const { accepted, current } = this.#epochs.of(server);
-    if (accepted < link.epoch) this.#violated(`server ${server} sends ACKEPOCH of epoch ${link.epoch}, it has accepted ${accepted}`);
+    if (accepted < link.epoch)
+      this.#violated(`server ${server} sends ACKEPOCH of epoch ${link.epoch}, it has accepted ${accepted}`);
     if (link.acceptedBefore > link.epoch)
-      this.#ledger.violated('EpochsNeverGoBack', `server ${server} accepts epoch ${link.epoch} after ${link.acceptedBefore}`);
+      this.#ledger.violated(
+        'EpochsNeverGoBack',
+        `server ${server} accepts epoch ${link.epoch} after ${link.acceptedBefore}`,
+      );
     const log = this.#ledger.log(server);
     const reached = Math.max(current, log.last.epoch);
     if (currentEpoch > reached)
-      this.#violated(`server ${server} says in ACKEPOCH that its current epoch is ${currentEpoch}, which is ${reached}`);
+      this.#violated(
+        `server ${server} says in ACKEPOCH that its current epoch is ${currentEpoch}, which is ${reached}`,
+      );
     // Counter 0 names no entry but asks for a snapshot.
     if (counterOf(zxid) === 0) return;
     const last = this.#ledger.proposals.find(zxid);

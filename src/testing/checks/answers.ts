@@ -75,11 +75,15 @@ export class Answers extends Blind {
     const at = questions.findIndex(({ name }) => name === question);
     // Not from this learner.
     if (at < 0) return;
-    const comesFirst = ({ session, name }: Question): boolean => !sessionOrder || (name !== SYNC && session.equals(questions[at].session));
+    const comesFirst = ({ session, name }: Question): boolean =>
+      !sessionOrder || (name !== SYNC && session.equals(questions[at].session));
     const passed = questions.slice(0, at).filter(comesFirst);
     if (passed.length > 0) {
       const names = passed.map(({ name }) => name).join(', ');
-      this.#ledger.violated('AnswersInOrder', `server ${leader} answers server ${learner} with ${answer} (${question}) before ${names}`);
+      this.#ledger.violated(
+        'AnswersInOrder',
+        `server ${leader} answers server ${learner} with ${answer} (${question}) before ${names}`,
+      );
     }
     if (sessionOrder) questions.splice(at, 1);
     else questions.splice(0, at + 1);

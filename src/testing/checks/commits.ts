@@ -61,7 +61,9 @@ export class Commits extends Blind {
     for (const id of this.#quorum.ids) this.#gain(id);
     // A server that has the last one has the others as well.
     if (this.#quorum.isQuorum(this.#acknowledging(committed[this.#seen]))) return;
-    const depth = committed.findIndex((proposal, at) => at >= first && !this.#quorum.isQuorum(this.#acknowledging(proposal)));
+    const depth = committed.findIndex(
+      (proposal, at) => at >= first && !this.#quorum.isQuorum(this.#acknowledging(proposal)),
+    );
     this.#violated(what, committed[depth]);
   }
 
@@ -118,6 +120,9 @@ export class Commits extends Blind {
 
   #violated(who: string, proposal: Proposal): void {
     const holders = this.#holders(proposal);
-    this.#ledger.violated('CommittedOnQuorum', `${who} ${proposal}, which is durable on ${this.#quorum.names(holders)} only`);
+    this.#ledger.violated(
+      'CommittedOnQuorum',
+      `${who} ${proposal}, which is durable on ${this.#quorum.names(holders)} only`,
+    );
   }
 }

@@ -126,7 +126,8 @@ export function checkTree(tree: ZnodeTree): string | null {
     if (list?.has(slot) !== true) return `${outer(table.path(slot))}: missing among what its owner has`;
   }
   const difference =
-    differ('owned znodes (listed and there)', listed, owned) ?? differ('znodes (counted and linked)', tree.nodeCount, count);
+    differ('owned znodes (listed and there)', listed, owned) ??
+    differ('znodes (counted and linked)', tree.nodeCount, count);
   if (difference !== null || !tree.digestOn) return difference;
   return differ('digest (kept and computed)', tree.digest().toString(), tree.recomputeDigest().toString());
 }

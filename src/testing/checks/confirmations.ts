@@ -73,7 +73,8 @@ export class Confirmations extends Blind {
   #answered(leader: number, learner: number, sync: Pending | undefined): void {
     if (sync === undefined) return;
     let set = this.#quorum.bit(leader);
-    for (const [link, pulse] of this.#pulsesOf(leader)) if (pulse.pongs > (sync.get(link) ?? 0)) set |= this.#quorum.bit(pulse.learner);
+    for (const [link, pulse] of this.#pulsesOf(leader))
+      if (pulse.pongs > (sync.get(link) ?? 0)) set |= this.#quorum.bit(pulse.learner);
     if (!this.#quorum.isQuorum(set)) this.#doubtful.push({ leader, learner, set });
   }
 

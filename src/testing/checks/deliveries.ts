@@ -67,7 +67,10 @@ export class Deliveries extends Blind {
     const at = this.#at.get(server) ?? this.committed[0];
     const due = this.#lastBefore(epoch);
     if (at.depth < due.depth)
-      this.#ledger.violated('PrimaryIntegrity', `server ${server} leads epoch ${epoch} from ${at}, but ${due} has been delivered`);
+      this.#ledger.violated(
+        'PrimaryIntegrity',
+        `server ${server} leads epoch ${epoch} from ${at}, but ${due} has been delivered`,
+      );
     this.#latestEpoch = Math.max(this.#latestEpoch, epoch);
   }
 
@@ -76,7 +79,10 @@ export class Deliveries extends Blind {
     const proposal = this.#known(server, zxid);
     if (proposal === undefined) return;
     if (!this.#isTxn(proposal, txn))
-      this.#ledger.violated('Integrity', `server ${server} applies another transaction as ${proposal} than was broadcast`);
+      this.#ledger.violated(
+        'Integrity',
+        `server ${server} applies another transaction as ${proposal} than was broadcast`,
+      );
     const before = this.#at.get(server);
     if (before !== undefined && proposal.parent !== before) this.#outOfOrder(server, before, proposal);
     this.#deliver(server, proposal);
@@ -134,7 +140,8 @@ export class Deliveries extends Blind {
     const missed = isBack ? before : (next.parent as Proposal);
     if (missed.epoch === next.epoch) ledger.violated('LocalPrimaryOrder', what);
     if (isBack && next.epoch < before.epoch) ledger.violated('GlobalPrimaryOrder', what);
-    if (this.committed[next.depth] === next && this.committed[missed.depth] === missed) ledger.violated('TotalOrder', what);
+    if (this.committed[next.depth] === next && this.committed[missed.depth] === missed)
+      ledger.violated('TotalOrder', what);
   }
 
   #deliver(server: number, proposal: Proposal): void {

@@ -52,6 +52,9 @@ export class Digests extends Blind {
   #differ(server: number, tree: ZnodeTree, expected: Long, whose: string): void {
     const hex = (value: Long): string => `0x${value.toUnsigned().toString(16)}`;
     const at = this.#deliveries.positionOf(server) ?? 'an unknown place';
-    this.#ledger.violated('EqualDigest', `server ${server} has the digest ${hex(tree.digest())} after ${at}, ${whose} ${hex(expected)}`);
+    this.#ledger.violated(
+      'EqualDigest',
+      `server ${server} has the digest ${hex(tree.digest())} after ${at}, ${whose} ${hex(expected)}`,
+    );
   }
 }

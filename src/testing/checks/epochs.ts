@@ -47,7 +47,10 @@ export class EpochRules extends Blind {
     if (role === 'looking' || role === 'stopped') return;
     const before = this.#served.get(server) ?? 0;
     if (epoch < before)
-      this.#ledger.violated('EpochsNeverGoBack', `server ${server} is ${role} in epoch ${epoch}, it has served in ${before}`);
+      this.#ledger.violated(
+        'EpochsNeverGoBack',
+        `server ${server} is ${role} in epoch ${epoch}, it has served in ${before}`,
+      );
     this.#served.set(server, epoch);
   }
 
@@ -55,9 +58,15 @@ export class EpochRules extends Blind {
     const before = this.of(server);
     const shown = ({ accepted, current }: Epochs): string => `${accepted}/${current}`;
     if (now.accepted < before.accepted || now.current < before.current)
-      this.#ledger.violated('EpochsNeverGoBack', `server ${server} has the epochs ${shown(now)} (accepted/current) after ${shown(before)}`);
+      this.#ledger.violated(
+        'EpochsNeverGoBack',
+        `server ${server} has the epochs ${shown(now)} (accepted/current) after ${shown(before)}`,
+      );
     else if (now.current > now.accepted)
-      this.#ledger.violated('EpochsNeverGoBack', `server ${server} has the current epoch ${now.current} without having accepted it`);
+      this.#ledger.violated(
+        'EpochsNeverGoBack',
+        `server ${server} has the current epoch ${now.current} without having accepted it`,
+      );
     this.#epochs.set(server, now);
   }
 }

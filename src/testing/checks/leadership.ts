@@ -67,7 +67,8 @@ export class Leadership extends Blind {
 
   /** A promise counts when it arrives: a leader knows nothing of a lost one. */
   override received(from: number, to: number, _link: number, message: QuorumMessage): void {
-    if (message.type === Packet.ACKEPOCH && message.currentEpoch !== -1) this.#promise(from, to, this.#offers.get(to) ?? 0);
+    if (message.type === Packet.ACKEPOCH && message.currentEpoch !== -1)
+      this.#promise(from, to, this.#offers.get(to) ?? 0);
   }
 
   override sent(from: number, _to: number, link: number, message: QuorumMessage): void {
@@ -76,12 +77,21 @@ export class Leadership extends Blind {
     else if (message.type === Packet.UPTODATE) this.#established.set(this.#offers.get(from) ?? 0, from);
     else if (message.type === Packet.FOLLOWERINFO || message.type === Packet.OBSERVERINFO)
       this.#observing.get(from)?.set(link, message.type === Packet.OBSERVERINFO);
-    else if (message.type === Packet.ACK && counterOf(message.zxid) !== 0 && this.#observing.get(from)?.get(link) === true)
+    else if (
+      message.type === Packet.ACK &&
+      counterOf(message.zxid) !== 0 &&
+      this.#observing.get(from)?.get(link) === true
+    )
       this.#ledger.violated('NoObserverVotes', `server ${from}, an observer, acknowledges ${formatZxid(message.zxid)}`);
-    else if (message.type === Packet.PING && message.touches !== null && this.#observing.get(from)?.get(link) === true) {
+    else if (
+      message.type === Packet.PING &&
+      message.touches !== null &&
+      this.#observing.get(from)?.get(link) === true
+    ) {
       if (!this.#observers.has(from)) return;
       const own = this.#quorum.shownBy(from).find(({ id }) => id === from);
-      if (own !== undefined && own.role !== 'observer') this.#ledger.violated('EveryVoterVotes', `server ${from}, a participant, observes`);
+      if (own !== undefined && own.role !== 'observer')
+        this.#ledger.violated('EveryVoterVotes', `server ${from}, a participant, observes`);
     }
   }
 
@@ -109,9 +119,15 @@ export class Leadership extends Blind {
     if (known === undefined) {
       this.#newLeaders.set(epoch, { server, life });
       if (!this.#quorum.isQuorum(this.#followers(server, epoch)))
-        this.#ledger.violated('Leadership1', `server ${server} sends NEWLEADER of epoch ${epoch}, which no quorum has promised to it`);
+        this.#ledger.violated(
+          'Leadership1',
+          `server ${server} sends NEWLEADER of epoch ${epoch}, which no quorum has promised to it`,
+        );
     } else if (known.server !== server || known.life !== life)
-      this.#ledger.violated('Leadership1', `server ${server} sends NEWLEADER of epoch ${epoch}, after server ${known.server} has done so`);
+      this.#ledger.violated(
+        'Leadership1',
+        `server ${server} sends NEWLEADER of epoch ${epoch}, after server ${known.server} has done so`,
+      );
   }
 
   override role(server: number, role: Role, leaderId: number | undefined, epoch: number): void {
@@ -123,14 +139,18 @@ export class Leadership extends Blind {
     const leader = this.#leaders.get(epoch) ?? this.#established.get(epoch);
     if (leader !== leaderId) {
       const whose = leader === undefined ? 'has no leader yet' : `is led by server ${leader}`;
-      this.#ledger.violated('Leadership1', `server ${server} is ${role} server ${leaderId} in epoch ${epoch}, which ${whose}`);
+      this.#ledger.violated(
+        'Leadership1',
+        `server ${server} is ${role} server ${leaderId} in epoch ${epoch}, which ${whose}`,
+      );
     }
   }
 
   #leads(server: number, epoch: number): void {
     if (this.#leading.get(server) === epoch) return;
     this.#leading.set(server, epoch);
-    if (!this.#quorum.hasVoted(server)) this.#ledger.violated('NoObserverVotes', `server ${server}, an observer, leads epoch ${epoch}`);
+    if (!this.#quorum.hasVoted(server))
+      this.#ledger.violated('NoObserverVotes', `server ${server}, an observer, leads epoch ${epoch}`);
     const other = this.#leaders.get(epoch);
     if (other !== undefined) {
       const what = other === server ? 'which it has led before' : `which server ${other} leads`;

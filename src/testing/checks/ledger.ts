@@ -60,7 +60,8 @@ export class Ledger extends Blind {
   preload(after: Long, entries: readonly LogEntry[]): void {
     let parent = this.proposals.find(after);
     if (parent === undefined) throw new RangeError(`${formatZxid(after)} was not put down`);
-    for (const entry of entries) parent = this.proposals.find(entry.zxid) ?? this.proposals.add(entry.zxid, entry.bytes, parent);
+    for (const entry of entries)
+      parent = this.proposals.find(entry.zxid) ?? this.proposals.add(entry.zxid, entry.bytes, parent);
   }
 
   /**
@@ -116,7 +117,10 @@ export class Ledger extends Blind {
       if (!mayBe) this.violated('DurableIsKept', `server ${server} finds a log to ${last}, ${log.last} was durable`);
     }
     if (missing > (this.#forgetful.get(server) ?? Number.POSITIVE_INFINITY))
-      this.violated('DurableIsKept', `server ${server} starts with a log to ${last} after damage to its disk, ${log.last} was durable`);
+      this.violated(
+        'DurableIsKept',
+        `server ${server} starts with a log to ${last} after damage to its disk, ${log.last} was durable`,
+      );
     // Within a process the store is read again after a truncation. Later calls are then still under
     // way.
     if (isFirst) log.handed.clear();
@@ -150,11 +154,17 @@ export class Ledger extends Blind {
     for (let next = log.handed.peek(); next?.kind === 'append'; next = log.handed.peek()) {
       log.handed.shift();
       if (next.to.parent !== log.last)
-        this.violated('NoGap', `server ${server} logs ${next.to} behind ${log.last}; it was broadcast behind ${next.to.parent}`);
+        this.violated(
+          'NoGap',
+          `server ${server} logs ${next.to} behind ${log.last}; it was broadcast behind ${next.to.parent}`,
+        );
       log.become(next.to);
       if (zxidEquals(next.to.zxid, zxid)) return;
     }
-    this.violated('DurableIsKept', `the store of server ${server} calls ${formatZxid(zxid)} durable, which was not under way`);
+    this.violated(
+      'DurableIsKept',
+      `the store of server ${server} calls ${formatZxid(zxid)} durable, which was not under way`,
+    );
   }
 
   override truncated(server: number, zxid: Long): void {
@@ -199,8 +209,12 @@ export class Ledger extends Blind {
   #broadcast(server: number, after: Proposal, { zxid, bytes }: Pick<LogEntry, 'zxid' | 'bytes'>): Proposal {
     const epoch = epochOf(zxid);
     if (this.#leading.get(server) !== epoch)
-      this.violated('Integrity', `server ${server} logs ${formatZxid(zxid)}, which no leader of that epoch has broadcast`);
-    else if (after.epoch > epoch) this.violated('GlobalPrimaryOrder', `server ${server} broadcasts ${formatZxid(zxid)} behind ${after}`);
+      this.violated(
+        'Integrity',
+        `server ${server} logs ${formatZxid(zxid)}, which no leader of that epoch has broadcast`,
+      );
+    else if (after.epoch > epoch)
+      this.violated('GlobalPrimaryOrder', `server ${server} broadcasts ${formatZxid(zxid)} behind ${after}`);
     else if (!followsInHistory(after.zxid, zxid))
       this.violated('LocalPrimaryOrder', `server ${server} broadcasts ${formatZxid(zxid)} right after ${after}`);
     return this.proposals.add(zxid, bytes, after);
@@ -208,7 +222,8 @@ export class Ledger extends Blind {
 
   #known(server: number, zxid: Long, does: string): Proposal | undefined {
     const proposal = this.proposals.find(zxid);
-    if (proposal === undefined) this.violated('Integrity', `server ${server} ${does} ${formatZxid(zxid)}, which was never broadcast`);
+    if (proposal === undefined)
+      this.violated('Integrity', `server ${server} ${does} ${formatZxid(zxid)}, which was never broadcast`);
     return proposal;
   }
 }

@@ -64,7 +64,15 @@ export class Progress extends Blind {
     if (role !== 'leading') this.#reigns.delete(server);
     else if (this.#reigns.get(server)?.epoch !== epoch) {
       const start = makeZxid(epoch, 0);
-      this.#reigns.set(server, { epoch, durable: start, committed: start, change: null, acks: new Map(), round: null, isOver: false });
+      this.#reigns.set(server, {
+        epoch,
+        durable: start,
+        committed: start,
+        change: null,
+        acks: new Map(),
+        round: null,
+        isOver: false,
+      });
     }
   }
 
@@ -111,7 +119,10 @@ export class Progress extends Blind {
     const { change, committed, durable } = reign;
     const isPending = change !== null && compareZxid(change.zxid, committed) > 0;
     const shown = this.#quorum.shownBy(leader);
-    reign.round = { members: isPending ? [shown, change.servers] : [shown], held: new Map([[OWN, { server: leader, zxid: durable }]]) };
+    reign.round = {
+      members: isPending ? [shown, change.servers] : [shown],
+      held: new Map([[OWN, { server: leader, zxid: durable }]]),
+    };
     reign.isOver = false;
   }
 }

@@ -41,7 +41,8 @@ export function entryAt(end: Proposal, depth: number): Proposal {
  * Whether the history that ends at `end` holds `entry`. Takes as long as there are entries between
  * the two.
  */
-export const holds = (end: Proposal, entry: Proposal): boolean => entry.depth <= end.depth && entryAt(end, entry.depth) === entry;
+export const holds = (end: Proposal, entry: Proposal): boolean =>
+  entry.depth <= end.depth && entryAt(end, entry.depth) === entry;
 
 /** Every transaction ever broadcast. */
 export class Proposals {

@@ -54,7 +54,8 @@ export class ServerLog {
   become(last: Proposal): void {
     const { entries } = this;
     entries.length = last.depth + 1;
-    for (let at: Proposal | null = last; at !== null && entries[at.depth] !== at; at = at.parent) entries[at.depth] = at;
+    for (let at: Proposal | null = last; at !== null && entries[at.depth] !== at; at = at.parent)
+      entries[at.depth] = at;
   }
 
   /**

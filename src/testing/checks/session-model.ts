@@ -81,7 +81,8 @@ export class SessionModel {
         return;
       case Op.create:
       case Op.create2:
-        if (body.ephemeral) this.#created({ path: body.path, owner: clientId, from: depth, to: Number.POSITIVE_INFINITY });
+        if (body.ephemeral)
+          this.#created({ path: body.path, owner: clientId, from: depth, to: Number.POSITIVE_INFINITY });
         return;
       case Op.delete:
       case Op.deleteContainer:

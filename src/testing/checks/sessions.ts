@@ -49,16 +49,23 @@ export class SessionRules extends Blind {
   #closed(server: number, at: Proposal, session: Long, tree: ZnodeTree): void {
     const name = formatZxid(session);
     if (tree.sessions.has(session)) this.#incomplete(server, at, `session ${name} is there after its end`);
-    const left = this.#model.removedAt(at.depth).find(({ path }) => tree.has(path))?.path ?? tree.getEphemerals(session)[0];
+    const left =
+      this.#model.removedAt(at.depth).find(({ path }) => tree.has(path))?.path ?? tree.getEphemerals(session)[0];
     if (left !== undefined)
-      this.#ledger.violated('EphemeralsGone', `server ${server} still has ${left} after ${at}, the end of its session ${name}`);
+      this.#ledger.violated(
+        'EphemeralsGone',
+        `server ${server} still has ${left} after ${at}, the end of its session ${name}`,
+      );
   }
 
   override shown(server: number, tree: ZnodeTree): void {
     const at = this.#catchUp(server);
     const [orphaned] = tree.orphanedSessions();
     if (orphaned !== undefined)
-      this.#ledger.violated('TreeComplete', `server ${server} shows ephemerals of session ${formatZxid(orphaned)}, which is not open`);
+      this.#ledger.violated(
+        'TreeComplete',
+        `server ${server} shows ephemerals of session ${formatZxid(orphaned)}, which is not open`,
+      );
     if (at === undefined) return;
     const { sessions, ephemerals } = this.#model;
     let open = 0;
@@ -67,7 +74,8 @@ export class SessionRules extends Blind {
       if (tree.sessions.get(id)?.timeout !== timeout)
         this.#incomplete(server, at, `session ${formatZxid(id)} of ${timeout} ms is not there`);
     }
-    if (tree.sessions.size !== open) this.#incomplete(server, at, `${tree.sessions.size} sessions are there instead of ${open}`);
+    if (tree.sessions.size !== open)
+      this.#incomplete(server, at, `${tree.sessions.size} sessions are there instead of ${open}`);
     let alive = 0;
     for (const ephemeral of ephemerals.filter((one) => isThere(one, at.depth))) {
       alive++;

@@ -66,7 +66,8 @@ export class Actions {
   async prepare(): Promise<void> {
     for (const path of [ROOT, SEQUENCE]) {
       const { outcome, answer } = await this.#handle.exists(path, undefined, {});
-      if (outcome === 'ok' && answer.stat === null) await this.#handle.create(this.#create(path, 'persistent'), undefined, undefined, {});
+      if (outcome === 'ok' && answer.stat === null)
+        await this.#handle.create(this.#create(path, 'persistent'), undefined, undefined, {});
     }
   }
 
@@ -167,7 +168,8 @@ export class Actions {
   #register(): Promise<Call> {
     const path = this.#key();
     const choice = this.#chance.below(10);
-    if (choice < 3) return this.#noted(this.#handle.create(this.#create(path, 'persistent'), undefined, undefined, this.#signal()));
+    if (choice < 3)
+      return this.#noted(this.#handle.create(this.#create(path, 'persistent'), undefined, undefined, this.#signal()));
     if (choice < 8) return this.#noted(this.#handle.setData(this.#set(path), this.#signal()));
     return this.#handle.delete(this.#part('delete', path), this.#signal());
   }
@@ -190,7 +192,8 @@ export class Actions {
   #ephemeral(): Promise<Call> {
     const path = this.#one('e');
     const choice = this.#chance.below(10);
-    if (choice < 6) return this.#noted(this.#handle.create(this.#create(path, 'ephemeral'), undefined, undefined, this.#signal()));
+    if (choice < 6)
+      return this.#noted(this.#handle.create(this.#create(path, 'ephemeral'), undefined, undefined, this.#signal()));
     if (choice < 8) return this.#noted(this.#handle.setData(this.#set(path), this.#signal()));
     if (choice < 9) return this.#handle.create(this.#create(`${path}/below`, 'persistent'), undefined, undefined, {});
     return this.#handle.delete(this.#part('delete', path, -1), this.#signal());
@@ -239,7 +242,10 @@ export class Actions {
       case 3:
         return this.#handle.delete(this.#part('delete', this.#chance.chance(0.7) ? below : path, -1), {});
       case 4:
-        return this.#handle.setAcl(this.#part('setAcl', this.#key(), version), [{ perms: 1, scheme: 'digest', id: 'a:b' }, OPEN]);
+        return this.#handle.setAcl(this.#part('setAcl', this.#key(), version), [
+          { perms: 1, scheme: 'digest', id: 'a:b' },
+          OPEN,
+        ]);
       case 5:
         return this.#noted(this.#handle.getData(path, undefined, {}));
       default:
@@ -265,7 +271,8 @@ export class Actions {
       : this.#chance.pick([this.#one('e'), this.#one('c'), this.#one('t'), this.#one('a'), SEQUENCE, ROOT]);
     const kind = this.#chance.pick(['getData', 'exists', 'getChildren'] as const);
     const options = this.#signal();
-    if (!this.#chance.chance(this.#context.plan.oneShot)) return this.#noted(this.#handle[kind](path, undefined, options));
+    if (!this.#chance.chance(this.#context.plan.oneShot))
+      return this.#noted(this.#handle[kind](path, undefined, options));
     const { watches } = this.#context;
     const check = this.#oneShotCheck(path, kind === 'getChildren' ? 'child' : 'data');
     watches.add(this.#handle, check);
@@ -316,7 +323,11 @@ export class Actions {
   #watch(): null {
     if (this.#persistent >= 3) return null;
     this.#persistent++;
-    const { handle, path, recursive } = { handle: this.#handle, path: this.#key(), recursive: this.#chance.chance(0.5) };
+    const { handle, path, recursive } = {
+      handle: this.#handle,
+      path: this.#key(),
+      recursive: this.#chance.chance(0.5),
+    };
     const { watches } = this.#context;
     if (handle.state === 'expired' || handle.state === 'closed') return null;
     if (!recursive && this.#chance.chance(0.5)) {

@@ -57,7 +57,8 @@ export class AnswerChecks {
 
   settled(handle: Handle, call: Call): void {
     const { outcome, kind } = call;
-    if (kind === 'nodeSync') return outcome === 'ok' ? this.#checkSync(call, this.#committed.positionOf(call.answer.zxid!)) : undefined;
+    if (kind === 'nodeSync')
+      return outcome === 'ok' ? this.#checkSync(call, this.#committed.positionOf(call.answer.zxid!)) : undefined;
     if (outcome === 'ok' || outcome === 'refused') this.#inTurn(handle, call);
     if (kind === 'sync') return outcome === 'ok' ? this.#synced(handle, call) : undefined;
     if (kind === 'detach') return;
@@ -94,7 +95,8 @@ export class AnswerChecks {
 
   #closed(handle: Handle, call: Call): void {
     const closed = this.#committed.reference.sessions.get(handle.key)?.closed ?? Number.POSITIVE_INFINITY;
-    if (closed > call.shownAfter) this.#complain('AcknowledgedWrites', `${describeCall(call)}: the session is not closed`);
+    if (closed > call.shownAfter)
+      this.#complain('AcknowledgedWrites', `${describeCall(call)}: the session is not closed`);
   }
 
   #read(handle: Handle, call: Call): void {
@@ -105,11 +107,15 @@ export class AnswerChecks {
     const found = reference.find(path, low, call.shownAfter, wanted);
     if (found !== undefined) return this.#saw(handle, found, 'read');
     const instead = reference.find(path, 0, latest, wanted);
-    if (instead === undefined) return this.#complain('ReadsAreCommitted', `${describeCall(call)} shows a state that never existed`);
+    if (instead === undefined)
+      return this.#complain('ReadsAreCommitted', `${describeCall(call)} shows a state that never existed`);
     const stale = reference.find(path, low, latest, wanted) === undefined;
     const rule = stale && handle.seen.position >= call.shownBefore ? STALE[handle.seen.by] : 'ReadsAreCommitted';
     const should = `between ${low} and ${call.shownAfter}`;
-    this.#complain(rule, `${describeCall(call)} shows the state after ${instead} transactions; the session is ${should}`);
+    this.#complain(
+      rule,
+      `${describeCall(call)} shows the state after ${instead} transactions; the session is ${should}`,
+    );
   }
 
   /** Whether an answer shows this znode. */
@@ -167,7 +173,9 @@ export class AnswerChecks {
       );
     }
     const problem =
-      call.shown === null || call.shown === entry.position ? this.#problem(handle, call, entry) : 'the answer has another zxid';
+      call.shown === null || call.shown === entry.position
+        ? this.#problem(handle, call, entry)
+        : 'the answer has another zxid';
     if (problem !== null) {
       const txn = JSON.stringify(entry.txn, longsAsHex);
       this.#complain('AcknowledgedWrites', `${describeCall(call)}: ${problem}; it is ${txn.slice(0, 400)}`);
@@ -182,7 +190,8 @@ export class AnswerChecks {
   #problem(handle: Handle, call: Call, entry: Entry): string | null {
     const { body, header } = entry.txn;
     const told = zxidTold(call);
-    if (told !== undefined && call.outcome === 'ok' && !zxidEquals(told, header.zxid)) return `the answer has zxid 0x${zxidHex(told)}`;
+    if (told !== undefined && call.outcome === 'ok' && !zxidEquals(told, header.zxid))
+      return `the answer has zxid 0x${zxidHex(told)}`;
     const bodies = body.type === 14 ? body.txns : [body];
     const failed = bodies.find((part) => part.type === -1);
     if (call.outcome === 'refused') {
@@ -192,7 +201,8 @@ export class AnswerChecks {
     } else {
       if (failed !== undefined) return 'it was acknowledged but has failed';
       if (bodies.length !== call.parts.length) return 'the transaction is another';
-      for (let i = 0; i < bodies.length; i++) if (!matches(call.parts[i], bodies[i])) return `part ${i} of the transaction is another`;
+      for (let i = 0; i < bodies.length; i++)
+        if (!matches(call.parts[i], bodies[i])) return `part ${i} of the transaction is another`;
     }
     if (call.kind === 'multi') return call.outcome === 'ok' ? this.#multiProblem(call, entry) : null;
     const right = this.#codeOf(call.parts[0], entry.position - 1, call.ids);
@@ -233,7 +243,9 @@ export class AnswerChecks {
     if (znode === null) return `there is no ${path} after it`;
     if (!sameStat(znode, answer.stat as Stat)) return `the Stat is ${JSON.stringify(znode.stat, longsAsHex)}`;
     const isOwn = zxidEquals(znode.stat.ephemeralOwner, handle.session.id);
-    return kind === 'create' && parts[0].mode.startsWith('ephemeral') !== isOwn ? 'the ephemeral owner is another' : null;
+    return kind === 'create' && parts[0].mode.startsWith('ephemeral') !== isOwn
+      ? 'the ephemeral owner is another'
+      : null;
   }
 
   /**
@@ -270,7 +282,8 @@ export class AnswerChecks {
     for (const { txn } of this.#committed.entries) {
       for (const tag of tagsIn(txn.body)) {
         const call = this.#byTag.get(tag);
-        if (call !== undefined && done.has(tag)) this.#complain('AcknowledgedWrites', `${describeCall(call)} happened twice`);
+        if (call !== undefined && done.has(tag))
+          this.#complain('AcknowledgedWrites', `${describeCall(call)} happened twice`);
         done.add(tag);
         if (call === undefined || call.outcome === 'ok' || call.outcome === 'unknown') continue;
         if (txn.body.type === 14 && txn.body.txns.some((part) => part.type === -1)) continue;
@@ -301,10 +314,16 @@ export class AnswerChecks {
       // A request after the end of the session must have no effect either.
       if (isRefused(entry.txn.body, Err.sessionExpired)) continue;
       if (call.outcome === 'not-done' && succeeded(entry.txn.body)) {
-        this.#complain('AcknowledgedWrites', `${describeCall(call)}, but it happened at 0x${zxidHex(entry.txn.header.zxid)}`);
+        this.#complain(
+          'AcknowledgedWrites',
+          `${describeCall(call)}, but it happened at 0x${zxidHex(entry.txn.header.zxid)}`,
+        );
       }
       if (missing?.connection === call.connection) {
-        this.#complain('SessionOrder', `${describeCall(call)} was committed without the earlier ${describeCall(missing)}`);
+        this.#complain(
+          'SessionOrder',
+          `${describeCall(call)} was committed without the earlier ${describeCall(missing)}`,
+        );
       }
       if (last !== undefined && last.position >= entry.position) {
         this.#complain('SessionOrder', `${describeCall(call)} was committed before an earlier write of its session`);
@@ -314,7 +333,8 @@ export class AnswerChecks {
   }
 }
 
-const succeeded = (body: TxnBody): boolean => body.type !== -1 && !(body.type === 14 && body.txns.some((part) => part.type === -1));
+const succeeded = (body: TxnBody): boolean =>
+  body.type !== -1 && !(body.type === 14 && body.txns.some((part) => part.type === -1));
 
 const isRefused = (body: TxnBody, err: number): boolean => body.type === -1 && body.err === err;
 
@@ -331,7 +351,9 @@ function matches(part: Part, body: TxnBody): boolean {
     case 'create':
       return CREATES.includes(body.type) && isCreateOf(part, body as CreateTxn);
     case 'setData':
-      return body.type === 5 && body.path === part.path && body.data === part.data && follows(part.version, body.version);
+      return (
+        body.type === 5 && body.path === part.path && body.data === part.data && follows(part.version, body.version)
+      );
     case 'delete':
       return body.type === 2 && body.path === part.path;
     case 'check':
@@ -345,6 +367,8 @@ const follows = (asked: number, got: number): boolean => asked === -1 || got ===
 
 function isCreateOf({ path, data, mode }: Part, body: CreateTxn): boolean {
   const sequential = mode.includes('Sequential');
-  const samePath = sequential ? body.path.startsWith(path) && /^-?\d{9,10}$/.test(body.path.slice(path.length)) : body.path === path;
+  const samePath = sequential
+    ? body.path.startsWith(path) && /^-?\d{9,10}$/.test(body.path.slice(path.length))
+    : body.path === path;
   return samePath && body.data === data && body.ephemeral === mode.startsWith('ephemeral');
 }

@@ -113,10 +113,25 @@ export class CallHistory {
   begin(
     call: Omit<
       Call,
-      'number' | 'invokedAt' | 'invoked' | 'outcome' | 'code' | 'returnedAt' | 'returned' | 'shownAfter' | 'xid' | 'shown' | 'answer'
+      | 'number'
+      | 'invokedAt'
+      | 'invoked'
+      | 'outcome'
+      | 'code'
+      | 'returnedAt'
+      | 'returned'
+      | 'shownAfter'
+      | 'xid'
+      | 'shown'
+      | 'answer'
     >,
   ): Call {
-    const open = { outcome: 'open', code: null, returnedAt: Number.POSITIVE_INFINITY, returned: Number.POSITIVE_INFINITY } as const;
+    const open = {
+      outcome: 'open',
+      code: null,
+      returnedAt: Number.POSITIVE_INFINITY,
+      returned: Number.POSITIVE_INFINITY,
+    } as const;
     const begun: Call = {
       ...call,
       ...open,
@@ -158,8 +173,13 @@ export class CallHistory {
 
 export function describeCall(call: Call): string {
   const { number, client, place, session, kind, path, invokedAt, returnedAt, outcome, code } = call;
-  const what = kind === 'multi' ? call.parts.map(describePart).join(' + ') : [path, ...call.parts.map(describeArguments)].join(' ');
-  const when = Number.isFinite(returnedAt) ? `${invokedAt.toFixed(3)}-${returnedAt.toFixed(3)}` : `${invokedAt.toFixed(3)}-`;
+  const what =
+    kind === 'multi'
+      ? call.parts.map(describePart).join(' + ')
+      : [path, ...call.parts.map(describeArguments)].join(' ');
+  const when = Number.isFinite(returnedAt)
+    ? `${invokedAt.toFixed(3)}-${returnedAt.toFixed(3)}`
+    : `${invokedAt.toFixed(3)}-`;
   const told = describeAnswer(call.answer);
   return `#${number} ${client} at ${place.name} 0x${session} ${kind} ${what} [${when}] ${outcome}${code === null ? '' : ` ${code}`}${told}`;
 }

@@ -220,7 +220,14 @@ export class CommittedHistory extends Blind implements ApplicationProbe {
     if (log === undefined)
       this.#logs.set(
         server,
-        (log = { entries: [], truncated: NONE, replaced: NONE, behindSnapshot: null, installing: null, isUnread: false }),
+        (log = {
+          entries: [],
+          truncated: NONE,
+          replaced: NONE,
+          behindSnapshot: null,
+          installing: null,
+          isUnread: false,
+        }),
       );
     return log;
   }
@@ -228,7 +235,8 @@ export class CommittedHistory extends Blind implements ApplicationProbe {
   override recovered(server: number, found: Recovered): void {
     const log = this.#log(server);
     // The process may have crashed after the snapshot was in place but before that was reported.
-    if (log.isUnread && log.installing !== null && zxidEquals(found.snapshotZxid, log.installing)) this.installed(server);
+    if (log.isUnread && log.installing !== null && zxidEquals(found.snapshotZxid, log.installing))
+      this.installed(server);
     log.installing = null;
     // Only after a restart. When a running process reads its storage again after a truncation, the
     // entries appended since then are still being written.
@@ -256,7 +264,8 @@ export class CommittedHistory extends Blind implements ApplicationProbe {
         log.behindSnapshot = null;
         return;
       case Packet.REVALIDATE:
-        if (message.timeout !== undefined) getOrAdd(this.#askedFor, zxidHex(message.sessionId), () => new Map()).set(from, this.#now());
+        if (message.timeout !== undefined)
+          getOrAdd(this.#askedFor, zxidHex(message.sessionId), () => new Map()).set(from, this.#now());
         return;
       case Packet.TRUNC:
         log.truncated = new Set(log.entries.filter((entry) => compareZxid(entry.zxid, message.zxid) > 0));
@@ -344,7 +353,10 @@ export class CommittedHistory extends Blind implements ApplicationProbe {
       if (other === undefined) this.#byRequest.set(request, entry);
       else {
         const which = `0x${zxidHex(other.txn.header.zxid)} and 0x${zxidHex(zxid)}`;
-        this.#complain('AcknowledgedWrites', `request ${cxid} of session 0x${zxidHex(clientId)} happened twice: ${which}`);
+        this.#complain(
+          'AcknowledgedWrites',
+          `request ${cxid} of session 0x${zxidHex(clientId)} happened twice: ${which}`,
+        );
       }
     }
     this.onEntry(entry);
@@ -369,7 +381,9 @@ export class CommittedHistory extends Blind implements ApplicationProbe {
     const right = this.reference.at(path, position);
     const is = tree.getData(path);
     const same =
-      right === null || is === undefined ? right === null && is === undefined : sameStat(right, is.stat) && right.data === is.octets;
+      right === null || is === undefined
+        ? right === null && is === undefined
+        : sameStat(right, is.stat) && right.data === is.octets;
     if (same) {
       const acl = tree.getAcl(path)?.acl ?? [];
       if (right !== null && !sameAcl(right.acl, acl))
@@ -379,7 +393,8 @@ export class CommittedHistory extends Blind implements ApplicationProbe {
         );
       return;
     }
-    const describe = (stat: object | undefined): string => (stat === undefined ? 'not there' : JSON.stringify(stat, longsAsHex));
+    const describe = (stat: object | undefined): string =>
+      stat === undefined ? 'not there' : JSON.stringify(stat, longsAsHex);
     const zxid = zxidHex(tree.lastZxid);
     const what = `${path} at 0x${zxid} is ${describe(is?.stat)}; the committed transactions make it ${describe(right?.stat)}`;
     this.#complain('TreeMatchesHistory', `server ${server}: ${what}`);

@@ -7,7 +7,15 @@ import { type ErrorCode, ZabError } from '../../model/errors.ts';
 import type { Acl, Id, Stat } from '../../model/records.ts';
 import { zxidHex } from '../../model/zxid.ts';
 import { Violation } from '../probes/probe.ts';
-import { type Answer, type Call, type CallHistory, type CallKind, type CallOutcome, describeCall, type Part } from './call-history.ts';
+import {
+  type Answer,
+  type Call,
+  type CallHistory,
+  type CallKind,
+  type CallOutcome,
+  describeCall,
+  type Part,
+} from './call-history.ts';
 import type { CommittedHistory, NodeLife } from './committed.ts';
 import type { Place } from './place.ts';
 import { checkTransparency } from './transparency.ts';
@@ -45,7 +53,12 @@ const ANSWERS: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 const READS: ReadonlySet<CallKind> = new Set<CallKind>(['getData', 'exists', 'getChildren']);
 
 /** Codes that, with the outcome `not-done`, mean that the write never left the process. */
-const KEPT_BACK: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['CONNECTION_LOSS', 'NODE_STOPPED', 'OVERLOADED', 'ABORTED']);
+const KEPT_BACK: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+  'CONNECTION_LOSS',
+  'NODE_STOPPED',
+  'OVERLOADED',
+  'ABORTED',
+]);
 
 export function outcomeOf(error: ZabError): CallOutcome {
   if (ANSWERS.has(error.code)) return 'refused';
@@ -213,7 +226,8 @@ export class Handle {
    * while it is not told. Simulated ms.
    */
   get keptAliveSince(): number {
-    if (this.node !== null) return this.node.serving ? Math.max(this.node.servingSince, this.openedAt) : Number.POSITIVE_INFINITY;
+    if (this.node !== null)
+      return this.node.serving ? Math.max(this.node.servingSince, this.openedAt) : Number.POSITIVE_INFINITY;
     return this.state === 'connected' ? this.connectedAt : Number.POSITIVE_INFINITY;
   }
 
@@ -264,7 +278,8 @@ export class Handle {
     await record(this.#ledger, this.life, call, run, (value) => answerOf(value));
     this.wire?.end(call);
     if (this.isTransparent) {
-      const wasReplaced = call.code === 'CONNECTION_LOSS' && this.node!.steps.slice(steps).some((step) => step.kind === 'replaced');
+      const wasReplaced =
+        call.code === 'CONNECTION_LOSS' && this.node!.steps.slice(steps).some((step) => step.kind === 'replaced');
       checkTransparency(call, wasReplaced, (rule, what) => this.#ledger.report(new Violation(rule, what)));
     }
     if (kind === 'sync') this.#syncing.splice(this.#syncing.indexOf(call), 1);
@@ -363,7 +378,8 @@ export class Handle {
     try {
       return run();
     } catch (error) {
-      if (!(error instanceof ZabError)) this.#ledger.report(new Violation('OnlyZabErrors', `watch threw ${String(error)}`));
+      if (!(error instanceof ZabError))
+        this.#ledger.report(new Violation('OnlyZabErrors', `watch threw ${String(error)}`));
       return null;
     }
   }

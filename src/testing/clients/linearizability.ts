@@ -40,7 +40,11 @@ export type Verdict =
  *
  * @param maxSteps bound on how often an operation is tried
  */
-export function checkLinearizable<S>(model: SequentialModel<S>, operations: readonly Operation<S>[], maxSteps: number): Verdict {
+export function checkLinearizable<S>(
+  model: SequentialModel<S>,
+  operations: readonly Operation<S>[],
+  maxSteps: number,
+): Verdict {
   return new Search(model, operations).run(maxSteps);
 }
 
@@ -115,7 +119,10 @@ class Search<S> {
     if (this.#doneKnown > this.#longest && candidates.length > 0) {
       this.#longest = this.#doneKnown;
       const blocking = candidates.find((i) => this.#operations[i].returned === limit);
-      this.#stuck = { at: blocking === undefined ? '' : this.#operations[blocking].name, state: this.#model.key(state) };
+      this.#stuck = {
+        at: blocking === undefined ? '' : this.#operations[blocking].name,
+        state: this.#model.key(state),
+      };
     }
     return { state, candidates, at: -1 };
   }
@@ -134,7 +141,8 @@ class Search<S> {
     // Try operations in the order of their answers, because they most likely took effect in that
     // order.
     possible.sort((a, b) => operations[a].returned - operations[b].returned);
-    for (let i = this.#known; i < operations.length && operations[i].called < limit; i++) if (!this.#done[i]) possible.push(i);
+    for (let i = this.#known; i < operations.length && operations[i].called < limit; i++)
+      if (!this.#done[i]) possible.push(i);
     return { candidates: possible, limit };
   }
 

@@ -27,7 +27,8 @@ export class LostWatch {
     if (type !== 'overflow') return true;
     const { state } = this.#handle.session;
     if (again) this.#complain('Watches', `${this.#name} got overflow after another event`);
-    if (state !== 'expired' && state !== 'closed') this.#complain('Watches', `${this.#name} got overflow while the session is ${state}`);
+    if (state !== 'expired' && state !== 'closed')
+      this.#complain('Watches', `${this.#name} got overflow while the session is ${state}`);
     return false;
   }
 

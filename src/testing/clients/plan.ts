@@ -62,7 +62,12 @@ export interface WorkloadPlan {
 export function drawPlan(chance: Chance): WorkloadPlan {
   const wire = chance.fork('wire');
   const weight = (): number => chance.pick([0, 1, 1, 2, 5]);
-  const mix = { register: chance.between(4, 12), read: chance.between(2, 8), syncedRead: chance.between(1, 6), multi: weight() };
+  const mix = {
+    register: chance.between(4, 12),
+    read: chance.between(2, 8),
+    syncedRead: chance.between(1, 6),
+    multi: weight(),
+  };
   const rest = { ephemeral: weight(), sequential: weight(), container: weight(), ttl: weight(), acl: weight() };
   const slowest = chance.pick([100, 300, 1000]);
   return {

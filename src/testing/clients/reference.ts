@@ -49,7 +49,8 @@ export interface ReferenceSession {
 export const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/')) || '/';
 
 /** Whether `path` is `top` or below it. */
-export const isWithin = (path: string, top: string): boolean => path === top || path.startsWith(top === '/' ? '/' : `${top}/`);
+export const isWithin = (path: string, top: string): boolean =>
+  path === top || path.startsWith(top === '/' ? '/' : `${top}/`);
 
 /** Whether a Stat equals that of the znode in every field. */
 export function sameStat({ data, stat }: Znode, other: Stat): boolean {
@@ -72,7 +73,8 @@ export function sameStat({ data, stat }: Znode, other: Stat): boolean {
 export const OPEN: Acl = { perms: Perms.ALL, scheme: 'world', id: 'anyone' };
 
 export const sameAcl = (a: readonly Acl[], b: readonly Acl[]): boolean =>
-  a.length === b.length && a.every(({ perms, scheme, id }, i) => perms === b[i].perms && scheme === b[i].scheme && id === b[i].id);
+  a.length === b.length &&
+  a.every(({ perms, scheme, id }, i) => perms === b[i].perms && scheme === b[i].scheme && id === b[i].id);
 
 /**
  * Whether the ACL of the znode gives a permission to a client with these identities
@@ -81,7 +83,8 @@ export const sameAcl = (a: readonly Acl[], b: readonly Acl[]): boolean =>
 export const allows = ({ acl }: Znode, perm: number, ids: readonly Id[]): boolean =>
   acl.some(
     (entry) =>
-      (entry.perms & perm) !== 0 && (entry.scheme === 'world' || ids.some(({ scheme, id }) => scheme === entry.scheme && id === entry.id)),
+      (entry.perms & perm) !== 0 &&
+      (entry.scheme === 'world' || ids.some(({ scheme, id }) => scheme === entry.scheme && id === entry.id)),
   );
 
 /** Reports a broken rule. */
@@ -108,10 +111,19 @@ export class ReferenceTree {
 
   constructor(complain: Complain) {
     this.#complain = complain;
-    const stat = { czxid: ZXID_NONE, mzxid: ZXID_NONE, pzxid: ZXID_NONE, ctime: 0, mtime: 0, ephemeralOwner: ZXID_NONE };
+    const stat = {
+      czxid: ZXID_NONE,
+      mzxid: ZXID_NONE,
+      pzxid: ZXID_NONE,
+      ctime: 0,
+      mtime: 0,
+      ephemeralOwner: ZXID_NONE,
+    };
     const empty = { ...stat, version: 0, cversion: 0, aversion: 0, numChildren: 0 };
     for (const path of ['/', '/zookeeper', '/zookeeper/quota', '/zookeeper/config']) {
-      this.#versions.set(path, [{ since: 0, znode: { data: null, stat: empty, acl: [OPEN], kind: 'persistent', ttl: 0 } }]);
+      this.#versions.set(path, [
+        { since: 0, znode: { data: null, stat: empty, acl: [OPEN], kind: 'persistent', ttl: 0 } },
+      ]);
     }
   }
 
@@ -130,7 +142,12 @@ export class ReferenceTree {
    * The first position from `low` to `high` at which the znode matches `wanted`; undefined if there
    * is none.
    */
-  find(path: string, low: number, high: number, wanted: (znode: Znode | null, position: number) => boolean): number | undefined {
+  find(
+    path: string,
+    low: number,
+    high: number,
+    wanted: (znode: Znode | null, position: number) => boolean,
+  ): number | undefined {
     const versions = this.#versions.get(path) ?? [];
     if ((versions[0]?.since ?? Number.POSITIVE_INFINITY) > low && wanted(null, low)) return low;
     // Start near the end, because most reads show a recent state.
@@ -175,7 +192,8 @@ export class ReferenceTree {
       if (now === undefined) continue;
       if (!kept) fresh.push({ type: 'created', path });
       else if (!zxidEquals(old.mzxid, now.mzxid)) fresh.push({ type: 'dataChanged', path });
-      if (!recursive && !zxidEquals(now.pzxid, kept ? old.pzxid : now.czxid)) fresh.push({ type: 'childrenChanged', path });
+      if (!recursive && !zxidEquals(now.pzxid, kept ? old.pzxid : now.czxid))
+        fresh.push({ type: 'childrenChanged', path });
     }
     return [...gone, ...fresh];
   }
@@ -284,7 +302,8 @@ export class ReferenceTree {
       ...parent,
       stat: { ...stat, numChildren: stat.numChildren + 1, cversion: stat.cversion + 1, pzxid: zxid },
     }));
-    const kind = body.type === 19 ? 'container' : body.type === 21 ? 'ttl' : body.ephemeral ? 'ephemeral' : 'persistent';
+    const kind =
+      body.type === 19 ? 'container' : body.type === 21 ? 'ttl' : body.ephemeral ? 'ephemeral' : 'persistent';
     const ephemeralOwner = kind === 'ephemeral' ? clientId : ZXID_NONE;
     const counters = { version: 0, cversion: 0, aversion: 0, numChildren: 0 };
     const stat = { czxid: zxid, mzxid: zxid, pzxid: zxid, ctime: time, mtime: time, ephemeralOwner, ...counters };

@@ -36,7 +36,11 @@ export interface LinearizabilityResult {
  *
  * @param maxSteps bound on the search for each znode
  */
-export function checkRegisters(calls: readonly Call[], isRegister: (path: string) => boolean, maxSteps: number): LinearizabilityResult {
+export function checkRegisters(
+  calls: readonly Call[],
+  isRegister: (path: string) => boolean,
+  maxSteps: number,
+): LinearizabilityResult {
   const byPath = new Map<string, Operation<Register>[]>();
   for (const call of calls) {
     for (const path of new Set([call.path, ...call.parts.map((part) => part.path)])) {
@@ -55,7 +59,9 @@ export function checkRegisters(calls: readonly Call[], isRegister: (path: string
     const verdict = checkLinearizable(model, ofPath, maxSteps);
     if (verdict.kind === 'undecided') undecided++;
     if (verdict.kind === 'violated')
-      violations.push(`no order of the operations on ${path} explains ${verdict.at}; the longest one ends with ${verdict.state}`);
+      violations.push(
+        `no order of the operations on ${path} explains ${verdict.at}; the longest one ends with ${verdict.state}`,
+      );
   }
   return { linearizable: byPath.size - undecided - violations.length, undecided, operations, violations };
 }
@@ -73,7 +79,12 @@ function operationOn(path: string, call: Call): Operation<Register> | null {
     return { name, called, returned, step };
   }
   if (outcome === 'refused') return refusalOf(path, call, name);
-  return { name, called: call.invoked, returned: Number.POSITIVE_INFINITY, step: (state) => steps(state, path, call.parts, null) };
+  return {
+    name,
+    called: call.invoked,
+    returned: Number.POSITIVE_INFINITY,
+    step: (state) => steps(state, path, call.parts, null),
+  };
 }
 
 /**
@@ -119,7 +130,9 @@ function resultsOf({ kind, answer, parts }: Call): readonly PartResult[] {
   if (kind === 'multi') return (answer.results ?? []).map(ofMulti);
   const { stat } = answer;
   return parts.map(() =>
-    stat === undefined || stat === null || kind === 'setAcl' ? {} : { version: stat.version, czxid: zxidHex(stat.czxid) },
+    stat === undefined || stat === null || kind === 'setAcl'
+      ? {}
+      : { version: stat.version, czxid: zxidHex(stat.czxid) },
   );
 }
 
@@ -132,7 +145,12 @@ function ofMulti(result: MultiResult): PartResult {
  * The state after the parts that concern `path`. Undefined if one of them is impossible, at least
  * with its result. `results` is null if the results are unknown.
  */
-function steps(state: Register, path: string, parts: readonly Part[], results: readonly PartResult[] | null): Register | undefined {
+function steps(
+  state: Register,
+  path: string,
+  parts: readonly Part[],
+  results: readonly PartResult[] | null,
+): Register | undefined {
   let now = state;
   for (let i = 0; i < parts.length; i++) {
     const part = parts[i];

@@ -44,7 +44,10 @@ export class ResentWrites {
     this.#consider(this.#handle.sent.length);
     const surplus = this.#next(this.#spare + 1).at(this.#spare);
     if (surplus === undefined) return;
-    this.#complain('AcknowledgedWrites', `${this.#handle.name} has a transaction too many: 0x${zxidHex(surplus.txn.header.zxid)}`);
+    this.#complain(
+      'AcknowledgedWrites',
+      `${this.#handle.name} has a transaction too many: 0x${zxidHex(surplus.txn.header.zxid)}`,
+    );
   }
 
   #consider(end: number): void {

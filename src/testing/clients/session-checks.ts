@@ -86,7 +86,11 @@ export class SessionChecks {
   #saidMoved(handle: Handle, call: Call, calls: readonly Call[]): void {
     const { key, openedBy, askedAt } = handle;
     const since = this.#calmSince + this.#bounds.alive;
-    if (askedAt < since || this.#handles.get(key)?.some((other) => other !== handle && (other.isHeld || other.heldUntil > since))) return;
+    if (
+      askedAt < since ||
+      this.#handles.get(key)?.some((other) => other !== handle && (other.isHeld || other.heldUntil > since))
+    )
+      return;
     const asks = ({ kind, session, number, returnedAt }: Call): boolean =>
       kind === 'resume' && session === key && number !== openedBy && returnedAt >= askedAt;
     if (!calls.some(asks)) this.#complain('SessionMoved', `${describeCall(call)}: no other client has had the session`);
@@ -101,7 +105,10 @@ export class SessionChecks {
     for (const other of this.#handles.get(handle.key) ?? []) {
       if (other.askedAt <= handle.connectedAt || other.openedAt > call.invokedAt) continue;
       if (!other.isHeld || other.connection > 0 || other.isDoubtful) continue;
-      this.#complain('SessionMoved', `${describeCall(call)}: ${other.name} has had the session since ${other.openedAt.toFixed(3)}`);
+      this.#complain(
+        'SessionMoved',
+        `${describeCall(call)}: ${other.name} has had the session since ${other.openedAt.toFixed(3)}`,
+      );
     }
   }
 
@@ -137,7 +144,8 @@ export class SessionChecks {
     const { life, state, key, name } = handle;
     if (!(life instanceof ClientLife)) return;
     const calmFor = this.#now() - this.#calmSince;
-    const isAlone = this.#handles.get(key)?.length === 1 && !calls.some(({ kind, session }) => kind === 'resume' && session === key);
+    const isAlone =
+      this.#handles.get(key)?.length === 1 && !calls.some(({ kind, session }) => kind === 'resume' && session === key);
     // A server that the client had given up may still have got the session. The client learns that
     // by its next write and connects again.
     const askedAt = this.#committed.askedFor(key, handle.wire?.server ?? 0);
@@ -157,10 +165,16 @@ export class SessionChecks {
     const stalled = life.stalled - handle.away.stalled;
     // The client notices the loss after at most two thirds of the timeout.
     if (state === 'expired' && session.closed === null && away < timeout / 3 - 1)
-      this.#complain('SessionExpiry', `${name} was given up after ${away} ms without a connection (timeout ${timeout}), but is still open`);
+      this.#complain(
+        'SessionExpiry',
+        `${name} was given up after ${away} ms without a connection (timeout ${timeout}), but is still open`,
+      );
     // If the session has an identity, there may have been short connections in between.
     if (handle.ids.length === 0 && away - stalled > (timeout * 4) / 3 + this.#bounds.alive)
-      this.#complain('SessionExpiry', `${name} had no connection for ${away} ms (timeout ${timeout}) and was not given up`);
+      this.#complain(
+        'SessionExpiry',
+        `${name} had no connection for ${away} ms (timeout ${timeout}) and was not given up`,
+      );
   }
 
   /**
@@ -182,7 +196,10 @@ export class SessionChecks {
     for (const handle of [...this.#handles.values()].flat()) {
       const suspendedFor = this.#now() - Math.max(this.#calmSince, handle.couldGoOnSince);
       if (!handle.isHeld || handle.state !== 'suspended' || suspendedFor <= this.#bounds.answer) continue;
-      this.#complain('NoHang', `${handle.name} is still suspended after ${suspendedFor} ms in which it could have continued`);
+      this.#complain(
+        'NoHang',
+        `${handle.name} is still suspended after ${suspendedFor} ms in which it could have continued`,
+      );
     }
   }
 
@@ -241,7 +258,10 @@ export class SessionChecks {
       }
       const openFor = now - Math.max(call.invokedAt, this.#calmSince);
       if (openFor > this.#bounds.answer)
-        this.#complain('NoHang', `${describeCall(call)} has waited for an answer for ${Math.round(openFor)} ms without faults`);
+        this.#complain(
+          'NoHang',
+          `${describeCall(call)} has waited for an answer for ${Math.round(openFor)} ms without faults`,
+        );
     }
   }
 }

@@ -29,7 +29,8 @@ export interface WatchHolder {
   isHeldBack(): boolean;
 }
 
-const describe = (event: TreeEvent & { zxid: Long }): string => `${event.type} ${event.path} at 0x${zxidHex(event.zxid)}`;
+const describe = (event: TreeEvent & { zxid: Long }): string =>
+  `${event.type} ${event.path} at 0x${zxidHex(event.zxid)}`;
 
 /**
  * Checks a persistent watch with a listener. It must get each change below its path exactly once
@@ -66,11 +67,13 @@ export class PersistentCheck {
   readonly deliver = (event: WatchEvent): void => {
     this.told++;
     if (this.over) return this.#complain('Watches', `${this.name} got ${describe(event)} after its end`);
-    if (this.owner.isHeldBack()) this.#complain('Watches', `${this.name} got ${describe(event)} while its session is suspended`);
+    if (this.owner.isHeldBack())
+      this.#complain('Watches', `${this.name} got ${describe(event)} while its session is suspended`);
     const due = this.#due[0];
     const index = due === undefined || !zxidEquals(due.zxid, event.zxid) ? -1 : place(due, event);
     if (index < 0) {
-      const expected = due === undefined ? 'nothing is due' : `${describe({ ...due.events[0], zxid: due.zxid })} is due`;
+      const expected =
+        due === undefined ? 'nothing is due' : `${describe({ ...due.events[0], zxid: due.zxid })} is due`;
       return this.#complain('Watches', `${this.name} got ${describe(event)} while ${expected}`);
     }
     due.events.splice(index, 1);
@@ -99,7 +102,8 @@ function place(due: Due, event: TreeEvent): number {
   const index = due.events.findIndex(same);
   // Deletions come first, children before parents. Then come the others, parents before children.
   const early = due.events.some((other) => {
-    if (event.type !== 'deleted') return other.type === 'deleted' || (other.path !== event.path && isWithin(event.path, other.path));
+    if (event.type !== 'deleted')
+      return other.type === 'deleted' || (other.path !== event.path && isWithin(event.path, other.path));
     return other.type === 'deleted' && other.path !== event.path && isWithin(other.path, event.path);
   });
   return early ? -1 : index;
@@ -161,7 +165,8 @@ export class StreamCheck {
       const last = isOverflow ? this.#due.length - 1 : at;
       for (let i = isOverflow ? at + this.#capacity : at; i <= last && i < this.#due.length; i++) {
         const due = this.#due[i];
-        if (zxidEquals(due.zxid, event.zxid) && (isOverflow || (due.type === event.type && due.path === event.path))) reached.add(i + 1);
+        if (zxidEquals(due.zxid, event.zxid) && (isOverflow || (due.type === event.type && due.path === event.path)))
+          reached.add(i + 1);
       }
     }
     if (reached.size > 0) {
@@ -244,7 +249,8 @@ export class OneShotCheck {
     if (this.over || this.#told !== null) {
       return this.#complain('Watches', `${this.#name} got ${describe(event)} ${this.over ? 'after its end' : 'again'}`);
     }
-    if (this.#owner.isHeldBack()) this.#complain('Watches', `${this.#name} got ${describe(event)} while its session is suspended`);
+    if (this.#owner.isHeldBack())
+      this.#complain('Watches', `${this.#name} got ${describe(event)} while its session is suspended`);
     this.#told = event;
     if (this.#set) this.#verify(event);
   };
@@ -261,7 +267,9 @@ export class OneShotCheck {
 
   #verify(event: WatchEvent): void {
     const candidates = this.#due === null ? this.#early : [...this.#early, this.#due];
-    const isRight = candidates.some((due) => due.type === event.type && due.path === event.path && zxidEquals(due.zxid, event.zxid));
+    const isRight = candidates.some(
+      (due) => due.type === event.type && due.path === event.path && zxidEquals(due.zxid, event.zxid),
+    );
     if (!isRight) {
       const expected = candidates.length === 0 ? 'nothing' : candidates.map(describe).join(' or ');
       this.#complain('Watches', `${this.#name} got ${describe(event)} instead of ${expected}`);

@@ -31,7 +31,12 @@ interface Due extends TreeEvent {
 
 const describe = ({ type, path }: TreeEvent): string => `${type} ${path}`;
 
-const isHidden = ({ reference }: CommittedHistory, handle: Handle, { position }: Entry, { type, path }: TreeEvent): boolean => {
+const isHidden = (
+  { reference }: CommittedHistory,
+  handle: Handle,
+  { position }: Entry,
+  { type, path }: TreeEvent,
+): boolean => {
   const znode = reference.at(path, type === 'deleted' ? position - 1 : position);
   return znode !== null && !allows(znode, Perms.READ, handle.ids);
 };
@@ -61,14 +66,24 @@ class Script {
     entry.events.forEach((event, i) => {
       if (!this.#matches(event)) return;
       const cause = event.type === 'childrenChanged' ? entry.events[i - 1] : undefined;
-      const optional = cause !== undefined && parentOf(cause.path) === event.path && isHidden(this.#committed, this.#handle, entry, cause);
-      this.#events.push({ ...event, position: entry.position, optional, hidden: isHidden(this.#committed, this.#handle, entry, event) });
+      const optional =
+        cause !== undefined &&
+        parentOf(cause.path) === event.path &&
+        isHidden(this.#committed, this.#handle, entry, cause);
+      this.#events.push({
+        ...event,
+        position: entry.position,
+        optional,
+        hidden: isHidden(this.#committed, this.#handle, entry, event),
+      });
     });
   }
 
   /** Whether an event reports this change. An event for a missed change has no zxid to compare. */
   is(due: Due, { type, path, zxid }: WatchEvent): boolean {
-    return due.type === type && due.path === path && (zxid.isZero() || this.#committed.positionOf(zxid) === due.position);
+    return (
+      due.type === type && due.path === path && (zxid.isZero() || this.#committed.positionOf(zxid) === due.position)
+    );
   }
 
   /** Index of the first event after a position. */
@@ -210,7 +225,14 @@ export class WirePersistentCheck implements WireWatch {
   told = 0;
 
   /** @param calls number of calls so far */
-  constructor(committed: CommittedHistory, complain: Complain, handle: Handle, path: string, recursive: boolean, calls: number) {
+  constructor(
+    committed: CommittedHistory,
+    complain: Complain,
+    handle: Handle,
+    path: string,
+    recursive: boolean,
+    calls: number,
+  ) {
     const wire = handle.wire!;
     this.#committed = committed;
     this.#complain = complain;
@@ -263,7 +285,8 @@ export class WirePersistentCheck implements WireWatch {
     if (this.over || this.#phase !== 'restoring') return;
     if (this.#isLate) return this.#restore(null);
     const missed = this.#missedSince === null ? undefined : this.#script.between(this.#missedSince, position);
-    if (missed !== undefined) return this.#wrong(`did not get overflow, but it may have missed events such as ${describe(missed)}`);
+    if (missed !== undefined)
+      return this.#wrong(`did not get overflow, but it may have missed events such as ${describe(missed)}`);
     this.#restore(position);
   }
 
@@ -300,7 +323,14 @@ export class WireStreamCheck implements WireWatch {
   over = false;
 
   /** @param calls number of calls so far */
-  constructor(committed: CommittedHistory, complain: Complain, handle: Handle, path: string, capacity: number, calls: number) {
+  constructor(
+    committed: CommittedHistory,
+    complain: Complain,
+    handle: Handle,
+    path: string,
+    capacity: number,
+    calls: number,
+  ) {
     this.#complain = complain;
     this.#before = calls;
     this.#places = new Places(new Script(committed, handle, handle.wire!.position, matcher(path, false)));
@@ -423,8 +453,11 @@ export class WireOneShotCheck implements WireWatch {
     // After an optional event any later one may come first. A hidden event uses up the watch on the
     // server but not in the client, which then fires it with an event for another watch on the
     // znode.
-    const isLater = (next?.hidden || this.#mayBeSpent) && this.#script.events.some((due) => due.position > this.#base && isIt(due));
-    const isRight = next?.optional ? TYPES[this.#table].includes(event.type) : isLater || (next !== undefined && isIt(next));
+    const isLater =
+      (next?.hidden || this.#mayBeSpent) && this.#script.events.some((due) => due.position > this.#base && isIt(due));
+    const isRight = next?.optional
+      ? TYPES[this.#table].includes(event.type)
+      : isLater || (next !== undefined && isIt(next));
     if (!isRight || event.path !== this.#path)
       this.#wrong(`got ${describe(event)} instead of ${next === undefined ? 'nothing' : describe(next)}`);
     this.end();

@@ -184,7 +184,8 @@ export class Workload {
       life,
       node: null,
       sleep: program.sleep,
-      open: (session, wire, choice) => program.connect({ ...session, ...this.#drawConnection(choice, program.servers), wire }),
+      open: (session, wire, choice) =>
+        program.connect({ ...session, ...this.#drawConnection(choice, program.servers), wire }),
     };
     await this.#clients(stage, `${name}.${number}`, chance);
   }
@@ -310,7 +311,8 @@ export class Workload {
         await Promise.all(Array.from({ length: atOnce }, () => actions.one()));
         await stage.sleep(chance.between(...this.plan.pause));
         // While the session is suspended every call fails at once, unless it waits.
-        if (handle.state === 'suspended' && !handle.isTransparent) await stage.sleep(chance.between(1, this.#options.tickTime));
+        if (handle.state === 'suspended' && !handle.isTransparent)
+          await stage.sleep(chance.between(1, this.#options.tickTime));
       }
       if (!handle.isHeld || this.#isOver(life)) continue;
       if (leaves && early === calls) this.#leave(handle);
@@ -333,7 +335,9 @@ export class Workload {
     const { committed, history } = this.#ledger;
     const { life, node } = stage;
     const left =
-      this.#left.length > 0 && chance.chance(this.plan.resumed) ? this.#left.splice(chance.below(this.#left.length), 1)[0] : null;
+      this.#left.length > 0 && chance.chance(this.plan.resumed)
+        ? this.#left.splice(chance.below(this.#left.length), 1)[0]
+        : null;
     const timeout = left?.timeout ?? this.#options.tickTime * chance.between(...this.plan.timeout);
     const wire = node === null ? new WireLog(committed, this.#context.complain) : null;
     const frontier = left === null ? null : this.#frontierOf(left, wire);

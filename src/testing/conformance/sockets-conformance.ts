@@ -268,7 +268,8 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
       [30, 30],
       'connections per port',
     );
-    for (const end of all()) sameBytes(end.bytes, sampleBytes(end.count, end.count - 5000), `connection ${end.count - 5000}`);
+    for (const end of all())
+      sameBytes(end.bytes, sampleBytes(end.count, end.count - 5000), `connection ${end.count - 5000}`);
     for (const end of all()) end.write(end.bytes.subarray(0, 7));
     await bench.until(() => ends.every(({ count }) => count === 7), 'answers');
     for (const [i, end] of ends.entries()) sameBytes(end.bytes, sampleBytes(5000 + i, i).subarray(0, 7), `answer ${i}`);

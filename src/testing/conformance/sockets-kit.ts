@@ -197,7 +197,8 @@ export class Port {
       const listening = (error: Error | null, listener?: Listener): void => {
         watch.told('done of listen');
         if (++done > 1) watch.breach('done of listen came twice');
-        if ((error === null) === (listener === undefined)) watch.breach('done of listen must give an error or a listener');
+        if ((error === null) === (listener === undefined))
+          watch.breach('done of listen must give an error or a listener');
         this.#listener = listener ?? null;
         if (error === null) resolve();
         else reject(error);

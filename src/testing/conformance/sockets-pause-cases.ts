@@ -23,7 +23,8 @@ export const PAUSE_CASES: Readonly<Record<string, (bench: Bench) => Promise<void
     same(far.socket.pending, pending, 'pending a while later');
     near.resume();
     // In steps: a network may be slow.
-    for (let step = 1; step <= 10; step++) await bench.until(() => near.count >= (FLOOD / 10) * step, `${step} tenths of the bytes`);
+    for (let step = 1; step <= 10; step++)
+      await bench.until(() => near.count >= (FLOOD / 10) * step, `${step} tenths of the bytes`);
     await bench.until(() => near.hasEnded, 'ended');
     sameBytes(near.bytes, bytes, 'received');
   },

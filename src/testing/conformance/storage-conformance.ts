@@ -63,13 +63,21 @@ class Bench {
 
 const z = makeZxid;
 
-const shown = (epoch: number, from: number, to: number, mark = ''): string[] => sampleEntries(epoch, from, to, mark).map(showEntry);
+const shown = (epoch: number, from: number, to: number, mark = ''): string[] =>
+  sampleEntries(epoch, from, to, mark).map(showEntry);
 
 const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
   async 'an empty store has an empty history'({ calls }) {
     const found = await calls.recover();
-    check(zxidEquals(found.lastZxid, ZXID_NONE) && zxidEquals(found.snapshotZxid, ZXID_NONE), 'there is a zxid in an empty store');
-    same([found.acceptedEpoch, found.currentEpoch, found.snapshot, found.entries], [0, 0, 'none', []], 'an empty store');
+    check(
+      zxidEquals(found.lastZxid, ZXID_NONE) && zxidEquals(found.snapshotZxid, ZXID_NONE),
+      'there is a zxid in an empty store',
+    );
+    same(
+      [found.acceptedEpoch, found.currentEpoch, found.snapshot, found.entries],
+      [0, 0, 'none', []],
+      'an empty store',
+    );
   },
 
   async 'entries come back after a restart, in order and unchanged'(bench) {
@@ -162,7 +170,11 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     if (bench.storage.keepIdentity === undefined) return;
     same((await bench.calls.recover()).identity, undefined, 'the identity of an empty store');
     const { calls } = bench;
-    await Promise.all([calls.keepIdentity('first'), calls.keepIdentity(' second 2 '), calls.installSnapshot(new SampleSource(z(1, 5)))]);
+    await Promise.all([
+      calls.keepIdentity('first'),
+      calls.keepIdentity(' second 2 '),
+      calls.installSnapshot(new SampleSource(z(1, 5))),
+    ]);
     same((await (await bench.restart()).recover()).identity, ' second 2 ', 'the identity');
   },
 
@@ -181,14 +193,21 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     for (const found of [await bench.calls.recover(), await (await bench.restart()).recover()]) {
       check(zxidEquals(found.lastZxid, ZXID_NONE), 'the last zxid is zero');
       same([found.snapshot, found.entries], ['none', []], 'the history');
-      same([found.acceptedEpoch, found.currentEpoch, found.identity, found.whenEmpty], [3, 0, identity, 'wait'], 'the state');
+      same(
+        [found.acceptedEpoch, found.currentEpoch, found.identity, found.whenEmpty],
+        [3, 0, identity, 'wait'],
+        'the state',
+      );
     }
     same(bench.calls.config, config, 'the configuration');
   },
 
   async 'after a quarantine a store waits until it gets a snapshot or a current epoch'(bench) {
     if (bench.storage.quarantine === undefined) return;
-    for (const end of [() => bench.calls.setCurrentEpoch(1), () => bench.calls.installSnapshot(new SampleSource(z(1, 9)))]) {
+    for (const end of [
+      () => bench.calls.setCurrentEpoch(1),
+      () => bench.calls.installSnapshot(new SampleSource(z(1, 9))),
+    ]) {
       await (await bench.restart()).quarantine('corrupt');
       await bench.calls.recover();
       await bench.calls.setAcceptedEpoch(1);
@@ -239,7 +258,11 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     same((await bench.calls.recover()).entries, shown(1, 1, 7), 'entries at once');
     await fails(bench.calls.readLog(z(1, 8), z(1, 9)), 'reading from a removed entry');
     await bench.calls.append(sampleEntry(1, 8, 'new'));
-    same((await (await bench.restart()).recover()).entries, [...shown(1, 1, 7), ...shown(1, 8, 8, 'new')], 'entries after a restart');
+    same(
+      (await (await bench.restart()).recover()).entries,
+      [...shown(1, 1, 7), ...shown(1, 8, 8, 'new')],
+      'entries after a restart',
+    );
   },
 
   async 'truncation can go back to nothing, and to the snapshot'(bench) {
@@ -399,7 +422,10 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     const durable = results.slice(0, 200).lastIndexOf(true) + 1;
     await bench.restart();
     const { entries } = await bench.calls.recover();
-    check(entries.length >= durable && durable >= 21, `${entries.length} entries after ${durable} were reported durable`);
+    check(
+      entries.length >= durable && durable >= 21,
+      `${entries.length} entries after ${durable} were reported durable`,
+    );
     await bench.calls.append(sampleEntry(1, entries.length + 1));
   },
 };

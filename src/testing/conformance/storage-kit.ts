@@ -116,7 +116,8 @@ export class RecordingSink implements RecoverySink {
 
   end(digest: SnapshotDigest | null): void {
     if (this.snapshot === 'none') return;
-    if (show(this.#head) !== show(sampleHead(this.#zxid))) throw new Error('the head of the snapshot has come back changed');
+    if (show(this.#head) !== show(sampleHead(this.#zxid)))
+      throw new Error('the head of the snapshot has come back changed');
     if (digest === null || show(digest) !== show(new SampleSource(this.#zxid).digest()))
       throw new Error('the digest has come back changed');
     this.snapshot = `${formatZxid(this.#zxid)} with ${this.#nodes} znodes`;

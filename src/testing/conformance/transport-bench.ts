@@ -69,7 +69,10 @@ export class TransportBench {
   async refused(id: number): Promise<void> {
     const [station, error] = await this.#open(id, {});
     if (error === null) this.#stations.push(station);
-    check(error instanceof Error && error.message !== '', `a transport for server ${id} was opened, or failed without a reason`);
+    check(
+      error instanceof Error && error.message !== '',
+      `a transport for server ${id} was opened, or failed without a reason`,
+    );
   }
 
   async #open(id: number, options: Partial<StationOptions>, transport?: Transport): Promise<[Station, Error | null]> {
@@ -78,9 +81,14 @@ export class TransportBench {
     if (self === undefined) throw new Error(`no server ${id} in this test`);
     const station = new Station(self, this.referee);
     let outcome: Error | null | undefined;
-    openStation(transport ?? this.#harness.transport(id), station, { servers: this.#servers, clock: this.clock, ...options }, (error) => {
-      outcome = error;
-    });
+    openStation(
+      transport ?? this.#harness.transport(id),
+      station,
+      { servers: this.#servers, clock: this.clock, ...options },
+      (error) => {
+        outcome = error;
+      },
+    );
     await this.until(() => outcome !== undefined, 'open has called back');
     return [station, outcome ?? null];
   }

@@ -30,8 +30,15 @@ export const CUT_CASES: TransportCases = {
     const [again, innAgain] = await bench.link(a, b);
     again.send(ack(700));
     other.send(ack(700));
-    await bench.until(() => innAgain.got.length > 0 && otherInn.got.length > 0, 'the new link works, and that to another server');
-    same([counters(innAgain.got), out.ends.length, inn.ends.length, other.ends.length], [[700], 1, 1, 0], 'messages and ends');
+    await bench.until(
+      () => innAgain.got.length > 0 && otherInn.got.length > 0,
+      'the new link works, and that to another server',
+    );
+    same(
+      [counters(innAgain.got), out.ends.length, inn.ends.length, other.ends.length],
+      [[700], 1, 1, 0],
+      'messages and ends',
+    );
   },
 
   async 'a link closed by its owner when it has broken, but was not told yet, stays silent'(bench) {
@@ -104,7 +111,11 @@ export const STALL_CASES: TransportCases = {
       inn.send(...acks(1 + 50 * i, 50 + 50 * i));
       await bench.settle(10);
     }
-    same([inn.got.length, out.got.length, out.ends.length, inn.ends.length], [1, 0, 0, 0], 'what was told in the silence');
+    same(
+      [inn.got.length, out.got.length, out.ends.length, inn.ends.length],
+      [1, 0, 0, 0],
+      'what was told in the silence',
+    );
     bench.heal();
     await bench.until(() => inn.got.length >= 501 && out.got.length >= 500, 'all has come');
     const expected = Array.from({ length: 501 }, (_, i) => i + 1);

@@ -5,7 +5,10 @@ import { ack, leaders, vote } from './transport-samples.ts';
 
 /** Waits until the newest vote from server `from` has come to `to`. */
 const newest = (bench: TransportBench, to: Station, from: number, leader: number): Promise<void> =>
-  bench.until(() => leaders(to.from(from)).at(-1) === leader, `the vote for ${leader} from server ${from} has come to ${to.self.id}`);
+  bench.until(
+    () => leaders(to.from(from)).at(-1) === leader,
+    `the vote for ${leader} from server ${from} has come to ${to.self.id}`,
+  );
 
 /**
  * Changes of the servers while a transport is open. A transport without `setServers` passes, and is

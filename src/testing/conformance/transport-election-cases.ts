@@ -19,7 +19,10 @@ function checkOrder(station: Station, from: number, newest: number): void {
 
 /** Waits until the newest message from one server is there. */
 async function newest(bench: TransportBench, station: Station, from: number, leader: number): Promise<void> {
-  await bench.until(() => leaders(station.from(from)).at(-1) === leader, `the newest message from ${from} has come to ${station.self.id}`);
+  await bench.until(
+    () => leaders(station.from(from)).at(-1) === leader,
+    `the newest message from ${from} has come to ${station.self.id}`,
+  );
   checkOrder(station, from, leader);
 }
 
@@ -33,11 +36,19 @@ async function bothUp(bench: TransportBench, a: Station, b: Station): Promise<vo
 }
 
 /** Each message in turn, and the next only when it has come. */
-async function carries(bench: TransportBench, from: Station, to: Station, messages: readonly ElectionMessage[]): Promise<void> {
+async function carries(
+  bench: TransportBench,
+  from: Station,
+  to: Station,
+  messages: readonly ElectionMessage[],
+): Promise<void> {
   for (const [i, line] of shownElection(messages).entries()) {
     from.sendElection(to.self.id, messages[i]);
     const came = (): string[] => shownElection(to.from(from.self.id));
-    await bench.until(() => to.from(from.self.id).length > 0 && came().at(-1) === line, `message ${i} has come: ${line.slice(0, 200)}`);
+    await bench.until(
+      () => to.from(from.self.id).length > 0 && came().at(-1) === line,
+      `message ${i} has come: ${line.slice(0, 200)}`,
+    );
   }
 }
 
@@ -75,7 +86,10 @@ export const ELECTION_CASES: TransportCases = {
     const a = await bench.open(1);
     const c = await bench.open(3);
     for (let leader = 1; leader <= 5; leader++) for (const station of [a, c]) station.sendElection(2, vote(leader));
-    await bench.until(() => [a, c].every((station) => station.ups.includes('2 down')), 'the failed attempts have been told');
+    await bench.until(
+      () => [a, c].every((station) => station.ups.includes('2 down')),
+      'the failed attempts have been told',
+    );
     check(!a.isUp(2) && !c.isUp(2), 'a link to nobody is up');
     const b = await bench.open(2);
     for (const station of [a, c]) {

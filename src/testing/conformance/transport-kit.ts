@@ -45,7 +45,9 @@ export class Referee {
 
   check(): void {
     if (this.breaches.length > 0)
-      throw new Error(`${this.breaches[0]}${this.breaches.length > 1 ? ` (and ${this.breaches.length - 1} more)` : ''}`);
+      throw new Error(
+        `${this.breaches[0]}${this.breaches.length > 1 ? ` (and ${this.breaches.length - 1} more)` : ''}`,
+      );
   }
 }
 
@@ -99,7 +101,8 @@ export class LinkLog implements QuorumLinkHandler {
 
   drained(): void {
     this.#told('drained');
-    if (this.link?.buffered !== 0) this.referee.breach(`${this.name}: drained with ${this.link.buffered} bytes buffered`);
+    if (this.link?.buffered !== 0)
+      this.referee.breach(`${this.name}: drained with ${this.link.buffered} bytes buffered`);
     this.drains++;
     this.react.drained?.(this);
   }
@@ -125,7 +128,11 @@ export class Station implements TransportHandler {
   /** What was told of election links: `2 up`, `2 down`. */
   readonly ups: string[] = [];
   /** What the test does inside these calls. */
-  react: { incoming?(log: LinkLog): void; election?(from: number): void; electionLink?(peer: number, up: boolean): void } = {};
+  react: {
+    incoming?(log: LinkLog): void;
+    election?(from: number): void;
+    electionLink?(peer: number, up: boolean): void;
+  } = {};
   closed = false;
   readonly #dialled: LinkLog[] = [];
   #over = 'nothing was opened';
@@ -158,7 +165,9 @@ export class Station implements TransportHandler {
   electionLink(peer: number, up: boolean): void {
     this.#told('electionLink');
     if (this.#over === '' && this.open.electionLinkUp(peer) !== up)
-      this.referee.breach(`server ${this.self.id} was told that the link to ${peer} is ${up ? 'up' : 'down'} when it was not`);
+      this.referee.breach(
+        `server ${this.self.id} was told that the link to ${peer} is ${up ? 'up' : 'down'} when it was not`,
+      );
     this.ups.push(`${peer} ${up ? 'up' : 'down'}`);
     this.react.electionLink?.(peer, up);
   }
@@ -220,7 +229,12 @@ export class Station implements TransportHandler {
 export type StationOptions = Pick<TransportOptions, 'servers' | 'clock'> & Partial<TransportOptions>;
 
 /** Opens a transport. `done` gets an error or null, at most once whatever the transport does. */
-export function openStation(transport: Transport, station: Station, options: StationOptions, done: (error: Error | null) => void): void {
+export function openStation(
+  transport: Transport,
+  station: Station,
+  options: StationOptions,
+  done: (error: Error | null) => void,
+): void {
   const all: TransportOptions = {
     self: station.self,
     logger: () => {},

@@ -172,7 +172,8 @@ export const LINK_CASES: TransportCases = {
     await bench.until(() => pairs[1][1].ends.length > 0, 'the close has been told');
     for (const [out] of [pairs[0], pairs[2]]) out.send(ack(1000));
     await bench.until(() => pairs[0][1].got.length === 11 && pairs[2][1].got.length === 31, 'the others go on');
-    for (const [out, inn] of [pairs[0], pairs[2]]) same([out.got.length, out.ends.length, inn.ends.length], [1, 0, 0], 'the others');
+    for (const [out, inn] of [pairs[0], pairs[2]])
+      same([out.got.length, out.ends.length, inn.ends.length], [1, 0, 0], 'the others');
   },
 
   async 'to dial nobody, or an unknown id, ends with closed'(bench) {

@@ -18,7 +18,12 @@ import {
 } from './transport-samples.ts';
 
 /** Sends all at once and waits until it has come, unchanged, behind what came before. */
-async function carries(bench: TransportBench, from: LinkLog, to: LinkLog, messages: readonly QuorumMessage[]): Promise<void> {
+async function carries(
+  bench: TransportBench,
+  from: LinkLog,
+  to: LinkLog,
+  messages: readonly QuorumMessage[],
+): Promise<void> {
   const before = countShown(to.got);
   const sent = shown(messages);
   from.send(...messages);
@@ -79,7 +84,11 @@ export const MESSAGE_CASES: TransportCases = {
     const [a, b] = await bench.pair({ maxPacket: 100_000 });
     const [learner, leader] = await bench.link(a, b);
     const large: QuorumMessage = { type: Packet.PROPOSAL, entry: sampleEntry(1, 2, 'large', 3_000_000) };
-    await carries(bench, leader, learner, [{ type: Packet.COMMIT, zxid: sampleEntry(1, 1).zxid }, large, ...fromLeader()]);
+    await carries(bench, leader, learner, [
+      { type: Packet.COMMIT, zxid: sampleEntry(1, 1).zxid },
+      large,
+      ...fromLeader(),
+    ]);
   },
 
   async 'a packet that is too large for a learner closes its link, and no other'(bench) {

@@ -5,7 +5,14 @@ import { octetsFromBytes, octetsFromText } from '../../util/bytes.ts';
 import { JuteWriter } from '../../wire/jute.ts';
 import { encodeRequestBody } from '../../wire/requests.ts';
 import { LogEntry } from '../../zab/entry.ts';
-import { type ElectionMessage, NON_VOTER, Packet, PeerState, PROTOCOL_VERSION, type QuorumMessage } from '../../zab/messages.ts';
+import {
+  type ElectionMessage,
+  NON_VOTER,
+  Packet,
+  PeerState,
+  PROTOCOL_VERSION,
+  type QuorumMessage,
+} from '../../zab/messages.ts';
 import { SampleSource, sampleEntry } from './storage-kit.ts';
 
 /*
@@ -21,10 +28,12 @@ const SESSION = z(0xff000000, 0x80000001);
 export const ack = (n: number): QuorumMessage => ({ type: Packet.ACK, zxid: z(1, n) });
 
 /** ACKs `from` to `to`, both included. */
-export const acks = (from: number, to: number): QuorumMessage[] => Array.from({ length: to - from + 1 }, (_, i) => ack(from + i));
+export const acks = (from: number, to: number): QuorumMessage[] =>
+  Array.from({ length: to - from + 1 }, (_, i) => ack(from + i));
 
 /** The counters of zxids, in the order received. */
-export const counters = (messages: readonly QuorumMessage[]): number[] => messages.map((m) => ('zxid' in m ? m.zxid.low : -1));
+export const counters = (messages: readonly QuorumMessage[]): number[] =>
+  messages.map((m) => ('zxid' in m ? m.zxid.low : -1));
 
 export const vote = (leader: number): ElectionMessage => ({
   kind: 'notification',
@@ -38,7 +47,8 @@ export const vote = (leader: number): ElectionMessage => ({
 });
 
 /** The leaders of notifications, in the order received. */
-export const leaders = (messages: readonly ElectionMessage[]): number[] => messages.map((m) => (m.kind === 'voteRequest' ? -1 : m.leader));
+export const leaders = (messages: readonly ElectionMessage[]): number[] =>
+  messages.map((m) => (m.kind === 'voteRequest' ? -1 : m.leader));
 
 // ---- the quorum port ----
 
@@ -58,8 +68,20 @@ function ownRequest(cxid: number, record: WriteRequest | SyncRequest): QuorumMes
 
 /** Every packet that a learner sends. */
 export const fromLearner = (): QuorumMessage[] => [
-  { type: Packet.FOLLOWERINFO, zxid: z(7, 0), serverId: 255, protocolVersion: PROTOCOL_VERSION, configVersion: ZXID_NONE },
-  { type: Packet.OBSERVERINFO, zxid: z(0x7fffffff, 0), serverId: 1, protocolVersion: PROTOCOL_VERSION, configVersion: z(1, 2) },
+  {
+    type: Packet.FOLLOWERINFO,
+    zxid: z(7, 0),
+    serverId: 255,
+    protocolVersion: PROTOCOL_VERSION,
+    configVersion: ZXID_NONE,
+  },
+  {
+    type: Packet.OBSERVERINFO,
+    zxid: z(0x7fffffff, 0),
+    serverId: 1,
+    protocolVersion: PROTOCOL_VERSION,
+    configVersion: z(1, 2),
+  },
   { type: Packet.ACKEPOCH, zxid: LAST_ZXID, currentEpoch: 6 },
   { type: Packet.ACKEPOCH, zxid: ZXID_NONE, currentEpoch: -1 },
   { type: Packet.ACK, zxid: LAST_ZXID },
@@ -152,8 +174,26 @@ export const notifications = (): ElectionMessage[] => {
   const config = 'version=0';
   return [
     { kind, state: PeerState.LOOKING, leader: 1, zxid: ZXID_NONE, electionEpoch: 1, peerEpoch: 0, version: 2, config },
-    { kind, state: PeerState.FOLLOWING, leader: 255, zxid: LAST_ZXID, electionEpoch: 2 ** 40, peerEpoch: 0x7fffffff, version: 2, config },
-    { kind, state: PeerState.LEADING, leader: 2, zxid: z(4, 5), electionEpoch: 9, peerEpoch: 4, version: 2, config: 'ü'.repeat(40_000) },
+    {
+      kind,
+      state: PeerState.FOLLOWING,
+      leader: 255,
+      zxid: LAST_ZXID,
+      electionEpoch: 2 ** 40,
+      peerEpoch: 0x7fffffff,
+      version: 2,
+      config,
+    },
+    {
+      kind,
+      state: PeerState.LEADING,
+      leader: 2,
+      zxid: z(4, 5),
+      electionEpoch: 9,
+      peerEpoch: 4,
+      version: 2,
+      config: 'ü'.repeat(40_000),
+    },
     {
       kind,
       state: PeerState.OBSERVING,
@@ -164,8 +204,26 @@ export const notifications = (): ElectionMessage[] => {
       version: 2,
       config,
     },
-    { kind, state: PeerState.LOOKING, leader: 3, zxid: z(4, 5), electionEpoch: 9, peerEpoch: 4, version: 0, config: null },
-    { kind, state: PeerState.FOLLOWING, leader: 3, zxid: z(4, 5), electionEpoch: 10, peerEpoch: undefined, version: 0, config: null },
+    {
+      kind,
+      state: PeerState.LOOKING,
+      leader: 3,
+      zxid: z(4, 5),
+      electionEpoch: 9,
+      peerEpoch: 4,
+      version: 0,
+      config: null,
+    },
+    {
+      kind,
+      state: PeerState.FOLLOWING,
+      leader: 3,
+      zxid: z(4, 5),
+      electionEpoch: 10,
+      peerEpoch: undefined,
+      version: 0,
+      config: null,
+    },
   ];
 };
 
@@ -186,7 +244,11 @@ export const basicMessages = (): ElectionMessage[] => [
 export function shown(messages: readonly QuorumMessage[]): string[] {
   return messages.flatMap((message) => {
     if (message.type === Packet.SNAPSHOT_NODES) return message.nodes.map((node) => JSON.stringify(plain(node)));
-    return [JSON.stringify(plain(message.type === Packet.REQUEST ? { ...message, request: withBody(message.request) } : message))];
+    return [
+      JSON.stringify(
+        plain(message.type === Packet.REQUEST ? { ...message, request: withBody(message.request) } : message),
+      ),
+    ];
   });
 }
 
@@ -194,7 +256,8 @@ export function shown(messages: readonly QuorumMessage[]): string[] {
 export const countShown = (messages: readonly QuorumMessage[]): number =>
   messages.reduce((count, message) => count + (message.type === Packet.SNAPSHOT_NODES ? message.nodes.length : 1), 0);
 
-export const shownElection = (messages: readonly ElectionMessage[]): string[] => messages.map((message) => JSON.stringify(plain(message)));
+export const shownElection = (messages: readonly ElectionMessage[]): string[] =>
+  messages.map((message) => JSON.stringify(plain(message)));
 
 function withBody(request: Request): Request {
   if (request.body !== null || request.record === null) return { ...request, record: null };

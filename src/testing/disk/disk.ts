@@ -54,7 +54,8 @@ interface Step {
 const keeps = (remains: Remains, chance: Chance | undefined): boolean =>
   remains === 'all' || (remains === 'some' && chance?.below(2) === 0);
 
-const failure = (code: string, line: string): Error => Object.assign(new Error(`${code}: simulated disk, ${line}`), { code });
+const failure = (code: string, line: string): Error =>
+  Object.assign(new Error(`${code}: simulated disk, ${line}`), { code });
 
 /**
  * The disk of a simulated machine. It separates durable from merely visible changes. Data is
@@ -93,7 +94,17 @@ export class SimDisk implements FileSystem {
   lying = false;
   /** Number of open files. */
   openFiles = 0;
-  readonly counts: DiskCounts = { steps: 0, bytesWritten: 0, crashes: 0, EIO: 0, ENOSPC: 0, torn: 0, lost: 0, lied: 0, rot: 0 };
+  readonly counts: DiskCounts = {
+    steps: 0,
+    bytesWritten: 0,
+    crashes: 0,
+    EIO: 0,
+    ENOSPC: 0,
+    torn: 0,
+    lost: 0,
+    lied: 0,
+    rot: 0,
+  };
 
   /** @param image the durable content at the start; without it the disk is empty */
   constructor(host: DiskHost, chance: Chance, image?: DiskImage) {
@@ -139,7 +150,10 @@ export class SimDisk implements FileSystem {
     return () => void this.#listeners.delete(listener);
   }
 
-  /** No operation ends until {@link resume}, also in a later process. With a pattern only the steps whose text matches hang. */
+  /**
+   * No operation ends until {@link resume}, also in a later process. With a pattern only the steps whose text matches
+   * hang.
+   */
   hang(pattern?: RegExp): void {
     this.#hangs = (step) => pattern === undefined || (step !== null && step.line.search(pattern) >= 0);
   }
@@ -260,7 +274,8 @@ export class SimDisk implements FileSystem {
   /** Durably removes a file, or a folder with its whole content. */
   remove(path: string): void {
     const gone = (name: string): boolean => name === path || name.startsWith(`${path}/`);
-    for (const name of [...this.#names.live.keys(), ...this.#names.durable.keys()]) if (gone(name)) this.#names.set(name, null);
+    for (const name of [...this.#names.live.keys(), ...this.#names.durable.keys()])
+      if (gone(name)) this.#names.set(name, null);
     for (const folder of [...this.#folders]) if (gone(folder)) this.#folders.delete(folder);
   }
 
@@ -372,7 +387,9 @@ export class SimDisk implements FileSystem {
       apply: () => names.change({ path, file }),
     };
     const durable = mode === 'createDurable' && this.durableWrites;
-    this.#change(null, 'cached', step, (error) => (error === null ? done(null, this.#handle(path, file, durable)) : done(error)));
+    this.#change(null, 'cached', step, (error) =>
+      error === null ? done(null, this.#handle(path, file, durable)) : done(error),
+    );
   }
 
   #checkFolder(path: string): Error | null {
@@ -403,7 +420,14 @@ export class SimDisk implements FileSystem {
           this.#change(file, durableWrites ? 'durable' : 'cached', step, done);
         }),
       truncate: (size, done) =>
-        ifOpen(() => this.#change(file, 'cached', { line: `truncate ${path}`, detail: size, apply: () => file.truncate(size) }, done)),
+        ifOpen(() =>
+          this.#change(
+            file,
+            'cached',
+            { line: `truncate ${path}`, detail: size, apply: () => file.truncate(size) },
+            done,
+          ),
+        ),
       datasync: (done) => ifOpen(() => this.#change(file, 'durable', this.#sync(path, file), done)),
       close: (done) =>
         ifOpen(() => {
@@ -454,7 +478,9 @@ export class SimDisk implements FileSystem {
   readdir(path: string, done: (error: Error | null, names?: readonly string[]) => void): void {
     const list = (): readonly string[] | Error => {
       if (!this.#folders.has(path)) return failure('ENOENT', `list ${path}`);
-      const all = [...this.#names.live.keys(), ...this.#folders].filter((name) => name !== '' && folderOf(name) === path);
+      const all = [...this.#names.live.keys(), ...this.#folders].filter(
+        (name) => name !== '' && folderOf(name) === path,
+      );
       return this.#chance.shuffle(all.map((name) => name.slice(path.length + 1)));
     };
     this.#look(null, list, done);
@@ -485,7 +511,13 @@ export class SimDisk implements FileSystem {
 
   mkdir(path: string, done: FileDone): void {
     if (this.#folders.has(path)) this.#look(null, () => null, done);
-    else this.#change(null, 'durable', { line: `mkdir ${path}`, needsSpace: true, apply: () => this.#addFolder(path) }, done);
+    else
+      this.#change(
+        null,
+        'durable',
+        { line: `mkdir ${path}`, needsSpace: true, apply: () => this.#addFolder(path) },
+        done,
+      );
   }
 
   rmdir(path: string, done: FileDone): void {

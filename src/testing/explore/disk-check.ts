@@ -117,7 +117,12 @@ class Loop implements DiskHost {
 /** Keeps what a recovery delivers, to build trees from it. */
 class RecoveryCopy implements RecoverySink {
   entries: LogEntry[] = [];
-  #snapshot: { zxid: Long; head: SnapshotHead; batches: (readonly ZnodeRecord[])[]; digest: SnapshotDigest | null } | null = null;
+  #snapshot: {
+    zxid: Long;
+    head: SnapshotHead;
+    batches: (readonly ZnodeRecord[])[];
+    digest: SnapshotDigest | null;
+  } | null = null;
 
   begin(zxid: Long, head: SnapshotHead): void {
     this.#snapshot = { zxid, head, batches: [], digest: null };
@@ -139,7 +144,9 @@ class RecoveryCopy implements RecoverySink {
   /** Builds the tree as the replica does at its start (src/replica/tree-recovery.ts). */
   treeAt(zxid: Long, { snapshotZxid, lastZxid }: Recovered, digest: boolean): ZnodeTree {
     if (compareZxid(zxid, snapshotZxid) < 0 || compareZxid(zxid, lastZxid) > 0)
-      throw new RangeError(`${formatZxid(zxid)} is not between ${formatZxid(snapshotZxid)} and ${formatZxid(lastZxid)}`);
+      throw new RangeError(
+        `${formatZxid(zxid)} is not between ${formatZxid(snapshotZxid)} and ${formatZxid(lastZxid)}`,
+      );
     const tree = this.#base(digest);
     for (const entry of this.entries) if (compareZxid(entry.zxid, zxid) <= 0) tree.apply(txnOf(entry), false);
     return tree;

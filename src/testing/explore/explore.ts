@@ -59,7 +59,8 @@ export class ExplorationFailed extends Error {
 }
 setErrorName(ExplorationFailed, 'ExplorationFailed');
 
-const summary = ({ faults }: RunResult): string => (faults.length === 1 ? 'with 1 fault' : `with ${faults.length} faults`);
+const summary = ({ faults }: RunResult): string =>
+  faults.length === 1 ? 'with 1 fault' : `with ${faults.length} faults`;
 
 /**
  * Runs a scenario with many seeds, each with other timings and faults. For the first failing seed

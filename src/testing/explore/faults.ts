@@ -146,7 +146,8 @@ export function wholeFault(fault: Fault, servers: readonly number[]): WholeFault
     id === 0 || servers.includes(id) || (Number.isSafeInteger(id) && (id < 0 || (kind === MEMBERS && id <= 255)));
   if (fault.servers.length === 0 || !fault.servers.every(isMachine))
     refuse(`servers must name some of ${servers}, or 0 for the leader, or a client by a negative number`);
-  if (fault.servers.some((id) => id < 0) && !CLIENT_KINDS.includes(kind)) refuse(`a client can only be hit by ${CLIENT_KINDS.join(', ')}`);
+  if (fault.servers.some((id) => id < 0) && !CLIENT_KINDS.includes(kind))
+    refuse(`a client can only be hit by ${CLIENT_KINDS.join(', ')}`);
   if (WAYS[kind] !== undefined && !WAYS[kind].includes(how)) refuse(`how must be one of ${WAYS[kind].join(', ')}`);
   return { at, kind, servers: fault.servers, ms, amount, how };
 }
@@ -166,7 +167,13 @@ export interface FaultMix {
 }
 
 /** Draws the faults for `duration` ms, in the order of time. `clients` is the number of clients. */
-export function drawFaults(chance: Chance, servers: readonly number[], duration: number, mix: FaultMix = {}, clients = 0): WholeFault[] {
+export function drawFaults(
+  chance: Chance,
+  servers: readonly number[],
+  duration: number,
+  mix: FaultMix = {},
+  clients = 0,
+): WholeFault[] {
   const { density = 5, longest = 5000 } = mix;
   const kinds = (mix.kinds ?? FAULT_KINDS) as readonly FaultKind[];
   const count = Math.round((duration * density) / 10_000);
@@ -186,7 +193,12 @@ export function drawFaults(chance: Chance, servers: readonly number[], duration:
  * Aims a fault at a client: alone, at one end of a link, or together with some servers on one side
  * of a partition.
  */
-function aimAtClient(chance: Chance, { kind }: WholeFault, client: number, servers: readonly number[]): Partial<WholeFault> {
+function aimAtClient(
+  chance: Chance,
+  { kind }: WholeFault,
+  client: number,
+  servers: readonly number[],
+): Partial<WholeFault> {
   switch (kind) {
     case 'reset':
     case 'loss':
@@ -201,7 +213,13 @@ function aimAtClient(chance: Chance, { kind }: WholeFault, client: number, serve
   }
 }
 
-function drawOne(chance: Chance, servers: readonly number[], duration: number, kinds: readonly FaultKind[], longest: number): WholeFault {
+function drawOne(
+  chance: Chance,
+  servers: readonly number[],
+  duration: number,
+  kinds: readonly FaultKind[],
+  longest: number,
+): WholeFault {
   const kind = chance.pick(kinds);
   const at = chance.below(Math.max(1, duration));
   // Short faults are more frequent, because a fault in the middle of some work finds more than one

@@ -35,13 +35,17 @@ export async function finale(sim: Simulation, within = 60 * sim.tickTime): Promi
     if (left <= 0 || !(await inTime(() => serving(sim), left))) throw late();
     const goal = sim.treeOf(sim.leader!).lastZxid;
     isStill = await inTime(() => together(sim), 5 * sim.tickTime);
-    keepsUp = serving(sim) && compareZxid(sim.treeOf(sim.leader!).lastZxid, goal) > 0 && sim.servers.every((id) => has(sim, id, goal));
+    keepsUp =
+      serving(sim) &&
+      compareZxid(sim.treeOf(sim.leader!).lastZxid, goal) > 0 &&
+      sim.servers.every((id) => has(sim, id, goal));
   }
   const trees = sim.servers.map((id) => ({ id, tree: sim.treeOf(id) }));
   const [first, ...others] = isStill ? trees : [trees[0]];
   for (const other of others) {
     const difference = compareTrees(first.tree, other.tree);
-    if (difference !== null) throw new Violation('EqualTrees', `servers ${first.id} and ${other.id} differ: ${difference}`);
+    if (difference !== null)
+      throw new Violation('EqualTrees', `servers ${first.id} and ${other.id} differ: ${difference}`);
   }
   for (const { id, tree } of trees) {
     const { version } = sim.node(id).members;
@@ -69,7 +73,9 @@ export async function finale(sim: Simulation, within = 60 * sim.tickTime): Promi
 export function together(sim: Simulation): boolean {
   if (!serving(sim)) return false;
   const { lastZxid } = sim.treeOf(sim.leader!);
-  return sim.servers.every((id) => zxidEquals(sim.treeOf(id).lastZxid, lastZxid) && zxidEquals(sim.durable.of(id), lastZxid));
+  return sim.servers.every(
+    (id) => zxidEquals(sim.treeOf(id).lastZxid, lastZxid) && zxidEquals(sim.durable.of(id), lastZxid),
+  );
 }
 
 /** Whether all servers serve with the same leader. */

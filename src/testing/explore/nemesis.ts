@@ -143,7 +143,9 @@ export class Nemesis {
       case 'powerLoss':
         return this.#crash(servers[0], fault.ms, kind === 'powerLoss');
       case 'crashAll':
-        return servers.map((id, i) => this.#crash(id, fault.ms + i * fault.amount, fault.how === 'power')).some((hit) => hit);
+        return servers
+          .map((id, i) => this.#crash(id, fault.ms + i * fault.amount, fault.how === 'power'))
+          .some((hit) => hit);
       case 'crashAtStep':
         return this.#crashAtStep(fault);
       case 'restartNode':
@@ -289,7 +291,14 @@ export class Nemesis {
   #forget(id: number, ms: number, lies: boolean): boolean {
     const { leader, servers } = this.#sim;
     const allWell = servers.every((other) => this.#sim.isUp(other) && this.#sim.node(other).serving);
-    if (this.#changesMembers || !allWell || leader === undefined || leader === id || this.#lasting.size > 0 || !this.#canSpare(id))
+    if (
+      this.#changesMembers ||
+      !allWell ||
+      leader === undefined ||
+      leader === id ||
+      this.#lasting.size > 0 ||
+      !this.#canSpare(id)
+    )
       return false;
     this.#forgetful = id;
     this.#hasForgotten = false;
@@ -307,7 +316,9 @@ export class Nemesis {
       this.#sim.crash(id, { power: true });
       disk.lying = false;
       // Flip one bit at the end of the log, which has no copy in other files.
-      const logs = lies ? [] : disk.list('/data').filter((path) => path.includes('/log.') && !path.includes('/quarantine/'));
+      const logs = lies
+        ? []
+        : disk.list('/data').filter((path) => path.includes('/log.') && !path.includes('/quarantine/'));
       for (let i = 0; i < bits; i++) disk.rot(i === 0 ? logs.at(-1) : undefined);
       this.#sim.restart(id);
     });

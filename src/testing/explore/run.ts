@@ -89,7 +89,11 @@ export function runSeed(seed: number, options: RunOptions): Promise<RunResult> {
 }
 
 /** The same; `watch` gets the simulation before it begins, and must not change anything. */
-export async function runWatched(seed: number, options: RunOptions, watch: (sim: Simulation) => void): Promise<RunResult> {
+export async function runWatched(
+  seed: number,
+  options: RunOptions,
+  watch: (sim: Simulation) => void,
+): Promise<RunResult> {
   const { simulation = {}, duration = 20_000 } = options;
   const sim = createSimulation({ ...(typeof simulation === 'function' ? simulation(seed) : simulation), seed });
   const coverage = new Coverage();

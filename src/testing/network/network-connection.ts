@@ -246,8 +246,24 @@ export class SimulatedConnection {
     this.client = new End(this, client, `${server.address}:${port}`, handler);
     this.server = new End(this, server, `${client.address}:${clientPort}`, null);
     const sink = server.isDown ? null : this.#asked;
-    const there = new Pipe(switchboard, paths.there, number, chance.fork('there'), this.client, sink, () => server.readRate);
-    const back = new Pipe(switchboard, paths.back, number, chance.fork('back'), this.server, this.client, () => client.readRate);
+    const there = new Pipe(
+      switchboard,
+      paths.there,
+      number,
+      chance.fork('there'),
+      this.client,
+      sink,
+      () => server.readRate,
+    );
+    const back = new Pipe(
+      switchboard,
+      paths.back,
+      number,
+      chance.fork('back'),
+      this.server,
+      this.client,
+      () => client.readRate,
+    );
     this.client.out = this.server.in = there;
     this.client.in = this.server.out = back;
     Pipe.pair(there, back);

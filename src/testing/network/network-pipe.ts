@@ -101,7 +101,15 @@ export class Pipe {
   /** How fast the receiver reads, bytes per ms. */
   readonly #readRate: () => number;
 
-  constructor(medium: Medium, path: Path, number: number, chance: Chance, source: Source, sink: Sink | null, readRate: () => number) {
+  constructor(
+    medium: Medium,
+    path: Path,
+    number: number,
+    chance: Chance,
+    source: Source,
+    sink: Sink | null,
+    readRate: () => number,
+  ) {
     this.#medium = medium;
     this.#path = path;
     this.#number = number;
@@ -417,7 +425,11 @@ export class Pipe {
   #joined(first: Uint8Array): Uint8Array {
     const parts = [first];
     let size = first.length;
-    for (let next = this.#segments.peek(); next?.kind === 'data' && next.at <= this.#now; next = this.#segments.peek()) {
+    for (
+      let next = this.#segments.peek();
+      next?.kind === 'data' && next.at <= this.#now;
+      next = this.#segments.peek()
+    ) {
       if (size + next.bytes.length > LARGEST_READ || (parts.length === 1 && this.#chance.below(2) === 0)) break;
       parts.push(next.bytes);
       size += next.bytes.length;
@@ -455,7 +467,8 @@ export class Pipe {
   /** Called when neither side has the connection any more. */
   dispose(): void {
     this.#path.travellers.delete(this);
-    for (const event of [this.#delivery, this.#giveUp, this.#credit]) if (event !== null) this.#medium.kernel.cancel(event);
+    for (const event of [this.#delivery, this.#giveUp, this.#credit])
+      if (event !== null) this.#medium.kernel.cancel(event);
     this.#sink = null;
     this.#segments.clear();
     this.dropQueue();

@@ -3,7 +3,15 @@ import type { Chance } from '../time/chance.ts';
 import type { Kernel } from '../time/kernel.ts';
 import type { Machine } from '../time/machine.ts';
 import { type End, SimulatedConnection, type Station, type Switchboard } from './network-connection.ts';
-import { countFault, drawTime, type NetworkCounts, type NetworkSettings, Path, type PathSettings, type Range } from './network-path.ts';
+import {
+  countFault,
+  drawTime,
+  type NetworkCounts,
+  type NetworkSettings,
+  Path,
+  type PathSettings,
+  type Range,
+} from './network-path.ts';
 
 /**
  * How a process dies. `process`: its machine stays up and closes its connections. `power`: the
@@ -128,7 +136,8 @@ export class SimNetwork implements Switchboard, NetworkSettings {
 
   /** The id of the server with this name or address; 0 if there is none. */
   serverAt(nameOrAddress: string): number {
-    for (const host of this.#hosts.values()) if (host.name === nameOrAddress || host.address === nameOrAddress) return host.machine.id;
+    for (const host of this.#hosts.values())
+      if (host.name === nameOrAddress || host.address === nameOrAddress) return host.machine.id;
     return 0;
   }
 
@@ -195,7 +204,9 @@ export class SimNetwork implements Switchboard, NetworkSettings {
       }
     for (const path of this.#paths.values()) {
       const isMeant =
-        to === undefined ? from === undefined || path.from === from || path.to === from : path.from === from && path.to === to;
+        to === undefined
+          ? from === undefined || path.from === from || path.to === from
+          : path.from === from && path.to === to;
       if (isMeant) path.heal();
     }
   }
@@ -313,7 +324,8 @@ export class SimNetwork implements Switchboard, NetworkSettings {
     };
     if (!isPort(port)) return fails(`port should be from 1 to 65535, not ${port}`);
     const [target] = this.#find(host, to);
-    if (target === undefined) return fails(isAddress(to) ? `connect EHOSTUNREACH ${to}:${port}` : `getaddrinfo ENOTFOUND ${to}`);
+    if (target === undefined)
+      return fails(isAddress(to) ? `connect EHOSTUNREACH ${to}:${port}` : `getaddrinfo ENOTFOUND ${to}`);
     const from = machine.id;
     const there = this.#path(from, target.machine.id);
     const back = this.#path(target.machine.id, from);
@@ -344,10 +356,12 @@ export class SimNetwork implements Switchboard, NetworkSettings {
   ): void {
     if (!this.#isRunning(host)) return;
     const { machine, ports } = host;
-    const refusal = (code: string, text: string): Error => Object.assign(new Error(`listen ${code}: ${text} ${at}:${port}`), { code });
+    const refusal = (code: string, text: string): Error =>
+      Object.assign(new Error(`listen ${code}: ${text} ${at}:${port}`), { code });
     const problem = (): Error | null => {
       if (!isPort(port)) return new RangeError(`port should be from 1 to 65535, not ${port}`);
-      if (!EVERY_ADDRESS.has(at) && this.#find(host, at)[0] !== host) return refusal('EADDRNOTAVAIL', 'address not available');
+      if (!EVERY_ADDRESS.has(at) && this.#find(host, at)[0] !== host)
+        return refusal('EADDRNOTAVAIL', 'address not available');
       const isTaken = ports.has(port) || (host.taken.get(port) ?? 0) > this.kernel.now;
       return isTaken ? refusal('EADDRINUSE', 'address already in use') : null;
     };
@@ -368,7 +382,11 @@ export class SimNetwork implements Switchboard, NetworkSettings {
     machine.after(0, 'listen', () => done(null, listener));
   }
 
-  #lookup(host: Host, name: string, done: (error: Error | null, address?: string, all?: readonly string[]) => void): void {
+  #lookup(
+    host: Host,
+    name: string,
+    done: (error: Error | null, address?: string, all?: readonly string[]) => void,
+  ): void {
     if (!this.#isRunning(host)) return;
     host.machine.after(this.#lookupTime(), 'lookup', () => {
       if (isAddress(name)) return done(null, name);
@@ -397,7 +415,9 @@ export class SimNetwork implements Switchboard, NetworkSettings {
     const alias = this.#aliases.get(name);
     const all = [...this.#hosts.values()];
     const meant =
-      alias === undefined ? all.filter((other) => other.address === name || other.name === name) : alias.map((id) => this.#host(id));
+      alias === undefined
+        ? all.filter((other) => other.address === name || other.name === name)
+        : alias.map((id) => this.#host(id));
     const found = meant.filter((other) => other.address === name || this.kernel.now >= other.unknownUntil);
     if (found.length < meant.length) this.#count('failed lookup');
     return found;

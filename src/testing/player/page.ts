@@ -48,7 +48,18 @@ tr.starting td:first-child { border-color: var(--starting); }
   table { font-size: 12px; } th, td { padding-right: 6px; } td:first-child { padding-left: 5px; } .bar { position: static; } }
 `;
 
-const LEGEND = ['leading', 'following', 'observing', 'looking', 'starting', 'down', 'disk', 'message', 'pause', 'fault'];
+const LEGEND = [
+  'leading',
+  'following',
+  'observing',
+  'looking',
+  'starting',
+  'down',
+  'disk',
+  'message',
+  'pause',
+  'fault',
+];
 const NAMES: Readonly<Record<string, string>> = {
   disk: 'write to the disk',
   pause: 'event loop stands still',
@@ -73,9 +84,14 @@ export function playerPage(run: Recording): string {
     ? ''
     : '<p class="rule">This is another run than the one that was asked for: the code under test takes time or random numbers from outside the simulation.</p>';
   const faults = run.faults
-    .map(([begin, , line, text]) => `<li><button data-line="${line}">${(begin / 1000).toFixed(3)} s</button> ${escaped(text)}</li>`)
+    .map(
+      ([begin, , line, text]) =>
+        `<li><button data-line="${line}">${(begin / 1000).toFixed(3)} s</button> ${escaped(text)}</li>`,
+    )
     .join('');
-  const legend = [...LEGEND, 'bad'].map((name) => `<span><i style="background:var(--${name})"></i>${NAMES[name] ?? name}</span>`).join('');
+  const legend = [...LEGEND, 'bad']
+    .map((name) => `<span><i style="background:var(--${name})"></i>${NAMES[name] ?? name}</span>`)
+    .join('');
   return `<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'">

@@ -28,7 +28,13 @@ export class Player {
     this.#run = run;
     this.#line = run.story.length - 1;
     const pick = (line: number): void => this.#go(line);
-    this.#timeline = new parts.Timeline(browser, run, this.#at('lanes') as PageCanvas, this.#at('map') as PageCanvas, pick);
+    this.#timeline = new parts.Timeline(
+      browser,
+      run,
+      this.#at('lanes') as PageCanvas,
+      this.#at('map') as PageCanvas,
+      pick,
+    );
     this.#list = new parts.StoryList(browser.document, run, this.#at('story'), pick);
     for (const [line, , server, field, value] of run.changes) {
       const key = `${server} ${field}`;
@@ -86,7 +92,13 @@ export class Player {
     const { key, target } = event;
     const isField = target.tagName === 'INPUT' && target.id === 'search';
     // A button has its own use for the space key.
-    if (event.ctrlKey || event.metaKey || event.altKey || (key === ' ' && target.tagName !== 'BODY' && target.id !== 'story')) return;
+    if (
+      event.ctrlKey ||
+      event.metaKey ||
+      event.altKey ||
+      (key === ' ' && target.tagName !== 'BODY' && target.id !== 'story')
+    )
+      return;
     if (isField && !['ArrowUp', 'ArrowDown', 'PageUp', 'PageDown'].includes(key)) return;
     const deed = Object.hasOwn(keys, key) ? keys[key] : undefined;
     if (deed === undefined) return;
@@ -144,7 +156,10 @@ export class Player {
   #stateRow(server: number, name: string): PageElement {
     const page = this.#browser.document;
     const row = page.createElement('tr');
-    for (const text of [name, ...(['role', 'epoch', 'log', 'tree'] as const).map((field) => this.#stateOf(server, field))]) {
+    for (const text of [
+      name,
+      ...(['role', 'epoch', 'log', 'tree'] as const).map((field) => this.#stateOf(server, field)),
+    ]) {
       const cell = page.createElement('td');
       cell.textContent = text;
       row.append(cell);

@@ -172,7 +172,14 @@ export class Recorder extends Blind {
       story: story.map(({ at, server, isDetail, text }) => [micros(at), server, isDetail ? 1 : 0, text]),
       messages: this.#messages.items
         .filter(([, , sent, arrived]) => sent >= begin && isKept(arrived))
-        .map(([from, to, sent, arrived, line, text]) => [from, to, micros(sent), micros(arrived), Math.max(-1, line - dropped), text]),
+        .map(([from, to, sent, arrived, line, text]) => [
+          from,
+          to,
+          micros(sent),
+          micros(arrived),
+          Math.max(-1, line - dropped),
+          text,
+        ]),
       writes: this.#writes.items
         .filter(([, , end]) => isKept(end))
         .map(([server, start, end, isLost]) => [server, micros(start), micros(end), isLost]),

@@ -43,7 +43,8 @@ export class StoryList {
     this.#line = line;
     const top = this.placeOf(line) * this.#height;
     const { scrollTop, clientHeight } = this.#box;
-    if (top < scrollTop || top + this.#height > scrollTop + clientHeight) this.#box.scrollTop = Math.max(0, top - clientHeight / 2);
+    if (top < scrollTop || top + this.#height > scrollTop + clientHeight)
+      this.#box.scrollTop = Math.max(0, top - clientHeight / 2);
     this.#draw();
   }
 
@@ -69,7 +70,9 @@ export class StoryList {
   #draw(): void {
     const first = Math.max(0, Math.floor(this.#box.scrollTop / this.#height) - 5);
     const count = Math.ceil(this.#box.clientHeight / this.#height) + 10;
-    this.#space.replaceChildren(...this.#lines.slice(first, first + count).map((line, i) => this.#row(line, first + i)));
+    this.#space.replaceChildren(
+      ...this.#lines.slice(first, first + count).map((line, i) => this.#row(line, first + i)),
+    );
     this.#box.setAttribute('aria-activedescendant', `line${this.#line}`);
   }
 

@@ -79,7 +79,8 @@ export class Timeline {
       'wheel',
       (event) => {
         event.preventDefault();
-        if (Math.abs(event.deltaX) > Math.abs(event.deltaY)) this.#scroll((event.deltaX / canvas.clientWidth) * this.#span);
+        if (Math.abs(event.deltaX) > Math.abs(event.deltaY))
+          this.#scroll((event.deltaX / canvas.clientWidth) * this.#span);
         else this.zoom(event.deltaY > 0 ? 1.25 : 0.8, event.offsetX / canvas.clientWidth);
       },
       { passive: false },
@@ -164,7 +165,8 @@ export class Timeline {
     this.#line = line;
     const at = this.#run.story[line][0];
     const place = (at - this.#from) / this.#span;
-    if (place < 0.05 || place > 0.95) this.#from = at - this.#span * (place > 1 || place < 0 ? 0.7 : place < 0.5 ? 0.3 : 0.7);
+    if (place < 0.05 || place > 0.95)
+      this.#from = at - this.#span * (place > 1 || place < 0 ? 0.7 : place < 0.5 ? 0.3 : 0.7);
     this.draw();
   }
 
@@ -210,13 +212,23 @@ export class Timeline {
     return g;
   }
 
-  #drawAxis(g: Drawing, color: (name: string) => string, x: (at: number) => number, width: number, height: number): void {
+  #drawAxis(
+    g: Drawing,
+    color: (name: string) => string,
+    x: (at: number) => number,
+    width: number,
+    height: number,
+  ): void {
     const wish = (this.#span / width) * 90;
     const power = 10 ** Math.floor(Math.log10(wish));
     const step = [1, 2, 5, 10].map((n) => n * power).find((n) => n >= wish) ?? wish;
     const digits = Math.max(0, -Math.floor(Math.log10(step / 1000) + 1e-9));
     g.font = '11px system-ui, sans-serif';
-    for (let at = Math.max(0, Math.ceil(this.#from / step) * step); at < this.#from + this.#span && at <= this.#end; at += step) {
+    for (
+      let at = Math.max(0, Math.ceil(this.#from / step) * step);
+      at < this.#from + this.#span && at <= this.#end;
+      at += step
+    ) {
       g.fillStyle = color('line');
       g.fillRect(x(at), 14, 1, height);
       g.fillStyle = color('soft');
@@ -241,7 +253,8 @@ export class Timeline {
       bar(begin, end, this.#y(lane) - 6, 12);
     }
     g.fillStyle = color('fault');
-    for (const [begin, end] of this.#run.faults) if (end >= this.#from && begin <= until) bar(begin, end, this.#y(0) - 6, 12);
+    for (const [begin, end] of this.#run.faults)
+      if (end >= this.#from && begin <= until) bar(begin, end, this.#y(0) - 6, 12);
     for (const [lane, begin, end] of this.#run.pauses) {
       if (end < this.#from || begin > until) continue;
       g.fillStyle = color('pause');

@@ -113,7 +113,8 @@ export class Coverage extends Blind {
     const toLearner = isForLearner(message) || (message.type === Packet.ACK && this.#roles.get(to) === 'following');
     this.count(`${toLearner ? 'learner' : 'leader'} gets ${name}`);
     if (!toLearner) return;
-    if (message.type === Packet.REVALIDATE) this.count(`REVALIDATE: the session ${message.valid ? 'lives' : 'is over'}`);
+    if (message.type === Packet.REVALIDATE)
+      this.count(`REVALIDATE: the session ${message.valid ? 'lives' : 'is over'}`);
     if (message.type === Packet.COMMITANDACTIVATE && message.designatedLeader !== from) this.count(HANDED_OVER);
     if (message.type === Packet.LEADERINFO) this.#synchronising.add(to);
     else if (message.type === Packet.UPTODATE) this.#synchronising.delete(to);

@@ -18,7 +18,8 @@ export function describeMessage(message: QuorumMessage): string {
   const name = packetName(message);
   if ('entry' in message) return `${name} ${formatZxid(message.entry.zxid)}`;
   if ('zxid' in message) return `${name} ${formatZxid(message.zxid)}`;
-  if ('request' in message) return `${name} ${opName(message.request.op)} of session 0x${message.request.sessionId.toString(16)}`;
+  if ('request' in message)
+    return `${name} ${opName(message.request.op)} of session 0x${message.request.sessionId.toString(16)}`;
   if ('sessionId' in message)
     return `${name} session 0x${message.sessionId.toString(16)}${message.valid === undefined ? '' : ` ${message.valid}`}`;
   if ('nodes' in message) return `${name} ${message.nodes.length} znodes`;

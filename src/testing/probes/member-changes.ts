@@ -27,7 +27,8 @@ export function changesOf(before: readonly ServerSpec[], after: readonly ServerS
     }
   }
   const isGone = ({ id }: ServerSpec): boolean => !after.some((server) => server.id === id);
-  for (const { role } of before.filter(isGone)) changes.push(role === 'observer' ? KINDS.observerRemoved : KINDS.participantRemoved);
+  for (const { role } of before.filter(isGone))
+    changes.push(role === 'observer' ? KINDS.observerRemoved : KINDS.participantRemoved);
   return changes;
 }
 

@@ -56,7 +56,8 @@ export class Panel implements Probe {
   }
 
   #tell<K extends keyof Probe>(call: K, ...args: Parameters<Probe[K]>): void {
-    for (const member of this.#members) (member[call] as ((...args: Parameters<Probe[K]>) => void) | undefined)?.(...args);
+    for (const member of this.#members)
+      (member[call] as ((...args: Parameters<Probe[K]>) => void) | undefined)?.(...args);
   }
 
   readonly booted: Probe['booted'] = (...args) => this.#tell('booted', ...args);

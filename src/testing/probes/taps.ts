@@ -5,7 +5,14 @@ import { formatZxid } from '../../model/zxid.ts';
 import type { Engine } from '../../node/ensemble-node.ts';
 import type { ReplicaHooks } from '../../replica/hooks.ts';
 import type { Done, Recovered, RecoverySink, Storage, StorageOptions } from '../../seams/storage.ts';
-import type { OpenTransport, QuorumLink, QuorumLinkHandler, Transport, TransportHandler, TransportOptions } from '../../seams/transport.ts';
+import type {
+  OpenTransport,
+  QuorumLink,
+  QuorumLinkHandler,
+  Transport,
+  TransportHandler,
+  TransportOptions,
+} from '../../seams/transport.ts';
 import type { TxnResult, ZnodeTree } from '../../tree/tree.ts';
 import type { LogEntry } from '../../zab/entry.ts';
 import { type ElectionMessage, Packet, type QuorumMessage } from '../../zab/messages.ts';
@@ -26,7 +33,12 @@ export type SendFilter = (from: number, to: number, message: QuorumMessage, send
  * replaces one that waits. `send` may get another message, to simulate a server that remembers
  * something else.
  */
-export type VoteFilter = (from: number, to: number, message: ElectionMessage, send: (other?: ElectionMessage) => void) => boolean;
+export type VoteFilter = (
+  from: number,
+  to: number,
+  message: ElectionMessage,
+  send: (other?: ElectionMessage) => void,
+) => boolean;
 
 /** What the taps of one server need. */
 export interface Tapped {
@@ -154,7 +166,8 @@ class TappedLink implements QuorumLink, QuorumLinkHandler {
   messages(batch: readonly QuorumMessage[]): void {
     const { id, kernel, probe } = this.tapped;
     for (const message of batch) {
-      if (message.type !== Packet.PING) kernel.detail(id, () => `gets ${describeMessage(message)} from server ${this.peer}`);
+      if (message.type !== Packet.PING)
+        kernel.detail(id, () => `gets ${describeMessage(message)} from server ${this.peer}`);
       probe.received(this.peer, id, this.end, message);
     }
     this.handler.messages(batch);

@@ -48,7 +48,8 @@ export const PORT_DEEDS = {
   'nothing has come for': 'port drops a connection that nothing comes from',
   'Refusing session request: the client has seen zxid': 'port turns away a client that has seen more',
   'ZooKeeperServer not running': 'port turns away a client, for it does not serve',
-  'Refusing session request for not-read-only client': 'port turns away a client that wants to write, for it has no quorum',
+  'Refusing session request for not-read-only client':
+    'port turns away a client that wants to write, for it has no quorum',
   'its client has connected again': 'port drops a connection whose client has come again',
   'the session continues in the process of this server': 'port drops a connection whose session goes on in its process',
   'the session has moved': 'port drops a connection whose session has moved',

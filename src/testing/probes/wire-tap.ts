@@ -1,6 +1,11 @@
 import { Op } from '../../model/codes.ts';
 import type { ByteSocket, SocketHandler, Sockets } from '../../seams/sockets.ts';
-import { type ConnectRequest, type ConnectResponse, decodeConnectRequest, decodeConnectResponse } from '../../wire/client-connect.ts';
+import {
+  type ConnectRequest,
+  type ConnectResponse,
+  decodeConnectRequest,
+  decodeConnectResponse,
+} from '../../wire/client-connect.ts';
 import { decodeWatcherEvent, type ReplyHeader, readReplyHeader, type WatcherEvent } from '../../wire/client-replies.ts';
 import { Xid } from '../../wire/client-requests.ts';
 import { JuteReader } from '../../wire/jute.ts';
@@ -103,7 +108,8 @@ class Tap implements ByteSocket, SocketHandler {
   }
   write(bytes: Uint8Array, taken?: () => void): void {
     if (this.#state === 'new' && new JuteReader(bytes).int() === IS_READ_ONLY) this.#state = 'question';
-    if (this.#state !== 'question' && this.#state !== 'over') for (const frame of this.#out.push(bytes)) this.#says(frame);
+    if (this.#state !== 'question' && this.#state !== 'over')
+      for (const frame of this.#out.push(bytes)) this.#says(frame);
     this.socket.write(bytes, taken);
   }
   end(): void {

@@ -56,7 +56,15 @@ export class Kernel {
 
   /** Schedules `run` after `delay` simulated ms. `kind` and `detail` represent it in the digest. */
   after(delay: number, owner: Owner | null, kind: string, run: () => void, detail = 0): Scheduled {
-    const event = { at: this.now + Math.max(0, delay), seq: this.#seq++, owner, life: owner?.life ?? 0, kind, detail, run };
+    const event = {
+      at: this.now + Math.max(0, delay),
+      seq: this.#seq++,
+      owner,
+      life: owner?.life ?? 0,
+      kind,
+      detail,
+      run,
+    };
     this.#push(event);
     return event;
   }
@@ -164,7 +172,9 @@ export class Kernel {
           end(() => reject(error));
         }
       };
-      const timeout = this.after(ms, null, 'timeout', () => end(() => reject(new Error(`not within ${ms} simulated ms: ${what()}`))));
+      const timeout = this.after(ms, null, 'timeout', () =>
+        end(() => reject(new Error(`not within ${ms} simulated ms: ${what()}`))),
+      );
       this.#conditions.add(look);
       look();
     });
@@ -210,7 +220,11 @@ export class Kernel {
       run();
     } catch (error) {
       const cause = error instanceof Error ? error : new Error(String(error));
-      this.fail(owner === null ? cause : new Error(`${whoIs(owner.id)}: an error would have ended the process: ${cause.stack}`, { cause }));
+      this.fail(
+        owner === null
+          ? cause
+          : new Error(`${whoIs(owner.id)}: an error would have ended the process: ${cause.stack}`, { cause }),
+      );
     }
     for (const look of [...this.#conditions]) look();
   }

@@ -126,7 +126,12 @@ export class Trace {
   /** The kept lines, oldest first. */
   lines(): TraceLine[] {
     const ordered = [...this.#main.notes(), ...this.#details.notes()].sort((a, b) => a.seq - b.seq);
-    return ordered.map(({ at, server, text, isDetail }) => ({ at, server, text: typeof text === 'string' ? text : text(), isDetail }));
+    return ordered.map(({ at, server, text, isDetail }) => ({
+      at,
+      server,
+      text: typeof text === 'string' ? text : text(),
+      isDetail,
+    }));
   }
 }
 

@@ -153,7 +153,8 @@ class PagedPaths {
     for (; words[first + at + 1] !== 0; at = after(at))
       if (words[first + at] === hash && (path === null || this.#isPath(words[first + at + 1], path))) return false;
     const isFull = this.#counts[page] === THRESHOLDS.indexPageEntries;
-    if (path === null ? isFull || this.#surplus.size > 0 : this.#surplus.size > 0 && this.#surplus.has(path)) return false;
+    if (path === null ? isFull || this.#surplus.size > 0 : this.#surplus.size > 0 && this.#surplus.has(path))
+      return false;
     this.size++;
     if (isFull && path !== null) {
       this.#surplus.set(path, slot);

@@ -42,7 +42,14 @@ export const joined = (high: number, low: number): number => high * TWO_32 + (lo
 export const numberAt = (words: Int32Array, at: number): number => joined(words[at], words[at + 1]);
 
 /** Fills the stat words of a znode created by `zxid` at `time`. */
-export function initRow(words: Int32Array, at: number, zxid: Long, time: number, ownerHigh: number, ownerLow: number): void {
+export function initRow(
+  words: Int32Array,
+  at: number,
+  zxid: Long,
+  time: number,
+  ownerHigh: number,
+  ownerLow: number,
+): void {
   putLong(words, at + CZXID, zxid);
   putLong(words, at + MZXID, zxid);
   putLong(words, at + PZXID, zxid);

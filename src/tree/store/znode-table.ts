@@ -7,7 +7,18 @@ import { asciiHash } from '../../util/text-hash.ts';
 import { AS_CREATED, ZnodeData } from '../znode-data.ts';
 import { PAGE_BITS, PAGE_ROWS } from './column.ts';
 import { PathIndex } from './path-index.ts';
-import { created, createdStat, initRow, longAt, numberAt, putLong, putNumber, putStat, STAT_WORDS, statOf } from './row.ts';
+import {
+  created,
+  createdStat,
+  initRow,
+  longAt,
+  numberAt,
+  putLong,
+  putNumber,
+  putStat,
+  STAT_WORDS,
+  statOf,
+} from './row.ts';
 import { BELOW, BYTES_BELOW, COUNT, NEWEST, StatTable } from './stat-table.ts';
 import { ZnodeTexts } from './znode-texts.ts';
 
@@ -260,7 +271,11 @@ export class ZnodeTable {
     const more = (data === null ? 0 : data.length) - this.#texts.dataLength(texts);
     this.#bytes += more;
     if (more !== 0) this.#countAbove(slot, 0, more);
-    this.#pages[slot >>> PAGE_BITS][(slot & (PAGE_ROWS - 1)) * ROW_WORDS + TEXTS] = this.#texts.setData(slot, texts, data);
+    this.#pages[slot >>> PAGE_BITS][(slot & (PAGE_ROWS - 1)) * ROW_WORDS + TEXTS] = this.#texts.setData(
+      slot,
+      texts,
+      data,
+    );
   }
 
   /**
@@ -460,7 +475,17 @@ export class ZnodeTable {
 }
 
 /** Whether a znode has had no change, no owner and no children. */
-const isAsCreated = ({ czxid, mzxid, pzxid, ctime, mtime, version, cversion, aversion, ephemeralOwner }: StoredStat): boolean =>
+const isAsCreated = ({
+  czxid,
+  mzxid,
+  pzxid,
+  ctime,
+  mtime,
+  version,
+  cversion,
+  aversion,
+  ephemeralOwner,
+}: StoredStat): boolean =>
   version === 0 &&
   cversion === 0 &&
   aversion === 0 &&

@@ -14,7 +14,10 @@ export interface Contention {
  * Takes and releases a lock of ours in a closed loop for each task. Resolves to the time of each
  * hand-over, ms: from the call of `release()` until the next one has the lock.
  */
-export async function contend(open: () => Promise<Session>, { path, sessions, tasks, seconds }: Contention): Promise<number[]> {
+export async function contend(
+  open: () => Promise<Session>,
+  { path, sessions, tasks, seconds }: Contention,
+): Promise<number[]> {
   const clients = await Promise.all(Array.from({ length: sessions }, open));
   const handOvers: number[] = [];
   let released = performance.now();

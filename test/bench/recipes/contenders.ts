@@ -25,7 +25,9 @@ export interface Library {
 export function libraries(folder: string): Library[] {
   requirePackages('/usr/bin/javac', ...CURATOR, '/usr/bin/python3', '/usr/lib/python3/dist-packages/kazoo');
   const classPath = [folder, apacheClassPath, ...CURATOR.map((jar) => `/usr/share/java/${jar}`)].join(':');
-  execFileSync('javac', ['-nowarn', '-cp', classPath, '-d', folder, source('CuratorContender.java')], { stdio: 'pipe' });
+  execFileSync('javac', ['-nowarn', '-cp', classPath, '-d', folder, source('CuratorContender.java')], {
+    stdio: 'pipe',
+  });
   return [
     { name: 'zab-ensemble', command: [process.execPath, ...process.execArgv, source('our-contender.ts')] },
     { name: 'Curator', command: ['java', '-Xmx512m', '-cp', classPath, 'CuratorContender'] },
@@ -61,7 +63,8 @@ export class Program {
 
   #ask(command: string): Promise<string> {
     return new Promise((resolve, reject) => {
-      const ended = (): void => reject(new Error(`a program has ended before it answered ${command}:\n${this.#said.slice(-3000)}`));
+      const ended = (): void =>
+        reject(new Error(`a program has ended before it answered ${command}:\n${this.#said.slice(-3000)}`));
       this.#lines.once('close', ended);
       this.#lines.once('line', (line) => {
         this.#lines.off('close', ended);

@@ -26,7 +26,12 @@ for await (const line of createInterface({ input: process.stdin })) {
     console.log(await lead(path));
     continue;
   }
-  const handOvers = await contend(open, { path, sessions: Number(sessions), tasks: Number(tasks), seconds: Number(seconds) });
+  const handOvers = await contend(open, {
+    path,
+    sessions: Number(sessions),
+    tasks: Number(tasks),
+    seconds: Number(seconds),
+  });
   console.log(handOvers.join(' '));
 }
 process.exit();

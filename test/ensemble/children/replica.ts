@@ -32,7 +32,12 @@ const handlers = {
     });
     await node.start();
   },
-  status: () => ({ serving: node.serving, leaderId: node.leaderId, epoch: node.epoch, written: writer?.acknowledged.size ?? 0 }),
+  status: () => ({
+    serving: node.serving,
+    leaderId: node.leaderId,
+    epoch: node.epoch,
+    written: writer?.acknowledged.size ?? 0,
+  }),
   write: ({ name, width }: { name: string; width: number }): void => {
     writer = Writer.on(name, () => node, width);
   },

@@ -28,10 +28,15 @@ async function start(servers: string): Promise<void> {
   const { members } = ensemble;
   const ports = await freePorts(8);
   // The members' own lines are those of their files, with client ports.
-  const addresses = ensemble.servers.map(({ quorumPort, electionPort }, i) => [quorumPort, electionPort, members[i].clientPort]);
+  const addresses = ensemble.servers.map(({ quorumPort, electionPort }, i) => [
+    quorumPort,
+    electionPort,
+    members[i].clientPort,
+  ]);
   for (let i = 0; i < 4; i++) addresses.push([ports[2 * i], ports[2 * i + 1], 1000 + i]);
   const lines = addresses.map(
-    ([quorum, election, client], i) => `server.${i + 1}=127.0.0.1:${quorum}:${election}:participant;127.0.0.1:${client}`,
+    ([quorum, election, client], i) =>
+      `server.${i + 1}=127.0.0.1:${quorum}:${election}:participant;127.0.0.1:${client}`,
   );
   sides.push({ ensemble, port: String(members[1].clientPort), lines: ['', ...lines] });
   // The last one leads, because the first comes later.
@@ -109,12 +114,16 @@ const execute = promisify(execFile);
 test('the Java admin client', async () => {
   const flags = [...JAVA_FLAGS, '-cp', apacheClassPath, source('Calls.java')];
   const printed = await atBoth(async (side) => (await execute('java', [...flags, side.port, ...steps(side)])).stdout);
-  for (const answer of ['NOAUTH', 'BADVERSION', 'NEWCONFIGNOQUORUM', 'BADARGUMENTS', ':observer;']) expect(printed).toContain(answer);
+  for (const answer of ['NOAUTH', 'BADVERSION', 'NEWCONFIGNOQUORUM', 'BADARGUMENTS', ':observer;'])
+    expect(printed).toContain(answer);
 });
 
 test('kazoo', async () => {
-  const printed = await atBoth(async (side) => (await execute('/usr/bin/python3', [source('calls.py'), side.port, ...steps(side)])).stdout);
-  for (const answer of ['NoAuthError', 'BadVersionError', 'BadArgumentsError', ':observer;']) expect(printed).toContain(answer);
+  const printed = await atBoth(
+    async (side) => (await execute('/usr/bin/python3', [source('calls.py'), side.port, ...steps(side)])).stdout,
+  );
+  for (const answer of ['NoAuthError', 'BadVersionError', 'BadArgumentsError', ':observer;'])
+    expect(printed).toContain(answer);
 });
 
 test('zkCli', async () => {
@@ -144,7 +153,13 @@ test('zkCli', async () => {
       'config',
       'create /end-of-the-script',
     ];
-    const flags = [...JAVA_FLAGS, `-Dlog4j.configuration=file:${log}`, '-cp', apacheClassPath, 'org.apache.zookeeper.ZooKeeperMain'];
+    const flags = [
+      ...JAVA_FLAGS,
+      `-Dlog4j.configuration=file:${log}`,
+      '-cp',
+      apacheClassPath,
+      'org.apache.zookeeper.ZooKeeperMain',
+    ];
     const shell = spawn('java', [...flags, '-server', `127.0.0.1:${port}`]);
     return (await play(shell, commands, 'Created /end-of-the-script')).map(eventsApart).join('\n');
   });

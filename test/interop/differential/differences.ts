@@ -33,7 +33,8 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     what: 'exists says nothing of a znode that the client may not read',
     why: '3.8.0 tells its Stat; ours answers -102, as ZooKeeper does since 3.8.4',
-    frame: (request, apache, ours) => request?.op === Op.exists && same(apache, { err: Err.ok }) && same(ours, { err: Err.noAuth }),
+    frame: (request, apache, ours) =>
+      request?.op === Op.exists && same(apache, { err: Err.ok }) && same(ours, { err: Err.noAuth }),
   },
   {
     what: 'what was missed at a znode that the client may not read',
@@ -56,7 +57,8 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     what: 'characters beyond 16 bits in a path that is echoed, by sync or in an event',
     why: '3.8.0 writes each half of the pair by itself, which is no UTF-8 (docs/internals/protocol/encoding.md); no znode can have such a path',
-    frame: (_request, apache, ours) => JSON.stringify(apache) === JSON.stringify(ours).replace(/[\ud800-\udfff]/g, '\ufffd\ufffd\ufffd'),
+    frame: (_request, apache, ours) =>
+      JSON.stringify(apache) === JSON.stringify(ours).replace(/[\ud800-\udfff]/g, '\ufffd\ufffd\ufffd'),
   },
   {
     what: 'the order of the identities that take the place of the scheme auth in an ACL',
@@ -92,7 +94,9 @@ function withoutCreate2(ops: readonly MultiOp[], frame: FrameView): FrameView {
   const asCreate = (part: Plain, i: number): Plain => {
     const op = ops[i];
     const isPlain = op.op === Op.create2 && op.flags !== CreateFlag.container;
-    return isPlain && (part as { type: number }).type === Op.create2 ? { ...(part as object), type: Op.create, stat: null } : part;
+    return isPlain && (part as { type: number }).type === Op.create2
+      ? { ...(part as object), type: Op.create, stat: null }
+      : part;
   };
   return { ...frame, body: frame.body.map(asCreate) };
 }
@@ -112,17 +116,26 @@ export const LEFT_OUT: readonly { readonly what: string; readonly why: string }[
     what: 'watches of different kinds of one connection on one path, and halves of a persistent watch removed',
     why: '3.8.0 keeps one mode per path and table (docs/internals/protocol/watches.md); ours keeps them apart, as later versions do',
   },
-  { what: 'watches on the path ""', why: 'in 3.8.0 they never fire; ours are watches on the root, whose other name it is' },
+  {
+    what: 'watches on the path ""',
+    why: 'in 3.8.0 they never fire; ours are watches on the root, whose other name it is',
+  },
   {
     what: 'TTL flags on create, create2 and createContainer in a multi',
     why: '3.8.0 fails the multi with -5 and keeps the changes of the parts before for what is in flight; ours answers -8 for the part',
   },
-  { what: 'a getEphemerals of the prefix "/" with a NUL', why: 'the space that Java trims off has control characters in it' },
+  {
+    what: 'a getEphemerals of the prefix "/" with a NUL',
+    why: 'the space that Java trims off has control characters in it',
+  },
   { what: 'quotas that are none', why: 'a server of 3.8.0 ends when it comes to count with one' },
   {
     what: 'limits set where there are statistics already',
     why: 'ours counts anew then, 3.8.0 goes on from whatever the statistics say',
   },
-  { what: 'a check outside a multi', why: '3.8.0 never answers it and spoils its log with it (docs/internals/protocol/transactions.md)' },
+  {
+    what: 'a check outside a multi',
+    why: '3.8.0 never answers it and spoils its log with it (docs/internals/protocol/transactions.md)',
+  },
   { what: 'the order in which the end of a session deletes its znodes', why: 'in 3.8.0 it is that of a hash table' },
 ];

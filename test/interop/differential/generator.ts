@@ -20,7 +20,10 @@ const CROWD = 250;
 /** Most requests at once. */
 const BURST = 40;
 
-/** Draws the steps of a run from a seed, and from what the reference answered, so that most requests are about znodes that are there. */
+/**
+ * Draws the steps of a run from a seed, and from what the reference answered, so that most requests are about znodes
+ * that are there.
+ */
 export class Generator {
   readonly #chance: Chance;
   readonly #known = new Known();
@@ -73,7 +76,9 @@ export class Generator {
   }
 
   #open(): Step {
-    const free = this.#some(Array.from({ length: SLOTS }, (_, i) => i).filter((i) => !this.#connected.has(i) && !this.#dropped.has(i)));
+    const free = this.#some(
+      Array.from({ length: SLOTS }, (_, i) => i).filter((i) => !this.#connected.has(i) && !this.#dropped.has(i)),
+    );
     if (free === undefined) return this.#dropped.size > 0 ? this.#attach() : this.#close();
     this.#connected.add(free);
     const users = USERS.filter(() => this.#chance.chance(0.4)).map(auth);
@@ -96,7 +101,8 @@ export class Generator {
     this.#connected.add(slot);
     const requests: AnyRequest[] = [];
     if (this.#chance.chance(0.7)) requests.push(this.#setWatches(slot));
-    for (const user of USERS) if (this.#chance.chance(0.3)) this.#planned.push({ kind: 'calls', slot, requests: [auth(user)] });
+    for (const user of USERS)
+      if (this.#chance.chance(0.3)) this.#planned.push({ kind: 'calls', slot, requests: [auth(user)] });
     if (requests.length > 0) this.#planned.push({ kind: 'calls', slot, requests });
     return { kind: 'attach', slot, server: this.#chance.below(3) };
   }
@@ -120,9 +126,19 @@ export class Generator {
     if (slot === undefined || this.#expiries >= 8) return this.#calls();
     const path = `/expiry${++this.#expiries}`;
     this.#connected.delete(slot);
-    const create: CreateRequest = { op: Op.create, path, data: null, acl: GOOD_ACLS[0], flags: CreateFlag.ephemeral, ttl: 0 };
+    const create: CreateRequest = {
+      op: Op.create,
+      path,
+      data: null,
+      acl: GOOD_ACLS[0],
+      flags: CreateFlag.ephemeral,
+      ttl: 0,
+    };
     const watch: ReadRequest = { op: Op.exists, path, watch: true };
-    this.#planned.push({ kind: 'calls', slot: SUPER_SLOT, requests: [watch] }, { kind: 'expire', slot, witness: SUPER_SLOT, path });
+    this.#planned.push(
+      { kind: 'calls', slot: SUPER_SLOT, requests: [watch] },
+      { kind: 'expire', slot, witness: SUPER_SLOT, path },
+    );
     // The super user opens the root again, whatever has become of its ACL, and so sees its own first watch fire.
     return { kind: 'calls', slot, requests: [create] };
   }
@@ -154,7 +170,8 @@ export class Generator {
     const crowded = this.#known.size > CROWD;
     if (draw < (crowded ? 15 : 40)) return this.#create();
     if (draw < 65) return this.#delete(slot);
-    if (draw < 96) return { op: Op.setData, path: this.#path(), data: this.#chance.pick(DATA), version: this.#version('version') };
+    if (draw < 96)
+      return { op: Op.setData, path: this.#path(), data: this.#chance.pick(DATA), version: this.#version('version') };
     if (draw < 97) return this.#quota();
     if (draw < 98) return { op: Op.sync, path: this.#path() };
     return { op: Op.delete, path: this.#chance.pick(BUILT_IN), version: -1 };
@@ -169,7 +186,12 @@ export class Generator {
   #setAcl(slot: number): AnyRequest {
     const path = this.#path();
     const open = path === '/' || slot === SUPER_SLOT;
-    return { op: Op.setAcl, path, acl: open ? GOOD_ACLS[0] : this.#acl(), version: open ? -1 : this.#version('aversion') };
+    return {
+      op: Op.setAcl,
+      path,
+      acl: open ? GOOD_ACLS[0] : this.#acl(),
+      version: open ? -1 : this.#version('aversion'),
+    };
   }
 
   #create(): CreateRequest {
@@ -179,7 +201,9 @@ export class Generator {
     if (draw < 70) {
       const op = this.#chance.pick([Op.create, Op.create2]);
       // A container by its flag alone is a plain znode, and TTL flags are for createTTL only.
-      const flags = this.#chance.chance(0.95) ? this.#chance.pick([0, 0, 0, 1, 2, 3]) : this.#chance.pick([4, 5, 6, 7, -1, 1000]);
+      const flags = this.#chance.chance(0.95)
+        ? this.#chance.pick([0, 0, 0, 1, 2, 3])
+        : this.#chance.pick([4, 5, 6, 7, -1, 1000]);
       return { ...common, op, flags };
     }
     if (draw < 85) return { ...common, op: Op.createContainer, flags: this.#chance.pick([4, 4, 4, 0, 2, 5, 7]) };
@@ -187,7 +211,10 @@ export class Generator {
     return { ...common, op: Op.createTtl, flags: this.#chance.pick([5, 5, 6, 6, 0, 4, 7]), ttl };
   }
 
-  /** The znodes in which a quota is kept; the data of the statistics changes by itself, with what happens below the path. Limits come first and stay, see `LEFT_OUT`. */
+  /**
+   * The znodes in which a quota is kept; the data of the statistics changes by itself, with what happens below the
+   * path. Limits come first and stay, see `LEFT_OUT`.
+   */
   #quota(): AnyRequest {
     const place = `/zookeeper/quota${this.#chance.pick(['/a', '/b', '/a/b'])}`;
     const create = (path: string, data = this.#chance.pick(QUOTAS)): CreateRequest => {
@@ -195,13 +222,20 @@ export class Generator {
     };
     const draw = this.#chance.below(10);
     if (draw < 3) return { op: Op.multi, ops: [create(place), create(`${place}/zookeeper_limits`)] };
-    if (draw < 4) return { op: Op.setData, path: `${place}/zookeeper_limits`, data: this.#chance.pick(QUOTAS), version: -1 };
+    if (draw < 4)
+      return { op: Op.setData, path: `${place}/zookeeper_limits`, data: this.#chance.pick(QUOTAS), version: -1 };
     const path = `${place}/zookeeper_stats`;
-    if (draw < 6) return { op: Op.multi, ops: [{ op: Op.check, path: `${place}/zookeeper_limits`, version: -1 }, create(path, QUOTAS[0])] };
+    if (draw < 6)
+      return {
+        op: Op.multi,
+        ops: [{ op: Op.check, path: `${place}/zookeeper_limits`, version: -1 }, create(path, QUOTAS[0])],
+      };
     return draw < 7 ? { op: Op.delete, path, version: -1 } : { op: Op.getData, path, watch: false };
   }
 
-  /** 3.8.0 fails a multi with TTL flags on another create as a whole, and believes in the parts before it for a while. */
+  /**
+   * 3.8.0 fails a multi with TTL flags on another create as a whole, and believes in the parts before it for a while.
+   */
   #createInMulti(): CreateRequest {
     const request = this.#create();
     const isTtl = request.flags === CreateFlag.persistentTtl || request.flags === CreateFlag.persistentSequentialTtl;
@@ -225,7 +259,11 @@ export class Generator {
     if (draw < 80) return { op: Op.getChildren2, path, watch: this.#watches(slot, path) };
     if (draw < 84) return { op: Op.getAcl, path };
     if (draw < 86) return { op: Op.getAllChildrenNumber, path };
-    if (draw < 88) return { op: Op.getEphemerals, prefix: this.#chance.pick([null, '', '/', '/a', path.includes('\0') ? null : path]) };
+    if (draw < 88)
+      return {
+        op: Op.getEphemerals,
+        prefix: this.#chance.pick([null, '', '/', '/a', path.includes('\0') ? null : path]),
+      };
     if (draw < 90) return { op: Op.whoAmI };
     if (draw < 91) return { op: Op.ping };
     if (draw < 94) return this.#addWatch(slot);
@@ -239,7 +277,10 @@ export class Generator {
 
   // ---- watches ----
 
-  /** ZooKeeper 3.8.0 keeps one mode per path and connection (docs/internals/protocol/watches.md): a session uses each path for one kind of watch only. */
+  /**
+   * ZooKeeper 3.8.0 keeps one mode per path and connection (docs/internals/protocol/watches.md): a session uses each
+   * path for one kind of watch only.
+   */
   #use(slot: number, path: string): WatchUse {
     let hash = slot + 1;
     for (let i = 0; i < path.length; i++) hash = (Math.imul(hash, 31) + path.charCodeAt(i)) >>> 0;
@@ -276,7 +317,13 @@ export class Generator {
     const since = Long.fromInt(Math.max(0, this.#known.lastZxid - this.#chance.below(50)), true);
     const plain = () => this.#list(0, 4, () => this.#pathFor(slot, 'plain'));
     const more = (use: WatchUse) => (op === Op.setWatches2 ? this.#list(0, 3, () => this.#pathFor(slot, use)) : []);
-    const lists = { data: plain(), exist: plain(), child: plain(), persistent: more('persistent'), persistentRecursive: more('recursive') };
+    const lists = {
+      data: plain(),
+      exist: plain(),
+      child: plain(),
+      persistent: more('persistent'),
+      persistentRecursive: more('recursive'),
+    };
     return { op, since, lists };
   }
 
@@ -305,7 +352,9 @@ export class Generator {
 
   #version(of: 'version' | 'aversion'): number {
     if (this.#chance.chance(0.5)) return -1;
-    return this.#chance.chance(0.8) ? this.#known.lastVersion(of) : this.#chance.pick([0, 1, 2, 3, -2, 0x7fffffff, -0x80000000]);
+    return this.#chance.chance(0.8)
+      ? this.#known.lastVersion(of)
+      : this.#chance.pick([0, 1, 2, 3, -2, 0x7fffffff, -0x80000000]);
   }
 
   #acl(): readonly Acl[] | null {

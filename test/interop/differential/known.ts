@@ -8,7 +8,10 @@ interface Versions {
   aversion: number;
 }
 
-/** The znodes that answers have told of, and their versions. It may be out of date: then requests fail, which is welcome too. */
+/**
+ * The znodes that answers have told of, and their versions. It may be out of date: then requests fail, which is welcome
+ * too.
+ */
 export class Known {
   readonly #paths: string[] = [];
   readonly #versions = new Map<string, Versions>();
@@ -81,4 +84,5 @@ export class Known {
   }
 }
 
-const isCreate = (op: number): boolean => op === Op.create || op === Op.create2 || op === Op.createContainer || op === Op.createTtl;
+const isCreate = (op: number): boolean =>
+  op === Op.create || op === Op.create2 || op === Op.createContainer || op === Op.createTtl;

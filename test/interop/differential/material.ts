@@ -73,7 +73,14 @@ export const BAD_PATHS = [
   '/😀',
 ] as const;
 
-export const BUILT_IN = ['/', '/zookeeper', '/zookeeper/quota', '/zookeeper/foo', '/zookeeper/quota/a', '/zookeeper/quota/a/b'] as const;
+export const BUILT_IN = [
+  '/',
+  '/zookeeper',
+  '/zookeeper/quota',
+  '/zookeeper/foo',
+  '/zookeeper/quota/a',
+  '/zookeeper/quota/a/b',
+] as const;
 
 export const CREDENTIALS: readonly Id[] = USERS.map((id) => ({ scheme: 'digest', id }));
 

@@ -2,7 +2,10 @@ import { afterEach, expect, test } from 'vitest';
 import { differentialRun, type RunReport } from './run.ts';
 import { apacheTarget, type Running, zabTarget } from './servers.ts';
 
-/* Must-be-shown 2: the same random requests to Apache ZooKeeper and to our servers; differences.ts lists what may differ, and why. */
+/*
+ * Must-be-shown 2: the same random requests to Apache ZooKeeper and to our servers; differences.ts lists what may
+ * differ, and why.
+ */
 
 let servers: Running[] = [];
 afterEach(async () => {
@@ -18,7 +21,12 @@ test.each([
 ])('$name answers as Apache ZooKeeper does', async ({ count, name, operations }) => {
   servers = await Promise.all([apacheTarget('Apache'), zabTarget(name, count)]);
   const [apache, ours] = servers;
-  const report = await differentialRun({ seed: SEED + count, operations, reference: apache.target, other: ours.target });
+  const report = await differentialRun({
+    seed: SEED + count,
+    operations,
+    reference: apache.target,
+    other: ours.target,
+  });
   console.log(summary(name, report));
   expect(report.operations).toBeGreaterThanOrEqual(operations);
   // What says nothing about the rest of a run: it is about something.

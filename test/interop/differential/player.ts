@@ -162,7 +162,10 @@ export class Player {
     await other.closed;
     if (response === 'closed') return { frames: [], outcome: 'closed' };
     const { timeout, readOnly } = response;
-    return { frames: [], outcome: { timeout, readOnly, session: response.sessionId.toString(), password: [...response.password] } };
+    return {
+      frames: [],
+      outcome: { timeout, readOnly, session: response.sessionId.toString(), password: [...response.password] },
+    };
   }
 
   async #close(at: number): Promise<Shown> {

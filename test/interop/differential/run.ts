@@ -28,7 +28,10 @@ export interface RunReport {
   readonly known: ReadonlyMap<Difference, number>;
 }
 
-/** Plays the same steps on two targets, each step to its end on both, and throws an error that tells the first difference that is not known. */
+/**
+ * Plays the same steps on two targets, each step to its end on both, and throws an error that tells the first
+ * difference that is not known.
+ */
 export async function differentialRun({ seed, operations, reference, other }: RunOptions): Promise<RunReport> {
   const run = new Run(new Generator(new Chance(seed, 'differential')), new Player(reference), new Player(other));
   try {
@@ -59,13 +62,15 @@ class Run {
     this.#steps++;
     this.#past.push(step);
     if (this.#past.length > 6) this.#past.shift();
-    // The order in which the end of a session deletes its znodes is nobody's business: what it tells is looked at by itself.
+    // The order in which the end of a session deletes its znodes is nobody's business: what it tells is looked at by
+    // itself.
     const isEnd = step.kind === 'close' || step.kind === 'expire';
     if (isEnd) this.#same('before the end of a session', await this.#both((player) => player.settle()));
     const shown = await this.#both((player) => player.play(step));
     if (isEnd) this.#same('at the end of a session', [unordered(shown[0].frames), unordered(shown[1].frames)]);
     else for (const path of this.#compare(step, shown)) await this.#hidden(step as CallsStep, path);
-    if (isEnd) this.#same('after the end of a session', await this.#both(async (player) => sorted(await player.settle())));
+    if (isEnd)
+      this.#same('after the end of a session', await this.#both(async (player) => sorted(await player.settle())));
     this.#generator.learn(step, shown[0]);
     this.#count(step, shown[0]);
   }
@@ -75,7 +80,8 @@ class Run {
     const [expected, found] = await this.#both((player) => dump(player.client(SUPER_SLOT), player.view));
     for (const path of new Set([...expected.keys(), ...found.keys()])) {
       const [a, b] = [expected.get(path) ?? null, found.get(path) ?? null];
-      if (!same(a, b) && !this.#isKnown((difference) => difference.znode?.(path, a, b))) throw this.#failure(`znode ${path}`, a, b);
+      if (!same(a, b) && !this.#isKnown((difference) => difference.znode?.(path, a, b)))
+        throw this.#failure(`znode ${path}`, a, b);
     }
     return {
       operations: this.operations,
@@ -99,7 +105,8 @@ class Run {
   /** Gives the paths of which ours have said nothing because the client may not read the znode. */
   #compare(step: Step, [expected, found]: readonly [Shown, Shown]): string[] {
     const isKnown =
-      same(expected.outcome, found.outcome) || this.#isKnown((difference) => difference.outcome?.(step, expected.outcome, found.outcome));
+      same(expected.outcome, found.outcome) ||
+      this.#isKnown((difference) => difference.outcome?.(step, expected.outcome, found.outcome));
     if (!isKnown) throw this.#failure(step, expected, found);
     const hidden: string[] = [];
     const others = [...found.frames];
@@ -122,7 +129,10 @@ class Run {
     return hidden;
   }
 
-  /** Both servers must say that the client may not read the znode, if it is still there. Then the watches on it go, for Apache has one that ours have not. */
+  /**
+   * Both servers must say that the client may not read the znode, if it is still there. Then the watches on it go, for
+   * Apache has one that ours have not.
+   */
   async #hidden({ slot }: CallsStep, path: string): Promise<void> {
     const requests: AnyRequest[] = [
       { op: Op.getData, path, watch: false },
@@ -149,7 +159,8 @@ class Run {
 
   #failure(at: Step | string, expected: Shown | Plain, found: Shown | Plain, frame?: number): Error {
     const [reference, other] = this.#players;
-    const pick = (shown: Shown | Plain) => (frame === undefined ? shown : (shown as Shown).frames.slice(Math.max(0, frame - 1), frame + 1));
+    const pick = (shown: Shown | Plain) =>
+      frame === undefined ? shown : (shown as Shown).frames.slice(Math.max(0, frame - 1), frame + 1);
     const lines = [
       `a difference at step ${this.#steps}, after ${this.operations} operations: ${show(at)}`,
       `${reference.target.name}: ${show(pick(expected))}`,
@@ -185,4 +196,6 @@ const unordered = (frames: readonly unknown[]): string[] => frames.map((frame) =
 
 const same = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
 const show = (value: unknown): string =>
-  JSON.stringify(value, (_, part) => (typeof part === 'string' && part.length > 60 ? `${part.slice(0, 50)}...` : part)).slice(0, 4000);
+  JSON.stringify(value, (_, part) =>
+    typeof part === 'string' && part.length > 60 ? `${part.slice(0, 50)}...` : part,
+  ).slice(0, 4000);

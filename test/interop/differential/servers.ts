@@ -46,7 +46,10 @@ export async function apacheTarget(name: string): Promise<Running> {
 }
 
 /** `count` servers of ours in this process, each on a directory of its own. */
-export async function zabTarget(name: string, count: number): Promise<Running & { readonly nodes: readonly EnsembleNode[] }> {
+export async function zabTarget(
+  name: string,
+  count: number,
+): Promise<Running & { readonly nodes: readonly EnsembleNode[] }> {
   const dir = mkdtempSync(join(tmpdir(), 'zab-diff-'));
   const ports = await freePorts(3 * count);
   const servers = Array.from({ length: count }, (_, i) => ({

@@ -1,6 +1,9 @@
 import type { AnyRequest } from '../raw.ts';
 
-/* What a differential run does, one step after the other. Sessions live in slots; zxids in requests are counted from the start of the run. */
+/*
+ * What a differential run does, one step after the other. Sessions live in slots; zxids in requests are counted from
+ * the start of the run.
+ */
 
 /** Requests that a session sends at once, without waiting for the answers in between. */
 export interface CallsStep {
@@ -42,7 +45,9 @@ export interface CloseStep {
   readonly slot: number;
 }
 
-/** The session is left alone until it has expired; `witness` has a watch on `path`, which is an ephemeral znode of it. */
+/**
+ * The session is left alone until it has expired; `witness` has a watch on `path`, which is an ephemeral znode of it.
+ */
 export interface ExpireStep {
   readonly kind: 'expire';
   readonly slot: number;

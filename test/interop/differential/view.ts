@@ -36,7 +36,10 @@ export interface EventView {
 
 export type FrameView = ReplyView | EventView;
 
-/** Takes out of frames what may differ between two servers: the epoch of zxids, session ids, times, and the order of lists that have none. */
+/**
+ * Takes out of frames what may differ between two servers: the epoch of zxids, session ids, times, and the order of
+ * lists that have none.
+ */
 export class Viewer {
   readonly #epoch: number;
   readonly #sessions = new Map<string, string>();
@@ -110,7 +113,10 @@ export class Viewer {
             .sort(),
         };
       case Op.multi:
-        return readMultiResults(r).map(({ stat, ...part }) => ({ ...part, stat: stat === null ? null : this.stat(stat) }));
+        return readMultiResults(r).map(({ stat, ...part }) => ({
+          ...part,
+          stat: stat === null ? null : this.stat(stat),
+        }));
       case Op.multiRead:
         return readMultiReadResults(r).map((part) => {
           if (part.type === Op.getData) return { ...part, stat: this.stat(part.stat) };

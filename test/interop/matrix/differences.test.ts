@@ -4,26 +4,48 @@ import type { Step } from './record.ts';
 
 /* The comparison can fail: what is not listed, or not as it is listed, is told. */
 
-const step = (answer: unknown, command = 'events a', chapter = 'c'): Step => ({ chapter, command, answer: JSON.stringify(answer) });
+const step = (answer: unknown, command = 'events a', chapter = 'c'): Step => ({
+  chapter,
+  command,
+  answer: JSON.stringify(answer),
+});
 
 const byEntries: Difference = { chapter: 'c', command: /^events /, entries: / overflow /, reason: 'why' };
-const byAnswer: Difference = { chapter: 'c', command: /^setData /, clients: ['java'], theirs: /-4/, ours: /-8/, reason: 'why' };
+const byAnswer: Difference = {
+  chapter: 'c',
+  command: /^setData /,
+  clients: ['java'],
+  theirs: /-4/,
+  ours: /-8/,
+  reason: 'why',
+};
 
 test('equal steps are counted, and other answers told', () => {
-  const { equal, listed, unlisted } = compare([step({}), step({ error: -101 })], [step({}), step({ error: -102 })], [], 'c');
+  const { equal, listed, unlisted } = compare(
+    [step({}), step({ error: -101 })],
+    [step({}), step({ error: -102 })],
+    [],
+    'c',
+  );
   expect([equal, listed]).toEqual([1, []]);
   expect(unlisted).toEqual(['c: events a\n  theirs {"error":-101}\n  ours   {"error":-102}']);
 });
 
 test('a play that ended early is told', () => {
-  expect(compare([step({}), step({})], [step({})], [byEntries], 'c').unlisted).toEqual(['c: events a\n  theirs {}\n  ours   undefined']);
+  expect(compare([step({}), step({})], [step({})], [byEntries], 'c').unlisted).toEqual([
+    'c: events a\n  theirs {}\n  ours   undefined',
+  ]);
 });
 
 test('entries that one has may be listed, but the others must be equal', () => {
   const theirs = [step({ events: ['w NodeCreated /a'] })];
   const differences = [byEntries];
-  expect(compare(theirs, [step({ events: ['w NodeCreated /a', 'p overflow /'] })], differences, 'c').listed).toEqual([byEntries]);
-  expect(compare(theirs, [step({ events: ['w NodeDeleted /a', 'p overflow /'] })], differences, 'c').unlisted).toHaveLength(1);
+  expect(compare(theirs, [step({ events: ['w NodeCreated /a', 'p overflow /'] })], differences, 'c').listed).toEqual([
+    byEntries,
+  ]);
+  expect(
+    compare(theirs, [step({ events: ['w NodeDeleted /a', 'p overflow /'] })], differences, 'c').unlisted,
+  ).toHaveLength(1);
 });
 
 test('answers are listed for their step and client only', () => {

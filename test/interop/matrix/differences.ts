@@ -23,21 +23,24 @@ export const SERVER_DIFFERENCES: readonly Difference[] = [
     command: /^exists /,
     theirs: /"stat":\{/,
     ours: /"error":-102\b/,
-    reason: 'exists on a znode that the client may not read: 3.8.0 tells its Stat, ours refuses it, as ZooKeeper does since 3.8.4.',
+    reason:
+      'exists on a znode that the client may not read: 3.8.0 tells its Stat, ours refuses it, as ZooKeeper does since 3.8.4.',
   },
   {
     chapter: 'too large',
     command: /^setData /,
     theirs: /"error":-4\b/,
     ours: /"error":-8\b/,
-    reason: 'A request over jute.maxbuffer: Apache drops the connection without a word, ours answers BadArguments and goes on.',
+    reason:
+      'A request over jute.maxbuffer: Apache drops the connection without a word, ours answers BadArguments and goes on.',
   },
   {
     chapter: 'chroot',
     command: /^events /,
     clients: ['java'],
     entries: /^(?:children of the root (?:NodeChildrenChanged|ChildWatchRemoved)|recursive NodeChildrenChanged) \/$/,
-    reason: 'A child watch and then a recursive one on the same path: 3.8.0 forgets the first, later versions and ours keep both.',
+    reason:
+      'A child watch and then a recursive one on the same path: 3.8.0 forgets the first, later versions and ours keep both.',
   },
   {
     chapter: 'transactions',
@@ -45,7 +48,8 @@ export const SERVER_DIFFERENCES: readonly Difference[] = [
     clients: ['node-zookeeper-client'],
     theirs: /"error":-5\b/,
     ours: /"error":-8\b/,
-    reason: 'A TTL flag in a plain create of a multi: 3.8.0 fails to cast its own record, ours says BadArguments, as for a create alone.',
+    reason:
+      'A TTL flag in a plain create of a multi: 3.8.0 fails to cast its own record, ours says BadArguments, as for a create alone.',
   },
 ];
 
@@ -108,7 +112,12 @@ export interface Comparison {
 }
 
 /** Compares two plays of the same script step by step. */
-export function compare(theirs: readonly Step[], ours: readonly Step[], differences: readonly Difference[], client: string): Comparison {
+export function compare(
+  theirs: readonly Step[],
+  ours: readonly Step[],
+  differences: readonly Difference[],
+  client: string,
+): Comparison {
   const listed: Difference[] = [];
   const unlisted: string[] = [];
   let equal = 0;
@@ -139,10 +148,15 @@ function find(differences: readonly Difference[], client: string, theirs: Step, 
 
 /** The answer without those texts in its lists. */
 function without(answer: string, entries: RegExp): string {
-  return JSON.stringify(JSON.parse(answer), (_, value) => (Array.isArray(value) ? value.filter((entry) => !entries.test(entry)) : value));
+  return JSON.stringify(JSON.parse(answer), (_, value) =>
+    Array.isArray(value) ? value.filter((entry) => !entries.test(entry)) : value,
+  );
 }
 
-/** A play as another library's is compared with it: without the order of replies among events, which a library of promises can't show. */
+/**
+ * A play as another library's is compared with it: without the order of replies among events, which a library of
+ * promises can't show.
+ */
 export function asOtherClients(steps: readonly Step[]): Step[] {
   return steps.map((step) => ({
     ...step,

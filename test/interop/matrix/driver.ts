@@ -2,7 +2,10 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 
-/** A Stat as drivers tell it: czxid, mzxid, ctime, mtime, version, cversion, aversion, ephemeralOwner, dataLength, numChildren, pzxid. */
+/**
+ * A Stat as drivers tell it: czxid, mzxid, ctime, mtime, version, cversion, aversion, ephemeralOwner, dataLength,
+ * numChildren, pzxid.
+ */
 export type RawStat = [string, string, string, string, number, number, number, string, number, number, string];
 
 /** What a driver answers (drivers/README.md). */
@@ -77,7 +80,10 @@ export class ProcessDriver implements Driver {
   async #nextAnswer(command: string): Promise<IteratorResult<string>> {
     let timer: NodeJS.Timeout | undefined;
     const limit = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(new Error(`the ${this.name} driver does not answer ${command}\n${this.#said}`)), LIMIT_MS);
+      timer = setTimeout(
+        () => reject(new Error(`the ${this.name} driver does not answer ${command}\n${this.#said}`)),
+        LIMIT_MS,
+      );
     });
     try {
       for (;;) {

@@ -10,8 +10,9 @@ import { apacheAlone, ourAlone, ourThree } from './servers.ts';
 import { cDriver, javaDriver, kazooDriver, nodeZookeeperClientDriver, oursDriver, zookeeperDriver } from './tools.ts';
 
 /*
- * One script of operations, watches, sessions and errors (script-*.ts), played by every client library at Apache's servers and at ours. Answers, Stats, error
- * codes and events must be equal, or stand in differences.ts with the reason.
+ * One script of operations, watches, sessions and errors (script-*.ts), played by every client library at Apache's
+ * servers and at ours. Answers, Stats, error codes and events must be equal, or stand in differences.ts with the
+ * reason.
  */
 
 const KINDS = [javaDriver, cDriver, kazooDriver, nodeZookeeperClientDriver, zookeeperDriver, oursDriver];
@@ -25,7 +26,8 @@ let drivers: BuiltDriver[] = [];
 
 beforeAll(async () => {
   drivers = buildDrivers(KINDS, dir);
-  const run = (name: string, start: (dir: string) => ReturnType<typeof ourAlone>) => playAll(() => start(join(dir, name)), drivers, plays);
+  const run = (name: string, start: (dir: string) => ReturnType<typeof ourAlone>) =>
+    playAll(() => start(join(dir, name)), drivers, plays);
   // Most of the time is waiting: for sessions to expire, for libraries to try again.
   const apaches = async (): Promise<void> => {
     await run('apache1', apacheAlone);
@@ -47,11 +49,17 @@ afterAll(() => {
 function stepsOf(client: string, servers: string): Play['steps'] {
   const play = plays.get(playKey(client, servers));
   if (play === undefined) throw new Error(`${client} was not played at ${servers}`);
-  if (play.error !== undefined) throw new Error(`${client} at ${servers}, after ${play.steps.length} steps`, { cause: play.error });
+  if (play.error !== undefined)
+    throw new Error(`${client} at ${servers}, after ${play.steps.length} steps`, { cause: play.error });
   return play.steps;
 }
 
-function expectEqual(theirs: Play['steps'], ours: Play['steps'], differences: readonly Difference[], client: string): void {
+function expectEqual(
+  theirs: Play['steps'],
+  ours: Play['steps'],
+  differences: readonly Difference[],
+  client: string,
+): void {
   const { listed, unlisted, equal } = compare(theirs, ours, differences, client);
   for (const difference of listed) usedDifferences.add(difference);
   expect(unlisted).toEqual([]);
@@ -74,6 +82,8 @@ describe.each(SIZES)('at %s', (size) => {
 });
 
 test('every difference that is listed was met', () => {
-  const unused = [...SERVER_DIFFERENCES, ...CLIENT_DIFFERENCES].filter((difference) => !usedDifferences.has(difference));
+  const unused = [...SERVER_DIFFERENCES, ...CLIENT_DIFFERENCES].filter(
+    (difference) => !usedDifferences.has(difference),
+  );
   expect(unused).toEqual([]);
 });

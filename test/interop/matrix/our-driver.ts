@@ -63,7 +63,8 @@ class Handle {
   async until(wanted: string): Promise<Answer> {
     const end = Date.now() + LIMIT_MS;
     for (;;) {
-      for (let state = this.#states.shift(); state !== undefined; state = this.#states.shift()) if (state === wanted) return { state };
+      for (let state = this.#states.shift(); state !== undefined; state = this.#states.shift())
+        if (state === wanted) return { state };
       const rest = end - Date.now();
       if (rest <= 0) return { refused: `no ${wanted}` };
       await new Promise<void>((resolve) => {
@@ -184,7 +185,9 @@ const VERBS: Readonly<Record<string, Verb>> = {
     const { data, stat } = await handle.session.getData(path, handle.watch(label));
     return { data: showData(data), stat: showStat(stat) };
   },
-  getChildren: async (handle, path, label) => ({ children: (await handle.session.getChildren(path, handle.watch(label))).children }),
+  getChildren: async (handle, path, label) => ({
+    children: (await handle.session.getChildren(path, handle.watch(label))).children,
+  }),
   getChildren2: async (handle, path, label) => {
     const { children, stat } = await handle.session.getChildren(path, handle.watch(label));
     return { children, stat: showStat(stat) };
@@ -271,14 +274,21 @@ export class OurDriver implements Driver {
     for (const { session } of this.#handles.values()) await session.close().catch(() => {});
   }
 
-  async #open([name, hosts, timeout, how]: readonly string[], resume?: { id: Long; password: Uint8Array }): Promise<Answer> {
+  async #open(
+    [name, hosts, timeout, how]: readonly string[],
+    resume?: { id: Long; password: Uint8Array },
+  ): Promise<Answer> {
     const session = await connect(hosts, {
       timeout: Number(timeout),
       readOnly: how === 'read-only',
       ...(resume === undefined ? {} : { resume }),
     });
     this.#handles.set(name, new Handle(session));
-    return { session: showLong(session.id), timeout: session.timeout, ...(session.readOnly ? { state: 'ConnectedReadOnly' } : {}) };
+    return {
+      session: showLong(session.id),
+      timeout: session.timeout,
+      ...(session.readOnly ? { state: 'ConnectedReadOnly' } : {}),
+    };
   }
 
   async #resume([name, hosts, timeout, other, which]: readonly string[]): Promise<Answer> {

@@ -66,7 +66,9 @@ async function play({ kind, dir }: BuiltDriver, ensemble: RunningEnsemble): Prom
   }
 }
 
-/** Starts the ensemble and lets the clients play, one after the other: what one does would show in the zxids of another. */
+/**
+ * Starts the ensemble and lets the clients play, one after the other: what one does would show in the zxids of another.
+ */
 export async function playAll(
   startEnsemble: () => Promise<RunningEnsemble>,
   drivers: readonly BuiltDriver[],
@@ -75,7 +77,8 @@ export async function playAll(
   const ensemble = await startEnsemble();
   try {
     for (const driver of drivers) {
-      if (driver.missing === undefined) plays.set(playKey(driver.kind.name, ensemble.name), await play(driver, ensemble));
+      if (driver.missing === undefined)
+        plays.set(playKey(driver.kind.name, ensemble.name), await play(driver, ensemble));
     }
   } finally {
     await ensemble.stop();

@@ -46,13 +46,15 @@ export function printMatrix(drivers: readonly BuiltDriver[], sizes: readonly str
 
 function serverCell(client: string, size: string, plays: Plays, listed: Set<Difference>): string {
   const [theirs, ours] = [plays.get(playKey(client, `Apache, ${size}`)), plays.get(playKey(client, `ours, ${size}`))];
-  if (theirs === undefined || ours === undefined || theirs.error !== undefined || ours.error !== undefined) return 'BROKE OFF';
+  if (theirs === undefined || ours === undefined || theirs.error !== undefined || ours.error !== undefined)
+    return 'BROKE OFF';
   return cell(theirs.steps, ours.steps, SERVER_DIFFERENCES, client, listed);
 }
 
 function clientCell(size: string, plays: Plays, listed: Set<Difference>): string {
   const [java, ours] = [plays.get(playKey('java', `Apache, ${size}`)), plays.get(playKey('ours', `Apache, ${size}`))];
-  if (java === undefined || ours === undefined || java.error !== undefined || ours.error !== undefined) return 'BROKE OFF';
+  if (java === undefined || ours === undefined || java.error !== undefined || ours.error !== undefined)
+    return 'BROKE OFF';
   return cell(asOtherClients(java.steps), asOtherClients(ours.steps), CLIENT_DIFFERENCES, 'ours', listed);
 }
 

@@ -1,7 +1,10 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 
-/** Stands between a client and a server, and cuts the client off when told to. The end of one direction is passed on as no more than that: who still sends must not lose an answer by it. */
+/**
+ * Stands between a client and a server, and cuts the client off when told to. The end of one direction is passed on as
+ * no more than that: who still sends must not lose an answer by it.
+ */
 export class CuttingProxy {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
@@ -24,7 +27,8 @@ export class CuttingProxy {
         from.on('error', () => {});
         from.on('close', () => {
           this.#sockets.delete(from);
-          // Behind what has come. A reset would be another end than the server's, and take what the client has not read yet.
+          // Behind what has come. A reset would be another end than the server's, and take what the client has not read
+          // yet.
           to.end();
         });
       }

@@ -11,8 +11,8 @@ import { allServe, apacheThree, ourThree, type RunningEnsemble } from './servers
 import { cDriver, javaDriver, oursDriver } from './tools.ts';
 
 /*
- * Servers with readonlymode.enabled that have lost their quorum, with the clients that can connect to one: they read, all that would write is refused, and when
- * the quorum is back the same client goes on with a session that writes.
+ * Servers with readonlymode.enabled that have lost their quorum, with the clients that can connect to one: they read,
+ * all that would write is refused, and when the quorum is back the same client goes on with a session that writes.
  */
 
 const KINDS = [javaDriver, cDriver, oursDriver];

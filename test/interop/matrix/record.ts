@@ -3,7 +3,10 @@ import type { Answer, Driver, RawStat } from './driver.ts';
 import { CuttingProxy } from './proxy.ts';
 import { ANY_ORDER, type Chapter, LONG, OPEN, type Run } from './run.ts';
 
-/* Plays the script with one driver against one ensemble, and writes down each step with its answer in a form that can be compared. */
+/*
+ * Plays the script with one driver against one ensemble, and writes down each step with its answer in a form that can
+ * be compared.
+ */
 
 /** Servers that stand ready; the script counts them from 0. */
 export interface Ensemble {
@@ -26,7 +29,12 @@ const LIMIT_MS = 60_000;
 const HOUR_MS = 3_600_000;
 const TIME_SLACK_MS = 1000;
 
-export async function record(driver: Driver, ensemble: Ensemble, chapters: readonly Chapter[], steps: Step[]): Promise<void> {
+export async function record(
+  driver: Driver,
+  ensemble: Ensemble,
+  chapters: readonly Chapter[],
+  steps: Step[],
+): Promise<void> {
   const proxy = await CuttingProxy.before(ensemble.ports[0]);
   try {
     const recorder = new Recorder(driver, ensemble, proxy, steps);
@@ -60,7 +68,8 @@ class Recorder {
     const step = async (verb: string, ...args: string[]): Promise<Answer> => {
       const answer = await this.#driver.call(verb, ...args.filter((arg) => arg !== ANY_ORDER));
       // It would be equal at both kinds of servers, and the steps after it would race with what it was to wait for.
-      if (BARRIERS.includes(verb) && answer.refused !== undefined) throw new Error(`${name}: ${verb} was refused: ${answer.refused}`);
+      if (BARRIERS.includes(verb) && answer.refused !== undefined)
+        throw new Error(`${name}: ${verb} was refused: ${answer.refused}`);
       this.#write(name, root, [verb, ...args], answer);
       return answer;
     };
@@ -72,7 +81,8 @@ class Recorder {
           this.#write(name, root, [verb, ...args], answer);
           return answer;
         }
-        if (Date.now() > end) throw new Error(`${name}: ${verb} ${args.join(' ')} still answers ${JSON.stringify(answer)}`);
+        if (Date.now() > end)
+          throw new Error(`${name}: ${verb} ${args.join(' ')} still answers ${JSON.stringify(answer)}`);
         await sleep(POLL_MS);
       }
     };
@@ -124,8 +134,23 @@ class Recorder {
     };
   }
 
-  /** Without times (but for being times of this run), zxids told from the chapter's root, the owner by the name of its session. */
-  #stat([czxid, mzxid, ctime, mtime, version, cversion, aversion, owner, dataLength, numChildren, pzxid]: RawStat): unknown {
+  /**
+   * Without times (but for being times of this run), zxids told from the chapter's root, the owner by the name of its
+   * session.
+   */
+  #stat([
+    czxid,
+    mzxid,
+    ctime,
+    mtime,
+    version,
+    cversion,
+    aversion,
+    owner,
+    dataLength,
+    numChildren,
+    pzxid,
+  ]: RawStat): unknown {
     return {
       czxid: this.#zxid(czxid),
       mzxid: this.#zxid(mzxid),
@@ -154,11 +179,13 @@ class Recorder {
 }
 
 /**
- * Which of several watchers hears first of one event is the library's affair, and so is in which order it tells of watches that it has removed. An entry is
- * `label type path`; in a row of entries with equal type and path the labels are sorted.
+ * Which of several watchers hears first of one event is the library's affair, and so is in which order it tells of
+ * watches that it has removed. An entry is `label type path`; in a row of entries with equal type and path the labels
+ * are sorted.
  */
 function sameEventsSorted(events: readonly string[]): string[] {
-  const eventOf = (entry: string): string => (entry.includes('WatchRemoved ') ? 'removed' : (/\w+ \S+$/.exec(entry)?.[0] ?? entry));
+  const eventOf = (entry: string): string =>
+    entry.includes('WatchRemoved ') ? 'removed' : (/\w+ \S+$/.exec(entry)?.[0] ?? entry);
   const rows: string[][] = [];
   for (const entry of events) {
     const row = rows.at(-1);

@@ -5,11 +5,13 @@ import { apacheThree, type RunningEnsemble } from './servers.ts';
 const WAKE_MS = 200;
 
 /**
- * Three of Apache's servers as the matrix's reference, arranged so that two races of 3.8.0 do not change their answers. Our servers get no such help.
+ * Three of Apache's servers as the matrix's reference, arranged so that two races of 3.8.0 do not change their answers.
+ * Our servers get no such help.
  *
- * - The leader is the last server. The script counts on `sync` at servers 0 and 1, which only followers honour (../catch-up.ts).
- * - Each server gets a steady trickle of reads, which use no zxids. Its commit thread can miss a commit and sleep until the next request (ZOOKEEPER-4537).
- *   The C client sends no ping while it waits for a reply, so it would time out.
+ * - The leader is the last server. The script counts on `sync` at servers 0 and 1, which only followers honour
+ * (../catch-up.ts).
+ * - Each server gets a steady trickle of reads, which use no zxids. Its commit thread can miss a commit and sleep until
+ * the next request (ZOOKEEPER-4537). The C client sends no ping while it waits for a reply, so it would time out.
  */
 export async function apacheReference(dir: string): Promise<RunningEnsemble> {
   const ensemble = await apacheThree(dir);

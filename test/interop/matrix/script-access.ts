@@ -103,10 +103,29 @@ async function transactions({ root: r, step, hosts }: Run): Promise<void> {
   const check = part('check', `${r}/m`, '-1');
   await step('multi', 'a', create(`${r}/m/a`), create(`${r}/m/b`), setParent, part('delete', `${r}/m/b`, '0'), check);
   await step('getChildren2', 'a', `${r}/m`, '');
-  await step('multi', 'a', create(`${r}/m/s-`, '2'), create(`${r}/m/s-`, '2'), create(`${r}/m/e`, '1'), create(`${r}/m/es-`, '3'));
-  await step('multi', 'a', create(`${r}/m/cont`, '4'), create(`${r}/m/ttl`, '5', '86400000'), create(`${r}/m/ttls-`, '6', '86400000'));
+  await step(
+    'multi',
+    'a',
+    create(`${r}/m/s-`, '2'),
+    create(`${r}/m/s-`, '2'),
+    create(`${r}/m/e`, '1'),
+    create(`${r}/m/es-`, '3'),
+  );
+  await step(
+    'multi',
+    'a',
+    create(`${r}/m/cont`, '4'),
+    create(`${r}/m/ttl`, '5', '86400000'),
+    create(`${r}/m/ttls-`, '6', '86400000'),
+  );
   await step('getChildren2', 'a', `${r}/m`, '');
-  await step('multi', 'a', create(`${r}/m/new`), create(`${r}/m/new/child`), part('setData', `${r}/m/new`, data('2'), '0'));
+  await step(
+    'multi',
+    'a',
+    create(`${r}/m/new`),
+    create(`${r}/m/new/child`),
+    part('setData', `${r}/m/new`, data('2'), '0'),
+  );
   await step('exists', 'a', `${r}/m/new`, '');
   await step(
     'multi',
@@ -118,10 +137,22 @@ async function transactions({ root: r, step, hosts }: Run): Promise<void> {
   await step('getData', 'a', `${r}/m/a`, '');
   await step('multi', 'a', create(`${r}/m/twice`), create(`${r}/m/twice`));
   await step('multi', 'a', part('delete', `${r}/m/new`, '-1'));
-  await step('multi', 'a', part('delete', `${r}/m/new/child`, '-1'), part('delete', `${r}/m/new`, '-1'), create(`${r}/m/new`));
+  await step(
+    'multi',
+    'a',
+    part('delete', `${r}/m/new/child`, '-1'),
+    part('delete', `${r}/m/new`, '-1'),
+    create(`${r}/m/new`),
+  );
   await step('multi', 'a');
   await step('exists', 'a', `${r}/m`, '');
-  await step('multiRead', 'a', part('getData', `${r}/m/a`), part('getChildren', `${r}/m/new`), part('getData', `${r}/none`));
+  await step(
+    'multiRead',
+    'a',
+    part('getData', `${r}/m/a`),
+    part('getChildren', `${r}/m/new`),
+    part('getData', `${r}/none`),
+  );
   await step('multiRead', 'a', part('getChildren', `${r}/none`), part('getChildren', `${r}/m`));
   await step('multiRead', 'a', part('getData', `${r}/m/e`));
   await step('close', 'a');

@@ -144,7 +144,21 @@ async function names({ root: r, step, hosts }: Run): Promise<void> {
   for (const name of good) await step('create', 'a', `${r}/${name}`, data(name), OPEN, PERSISTENT);
   for (const name of good) await step('getData', 'a', `${r}/${name}`, '');
   await step('getChildren', 'a', r, '');
-  const bad = ['.', '..', 'a/', 'a//b', '\u0001', '\n', '\u007f', '\u009f', '\ue000', '\uf8ff', '\ufff0', '\u{1f600}', ''];
+  const bad = [
+    '.',
+    '..',
+    'a/',
+    'a//b',
+    '\u0001',
+    '\n',
+    '\u007f',
+    '\u009f',
+    '\ue000',
+    '\uf8ff',
+    '\ufff0',
+    '\u{1f600}',
+    '',
+  ];
   for (const name of bad) {
     await step('create', 'a', `${r}/${name}`, '', OPEN, PERSISTENT);
     await step('exists', 'a', `${r}/${name}`, '');

@@ -52,7 +52,10 @@ async function moving({ root: r, step, hosts, proxied, proxy }: Run): Promise<vo
   await step('close', 'w');
 }
 
-/** The connection is cut and comes again in time: the same session, ephemerals and identities, and nothing lost in between. */
+/**
+ * The connection is cut and comes again in time: the same session, ephemerals and identities, and nothing lost in
+ * between.
+ */
 async function reconnecting({ root: r, step, hosts, proxied, proxy }: Run): Promise<void> {
   await step('connect', 'w', hosts(0), LONG);
   await step('connect', 'a', proxied, LONG);

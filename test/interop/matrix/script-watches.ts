@@ -1,7 +1,10 @@
 import { part } from './driver.ts';
 import { ANY_ORDER, type Chapter, data, LONG, OPEN, type Run } from './run.ts';
 
-/* Watches of every kind, with the order of events and replies. a watches, b (at another server, if there is one) changes. */
+/*
+ * Watches of every kind, with the order of events and replies. a watches, b (at another server, if there is one)
+ * changes.
+ */
 
 const NODE_CHANGES: Record<string, (r: string) => string[]> = {
   setData: (path) => ['setData', 'b', path, data('new'), '-1'],
@@ -56,7 +59,10 @@ async function oneShot(run: Run): Promise<void> {
   await closeBoth(run);
 }
 
-/** Several watches on one znode: how many events, in which order, and events before the reply of a change by the same session. */
+/**
+ * Several watches on one znode: how many events, in which order, and events before the reply of a change by the same
+ * session.
+ */
 async function manyOnOne(run: Run): Promise<void> {
   const { root: r, step } = run;
   await twoSessions(run);
@@ -108,7 +114,13 @@ async function changesBelow({ step }: Run, top: string): Promise<void> {
     ['setData', 'b', `${top}/c`, '', '-1'],
     ['create', 'b', `${top}/c/d`, '', OPEN, '0'],
     ['setAcl', 'b', `${top}/c`, OPEN, '-1'],
-    ['multi', 'b', part('delete', `${top}/c/d`, '-1'), part('delete', `${top}/c`, '-1'), part('create', `${top}/n`, '', OPEN, '0', '')],
+    [
+      'multi',
+      'b',
+      part('delete', `${top}/c/d`, '-1'),
+      part('delete', `${top}/c`, '-1'),
+      part('create', `${top}/n`, '', OPEN, '0', ''),
+    ],
     ['delete', 'b', `${top}/n`, '-1'],
     ['delete', 'b', top, '-1'],
   ];
@@ -165,7 +177,10 @@ async function removing(run: Run): Promise<void> {
   await closeBoth(run);
 }
 
-/** The connection goes, things change, the connection comes again: the library restores its watches and the server tells what was missed. */
+/**
+ * The connection goes, things change, the connection comes again: the library restores its watches and the server tells
+ * what was missed.
+ */
 async function afterReconnecting(run: Run): Promise<void> {
   const { root: r, step, hosts, proxied, proxy } = run;
   await step('connect', 'b', hosts(0), LONG);

@@ -8,7 +8,10 @@ import { type ApacheServer, apacheServer, ask, modeOf } from '../apache.ts';
 import { COMMAND } from '../build.ts';
 import type { Ensemble } from './record.ts';
 
-/* The servers that the matrix compares: Apache's and ours, each alone and as an ensemble of three, all configured alike by a zoo.cfg. */
+/*
+ * The servers that the matrix compares: Apache's and ours, each alone and as an ensemble of three, all configured alike
+ * by a zoo.cfg.
+ */
 
 /** A server in a process of its own. */
 export interface TestServer {
@@ -119,14 +122,21 @@ export class OurServer implements TestServer {
       `server.${id}`,
       `${host}:${quorumPort}:${electionPort}`,
     ]);
-    const lines = [...Object.entries({ ...settings, ...this.#settings }), ...servers].map(([key, value]) => `${key}=${value}\n`);
+    const lines = [...Object.entries({ ...settings, ...this.#settings }), ...servers].map(
+      ([key, value]) => `${key}=${value}\n`,
+    );
     writeFileSync(file, lines.join(''));
   }
 }
 
 async function members(n: number): Promise<Member[]> {
   const ports = await freePorts(2 * n);
-  return Array.from({ length: n }, (_, i) => ({ id: i + 1, host: '127.0.0.1', quorumPort: ports[2 * i], electionPort: ports[2 * i + 1] }));
+  return Array.from({ length: n }, (_, i) => ({
+    id: i + 1,
+    host: '127.0.0.1',
+    quorumPort: ports[2 * i],
+    electionPort: ports[2 * i + 1],
+  }));
 }
 
 /** `make` makes server number `id`; all of them are started at once. */
@@ -168,7 +178,10 @@ export interface EnsembleSettings {
   readonly readOnly?: boolean;
 }
 
-export async function apacheThree(dir: string, { config = SETTINGS, readOnly = false }: EnsembleSettings = {}): Promise<RunningEnsemble> {
+export async function apacheThree(
+  dir: string,
+  { config = SETTINGS, readOnly = false }: EnsembleSettings = {},
+): Promise<RunningEnsemble> {
   const servers = await members(3);
   const ports = await freePorts(3);
   const start = (id: number): ApacheServer => {
@@ -176,7 +189,9 @@ export async function apacheThree(dir: string, { config = SETTINGS, readOnly = f
     mkdirSync(own, { recursive: true });
     const properties = { ...PROPERTIES, 'readonlymode.enabled': String(readOnly) };
     // 3.8.0 makes no other sessions without a quorum.
-    const settings = readOnly ? { ...config, localSessionsEnabled: 'true', localSessionsUpgradingEnabled: 'true' } : config;
+    const settings = readOnly
+      ? { ...config, localSessionsEnabled: 'true', localSessionsUpgradingEnabled: 'true' }
+      : config;
     return apacheServer({ id, dir: own, clientPort: ports[id - 1], servers, config: settings, properties });
   };
   return run('Apache, 3 servers', [1, 2, 3].map(start));
@@ -190,7 +205,10 @@ export async function ourAlone(dir: string): Promise<RunningEnsemble> {
   return run('ours, 1 server', [new OurServer(dir, clientPort, 1, [], OUR_SETTINGS)]);
 }
 
-export async function ourThree(dir: string, { config = OUR_SETTINGS, readOnly = false }: EnsembleSettings = {}): Promise<RunningEnsemble> {
+export async function ourThree(
+  dir: string,
+  { config = OUR_SETTINGS, readOnly = false }: EnsembleSettings = {},
+): Promise<RunningEnsemble> {
   const servers = await members(3);
   const ports = await freePorts(3);
   const settings = { ...config, 'readonlymode.enabled': String(readOnly) };

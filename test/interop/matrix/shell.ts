@@ -7,10 +7,15 @@ import { expect } from 'vitest';
 const LIMIT_MS = 120_000;
 
 /**
- * A shell that has been given its commands, told to quit when `last` has been printed, and what it has printed on both outputs. With `first` it gets the commands
- * when it has printed that.
+ * A shell that has been given its commands, told to quit when `last` has been printed, and what it has printed on both
+ * outputs. With `first` it gets the commands when it has printed that.
  */
-export async function play(shell: ChildProcess, commands: readonly string[], last: string, first?: string): Promise<string[]> {
+export async function play(
+  shell: ChildProcess,
+  commands: readonly string[],
+  last: string,
+  first?: string,
+): Promise<string[]> {
   const printed = ['', ''];
   let isFirst = false;
   let isLast = false;
@@ -37,7 +42,10 @@ export async function play(shell: ChildProcess, commands: readonly string[], las
 
 const EVENT = /^WatchedEvent .*$/gm;
 
-/** zkCli's thread for events prints beside the one for answers, so only each by itself has an order; and the last event, that the client is closed, may not come to be printed. */
+/**
+ * zkCli's thread for events prints beside the one for answers, so only each by itself has an order; and the last event,
+ * that the client is closed, may not come to be printed.
+ */
 export function eventsApart(text: string): string {
   const events = (text.match(EVENT) ?? []).filter((event) => !event.includes('state:Closed'));
   return [text.replaceAll(EVENT, '').replaceAll(/^(?:WATCHER::)?\n/gm, ''), ...events].join('\n');
@@ -46,7 +54,8 @@ export function eventsApart(text: string): string {
 const OF_MAIN_THREAD = /(?:Creating \[\S+\] node \(mode: \d+\)|Error -\d+ for \S+)\n/g;
 
 /** cli_mt's main thread prints beside the one for completions, so only each by itself has an order. */
-const mainThreadApart = (text: string): string => [text.replaceAll(OF_MAIN_THREAD, ''), ...(text.match(OF_MAIN_THREAD) ?? [])].join('');
+const mainThreadApart = (text: string): string =>
+  [text.replaceAll(OF_MAIN_THREAD, ''), ...(text.match(OF_MAIN_THREAD) ?? [])].join('');
 
 /** Without times, session ids and ports, zxids told from the first, and lists of children in order. */
 export function comparable(text: string): string[] {
@@ -66,7 +75,10 @@ export function comparable(text: string): string[] {
       .replaceAll(/(ephemeralOwner =|session id:) (0x)?[1-9a-f][0-9a-f]*/g, '$1 a session')
       .replaceAll(/127\.0\.0\.1:\d+/g, 'host')
       // Children and identities.
-      .replaceAll(/(?:^\t[^=\n]+\n)+|(?:^(?:digest|ip): .*\n)+/gm, (names) => `${names.split('\n').slice(0, -1).sort().join('\n')}\n`)
+      .replaceAll(
+        /(?:^\t[^=\n]+\n)+|(?:^(?:digest|ip): .*\n)+/gm,
+        (names) => `${names.split('\n').slice(0, -1).sort().join('\n')}\n`,
+      )
       .split('\n')
   );
 }

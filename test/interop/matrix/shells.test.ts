@@ -27,8 +27,15 @@ afterAll(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-async function atBoth(start: (host: string) => ChildProcess, commands: readonly string[], last: string, first?: string): Promise<void> {
-  const [apache, ours] = await Promise.all(ensembles.map(({ ports }) => play(start(`127.0.0.1:${ports[0]}`), commands, last, first)));
+async function atBoth(
+  start: (host: string) => ChildProcess,
+  commands: readonly string[],
+  last: string,
+  first?: string,
+): Promise<void> {
+  const [apache, ours] = await Promise.all(
+    ensembles.map(({ ports }) => play(start(`127.0.0.1:${ports[0]}`), commands, last, first)),
+  );
   expect(ours.map(comparable)).toEqual(apache.map(comparable));
 }
 
@@ -106,11 +113,26 @@ test('zkCli prints the same', async () => {
   const log = join(dir, 'log4j.properties');
   mkdirSync(dir, { recursive: true });
   writeFileSync(log, 'log4j.rootLogger=OFF\n');
-  const args = [...JAVA_FLAGS, `-Dlog4j.configuration=file:${log}`, '-cp', apacheClassPath, 'org.apache.zookeeper.ZooKeeperMain'];
-  await atBoth((host) => spawn('java', [...args, '-server', host]), lines(ZK_CLI), 'type:NodeDataChanged path:/end-of-the-script');
+  const args = [
+    ...JAVA_FLAGS,
+    `-Dlog4j.configuration=file:${log}`,
+    '-cp',
+    apacheClassPath,
+    'org.apache.zookeeper.ZooKeeperMain',
+  ];
+  await atBoth(
+    (host) => spawn('java', [...args, '-server', host]),
+    lines(ZK_CLI),
+    'type:NodeDataChanged path:/end-of-the-script',
+  );
 });
 
 test('cli_mt prints the same', async () => {
   // It also takes commands before it is connected, and then prints both in any order.
-  await atBoth((host) => spawn(CLI_MT, ['-h', host]), lines(CLI_C), 'name = /c-end-of-the-script', 'Got a new session id');
+  await atBoth(
+    (host) => spawn(CLI_MT, ['-h', host]),
+    lines(CLI_C),
+    'name = /c-end-of-the-script',
+    'Got a new session id',
+  );
 });

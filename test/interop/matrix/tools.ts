@@ -39,7 +39,9 @@ export const cDriver: DriverKind = {
   build(dir) {
     requirePackages('/usr/bin/cc', '/usr/include/zookeeper/zookeeper.h');
     const flags = ['-DTHREADED', '-O1', '-Wall', '-Wextra', '-Werror'];
-    execFileSync('cc', [...flags, '-o', join(dir, 'driver'), source('driver.c'), '-lzookeeper_mt', '-lpthread'], { stdio: 'pipe' });
+    execFileSync('cc', [...flags, '-o', join(dir, 'driver'), source('driver.c'), '-lzookeeper_mt', '-lpthread'], {
+      stdio: 'pipe',
+    });
   },
   start: (dir) => new ProcessDriver('c', join(dir, 'driver'), []),
 };
@@ -59,7 +61,9 @@ export const nodeZookeeperClientDriver: DriverKind = {
 
 export const oursDriver: DriverKind = { name: 'ours', build: () => {}, start: () => new OurDriver() };
 
-/** The version that the matrix was made with; it is compiled as it is installed, so it is no dependency of this package. */
+/**
+ * The version that the matrix was made with; it is compiled as it is installed, so it is no dependency of this package.
+ */
 const NODE_ZOOKEEPER = { name: 'zookeeper', version: '7.3.0' };
 /** Outlives the run, but no `npm ci`. */
 const NODE_ZOOKEEPER_DIR = source('../../../../node_modules/.cache/zab-ensemble/zookeeper-7.3.0');
@@ -80,7 +84,10 @@ export const zookeeperDriver: DriverKind = {
     const dir = NODE_ZOOKEEPER_DIR;
     if (existsSync(join(dir, 'node_modules/zookeeper/build/Release/zookeeper.node'))) return;
     mkdirSync(dir, { recursive: true });
-    writeFileSync(join(dir, 'package.json'), JSON.stringify({ dependencies: { [name]: version }, allowScripts: { [name]: true } }));
+    writeFileSync(
+      join(dir, 'package.json'),
+      JSON.stringify({ dependencies: { [name]: version }, allowScripts: { [name]: true } }),
+    );
     execFileSync('npm', ['install', '--no-audit', '--no-fund', '--no-package-lock'], { cwd: dir, stdio: 'pipe' });
   },
   start: () => new ProcessDriver('zookeeper', process.execPath, [source('zookeeper.mjs'), NODE_ZOOKEEPER_DIR]),

@@ -41,7 +41,10 @@ interface ClientProcess {
 }
 
 function ourClients(take: (note: MoveNote) => void): ClientProcess {
-  const child = new Child<ClientHandlers>('clients of ours', new URL('our-clients.ts', import.meta.url), ['--import', 'tsx']);
+  const child = new Child<ClientHandlers>('clients of ours', new URL('our-clients.ts', import.meta.url), [
+    '--import',
+    'tsx',
+  ]);
   child.onNote = (note) => take(note as MoveNote);
   return { pid: child.pid, call: (name, argument) => child.call(name, argument as never), kill: () => child.kill() };
 }
@@ -54,7 +57,9 @@ class KazooClients implements ClientProcess {
 
   constructor(take: (note: MoveNote) => void) {
     const script = fileURLToPath(new URL('kazoo_clients.py', import.meta.url));
-    this.#process = spawn('setpriv', ['--pdeathsig', 'KILL', '/usr/bin/python3', script], { stdio: ['pipe', 'pipe', 'inherit'] });
+    this.#process = spawn('setpriv', ['--pdeathsig', 'KILL', '/usr/bin/python3', script], {
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
     const lines = createInterface({ input: this.#process.stdout! });
     lines.on('line', (line) => {
       const message = JSON.parse(line) as { note?: MoveNote; call: number; error?: string };
@@ -66,7 +71,8 @@ class KazooClients implements ClientProcess {
     });
     this.#process.stdin!.on('error', () => {});
     this.#process.on('exit', (code, signal) => {
-      for (const { reject } of this.#waiting.values()) reject(new Error(`the clients of kazoo have ended (${signal ?? code})`));
+      for (const { reject } of this.#waiting.values())
+        reject(new Error(`the clients of kazoo have ended (${signal ?? code})`));
     });
   }
 
@@ -106,7 +112,10 @@ export class Gaps {
 
   acknowledged(kind: ClientKind, client: string, at: number): void {
     const { all, one } = this.#longest.get(kind) ?? { all: 0, one: 0 };
-    this.#longest.set(kind, { all: Math.max(all, this.#since(`${kind}:`, at)), one: Math.max(one, this.#since(`${kind}:${client}`, at)) });
+    this.#longest.set(kind, {
+      all: Math.max(all, this.#since(`${kind}:`, at)),
+      one: Math.max(one, this.#since(`${kind}:${client}`, at)),
+    });
   }
 
   #since(name: string, at: number): number {
@@ -180,7 +189,9 @@ export class Crowd {
   }
 
   async open(servers: string): Promise<void> {
-    const opened = CLIENT_KINDS.map((kind, i) => this.#processes[i].call('open', { names: this.#namesOf(kind), servers }));
+    const opened = CLIENT_KINDS.map((kind, i) =>
+      this.#processes[i].call('open', { names: this.#namesOf(kind), servers }),
+    );
     await within('all clients have a session', Promise.all(opened), 60_000);
   }
 
@@ -192,7 +203,11 @@ export class Crowd {
 
   /** Every client watches `path` from now on. */
   async arm(path: string): Promise<void> {
-    await within(`all clients watch ${path}`, Promise.all(this.#processes.map((process) => process.call('arm', path))), 60_000);
+    await within(
+      `all clients watch ${path}`,
+      Promise.all(this.#processes.map((process) => process.call('arm', path))),
+      60_000,
+    );
   }
 
   signal(s: NodeJS.Signals): void {

@@ -12,7 +12,13 @@ const ms = (time: number): string => time.toFixed(0);
 function row({ server, to, wasLeader, stopping, starting, syncing, leader, gaps }: MoveStep): string[] {
   const times = [stopping, starting, syncing].map(ms);
   const waits = CLIENT_KINDS.flatMap((kind) => [ms(gaps[kind].all), ms(gaps[kind].one)]);
-  return [`${server}${wasLeader ? ', leader' : ''}`, PROGRAMS[to], ...times, `${leader.id}, ${PROGRAMS[leader.kind]}`, ...waits];
+  return [
+    `${server}${wasLeader ? ', leader' : ''}`,
+    PROGRAMS[to],
+    ...times,
+    `${leader.id}, ${PROGRAMS[leader.kind]}`,
+    ...waits,
+  ];
 }
 
 function table({ steps }: MoveReport): string {

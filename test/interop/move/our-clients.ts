@@ -3,7 +3,10 @@ import { answerCalls, tellParent } from '../../../examples/support/processes.ts'
 import { Load } from '../load.ts';
 import { type ClientHandlers, type MoveNote, monotonicNow } from './crowd.ts';
 
-/* Clients of ours that write, hold sessions and watch while the servers under them are exchanged. Each has one session for all its life. */
+/*
+ * Clients of ours that write, hold sessions and watch while the servers under them are exchanged. Each has one session
+ * for all its life.
+ */
 
 const loads: Load[] = [];
 const signals: Signals[] = [];
@@ -58,9 +61,16 @@ class Signals {
   async arm(path: string): Promise<void> {
     const once = ({ type }: WatchEvent): void => {
       if (type === 'created') this.#tells(path, 'once');
-      else tell({ kind: 'bad', what: `${this.#name}: the watch on ${path} tells ${type}`, client: this.#name, at: monotonicNow() });
+      else
+        tell({
+          kind: 'bad',
+          what: `${this.#name}: the watch on ${path} tells ${type}`,
+          client: this.#name,
+          at: monotonicNow(),
+        });
     };
-    if ((await patiently(() => this.#session.exists(path, { watch: once }))) !== null) throw new Error(`${path} is there already`);
+    if ((await patiently(() => this.#session.exists(path, { watch: once }))) !== null)
+      throw new Error(`${path} is there already`);
   }
 
   /** The parent is told when both watches have. */

@@ -61,8 +61,14 @@ export class Seat {
 
   /** Throws when the process has ended by itself. */
   check(): void {
-    const gone = this.#kind === 'apache' ? this.#apache.pid === undefined : this.#ours?.exitCode !== null || this.#ours.signalCode !== null;
-    if (gone) throw new Error(`server ${this.id} (${PROGRAMS[this.#kind]}) has ended:\n${this.log().split('\n').slice(-20).join('\n')}`);
+    const gone =
+      this.#kind === 'apache'
+        ? this.#apache.pid === undefined
+        : this.#ours?.exitCode !== null || this.#ours.signalCode !== null;
+    if (gone)
+      throw new Error(
+        `server ${this.id} (${PROGRAMS[this.#kind]}) has ended:\n${this.log().split('\n').slice(-20).join('\n')}`,
+      );
   }
 
   fourLetter(word: string): Promise<string> {

@@ -55,7 +55,10 @@ describe.each([
   test('never too many holders, and a turn for everybody, while servers are killed in turn', async () => {
     ensemble = await start(join(dir, 'servers'), { config: { tickTime: 1000, initLimit: 10, syncLimit: 5 } });
     const hosts = ensemble.ports.map((port) => `127.0.0.1:${port}`).join(',');
-    programs.push(Program.java(dir, 'Contests', hosts, dir), Program.python('kazoo_contests.py', hosts, dir, ...CONTESTS));
+    programs.push(
+      Program.java(dir, 'Contests', hosts, dir),
+      Program.python('kazoo_contests.py', hosts, dir, ...CONTESTS),
+    );
     let goesOn = true;
     const ours = CONTESTS.flatMap((contest) => OURS.map((name) => takePart(hosts, dir, contest, name, () => goesOn)));
     await Promise.race([

@@ -46,6 +46,32 @@ afterEach(() => {
 
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
+async function partiesWithKazoo(ensemble: RunningEnsemble) {
+  const theirs = runKazoo(ensemble);
+  await using session = await connect(hostsOf(ensemble), { timeout: 10_000 });
+  const party = new Group(session, '/party', { layout: 'kazoo' });
+  const shallow = new Group(session, '/shallow', { layout: 'kazoo-shallow' });
+  const both = (...expected: string[]) =>
+    Promise.all(
+      [party, shallow].map((group, i) =>
+        group.when((all) => all.map(({ id }) => id).join(' ') === expected[i], { timeout: LIMIT_MS }),
+      ),
+    );
+  const ours = [party.join('node'), shallow.join('node-1')];
+  await both('node python', 'node-1 python-1');
+  await sees(theirs, { party: ['node', 'python'], shallow: ['node-1', 'python-1'] });
+  theirs.tell('leave');
+  await both('node', 'node-1');
+  theirs.tell('join');
+  await both('node python', 'node-1 python-1');
+  await Promise.all(ours.map((member) => member.close()));
+  await sees(theirs, { party: ['python'], shallow: ['python-1'] });
+  // Its members go when its session expires.
+  theirs.kill();
+  await both('', '');
+  await Promise.all([party.close(), shallow.close()]);
+}
+
 describe.each([
   ['our server', ourAlone],
   ['a server of Apache', apacheAlone],
@@ -63,12 +89,19 @@ describe.each([
   test('Curator’s GroupMember and ServiceDiscovery', async () => {
     const theirs = runCurator(ensemble);
     await using session = await connect(hostsOf(ensemble), { timeout: 10_000 });
-    const [group, services] = [new Group(session, '/group'), new ServiceDiscovery<{ text: string }>(session, '/services')];
+    const [group, services] = [
+      new Group(session, '/group'),
+      new ServiceDiscovery<{ text: string }>(session, '/services'),
+    ];
     const mail = services.instancesOf('mail');
     const members = (expected: string) =>
-      group.when((all) => all.map(({ id, znode }) => `${id}=${znode.text()}`).join(' ') === expected, { timeout: LIMIT_MS });
+      group.when((all) => all.map(({ id, znode }) => `${id}=${znode.text()}`).join(' ') === expected, {
+        timeout: LIMIT_MS,
+      });
     const instances = (expected: string) =>
-      mail.when((all) => all.map((one) => `${one.id}=${uriOf(one)} ${one.payload?.text}`).join(' ') === expected, { timeout: LIMIT_MS });
+      mail.when((all) => all.map((one) => `${one.id}=${uriOf(one)} ${one.payload?.text}`).join(' ') === expected, {
+        timeout: LIMIT_MS,
+      });
 
     const member = group.join('node', 'one');
     const uriSpec = '{scheme}://{address}:{port}';
@@ -81,14 +114,20 @@ describe.each([
       uriSpec,
       payload: { text: 'one' },
     });
-    await Promise.all([members('java=one node=one'), instances('java=http://10.0.0.1:25 one node=https://10.0.0.2:465 one')]);
+    await Promise.all([
+      members('java=one node=one'),
+      instances('java=http://10.0.0.1:25 one node=https://10.0.0.2:465 one'),
+    ]);
     await sees(theirs, {
       members: { java: 'one', node: 'one' },
       instances: { java: 'http://10.0.0.1:25 one', node: 'https://10.0.0.2:465 one' },
     });
     theirs.tell('set two');
     await Promise.all([member.update('three'), instance.update({ payload: { text: 'three' } })]);
-    await Promise.all([members('java=two node=three'), instances('java=http://10.0.0.1:25 two node=https://10.0.0.2:465 three')]);
+    await Promise.all([
+      members('java=two node=three'),
+      instances('java=http://10.0.0.1:25 two node=https://10.0.0.2:465 three'),
+    ]);
     await Promise.all([member.close(), instance.close()]);
     await sees(theirs, { members: { java: 'two' }, instances: { java: 'http://10.0.0.1:25 two' } });
     await theirs.finish();
@@ -96,29 +135,7 @@ describe.each([
     await Promise.all([group.close(), mail.close()]);
   });
 
-  test('kazoo’s Party and ShallowParty', async () => {
-    const theirs = runKazoo(ensemble);
-    await using session = await connect(hostsOf(ensemble), { timeout: 10_000 });
-    const party = new Group(session, '/party', { layout: 'kazoo' });
-    const shallow = new Group(session, '/shallow', { layout: 'kazoo-shallow' });
-    const both = (...expected: string[]) =>
-      Promise.all(
-        [party, shallow].map((group, i) => group.when((all) => all.map(({ id }) => id).join(' ') === expected[i], { timeout: LIMIT_MS })),
-      );
-    const ours = [party.join('node'), shallow.join('node-1')];
-    await both('node python', 'node-1 python-1');
-    await sees(theirs, { party: ['node', 'python'], shallow: ['node-1', 'python-1'] });
-    theirs.tell('leave');
-    await both('node', 'node-1');
-    theirs.tell('join');
-    await both('node python', 'node-1 python-1');
-    await Promise.all(ours.map((member) => member.close()));
-    await sees(theirs, { party: ['python'], shallow: ['python-1'] });
-    // Its members go when its session expires.
-    theirs.kill();
-    await both('', '');
-    await Promise.all([party.close(), shallow.close()]);
-  });
+  test('kazoo’s Party and ShallowParty', () => partiesWithKazoo(ensemble));
 });
 
 test('a kazoo member joins a Curator group again after its empty container was removed', async () => {
@@ -126,7 +143,8 @@ test('a kazoo member joins a Curator group again after its empty container was r
   try {
     await using session = await connect(hostsOf(ensemble), { timeout: 10_000 });
     await using group = new Group(session, '/group');
-    const members = (expected: string) => group.when((all) => all.map(({ id }) => id).join(' ') === expected, { timeout: LIMIT_MS });
+    const members = (expected: string) =>
+      group.when((all) => all.map(({ id }) => id).join(' ') === expected, { timeout: LIMIT_MS });
     const ours = group.join('node');
     await members('node');
     const theirs = runKazoo(ensemble);

@@ -23,7 +23,8 @@ afterAll(async () => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-const open = (): Promise<Session> => connect(ensemble.ports.map((port) => `127.0.0.1:${port}`).join(','), { timeout: 10_000 });
+const open = (): Promise<Session> =>
+  connect(ensemble.ports.map((port) => `127.0.0.1:${port}`).join(','), { timeout: 10_000 });
 
 /** Writes both znodes of a pair, and replaces a third with all below it, in one transaction each. */
 async function write(session: Session, round: number): Promise<void> {
@@ -42,7 +43,9 @@ const shownBy = (mirror: TreeMirror): unknown[] =>
 test('shows only states that there were, while the servers are killed in turn', async () => {
   const writer = await open();
   await writer.multi(['/pairs', '/pairs/a', '/pairs/b'].map((path) => ({ type: 'create', path, data: '0' })));
-  const mirrors = await Promise.all([1, 2, 3].map(async () => mirrorTree(await open(), '/pairs', { maxDelay: Number.POSITIVE_INFINITY })));
+  const mirrors = await Promise.all(
+    [1, 2, 3].map(async () => mirrorTree(await open(), '/pairs', { maxDelay: Number.POSITIVE_INFINITY })),
+  );
   await Promise.all(mirrors.map((mirror) => mirror.ready()));
   const torn: unknown[] = [];
   let changes = 0;

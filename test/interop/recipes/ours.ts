@@ -9,13 +9,27 @@ import { Election, Lock, Semaphore } from 'zab-ensemble/recipes';
 export const LIMIT = 2;
 
 /** In those of `kazoo-` the znodes are named as kazoo names them, in the others as Curator does. */
-export const CONTESTS = ['lock', 'semaphore', 'latch', 'selector', 'kazoo-lock', 'kazoo-semaphore', 'kazoo-election'] as const;
+export const CONTESTS = [
+  'lock',
+  'semaphore',
+  'latch',
+  'selector',
+  'kazoo-lock',
+  'kazoo-semaphore',
+  'kazoo-election',
+] as const;
 export type Contest = (typeof CONTESTS)[number];
 
 export const isOfKazoo = (contest: Contest): boolean => contest.startsWith('kazoo-');
 
 /** Takes part in a contest while `goesOn` says so. `dir` has a file for each contest. */
-export async function takePart(hosts: string, dir: string, contest: Contest, name: string, goesOn: () => boolean): Promise<void> {
+export async function takePart(
+  hosts: string,
+  dir: string,
+  contest: Contest,
+  name: string,
+  goesOn: () => boolean,
+): Promise<void> {
   const session = await connect(hosts, { timeout: 15_000 });
   const file = `${dir}/${contest}`;
   while (goesOn()) {
@@ -33,5 +47,7 @@ function hold(session: Session, contest: Contest, label: string, work: () => Pro
   const layout = isOfKazoo(contest) ? 'kazoo' : 'curator';
   if (contest.endsWith('lock')) return new Lock(session, path, { label, layout }).run(work);
   if (contest.endsWith('semaphore')) return new Semaphore(session, path, LIMIT, { label, layout }).run(work);
-  return new Election(session, path, { label, layout: contest === 'selector' ? 'curator-selector' : layout }).lead(work);
+  return new Election(session, path, { label, layout: contest === 'selector' ? 'curator-selector' : layout }).lead(
+    work,
+  );
 }

@@ -61,7 +61,8 @@ export class Program {
 
   /** Throws what the program has said if it has ended. */
   mustRun(): void {
-    if (this.#child.exitCode !== null || this.#child.signalCode !== null) throw new Error(`the program has ended: ${this.#errors}`);
+    if (this.#child.exitCode !== null || this.#child.signalCode !== null)
+      throw new Error(`the program has ended: ${this.#errors}`);
   }
 
   async finish(): Promise<void> {

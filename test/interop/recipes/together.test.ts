@@ -37,7 +37,10 @@ async function childrenOf(session: Session, path: string): Promise<string[]> {
   return result.type === 'getChildren' ? result.children : [];
 }
 
-async function expectContainers(session: Session, ask: (library: string, line: string) => Promise<string>): Promise<void> {
+async function expectContainers(
+  session: Session,
+  ask: (library: string, line: string) => Promise<string>,
+): Promise<void> {
   await new Lock(session, '/persistent/lock', { layout: 'kazoo' }).run(() => {});
   expect(await ask('kazoo', 'lock /persistent/lock')).toBe('lock');
   const lock = new Lock(session, '/container/lock');
@@ -96,7 +99,10 @@ describe.each([
       member === 'ours' ? (own = await new DoubleBarrier(session, path, 3).enter()) : ask(member, `enter ${path} 3`);
     const leave = (member: string): Promise<unknown> => (member === 'ours' ? own.leave() : ask(member, 'leave'));
     /** The others come first, and wait for the last one, when at most so many znodes may be left. */
-    const together = async (act: (member: string) => Promise<unknown>, hasCome: (members: number) => boolean): Promise<void> => {
+    const together = async (
+      act: (member: string) => Promise<unknown>,
+      hasCome: (members: number) => boolean,
+    ): Promise<void> => {
       const done: string[] = [];
       const others = ['curator', 'kazoo', 'ours'].filter((member) => member !== last);
       const waiting = others.map((member) => act(member).then(() => done.push(member)));
@@ -104,14 +110,16 @@ describe.each([
       expect(done).toEqual([]);
       await Promise.all([...waiting, act(last)]);
     };
-    const memberCount = async (): Promise<number> => (await childrenOf(session, path)).filter((child) => child !== 'ready').length;
+    const memberCount = async (): Promise<number> =>
+      (await childrenOf(session, path)).filter((child) => child !== 'ready').length;
     await together(enter, (members) => members === 2);
     // The first member stays until the others have left.
     await together(leave, (members) => members <= 2);
     await expect.poll(() => childrenOf(session, path)).toEqual([]);
   });
 
-  test("a lock's directories are removed, except in the layout of kazoo, whose lock would fail then", () => expectContainers(session, ask));
+  test("a lock's directories are removed, except in the layout of kazoo, whose lock would fail then", () =>
+    expectContainers(session, ask));
 
   test.each(counters)('%s and ours count together', async (_what, library, command, codec) => {
     const path = `/${library}-${command}`;

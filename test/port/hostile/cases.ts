@@ -12,7 +12,8 @@ export interface Case {
 }
 
 /**
- * The error of the reply; of a multi or a multiRead that is answered part by part the errors of the parts; or that the connection is closed, with a reply before it (its error) or without.
+ * The error of the reply; of a multi or a multiRead that is answered part by part the errors of the parts; or that the
+ * connection is closed, with a reply before it (its error) or without.
  */
 export type Expected = number | readonly number[] | 'closed' | { readonly closedAfter: number };
 
@@ -27,7 +28,9 @@ const concat = (parts: readonly Uint8Array[]): Uint8Array => Buffer.concat(parts
 const bodyOf = (values: Values): Uint8Array => concat(values.map(([, value]) => value.bytes));
 const goodOf = ({ fields }: Operation): Values => fields.map((field) => [field, field.good]);
 
-/** What the rules say of an operation with these values; null lists and paths in lists are ZooKeeper's -5 for watches. */
+/**
+ * What the rules say of an operation with these values; null lists and paths in lists are ZooKeeper's -5 for watches.
+ */
 function expectedOf(op: number, values: Values, inMulti = false): number {
   if (values.some(([, value]) => value.means === MALFORMED)) return MARSHALLING;
   const means = values.map(([, value]) => value.means);
@@ -101,7 +104,10 @@ const END = multiHeader(-1, true);
 const byOp = (op: number): Operation => OPERATIONS.find((operation) => operation.op === op) as Operation;
 const part = (op: number, body = bodyOf(goodOf(byOp(op)))): Uint8Array => concat([multiHeader(op, false), body]);
 
-/** The operation between two good ones. What can't be read there ends the multi, unless it happens to look like something else. */
+/**
+ * The operation between two good ones. What can't be read there ends the multi, unless it happens to look like
+ * something else.
+ */
 function inMulti(operation: Operation, op: number): Case[] {
   const { name, op: type } = operation;
   const neighbour = part(op === 14 ? 5 : 4);
@@ -141,7 +147,12 @@ function malformedMultis(op: 14 | 22): Case[] {
     ['a part of the other kind behind a good one', concat([good, other, END]), MARSHALLING],
     ['one within it', concat([multiHeader(op, false), good, END, END]), MARSHALLING],
     ...[-1, 0, 3, 7, 9, 11, 16, 20, 99, -10, -11, 100, 101, 107, 0x7fffffff, -0x80000000].map(
-      (type) => [`a part of type ${type}`, concat([good, multiHeader(type, false), good.subarray(9), END]), MARSHALLING] as const,
+      (type) =>
+        [
+          `a part of type ${type}`,
+          concat([good, multiHeader(type, false), good.subarray(9), END]),
+          MARSHALLING,
+        ] as const,
     ),
     ['10,000 parts', concat([...Array.from({ length: 10_000 }, () => good), END]), new Array<number>(10_000).fill(0)],
   ];
@@ -151,8 +162,12 @@ function malformedMultis(op: 14 | 22): Case[] {
 /** All requests, generated from the descriptions of the operations; `check` is sent within multis only. */
 export function requestCases(): Case[] {
   const singles = OPERATIONS.filter(({ name }) => name !== 'check').flatMap(single);
-  const multis = OPERATIONS.filter((operation) => operation.in === 'multi').flatMap((operation) => inMulti(operation, 14));
-  const reads = OPERATIONS.filter((operation) => operation.in === 'multiRead').flatMap((operation) => inMulti(operation, 22));
+  const multis = OPERATIONS.filter((operation) => operation.in === 'multi').flatMap((operation) =>
+    inMulti(operation, 14),
+  );
+  const reads = OPERATIONS.filter((operation) => operation.in === 'multiRead').flatMap((operation) =>
+    inMulti(operation, 22),
+  );
   return [...singles, ...multis, ...reads, ...malformedMultis(14), ...malformedMultis(22)];
 }
 
@@ -172,7 +187,12 @@ export function fatalCases(): Case[] {
   const hostile = AUTH_FIELDS.flatMap((field, i) =>
     field.hostile.map((value) => {
       const values = good.with(i, [field, value]);
-      return { name: `auth, ${field.name}: ${value.name}`, op: 100, body: bodyOf(values), expected: authExpected(values) };
+      return {
+        name: `auth, ${field.name}: ${value.name}`,
+        op: 100,
+        body: bodyOf(values),
+        expected: authExpected(values),
+      };
     }),
   );
   // What is no auth packet ends the connection without a word.

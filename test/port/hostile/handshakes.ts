@@ -22,7 +22,8 @@ const GOOD: ConnectRequest = {
   readOnly: false,
 };
 
-const payloadOf = (changes: Partial<ConnectRequest> = {}): Uint8Array => bytesOf((w) => encodeConnectRequest(w, { ...GOOD, ...changes }));
+const payloadOf = (changes: Partial<ConnectRequest> = {}): Uint8Array =>
+  bytesOf((w) => encodeConnectRequest(w, { ...GOOD, ...changes }));
 
 /** With a length of the password that is not its own. */
 const passwordLength = (length: number): Uint8Array => {
@@ -33,7 +34,8 @@ const passwordLength = (length: number): Uint8Array => {
 
 const concat = (...parts: readonly Uint8Array[]): Uint8Array => Buffer.concat(parts);
 
-const random = (length: number): Uint8Array => Uint8Array.from({ length }, (_, i) => (Math.imul(i + 1, 2654435761) >>> 13) & 0xff);
+const random = (length: number): Uint8Array =>
+  Uint8Array.from({ length }, (_, i) => (Math.imul(i + 1, 2654435761) >>> 13) & 0xff);
 
 /** What a server makes of one. */
 export async function outcomeOf(port: number, { bytes }: Handshake): Promise<Handshake['expected'] | 'mute'> {
@@ -79,16 +81,28 @@ export function handshakes(victim: { readonly sessionId: Long; readonly password
     field("somebody else's session, a wrong password", { sessionId, password: new Uint8Array(16) }, 'refused'),
     field("somebody else's session, no password", { sessionId, password: null }, 'refused'),
     field("somebody else's session, an empty password", { sessionId, password: new Uint8Array(0) }, 'refused'),
-    field("somebody else's session, half the password", { sessionId, password: victim.password.subarray(0, 8) }, 'refused'),
+    field(
+      "somebody else's session, half the password",
+      { sessionId, password: victim.password.subarray(0, 8) },
+      'refused',
+    ),
     field(
       "somebody else's session, more than the password",
       { sessionId, password: concat(victim.password, new Uint8Array(1)) },
       'refused',
     ),
     ...['GET / HTTP/1.1\r\nHost: x\r\n\r\n', 'quit', '\r\n\r\n', 'RUOK', 'ruok\n'.repeat(1000).slice(1)].map(
-      (words): Handshake => ({ name: JSON.stringify(words.slice(0, 20)), bytes: new TextEncoder().encode(words), expected: 'closed' }),
+      (words): Handshake => ({
+        name: JSON.stringify(words.slice(0, 20)),
+        bytes: new TextEncoder().encode(words),
+        expected: 'closed',
+      }),
     ),
-    { name: 'the beginning of TLS', bytes: Uint8Array.from([0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3]), expected: 'closed' },
+    {
+      name: 'the beginning of TLS',
+      bytes: Uint8Array.from([0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3]),
+      expected: 'closed',
+    },
     { name: 'a megabyte of zeros', bytes: new Uint8Array(1 << 20), expected: 'closed' },
     { name: 'a megabyte of chance', bytes: random(1 << 20), expected: 'closed' },
   ];

@@ -77,11 +77,18 @@ export const OPERATIONS: readonly Operation[] = [
   {
     name: 'reconfig',
     op: 16,
-    fields: [anyText('joiningServers'), anyText('leavingServers'), anyText('newMembers'), field('curConfigId', long(-1n), LONGS)],
+    fields: [
+      anyText('joiningServers'),
+      anyText('leavingServers'),
+      anyText('newMembers'),
+      field('curConfigId', long(-1n), LONGS),
+    ],
   },
 ];
 
-const SCHEMES = [null, '', 'world', 'auth', 'super', 'sasl', 'x509', 'ip', 'Digest', 'digest\0', 'digest '].map((scheme) => text(scheme));
+const SCHEMES = [null, '', 'world', 'auth', 'super', 'sasl', 'x509', 'ip', 'Digest', 'digest\0', 'digest '].map(
+  (scheme) => text(scheme),
+);
 
 export const AUTH_FIELDS: readonly Field[] = [
   field('type', int(0), INTS),
@@ -90,4 +97,18 @@ export const AUTH_FIELDS: readonly Field[] = [
 ];
 
 /** Operations that are none, or none of a client's. */
-export const UNKNOWN_OPS: readonly number[] = [0, 10, 20, 22 + 1, 99, 108, 1000, -1, -2, -10, -12, -0x80000000, 0x7fffffff];
+export const UNKNOWN_OPS: readonly number[] = [
+  0,
+  10,
+  20,
+  22 + 1,
+  99,
+  108,
+  1000,
+  -1,
+  -2,
+  -10,
+  -12,
+  -0x80000000,
+  0x7fffffff,
+];

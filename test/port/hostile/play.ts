@@ -10,7 +10,15 @@ const PING_XID = -2;
 /** Cases that are sent at once. */
 const BATCH = 50;
 /** Operations behind which a connection may have watches. */
-const WATCHING = new Set<number>([Op.exists, Op.getData, Op.getChildren, Op.getChildren2, Op.addWatch, Op.setWatches, Op.setWatches2]);
+const WATCHING = new Set<number>([
+  Op.exists,
+  Op.getData,
+  Op.getChildren,
+  Op.getChildren2,
+  Op.addWatch,
+  Op.setWatches,
+  Op.setWatches2,
+]);
 
 /** Sends hostile requests to one server, each to a tree that has just what the rules assume. */
 export class Foe {
@@ -112,7 +120,8 @@ export class Foe {
 }
 
 /** Whether the right answer is an error, and the connection is as it was behind it. */
-const isHarmless = ({ op, expected }: Case): boolean => typeof expected === 'number' && expected < 0 && !WATCHING.has(op);
+const isHarmless = ({ op, expected }: Case): boolean =>
+  typeof expected === 'number' && expected < 0 && !WATCHING.has(op);
 
 function shown(op: number, { err, body }: RawReply): Expected {
   if (err !== 0) return err;

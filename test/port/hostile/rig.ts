@@ -13,7 +13,14 @@ export class HostileRig extends PortRig {
 
   static async create(): Promise<HostileRig> {
     const servers = await loopbackServers(3);
-    const rig = new HostileRig({ voters: 3, servers, tickTime: 200, maxSessionTimeout: 600_000, maxClientCnxns: 0, digest: true });
+    const rig = new HostileRig({
+      voters: 3,
+      servers,
+      tickTime: 200,
+      maxSessionTimeout: 600_000,
+      maxClientCnxns: 0,
+      digest: true,
+    });
     rig.#dir = await mkdtemp(join(tmpdir(), 'zab-hostile-'));
     await rig.takePorts();
     await rig.startAll();

@@ -1,8 +1,10 @@
 import type { AclEntry } from './values.ts';
 
 /*
- * ZooKeeper's rules for one request, written down again from docs/internals/protocol/znodes.md#types, docs/internals/protocol/znodes.md#checks-of-a-request, docs/internals/protocol/znodes.md#paths, docs/internals/protocol/access.md: what a server must answer when the tree has `/h`, `/h/t` and the built-in znodes and nothing else
- * that a case names. Fields are named as in the description of the operations.
+ * ZooKeeper's rules for one request, written down again from docs/internals/protocol/znodes.md#types,
+ * docs/internals/protocol/znodes.md#checks-of-a-request, docs/internals/protocol/znodes.md#paths,
+ * docs/internals/protocol/access.md: what a server must answer when the tree has `/h`, `/h/t` and the built-in znodes
+ * and nothing else that a case names. Fields are named as in the description of the operations.
  */
 
 export interface Fields {
@@ -38,7 +40,8 @@ const first = (...codes: readonly (number | (() => number))[]): number => {
   return OK;
 };
 
-const isForbidden = (c: number): boolean => c < 0x20 || (c >= 0x7f && c < 0xa0) || (c >= 0xd800 && c < 0xf900) || c >= 0xfff0;
+const isForbidden = (c: number): boolean =>
+  c < 0x20 || (c >= 0x7f && c < 0xa0) || (c >= 0xd800 && c < 0xf900) || c >= 0xfff0;
 
 function isValidPath(path: string): boolean {
   if (path === '/') return true;

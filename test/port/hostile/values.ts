@@ -62,12 +62,36 @@ const H = 0x68;
 
 /** Paths below and beside `/h`, which exists, as `/h/t` does. */
 export const PATHS: readonly Value[] = [
-  ...[null, '', '/', 'h', 'h/t', '/h', '/h/', '/h//t', '//', '//h', '/.', '/..', '/h/.', '/h/..', '/h/./t', '/h/t/', '/h/absent/t'].map(
-    (s) => text(s),
-  ),
-  ...['/zookeeper', '/zookeeper/config', '/zookeeper/quota', '/h/\0', '/h\0/t', '/h/\u0001', '/h/\u001f', '/h/\u007f', '/h/\u009f'].map(
-    (s) => text(s),
-  ),
+  ...[
+    null,
+    '',
+    '/',
+    'h',
+    'h/t',
+    '/h',
+    '/h/',
+    '/h//t',
+    '//',
+    '//h',
+    '/.',
+    '/..',
+    '/h/.',
+    '/h/..',
+    '/h/./t',
+    '/h/t/',
+    '/h/absent/t',
+  ].map((s) => text(s)),
+  ...[
+    '/zookeeper',
+    '/zookeeper/config',
+    '/zookeeper/quota',
+    '/h/\0',
+    '/h\0/t',
+    '/h/\u0001',
+    '/h/\u001f',
+    '/h/\u007f',
+    '/h/\u009f',
+  ].map((s) => text(s)),
   ...['/h/\ue000', '/h/\uf8ff', '/h/\ufff0', '/h/\uffff', '/h/\u{1f600}', '\0', '\u0001'].map((s) => text(s)),
   rawText('no UTF-8 at all', SLASH, H, SLASH, 0xff, 0xfe, 0x80),
   rawText('an overlong slash', SLASH, H, 0xc0, 0xaf),
@@ -88,7 +112,16 @@ export const DATA: readonly Value[] = [
 
 export const VERSIONS: readonly Value[] = [-2, MIN, MAX, 1_000_000].map((n) => int(n));
 export const INTS: readonly Value[] = [0, 1, 2, 3, 4, 5, 6, 7, 8, 100, -1, -2, MIN, MAX].map((n) => int(n));
-export const LONGS: readonly Value[] = [0n, 1n, -1n, 1n << 40n, (1n << 40n) - 1n, 1n << 62n, -(1n << 63n), (1n << 63n) - 1n].map(long);
+export const LONGS: readonly Value[] = [
+  0n,
+  1n,
+  -1n,
+  1n << 40n,
+  (1n << 40n) - 1n,
+  1n << 62n,
+  -(1n << 63n),
+  (1n << 63n) - 1n,
+].map(long);
 export const BOOLS: readonly Value[] = [2, 128, 255].map(bool);
 
 // ---- lists ----

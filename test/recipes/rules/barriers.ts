@@ -10,11 +10,15 @@ type Tree = ReturnType<Simulation['treeOf']>;
  * What a part of the tree was like after each transaction, as the committed history tells. The list
  * grows. When all servers have crashed, their last transactions show together.
  */
-function statesOf<T extends object>(sim: Simulation, read: (tree: Tree) => T): readonly (T & { readonly zxid: Zxid })[] {
+function statesOf<T extends object>(
+  sim: Simulation,
+  read: (tree: Tree) => T,
+): readonly (T & { readonly zxid: Zxid })[] {
   const states: (T & { readonly zxid: Zxid })[] = [];
   const look = (tree: Tree): void => {
     const { lastZxid } = tree;
-    if (states.length === 0 || compareZxid(lastZxid, states[states.length - 1].zxid) > 0) states.push({ ...read(tree), zxid: lastZxid });
+    if (states.length === 0 || compareZxid(lastZxid, states[states.length - 1].zxid) > 0)
+      states.push({ ...read(tree), zxid: lastZxid });
   };
   for (const server of sim.servers) look(sim.treeOf(server));
   sim.addProbe({ applied: (_server, _txn, tree) => look(tree), shown: (_server, tree) => look(tree) });
@@ -69,7 +73,9 @@ export const doubleBarrier: Rule = (options) =>
     const isDisturbed = (): boolean => operator.hasDeleted((znode) => znode.path === `${path}/ready`);
     const states = statesOf(sim, (tree) => {
       const names = (tree.getChildren(path) ?? []).filter((name) => name !== 'ready');
-      const members = names.map((name) => [tree.getData(`${path}/${name}`)!.text(), tree.exists(`${path}/${name}`)!.czxid] as const);
+      const members = names.map(
+        (name) => [tree.getData(`${path}/${name}`)!.text(), tree.exists(`${path}/${name}`)!.czxid] as const,
+      );
       return { members: new Map(members), ready: tree.exists(`${path}/ready`)?.czxid };
     });
     /** By the czxid of a member: the `ready` that has begun its round. */
@@ -90,7 +96,8 @@ export const doubleBarrier: Rule = (options) =>
           if (ready === undefined) throw new Error(`EnterTogether: ${own} has entered, and no round has begun`);
           const begin = states.find(({ zxid }) => zxid.equals(ready));
           const others = [...(begin?.members ?? [])];
-          if (begin !== undefined && others.length < SIZE) throw new Error(`EnterTogether: ${own} has entered without enough others`);
+          if (begin !== undefined && others.length < SIZE)
+            throw new Error(`EnterTogether: ${own} has entered without enough others`);
           for (const [other, czxid] of others) {
             const its = rounds.get(String(czxid)) ?? String(ready);
             if (its !== String(ready) && !isDisturbed())
@@ -101,7 +108,8 @@ export const doubleBarrier: Rule = (options) =>
           await participation.leave(limit());
           for (const [other, czxid] of others) {
             const isThere = states[states.length - 1].members.get(other)?.equals(czxid);
-            if (isThere && !isDisturbed()) throw new Error(`LeaveTogether: ${own} has left before ${other} (${sim.now} ms)`);
+            if (isThere && !isDisturbed())
+              throw new Error(`LeaveTogether: ${own} has left before ${other} (${sim.now} ms)`);
           }
           turn();
         } catch (error) {

@@ -30,7 +30,9 @@ export const clearSignals: Rule = (options) =>
         };
         const { signal } = new AbortController();
         await Promise.all(
-          Object.entries(EXCLUSIVE).map(([name, activity]) => repeat(activity, { ...client, path: `/${name}`, signal, work }, client)),
+          Object.entries(EXCLUSIVE).map(([name, activity]) =>
+            repeat(activity, { ...client, path: `/${name}`, signal, work }, client),
+          ),
         );
       };
     },
@@ -71,8 +73,16 @@ const SHUTDOWN = 5 * TICK + 2 * TICK + 1000;
 /** How long a session that goes on may keep what nobody uses any more, such as the marks of its writes. */
 const LINGER = 30_000;
 
-/** Waits until nothing is `left`. Time in which the process is paused, or in which it does not `count`, is not counted. */
-async function drained(rule: string, left: () => readonly string[], limit: number, { sleep, label }: Client, counts = () => true) {
+/**
+ * Waits until nothing is `left`. Time in which the process is paused, or in which it does not `count`, is not counted.
+ */
+async function drained(
+  rule: string,
+  left: () => readonly string[],
+  limit: number,
+  { sleep, label }: Client,
+  counts = () => true,
+) {
   for (let waited = 0; left().length > 0; waited += counts() ? 100 : 0) {
     if (waited > limit) throw new Error(`${rule}: ${label} still has ${left().join(', ')} after ${waited} ms`);
     await sleep(100);
@@ -90,7 +100,9 @@ export const shutdown: Rule = (options) =>
       const clock = counting(client.clock);
       const ephemerals = (): readonly string[] => {
         const { leader } = sim;
-        return source.current === undefined || leader === undefined ? [] : sim.treeOf(leader).getEphemerals(source.current.id, '/');
+        return source.current === undefined || leader === undefined
+          ? []
+          : sim.treeOf(leader).getEphemerals(source.current.id, '/');
       };
       for (;;) {
         const leaving = new AbortController();
@@ -115,5 +127,9 @@ export const shutdown: Rule = (options) =>
         }
       }
     },
-    { simulation: { ensemble: { tickTime: TICK } }, faults: { kinds: [...KINDS, 'partition', 'isolate'], density: 10 }, ...options },
+    {
+      simulation: { ensemble: { tickTime: TICK } },
+      faults: { kinds: [...KINDS, 'partition', 'isolate'], density: 10 },
+      ...options,
+    },
   );

@@ -53,7 +53,8 @@ class Committed {
   }
 
   mustHaveBeen(id: string, text: string): void {
-    if (!this.#ever.has(`${id}=${text}`)) throw new Error(`ToldWhenThere: ${id} is told to have ${text}, and never had`);
+    if (!this.#ever.has(`${id}=${text}`))
+      throw new Error(`ToldWhenThere: ${id} is told to have ${text}, and never had`);
   }
 }
 
@@ -119,7 +120,11 @@ async function succeeds(call: Promise<unknown>): Promise<boolean> {
  * the newest data of every living process, and nothing else, and every list shows just that.
  */
 const membership =
-  (folder: string, textOf: (data: string) => string, begin: (source: KeptSession, clock: Simulation['clock']) => Recipe): Rule =>
+  (
+    folder: string,
+    textOf: (data: string) => string,
+    begin: (source: KeptSession, clock: Simulation['clock']) => Recipe,
+  ): Rule =>
   (options) =>
     contest((sim, _eventually, operate) => {
       operate([folder]);
@@ -141,7 +146,8 @@ const membership =
           if (what === 0) {
             // An admin takes the entry of a living process for one that was left behind.
             const ids = [...committed.now.keys()];
-            if (ids.length > 0) await source.current?.delete(`${folder}/${ids[chance.below(ids.length)]}`).catch(() => {});
+            if (ids.length > 0)
+              await source.current?.delete(`${folder}/${ids[chance.below(ids.length)]}`).catch(() => {});
           } else if (what < 3) {
             // An id that comes only once: nothing covers what is left of it.
             const guest = recipe.join(`guest-${run.newText()}`, '');
@@ -150,7 +156,8 @@ const membership =
           } else if (what < 8) {
             const text = run.newText();
             wish.text = text;
-            if (await succeeds(entry.update(text, { timeout: chance.between(1, 1000) }))) committed.mustHaveBeen(wish.id, text);
+            if (await succeeds(entry.update(text, { timeout: chance.between(1, 1000) })))
+              committed.mustHaveBeen(wish.id, text);
           } else {
             wish.text = null;
             await succeeds(entry.close());

@@ -1,7 +1,25 @@
 import { compareZxid, type Session, ZabError } from 'zab-ensemble';
-import { type Acquirable, Election, type Held, type Layout, Lock, MultiLock, ReadWriteLock, Semaphore } from 'zab-ensemble/recipes';
+import {
+  type Acquirable,
+  Election,
+  type Held,
+  type Layout,
+  Lock,
+  MultiLock,
+  ReadWriteLock,
+  Semaphore,
+} from 'zab-ensemble/recipes';
 import type { Chance, ExploreOptions, Simulation } from 'zab-ensemble/testing';
-import { type Client, type Contender, contest, Departed, type Eventually, KINDS, type Operate, type Rule } from '../contest.ts';
+import {
+  type Client,
+  type Contender,
+  contest,
+  Departed,
+  type Eventually,
+  KINDS,
+  type Operate,
+  type Rule,
+} from '../contest.ts';
 import type { Operator } from '../operator.ts';
 import { ClearSignals } from '../signals.ts';
 
@@ -18,7 +36,9 @@ const untilStopped = (error: unknown): void => {
 };
 
 const aborted = (signal: AbortSignal): Promise<unknown> =>
-  signal.aborted ? Promise.resolve() : new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
+  signal.aborted
+    ? Promise.resolve()
+    : new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
 
 /** Every other seed names the znodes as kazoo does. */
 const layoutOf = (seed: number): Layout => (seed % 2 === 0 ? 'kazoo' : 'curator');
@@ -110,7 +130,9 @@ class DeletedWaiters {
         last = tree.lastZxid;
         const names = tree.getChildren(folder) ?? [];
         for (const { name, czxid, owner } of line.filter(({ name }) => !names.includes(name))) {
-          const ahead = line.filter((other) => compareZxid(other.czxid, czxid) < 0 && !other.owner.equals(owner) && !over.has(other.label));
+          const ahead = line.filter(
+            (other) => compareZxid(other.czxid, czxid) < 0 && !other.owner.equals(owner) && !over.has(other.label),
+          );
           if (ahead.some((other) => !READER.test(name) || !READER.test(other.name))) this.#tokens.add(String(czxid));
         }
         line = names.map((name) => {
@@ -122,7 +144,8 @@ class DeletedWaiters {
   }
 
   check(token: Token): void {
-    if (this.#tokens.has(String(token))) throw new Error(`NoDeletedWaiter: ${token} was deleted while it waited, and has its turn`);
+    if (this.#tokens.has(String(token)))
+      throw new Error(`NoDeletedWaiter: ${token} was deleted while it waited, and has its turn`);
   }
 }
 
@@ -149,7 +172,13 @@ const RESTLESS: Partial<ExploreOptions> = {
 const ANY_LOCK = /lock-|__lock__/;
 
 /** Each client has `tasks` tasks, which wait up to `pause` ms before an attempt. */
-function lockContender(sim: Simulation, eventually: Eventually, operator: (path: string) => Operator, tasks: number, pause = 0): Contender {
+function lockContender(
+  sim: Simulation,
+  eventually: Eventually,
+  operator: (path: string) => Operator,
+  tasks: number,
+  pause = 0,
+): Contender {
   const path = '/locks/a';
   const line = new Departed(sim, path);
   const attempts = new Attempts(sim, [line], eventually, operator(path));
@@ -227,9 +256,13 @@ export const multiLock: Rule = (options) =>
       return (client) =>
         attempts.make(client, async (label) => {
           const wanted = client.chance.shuffle(paths).slice(0, client.chance.between(2, 3));
-          const hold = await take(new MultiLock(client.source, wanted, { clock: client.clock, label, layout }), client.chance);
+          const hold = await take(
+            new MultiLock(client.source, wanted, { clock: client.clock, label, layout }),
+            client.chance,
+          );
           if (hold === undefined) return;
-          for (const path of wanted) lines.get(path)!.mustBeGone(hold.tokens.get(path)!, ANY_LOCK, 'OneHolder', attempts.over);
+          for (const path of wanted)
+            lines.get(path)!.mustBeGone(hold.tokens.get(path)!, ANY_LOCK, 'OneHolder', attempts.over);
           for (const path of wanted) deleted.get(path)!.check(hold.tokens.get(path)!);
           for (const path of wanted) attempts.holds(client, path, hold.signal, label);
           const held = wanted.map((path) => lines.get(path)!);
@@ -252,7 +285,10 @@ export const semaphore: Rule = (options) =>
       const tokens = new Tokens();
       return (client) =>
         attempts.make(client, async (label) => {
-          const hold = await take(new Semaphore(client.source, path, limit, { clock: client.clock, label, layout }), client.chance);
+          const hold = await take(
+            new Semaphore(client.source, path, limit, { clock: client.clock, label, layout }),
+            client.chance,
+          );
           if (leases.most > limit) throw new Error(`Limit: there were ${leases.most} leases`);
           if (hold === undefined) return;
           line.mustBeGone(hold.token, ANY_LOCK, 'InOrder');
@@ -264,7 +300,10 @@ export const semaphore: Rule = (options) =>
     { ...RESTLESS, ...options },
   );
 
-/** An election has one term for each token, and every candidate gets one. Observers see true leaders, in order, and keep up. */
+/**
+ * An election has one term for each token, and every candidate gets one. Observers see true leaders, in order, and keep
+ * up.
+ */
 export const election: Rule = (options) =>
   contest(
     (sim, eventually, operate) => {
@@ -285,7 +324,8 @@ export const election: Rule = (options) =>
         for await (const { leader } of new Election(source, path, { clock, layout }).observe()) {
           if (leader === undefined) continue;
           line.mustBeGone(leader.token, /./, 'TrueLeader');
-          if (last !== undefined && leader.token < last) throw new Error(`LeadersInOrder: ${label} sees ${leader.token} after ${last}`);
+          if (last !== undefined && leader.token < last)
+            throw new Error(`LeadersInOrder: ${label} sees ${leader.token} after ${last}`);
           seen.set(label, (last = leader.token));
         }
       };
@@ -325,7 +365,9 @@ export const nestedLocks: Rule = (options) =>
     (sim, eventually, operate) => {
       const attempts = new Attempts(sim, [], eventually, operatorAt(operate, '/orders'));
       const period = (): number => Math.floor(sim.now / 1000);
-      eventually('NoDirectoryLeft', () => (sim.treeOf(sim.servers[0]).getChildren('/orders') ?? []).every((name) => +name >= period() - 1));
+      eventually('NoDirectoryLeft', () =>
+        (sim.treeOf(sim.servers[0]).getChildren('/orders') ?? []).every((name) => +name >= period() - 1),
+      );
       const below = ['', '/1766650000000', '/lock-0000000000', '/_c_1-lock-0000000001', '/latch-0000000000', '/a/b'];
       return (client) =>
         attempts.make(client, async (label) => {
@@ -333,7 +375,9 @@ export const nestedLocks: Rule = (options) =>
           await sleep(chance.between(0, 200));
           const path = `/orders/${period()}${chance.pick(below)}`;
           const hold = await take(new Lock(source, path, { clock, label }), chance).catch((error: ZabError) => {
-            throw ['BAD_ARGUMENTS', 'NO_NODE', 'NODE_EXISTS'].includes(error.code) ? new Error(`NotRefused: ${error.message}`) : error;
+            throw ['BAD_ARGUMENTS', 'NO_NODE', 'NODE_EXISTS'].includes(error.code)
+              ? new Error(`NotRefused: ${error.message}`)
+              : error;
           });
           if (hold === undefined) return;
           attempts.holds(client, path, hold.signal, label);

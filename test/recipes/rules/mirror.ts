@@ -47,7 +47,8 @@ class History {
     const { lastZxid } = mirror;
     const then = this.#states.findLast(({ zxid }) => compareZxid(zxid, lastZxid) <= 0)?.state;
     const shown = stateOf(mirror);
-    if (shown !== then) throw new Error(`TrueState: the mirror of ${label} shows at ${lastZxid}\n${shown}\nbut there was\n${then}`);
+    if (shown !== then)
+      throw new Error(`TrueState: the mirror of ${label} shows at ${lastZxid}\n${shown}\nbut there was\n${then}`);
   }
 
   /** Each znode that the mirror shows must have been there, and not be older than the mirror has shown it before. */
@@ -56,7 +57,8 @@ class History {
       const own = ownOf(path, znode);
       if (!this.#znodes.has(own)) throw new Error(`TrueZnode: the mirror of ${label} shows ${own}`);
       const before = newest.get(path) ?? znode.stat.mzxid;
-      if (compareZxid(znode.stat.mzxid, before) < 0) throw new Error(`NeverBack: the mirror of ${label} shows ${own} after ${before}`);
+      if (compareZxid(znode.stat.mzxid, before) < 0)
+        throw new Error(`NeverBack: the mirror of ${label} shows ${own} after ${before}`);
       newest.set(path, znode.stat.mzxid);
     }
   }
@@ -94,7 +96,10 @@ export const mirror: Rule = (options) => {
     return async ({ source, clock, sleep, chance, label, turn }) => {
       const isWhole = chance.chance(0.8);
       const from = chance.chance(0.2) ? atOldServers(source) : source;
-      const copy = mirrorTree(from, ROOT, { clock, maxDelay: isWhole ? Number.POSITIVE_INFINITY : chance.between(1, 20) });
+      const copy = mirrorTree(from, ROOT, {
+        clock,
+        maxDelay: isWhole ? Number.POSITIVE_INFINITY : chance.between(1, 20),
+      });
       const newest = new Map<string, Zxid>();
       const check = (): void => {
         if (isWhole) history.mustHave(copy, label);

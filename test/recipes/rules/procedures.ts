@@ -83,7 +83,8 @@ class Ledger {
     const id = tree.getData(`${LOG}/${number}`)?.text();
     if (id === undefined || this.#ids.get(number) === id) return;
     if (this.#ids.has(number)) this.#fail(`InOrder: transfer ${number} is ${id}, and was ${this.#ids.get(number)}`);
-    if (this.#numbers.has(id)) this.#fail(`ExactlyOnce: ${id} is transfer ${number}, and was ${this.#numbers.get(id)} before`);
+    if (this.#numbers.has(id))
+      this.#fail(`ExactlyOnce: ${id} is transfer ${number}, and was ${this.#numbers.get(id)} before`);
     if (this.#undone.has(id)) this.#fail(`NotDone: ${id} was refused, and is transfer ${number}`);
     this.#ids.set(number, id);
     this.#numbers.set(id, number);
@@ -94,7 +95,8 @@ class Ledger {
   }
 
   acknowledged(id: string, number: unknown): void {
-    if (this.#numbers.get(id) !== number) this.#fail(`Acknowledged: ${id} was told ${number}, and is transfer ${this.#numbers.get(id)}`);
+    if (this.#numbers.get(id) !== number)
+      this.#fail(`Acknowledged: ${id} was told ${number}, and is transfer ${this.#numbers.get(id)}`);
   }
 
   refused(id: string): void {
@@ -122,7 +124,13 @@ export const transfers: Rule = (options) =>
           try {
             const session = await source.ready();
             await session.call('open');
-            const { result } = await session.call('transfer', { id, from, to, amount: chance.between(1, 60), fault } satisfies Transfer);
+            const { result } = await session.call('transfer', {
+              id,
+              from,
+              to,
+              amount: chance.between(1, 60),
+              fault,
+            } satisfies Transfer);
             if (fault !== undefined) throw new Error(`Refusals: ${id} was done (${sim.now} ms)`);
             ledger.acknowledged(id, result);
             turn();
@@ -130,7 +138,10 @@ export const transfers: Rule = (options) =>
             if (!(error instanceof ZabError)) throw error;
             if (error.outcome === 'not-done') ledger.refused(id);
             const isExpected = fault !== undefined && error.code === CODES[fault];
-            if (isExpected || ['CONNECTION_LOSS', 'SESSION_EXPIRED', 'SESSION_MOVED', 'ABORTED', 'NODE_STOPPED'].includes(error.code))
+            if (
+              isExpected ||
+              ['CONNECTION_LOSS', 'SESSION_EXPIRED', 'SESSION_MOVED', 'ABORTED', 'NODE_STOPPED'].includes(error.code)
+            )
               return;
             throw error;
           }

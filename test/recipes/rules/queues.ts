@@ -28,8 +28,15 @@ async function repeat(step: () => Promise<void>, pause: () => Promise<void>): Pr
 }
 
 /** Counts a delivery as a hold on its element. */
-function hold(signals: ClearSignals, client: Client, { value, signal, token }: Delivery<string>, operator?: Operator): void {
-  signals.hold(client, value, signal, { isDeleted: () => operator?.hasDeleted(({ czxid }) => czxid.equals(token)) === true });
+function hold(
+  signals: ClearSignals,
+  client: Client,
+  { value, signal, token }: Delivery<string>,
+  operator?: Operator,
+): void {
+  signals.hold(client, value, signal, {
+    isDeleted: () => operator?.hasDeleted(({ czxid }) => czxid.equals(token)) === true,
+  });
 }
 
 /** Adds so many other znodes to the queue's directories that consumers watch them instead of listing them. */
@@ -37,7 +44,9 @@ async function pad({ source }: Client): Promise<void> {
   const session = await source.ready();
   for (const directory of ['entries', 'taken', 'delayed']) {
     await session.createPath(`${PATH}/${directory}/padding`);
-    await session.multi(Array.from({ length: 101 }, (_, i) => ({ type: 'create', path: `${PATH}/${directory}/padding-${i}` })));
+    await session.multi(
+      Array.from({ length: 101 }, (_, i) => ({ type: 'create', path: `${PATH}/${directory}/padding-${i}` })),
+    );
   }
 }
 
@@ -111,7 +120,13 @@ export const queue: Rule = contestFor({ limit: LIMIT });
 export const lostAnswers: Rule = (options) =>
   contestFor({})({
     duration: 9000,
-    faults: [-1, -2].map((client, i) => ({ at: 1000 + 4000 * i, kind: 'oneWay', servers: [client], how: 'to', ms: 3000 })),
+    faults: [-1, -2].map((client, i) => ({
+      at: 1000 + 4000 * i,
+      kind: 'oneWay',
+      servers: [client],
+      how: 'to',
+      ms: 3000,
+    })),
     ...options,
   });
 
@@ -119,7 +134,11 @@ export const lostAnswers: Rule = (options) =>
 export const order: Rule = contestFor({ isConsumer: (label) => label === 'first', mostSkipped: 2, limit: LIMIT });
 
 /** The same with directories that are so long that the consumer follows them by events. */
-export const watchedOrder: Rule = contestFor({ isConsumer: (label) => label === 'first', mostSkipped: 2, isPadded: true });
+export const watchedOrder: Rule = contestFor({
+  isConsumer: (label) => label === 'first',
+  mostSkipped: 2,
+  isPadded: true,
+});
 
 /** An operator deletes elements, claims, directories and the whole queue. Only what was deleted is lost. */
 export const operated: Rule = contestFor({ isOperated: true, limit: LIMIT });
@@ -145,7 +164,10 @@ export const worker: Rule = (options) =>
       if (breach !== undefined) throw new Error(`${breach} (${sim.now} ms)`);
       return true;
     });
-    eventually('DeadLetters', () => operator.hasDeleted() || hopeless.slice(0, 3).every((value) => history.setAside.includes(value)));
+    eventually(
+      'DeadLetters',
+      () => operator.hasDeleted() || hopeless.slice(0, 3).every((value) => history.setAside.includes(value)),
+    );
     return async (client) => {
       const { source, clock, sleep, chance, label, turn } = client;
       const queue = new Queue(source, PATH, { codec: text, clock, label });
@@ -161,7 +183,8 @@ export const worker: Rule = (options) =>
         const { value } = delivery;
         hold(signals, client, delivery, operator);
         if (attempt > ATTEMPTS) breach ??= `Attempts: ${value} has attempt ${attempt}`;
-        if (begun.has(`${value}/${attempt}`) && !operator.hasDeleted()) breach ??= `Attempts: ${value} has attempt ${attempt} again`;
+        if (begun.has(`${value}/${attempt}`) && !operator.hasDeleted())
+          breach ??= `Attempts: ${value} has attempt ${attempt} again`;
         begun.add(`${value}/${attempt}`);
         if (++running > CONCURRENCY) breach ??= `Concurrency: ${label} runs ${running} handlers`;
         try {

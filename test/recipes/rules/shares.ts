@@ -42,12 +42,16 @@ export const partitioner: Rule = (options) =>
           const turnOf = `${item} ${token}`;
           if (tokens.has(turnOf)) throw new Error(`OneProcess: ${turnOf} was given twice`);
           tokens.add(turnOf);
-          signals.hold(client, item, signal, { isDeleted: () => operator.hasDeleted(({ czxid }) => czxid.equals(token)) });
+          signals.hold(client, item, signal, {
+            isDeleted: () => operator.hasDeleted(({ czxid }) => czxid.equals(token)),
+          });
           mine.add(item);
           while (!signal.aborted) await sleep(20);
           mine.delete(item);
         };
-        const run = new Partitioner(source, '/shards', ITEMS, { id: label, clock }).run(work, { signal: leaving.signal });
+        const run = new Partitioner(source, '/shards', ITEMS, { id: label, clock }).run(work, {
+          signal: leaving.signal,
+        });
         const ended = run.then(() => true, isAlive);
         // Comes and goes at first. Then it stays, and has its turn whenever the division is fair.
         if (sim.now < 6000 && chance.chance(0.5)) {
@@ -87,14 +91,23 @@ export const slots: Rule = (options) =>
       const { source, clock, sleep, chance, label, machine, turn } = client;
       const { life } = machine;
       const work = (item: string, { token, signal }: Term): void => {
-        signals.hold(client, item, signal, { isDeleted: () => operator.hasDeleted((one) => one.czxid.equals(token) || isGate(one)) });
+        signals.hold(client, item, signal, {
+          isDeleted: () => operator.hasDeleted((one) => one.czxid.equals(token) || isGate(one)),
+        });
         holds.add({ item, signal, isAlive: () => machine.life === life });
       };
       for (;;) {
         const leaving = new AbortController();
         const { signal } = leaving;
         const run = chance.chance(0.5)
-          ? shareSlots(source, '/shards', ITEMS, clock, { id: label, work, fail: (error) => leaving.abort(isAlive(error)) }, signal)
+          ? shareSlots(
+              source,
+              '/shards',
+              ITEMS,
+              clock,
+              { id: label, work, fail: (error) => leaving.abort(isAlive(error)) },
+              signal,
+            )
           : new Partitioner(source, '/shards', ITEMS, { id: label, clock }).run(work, { signal });
         const end = sim.now < 6000 ? sim.now + chance.between(300, 3000) : Number.POSITIVE_INFINITY;
         const ended = run.then(() => true, isAlive).finally(() => leaving.abort());
@@ -125,12 +138,17 @@ const scheduled = (
       const job = async ({ due, signal, token }: Occurrence) => {
         const time = due.getTime();
         // Only that znode knows what has started under another clock.
-        const isForgotten = operator.hasDeleted(({ path }) => path === '/jobs/a/last' || path === '/jobs/a/before-reset');
-        if (started.has(time) && !isForgotten) throw new Error(`OnceEach: the job of ${time} is started again by ${label}`);
+        const isForgotten = operator.hasDeleted(
+          ({ path }) => path === '/jobs/a/last' || path === '/jobs/a/before-reset',
+        );
+        if (started.has(time) && !isForgotten)
+          throw new Error(`OnceEach: the job of ${time} is started again by ${label}`);
         started.add(time);
         check(time);
         if (signal !== term)
-          signals.hold(client, 'job', signal, { isDeleted: () => operator.hasDeleted(({ czxid }) => czxid.equals(token)) });
+          signals.hold(client, 'job', signal, {
+            isDeleted: () => operator.hasDeleted(({ czxid }) => czxid.equals(token)),
+          });
         term = signal;
         for (const each of turns) each();
         await sleep(chance.between(0, 400));
@@ -146,7 +164,10 @@ const scheduled = (
 /** A job starts at most once for each time, and continues after the faults. */
 export const schedule: Rule = (options) => scheduled(options);
 
-/** The clock of one machine, which may be the ensemble's leader, is hours off. After the faults the jobs have the right times. */
+/**
+ * The clock of one machine, which may be the ensemble's leader, is hours off. After the faults the jobs have the right
+ * times.
+ */
 export const wrongClock: Rule = (options) =>
   scheduled({ faults: { kinds: KINDS.filter((kind) => kind !== 'clockJump') }, ...options }, (sim, eventually) => {
     const [wrong, right] = [sim.machine(sim.chance.pick([1, 3])), sim.machine(2)];

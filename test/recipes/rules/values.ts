@@ -40,7 +40,9 @@ class Tallies {
     for (const [place, label] of PLACES.entries()) {
       const count = Math.floor(number / DIGITS ** place) % DIGITS;
       if (count >= least[place] && count <= this.most[place]) continue;
-      throw new Error(`ExactSum: ${count} additions of ${label}, not ${least[place]} to ${this.most[place]} (${this.#sim.now} ms)`);
+      throw new Error(
+        `ExactSum: ${count} additions of ${label}, not ${least[place]} to ${this.most[place]} (${this.#sim.now} ms)`,
+      );
     }
   }
 }
@@ -69,7 +71,10 @@ const adding =
     }
   };
 
-/** Each addition counts once: in the number there are all that were acknowledged, and at most those with an unknown outcome besides. */
+/**
+ * Each addition counts once: in the number there are all that were acknowledged, and at most those with an unknown
+ * outcome besides.
+ */
 export const counter: Rule = (options) => contest((sim) => adding(new Tallies(sim, '/counter')), options);
 
 /** The same while marks are deleted: one of the clients deletes them all, again and again. */
@@ -118,7 +123,8 @@ export const asyncUpdates: Rule = (options) =>
           const names = new Set(list);
           if (names.size < list.length || list.at(-1) !== name) fail(`${name} was appended, and the list is ${list}`);
           for (const one of list) if (refused.has(one)) fail(`${one} was not done, and is in the list`);
-          if (!operator.hasDeleted()) for (const one of before) if (!names.has(one)) fail(`${one} was acknowledged, and is lost`);
+          if (!operator.hasDeleted())
+            for (const one of before) if (!names.has(one)) fail(`${one} was acknowledged, and is lost`);
           acknowledged.push(name);
           turn();
         } catch (error) {
@@ -136,7 +142,13 @@ export const asyncUpdates: Rule = (options) =>
 export const expiredCounter: Rule = (options) =>
   counter({
     duration: 16_000,
-    faults: [-1, -2].map((client, i) => ({ at: 1000 + 7000 * i, kind: 'oneWay', servers: [client], how: 'to', ms: 7000 })),
+    faults: [-1, -2].map((client, i) => ({
+      at: 1000 + 7000 * i,
+      kind: 'oneWay',
+      servers: [client],
+      how: 'to',
+      ms: 7000,
+    })),
     ...options,
   });
 
@@ -150,7 +162,8 @@ export const ids: Rule = (options) =>
       for (;;) {
         try {
           const id = await allocator.next(chance.chance(0.1) ? { timeout: chance.between(1, 500) } : {});
-          if (given.has(id)) throw new Error(`UniqueIds: ${id} went to ${given.get(id)} and to ${label} (${sim.now} ms)`);
+          if (given.has(id))
+            throw new Error(`UniqueIds: ${id} went to ${given.get(id)} and to ${label} (${sim.now} ms)`);
           if (id <= last) throw new Error(`GrowingIds: ${label} got ${id} after ${last} (${sim.now} ms)`);
           given.set(id, label);
           last = id;
@@ -181,7 +194,8 @@ export const deletedIds: Rule = (options) =>
         try {
           const id = await allocator.next();
           knowsBetter ||= !operator.hasDeleted(({ path }) => path === '/ids');
-          if (knowsBetter && given.has(id)) throw new Error(`NoSilentRepeat: ${id} went to ${label} again (${sim.now} ms)`);
+          if (knowsBetter && given.has(id))
+            throw new Error(`NoSilentRepeat: ${id} went to ${label} again (${sim.now} ms)`);
           if (knowsBetter) given.add(id);
           turn();
         } catch (error) {
@@ -214,13 +228,16 @@ export const live: Rule = (options) =>
     return async ({ source, clock, sleep, chance, label, turn }) => {
       const shared = new SharedValue(source, '/live', { codec: json<string>(), initial: '', clock });
       let value: LiveValue<string> | undefined;
-      while (value === undefined) value = await shared.follow({ timeout: 5000 }).catch((error) => void mayHappen(error));
+      while (value === undefined)
+        value = await shared.follow({ timeout: 5000 }).catch((error) => void mayHappen(error));
       let { zxid } = value.current;
       value.on('change', (now) => {
         if (now.version < 0 && operator.hasDeleted()) return;
         const text = committed.get(String(now.zxid));
-        if (text !== JSON.stringify(now.value)) throw new Error(`CommittedValue: ${now.value} was seen, ${text} was set (${sim.now} ms)`);
-        if (compareZxid(zxid, now.zxid) >= 0) throw new Error(`NeverBack: ${now.zxid} was seen after ${zxid} (${sim.now} ms)`);
+        if (text !== JSON.stringify(now.value))
+          throw new Error(`CommittedValue: ${now.value} was seen, ${text} was set (${sim.now} ms)`);
+        if (compareZxid(zxid, now.zxid) >= 0)
+          throw new Error(`NeverBack: ${now.zxid} was seen after ${zxid} (${sim.now} ms)`);
         zxid = now.zxid;
         if (!now.value.startsWith(label)) turn();
       });

@@ -40,7 +40,8 @@ const clientPort = await new Promise<number>((resolve) => {
   });
 });
 
-const show = (title: string, ...values: unknown[]): void => console.log(title, values.map((value) => JSON.stringify(value)).join(' '));
+const show = (title: string, ...values: unknown[]): void =>
+  console.log(title, values.map((value) => JSON.stringify(value)).join(' '));
 
 /** What a rejection says. */
 const refusal = (call: Promise<unknown>): Promise<string> =>
@@ -53,7 +54,11 @@ const refusal = (call: Promise<unknown>): Promise<string> =>
   );
 
 async function writes(session: Session): Promise<void> {
-  show('created', (await session.create('/app', 'first')).path, (await session.create('/app/child', null, { acl: OPEN_ACL })).path);
+  show(
+    'created',
+    (await session.create('/app', 'first')).path,
+    (await session.create('/app/child', null, { acl: OPEN_ACL })).path,
+  );
   show('sequence', (await session.create('/app/n-', 'x', { mode: 'persistentSequential' })).path);
   show('ttl', (await session.create('/app/ttl', 'x', { mode: 'persistentTtl', ttl: 60_000 })).path);
   show('container', (await session.create('/app/container', 'x', { mode: 'container' })).stat.version);
@@ -61,7 +66,15 @@ async function writes(session: Session): Promise<void> {
   await session.create('/app/ephemeral-', '', { mode: 'ephemeralSequential' });
   show('ephemerals', (await session.getEphemerals()).sort(), await session.getEphemerals('/app/ephemeral-'));
   const stat = await session.setData('/app', '{"a":1}', { version: 0 });
-  show('set', stat.version, stat.dataLength, stat.numChildren, stat.cversion, stat.aversion, zxidEquals(stat.mzxid, stat.czxid));
+  show(
+    'set',
+    stat.version,
+    stat.dataLength,
+    stat.numChildren,
+    stat.cversion,
+    stat.aversion,
+    zxidEquals(stat.mzxid, stat.czxid),
+  );
   show('refused', await refusal(session.setData('/app', '', { version: 0 })), await refusal(session.create('/app')));
   show('refused', await refusal(session.delete('/app')), await refusal(session.delete('/none')));
   show(
@@ -122,7 +135,11 @@ async function access(session: Session): Promise<void> {
   );
   const acl: Acl[] = [{ scheme: 'digest', id: digestId('user:password'), perms: Perms.ALL }, ...READ_ACL];
   await session.create('/app/closed', 'x', { acl: CREATOR_ALL_ACL });
-  show('acl', (await session.setAcl('/app/closed', acl, { version: 0 })).aversion, (await session.getAcl('/app/closed')).acl);
+  show(
+    'acl',
+    (await session.setAcl('/app/closed', acl, { version: 0 })).aversion,
+    (await session.getAcl('/app/closed')).acl,
+  );
 }
 
 async function watches(session: Session): Promise<void> {
@@ -164,7 +181,8 @@ async function everything(session: Session): Promise<void> {
   session.on('state', (state) => states.push(state));
   show('session', session.state, session.readOnly, session.timeout, session.password.length, session.id.isZero());
   for (const part of [writes, reads, access, watches]) await part(session);
-  for (const name of (await session.getChildren('/app/watched')).children) await session.delete(`/app/watched/${name}`, { version: -1 });
+  for (const name of (await session.getChildren('/app/watched')).children)
+    await session.delete(`/app/watched/${name}`, { version: -1 });
   for (const name of (await session.getChildren('/app')).children) await session.delete(`/app/${name}`);
   await session.delete('/app');
   await session.close();
@@ -216,7 +234,12 @@ show('node', node.id, node.role, node.leaderId, node.epoch, node.serving, told, 
 await everything(await node.openSession({ timeout: 5000 }));
 const remote = { timeout: 5000, openTimeout: 20_000, connectTimeout: 10_000, backoff: { min: 10, max: 100 } };
 await everything(
-  await connect(`127.0.0.1:${clientPort}`, { ...remote, sockets: nodeSockets(), clock: systemClock(), random: systemRandom() }),
+  await connect(`127.0.0.1:${clientPort}`, {
+    ...remote,
+    sockets: nodeSockets(),
+    clock: systemClock(),
+    random: systemRandom(),
+  }),
 );
 
 const changes: string[] = [];
@@ -226,7 +249,9 @@ await tree(node, session);
 stopWatching();
 show('changes', changes);
 
-const below = await connect(`127.0.0.1:${clientPort}/tree`, { auth: [{ scheme: 'digest', credential: 'super:secret' }] });
+const below = await connect(`127.0.0.1:${clientPort}/tree`, {
+  auth: [{ scheme: 'digest', credential: 'super:secret' }],
+});
 show('below', (await below.getData('/child')).text());
 const again = await connect(`127.0.0.1:${clientPort}/tree`, { resume: { id: below.id, password: below.password } });
 show('resumed', again.id.equals(below.id));
@@ -243,7 +268,14 @@ const clock = systemClock();
 const network = new MemoryNetwork(clock);
 const members = [1, 2, 3].map((id) => ({ id, host: 'memory', quorumPort: 2000 + id, electionPort: 3000 + id }));
 const nodes = members.map(({ id }) =>
-  createEnsembleNode({ id, servers: members, tickTime: 100, clock, transport: network.transport(), storage: memoryStorage() }),
+  createEnsembleNode({
+    id,
+    servers: members,
+    tickTime: 100,
+    clock,
+    transport: network.transport(),
+    storage: memoryStorage(),
+  }),
 );
 await Promise.all(nodes.map((one) => one.start()));
 network.setDelay(1);

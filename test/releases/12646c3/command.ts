@@ -12,7 +12,10 @@ const command = join(dirname(manifest), bin['zab-ensemble']);
 const folder = mkdtempSync(join(tmpdir(), 'zab-command-'));
 
 /** Runs the command to its end, which a signal brings as soon as it prints `stopAt`. */
-function run(args: readonly string[], stopAt?: string): Promise<{ code: number | null; output: string; trouble: string }> {
+function run(
+  args: readonly string[],
+  stopAt?: string,
+): Promise<{ code: number | null; output: string; trouble: string }> {
   return new Promise((resolve) => {
     const child = spawn(process.execPath, [command, ...args], { cwd: folder });
     let output = '';

@@ -60,7 +60,8 @@ import {
 
 /* A host that builds on the parts: its own clock, chance, transport, storage and sockets around a replica, and the codecs. */
 
-const show = (title: string, ...values: unknown[]): void => console.log(title, values.map((value) => JSON.stringify(value)).join(' '));
+const show = (title: string, ...values: unknown[]): void =>
+  console.log(title, values.map((value) => JSON.stringify(value)).join(' '));
 const folder = mkdtempSync(join(tmpdir(), 'zab-parts-'));
 
 // Zxids, byte strings and numbers of the protocol.
@@ -99,7 +100,15 @@ writer.string('text');
 writer.vector([1, 2], (w, item) => w.int(item));
 writer.raw(new Uint8Array([9]));
 const reader = new JuteReader(writer.copy(), 0, writer.view().length, 100);
-show('jute', reader.byte(), reader.bool(), reader.int(), reader.long().equals(zxid), reader.longNumber(), reader.octets()?.length);
+show(
+  'jute',
+  reader.byte(),
+  reader.bool(),
+  reader.int(),
+  reader.long().equals(zxid),
+  reader.longNumber(),
+  reader.octets()?.length,
+);
 show(
   'jute',
   reader.bytes()?.length,
@@ -192,7 +201,9 @@ for (const storage of [
   await settled((done) => storage.saveSnapshot(empty, done));
   await settled((done) => storage.installSnapshot(empty, done));
   const folders = await new Promise((resolve) =>
-    storage.usage === undefined ? resolve(0) : storage.usage((_error, usage) => resolve(usage?.dataDir === usage?.logDir)),
+    storage.usage === undefined
+      ? resolve(0)
+      : storage.usage((_error, usage) => resolve(usage?.dataDir === usage?.logDir)),
   );
   show('usage', folders);
   show('store', found.lastZxid.isZero(), found.acceptedEpoch, read, storage.logBytesSinceSnapshot > 0);
@@ -291,14 +302,27 @@ await node.stop();
 const dataDir = join(folder, 'data');
 const file = join(folder, 'zoo.cfg');
 const dynamic = join(folder, 'zoo.cfg.dynamic');
-writeFileSync(file, `dataDir=${dataDir}\nclientPort=2181\ntickTime=1000\nstandaloneEnabled=true\ndynamicConfigFile=${dynamic}\n`);
+writeFileSync(
+  file,
+  `dataDir=${dataDir}\nclientPort=2181\ntickTime=1000\nstandaloneEnabled=true\ndynamicConfigFile=${dynamic}\n`,
+);
 writeFileSync(dynamic, 'server.1=localhost:2888:3888:participant;2181\n');
-const kept = await keepMembers(file, makeZxid(0, 16), [{ id: 1, host: '127.0.0.1', quorumPort: 2888, electionPort: 3888 }]);
+const kept = await keepMembers(file, makeZxid(0, 16), [
+  { id: 1, host: '127.0.0.1', quorumPort: 2888, electionPort: 3888 },
+]);
 show('kept', kept === `${dynamic}.10`, readFileSync(file, 'utf8').includes(`${dynamic}.10`));
 const plain = join(folder, 'plain.cfg');
 writeFileSync(plain, `dataDir=${dataDir}\nclientPort=2181\ntickTime=1000\nautopurge.purgeInterval=1\n`);
 const { options, warnings } = await configFromZooCfg(plain);
-show('file', options.id, options.standalone, options.tickTime, options.clientPort, options.dataDir === dataDir, warnings);
+show(
+  'file',
+  options.id,
+  options.standalone,
+  options.tickTime,
+  options.clientPort,
+  options.dataDir === dataDir,
+  warnings,
+);
 const missing = await configFromZooCfg(join(folder, 'none.cfg')).catch((error: unknown) => error);
 show('missing', missing instanceof ZabError && missing.code);
 rmSync(folder, { recursive: true });

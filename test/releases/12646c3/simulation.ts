@@ -35,7 +35,8 @@ import {
 
 /* Tests of an application: every call of a simulation, exploration, the checks and the conformance suites. */
 
-const show = (title: string, ...values: unknown[]): void => console.log(title, values.map((value) => JSON.stringify(value)).join(' '));
+const show = (title: string, ...values: unknown[]): void =>
+  console.log(title, values.map((value) => JSON.stringify(value)).join(' '));
 
 // One simulation by hand.
 const options: SimulationOptions = {
@@ -49,16 +50,34 @@ const options: SimulationOptions = {
 };
 const sim: Simulation = createSimulation(options);
 const applied = new Set<number>();
-sim.addProbe({ applied: (server, { header }, tree) => void (tree.has('/a') && !header.zxid.isZero() && applied.add(server)) });
+sim.addProbe({
+  applied: (server, { header }, tree) => void (tree.has('/a') && !header.zxid.isZero() && applied.add(server)),
+});
 const end = sim.always('OneTree', () => sim.now >= 0);
 await sim.start();
-show('started', sim.seed, sim.servers, sim.participants, sim.specs.length, sim.tickTime, sim.failure, sim.isUp(1), sim.errorOf(1));
+show(
+  'started',
+  sim.seed,
+  sim.servers,
+  sim.participants,
+  sim.specs.length,
+  sim.tickTime,
+  sim.failure,
+  sim.isUp(1),
+  sim.errorOf(1),
+);
 const leader = sim.leader ?? 0;
 const other = sim.participants.find((id) => id !== leader) ?? 0;
 const session = await sim.openSession(other, { timeout: 4000 });
 await session.create('/a', 'x');
 await sim.until(() => applied.size === 4);
-show('applied', [...applied].sort(), sim.treeOf(other).getData('/a')?.text(), sim.serves(other, leader), sim.node(leader).role);
+show(
+  'applied',
+  [...applied].sort(),
+  sim.treeOf(other).getData('/a')?.text(),
+  sim.serves(other, leader),
+  sim.node(leader).role,
+);
 
 const client: SimClient = sim.client('client');
 client.spawn(async ({ connect, sleep, chance, note, clock, name, servers }) => {
@@ -70,7 +89,13 @@ client.spawn(async ({ connect, sleep, chance, note, clock, name, servers }) => {
 });
 await sim.until(() => sim.node(other).tree.exists('/client') !== undefined);
 const wired = await sim.connect({ chroot: '/a' });
-show('clients', sim.clients.length, client.name, sim.node(other).tree.getData('/client')?.text(), (await wired.getData('/')).text());
+show(
+  'clients',
+  sim.clients.length,
+  client.name,
+  sim.node(other).tree.getData('/client')?.text(),
+  (await wired.getData('/')).text(),
+);
 client.crash({ power: true });
 client.restart();
 show('client', (await (await client.connect()).exists('/a'))?.version);
@@ -114,7 +139,14 @@ await finale(sim);
 const chance: Chance = sim.chance;
 show('inside', sim.kernel.now === sim.now, sim.durable.of(other).isZero(), sim.checks !== undefined);
 sim.note('the end');
-show('ended', lives > 1, sim.story(5).includes('the end'), sim.states().length > 0, sim.digest.length, chance.between(1, 1));
+show(
+  'ended',
+  lives > 1,
+  sim.story(5).includes('the end'),
+  sim.states().length > 0,
+  sim.digest.length,
+  chance.between(1, 1),
+);
 end();
 sim.close();
 {
@@ -132,12 +164,18 @@ const scenario: Scenario = async (run, { duration, calm, mayLose }) => {
   calm();
 };
 const runs: RunOptions = { duration: 1000, faults: [{ at: 100, kind: 'crash', servers: [0] }], scenario };
-const failed = await explore({ ...runs, seeds: 2, shrinkRuns: 5, print: () => {}, onRun: () => {} }).catch((error: unknown) => error);
+const failed = await explore({ ...runs, seeds: 2, shrinkRuns: 5, print: () => {}, onRun: () => {} }).catch(
+  (error: unknown) => error,
+);
 if (!(failed instanceof ExplorationFailed)) throw new Error('nothing found');
 const { result } = failed;
 const again = await replay(result.seed, runs);
 show('explored', result.seed, result.failure instanceof Violation, again.digest.length, report(result, 5).length > 3);
-show('replayed', (await replay(traceOf(again), runs)).digest === again.digest, (await shrink(again, runs, 3)).faults.length);
+show(
+  'replayed',
+  (await replay(traceOf(again), runs)).digest === again.digest,
+  (await shrink(again, runs, 3)).faults.length,
+);
 const fine = await runSeed(1, {
   duration: 500,
   faults: { kinds: ['pause'], density: 5, longest: 100 },
@@ -173,7 +211,11 @@ const operations: Operation<number>[] = [
   { name: 'write 1', called: 1, returned: 2, step: () => 1 },
   { name: 'read 0', called: 3, returned: 4, step: (state) => (state === 0 ? state : undefined) },
 ];
-show('order', checkLinearizable(register, operations, 1000).kind, checkLinearizable(register, operations.slice(1), 1000).kind);
+show(
+  'order',
+  checkLinearizable(register, operations, 1000).kind,
+  checkLinearizable(register, operations.slice(1), 1000).kind,
+);
 
 // The conformance suites, a case of each.
 const clock = systemClock();

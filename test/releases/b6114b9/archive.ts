@@ -24,7 +24,10 @@ const node = createEnsembleNode({
   dataLogDir: 'log',
   logger: lineLogger({ format: 'json', write: (line) => void lines.push(line) }),
   procedures: {
-    shout: (tree) => ({ operations: [{ type: 'setData', path: '/a', data: `${tree.getData('/a')?.text()}!` }], result: 'done' }),
+    shout: (tree) => ({
+      operations: [{ type: 'setData', path: '/a', data: `${tree.getData('/a')?.text()}!` }],
+      result: 'done',
+    }),
     fail: () => {
       throw new Error('no');
     },
@@ -45,7 +48,14 @@ show('past', past instanceof PastTree, past.getData('/a')?.text(), past.damage);
 for await (const { type, path } of history('data', '/a')) show('history', type, path);
 const early = await backup('data', 'backups', { moment: { zxid: stat.czxid } });
 const latest = await backup('data', 'backups');
-show('backup', Long.isLong(latest.zxid), latest.zxid.equals(node.tree.lastZxid), latest.znodes, latest.sessions, early.sessions);
+show(
+  'backup',
+  Long.isLong(latest.zxid),
+  latest.zxid.equals(node.tree.lastZxid),
+  latest.znodes,
+  latest.sessions,
+  early.sessions,
+);
 await node.stop();
 show(
   'logged',

@@ -32,7 +32,10 @@ const first = createEnsembleNode({
 await first.start();
 const session = await connect(`${host}:${secureClientPort}`, { tls, timeout: 40_000 });
 await session.createPath('/a/b', 'over TLS');
-show('untrusted', await connect(`${host}:${secureClientPort}`, { tls: {} }).catch((error: unknown) => error instanceof TlsError));
+show(
+  'untrusted',
+  await connect(`${host}:${secureClientPort}`, { tls: {} }).catch((error: unknown) => error instanceof TlsError),
+);
 await new Promise<void>((resolve) => {
   const socket: ByteSocket = nodeSockets({ connectTls: tls }).connect(host, secureClientPort, {
     opened() {
@@ -52,7 +55,12 @@ const threaded = { join, self: address(3), dataDir: 'data-3', thread: true };
 const third = await createEnsembleNode(threaded);
 await session.ready();
 await session.sync('/');
-show('joined', (await session.getConfig()).servers.length, second.tree.getData('/a/b')?.text(), third.tree.getData('/a/b')?.text());
+show(
+  'joined',
+  (await session.getConfig()).servers.length,
+  second.tree.getData('/a/b')?.text(),
+  third.tree.getData('/a/b')?.text(),
+);
 await third.stop();
 const again = await createEnsembleNode(threaded);
 const local = await again.openSession();
@@ -63,7 +71,10 @@ await again.leave();
 await session.ready();
 show(
   'observer',
-  (await session.reconfigure({ add: [{ id: 2, ...address(2), role: 'observer' }] })).servers.map(({ id, role }) => [id, role]),
+  (await session.reconfigure({ add: [{ id: 2, ...address(2), role: 'observer' }] })).servers.map(({ id, role }) => [
+    id,
+    role,
+  ]),
 );
 await first.ready();
 show('removed', (await first.reconfigure({ remove: [2] })).servers.length);
@@ -72,7 +83,13 @@ await Promise.all([first.stop(), second.stop()]);
 
 const servers = [4, 5].map((id) => ({ id, ...address(id) }));
 const secured = servers.map(({ id }) =>
-  createEnsembleNode({ id, servers, dataDir: `data-${id}`, quorumTls: tls, quorumSasl: { username: 'peer', password: 'secret' } }),
+  createEnsembleNode({
+    id,
+    servers,
+    dataDir: `data-${id}`,
+    quorumTls: tls,
+    quorumSasl: { username: 'peer', password: 'secret' },
+  }),
 );
 await Promise.all(secured.map((node) => node.start()));
 const leaving = await secured[0].openSession();

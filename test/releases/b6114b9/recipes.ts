@@ -39,7 +39,12 @@ import {
 const show = (title: string, ...values: unknown[]): void => console.log(title, JSON.stringify(values));
 
 const servers = [{ id: 1, host: 'memory', quorumPort: 1, electionPort: 2 }];
-const node = createEnsembleNode({ id: 1, servers, storage: memoryStorage(), transport: new MemoryNetwork(systemClock()).transport() });
+const node = createEnsembleNode({
+  id: 1,
+  servers,
+  storage: memoryStorage(),
+  transport: new MemoryNetwork(systemClock()).transport(),
+});
 await node.start();
 const session = await node.openSession();
 const kept = keepSession((signal) => node.openSession({ signal }));
@@ -61,7 +66,9 @@ await new ReadWriteLock(session, '/rw').read.run(async () =>
   show('rw', await shared.read.run(() => 'read'), await shared.write.tryAcquire()),
 );
 show('multi', await new MultiLock(session, ['/b', '/a']).run(({ tokens }) => [...tokens.keys()].sort()));
-await new Semaphore(session, '/leases', 1).run(async () => show('semaphore', await new Semaphore(kept, '/leases', 1).tryAcquire()));
+await new Semaphore(session, '/leases', 1).run(async () =>
+  show('semaphore', await new Semaphore(kept, '/leases', 1).tryAcquire()),
+);
 const election = new Election(kept, '/election', { label: 'me' });
 show('election', await election.lead(async () => (await election.candidates()).map(({ label }) => label)));
 
@@ -76,9 +83,18 @@ show(
 );
 await Promise.all([barrier.wait(), barrier.remove()]);
 const latch = new CountdownLatch(session, '/latch', 2);
-show('latch', await latch.countDown({ name: 'a' }), await latch.countDown({ name: 'a' }), await latch.countDown(), await latch.left());
+show(
+  'latch',
+  await latch.countDown({ name: 'a' }),
+  await latch.countDown({ name: 'a' }),
+  await latch.countDown(),
+  await latch.left(),
+);
 await latch.wait();
-show('double barrier', await Promise.all([session, kept].map((source, i) => new DoubleBarrier(source, '/step', 2).run(() => i))));
+show(
+  'double barrier',
+  await Promise.all([session, kept].map((source, i) => new DoubleBarrier(source, '/step', 2).run(() => i))),
+);
 
 const registration = new Registration(kept, '/hosts/a', 'idle');
 await registration.ready();
@@ -89,7 +105,14 @@ const membership = group.join('a', 'data');
 const [member] = await group.when((members) => members.length === 1);
 show('group', group instanceof LiveList, membership instanceof Membership, member.id, member.znode.text());
 const discovery = new ServiceDiscovery<number>(session, '/services');
-const offer = discovery.register({ name: 'mail', id: 'a', address: 'host', port: 25, payload: 7, uriSpec: 'smtp://{address}:{port}' });
+const offer = discovery.register({
+  name: 'mail',
+  id: 'a',
+  address: 'host',
+  port: 25,
+  payload: 7,
+  uriSpec: 'smtp://{address}:{port}',
+});
 const mail = discovery.instancesOf('mail');
 const [instance] = await mail.when((instances) => instances.length === 1);
 show(

@@ -5,7 +5,12 @@ import zookeeper from 'node-zookeeper-client';
 const LIMIT_MS = 20_000;
 const LONG_DATA = 256;
 
-const STATES = { SYNC_CONNECTED: 'SyncConnected', DISCONNECTED: 'Disconnected', EXPIRED: 'Expired', AUTH_FAILED: 'AuthFailed' };
+const STATES = {
+  SYNC_CONNECTED: 'SyncConnected',
+  DISCONNECTED: 'Disconnected',
+  EXPIRED: 'Expired',
+  AUTH_FAILED: 'AuthFailed',
+};
 const EVENTS = { 1: 'NodeCreated', 2: 'NodeDeleted', 3: 'NodeDataChanged', 4: 'NodeChildrenChanged' };
 
 /** One session: its client, the states it has gone through, the events of its watches between the replies. */
@@ -181,14 +186,16 @@ const verbs = {
       (c, done) => c.getChildren(path, s.watcher(label), done),
       (children, stat) => ({ children, stat: showStat(stat) }),
     ),
-  setData: (s, path, data, version) => s.call('setData', (c, done) => c.setData(path, dataOf(data), Number(version), done), withStat),
+  setData: (s, path, data, version) =>
+    s.call('setData', (c, done) => c.setData(path, dataOf(data), Number(version), done), withStat),
   getAcl: (s, path) =>
     s.call(
       'getAcl',
       (c, done) => c.getACL(path, done),
       (acl, stat) => ({ acl: showAcl(acl), stat: showStat(stat) }),
     ),
-  setAcl: (s, path, acl, version) => s.call('setAcl', (c, done) => c.setACL(path, aclOf(acl), Number(version), done), withStat),
+  setAcl: (s, path, acl, version) =>
+    s.call('setAcl', (c, done) => c.setACL(path, aclOf(acl), Number(version), done), withStat),
   multi: (s, ...parts) => multi(s, parts),
   addAuth: (s, scheme, credential) => {
     s.client.addAuthInfo(scheme, Buffer.from(credential));

@@ -20,7 +20,12 @@ class Session {
   wake = () => {};
 
   constructor(hosts, timeout, resumed) {
-    this.client = new ZooKeeper({ connect: hosts, timeout: Number(timeout), debug_level: ZooKeeper.ZOO_LOG_LEVEL_ERROR, ...resumed });
+    this.client = new ZooKeeper({
+      connect: hosts,
+      timeout: Number(timeout),
+      debug_level: ZooKeeper.ZOO_LOG_LEVEL_ERROR,
+      ...resumed,
+    });
     this.client.on('connect', () => this.tell('SyncConnected'));
     this.client.on('connecting', () => this.tell('Disconnected'));
     this.client.on('close', (_, code) => this.tell(CLOSED[code] ?? 'Closed'));
@@ -128,7 +133,8 @@ function create(session, path, data, acl, mode, ttl) {
   // The library makes no other ACLs.
   if (acl !== OPEN || !canHold(data)) return { unsupported: 'null or long data or other ACLs' };
   const show = (made) => ({ path: made });
-  if (ttl === undefined || ttl === '') return session.call('create', (c, done) => c.a_create(path, dataOf(data), Number(mode), done), show);
+  if (ttl === undefined || ttl === '')
+    return session.call('create', (c, done) => c.a_create(path, dataOf(data), Number(mode), done), show);
   return session.call('create', (c, done) => c.a_createTtl(path, dataOf(data), Number(mode), Number(ttl), done), show);
 }
 
@@ -146,15 +152,23 @@ const verbs = {
   delete: (s, path, version) => s.call('delete', (c, done) => c.a_delete_(path, Number(version), done), nothing),
   exists: (s, path, label) => read(s, 'exists', path, label, 'a_exists', 'aw_exists', withStat),
   getData: (s, path, label) =>
-    read(s, 'getData', path, label, 'a_get', 'aw_get', (stat, data) => ({ data: showData(data), stat: showStat(stat) })),
-  getChildren: (s, path, label) => read(s, 'getChildren', path, label, 'a_get_children', 'aw_get_children', (children) => ({ children })),
+    read(s, 'getData', path, label, 'a_get', 'aw_get', (stat, data) => ({
+      data: showData(data),
+      stat: showStat(stat),
+    })),
+  getChildren: (s, path, label) =>
+    read(s, 'getChildren', path, label, 'a_get_children', 'aw_get_children', (children) => ({ children })),
   getChildren2: (s, path, label) =>
-    read(s, 'getChildren2', path, label, 'a_get_children2', 'aw_get_children2', (children, stat) => ({ children, stat: showStat(stat) })),
+    read(s, 'getChildren2', path, label, 'a_get_children2', 'aw_get_children2', (children, stat) => ({
+      children,
+      stat: showStat(stat),
+    })),
   setData: (s, path, data, version) =>
     !canHold(data)
       ? { unsupported: 'null or long data' }
       : s.call('setData', (c, done) => c.a_set(path, dataOf(data), Number(version), done), withStat),
-  setAcl: (s, path, acl, version) => s.call('setAcl', (c, done) => c.a_set_acl(path, Number(version), aclOf(acl), done), nothing),
+  setAcl: (s, path, acl, version) =>
+    s.call('setAcl', (c, done) => c.a_set_acl(path, Number(version), aclOf(acl), done), nothing),
   sync: (s, path) => s.call('sync', (c, done) => c.a_sync(path, done), nothing),
   addAuth: (s, scheme, credential) => s.call('addAuth', (c, done) => c.add_auth(scheme, credential, done), nothing),
   await: (s, state) => s.until(state),
