@@ -51,11 +51,25 @@ export type TlsFault =
   | 'TLS_FAILED';
 
 /**
- * ZooKeeper's error names, and this library's own: `NODE_STOPPED` (stop() was called or the replica
- * failed), `OVERLOADED` (a limit on outstanding requests was reached; nothing was sent), `ABORTED`
- * (the caller's AbortSignal) and `BAD_OPTIONS` (an option out of rule).
+ * ZooKeeper's error names, and those of this library:
+ *
+ * - `NODE_STOPPED`: `stop()` was called, or the replica failed.
+ * - `OVERLOADED`: a limit on outstanding requests was reached. Nothing was sent.
+ * - `ABORTED`: the caller's AbortSignal aborted.
+ * - `BAD_OPTIONS`: an option is invalid.
+ * - `PORT_UNAVAILABLE`: a port could not be opened. `cause` is the system error.
+ * - `DIRECTORY_LOCKED`: another server has the data directory open.
+ * - `STORAGE_FAILED`: a disk operation failed. `cause` is the system error.
  */
-export type ErrorCode = keyof typeof NUMBER_OF_CODE | 'NODE_STOPPED' | 'OVERLOADED' | 'ABORTED' | 'BAD_OPTIONS';
+export type ErrorCode =
+  | keyof typeof NUMBER_OF_CODE
+  | 'NODE_STOPPED'
+  | 'OVERLOADED'
+  | 'ABORTED'
+  | 'BAD_OPTIONS'
+  | 'PORT_UNAVAILABLE'
+  | 'DIRECTORY_LOCKED'
+  | 'STORAGE_FAILED';
 
 const CODE_OF_NUMBER = new Map<number, ErrorCode>(
   Object.entries(NUMBER_OF_CODE).map(([code, n]) => [n, code as ErrorCode]),
