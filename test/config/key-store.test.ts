@@ -1,10 +1,12 @@
+import { execFileSync } from 'node:child_process';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
+import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { readKeyStore, readTrustStore } from '../../src/tls/key-store.ts';
 import { certificateBlocks } from '../../src/util/pem.ts';
-import { pkcs12 } from '../tls/certificates.ts';
+import { has } from '../prerequisites.ts';
 
 /* The stores are made by test/vectors/stores/make.sh. */
 
@@ -59,10 +61,20 @@ test.each(['server.p12', 'server.jks', 'trust.p12', 'trust.jks'])('%s that is cu
   }
 });
 
-const server = { key: '', cert: read('server.pem').toString() };
-const chain = certificateBlocks(server.cert);
+const server = read('server.pem').toString();
+const chain = certificateBlocks(server);
 
-test.each([
+/** The server's key and chain in a store that `openssl pkcs12` exports with these options. */
+function exported(password: string, options: string): Buffer {
+  const pem = fileURLToPath(new URL('../vectors/stores/server.pem', import.meta.url));
+  return execFileSync(
+    'openssl',
+    ['pkcs12', '-export', '-in', pem, '-passout', `pass:${password}`, ...options.split(' ')],
+    { stdio: 'pipe' },
+  );
+}
+
+test.runIf(has('openssl')).each([
   ['RC2 and 3DES', 'secret', '-legacy'],
   ['3DES alone', 'secret', '-legacy -descert'],
   ['AES-128 and SHA-384', 'secret', '-keypbe aes-128-cbc -certpbe aes-128-cbc -macalg sha384'],
@@ -70,8 +82,8 @@ test.each([
   ['an empty password', '', '-legacy'],
   ['a password outside ASCII', 'pässwört€', '-legacy -keypbe aes-256-cbc'],
 ])('a PKCS12 key store with %s', (_, password, options) => {
-  const { key, cert } = readKeyStore(pkcs12(server, password, ...options.split(' ')), password);
-  expect(createPrivateKey(key as string).equals(createPrivateKey(server.cert))).toBe(true);
+  const { key, cert } = readKeyStore(exported(password, options), password);
+  expect(createPrivateKey(key as string).equals(createPrivateKey(server))).toBe(true);
   expect(certificateBlocks(cert!)).toEqual(chain);
 });
 
@@ -86,11 +98,11 @@ test('a PKCS12 store may be followed by a newline', () => {
   expect(readTrustStore(Buffer.concat([read('trust.p12'), Buffer.from('\n')]), 'secret')).toEqual([authority]);
 });
 
-test.each([
+test.runIf(has('openssl')).each([
   ['-nocerts', /^it has no certificate for its private key/],
   ['-legacy -certpbe PBE-SHA1-RC4-128', /^it uses an unsupported algorithm .*openssl pkcs12 -export/],
 ])('a PKCS12 key store made with %s is refused with the reason', (options, reason) => {
-  expect(() => readKeyStore(pkcs12(server, 'secret', ...options.split(' ')), 'secret')).toThrow(reason);
+  expect(() => readKeyStore(exported('secret', options), 'secret')).toThrow(reason);
 });
 
 test.each<[string, (text: string) => Buffer]>([
@@ -101,15 +113,15 @@ test.each<[string, (text: string) => Buffer]>([
   ['indentation and blank lines', (text) => Buffer.from(text.replaceAll('\n', ' \n\n  '))],
   ['no newlines', (text) => Buffer.from(text.replaceAll('\n', ''))],
 ])('PEM with %s', (_, save) => {
-  expect(readTrustStore(save(server.cert), '')).toEqual(chain);
-  const encrypted = createPrivateKey(server.cert).export({
+  expect(readTrustStore(save(server), '')).toEqual(chain);
+  const encrypted = createPrivateKey(server).export({
     type: 'sec1',
     format: 'pem',
     cipher: 'aes-128-cbc',
     passphrase: 'secret',
   });
   // The headers of an encrypted key need lines of their own.
-  const text = save('\n').length === 0 ? server.cert : encrypted + chain.join('');
+  const text = save('\n').length === 0 ? server : encrypted + chain.join('');
   expect(certificateBlocks(readKeyStore(save(text), 'secret').cert!)).toEqual(chain);
 });
 

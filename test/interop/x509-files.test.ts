@@ -15,9 +15,9 @@ const folder = new PemFolder();
 afterAll(() => folder.remove());
 const authority = new Authority('authority');
 const certificates = {
-  alice: authority.sign({ subject: '/O=Smith, Jones \\+ Co/CN=alice' }),
+  alice: authority.sign({ subject: '/CN=alice/O=Smith, Jones + Co' }),
   bob: authority.sign({ subject: '/CN=bob' }),
-  admin: authority.sign({ subject: '/O=Example Org/CN=admin' }),
+  admin: authority.sign({ subject: '/CN=admin/O=Example Org' }),
 };
 
 /** What a call returns, or the code of its error. */

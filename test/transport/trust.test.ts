@@ -86,18 +86,16 @@ const other = issuing.sign({ subject: '/CN=leaf' });
 const expired = issuing.sign({ days: [-2, -1] });
 const early = issuing.sign({ days: [1, 2] });
 const forMail = issuing.sign({ use: 'emailProtection' });
-const forDocuments = issuing.sign({ extensions: ['keyUsage=nonRepudiation'] });
-const critical = issuing.sign({ extensions: ['1.2.3.4=critical,ASN1:NULL'] });
-const caAsLeaf = root.sign({ extensions: ['basicConstraints=CA:TRUE'] });
+const forDocuments = issuing.sign({ extensions: ['nonRepudiationOnly'] });
+const critical = issuing.sign({ extensions: ['unknownCritical'] });
+const caAsLeaf = root.sign({ extensions: ['ca'] });
 const expiredCa = root.intermediate('expired', { days: [-2, -1] });
 const mailCa = root.intermediate('mail', { use: 'emailProtection' });
-const constrainedCa = root.intermediate('constrained', { extensions: ['nameConstraints=permitted;DNS:example.org'] });
+const constrainedCa = root.intermediate('constrained', { extensions: ['exampleOrgOnly'] });
 const twins = [selfSigned('twin'), selfSigned('twin'), selfSigned('twin')];
 const twinCas = [new Authority('twin CA'), new Authority('twin CA'), new Authority('twin CA')];
-const constrainedTwin = new Authority(
-  selfSigned('twin CA', 'basicConstraints=CA:TRUE', 'nameConstraints=permitted;DNS:example.org'),
-);
-const WITHOUT_KEY_ID = { extensions: ['authorityKeyIdentifier=none'] };
+const constrainedTwin = new Authority(selfSigned('twin CA', 'ca', 'exampleOrgOnly'));
+const WITHOUT_KEY_ID = { authorityKeyId: false };
 const weak = { ...twinCas[1].sign({ ...WITHOUT_KEY_ID, hash: 'sha1' }), ciphers: 'DEFAULT@SECLEVEL=0' };
 const twinTrust = { ca: [twins[0].cert, twins[1].cert] };
 const twinCaTrust = { ca: [twinCas[0].cert, twinCas[1].cert, constrainedTwin.cert] };

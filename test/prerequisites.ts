@@ -1,0 +1,46 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { delimiter, join } from 'node:path';
+
+/*
+ * What some tests need apart from Node.js and npm. Such a test is declared with `test.runIf(has('openssl'))`. The run
+ * ends with a list of what was skipped (skip-reporter.ts), and CI fails if anything was.
+ */
+
+const findProgram = (name: string): string | undefined =>
+  (process.env.PATH ?? '')
+    .split(delimiter)
+    .flatMap((directory) => [join(directory, name), join(directory, `${name}.exe`)])
+    .find(existsSync);
+
+/** Debian's Chromium, or the browser that the variable CHROMIUM names. */
+export const findBrowser = (): string | undefined => process.env.CHROMIUM ?? findProgram('chromium');
+
+const hasSecondLoopback = await new Promise<boolean>((resolve) => {
+  const server = createServer().on('error', () => resolve(false));
+  server.listen(0, '127.0.0.2', () => server.close(() => resolve(true)));
+});
+
+const program = (name: string) => () => findProgram(name) !== undefined;
+
+const PREREQUISITES = {
+  bash: program('bash'),
+  git: program('git'),
+  mkfifo: program('mkfifo'),
+  openssl: program('openssl'),
+  tar: program('tar'),
+  chromium: () => findBrowser() !== undefined,
+  '/proc': () => existsSync('/proc/self/fd'),
+  '127.0.0.2': () => hasSecondLoopback,
+  'permission to create PID namespaces': () =>
+    spawnSync('unshare', ['--pid', '--fork', '--mount-proc', 'true']).status === 0,
+  'Node.js with OpenSSL 3.0': () => process.versions.openssl.startsWith('3.0.'),
+};
+
+type Prerequisite = keyof typeof PREREQUISITES;
+
+export const has = (...names: readonly Prerequisite[]): boolean => names.every((name) => PREREQUISITES[name]());
+
+export const missingPrerequisites = (): string[] =>
+  (Object.keys(PREREQUISITES) as Prerequisite[]).filter((name) => !has(name));
