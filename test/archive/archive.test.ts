@@ -14,6 +14,7 @@ import {
   type TreeReader,
   type ZnodeChange,
 } from '../../src/index.ts';
+import { has } from '../prerequisites.ts';
 import { DIRECTORIES, decodedLogs, unpack, writeFiles } from '../storage/datadirs.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'zab-archive-'));
@@ -98,11 +99,14 @@ describe('a directory that a server is writing', () => {
       snapCount: 40,
       snapRetainCount: Number.POSITIVE_INFINITY,
     });
-    node.on('error', (error) => expect.unreachable(String(error)));
     await node.start();
     await writeHistory(node, moments, changes);
   });
-  afterAll(() => node?.stop());
+  afterAll(async () => {
+    await node.stop();
+    // Rejects if the server has failed while its files were being read.
+    await node.closed;
+  });
 
   it('shows the tree as it was after each transaction', async () => {
     for (const { zxid, content } of moments) {
@@ -137,7 +141,13 @@ describe('a directory that a server is writing', () => {
     const signal = AbortSignal.abort();
     await expect(openAt(dataDir, { time: 0 }, { signal })).rejects.toMatchObject({ code: 'ABORTED' });
     await expect(history(dataDir, '/a', { signal }).next()).rejects.toMatchObject({ code: 'ABORTED' });
-    expect(readdirSync('/proc/self/fd').length).toBeLessThan(100);
+  });
+
+  it.runIf(has('/proc'))('closes its files when the loop is left', async () => {
+    const openFiles = () => readdirSync('/proc/self/fd').length;
+    const before = openFiles();
+    for (let i = 0; i < 20; i++) for await (const _ of history(dataDir, '/a')) break;
+    await expect.poll(openFiles).toBeLessThan(before + 10);
   });
 });
 

@@ -57,7 +57,7 @@ async function prepare(
   };
   await bringLedBy3(sim);
   // A reconfiguration leaves a configuration file.
-  await sim.node(INTACT).reconfigure({ members: sim.specs });
+  await sim.node(INTACT).reconfigure({ servers: sim.specs });
   await write(2);
   await level(sim, INTACT, VICTIM, LAGGING);
   await sim.stop(LAGGING);

@@ -147,6 +147,25 @@ test.each([1, 4, 6, 7, 8, 9])('the only participant gets other ports and goes on
   expect(names(sim, 2)).toEqual(['moved']);
 });
 
+// The limit that the wait in the test above avoids (docs/operations/membership.md).
+test('a removed server that was down while every member moved cannot find the ensemble unaided', async () => {
+  const { sim } = stage({ seed: 1, servers: 2, ensemble });
+  await sim.start();
+  const [only] = sim.specs;
+  await sim.run(sim.node(1).reconfigure({ servers: [only] }));
+  await level(sim, 1, 2);
+  sim.crash(2);
+  const members = await sim.run(sim.node(1).reconfigure({ add: [{ ...only, quorumPort: 2900, electionPort: 3900 }] }));
+  sim.restart(2);
+  await sim.advance(120_000);
+  expect([sim.node(1).role, sim.node(2).role]).toEqual(['leading', 'looking']);
+  sim.crash(2);
+  sim.guide(2, members);
+  sim.restart(2);
+  await finale(sim);
+  expect(sim.node(2).role).toBe('following');
+});
+
 test('a server that has missed a change finds the ensemble through one that had moved and was removed', async () => {
   const { sim } = stage({ seed: 10, ensemble });
   await bring(sim, 1, 2, 3);

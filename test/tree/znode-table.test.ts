@@ -88,7 +88,7 @@ describe('ZnodeTable', () => {
 it('keeps the Stat of a znode that has changed, and nothing of a deleted one', () => {
   const table = new ZnodeTable();
   const root = table.insert('', 0, null);
-  const stat = (slot: number) => statOf(table.words(slot), 0, 0);
+  const stat = (slot: number) => statOf(table.words(slot), 0, 0, 0);
   const slots = [1, 2, 3, 4].map((n) => {
     const slot = table.insert(`/n${n}`, root, null);
     table.setCreated(slot, makeZxid(1, n), 2 ** 40 + n, 0, n === 4 ? 7 : 0);

@@ -244,7 +244,7 @@ describe.each(['client-session.jsonl', 'edge-cversion-overflow.jsonl'])('%s', (f
 
 it('a client may change the ACL that it was sent', () => {
   const w = new JuteWriter();
-  writeAclAndStat(w, OPEN_ACL, statOf(new Int32Array(STAT_WORDS), 0, 0));
+  writeAclAndStat(w, OPEN_ACL, statOf(new Int32Array(STAT_WORDS), 0, 0, 0));
   const [first, second] = [0, 0].map(() => readAclAndStat(new JuteReader(w.copy())).acl as Acl[]);
   first[0] = Object.assign(first[0], { perms: Perms.READ });
   first.push({ perms: Perms.ALL, scheme: 'auth', id: '' });

@@ -100,7 +100,7 @@ test('each element is finished once, also that of a consumer that was killed', a
     const work = queue.run(({ value }) => own.push(value), { timeout: 1000 });
     await work.catch((error) => expect(error).toMatchObject({ code: 'OPERATION_TIMEOUT' }));
   };
-  while ([dying, ...workers].some(({ elements }) => elements.length === 0)) {
+  while (own.length === 0 || [dying, ...workers].some(({ elements }) => elements.length === 0)) {
     const next = [1, 2].map((n) => `${values.length + n}`);
     values.push(...next);
     await queue.putAll(next);
@@ -109,6 +109,7 @@ test('each element is finished once, also that of a consumer that was killed', a
   dying.child.kill('SIGKILL');
   while ((await queue.counts()).entries > 0) await tryOne();
   await Promise.all(workers.map((worker) => worker.finish()));
+  expect(own.length).toBeGreaterThan(0);
   const finished = [...own, ...workers.flatMap(({ elements }) => elements)];
   expect(finished.sort()).toEqual(values.sort());
   expect(finished).toContain(dying.elements[0]);
