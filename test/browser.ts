@@ -1,24 +1,10 @@
-import { existsSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
 import { type Browser, chromium } from 'playwright-core';
+import { findBrowser } from './prerequisites.ts';
 
-/** Debian's Chromium, or the one in CHROMIUM; undefined if there is none. */
-const executablePath =
-  process.env.CHROMIUM ??
-  (process.env.PATH ?? '')
-    .split(delimiter)
-    .map((folder) => join(folder, 'chromium'))
-    .find(existsSync);
-
-export const hasBrowser = executablePath !== undefined;
-
-/** For the names of tests that are skipped. */
-export const reason = hasBrowser ? '' : ' (skipped: there is no chromium on the PATH, and CHROMIUM names none)';
-
-/** Starts the browser, without its calls home. */
+/** Starts the browser, with its background network traffic disabled. */
 export const openBrowser = (): Promise<Browser> =>
   chromium.launch({
-    executablePath,
+    executablePath: findBrowser(),
     chromiumSandbox: process.getuid?.() !== 0,
     args: [
       '--disable-background-networking',

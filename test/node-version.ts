@@ -29,16 +29,8 @@ try {
   copyFileSync(fetched.toString().trim(), node);
   chmodSync(folder, 0o755);
   console.log(`Node ${execFileSync(node, ['--version'])}`);
-  const vitest = [
-    'node_modules/vitest/vitest.mjs',
-    'run',
-    '--config',
-    'test/vitest.config.ts',
-    '--exclude',
-    'test/package/**',
-  ];
-  const released = ['--exclude', 'test/releases/programs.test.ts'];
-  process.exitCode = spawnSync(node, [...vitest, ...released, ...files], { cwd: root, stdio: 'inherit' }).status ?? 1;
+  const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--config', 'test/vitest.config.ts', '--project=!package'];
+  process.exitCode = spawnSync(node, [...vitest, ...files], { cwd: root, stdio: 'inherit' }).status ?? 1;
 } finally {
   rmSync(folder, { recursive: true });
 }

@@ -1,8 +1,14 @@
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { configDefaults, defineConfig } from 'vitest/config';
+import { SkipReporter } from './skip-reporter.ts';
 
 const fromRoot = (path: string) => fileURLToPath(new URL(`../${path}`, import.meta.url));
+
+/** `npm run pack:check`: these need the built package. */
+const PACKAGE = ['test/package/*.test.ts', 'test/releases/programs.test.ts'];
+/** `npm run test:long`: long simulations, and tests that start processes, threads or a browser. */
+const LONG = ['{test,examples}/**/*.long.test.ts', 'test/{cli,corruption,ensemble,manual,thread}/*.test.ts'];
 
 export default defineConfig({
   root: fromRoot('.'),
@@ -13,14 +19,26 @@ export default defineConfig({
     ],
   },
   test: {
-    include: ['test/**/*.test.ts', 'examples/**/*.test.ts'],
-    exclude: [...configDefaults.exclude, 'test/interop/**'],
     // By default a machine with two cores gets one worker.
     maxWorkers: Math.max(2, availableParallelism() - 1),
-    // Patience with a busy machine; what a test waits for it mostly waits for by name, and less long
-    // (test/ensemble/client.ts).
+    // Generous, for busy machines. Most waits have a shorter timeout with a description (test/ensemble/client.ts).
     testTimeout: 150_000,
     hookTimeout: 150_000,
     expect: { poll: { timeout: 60_000 } },
+    reporters: ['default', new SkipReporter()],
+    projects: [
+      {
+        extends: true,
+        test: {
+          name: 'quick',
+          include: ['{test,examples}/**/*.test.ts'],
+          exclude: [...configDefaults.exclude, 'test/interop/**', ...LONG, ...PACKAGE],
+          // Loading the library again for each file would take as long as the tests. It has no module-level state.
+          isolate: false,
+        },
+      },
+      { extends: true, test: { name: 'long', include: LONG } },
+      { extends: true, test: { name: 'package', include: PACKAGE } },
+    ],
   },
 });

@@ -5,11 +5,12 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
 import { createEnsembleNode, digestId, type EnsembleNode, type Session } from '../../src/index.ts';
-import { hasBrowser, openBrowser } from '../browser.ts';
+import { openBrowser } from '../browser.ts';
+import { has } from '../prerequisites.ts';
 
 /* The page of the admin port where it may change something, in a real browser: `npm run build` makes it. */
 
-const test = it.skipIf(!hasBrowser);
+const test = it.runIf(has('chromium'));
 
 let folder: string;
 let node: EnsembleNode;
@@ -38,7 +39,7 @@ beforeAll(async () => {
     acl: [{ perms: 31, scheme: 'digest', id: digestId('ann:pass') }],
   });
   origin = `http://127.0.0.1:${port}/`;
-  if (!hasBrowser) return;
+  if (!has('chromium')) return;
   browser = await openBrowser();
   page = await browser.newPage({ viewport: { width: 1200, height: 900 } });
   page.on('pageerror', (error) => errors.push(error.message));

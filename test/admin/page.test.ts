@@ -5,7 +5,8 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
 import { connect, createEnsembleNode, digestId, type EnsembleNode, type Session } from '../../src/index.ts';
-import { hasBrowser, openBrowser, reason } from '../browser.ts';
+import { openBrowser } from '../browser.ts';
+import { has } from '../prerequisites.ts';
 import { startServer, stopServers } from './http.ts';
 
 /* The page of the admin port in a real browser. It is the built one: `npm run build`. */
@@ -19,7 +20,7 @@ let origin: string;
 const errors: string[] = [];
 
 beforeAll(async () => {
-  if (!hasBrowser) return;
+  if (!has('chromium')) return;
   folder = mkdtempSync(join(tmpdir(), 'zab-page-'));
   const free = await freePorts(10);
   const servers = [1, 2, 3].map((id) => ({
@@ -66,7 +67,7 @@ afterAll(async () => {
 
 const shows = (selector: string, text: string | RegExp) => page.locator(selector, { hasText: text }).first().waitFor();
 
-describe.skipIf(!hasBrowser)(`in a browser${reason}`, () => {
+describe.runIf(has('chromium'))('in a browser', () => {
   it('shows the ensemble, and that a member is down', async () => {
     await page.goto(origin);
     for (const role of ['leader', 'follower']) await shows('td', role);
@@ -134,7 +135,7 @@ describe.skipIf(!hasBrowser)(`in a browser${reason}`, () => {
   });
 });
 
-describe.skipIf(!hasBrowser)(`with credentials${reason}`, () => {
+describe.runIf(has('chromium'))('with credentials', () => {
   it('asks for a login where clients need one, and takes that of a SASL user', async () => {
     const { node, port } = await startServer({ saslUsers: { zoë: 'pass €' }, enforceAuthSchemes: ['sasl'] });
     await (await node.openSession()).create('/private', 'for zoë', { acl: [{ perms: 31, scheme: 'sasl', id: 'zoë' }] });

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
+import { has } from '../prerequisites.ts';
 
 /* The commands of docs/operations/security.md do what the page says, on ports that are free. */
 
@@ -59,18 +60,22 @@ async function run(command: string): Promise<string> {
   return output();
 }
 
-test('certificates, three servers and a client', async () => {
-  const [clients, quorum, election] = await freeTens(3);
-  const tens = { 228: clients, 288: quorum, 388: election };
-  // In one pass: a free port may contain the digits of another port of the page.
-  const [certificates, serve, connect] = commands.map((command) =>
-    command.replace(/228|288|388/g, (digits) => tens[digits]),
-  );
-  expect(commands).toHaveLength(3);
-  await run(certificates);
-  const started = start(`${serve}\nwait`);
-  servers = started.child;
-  await expect.poll(started.output, { timeout: 120_000, interval: 100 }).toMatch(/serving: leading/);
-  // npm may print warnings before it.
-  expect(await run(connect)).toMatch(/^\[zookeeper\]$/m);
-}, 240_000);
+test.runIf(has('bash', 'openssl'))(
+  'certificates, three servers and a client',
+  async () => {
+    const [clients, quorum, election] = await freeTens(3);
+    const tens = { 228: clients, 288: quorum, 388: election };
+    // In one pass: a free port may contain the digits of another port of the page.
+    const [certificates, serve, connect] = commands.map((command) =>
+      command.replace(/228|288|388/g, (digits) => tens[digits]),
+    );
+    expect(commands).toHaveLength(3);
+    await run(certificates);
+    const started = start(`${serve}\nwait`);
+    servers = started.child;
+    await expect.poll(started.output, { timeout: 120_000, interval: 100 }).toMatch(/serving: leading/);
+    // npm may print warnings before it.
+    expect(await run(connect)).toMatch(/^\[zookeeper\]$/m);
+  },
+  240_000,
+);

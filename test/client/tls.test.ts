@@ -14,6 +14,7 @@ import {
   type TlsClientOptions,
   type TlsServerOptions,
 } from '../../src/index.ts';
+import { has } from '../prerequisites.ts';
 import { Authority } from '../tls/certificates.ts';
 
 const authority = new Authority('authority');
@@ -171,30 +172,27 @@ it('nothing is sent to a server that is not trusted', async () => {
   server.close();
 });
 
-it.runIf(process.versions.openssl.startsWith('3.0.'))(
-  'a client offers no groups that make handshakes slow',
-  async () => {
-    const [port] = await freePorts(1);
-    const server = createTcpServer();
-    await new Promise<void>((resolve) => void server.listen(port, '127.0.0.1', resolve));
-    const hello = new Promise<Buffer>((resolve) => {
-      server.once('connection', (socket) =>
-        socket.once('data', (chunk) => {
-          socket.destroy();
-          resolve(chunk);
-        }),
-      );
+it.runIf(has('Node.js with OpenSSL 3.0'))('a client offers no groups that make handshakes slow', async () => {
+  const [port] = await freePorts(1);
+  const server = createTcpServer();
+  await new Promise<void>((resolve) => void server.listen(port, '127.0.0.1', resolve));
+  const hello = new Promise<Buffer>((resolve) => {
+    server.once('connection', (socket) =>
+      socket.once('data', (chunk) => {
+        socket.destroy();
+        resolve(chunk);
+      }),
+    );
+  });
+  await new Promise<void>((resolve) => {
+    nodeSockets({ connectTls: { ca } }).connect('127.0.0.1', port, {
+      opened() {},
+      data() {},
+      ended() {},
+      closed: () => resolve(),
     });
-    await new Promise<void>((resolve) => {
-      nodeSockets({ connectTls: { ca } }).connect('127.0.0.1', port, {
-        opened() {},
-        data() {},
-        ended() {},
-        closed: () => resolve(),
-      });
-    });
-    const [x25519AndP256, ffdhe2048And3072] = ['001d0017', '01000101'].map((hex) => Buffer.from(hex, 'hex'));
-    expect([(await hello).includes(x25519AndP256), (await hello).includes(ffdhe2048And3072)]).toEqual([true, false]);
-    server.close();
-  },
-);
+  });
+  const [x25519AndP256, ffdhe2048And3072] = ['001d0017', '01000101'].map((hex) => Buffer.from(hex, 'hex'));
+  expect([(await hello).includes(x25519AndP256), (await hello).includes(ffdhe2048And3072)]).toEqual([true, false]);
+  server.close();
+});

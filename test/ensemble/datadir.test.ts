@@ -15,6 +15,7 @@ import {
   systemClock,
   systemRandom,
 } from '../../src/index.ts';
+import { has } from '../prerequisites.ts';
 
 const vectors = fileURLToPath(new URL('../vectors/datadir/', import.meta.url));
 
@@ -78,14 +79,16 @@ const aclText = (acl: readonly Acl[], like: ExpectedNode['acl']): string[] =>
     return `${perms} ${scheme} ${hidden ? id.replace(/:.*/, ':x') : id}`;
   });
 
-it.each([
-  'quorum-leader',
-  'quorum-follower',
-  'standalone-default',
-  'standalone-nodigest',
-  'standalone-gz',
-  'standalone-snappy',
-])('hosts the data directory %s of an Apache ZooKeeper 3.8.0 with every Stat as its clients saw it', async (name) => {
+it
+  .runIf(has('tar'))
+  .each([
+    'quorum-leader',
+    'quorum-follower',
+    'standalone-default',
+    'standalone-nodigest',
+    'standalone-gz',
+    'standalone-snappy',
+  ])('hosts the data directory %s of an Apache ZooKeeper 3.8.0 with every Stat as its clients saw it', async (name) => {
   const opened = await openCapture(name);
   const { tree } = opened;
   const expected = JSON.parse(readFileSync(join(vectors, `${name}.expected-tree.json`), 'utf8')).tree as Record<

@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { loopbackServers } from '../../examples/support/ports.ts';
 import { createEnsembleNode, type EnsembleNode, fileStorage } from '../../src/index.ts';
+import { has } from '../prerequisites.ts';
 import { within } from './client.ts';
 
 /* What an application does to the process that it shares with its replica. */
@@ -36,7 +37,7 @@ test.each([
   expect(readdirSync(join(folder, 'log/version-2'))).toContain('log.100000001');
 });
 
-test.runIf(process.platform === 'linux')(
+test.runIf(has('mkfifo'))(
   'a replica in a thread writes logs and snapshots while the thread pool is blocked',
   async () => {
     const dataDir = join(folder, 'data');

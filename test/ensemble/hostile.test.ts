@@ -16,6 +16,7 @@ import type { SyncRequest, WriteRequest } from '../../src/model/records.ts';
 import { OPEN_ACL } from '../../src/tree/acl.ts';
 import { encodeRequestBody } from '../../src/wire/requests.ts';
 import { NON_VOTER } from '../../src/zab/messages.ts';
+import { has } from '../prerequisites.ts';
 import { Attacker, FakeObserver, frame, introduction, seeded } from './attacker.ts';
 import { eventually, type Writer } from './client.ts';
 import { DiskRig } from './disk-rig.ts';
@@ -56,7 +57,7 @@ async function unharmed(): Promise<void> {
 }
 
 /** Files and sockets of this process; where the system does not tell, none. */
-const openFiles = (): number => (process.platform === 'linux' ? readdirSync('/proc/self/fd').length : 0);
+const openFiles = (): number => (has('/proc') ? readdirSync('/proc/self/fd').length : 0);
 
 const reasons = (id: number): string =>
   rig.log

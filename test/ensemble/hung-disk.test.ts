@@ -7,6 +7,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { freePorts, loopbackServers } from '../../examples/support/ports.ts';
 import { connect, createEnsembleNode } from '../../src/index.ts';
 import { ServerProcess } from '../cli/server-process.ts';
+import { has } from '../prerequisites.ts';
 
 /* A write that really blocks a thread. The protocol's side is in test/scenarios/hung-disk.test.ts. */
 
@@ -37,7 +38,7 @@ function resume(): void {
   closeSync(fd);
 }
 
-test('the server logs a hung write and ends on SIGTERM', async () => {
+test.runIf(has('mkfifo'))('the server logs a hung write and ends on SIGTERM', async () => {
   const [clientPort] = await freePorts(1);
   const file = join(folder, 'zoo.cfg');
   await writeFile(
@@ -58,7 +59,7 @@ test('the server logs a hung write and ends on SIGTERM', async () => {
   expect(signal).toBe('SIGKILL');
 });
 
-test('a replica in a thread stops, and keeps the lock until its write has ended', async () => {
+test.runIf(has('mkfifo'))('a replica in a thread stops, and keeps the lock until its write has ended', async () => {
   const lines: string[] = [];
   const place = async () => ({
     id: 1,

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { nodeProcessMeter } from '../../src/host/process-meter.ts';
+import { has } from '../prerequisites.ts';
 
 it('tells how long the event loop was blocked, and nothing after it was stopped', async () => {
   const meter = nodeProcessMeter();
@@ -12,7 +13,7 @@ it('tells how long the event loop was blocked, and nothing after it was stopped'
   meter.stop();
 });
 
-it.runIf(process.platform === 'linux')('has the files and the memory of this process', () => {
+it.runIf(has('/proc'))('has the files and the memory of this process', () => {
   const meter = nodeProcessMeter();
   const values = new Map(
     [...meter.gauges(), ...meter.families()].map(({ name, values }) => [name, values[0][1] as number]),

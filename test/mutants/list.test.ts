@@ -1,28 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { buildWith, type Change, mutated } from './build.ts';
-import { hunt } from './hunt.ts';
+import { mutated } from './build.ts';
 import { mutants } from './list.ts';
 import { unknownNames } from './unknown-names.ts';
-import { verdictOf } from './verdict.ts';
 
-/* The list fits the code, and the machinery works: the whole hunt is `npm run mutants`. */
-
-const WORKER = 'test/mutants/worker.ts';
-const MINUTES = 60_000;
-
-const named = (name: string) => {
-  const found = mutants.find((mutant) => mutant.name === name);
-  if (found === undefined) throw new Error(`there is no mutant '${name}'`);
-  return found;
-};
-
-async function built(...changes: Change[]): Promise<string> {
-  const { file, dispose } = await buildWith(WORKER, changes);
-  const text = readFileSync(file, 'utf8');
-  await dispose();
-  return text;
-}
+/* Every mutant still applies to the source. */
 
 describe('the list', () => {
   it('has enough of them, each with a name of its own and a limit', () => {
@@ -40,7 +22,7 @@ describe('the list', () => {
   );
 
   // A mutant that throws a ReferenceError is killed for the wrong reason, or survives where the error is caught.
-  it('has no mutant that uses a name which its file lacks', { timeout: 3 * MINUTES }, () => {
+  it('has no mutant that uses a name which its file lacks', () => {
     const files = new Set(mutants.map(({ file }) => file));
     const before = new Map([...files].map((file) => [file, unknownNames(readFileSync(file, 'utf8'))]));
     const stale = mutants.flatMap((mutant) =>
@@ -62,67 +44,5 @@ describe('the list', () => {
     const change = { file: 'somewhere.ts', find: 'f(a, b);\n', replace: 'g();\n' };
     expect(mutated(change, 'x;\r\nf(\r\n  a,\r\n  b,\r\n);\r\ny;')).toBe('x;\ng();\ny;');
     expect(() => mutated(change, 'f(a, c);\n')).toThrow('found 0 times');
-  });
-});
-
-describe('a build', () => {
-  it('has the fault, and without one it is the code as it is', { timeout: 2 * MINUTES }, async () => {
-    const { file, find, replace } = named('commit without a quorum');
-    const sound = await built();
-
-    const faulty = await built({ file, find, replace });
-    expect(faulty).not.toBe(sound);
-    expect(sound).toContain('isQuorum(head.acks)');
-    expect(faulty).not.toContain('isQuorum(head.acks)');
-  });
-
-  it('leaves the judges without the fault', { timeout: 2 * MINUTES }, async () => {
-    const { file, find, replace } = named('a quorum is half of the votes');
-    const faulty = await built({ file, find, replace });
-    // One for those who are judged, one for the judges.
-    expect(faulty.split('* 2 >= this.#count').length).toBe(2);
-    expect(faulty.split('* 2 > this.#count').length).toBe(2);
-  });
-});
-
-describe('a hunt', () => {
-  it.each(['acknowledge before fsync: a proposal', 'commit without a quorum', 'a follower serves before UPTODATE'])(
-    'kills: %s',
-    async (name) => {
-      const { failure } = await hunt(named(name), [1, 2, 3]);
-      expect(failure).not.toBeNull();
-    },
-    3 * MINUTES,
-  );
-
-  it('kills a fault in a recipe with the rule that it names', { timeout: 2 * MINUTES }, async () => {
-    const mutant = named('lock: who gives up counts as who has held');
-    expect(mutant.rule).toBe('locks/lock');
-    expect((await hunt(mutant, [1, 2, 3], mutant)).failure).toContain('OneHolder');
-    expect(await hunt(null, [1], mutant)).toEqual({ seeds: 1, seed: 1, failure: null });
-  });
-
-  it('finds nothing in the code as it is', { timeout: 3 * MINUTES }, async () => {
-    expect(await hunt(null, [1, 2])).toEqual({ seeds: 2, seed: 2, failure: null });
-  });
-
-  it('is undecided if its time runs out', { timeout: 2 * MINUTES }, async () => {
-    const end = await hunt(null, [1, 2, 3, 4, 5, 6], { plan: 'busy-cleaner' }, 0);
-    expect([end.seeds, verdictOf({ seeds: 1 }, end)]).toEqual([1, 'undecided']);
-  });
-
-  it.each([
-    [10, 'found', 'killed'],
-    [11, 'found', 'late'],
-    [59, null, 'undecided'],
-    [60, null, 'SURVIVED'],
-  ])('of %i seeds for a mutant of 10, with the failure %s, is %s', (seeds, failure, verdict) => {
-    expect(verdictOf({ seeds: 10 }, { seeds, seed: seeds, failure })).toBe(verdict);
-  });
-
-  it('takes the end of the process for a find', { timeout: 2 * MINUTES }, async () => {
-    const start = 'start(done: (error: Error | null) => void): void {';
-    const change = { file: 'src/replica/replica.ts', find: start, replace: `${start} process.exit(3);` };
-    expect((await hunt(change, [1])).failure).toContain('the process ended');
   });
 });

@@ -14,6 +14,7 @@ import {
   type Session,
   type TlsClientOptions,
 } from '../../src/index.ts';
+import { has } from '../prerequisites.ts';
 import { Authority } from '../tls/certificates.ts';
 
 /* What goes wrong in TLS handshakes has a line in the log and no effect on other clients. */
@@ -104,16 +105,19 @@ test.each<[what: string, certificate: TlsClientOptions, reason: string]>([
   await othersNoticeNothing();
 });
 
-test.each(['-tls1_2', '-tls1_3'])('a busy server tells a client why it is refused, %s', async (version) => {
-  // The client's answer is there before the event loop has finished the turn of the server's own.
-  const work = setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20), 1);
-  try {
-    const client = spawn('openssl', ['s_client', '-connect', `127.0.0.1:${port}`, '-quiet', version]);
-    expect(await text(client.stderr)).toMatch(/alert (certificate required|handshake failure)/);
-  } finally {
-    clearInterval(work);
-  }
-});
+test.runIf(has('openssl')).each(['-tls1_2', '-tls1_3'])(
+  'a busy server tells a client why it is refused, %s',
+  async (version) => {
+    // The client's answer is there before the event loop has finished the turn of the server's own.
+    const work = setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20), 1);
+    try {
+      const client = spawn('openssl', ['s_client', '-connect', `127.0.0.1:${port}`, '-quiet', version]);
+      expect(await text(client.stderr)).toMatch(/alert (certificate required|handshake failure)/);
+    } finally {
+      clearInterval(work);
+    }
+  },
+);
 
 test('renegotiation is refused', async () => {
   const socket = connectTls({ port, host: '127.0.0.1', ca, ...good, maxVersion: 'TLSv1.2' });

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
+import { has } from '../prerequisites.ts';
 import { makeRelease } from './make.ts';
 import { type Expected, FROM_OPTIONS, serverWith, treeOf } from './release.ts';
 
@@ -42,9 +43,9 @@ async function openWhole(file: string): Promise<void> {
   }
 }
 
-it.each(releases)('%s opens whole, and goes on', (name) => openWhole(join(HERE, name)));
+it.runIf(has('tar')).each(releases)('%s opens whole, and goes on', (name) => openWhole(join(HERE, name)));
 
-it('there is the first release, and this version can be packed like it', async () => {
+it.runIf(has('tar'))('there is the first release, and this version can be packed like it', async () => {
   expect(releases).toContain(`12646c3${PACKED}`);
   const folder = mkdtempSync(join(tmpdir(), 'zab-release-'));
   try {

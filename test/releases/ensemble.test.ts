@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createEnsembleNode, MemoryNetwork, restore, systemClock } from '../../src/index.ts';
+import { has } from '../prerequisites.ts';
 import { ENSEMBLE_FILE, type ExpectedEnsemble, packEnsemble } from './ensemble.ts';
 import { readRecipes } from './recipes.ts';
 import { serverWith, treeOf } from './release.ts';
@@ -39,7 +40,7 @@ const RECIPES = {
   startedBesideOld: [],
 };
 
-describe.each([...releases, THIS_VERSION])('the ensemble of %s', (release) => {
+describe.runIf(has('tar')).each([...releases, THIS_VERSION])('the ensemble of %s', (release) => {
   const folder = mkdtempSync(join(tmpdir(), 'zab-release-'));
   const at = (name: string): string => join(folder, name);
   let expected: ExpectedEnsemble;

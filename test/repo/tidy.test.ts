@@ -1,8 +1,5 @@
-import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { listFiles, readText } from './files.ts';
 import type { Rule } from './rules.ts';
 import * as rules from './rules.ts';
 
@@ -11,19 +8,7 @@ import * as rules from './rules.ts';
  * made-up repository with one bad file, where it must find just that: a rule that cannot fail protects nothing.
  */
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
-
-/** Tracked files and new ones that git does not ignore. */
-function readRepository(): Map<string, string> {
-  const listed = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
-    cwd: root,
-    encoding: 'utf8',
-  });
-  const paths = listed.split('\0').filter((path) => path !== '' && existsSync(join(root, path)));
-  return new Map(paths.map((path) => [path, readFileSync(join(root, path), 'utf8')]));
-}
-
-const repository = readRepository();
+const repository = new Map(listFiles().map((path) => [path, readText(path)]));
 
 const good: Record<string, string> = {
   'package.json': '{ "dependencies": { "long": "^5.0.0" } }',

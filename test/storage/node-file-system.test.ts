@@ -9,6 +9,7 @@ import { nodeFileSystem, threadedFileSystem } from '../../src/host/disk/file-sys
 import type { OpenFile } from '../../src/seams/file-system.ts';
 import { systemClock } from '../../src/seams/system-clock.ts';
 import { Disk } from '../../src/storage/disk.ts';
+import { has } from '../prerequisites.ts';
 
 let folder: string;
 const synced: string[] = [];
@@ -18,7 +19,7 @@ beforeEach(async () => {
   synced.length = 0;
   const { fsync } = fs;
   vi.spyOn(fs, 'fsync').mockImplementation((fd, done) => {
-    synced.push(relative(folder, fs.readlinkSync(`/proc/self/fd/${fd}`)));
+    if (has('/proc')) synced.push(relative(folder, fs.readlinkSync(`/proc/self/fd/${fd}`)));
     fsync(fd, done);
   });
   syncBuiltinESMExports();
@@ -61,7 +62,7 @@ it('takes undefined for a success, which is what Deno calls back with', async ()
   expect(await mkdir(join(folder, 'c/d'))).toBeNull();
 });
 
-it.runIf(process.platform === 'linux')('makes folders durable, each in the one above it', async () => {
+it.runIf(has('/proc'))('makes folders durable, each in the one above it', async () => {
   expect(await mkdir(join(folder, 'a'))).toBeNull();
   expect(synced).toEqual(['']);
   expect(await mkdir(relative(process.cwd(), join(folder, 'a/b/c/d')))).toBeNull();
@@ -72,20 +73,17 @@ it.runIf(process.platform === 'linux')('makes folders durable, each in the one a
   expect(await mkdir(join(folder, 'file/x'))).toMatchObject({ code: 'ENOTDIR' });
 });
 
-it.runIf(process.platform === 'linux')(
-  'syncs new directories at the second attempt if the first had no file descriptor',
-  async () => {
-    const files = nodeFileSystem();
-    const make = (): Promise<unknown> => new Promise((resolve) => files.mkdir(join(folder, 'a/b'), resolve));
-    const refuse = (...args: unknown[]): void =>
-      void setImmediate(args.at(-1) as () => void, ...([{ code: 'EMFILE' }] as unknown as []));
-    vi.spyOn(fs, 'open').mockImplementationOnce(refuse);
-    syncBuiltinESMExports();
-    expect(await make()).toMatchObject({ code: 'EMFILE' });
-    expect(await make()).toBeNull();
-    expect(synced).toEqual(['a', '']);
-  },
-);
+it.runIf(has('/proc'))('syncs new directories at the second attempt if the first had no file descriptor', async () => {
+  const files = nodeFileSystem();
+  const make = (): Promise<unknown> => new Promise((resolve) => files.mkdir(join(folder, 'a/b'), resolve));
+  const refuse = (...args: unknown[]): void =>
+    void setImmediate(args.at(-1) as () => void, ...([{ code: 'EMFILE' }] as unknown as []));
+  vi.spyOn(fs, 'open').mockImplementationOnce(refuse);
+  syncBuiltinESMExports();
+  expect(await make()).toMatchObject({ code: 'EMFILE' });
+  expect(await make()).toBeNull();
+  expect(synced).toEqual(['a', '']);
+});
 
 it('turns the event loop between the replies of an I/O thread', async () => {
   const path = join(folder, 'file');

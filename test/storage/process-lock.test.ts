@@ -1,4 +1,4 @@
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,6 +8,7 @@ import { Worker } from 'node:worker_threads';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type LockTimes, takeLock } from '../../src/host/disk/process-lock.ts';
 import type { FileDone, LockNotes } from '../../src/seams/file-system.ts';
+import { has } from '../prerequisites.ts';
 
 const HOLDER = fileURLToPath(new URL('lock-holder.ts', import.meta.url));
 
@@ -60,16 +61,7 @@ async function hold(inContainer: boolean): Promise<{ child: ChildProcess; says: 
   return { child, says: String(text).trim() };
 }
 
-const canUnshare = ((): boolean => {
-  try {
-    execFileSync('unshare', ['--pid', '--fork', '--mount-proc', 'true'], { stdio: 'ignore' });
-    return true;
-  } catch {
-    return false;
-  }
-})();
-
-describe.runIf(canUnshare)('between containers that share a volume', () => {
+describe.runIf(has('permission to create PID namespaces'))('between containers that share a volume', () => {
   it('the lock goes to one, and after kill -9 to the next at once', async () => {
     const first = await hold(true);
     expect(first.says).toBe('holds');
@@ -85,7 +77,7 @@ describe.runIf(canUnshare)('between containers that share a volume', () => {
   });
 });
 
-describe.runIf(process.platform === 'linux')('a holder with another boot id', () => {
+describe.runIf(has('/proc'))('a holder with another boot id', () => {
   it('keeps the lock while it lives, and loses it when it is dead', async () => {
     const { child } = await hold(false);
     const name = readdirSync(folder).find((file) => !file.endsWith('.socket')) as string;

@@ -6,7 +6,8 @@ import { afterAll, beforeAll, describe, expect, it, test, vi } from 'vitest';
 import { explore, playerOf, type RunOptions, runSeed } from 'zab-ensemble/testing';
 import { playerPage } from '../../src/testing/player/page.ts';
 import type { Recording, StoryLine } from '../../src/testing/player/recording.ts';
-import { hasBrowser, openBrowser, reason } from '../browser.ts';
+import { openBrowser } from '../browser.ts';
+import { has } from '../prerequisites.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
@@ -63,7 +64,7 @@ let browser: Browser;
 let failed: string;
 beforeAll(async () => {
   failed = await playerOf(await runSeed(1, cutOff), cutOff);
-  if (!hasBrowser) return;
+  if (!has('chromium')) return;
   browser = await openBrowser();
 });
 afterAll(() => browser?.close());
@@ -82,7 +83,7 @@ async function opened(
   return { page, troubles };
 }
 
-describe.skipIf(!hasBrowser)(`in a browser${reason}`, () => {
+describe.runIf(has('chromium'))('in a browser', () => {
   it('leads through a run with the keyboard', async () => {
     const { page, troubles } = await opened(failed);
     const run = recordingIn(failed);
@@ -139,7 +140,7 @@ describe.skipIf(!hasBrowser)(`in a browser${reason}`, () => {
   });
 });
 
-describe.skipIf(!hasBrowser)(`in a browser, a long run${reason}`, () => {
+describe.runIf(has('chromium'))('in a browser, a long run', () => {
   it('takes 100,000 events', async () => {
     const count = 100_000;
     const story = Array.from(

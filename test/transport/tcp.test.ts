@@ -10,6 +10,7 @@ import { JuteWriter } from '../../src/wire/jute.ts';
 import { encodeQuorumMessage } from '../../src/wire/quorum.ts';
 import { LogEntry } from '../../src/zab/entry.ts';
 import { type ElectionMessage, Packet, type QuorumMessage } from '../../src/zab/messages.ts';
+import { has } from '../prerequisites.ts';
 import { concat, frames, fromHex, toHex } from '../wire/vectors.ts';
 import { addresses, clock, countingClock, start, until } from './rig.ts';
 
@@ -408,30 +409,34 @@ describe('name resolution', () => {
     await until(() => one.elections.length > 0);
   });
 
-  it('a resolver that hangs is asked once, and the last known addresses are tried in turn', async () => {
-    const servers = await addresses([1, 2]);
-    let hung: number | null = null;
-    const found = [
-      { address: '127.0.0.3', family: 4 },
-      { address: '127.0.0.1', family: 4 },
-    ];
-    const lookup: LookupFunction = (_host, _options, callback) => void (hung === null ? callback(null, found) : hung++);
-    const one = await run(servers[0], servers);
-    const { lines, logger } = logOf();
-    const two = await run(servers[1], [{ ...servers[0], host: 'one.invalid' }, servers[1]], { lookup }, { logger });
-    await new Promise(setImmediate);
-    hung = 0;
-    const first = two.dial(1);
-    await until(() => first.ends.length === 1);
-    two.dial(1).link.send(ack(1));
-    await until(() => one.accepted[0]?.got.length === 1);
-    expect(hung).toBe(1);
-    expect(lines[0]).toMatch(
-      /^warn Cannot resolve one.invalid; using its last known address 127.0.0.3: no answer in time/,
-    );
-    // The transport closes while this one waits for its address.
-    two.dial(1);
-  });
+  it.runIf(has('127.0.0.2'))(
+    'a resolver that hangs is asked once, and the last known addresses are tried in turn',
+    async () => {
+      const servers = await addresses([1, 2]);
+      let hung: number | null = null;
+      const found = [
+        { address: '127.0.0.2', family: 4 },
+        { address: '127.0.0.1', family: 4 },
+      ];
+      const lookup: LookupFunction = (_host, _options, callback) =>
+        void (hung === null ? callback(null, found) : hung++);
+      const one = await run(servers[0], servers);
+      const { lines, logger } = logOf();
+      const two = await run(servers[1], [{ ...servers[0], host: 'one.invalid' }, servers[1]], { lookup }, { logger });
+      await new Promise(setImmediate);
+      hung = 0;
+      const first = two.dial(1);
+      await until(() => first.ends.length === 1);
+      two.dial(1).link.send(ack(1));
+      await until(() => one.accepted[0]?.got.length === 1);
+      expect(hung).toBe(1);
+      expect(lines[0]).toMatch(
+        /^warn Cannot resolve one.invalid; using its last known address 127.0.0.2: no answer in time/,
+      );
+      // The transport closes while this one waits for its address.
+      two.dial(1);
+    },
+  );
 
   it('an own name that stays unknown is an error of open', async () => {
     const [server] = await addresses([1]);
@@ -581,7 +586,7 @@ describe('the log of an operator', () => {
 });
 
 describe('servers whose addresses change', () => {
-  it('are found at their new ones', async () => {
+  it.runIf(has('127.0.0.2'))('are found at their new ones', async () => {
     const servers = await addresses([1, 2]);
     let address = '127.0.0.1';
     const lookup = leadingTo(() => address);
