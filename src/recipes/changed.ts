@@ -6,8 +6,8 @@ import { abortable, endOf, onEnd } from './waits.ts';
 export type EventType = WatchEvent['type'];
 
 /**
- * Tells whether some znodes have changed since the last call. Its watches are persistent, so no
- * list and no data has to be read to watch again. Disposing of it ends them.
+ * Detects whether any of several znodes changed since the last call. It uses persistent watches, so nothing has to be
+ * read to set them again. Disposing of it removes the watches.
  */
 export class Changed implements Disposable {
   readonly #session: Session;
@@ -18,7 +18,7 @@ export class Changed implements Disposable {
   constructor(session: Session, paths: readonly string[], types: readonly EventType[]) {
     this.#session = session;
     const listener = ({ type }: WatchEvent): void => {
-      // An overflow may stand for any event.
+      // An overflow can hide any event.
       if (type !== 'overflow' && !types.includes(type)) return;
       this.#hasChanged = true;
       this.#tell?.();
@@ -27,7 +27,7 @@ export class Changed implements Disposable {
   }
 
   /**
-   * Resolves when there was a change since the last call, or since the watches began. Rejects with
+   * Resolves when a change has occurred since the last call, or since the watches were set. Rejects with
    * SESSION_EXPIRED when the session ends.
    */
   async next(signal?: AbortSignal): Promise<void> {

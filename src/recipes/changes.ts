@@ -11,9 +11,8 @@ interface Waiter<T> {
 }
 
 /**
- * The state of one znode as a session knows it, kept current by a one-shot watch. All waits for a
- * change of the znode share the watch. So waits that are given up repeatedly leave one watch
- * behind, not one each.
+ * A session's cached state of one znode, kept current by a one-shot watch. All waits for that znode share the watch, so
+ * repeatedly cancelled waits leak at most one.
  */
 class Known<T> {
   readonly #waiting = new Set<Waiter<T>>();
@@ -22,7 +21,7 @@ class Known<T> {
   readonly #forget: () => void;
   /** The state after the last read or event; undefined during a read. */
   #value: T | null | undefined;
-  /** Counts the updates, so that the answer to an older read is ignored. */
+  /** Counts updates, so that the reply to an outdated read is ignored. */
   #round = 0;
 
   constructor(session: Session, read: (watch: Watcher) => Promise<T>, forget: () => void) {
@@ -53,7 +52,7 @@ class Known<T> {
     return this.#value;
   }
 
-  /** The znode does not exist. There is no watch on it then. */
+  /** Records that the znode does not exist. It then has no watch. */
   isGone(): void {
     this.#learn(null);
   }
@@ -123,22 +122,22 @@ export async function gone(session: Session, path: string, signal?: AbortSignal)
   await znodeWhen(session, path, (znode) => znode === null, signal);
 }
 
-/** A znode that the session watches, as it was last read. Undefined if it is not known to exist. */
+/** The last read state of a znode that the session watches. Undefined if it is not known to exist. */
 export function watchedZnode(session: Session, path: string): ZnodeData | undefined {
   return knowledge.get(session)?.data.get(path)?.value ?? undefined;
 }
 
 /**
- * Ends the waits of {@link gone} in this session before the znode is deleted. For a recipe that is
- * about to delete it, and whose other tasks may go on at once.
+ * Resolves this session's {@link whenDeleted} waits early. For a recipe that is about to delete the znode and whose
+ * other tasks can continue immediately.
  */
 export function isGoing(session: Session, path: string): void {
   knowledge.get(session)?.data.get(path)?.isGone();
 }
 
 /**
- * Resolves to a znode as soon as `accept` returns true for it; null stands for a missing znode.
- * Otherwise like {@link gone}.
+ * Resolves to a znode as soon as `accept` returns true for it; null stands for a missing znode. Rejects with
+ * SESSION_EXPIRED when the session ends.
  */
 export function znodeWhen(
   session: Session,

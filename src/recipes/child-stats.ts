@@ -3,10 +3,10 @@ import type { Stat } from '../model/records.ts';
 import { inFolder } from './own-znode.ts';
 import { steadily } from './waits.ts';
 
-/** The most reads that one search has in flight. */
+/** The maximum number of reads that one search has in flight. */
 const MAX_BATCH = 256;
 
-/** Whether a znode belongs to a session. A directory never does, and servers show no owner for a container. */
+/** Whether a znode belongs to a session. Servers report no owner for a container. */
 export const isEphemeral = (stat: Stat | null): boolean => stat !== null && !stat.ephemeralOwner.isZero();
 
 /**

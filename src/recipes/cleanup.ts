@@ -5,18 +5,16 @@ import { internalsOf } from '../session/internals.ts';
 import { abortable, clockOf, onState } from './waits.ts';
 
 /*
- * Giving something up takes a write, and without a quorum there is none. A shutdown must finish all
- * the same. So the caller waits for a limited time, and the cleanup continues in the background: it
- * ends when the ensemble is back, or with the session.
+ * Releasing something takes a write, which needs a quorum, but a shutdown must finish without one. So the caller waits
+ * for a bounded time and the cleanup continues in the background, until the ensemble is back or the session ends.
  */
 
 /** How long a caller whose signal is aborted still waits for its cleanup, ms. */
 const AFTER_ABORT = 1000;
 
 /**
- * Settles as `cleanup` does. Resolves without it when the session has been suspended for as long as
- * its timeout: an ensemble that works has expired the session by then. Once `stop` is aborted, a
- * second of suspension is enough.
+ * Settles as `cleanup` does, or resolves once the session has been suspended for its whole timeout: a healthy ensemble
+ * has expired it by then. After `stop` is aborted, one second of suspension is enough.
  */
 export function awaitCleanup(session: Session, cleanup: Promise<unknown>, stop?: AbortSignal): Promise<void> {
   return abortable<void>(undefined, (resolve, reject) => {
@@ -46,7 +44,7 @@ export function awaitCleanup(session: Session, cleanup: Promise<unknown>, stop?:
   });
 }
 
-/** Settles as `cleanup` does. Resolves without it one second after `signal` is aborted. */
+/** Settles as `cleanup` does, or resolves one second after `signal` is aborted. */
 export function awaitCleanupBriefly(
   clock: Clock,
   signal: AbortSignal | undefined,

@@ -5,7 +5,7 @@ import { ZabError } from '../model/errors.ts';
 import { inFolder, split } from './own-znode.ts';
 import { steadily } from './waits.ts';
 
-/** Calls `write`, which creates a child of `folder`, and again after making the folder if that is missing. */
+/** Calls `write`, which creates a child of `parent`. If the parent is missing, creates it and retries. */
 export async function inMadeFolder<T>(
   session: Session,
   folder: string,
@@ -25,8 +25,8 @@ export async function inMadeFolder<T>(
 }
 
 /**
- * Makes a folder and those above it, unless it is there. `data` is for a new one. By default that is
- * empty and not null, because kazoo's semaphore fails at a folder whose data is null.
+ * Creates a parent znode and its ancestors unless it exists. `data` defaults to empty rather than null, because kazoo's
+ * semaphore fails on a parent whose data is null.
  */
 export async function makeFolder(
   session: Session,
@@ -41,13 +41,15 @@ export async function makeFolder(
   }
 }
 
-/** The child that keeps a container. Curator sorts it behind all entries of a lock, so it blocks nobody. */
+/**
+ * A child that prevents the removal of a container. Curator sorts it after all lock entries, so it blocks no client.
+ */
 const ANCHOR = 'persistent';
 
-/** Keeps a container for good as soon as somebody stores data in it, which would otherwise go with it. */
+/** Makes a container permanent as soon as a client stores data in it. The data would otherwise be deleted with it. */
 function keepWhenWritten(session: Session, path: string): void {
   let isKept = false;
-  // An event alone proves nothing: after a lost connection, a container that was created again counts as changed.
+  // An event alone proves nothing: after a reconnect, a recreated container is reported as changed.
   const watch = ({ type }: WatchEvent): void => {
     if (type !== 'deleted' && !isKept) check().catch(() => {});
   };
@@ -62,15 +64,15 @@ function keepWhenWritten(session: Session, path: string): void {
 }
 
 /**
- * Calls `write`, which creates a child of `folder`, until the directories exist. `write` must put the
- * operations that it gets at the start of its transaction. They create the missing directories as
- * containers, which the leader removes when they are empty.
+ * Calls `write`, which creates a child of `parent`, until the parents exist. `write` must put the operations that it
+ * receives at the start of its transaction. They create the missing parents as containers, which the leader removes
+ * when they are empty.
  *
- * One transaction matters twice: the leader cannot remove a container before the child is there, and
- * a client that dies leaves no container that never had a child, which would stay for ever.
+ * A single transaction is needed for two reasons: the leader cannot remove a container before the child exists, and a
+ * crashed client cannot leave a container that never had a child, which would never be removed.
  *
- * `mayHave` is `'data'` if `folder` can be kept for its data like its parents. That takes a child, so
- * it is not for a directory whose children are counted.
+ * With `mayHave: 'data'`, `parent` itself becomes permanent when it is given data, like its ancestors. That adds a
+ * child, so it is unsuitable where children are counted.
  */
 export async function inContainers<T>(
   session: Session,
@@ -83,7 +85,7 @@ export async function inContainers<T>(
   const missing: string[] = [];
   for (;;) {
     try {
-      // Not null, because kazoo's semaphore fails at a directory whose data is null.
+      // Not null, because kazoo's semaphore fails on a parent whose data is null.
       const result = await write(
         missing.map((path): MultiOperation => ({ type: 'create', path, data: path === folder ? '' : null, mode })),
       );

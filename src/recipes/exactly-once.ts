@@ -9,15 +9,15 @@ import { confirming } from './lease.ts';
 import { type Mark, type MarkPlace, Marks } from './marks.ts';
 import { connected, steadily, unlessGivenUp } from './waits.ts';
 
-/** The folder of the marks as a read has shown it. */
+/** Identifies the parent of the markers at the time of a read. */
 export type Incarnation = Pick<Stat, 'czxid' | 'pzxid'>;
 
 const LAST_VERSION = 2 ** 31 - 1;
 
 /**
- * Carries out transactions of a session exactly once each, although their answers may be lost. Each
- * one also sets the data of a mark, at the version that the mark must have. When the answer is lost
- * the same transaction is sent again: it is refused at the mark if the first one was carried out.
+ * Executes a session's transactions exactly once, even if replies are lost. Each transaction also updates a marker
+ * znode at its expected version. After a lost reply the same transaction is sent again, and fails on the marker if the
+ * first attempt was applied.
  */
 export class ExactlyOnce {
   readonly #session: Session;
@@ -30,18 +30,16 @@ export class ExactlyOnce {
     this.#place = place;
   }
 
-  /**
-   * The marks of a session are ephemeral znodes in `folder`. If it is missing it is made, with `data`.
-   */
+  /** A session's markers are ephemeral children of `parent`, which is created with `data` if it is missing. */
   static of(session: Session, folder: string, clock: Clock, data: DataInput = ''): ExactlyOnce {
     return new ExactlyOnce(session, { folder, data, clock });
   }
 
   /**
-   * Resolves when the transaction has been carried out: to its results, or to null if they were lost.
-   * Rejects as `Session.multi` does. The outcome is `unknown` only if, after an answer was lost,
-   * `signal` was aborted, the session has ended or the mark was deleted. With `only`, it rejects with
-   * BAD_VERSION if the folder was deleted and created again since then, which versions do not show.
+   * Resolves when the transaction has been applied: to its results, or to null if they were lost. Rejects like
+   * `Session.multi`. The outcome is `unknown` only if a reply was lost and then `signal` was aborted, the session ended
+   * or the marker was deleted. With `only`, rejects with BAD_VERSION if the parent has since been deleted and
+   * recreated, which versions cannot detect.
    */
   async multi(
     operations: readonly MultiOperation[],
@@ -51,7 +49,7 @@ export class ExactlyOnce {
     for (;;) {
       const mark = await this.#marks.take(this.#place, signal);
       try {
-        // A mark that was there at the read goes with its folder, and so refuses the transaction.
+        // A marker that existed at the read is deleted with its parent, which makes the transaction fail.
         if (only !== undefined && compareZxid(mark.czxid, only.pzxid) > 0) await this.#demand(only, signal);
         const results = await this.#carryOut(mark, operations, signal);
         if (++mark.version === LAST_VERSION) this.#marks.discard(mark);
@@ -71,7 +69,12 @@ export class ExactlyOnce {
     const { folder } = this.#place;
     const stat = await steadily(this.#session, signal, () => this.#session.exists(folder, { signal }));
     if (!stat?.czxid.equals(czxid))
-      throw new ZabError('BAD_VERSION', `BAD_VERSION ${folder}: it was replaced`, 'not-done', folder);
+      throw new ZabError(
+        'BAD_VERSION',
+        `BAD_VERSION ${folder}: the znode was deleted and recreated`,
+        'not-done',
+        folder,
+      );
   }
 
   async #carryOut(
@@ -100,13 +103,13 @@ export class ExactlyOnce {
   }
 }
 
-/** The error of operations of which one was refused. */
+/** The error for a multi in which one operation failed. */
 export function refused(results: readonly (ZabError | null)[]): MultiError {
   const part = results.findIndex((result) => result !== null);
   return new MultiError(results[part]!, part, results);
 }
 
 function lost(cause: ZabError): ZabError {
-  const what = `${cause.code}: the answer to a transaction was lost, so whether it was carried out is unknown`;
+  const what = `${cause.code}: the reply to a transaction was lost, so its outcome is unknown`;
   return new ZabError(cause.code, what, 'unknown', cause.path, { cause });
 }

@@ -4,9 +4,8 @@ import { type KeptSession, sessionOf } from './kept-session.ts';
 import { isUnusable } from './waits.ts';
 
 /**
- * Does work in the current session. If a session of a `KeptSession` ends first, the work is
- * repeated in the next one. It is not repeated if its outcome is unknown, because it might be done
- * twice, unless `canRepeat` says that this does no harm.
+ * Runs `work` in the current session. If the session of a `KeptSession` ends first, retries in the next one. Work with
+ * an unknown outcome is retried only if `isIdempotent` is set.
  */
 export async function inSession<T>(
   source: Session | KeptSession,

@@ -1,4 +1,4 @@
-/* `zab-ensemble/recipes`: coordination services on sessions. Each folder is one kind of them. */
+/* `zab-ensemble/recipes`: coordination services built on sessions, one directory per family. */
 export * from './barriers/index.ts';
 export * from './groups/index.ts';
 export { type KeepOptions, type KeptSession, type KeptSessionEvents, keepSession } from './kept-session.ts';

@@ -11,27 +11,26 @@ import { awaitCleanup } from './cleanup.ts';
 import { checkedOptions } from './options.ts';
 import { abortable, isUnusable, onEnd, sleep, until, type WaitOptions, within } from './waits.ts';
 
+/** Events of a {@link KeptSession}. */
 export interface KeptSessionEvents {
-  /** A session has begun. The ephemeral znodes and watches of an earlier one are gone. */
+  /** A new session was opened. The ephemeral znodes and watches of the previous one are gone. */
   session: [session: Session];
-  /** The session has ended without a `close()` of this object. */
+  /** The session ended, other than by `close()` of this object. */
   lost: [session: Session];
-  /** A session could not be opened. The next attempt follows. */
+  /** An attempt to open a session failed. It will be retried. */
   failed: [error: unknown];
   /**
-   * A listener of another event threw, or its promise rejected. Without a listener of this event
-   * the error is written to the console.
+   * A listener of another event threw, or its promise rejected. If this event has no listener, the error is written to
+   * the console.
    */
   listenerError: [error: unknown, listener: string];
 }
 
+/** Options of {@link keepSession}. */
 export interface KeepOptions {
-  /**
-   * Pauses between attempts to open a session, ms. They double from `min` to `max`. @default 50 and
-   * 5000
-   */
+  /** Exponential backoff between attempts to open a session, in ms. @default 50 to 5000 */
   readonly backoff?: { readonly min?: number; readonly max?: number };
-  /** @default the clock of the host */
+  /** @default the system clock */
   readonly clock?: Clock;
 }
 
@@ -44,7 +43,7 @@ export interface KeptSession extends EventEmitter<KeptSessionEvents>, AsyncDispo
    * `close()`.
    */
   ready(options?: WaitOptions): Promise<Session>;
-  /** Closes the session and opens no further one. */
+  /** Closes the session and stops opening new ones. */
   close(): Promise<void>;
 }
 
@@ -53,7 +52,7 @@ export const sessionOf = (source: Session | KeptSession, signal?: AbortSignal): 
   'current' in source ? source.ready({ signal }) : Promise.resolve(source);
 
 /**
- * Keeps a session open: when it expires, a new one is opened. `open` is for example `(signal) =>
+ * Keeps a session open by opening a new one whenever it expires. `open` is, for example, `(signal) =>
  * connect('zk1:2181', { signal })` or `(signal) => node.openSession({ signal })`.
  */
 export function keepSession(open: (signal: AbortSignal) => Promise<Session>, options: KeepOptions = {}): KeptSession {
@@ -81,7 +80,7 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
     super(logListenerErrors(silent));
     const { min = 50, max = Math.max(5000, min) } = backoff;
     if (!(min > 0 && max >= min))
-      throw new ZabError('BAD_OPTIONS', 'option backoff: min must be above 0 and not above max');
+      throw new ZabError('BAD_OPTIONS', 'option backoff: min must be greater than 0 and at most max');
     this.#open = open;
     this.#clock = clock;
     this.#min = min;
@@ -139,18 +138,20 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
     }
   }
 
-  /** The caller's function may ignore the signal. A session that it opens too late is closed. */
+  /** The caller's function might ignore the signal. A session that it opens too late is closed. */
   async #openUnless(signal: AbortSignal): Promise<Session> {
     const opening = Promise.resolve(this.#open(signal));
     const session = await until(signal, opening).catch((error: unknown) => {
       opening.then((late) => late.close()).catch(() => {});
       throw error;
     });
-    // Taken as an ordinary end, either would make the loop spin without ever yielding.
+    // If either case counted as a normal end of the session, the loop would spin without yielding.
     if (typeof session?.on !== 'function')
-      throw badArgument(`the function of keepSession must return a session, not ${show(session)}`);
+      throw badArgument(`the function passed to keepSession must return a session, not ${show(session)}`);
     if (isUnusable(session))
-      throw badArgument('the function of keepSession has returned a session that has ended: open a new one each time');
+      throw badArgument(
+        'the function passed to keepSession returned a session that has ended: open a new one on each call',
+      );
     return session;
   }
 }

@@ -5,37 +5,37 @@ import { getOrAdd } from '../util/get-or-add.ts';
 import { clockOf, connected, endOf, isUnusable, onState, unlessGivenUp, until } from './waits.ts';
 
 /*
- * The leader expires a session, but a client talks to any server. A follower that is cut off keeps
- * answering pings until it gives up its leader, which can be long after the session has expired. So
- * a connection proves nothing. An answered write or sync does: it has been through the leader.
+ * The leader expires sessions, but a client can be connected to any server. A partitioned follower keeps answering
+ * pings until it times out on its leader, which can be long after the session expired. So a live connection proves
+ * nothing. An acknowledged write or sync does, because it went through the leader.
  *
- * The constants are fractions of the session's timeout.
+ * The constants are fractions of the session timeout.
  */
 
 /**
- * How long after a request was sent its answer proves that the session lives. The other half is the
- * margin: followers report their sessions to the leader only every half tick, which is up to a
- * quarter of the timeout, and an idle client shows itself only every third.
+ * How long after a request was sent its reply proves that the session is alive. The other half is a safety margin:
+ * followers report their sessions to the leader only every half tick, which is up to a quarter of the timeout, and an
+ * idle client pings only every third of it.
  */
 const DURATION = 1 / 2;
 /** The age at which a lease in use is renewed. */
 const RENEW_AFTER = 1 / 6;
-/** The greatest age at which a hold may begin, so that the renewal has time. */
+/** The maximum age at which a hold can start, which leaves time for a renewal. */
 const FRESH = 1 / 4;
-/** A timer that is this late shows that the process was paused or its event loop blocked. */
+/** A timer this late indicates that the process was paused or its event loop was blocked. */
 const PAUSE = 1 / 12;
-/** The time that a renewal gets after such a pause. Another thread may have kept the session alive. */
+/** The time allowed for a renewal after such a pause. Another thread might have kept the session alive. */
 const GRACE = 1 / 6;
 
-/** The time for which the leader is certain not to have expired a session. */
+/** The period during which the leader definitely has not expired a session. */
 class Lease {
   readonly #session: Session;
   readonly #clock: Clock;
   readonly #users = new Set<(why: string) => void>();
-  /** When the newest request was sent that the leader has answered. */
+  /** The send time of the latest request that the leader answered. */
   #confirmedAt = Number.NEGATIVE_INFINITY;
   #graceUntil = Number.NEGATIVE_INFINITY;
-  /** Whether there was a grace period since the last answer. */
+  /** Whether a grace period was granted since the last reply. */
   #hadGrace = false;
   #renewal: Promise<void> | null = null;
   #timer: TimerHandle | null = null;
@@ -108,15 +108,15 @@ const leases = new WeakMap<Session, Lease>();
 
 const leaseOf = (session: Session): Lease => getOrAdd(leases, session, () => new Lease(session));
 
-/** Returns `write`, a request that was sent just now. Its answer saves {@link confirmed} a round trip. */
+/** Returns `write`, a request that was just sent. Its reply saves {@link confirmed} a round trip. */
 export function confirming<T>(session: Session, write: Promise<T>): Promise<T> {
   leaseOf(session).renewBy(write);
   return write;
 }
 
 /**
- * Resolves when the session is connected and the leader has confirmed it a short time ago. A hold
- * must not begin otherwise. Rejects as `connected` does.
+ * Resolves when the session is connected and the leader has recently confirmed it, which every hold requires before it
+ * starts. Rejects like `connected`.
  */
 export async function confirmed(session: Session, signal?: AbortSignal): Promise<void> {
   const lease = leaseOf(session);
@@ -130,9 +130,9 @@ export async function confirmed(session: Session, signal?: AbortSignal): Promise
 }
 
 /**
- * Calls `listener` once, before any other client can find the ephemeral znodes of the session gone:
- * when the session is suspended, is being closed, has ended, or is no longer confirmed by the leader.
- * That may be at once. `path` is for the error. Returns the function that removes the listener.
+ * Calls `listener` once, before any other client can observe that the session's ephemeral znodes are gone: when the
+ * session is suspended, closing, ended, or no longer confirmed by the leader. The call can be synchronous. `path` is
+ * used in the error. Returns a function that removes the listener.
  */
 export function onDoubt(session: Session, path: string, listener: (reason: ZabError) => void): () => void {
   const stops: (() => void)[] = [];

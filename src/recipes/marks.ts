@@ -10,23 +10,26 @@ import { makeFolder } from './directories.ts';
 import { inFolder, remove, uniqueId } from './own-znode.ts';
 import { abortable, clockOf, onState, steadily } from './waits.ts';
 
-/** Where marks are created. */
+/** Where markers are created. */
 export interface MarkPlace {
   readonly folder: string;
-  /** The data of the folder, if it has to be created. */
+  /** The data of the parent, if it has to be created. */
   readonly data: DataInput;
   readonly clock: Clock;
 }
 
-/** An ephemeral znode whose version counts the transactions that were made with it. */
+/** An ephemeral znode whose version counts the transactions that used it. */
 export interface Mark {
   readonly path: string;
   readonly pool: Pool;
-  /** It was created by this transaction, or by an earlier one if the answer was lost. */
+  /** The zxid that created it, or a later one if the reply was lost. */
   readonly czxid: Long;
   version: number;
   idleSince: number;
-  /** The session may not delete it. It stays in use, outside the budget: a new mark for each write would be worse. */
+  /**
+   * The session is not permitted to delete it. It stays in use, outside the budget, instead of leaking one marker per
+   * write.
+   */
   isKept?: boolean;
 }
 
@@ -37,14 +40,14 @@ interface Waiter {
   isOver: boolean;
 }
 
-/** The marks of one folder. */
+/** The markers under one parent. */
 class Pool {
   readonly folder: string;
-  /** The bytes that each of its marks counts for. */
+  /** The bytes that each of its markers counts against the budget. */
   readonly weight: number;
   readonly free: Mark[] = [];
   readonly waiting = new Fifo<Waiter>();
-  /** Marks that are free, in use or being created. */
+  /** Markers that are free, in use or being created. */
   size = 0;
   creating = 0;
 
@@ -65,36 +68,36 @@ class Pool {
   }
 }
 
-/** Transactions of one session and folder that may be in flight. The others wait. */
+/** The maximum number of transactions in flight per session and parent. Further ones wait. */
 const PER_FOLDER = 32;
 /**
- * Bytes for the paths of a session's marks. The transaction that closes a session lists its ephemeral
- * znodes, and Apache's servers fail at one over 1 MiB (ZOOKEEPER-4306).
+ * Bytes for the paths of a session's markers. The transaction that closes a session lists its ephemeral znodes, and
+ * Apache ZooKeeper fails on one over 1 MiB (ZOOKEEPER-4306).
  */
 const BUDGET = 128 * 1024;
-/** Above this, idle marks are deleted at once, so that a write to another folder finds room. */
+/** Above this, idle markers are deleted immediately, to leave capacity for writes under another parent. */
 const HIGH_WATER = (3 / 4) * BUDGET;
-/** So a session has at most 1024 marks. */
+/** Limits a session to 1024 markers. */
 const MIN_WEIGHT = 128;
 const NAME_BYTES = 48;
-/** How long an unused mark is kept, ms. */
+/** How long an idle marker is retained, in ms. */
 const IDLE = 4000;
 
 const ofSessions = new WeakMap<Session, Marks>();
 
 /**
- * Lends out the marks of a session. Their number is bounded: when there is no room for another one,
- * the folders take turns. The calls of one folder are served in their order.
+ * A bounded pool of a session's markers. When it is full, the parents are served round-robin. Calls for one parent are
+ * served in order.
  */
 export class Marks {
   readonly #session: Session;
   readonly #clock: Clock;
   readonly #pools = new Map<string, Pool>();
-  /** Free marks, the least recently used first. */
+  /** Free markers, least recently used first. */
   readonly #idle = new Set<Mark>();
-  /** Folders that wait for room, in the order of their turns. */
+  /** Parents that wait for capacity, in service order. */
   readonly #queued = new Set<Pool>();
-  /** The weight of all marks that may exist, and of those among them that are being deleted. */
+  /** The weight of all markers that might exist, and of those among them that are being deleted. */
   #used = 0;
   #leaving = 0;
   #timer: TimerHandle | null = null;
@@ -109,7 +112,7 @@ export class Marks {
     return getOrAdd(ofSessions, session, () => new Marks(session));
   }
 
-  /** A mark that was created, for one transaction. It must go to `giveBack` or `discard`. */
+  /** Borrows an existing marker for one transaction. Return it with `giveBack` or `discard`. */
   take(place: MarkPlace, signal?: AbortSignal): Mark | Promise<Mark> {
     const free = this.#pools.get(place.folder)?.free.pop();
     if (free !== undefined) {
@@ -129,14 +132,14 @@ export class Marks {
     });
   }
 
-  /** For a mark whose version is known. */
+  /** For a marker whose version is known. */
   giveBack(mark: Mark): void {
     const othersWait = this.#queued.size > (this.#queued.has(mark.pool) ? 1 : 0);
     if (othersWait && !mark.isKept) this.#delete(mark, true);
     else this.#offer(mark);
   }
 
-  /** For a mark that is gone, or whose version is unknown. */
+  /** For a marker that is gone, or whose version is unknown. */
   discard(mark: Mark): void {
     this.#delete(mark, false);
   }
@@ -152,7 +155,7 @@ export class Marks {
     this.#planSweep();
   }
 
-  /** Queues a folder that needs a mark, forgets one that is unused, and gives out the room that there is. */
+  /** Queues a parent that needs a marker, drops one that is unused, and distributes the free capacity. */
   #review(changed: Pool): void {
     if (changed.needsMark) this.#queued.add(changed);
     else this.#queued.delete(changed);
@@ -185,8 +188,8 @@ export class Marks {
   }
 
   /**
-   * A transaction must not be sent before this has its answer. If both answers were lost and the mark
-   * were missing, it might never have existed, or might have been deleted after the transaction.
+   * No transaction may be sent before this create is acknowledged. If both replies were lost and the marker were
+   * missing, it might never have existed, or might have been deleted after the transaction.
    */
   async #create(pool: Pool, path: string, { folder, data }: MarkPlace): Promise<Long | undefined> {
     const session = this.#session;
@@ -197,7 +200,7 @@ export class Marks {
       } catch (error) {
         if (!(error instanceof ZabError)) throw error;
         if (error.code === 'NODE_EXISTS') return session.lastZxid;
-        // For the second time only if the folder was deleted again, or a chroot is missing.
+        // A second NO_NODE means that the parent was deleted again, or that the chroot is missing.
         if (
           error.code !== 'NO_NODE' ||
           (!hasFolder && (await steadily(session, undefined, () => session.exists('/'))) === null)
@@ -231,7 +234,7 @@ export class Marks {
     this.#review(pool);
   }
 
-  /** Deletes the marks that were last used before `time`, and as many more as there is no room for. */
+  /** Deletes the markers last used before `time`, and further ones while usage is above the high-water mark. */
   #evict(time = Number.NEGATIVE_INFINITY): void {
     for (const mark of this.#idle) {
       if (mark.idleSince > time && this.#used - this.#leaving <= HIGH_WATER) return;
@@ -242,7 +245,7 @@ export class Marks {
     }
   }
 
-  /** The timer runs only while the session is connected, so it never keeps a process alive by itself. */
+  /** The timer runs only while the session is connected, so it never keeps a process alive on its own. */
   #planSweep(): void {
     if (this.#session.state !== 'connected') {
       if (this.#timer !== null) this.#clock.clearTimer(this.#timer);

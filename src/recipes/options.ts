@@ -1,8 +1,8 @@
 import { badArgument, isSignal, show } from '../session/arguments.ts';
 
 /**
- * Throws BAD_ARGUMENTS for a value in place of options that would be ignored, such as a number or a
- * signal. Missing options are empty.
+ * Throws BAD_ARGUMENTS if `options` is a value that would be silently ignored, such as a number or a signal. Missing
+ * options are treated as empty.
  */
 export function checkedOptions<O extends object>(options: O | undefined, path?: string): O {
   if (options === undefined || options === null) return {} as O;
@@ -10,10 +10,15 @@ export function checkedOptions<O extends object>(options: O | undefined, path?: 
   throw badArgument(`the options must be an object, not ${show(options)}`, path);
 }
 
-/** Throws BAD_ARGUMENTS for an option under the name that another library has for it. `names` maps those to ours. */
+/** Throws BAD_ARGUMENTS for an option passed under another library's name. `names` maps those names to ours. */
 export function refuseLookalikes(options: object, names: Readonly<Record<string, string>>, path?: string): void {
   for (const name in names) {
     if (name in options && !(names[name] in options))
       throw badArgument(`the option is called ${names[name]}, not ${name}`, path);
   }
+}
+
+/** Throws BAD_ARGUMENTS unless a recipe's first argument is a session or a kept session. */
+export function checkSession(source: { readonly on: unknown }): void {
+  if (typeof source?.on !== 'function') throw badArgument('the first argument must be a session');
 }

@@ -13,35 +13,34 @@ export interface OwnZnode {
   readonly czxid: Long;
 }
 
-/** How many names this process has made for each session. */
+/** The number of names that this process has generated for each session. */
 const names = new WeakMap<Session, number>();
 
-/** A unique name, made of the session, the time and a count. */
+/** A unique name, built from the session id, the time and a counter. */
 export function uniqueId(session: Session, wallTime: number): string {
   const count = (names.get(session) ?? 0) + 1;
   names.set(session, count);
   return `${session.id.toString(16)}-${wallTime.toString(36)}-${count}`;
 }
 
-/** The folder and the name of a path. */
+/** Splits a path into its parent and its name. */
 export function split(path: string): readonly [folder: string, name: string] {
   const at = path.lastIndexOf('/');
   return [path.slice(0, at) || '/', path.slice(at + 1)];
 }
 
-/** The path of a znode in a folder. */
+/** The path of a child znode. */
 export const inFolder = (folder: string, name: string): string => (folder === '/' ? `/${name}` : `${folder}/${name}`);
 
 export interface CreateOnceOptions extends CreateOptions {
-  /** Operations that create its directories in the same transaction. */
+  /** Operations that create its parents in the same transaction. */
   readonly parents?: readonly MultiOperation[];
 }
 
 /**
- * Creates a znode exactly once. `path` must end in a name that only this call uses. If
- * the answer is lost, the znode is looked up by that name, so no second one is created. Otherwise a
- * lost answer could leave a znode for which the whole queue waits until the session ends. `sent`
- * is called right after each request, so that reads of the session can follow it at once.
+ * Creates a znode exactly once. `path` must end in a name unique to this call. If the reply is lost, the znode is
+ * looked up by that name instead of being created twice. An orphan would block the whole queue until the session ends.
+ * `sent` is called right after each request, so that reads can be pipelined after it.
  */
 export async function createOnce(
   session: Session,
@@ -76,7 +75,7 @@ export async function createOnce(
   }
 }
 
-/** Resolves to the znode's path and to a Stat with the zxid of the transaction, if the server has sent one. */
+/** Resolves to the znode's path and to a Stat with the zxid of the transaction, if the server sent one. */
 function create(
   session: Session,
   path: string,
@@ -92,10 +91,7 @@ function create(
   });
 }
 
-/**
- * Finds the znode that a create without an answer has made. After the sync the create can have no
- * further effect.
- */
+/** Finds the znode of a create whose reply was lost. After the sync that create can no longer take effect. */
 async function find(
   session: Session,
   path: string,
@@ -126,12 +122,12 @@ async function numbered(
     if (error instanceof ZabError && error.code === 'NO_NODE') return undefined;
     if (!(error instanceof ZabError) || error.code !== 'MARSHALLING_ERROR' || mode !== 'ephemeralSequential')
       throw error;
-    // The list is over the reply limit. This request is not the first choice, because ZooKeeper 3.5 lacks it.
+    // The list exceeds the reply limit. getEphemerals is only the fallback, because ZooKeeper 3.5 lacks it.
     return (await session.getEphemerals(path, { signal }))[0];
   }
 }
 
-/** Deletes the znode that an abandoned create may have made. */
+/** Deletes the znode that an abandoned create might have left. */
 function removeLater(session: Session, path: string, options: CreateOptions): void {
   find(session, path, options)
     .then((found) => (found === undefined ? undefined : remove(session, found.path)))
@@ -139,8 +135,8 @@ function removeLater(session: Session, path: string, options: CreateOptions): vo
 }
 
 /**
- * Deletes a znode, however often the connection is lost. Resolves when the znode is gone, also if
- * it went with its session.
+ * Deletes a znode, retrying on connection loss. Resolves when the znode is gone, even if it was deleted with its
+ * session.
  */
 export async function remove(session: Session, path: string): Promise<void> {
   try {

@@ -4,17 +4,17 @@ import { znodeWhen } from './changes.ts';
 import { confirmed } from './lease.ts';
 import { firstOf, onState, steadily } from './waits.ts';
 
-/** Somebody has deleted the znode with which a client waits. The client must start again. */
+/** A waiter's znode was deleted by another client. The waiter must start over. */
 export class DeletedError extends ZabError {
   constructor(path: string) {
-    super('NO_NODE', `NO_NODE: ${path} was deleted while it waited`, 'not-done', path);
+    super('NO_NODE', `NO_NODE: ${path} was deleted during the wait`, 'not-done', path);
   }
 }
 
 /**
- * Watches the znode with which a client waits. Events and answers arrive in order, so the watch
- * reports a deletion before anything that happened later, and no request is needed to rule one out.
- * That does not hold across a reconnect, or among the events of one transaction.
+ * Watches a waiter's own znode. Events and replies arrive in order, so the watch reports a deletion before anything
+ * that happened later, and no request is needed to rule one out. That does not hold across a reconnect, or among the
+ * events of one transaction.
  */
 export class Presence implements Disposable {
   readonly #session: Session;
@@ -25,14 +25,14 @@ export class Presence implements Disposable {
   #mustRead = false;
   #mustSync = false;
 
-  /** `whenGone` is called when the znode is gone, whoever has deleted it. */
+  /** `whenGone` is called when the znode is gone, whichever client deleted it. */
   constructor(session: Session, path: string, whenGone?: () => void) {
     this.#session = session;
     this.#path = path;
     this.#stop = onState(session, () => {
       this.#mustSync = this.#mustRead = true;
     });
-    // The wait ends with the znode, which its client deletes in any case.
+    // This watch ends with the znode, which its owner always deletes eventually.
     znodeWhen(session, path, (znode) => {
       if (znode !== null) return false;
       this.#deleted();
@@ -46,12 +46,12 @@ export class Presence implements Disposable {
     return !this.#mustRead && !this.#deletion.signal.aborted;
   }
 
-  /** The last event came from a transaction that may have deleted this znode too. */
+  /** Requires a new read, because the last event came from a transaction that might have deleted this znode too. */
   recheck(): void {
     this.#mustRead = true;
   }
 
-  /** Runs a wait that is given up, with a {@link DeletedError}, when the znode is deleted. */
+  /** Runs a wait that is aborted with a {@link DeletedError} when the znode is deleted. */
   async during<T>(signal: AbortSignal | undefined, wait: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const either = firstOf([signal, this.#deletion.signal]);
     try {
@@ -64,7 +64,7 @@ export class Presence implements Disposable {
     }
   }
 
-  /** Resolves when a hold may begin: the znode exists and the session is `confirmed`. */
+  /** Resolves when a hold can start: the znode exists and the session is `confirmed`. */
   async confirm(signal: AbortSignal | undefined): Promise<void> {
     const [session, path] = [this.#session, this.#path];
     for (;;) {
@@ -74,7 +74,7 @@ export class Presence implements Disposable {
       const stat = await steadily(session, signal, async () => {
         const mustSync = this.#mustSync;
         this.#mustSync = this.#mustRead = false;
-        // The new server may be behind the events that the old one has sent.
+        // The new server might lag behind the events that the old one sent.
         if (mustSync) await session.sync(path, { signal });
         return session.exists(path, { signal });
       });

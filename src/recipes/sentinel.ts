@@ -5,7 +5,7 @@ import { getOrAdd } from '../util/get-or-add.ts';
 import type { EventType } from './changed.ts';
 import { abortable, endOf, onEnd, steadily } from './waits.ts';
 
-/** The one-shot watch that all sentinels of a session share at one path. */
+/** The one-shot watch that all of a session's sentinels on one path share. */
 class SharedWatch {
   readonly sentinels = new Set<Watcher>();
   readonly #paths: Map<string, SharedWatch>;
@@ -30,10 +30,7 @@ class SharedWatch {
 
 const watches = new WeakMap<Session, Map<string, SharedWatch>>();
 
-/**
- * Watches one znode, which need not exist. Waits that are given up repeatedly leave one watch
- * behind, not one each.
- */
+/** Watches one znode, which need not exist. Repeatedly cancelled waits leak at most one watch. */
 export class Sentinel implements Disposable {
   readonly #session: Session;
   readonly #path: string;
@@ -48,7 +45,7 @@ export class Sentinel implements Disposable {
     this.#watch.sentinels.add(this.#hear);
   }
 
-  /** Reads the Stat; null if there is no znode. The next event after this counts. */
+  /** Reads the Stat, or null if the znode is missing. `next` reports the first event after this read. */
   look(signal: AbortSignal): Promise<Stat | null> {
     this.#event = undefined;
     return steadily(this.#session, signal, () =>
@@ -56,9 +53,7 @@ export class Sentinel implements Disposable {
     );
   }
 
-  /**
-   * Resolves to the first event since `look`. Rejects with SESSION_EXPIRED when the session ends.
-   */
+  /** Resolves to the first event since `stat`. Rejects with SESSION_EXPIRED when the session ends. */
   next(signal: AbortSignal): Promise<EventType> {
     return abortable<EventType>(signal, (resolve, reject) => {
       this.#tell = resolve;

@@ -7,15 +7,15 @@ import { badArgument, isSignal, show } from '../session/arguments.ts';
 import { internalsOf } from '../session/internals.ts';
 import { checkedOptions, refuseLookalikes } from './options.ts';
 
-/** Limits of a recipe's wait. When a wait is given up, everything that it had begun is undone. */
+/** Cancellation and timeout of a recipe's call. A wait that is aborted or times out undoes everything it started. */
 export interface WaitOptions {
   /** Makes the wait reject with ABORTED. */
   readonly signal?: AbortSignal;
-  /** Makes the wait reject with OPERATION_TIMEOUT after this many ms. @default no limit */
+  /** Makes the wait reject with OPERATION_TIMEOUT after this many ms. @default no timeout */
   readonly timeout?: number;
 }
 
-/** What a wait is for. Its timeout error names the path and, if one is known, the cause. */
+/** Describes a wait. Its timeout error names the path and the cause, if one is known. */
 export interface Subject {
   readonly clock: Clock;
   /** The session or kept session. */
@@ -25,16 +25,16 @@ export interface Subject {
   readonly cause?: () => unknown;
 }
 
-/** Names under which other libraries take the limits of a wait. */
+/** Other libraries' names for the options of a wait. */
 const LOOKALIKES = Object.freeze({ timeoutMs: 'timeout', timeoutMillis: 'timeout', abortSignal: 'signal' } as const);
 
-/** Throws BAD_ARGUMENTS for limits that would be ignored, so that the call would wait for ever. */
+/** Throws BAD_ARGUMENTS for options that would be ignored, so that the call would wait forever. */
 export function checkedWait<O extends WaitOptions>(options: O | undefined, path?: string): Partial<O> {
   const checked = checkedOptions(options, path);
   const { signal, timeout } = checked;
   if (signal && !isSignal(signal)) throw badArgument(`the signal must be an AbortSignal, not ${show(signal)}`, path);
   if (timeout !== undefined && !(typeof timeout === 'number' && timeout >= 0)) {
-    throw badArgument(`the timeout must be a number of ms from 0, not ${show(timeout)}`, path);
+    throw badArgument(`the timeout must be a non-negative number of ms, not ${show(timeout)}`, path);
   }
   refuseLookalikes(checked, LOOKALIKES, path);
   return checked;
@@ -43,11 +43,11 @@ export function checkedWait<O extends WaitOptions>(options: O | undefined, path?
 function timeoutError({ source, path, cause: causeOf }: Subject, timeout: number): ZabError {
   const cause = (source && internalsOf(source).trouble?.()) ?? causeOf?.();
   const why = cause === undefined ? '' : `: ${cause instanceof Error ? cause.message : String(cause)}`;
-  const message = `OPERATION_TIMEOUT${path === undefined ? '' : ` ${path}`}: not done within ${timeout} ms${why}`;
+  const message = `OPERATION_TIMEOUT${path === undefined ? '' : ` ${path}`}: timed out after ${timeout} ms${why}`;
   return new ZabError('OPERATION_TIMEOUT', message, 'not-done', path, cause instanceof Error ? { cause } : undefined);
 }
 
-/** Combines the limits of one wait into one signal. `end` must be called when the wait is over. */
+/** Combines the signal and the timeout of one wait into one signal. Call `end` when the wait is over. */
 export class Wait implements Abortable {
   readonly #limits = new AbortController();
   readonly #clock: Clock;
@@ -74,9 +74,7 @@ export class Wait implements Abortable {
     this.#limits.abort(this.#caller?.reason);
   }
 
-  /**
-   * The error to report: the reason of the limit if `error` is its consequence, otherwise `error`.
-   */
+  /** The error to report: the abort reason or the timeout if that caused `error`, otherwise `error`. */
   explain(error: unknown): unknown {
     const { reason, aborted } = this.signal;
     if (!aborted || !(error instanceof ZabError) || error.code !== 'ABORTED' || !(reason instanceof ZabError))
@@ -84,7 +82,7 @@ export class Wait implements Abortable {
     if (error.outcome === 'not-done') return reason;
     return new ZabError(
       reason.code,
-      `${reason.message}; a request that was sent may still be carried out`,
+      `${reason.message}; a request in flight may still be applied`,
       'unknown',
       reason.path ?? error.path,
       {
@@ -100,7 +98,7 @@ export class Wait implements Abortable {
   }
 }
 
-/** Runs `work` within the limits of a wait. */
+/** Runs `work` with the signal and timeout of a wait. */
 export async function within<T>(
   subject: Subject,
   options: WaitOptions | undefined,
@@ -117,8 +115,8 @@ export async function within<T>(
 }
 
 /**
- * Rejects with ABORTED as soon as `signal` aborts. `begin` gets the functions that settle the
- * promise, and returns a function that cleans up.
+ * Rejects with ABORTED as soon as `signal` aborts. `begin` receives the functions that settle the promise, and returns
+ * a cleanup function.
  */
 export function abortable<T>(
   signal: AbortSignal | undefined,
@@ -146,7 +144,7 @@ export function abortable<T>(
 }
 
 const givenUp = (signal: AbortSignal | undefined): ZabError =>
-  new ZabError('ABORTED', 'ABORTED: the wait was given up', 'not-done', undefined, { cause: signal?.reason });
+  new ZabError('ABORTED', 'ABORTED: the wait was aborted', 'not-done', undefined, { cause: signal?.reason });
 
 /** Waits for a promise until `signal` aborts. A later result is ignored. */
 export function until<T>(signal: AbortSignal | undefined, promise: Promise<T>): Promise<T> {
@@ -157,7 +155,7 @@ export function until<T>(signal: AbortSignal | undefined, promise: Promise<T>): 
   });
 }
 
-/** A signal that aborts when the first of these does. `forget` ends that. */
+/** A signal that aborts when any of these does. `unsubscribe` detaches it from them. */
 export function firstOf(signals: readonly (AbortSignal | undefined)[]): {
   readonly signal: AbortSignal;
   readonly forget: () => void;
@@ -181,22 +179,22 @@ export function sleep(clock: Clock, ms: number, signal?: AbortSignal): Promise<v
   });
 }
 
-/** The clock that the timeout of a session runs on. */
+/** The clock on which a session's timeout runs. */
 export const clockOf = (session: Session): Clock => internalsOf(session).clock ?? systemClock();
 
-/** Whether `close()` was called. The state changes only with its answer. */
+/** Whether `close()` was called. The state changes only when the reply arrives. */
 const isClosing = (session: Session): boolean => internalsOf(session).closing?.aborted === true;
 
 const isFinal = ({ state }: Session): boolean => state === 'expired' || state === 'closed';
 
-/** Whether the session can't be used again. In process, one that is closed without a quorum stays suspended. */
+/** Whether the session has ended. An in-process session that is closed without a quorum stays suspended. */
 export const isOver = (session: Session): boolean =>
   isFinal(session) || (session.state === 'suspended' && isClosing(session));
 
-/** Whether the session refuses new calls for good. */
+/** Whether the session permanently rejects new calls. */
 export const isUnusable = (session: Session): boolean => isFinal(session) || isClosing(session);
 
-/** The error for a session that can't be used again. */
+/** The error for a session that has ended. */
 export function endOf(session: Session): ZabError {
   const state = isFinal(session) ? session.state : 'being closed';
   return new ZabError(
@@ -208,9 +206,9 @@ export function endOf(session: Session): ZabError {
 const stateListeners = new WeakMap<Session, Set<() => void>>();
 
 /**
- * Calls `listener` when the state of the session changes, and when `close()` is called. Returns the
- * function that removes the listener. All of them share one listener on the session, because
- * removing one of thousands there would take long.
+ * Calls `listener` when the session's state changes, and when `close()` is called. Returns a function that removes the
+ * listener. All listeners share one registration on the session, because removing one of thousands from its emitter is
+ * slow.
  */
 export function onState(session: Session, listener: () => void): () => void {
   let listeners = stateListeners.get(session);
@@ -227,7 +225,7 @@ export function onState(session: Session, listener: () => void): () => void {
   return () => listeners.delete(listener);
 }
 
-/** Calls `listener` when the session can't be used again. Returns the function that removes the listener. */
+/** Calls `listener` when the session has ended. Returns a function that removes the listener. */
 export function onEnd(session: Session, listener: () => void): () => void {
   const check = (): void => {
     if (isOver(session)) listener();
@@ -238,8 +236,8 @@ export function onEnd(session: Session, listener: () => void): () => void {
 }
 
 /**
- * Resolves when the session is connected. Rejects when it can't be connected again: with
- * SESSION_EXPIRED, and with NODE_STOPPED if the session belongs to a node that has stopped.
+ * Resolves when the session is connected. Rejects if it cannot reconnect: with SESSION_EXPIRED, or with NODE_STOPPED if
+ * it belongs to a stopped node.
  */
 export async function connected(session: Session, signal?: AbortSignal): Promise<void> {
   if (session.state === 'connected' && !signal?.aborted) return;
@@ -254,9 +252,9 @@ export async function connected(session: Session, signal?: AbortSignal): Promise
 }
 
 /**
- * Settles as `call` does. With `transparentFailover` a call waits while its session is suspended.
- * If the session is being closed then, or `signal` is aborted, this rejects with CONNECTION_LOSS as
- * the call of any other session would. The call continues in the background.
+ * Settles as `call` does. With `transparentFailover` a call waits while its session is suspended. If the session is
+ * then closed or `signal` is aborted, this rejects with CONNECTION_LOSS, as a call in any other session would. The call
+ * continues in the background.
  */
 export function unlessGivenUp<T>(session: Session, signal: AbortSignal | undefined, call: Promise<T>): Promise<T> {
   if (!internalsOf(session).keepsCalls) return call;
@@ -266,7 +264,7 @@ export function unlessGivenUp<T>(session: Session, signal: AbortSignal | undefin
       reject(
         new ZabError(
           'CONNECTION_LOSS',
-          'CONNECTION_LOSS: the call was given up while the session is suspended',
+          'CONNECTION_LOSS: the call was abandoned while the session was suspended',
           'unknown',
         ),
       );
@@ -282,10 +280,7 @@ export function unlessGivenUp<T>(session: Session, signal: AbortSignal | undefin
   });
 }
 
-/**
- * Repeats a call after a lost connection until it has an answer. For reads, and for writes that may
- * be carried out twice without harm.
- */
+/** Retries a call after each connection loss until it gets a reply. Only for reads and idempotent writes. */
 export async function steadily<T>(
   session: Session,
   signal: AbortSignal | undefined,

@@ -224,7 +224,7 @@ describe('a latch', () => {
     for (const call of [other.wait(), other.countDown(), other.left()])
       await expect(sim.run(call)).rejects.toMatchObject(expected);
     const none = new CountdownLatch(session, '/latches', 3, options);
-    await expect(sim.run(none.countDown())).rejects.toMatchObject({ message: expect.stringContaining('no latch') });
+    await expect(sim.run(none.countDown())).rejects.toMatchObject({ message: expect.stringContaining('not a latch') });
   });
 });
 

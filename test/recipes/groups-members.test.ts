@@ -211,7 +211,7 @@ describe('layouts of kazoo', () => {
     await sim.run(members[0].update('0'));
     await sim.run(group.when(([first]) => first.id === '0'));
     for (const name of sim.node(1).tree.getChildren('/kazoo')!) expect(name).toContain('__party__');
-    expect(() => group.join('a', 'data')).toThrow('no other data');
+    expect(() => group.join('a', 'data')).toThrow('not supported in the layout kazoo');
     await sim.run(Promise.all([...members, group].map((one) => one.close())));
   });
 
@@ -234,7 +234,7 @@ it('refuses bad arguments at once', async () => {
     () => new Group(session, '/bad', { ...options, layout: 'party' as 'kazoo' }),
     'curator, kazoo, kazoo-shallow, not "party"',
   );
-  refused(() => new Membership(session, '/bad', 'a/b', options), 'must not have a /');
+  refused(() => new Membership(session, '/bad', 'a/b', options), 'must not contain a slash');
   refused(() => new Membership(session, '/bad', '', options), 'no znode can have this path');
   refused(() => new Membership(session, '/bad', 7 as unknown as string, options), 'must be a string');
   expect(sim.node(1).tree.exists('/bad')).toBeUndefined();

@@ -91,7 +91,7 @@ it('names the path and why no session opens when a wait times out', async () => 
   await expect(sim.run(new Registration(kept, '/entry', '', { clock }).ready({ timeout: 1500 }))).rejects.toMatchObject(
     {
       code: 'OPERATION_TIMEOUT',
-      message: 'OPERATION_TIMEOUT /entry: not done within 1500 ms: AUTH_FAILED: wrong password',
+      message: 'OPERATION_TIMEOUT /entry: timed out after 1500 ms: AUTH_FAILED: wrong password',
       path: '/entry',
       cause: refusal,
     },
@@ -111,7 +111,7 @@ it.each([
   [500, /must be an object, not 500/],
   [AbortSignal.abort(), /not an AbortSignal/],
   [{ signal: new AbortController() }, /must be an AbortSignal/],
-  [{ timeout: '500' }, /must be a number/],
+  [{ timeout: '500' }, /must be a non-negative number/],
   [{ timeoutMs: 500 }, /is called timeout, not timeoutMs/],
 ])('refuses limits of a wait that it would ignore: %o', async (options, message) => {
   await using kept = keepSession(() => new Promise(() => {}), { clock: sim.clock });

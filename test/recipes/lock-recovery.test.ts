@@ -151,7 +151,7 @@ describe.each(Object.entries(EXCLUSIVE))('the waits of %s', (_name, make) => {
   it('name the path and the obstacle in a timeout', async () => {
     await sim.run(of(a, 'host-7').acquire());
     const message = expect.stringMatching(
-      /\/app\/x: not done within 500 ms: (waiting behind "host-7"|all 1 leases are taken)/,
+      /\/app\/x: timed out after 500 ms: (queued behind "host-7"|all 1 leases are taken)/,
     );
     await expect(sim.run(of(b, 'b').acquire({ timeout: 500 }))).rejects.toMatchObject({ path: '/app/x', message });
   });
@@ -354,13 +354,13 @@ it('checks the options of elections and barriers, and explains their timeouts', 
   expect(() => election.observe(wrong)).toThrow('BAD_ARGUMENTS');
   await sim.run(barrier.set());
   await expect(sim.run(barrier.wait({ timeout: 100 }))).rejects.toThrow(
-    '/gate: not done within 100 ms: the barrier is set',
+    '/gate: timed out after 100 ms: the barrier is set',
   );
   await expect(sim.run(double.enter({ timeout: 100 }))).rejects.toThrow(
-    '/step: not done within 100 ms: waiting for 2 members',
+    '/step: timed out after 100 ms: waiting for 2 members',
   );
   await expect(sim.run(latch.wait({ timeout: 100 }))).rejects.toThrow(
-    '/latch: not done within 100 ms: fewer than 2 counts',
+    '/latch: timed out after 100 ms: fewer than 2 counts',
   );
 });
 

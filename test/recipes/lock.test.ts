@@ -166,8 +166,8 @@ it('refuses bad input with the reason, and takes no place in the line', async ()
     'curator or kazoo, not zookeeper',
   );
   refused(() => new Lock(undefined as unknown as Session, '/bad', options), 'must be a session');
-  refused(() => new MultiLock(session, [], options), 'list of paths');
-  refused(() => new MultiLock(session, ['/bad', '/bad'], options), '/bad is there twice');
+  refused(() => new MultiLock(session, [], options), 'a non-empty array');
+  refused(() => new MultiLock(session, ['/bad', '/bad'], options), '/bad is listed twice');
   const lock = new Lock(session, '/bad', options);
   await expect(sim.run(lock.run(undefined as unknown as () => void))).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
   await expect(sim.run(lock.acquire({ timeout: -1 }))).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });

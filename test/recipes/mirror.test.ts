@@ -227,7 +227,7 @@ it('refuses bad arguments with the reason', () => {
     expect(make).toThrow(expect.objectContaining({ code: 'BAD_ARGUMENTS', message: expect.stringContaining(reason) }));
   refused(() => mirrorTree(undefined as unknown as Session, '/x', options), 'must be a node or a session');
   refused(() => mirrorTree(session, 'x', options), 'does not begin with /');
-  refused(() => mirrorTree(session, '/x', { ...options, maxDelay: 0 }), 'above 0, not 0');
+  refused(() => mirrorTree(session, '/x', { ...options, maxDelay: 0 }), 'a positive number of ms, not 0');
 });
 
 it('ends with one clear error when a list of children is over the reply limit', async () => {

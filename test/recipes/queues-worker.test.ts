@@ -68,7 +68,7 @@ describe('a worker whose handler fails', () => {
     }
     await run(queue.work(broken, { attempts: 2, signal: abortedAt(queue, 'deadLetter') }));
     expect(await run(lettersOf(queue))).toMatchObject([
-      { value: 'killer', attempts: 2, error: expect.stringContaining('its process died') },
+      { value: 'killer', attempts: 2, error: expect.stringContaining('its process crashed') },
     ]);
   });
 });

@@ -312,14 +312,14 @@ describe('an element that cannot be used', () => {
       );
     refused(() => new Queue(session, '/refused', undefined as never), 'option codec');
     refused(() => new Queue(session, '/refused', { codec: 'json' as never }), 'not "json"');
-    refused(() => queueOf(session, '/refused', { limit: 0 }), 'whole number from 1, not 0');
+    refused(() => queueOf(session, '/refused', { limit: 0 }), 'a positive integer, not 0');
     refused(() => queueOf(undefined as never, '/refused'), 'must be a session');
     const queue = queueOf(session, '/refused');
     const calls: [Promise<unknown>, string][] = [
-      [queue.put(7 as never), '7 is not a text'],
+      [queue.put(7 as never), '7 is not a string'],
       [queue.put('a', { priority: 1000 }), 'from 0 to 999, not 1000'],
-      [queue.put('a', { delay: -1 }), 'from 0, not -1'],
-      [queue.putAll('abc' as never), 'a list of elements'],
+      [queue.put('a', { delay: -1 }), 'non-negative number of ms, not -1'],
+      [queue.putAll('abc' as never), 'an array of elements'],
       [queue.takeAll(0), '1 to 1000 elements, not 0'],
       [queue.run('work' as never), 'must be a function'],
     ];

@@ -51,7 +51,7 @@ describe('a cron expression', () => {
     [{ cron: '2027-01-01T00:00:00' }, 'cron must be'],
     [{ cron: '* * * * *', timeZone: 'Mars/Olympus' }, 'IANA'],
     [{ cron: '* * * * *', every: 1000 }, 'cannot be combined'],
-    [{ every: 1000, timeZone: 'UTC' }, 'goes with cron'],
+    [{ every: 1000, timeZone: 'UTC' }, 'requires cron'],
   ])('%j is refused', (options, reason) => {
     expect(() => timetableOf(options)).toThrow(
       expect.objectContaining({ code: 'BAD_ARGUMENTS', message: expect.stringContaining(reason) }),

@@ -151,7 +151,7 @@ describe('after an operator has deleted the znode', () => {
     await sim.run(session.deleteTree('/passed').then(() => fresh.next()));
     expect(await sim.run(old.next())).toBe(2);
     await sim.advance(100);
-    await expect(sim.run(old.next())).rejects.toThrow('deleted and created again');
+    await expect(sim.run(old.next())).rejects.toThrow('deleted and recreated');
     expect(await sim.run(old.next())).toBe(101);
   });
 });

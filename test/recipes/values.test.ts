@@ -145,10 +145,10 @@ describe('a value that is followed', () => {
         expect.objectContaining({ code: 'BAD_ARGUMENTS', message: expect.stringContaining(reason) }),
       );
     refused(() => new SharedValue(session, '/refused', { codec: 'json' as never, initial: 1 }), 'not "json"');
-    refused(() => new SharedValue(session, '/refused', { codec: int, initial: 0.5 }), '0.5 is not a whole number');
+    refused(() => new SharedValue(session, '/refused', { codec: int, initial: 0.5 }), '0.5 is not a 32-bit integer');
     refused(() => new SharedValue(session, 'refused', { codec: int, initial: 0 }), 'does not begin with /');
     refused(() => new Counter(undefined as never, '/refused'), 'must be a session');
-    refused(() => new IdAllocator(session, '/refused', { block: 0 }), 'whole number from 1, not 0');
+    refused(() => new IdAllocator(session, '/refused', { block: 0 }), 'a positive integer, not 0');
     refused(() => new SharedValue(session, '/refused', { codec: int, initial: 0 }).trySet(1, Number.NaN), 'not NaN');
     await expect(new Counter(session, '/refused', options).add('1' as never)).rejects.toMatchObject({
       code: 'BAD_ARGUMENTS',

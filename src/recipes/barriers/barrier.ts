@@ -8,17 +8,20 @@ import type { KeptSession } from '../kept-session.ts';
 import { checkedWait, steadily, type WaitOptions } from '../waits.ts';
 import { type BarrierOptions, Calls } from './calls.ts';
 
+/** Options of {@link Barrier.set}. */
 export interface SetBarrierOptions extends WaitOptions {
   /**
-   * Whether the barrier falls when the session that has set it ends, so that a process that dies
-   * does not leave the others waiting. @default false
+   * Whether the barrier is removed when the session that set it ends, so that a crashed process does not block the
+   * others.
+   *
+   * @default false
    */
   readonly ephemeral?: boolean;
 }
 
 /**
- * Clients wait while it is set, and all continue when it is removed. It is a znode at `path`, as
- * for Curator's `DistributedBarrier` and kazoo's `Barrier`.
+ * Blocks clients while it is set, and releases all of them when it is removed. The barrier is a znode at `path`, as in
+ * Curator's `DistributedBarrier` and kazoo's `Barrier`.
  */
 export class Barrier {
   readonly #calls: Calls;
@@ -29,7 +32,7 @@ export class Barrier {
     this.#path = checkedTarget(path);
   }
 
-  /** Sets the barrier. One that is set already stays as it is. */
+  /** Sets the barrier. Has no effect if it is already set. */
   async set(options: SetBarrierOptions = {}): Promise<void> {
     const mode = checkedWait(options, this.#path).ephemeral ? 'ephemeral' : 'persistent';
     return this.#calls.run(options, async (session, signal) => {
@@ -41,7 +44,7 @@ export class Barrier {
     });
   }
 
-  /** Lets all that wait continue. Does nothing if the barrier is not set. */
+  /** Releases all waiting clients. Has no effect if the barrier is not set. */
   remove(options?: WaitOptions): Promise<void> {
     return this.#calls.run(options, async (session, signal) => {
       try {
@@ -52,14 +55,14 @@ export class Barrier {
     });
   }
 
-  /** Resolves when the barrier is not set, or was removed since this was called. */
+  /** Resolves when the barrier is not set, or has been removed since this call. */
   wait(options?: WaitOptions): Promise<void> {
     let first: Long | undefined;
     const pass = async (session: Session, signal: AbortSignal): Promise<void> => {
-      // The server may be behind, and not know of the barrier yet.
+      // A lagging server might not have the barrier yet.
       await steadily(session, signal, () => session.sync(this.#path, { signal }));
       const wasRemoved = (czxid: Long): boolean => compareZxid(czxid, (first ??= czxid)) > 0;
-      // A later znode at the path is another barrier.
+      // A newer znode at the path is a different barrier.
       await znodeWhen(session, this.#path, (znode) => znode === null || wasRemoved(znode.stat.czxid), signal);
     };
     return this.#calls.run(options, pass, () => first && 'the barrier is set');

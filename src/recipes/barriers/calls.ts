@@ -1,20 +1,20 @@
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { systemClock } from '../../seams/system-clock.ts';
-import { badArgument } from '../../session/arguments.ts';
 import { inSession } from '../in-session.ts';
 import type { KeptSession } from '../kept-session.ts';
-import { checkedOptions } from '../options.ts';
+import { checkedOptions, checkSession } from '../options.ts';
 import { type WaitOptions, within } from '../waits.ts';
 
+/** Options of all barriers. */
 export interface BarrierOptions {
-  /** @default the clock of the host */
+  /** @default the system clock */
   readonly clock?: Clock;
 }
 
 /**
- * The calls of a barrier. Each may be carried out twice without harm, so it is repeated in the next
- * session if one of a `KeptSession` ends.
+ * Runs the calls of a barrier. They are idempotent, so each is retried in the next session when the session of a
+ * `KeptSession` ends.
  */
 export class Calls {
   readonly clock: Clock;
@@ -22,13 +22,13 @@ export class Calls {
   readonly #path: string;
 
   constructor(source: Session | KeptSession, path: string, options: BarrierOptions) {
-    if (typeof source?.on !== 'function') throw badArgument('the first argument must be a session');
+    checkSession(source);
     this.#source = source;
     this.#path = path;
     this.clock = checkedOptions(options).clock ?? systemClock();
   }
 
-  /** `cause` describes what the call waits for, for the error of its timeout. */
+  /** `cause` describes what the call is waiting for, for its timeout error. */
   run<T>(
     options: WaitOptions | undefined,
     work: (session: Session, signal: AbortSignal) => Promise<T>,

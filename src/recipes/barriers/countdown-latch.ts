@@ -10,10 +10,12 @@ import { checkedWait, steadily, unlessGivenUp, type WaitOptions } from '../waits
 import { type BarrierOptions, Calls } from './calls.ts';
 import { inTurn } from './in-turn.ts';
 
+/** Options of {@link CountdownLatch.countDown}. */
 export interface CountOptions extends WaitOptions {
   /**
-   * What is counted. The same name counts once, so that another process can repeat the work of one
-   * that has died. @default a new name for each call
+   * An idempotency key. Each name counts once, so another process can redo the work of one that crashed.
+   *
+   * @default a unique name for each call
    */
   readonly name?: string;
 }
@@ -24,11 +26,10 @@ interface LatchState {
 }
 
 /**
- * Clients wait until `count` things have been counted. The latch opens once and stays open.
+ * Blocks clients until it has been counted down `count` times. The latch opens once and stays open.
  *
- * The znode at `path` has the number of counts that are left and the number of all, as `2/3`, and a
- * child for each that was made. The last count also creates the child `open`, so that the waits are
- * woken once and not by each count.
+ * The znode at `path` holds the remaining and the total count, as in `2/3`, and has one child per countdown. The last
+ * countdown also creates the child `open`, so waiting clients are woken only once.
  */
 export class CountdownLatch {
   readonly #calls: Calls;
@@ -39,11 +40,11 @@ export class CountdownLatch {
     this.#calls = new Calls(source, path, options);
     this.#path = checkedTarget(path);
     if (!Number.isInteger(count) || count < 1)
-      throw badArgument(`the count must be a whole number from 1, not ${show(count)}`, path);
+      throw badArgument(`the count must be a positive integer, not ${show(count)}`, path);
     this.#count = count;
   }
 
-  /** Counts, and resolves to how many counts are left. Does nothing when none is left. */
+  /** Decrements the count and resolves to the remaining count. Has no effect at zero. */
   async countDown(options: CountOptions = {}): Promise<number> {
     const { name } = checkedWait(options, this.#path);
     if (name !== undefined) this.#markOf(name);
@@ -51,12 +52,12 @@ export class CountdownLatch {
     return this.#calls.run(options, (session, signal) => {
       mark ??= this.#markOf(name ?? uniqueId(session, this.#calls.clock.wall()));
       const own = mark;
-      // Counts that are in flight together conflict, and all but one would have to be repeated.
+      // Concurrent countdowns would conflict, and all but one would have to be retried.
       return inTurn(session, this.#path, signal, () => this.#countOnce(session, own, signal));
     });
   }
 
-  /** How many counts are left. */
+  /** Resolves to the remaining count. */
   left(options?: WaitOptions): Promise<number> {
     return this.#calls.run(
       options,
@@ -64,13 +65,13 @@ export class CountdownLatch {
     );
   }
 
-  /** Resolves when no count is left. */
+  /** Resolves when the count is zero. */
   wait(options?: WaitOptions): Promise<void> {
     const pass = async (session: Session, signal: AbortSignal): Promise<void> => {
       using opened = new Sentinel(session, this.#openPath);
       for (;;) {
         const stat = await opened.look(signal);
-        // The count is read too, because somebody may have deleted `open`.
+        // Read the count too, because `open` might have been deleted.
         const state = await this.#read(session, signal);
         if (stat !== null || state?.left === 0 || (await opened.next(signal)) === 'created') return;
       }
@@ -82,10 +83,10 @@ export class CountdownLatch {
     return inFolder(this.#path, 'open');
   }
 
-  /** The path of the znode that stands for a count. */
+  /** The path of the znode that records a countdown. */
   #markOf(name: string): string {
     if (String(name).includes('/'))
-      throw badArgument(`the name of a count must have no slash, unlike ${show(name)}`, this.#path);
+      throw badArgument(`the name of a count must not contain a slash: ${show(name)}`, this.#path);
     return checkedTarget(inFolder(this.#path, `count-${name}`));
   }
 
@@ -108,19 +109,19 @@ export class CountdownLatch {
         return left;
       } catch (error) {
         if (!(error instanceof ZabError)) throw error;
-        // Counted before, perhaps by an earlier try whose answer was lost.
+        // Already counted, possibly by an earlier attempt whose reply was lost.
         if (error.code === 'NODE_EXISTS') return (await this.#read(session, signal))?.left ?? 0;
         if (!['BAD_VERSION', 'NO_NODE', 'CONNECTION_LOSS'].includes(error.code)) throw error;
       }
     }
   }
 
-  /** Undefined if there is no latch yet. Throws BAD_ARGUMENTS if another one or something else is there. */
+  /** Undefined if the latch does not exist yet. Throws BAD_ARGUMENTS if the znode is not this latch. */
   async #read(session: Session, signal: AbortSignal): Promise<LatchState | undefined> {
     try {
       const znode = await steadily(session, signal, () => session.getData(this.#path, { signal }));
       const [, left, count] = /^(\d+)\/(\d+)$/.exec(znode.text()) ?? [];
-      if (count === undefined) throw badArgument('this znode is no latch', this.#path);
+      if (count === undefined) throw badArgument('this znode is not a latch', this.#path);
       if (Number(count) !== this.#count)
         throw badArgument(`the latch has a count of ${count}, not ${this.#count}`, this.#path);
       return { left: Number(left), version: znode.stat.version };

@@ -11,27 +11,28 @@ import { checkedWait, type WaitOptions } from '../waits.ts';
 import { type BarrierOptions, Calls } from './calls.ts';
 import { Gathering } from './gathering.ts';
 
+/** Options of {@link DoubleBarrier}. */
 export interface DoubleBarrierOptions extends BarrierOptions {
-  /** What others see of this member. @default '' */
+  /** The data of this member's znode, which other clients can read. @default '' */
   readonly label?: DataInput;
 }
 
-/** The part of one member in a round, from the entry of all to their exit. */
+/** One member's participation in a round, from entering the barrier to leaving it. */
 export interface Participation {
-  /** Aborted as soon as it is in doubt: the session is suspended, or the participation is over. */
+  /** Aborted as soon as the participation is in doubt: the session is suspended, or the participation has ended. */
   readonly signal: AbortSignal;
-  /** Aborted when it is over for certain. The others do not wait for this member then. */
+  /** Aborted when the participation has definitely ended. The other members then no longer wait for this one. */
   readonly lost: AbortSignal;
   /**
-   * Leaves, and resolves when all others of the round have left or died. Also leaves if the wait is
-   * given up.
+   * Leaves the barrier, and resolves when all other members of the round have left or crashed. The member also leaves
+   * if the wait is aborted or times out.
    */
   leave(options?: WaitOptions): Promise<void>;
 }
 
 /**
- * Members enter together, as soon as `size` of them are there, and leave together. Those of
- * Curator's `DistributedDoubleBarrier` and kazoo's `DoubleBarrier` can take part in a round.
+ * A barrier that `size` members enter together and leave together. Clients of Curator's `DistributedDoubleBarrier` and
+ * kazoo's `DoubleBarrier` can take part in a round.
  */
 export class DoubleBarrier {
   readonly #calls: Calls;
@@ -43,12 +44,12 @@ export class DoubleBarrier {
     this.#calls = new Calls(source, path, options);
     this.#path = checkedPath(path);
     if (!Number.isInteger(size) || size < 1)
-      throw badArgument(`the size must be a whole number from 1, not ${show(size)}`, path);
+      throw badArgument(`the size must be a positive integer, not ${show(size)}`, path);
     this.#size = size;
     this.#label = copyOfData(options?.label ?? '');
   }
 
-  /** Resolves when `size` members are there. During a round this waits for the next one. */
+  /** Resolves when `size` members have arrived. If a round is in progress, waits for the next one. */
   enter(options?: WaitOptions): Promise<Participation> {
     let gathering: Gathering | undefined;
     const enter = async (session: Session, signal: AbortSignal): Promise<Participation> => {
@@ -70,8 +71,8 @@ export class DoubleBarrier {
   }
 
   /**
-   * Enters, does the work and leaves. The limits hold for each of the two waits. If the work fails
-   * this member leaves without waiting for the others.
+   * Enters, runs `work` and leaves. `options` apply to each of the two waits. If `work` fails, this member leaves
+   * without waiting for the others.
    */
   async run<T>(work: (participation: Participation) => T | Promise<T>, options?: WaitOptions): Promise<T> {
     if (typeof work !== 'function') throw badArgument('the work must be a function');

@@ -21,23 +21,23 @@ const READY = 'ready';
 /** Names that kazoo gives to its members. */
 const OF_KAZOO = /^[\da-f]{32}$/;
 
-/** Names of members: ours, and the UUIDs of Curator and kazoo, which sort before ours. */
+/** Member names: ours, and the UUIDs of Curator and kazoo, which sort before ours. */
 const OF_MEMBER = /^(?:member-.+|[\da-f]{32}|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})$/;
 
-/** The children that are named like members, in the order of their names. Directories may be among them. */
+/** The children that are named like members, sorted by name. The result can include unrelated persistent znodes. */
 const membersAmong = (children: readonly string[]): string[] => children.filter((name) => OF_MEMBER.test(name)).sort();
 
 /**
- * The zxid that began the last round that one of our members opened, which also sets the folder's data
- * to null. It outlasts `ready`.
+ * The zxid that started the last round opened by one of our members. Opening sets the parent's data to null, so this
+ * information outlives `ready`.
  */
 const lastOpening = ({ version, dataLength, mzxid }: Stat): Long | undefined =>
   version > 0 && dataLength === 0 ? mzxid : undefined;
 
 /**
- * The folder of a double barrier, as one session sees it. Each member has an ephemeral znode there.
- * The last one that is needed creates `ready`. This begins a round, to which all members belong that
- * are older than `ready`. Those that come later wait for the next round.
+ * One session's view of the parent znode of a double barrier. Each member has an ephemeral child. The member that
+ * completes the group creates `ready`, which starts a round. All members older than `ready` belong to that round; later
+ * ones wait for the next.
  */
 export class Gathering {
   /** What the last wait was waiting for. */
@@ -52,7 +52,7 @@ export class Gathering {
     this.#ready = inFolder(folder, READY);
   }
 
-  /** Makes the znode of a new member. */
+  /** Creates the znode of a new member. */
   join(label: DataInput, wallTime: number, signal: AbortSignal): Promise<OwnZnode> {
     const path = inFolder(this.#folder, `member-${uniqueId(this.#session, wallTime)}`);
     return inContainers(this.#session, this.#folder, (parents) =>
@@ -60,18 +60,18 @@ export class Gathering {
     );
   }
 
-  /** Resolves to the zxid that has begun the member's round, as soon as there are `size` members. */
+  /** Waits for `size` members, and resolves to the zxid that started this member's round. */
   async opening({ path, czxid }: OwnZnode, size: number, signal: AbortSignal): Promise<Long> {
     using ready = new Sentinel(this.#session, this.#ready);
     for (let isOpen = false; ; ) {
-      // The members first: a round that begins after this read changes the folder's version.
+      // List the members first: a round that starts after this read changes the parent's version.
       const { names, folder } = await this.#list(path, signal);
       const stat = await ready.look(signal);
       const round = [stat?.czxid, lastOpening(folder)].find(
         (zxid) => zxid !== undefined && compareZxid(zxid, czxid) > 0,
       );
       if (round !== undefined) return round;
-      // Members of kazoo delete it as soon as they leave.
+      // kazoo's members delete `ready` as soon as they leave.
       if (isOpen) return this.#session.lastZxid;
       const earlier = stat === null ? undefined : await this.#firstBefore(stat.czxid, names, signal);
       if (earlier !== undefined) {
@@ -81,25 +81,25 @@ export class Gathering {
       const members = names.length < size ? names : await this.#ephemerals(names, signal);
       this.obstacle = `waiting for ${size} members`;
       if (members.length >= size) isOpen = await this.#open(members, folder.version, stat !== null, signal);
-      // A round may have begun between the two reads above, and its `ready` be deleted already.
+      // A round might have started between the two reads above, with its `ready` already deleted.
       else if (await this.#hasVersion(folder.version, signal)) isOpen = (await ready.next(signal)) === 'created';
     }
   }
 
   /**
-   * Resolves when all others of the round have left. The first member deletes its znode after them,
-   * and the others before they wait, because those of Curator and kazoo do so.
+   * Resolves when all other members of the round have left. As in Curator and kazoo, the first member deletes its znode
+   * last, and the others delete theirs before they wait.
    */
   async leave({ path }: OwnZnode, round: Long, signal: AbortSignal): Promise<void> {
     const [, name] = split(path);
     const members = membersAmong(await namesIn(this.#session, this.#folder, signal));
     const isFirst = (await this.#firstBefore(round, members, signal)) === name;
     if (!isFirst) await until(signal, remove(this.#session, path));
-    // Nobody joins a round that has begun, so the list only gets shorter.
+    // No member joins a round that has started, so the list only shrinks.
     for (let others = members.filter((one) => one !== name); ; ) {
       const next = await this.#firstBefore(round, others, signal);
       if (next === undefined) break;
-      // The first member of kazoo would wait for the end of `ready` too.
+      // If kazoo's member is the first, it also waits for `ready` to be deleted.
       if (OF_KAZOO.test(next)) await until(signal, remove(this.#session, this.#ready));
       await this.#outlast(next, signal);
       others = isFirst
@@ -120,7 +120,7 @@ export class Gathering {
     return gone(this.#session, inFolder(this.#folder, member), signal);
   }
 
-  /** Throws if the member at `own` is gone, or the folder has the line of another recipe in it. */
+  /** Throws if the member at `own` is gone, or if the parent contains the wait queue of another recipe. */
   async #list(own: string, signal: AbortSignal): Promise<{ readonly names: readonly string[]; readonly folder: Stat }> {
     const found = await unlessMissing(
       steadily(this.#session, signal, () => this.#session.getChildren(this.#folder, { signal })),
@@ -129,7 +129,7 @@ export class Gathering {
     const listing = await until(signal, Listing.of(this.#session, this.#folder, found.children));
     const foreign = await until(signal, listing.intruder([]));
     if (foreign !== undefined)
-      throw badArgument(`this is the folder of another recipe, which has ${foreign.name} in it`, this.#folder);
+      throw badArgument(`this path is used by another recipe: it contains ${foreign.name}`, this.#folder);
     return { names: membersAmong(found.children), folder: found.stat };
   }
 
@@ -150,7 +150,7 @@ export class Gathering {
     return found;
   }
 
-  /** The first of these members that was there before a round began. */
+  /** The first of these members that existed before the round started. */
   async #firstBefore(round: Long, names: readonly string[], signal: AbortSignal): Promise<string | undefined> {
     for await (const [{ name }, stat] of this.#stats(names, signal)) {
       if (stat !== null && isEphemeral(stat) && compareZxid(stat.czxid, round) < 0) return name;
@@ -159,8 +159,8 @@ export class Gathering {
   }
 
   /**
-   * Deletes a `ready` that is alone in the folder, as it is when the first member has not closed the
-   * round. It would keep the container. If this fails, the next round replaces it.
+   * Deletes `ready` if it is the only child, which happens when the first member did not close the round. It would
+   * prevent the removal of the container. If this fails, the next round replaces it.
    */
   async #tidy(): Promise<void> {
     try {
@@ -176,12 +176,12 @@ export class Gathering {
   }
 
   /**
-   * Begins a round if all these members are there. `isLeft` tells that the last round has left its
-   * `ready` behind. Resolves to false if the folder has changed, or the answer was lost.
+   * Starts a round if all these members still exist. `hasStaleReady` means that the previous round left its `ready`.
+   * Resolves to false if the parent has changed or the reply was lost.
    */
   async #open(members: readonly string[], version: number, isLeft: boolean, signal: AbortSignal): Promise<boolean> {
     const operations: MultiOperation[] = members.map((name) => ({ type: 'check', path: inFolder(this.#folder, name) }));
-    // So that two members do not both begin a round.
+    // The version check prevents two members from both starting a round.
     operations.push({ type: 'setData', path: this.#folder, data: null, version });
     if (isLeft) operations.push({ type: 'delete', path: this.#ready });
     operations.push({ type: 'create', path: this.#ready });
@@ -196,14 +196,14 @@ export class Gathering {
     }
   }
 
-  /** Deletes the znode of the last member, and `ready` with it. */
+  /** Deletes the last member's znode together with `ready`. */
   async #close(path: string): Promise<void> {
     const operations = [path, this.#ready].map((one): MultiOperation => ({ type: 'delete', path: one }));
     try {
       await steadily(this.#session, undefined, () => this.#session.multi(operations));
     } catch (error) {
       if (!(error instanceof ZabError) || error.code !== 'NO_NODE') throw error;
-      // One of them is gone, or both were deleted and the answer was lost.
+      // One of them is gone, or both were deleted and the reply was lost.
       await remove(this.#session, path);
     }
   }

@@ -2,10 +2,10 @@ import type { Session } from '../../api/session.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { until } from '../waits.ts';
 
-/** By path, a promise that resolves when all calls so far have ended. */
+/** For each path, a promise that resolves when all earlier calls have settled. */
 const tails = new WeakMap<Session, Map<string, Promise<unknown>>>();
 
-/** Runs `work` when the earlier calls with this session and path have ended. */
+/** Runs `work` after all earlier calls with this session and path have settled. */
 export function inTurn<T>(session: Session, path: string, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
   const paths = getOrAdd(tails, session, () => new Map<string, Promise<unknown>>());
   const earlier = paths.get(path);

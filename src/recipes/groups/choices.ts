@@ -2,10 +2,10 @@ import type { Random } from '../../seams/random.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import type { ServiceInstance } from './service-instance.ts';
 
-/** Picks one of several instances, of which there is at least one. They are sorted by their ids. */
+/** A load-balancing strategy: picks one instance from a non-empty list that is sorted by id. */
 export type Choice<Payload = unknown> = (instances: readonly ServiceInstance<Payload>[]) => ServiceInstance<Payload>;
 
-/** One after the other, `random`ly, or always the same for as long as it is there. */
+/** The built-in strategies. `sticky` keeps the same instance for as long as it is available. */
 export type ChoiceName = 'round-robin' | 'random' | 'sticky';
 
 const randomly =
@@ -24,7 +24,7 @@ function indexAfter(instances: readonly ServiceInstance[], id: string): number {
   return from;
 }
 
-/** The first one is chosen at random: otherwise all clients would begin with the same. */
+/** Starts at a random instance, so that clients do not all pick the same one first. */
 function inTurn<Payload>(random: Random): Choice<Payload> {
   let last: string | undefined;
   return (instances) => {
@@ -57,7 +57,7 @@ export function choiceOf<Payload>(choice: ChoiceName | Choice<Payload>, random: 
     case 'sticky':
       return sticky(random);
     default:
-      // A copy, which the function may sort.
+      // Pass a copy, so that the function can sort it.
       if (typeof choice === 'function') return (instances) => choice([...instances]);
       throw badArgument(`the choice must be round-robin, random, sticky or a function, not ${show(choice)}`);
   }

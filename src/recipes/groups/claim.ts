@@ -10,43 +10,41 @@ import { split } from '../own-znode.ts';
 import { isOver, steadily } from '../waits.ts';
 import { isEnding } from './each-session.ts';
 
-/** What was asked to be in a znode. */
+/** The desired data of a znode. */
 interface Content {
   readonly data: DataInput;
 }
 
 /**
- * One process's claim to a path: what its ephemeral znode there should have, and what it is known to
- * have.
+ * One process's claim to a path: the desired and the known state of its ephemeral znode.
  *
- * The newest claim wins. So a process that starts again does not wait for the znode of its predecessor
- * to expire, but replaces it. A claim that was replaced waits until the path is free: otherwise two of
- * them would delete each other's znode for ever.
+ * The newest claim wins, so a restarted process replaces its predecessor's znode instead of waiting for it to expire. A
+ * replaced claim waits until the path is free; otherwise two claims would delete each other's znode forever.
  */
 export class Claim {
-  /** Missing directories are created as containers. */
+  /** Whether missing parents are created as containers. */
   readonly #hasContainers: boolean;
   readonly #refused: (error: unknown) => void;
-  /** The last `mend`. With `transparentFailover` it may outlive its caller, and still create the znode. */
+  /** The last `reconcile`. With `transparentFailover` it can outlive its caller and still create the znode. */
   #mending: Promise<unknown> | undefined;
-  /** Sessions that have made the znode, or tried to. */
+  /** The sessions that created the znode, or tried to. */
   readonly #makers = new Set<string>();
-  /** Known from the first session on. */
+  /** Set in the first session. */
   path = '';
   #wanted: Content;
-  /** What the znode has. Undefined while there is none, or while that is unknown. */
+  /** The znode's data. Undefined while the znode is missing or its state is unknown. */
   #written: Content | undefined;
-  /** What the ensemble has taken last. */
+  /** The data that the ensemble last accepted. */
   #accepted: Content | undefined;
 
-  /** `refused` is told when the ensemble refuses new data. Then the znode keeps what it has. */
+  /** `refused` is called when the ensemble rejects new data. The znode then keeps its old data. */
   constructor(data: DataInput, hasContainers: boolean, refused: (error: unknown) => void) {
     this.#hasContainers = hasContainers;
     this.#wanted = contentOf(data);
     this.#refused = refused;
   }
 
-  /** The znode has the data that was asked for last. */
+  /** Whether the znode has the desired data. */
   get isWritten(): boolean {
     return this.#written === this.#wanted;
   }
@@ -56,8 +54,7 @@ export class Claim {
   }
 
   /**
-   * Looks at the znode and makes it what it should be. Resolves to false when another session's is in
-   * its place. Does no harm when it is done again.
+   * Reads the znode and brings it to the desired state. Resolves to false if another session owns the path. Idempotent.
    */
   mend(session: Session): Promise<boolean> {
     const mending = this.#mend(session);
@@ -116,32 +113,27 @@ export class Claim {
     );
   }
 
-  /** Whether the znode of another session may be deleted. Throws if it is of no session. */
+  /** Whether another session's znode can be replaced. Throws if the znode is not ephemeral. */
   #mayReplace({ ephemeralOwner }: Stat): boolean {
     if (ephemeralOwner.isZero()) {
-      throw new ZabError(
-        'NODE_EXISTS',
-        `NODE_EXISTS: ${this.path} is there and belongs to no session`,
-        'not-done',
-        this.path,
-      );
+      throw new ZabError('NODE_EXISTS', `NODE_EXISTS: ${this.path} exists and is not ephemeral`, 'not-done', this.path);
     }
     return this.#accepted === undefined || this.#makers.has(String(ephemeralOwner));
   }
 
-  /** Another client was faster, so the znode must be looked at again. */
+  /** Whether another client won a race, so that the znode must be read again. */
   #isRace(error: unknown): boolean {
     if (!(error instanceof ZabError) || error.path !== this.path) return false;
     return error.code === 'NODE_EXISTS' || error.code === 'BAD_VERSION' || error.code === 'NO_NODE';
   }
 
-  /** Deletes the znode if it is that of this claim. */
+  /** Deletes the znode if it belongs to this claim. */
   async remove(session: Session): Promise<void> {
     const path = this.path;
     try {
       await steadily(session, undefined, async () => {
         await this.#mending;
-        // A create whose answer was lost has happened before a sync ends, or never will.
+        // A create whose reply was lost takes effect before a sync completes, or never.
         if (this.#written === undefined) await session.sync(path);
         if (isOf(session, await session.exists(path))) await session.delete(path);
       });
@@ -151,16 +143,16 @@ export class Claim {
   }
 }
 
-/** Whether a znode is there and belongs to the session. */
+/** Whether a znode exists and belongs to the session. */
 export const isOf = (session: Session, stat: Stat | null): boolean => stat?.ephemeralOwner.equals(session.id) ?? false;
 
-/** A copy, which the caller cannot change. */
+/** Copies the data, so that the caller cannot change it later. */
 function contentOf(data: DataInput): Content {
   if (data instanceof Uint8Array || typeof data === 'string' || data === null) return { data: copyOfData(data) };
   throw badArgument(`data must be a Uint8Array, a string or null, not ${show(data)}`);
 }
 
-/** The ensemble does not take the data. */
+/** Whether the ensemble rejected the data. */
 const isRefusal = (error: unknown, session: Session): boolean =>
   error instanceof ZabError &&
   error.outcome === 'not-done' &&

@@ -4,25 +4,22 @@ import type { Clock } from '../../seams/clock.ts';
 import { type KeptSession, sessionOf } from '../kept-session.ts';
 import { abortable, endOf, isOver, onEnd } from '../waits.ts';
 
-/** What is done in one session after the other. */
+/** Work that is repeated in each successive session. */
 export interface SessionWork {
-  /** Goes on until it fails. */
+  /** Runs until it fails. */
   work(session: Session): Promise<never>;
-  /** The session has ended, and the work goes on in the next one. */
+  /** The session has ended, and the work will resume in the next one. */
   lost(reason: ZabError): void;
-  /** The work has failed in a session that lives. It begins again after a pause. */
+  /** The work failed although the session is alive. It is restarted after a delay. */
   failed(error: unknown): void;
 }
 
-/** Pause after work that has failed, ms. */
+/** The delay before failed work is restarted, in ms. */
 const PAUSE = 1000;
-/** The same after a list over the reply limit, which costs megabytes each time. */
+/** The delay after a list that exceeded the reply limit, because each attempt costs megabytes. */
 const LONG_PAUSE = 60_000;
 
-/**
- * Works in each session of a source until `signal` is aborted or no session follows. Resolves to the
- * reason.
- */
+/** Runs work in each session of a source until `signal` is aborted or no session follows. Resolves to the reason. */
 export async function inEachSession(
   source: Session | KeptSession,
   clock: Clock,
@@ -47,16 +44,16 @@ export async function inEachSession(
   }
 }
 
-/** Whether an error says that the session is ending, or goes on at another handle. */
+/** Whether an error means that the session is ending, or has moved to another handle. */
 export const isEnding = (error: unknown): boolean =>
   hasCode(error, 'SESSION_EXPIRED') || hasCode(error, 'SESSION_MOVED');
 
-/** Whether an error says that a reply was over `maxReplyBytes`. */
+/** Whether an error means that a reply exceeded `maxReplyBytes`. */
 export const isTooLong = (error: unknown): boolean => hasCode(error, 'MARSHALLING_ERROR');
 
 const hasCode = (error: unknown, code: ErrorCode): boolean => error instanceof ZabError && error.code === code;
 
-/** Also ends with the session. */
+/** Ends early if the session ends. */
 function pause(session: Session, clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
   return abortable<void>(signal, (resolve) => {
     const timer = clock.setTimer(ms, () => resolve());

@@ -6,38 +6,40 @@ import type { ZnodeData } from '../../tree/znode-data.ts';
 import { inFolder } from '../own-znode.ts';
 import { abortable, connected, onState, steadily } from '../waits.ts';
 
-/** Reads in flight at a time. More would delay the other calls of the session, or exceed its limit. */
+/** The maximum number of reads in flight. More would delay the session's other calls, or exceed its limit. */
 const MAX_READS = 256;
 
-/** Gets what a folder has. */
+/** Receives the children of a znode. */
 export interface FolderReader {
-  /** Names of the children that were told before and not taken back. */
+  /** The names of the children that were reported and not removed since. */
   known(): Iterable<string>;
-  /** A child as it is; null when it is not there. */
+  /** The current state of a child; null if it does not exist. */
   child(name: string, znode: ZnodeData | null): void;
-  /** A child may not be read. */
+  /** Reading a child was not permitted. */
   refused(name: string, error: unknown): void;
-  /** Whether all children have been told. False while the folder is read again, because events may have been missed. */
+  /**
+   * Whether all children have been reported. False while they are being reread because events might have been missed.
+   */
   whole(isWhole: boolean): void;
 }
 
 /**
- * Follows the children of a folder and their data in one session. One watch covers them all: each
- * change is one event and at most one read, however many children there are.
+ * Tracks a znode's children and their data in one session. A single watch covers them all, so each change costs one
+ * event and at most one read, regardless of the number of children.
  */
 export class FolderView {
   readonly #session: Session;
   readonly #folder: string;
   readonly #clock: Clock;
   readonly #reader: FolderReader;
-  /** Reads under way, by name. `again`: the child has changed since the read was sent. */
+  /** Reads in flight, by name. `again` means that the child changed after the read was sent. */
   readonly #reads = new Map<string, { again: boolean }>();
   /** Children that will be read when fewer reads are in flight. */
   readonly #waiting = new Set<string>();
-  /** Takes names out of `#waiting`. A new iterator for each would step over all deleted entries. */
+  /** Dequeues from `#waiting`. A new iterator each time would have to skip all deleted entries. */
   #queue = this.#waiting.values();
   #inFlight = 0;
-  /** Children of the last list that have not been told yet. */
+  /** Children of the last list that have not been reported yet. */
   #untold = new Set<string>();
   #fail: (error: unknown) => void = () => {};
 
@@ -48,7 +50,7 @@ export class FolderView {
     this.#reader = reader;
   }
 
-  /** Goes on until the session ends, the folder may not be read or `signal` is aborted. */
+  /** Runs until the session ends, reading the parent is denied, or `signal` is aborted. */
   async follow(signal: AbortSignal): Promise<never> {
     const session = this.#session;
     const stop = session.watch(this.#folder, this.#heard, { recursive: true });
@@ -60,7 +62,7 @@ export class FolderView {
       });
     } finally {
       stop();
-      // Answers that are still to come are ignored.
+      // Ignore outstanding replies.
       this.#reads.clear();
       this.#waiting.clear();
       this.#untold = new Set();
@@ -73,7 +75,7 @@ export class FolderView {
     const name = path.slice(folder.length);
     if (!path.startsWith(folder) || name === '' || name.includes('/')) return;
     if (type !== 'deleted') return this.#read(name);
-    // The answer to a read that is under way may still show it.
+    // The reply to a read in flight might still include it.
     this.#reads.delete(name);
     this.#waiting.delete(name);
     this.#tell(name, null);
@@ -84,9 +86,9 @@ export class FolderView {
     this.#untold = untold;
     this.#reader.whole(false);
     this.#ask(() => this.#session.getChildren(this.#folder)).then((answer) => {
-      // Since then another list was asked for.
+      // Superseded by a later list.
       if (untold !== this.#untold) return;
-      // In the order of the reader's list, to which each is then appended.
+      // Sorted like the reader's list, so that each is simply appended.
       for (const name of [...(answer?.children ?? []), ...this.#reader.known()].sort()) untold.add(name);
       if (untold.size === 0) this.#reader.whole(true);
       for (const name of untold) this.#read(name);
@@ -108,7 +110,7 @@ export class FolderView {
     }
   }
 
-  /** Only at the end of the turn: in process all reads are answered at once, and would hold up the event loop. */
+  /** Deferred to the end of the turn: in-process reads complete immediately and would block the event loop. */
   readonly #release = (): void => {
     this.#inFlight--;
     this.#readOn();
@@ -146,7 +148,7 @@ export class FolderView {
     if (this.#untold.delete(name) && this.#untold.size === 0) this.#reader.whole(true);
   }
 
-  /** Null for what does not exist. */
+  /** Resolves to null if the znode does not exist. */
   async #ask<T>(call: () => Promise<T>): Promise<T | null> {
     try {
       return await steadily(this.#session, undefined, call);

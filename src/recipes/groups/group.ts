@@ -5,18 +5,19 @@ import { LiveList } from './live-list.ts';
 import { type MemberLayout, memberLayoutOf } from './member-layouts.ts';
 import { Membership, type MembershipOptions } from './membership.ts';
 
-/** A member of a group, as its znode tells. */
+/** A member of a group. */
 export interface Member {
   readonly id: string;
-  /** Its data, such as `znode.text()`, and in `znode.stat` when it joined and in which session. */
+  /** Its znode: `znode.text()` is its data, and `znode.stat` has its join time and session. */
   readonly znode: ZnodeData;
 }
 
+/** Options of {@link Group}. */
 export interface GroupOptions extends Omit<MembershipOptions, 'data'> {}
 
 /**
- * The members of a group, kept current in memory. `path` is the group's folder. A process can follow a
- * group without being a member, and with {@link Membership} be a member without following it.
+ * A live, in-memory list of a group's members. `path` is the group's parent znode. A process can watch a group without
+ * being a member, or use {@link Membership} to be a member without watching.
  */
 export class Group extends LiveList<Member> {
   readonly #source: Session | KeptSession;
@@ -31,12 +32,12 @@ export class Group extends LiveList<Member> {
     this.#layout = layout;
   }
 
-  /** The members as they were read last, by their ids. */
+  /** The members as last read, sorted by id. */
   get members(): readonly Member[] {
     return this.items;
   }
 
-  /** Makes this process a member, until the result is closed. Closing the group does not end it. */
+  /** Joins the group until the returned membership is closed. Closing the group does not end the membership. */
   join(id: string, data?: MembershipOptions['data']): Membership {
     return new Membership(this.#source, this.folder, id, { ...this.#options, data });
   }

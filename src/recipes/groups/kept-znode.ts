@@ -3,54 +3,56 @@ import type { Session } from '../../api/session.ts';
 import { type ErrorCode, ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { systemClock } from '../../seams/system-clock.ts';
-import { badArgument } from '../../session/arguments.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
 import { znodeWhen } from '../changes.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { confirmed, onDoubt } from '../lease.ts';
+import { checkSession } from '../options.ts';
 import { firstOf, type Subject, steadily, type WaitOptions, within } from '../waits.ts';
 import { Claim, isOf } from './claim.ts';
 import { inEachSession } from './each-session.ts';
 import { Waiters } from './waiters.ts';
 
 /**
- * - `absent`: the entry is not there, or that of another session is in its place. It is made as soon
- *   as that can be.
- * - `registered`: it is there.
- * - `doubtful`: the session is suspended, or the leader has not confirmed it lately. The entry may be there or not.
- * - `closed`: it is gone or going, and will not be made again.
+ * The state of a {@link KeptZnode}.
+ *
+ * - `absent`: the znode is missing, or another session owns the path. It is created as soon as possible.
+ * - `registered`: the znode exists.
+ * - `doubtful`: the session is suspended, or the leader has not confirmed it recently. The znode might be gone.
+ * - `closed`: the znode is deleted or being deleted, and will not be recreated.
  */
 export type RegistrationState = 'absent' | 'registered' | 'doubtful' | 'closed';
 
+/** Events of a {@link KeptZnode}. */
 export interface RegistrationEvents {
-  /** The state has changed, or its `reason`: why the entry is not there, or in doubt. */
+  /** The state or its reason changed. `reason` says why the znode is absent or in doubt. */
   state: [state: RegistrationState, reason: unknown];
-  /** The ensemble has refused the entry. It is tried again every second. */
+  /** The ensemble rejected the znode. It is retried every second. */
   failed: [error: unknown];
   /**
-   * A listener of another event has thrown, or its promise was rejected. Without a listener of this event the console
-   * tells of it.
+   * A listener of another event threw, or its promise rejected. If this event has no listener, the error is written to
+   * the console.
    */
   listenerError: [error: unknown, listener: string];
 }
 
+/** Options of {@link Registration}. */
 export interface RegistrationOptions {
-  /** @default the clock of the host */
+  /** @default the system clock */
   readonly clock?: Clock;
 }
 
 const codeOf = (reason: unknown): ErrorCode | undefined => (reason instanceof ZabError ? reason.code : undefined);
 
 /**
- * An ephemeral znode that is made again when its session ends or when a client deletes it, until it is
- * closed. The newest one of a path is there: it replaces that of a process that was there before, which
- * comes back when the newer one has gone.
+ * An ephemeral znode that is recreated whenever its session ends or a client deletes it, until it is closed. The newest
+ * registration of a path wins: it replaces the znode of an older one, which returns when the newer one is gone.
  */
 export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> implements AsyncDisposable {
   readonly #clock: Clock;
   readonly #source: Session | KeptSession;
-  /** Stands for the path in errors while there has been no session. */
+  /** Used as the path in errors until there is a session. */
   readonly #place: string | undefined;
   readonly #pathIn: (session: Session) => string;
   readonly #closing = new AbortController();
@@ -58,12 +60,12 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
   readonly #done: Promise<void>;
   readonly #claim: Claim;
   #state: RegistrationState = 'absent';
-  /** Why the entry is not there, or in doubt. */
+  /** Why the znode is absent or in doubt. */
   #reason: unknown;
-  /** Ends the wait for a change of the znode. */
+  /** Interrupts the wait for a change of the znode. */
   #wake = new AbortController();
 
-  /** `path` is asked for in the first session, once. */
+  /** `path` is called once, in the first session. */
   protected constructor(
     source: Session | KeptSession,
     path: (session: Session) => string,
@@ -72,7 +74,7 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
     place?: { readonly path: string; readonly hasContainers?: boolean },
   ) {
     super(logListenerErrors(silent));
-    if (typeof source?.on !== 'function') throw badArgument('the first argument must be a session');
+    checkSession(source);
     this.#clock = clock;
     this.#source = source;
     this.#pathIn = path;
@@ -96,8 +98,8 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
   }
 
   /**
-   * Resolves when the entry is there. Rejects when the ensemble refuses it, and when it will never be
-   * there: with SESSION_EXPIRED when a session has ended that no other one follows.
+   * Resolves when the znode exists. Rejects if the ensemble rejects it, and with SESSION_EXPIRED if the session has
+   * ended and no other will follow.
    */
   ready(options?: WaitOptions): Promise<void> {
     return within(this.#subject, options, ({ signal }) =>
@@ -105,20 +107,20 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
     );
   }
 
-  /** Removes the entry. Resolves when it is gone, or when the session has been suspended for its timeout. */
+  /** Deletes the znode. Resolves when it is gone, or when the session has been suspended for its whole timeout. */
   close(): Promise<void> {
     this.#closing.abort();
     return this.#done;
   }
 
+  /** Calls `close()`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
   /**
-   * Resolves when the entry has this data. Rejects when the ensemble refuses it: then the entry keeps
-   * what it has. A wait that is given up has the outcome `unknown`, because the data is written all
-   * the same.
+   * Resolves when the znode has this data. If the ensemble rejects it, the call rejects and the znode keeps its old
+   * data. After an abort or timeout the outcome is `unknown`, because the write still proceeds.
    */
   protected async write(data: DataInput, options?: WaitOptions): Promise<void> {
     let isWanted = false;
@@ -174,7 +176,7 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
     this.emit('state', state, reason);
   }
 
-  /** Keeps the znode there for as long as the session lives. */
+  /** Keeps the znode in place for as long as the session lives. */
   async #stand(session: Session): Promise<never> {
     const claim = this.#claim;
     claim.path ||= this.#pathIn(session);
@@ -192,7 +194,7 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
         } else
           this.#become(
             'absent',
-            new ZabError('NODE_EXISTS', `NODE_EXISTS: another session has ${claim.path}`, 'not-done', claim.path),
+            new ZabError('NODE_EXISTS', `NODE_EXISTS: another session owns ${claim.path}`, 'not-done', claim.path),
           );
         await this.#change(session, isThere, this.#wake.signal);
       }
@@ -201,14 +203,14 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
     }
   }
 
-  /** The end of the session is not doubt: it makes the entry `absent`. */
+  /** The end of the session makes the znode `absent`, not `doubtful`. */
   #doubt({ code, message, path }: ZabError): void {
     if (code !== 'CONNECTION_LOSS') return;
     if (this.#state === 'registered') this.#become('doubtful', new ZabError(code, message, 'unknown', path));
     this.#wake.abort();
   }
 
-  /** Resolves when the znode must be looked at again, also because of `wake`. */
+  /** Resolves when the znode must be checked again, or when `wake` is aborted. */
   async #change(session: Session, isThere: boolean, wake: AbortSignal): Promise<void> {
     const { path } = this.#claim;
     const closing = this.#closing.signal;

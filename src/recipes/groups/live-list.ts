@@ -6,6 +6,7 @@ import { badArgument, checkedPath } from '../../session/arguments.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import type { KeptSession } from '../kept-session.ts';
+import { checkSession } from '../options.ts';
 import { inFolder } from '../own-znode.ts';
 import { onState, until, type WaitOptions, within } from '../waits.ts';
 import { inEachSession, isTooLong } from './each-session.ts';
@@ -13,28 +14,31 @@ import { FolderView } from './folder-view.ts';
 import { SortedEntries } from './sorted-entries.ts';
 import { Waiters } from './waiters.ts';
 
+/** Events of a {@link LiveList}. */
 export interface LiveListEvents<Item> {
-  /** The list is another one than `before`. What has not changed is the same object in both. */
+  /** The list changed. Unchanged items are the same objects as in `before`. */
   change: [items: readonly Item[], before: readonly Item[]];
-  /** A znode cannot be read and is left out. */
+  /** A znode cannot be read and is omitted from the list. */
   unreadable: [path: string, error: unknown];
-  /** The folder cannot be read. It is tried again every second, or every minute if its list is over `maxReplyBytes`. */
+  /**
+   * The parent znode cannot be listed. It is retried every second, or every minute if the list exceeds `maxReplyBytes`.
+   */
   failed: [error: unknown];
   /**
-   * A listener of another event has thrown, or its promise was rejected. Without a listener of this event the console
-   * tells of it.
+   * A listener of another event threw, or its promise rejected. If this event has no listener, the error is written to
+   * the console.
    */
   listenerError: [error: unknown, listener: string];
 }
 
 /**
- * The znodes of a folder, read into memory and kept current. It goes on in the next session of a
- * `KeptSession`.
+ * The children of a znode, cached in memory and kept up to date. With a `KeptSession` it resumes in the next session.
  */
 export abstract class LiveList<Item extends { readonly id: string }>
   extends GuardedEmitter<LiveListEvents<Item>>
   implements AsyncDisposable
 {
+  /** The path of the parent znode. */
   readonly folder: string;
   protected readonly clock: Clock;
   readonly #entries = new SortedEntries<Item>();
@@ -52,7 +56,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
 
   protected constructor(source: Session | KeptSession, folder: string, clock: Clock = systemClock()) {
     super(logListenerErrors(silent));
-    if (typeof source?.on !== 'function') throw badArgument('the first argument must be a session');
+    checkSession(source);
     this.folder = checkedPath(folder);
     this.clock = clock;
     this.#source = source;
@@ -60,23 +64,24 @@ export abstract class LiveList<Item extends { readonly id: string }>
   }
 
   /**
-   * What a znode stands for. Undefined for one that does not belong in the list. Throws for one that cannot be read.
+   * Converts a znode to an item. Returns undefined for a znode that does not belong in the list, and throws for an
+   * unreadable one.
    */
   protected abstract read(name: string, znode: ZnodeData): Item | undefined;
 
-  /** The list as it was read last. */
+  /** The list as last read. */
   protected get items(): readonly Item[] {
     return this.#items;
   }
 
-  /** Whether the list is kept current now. Otherwise it is not read yet, or there is no connection. */
+  /** Whether the list is up to date. False before the first read and while the session is disconnected. */
   get isCurrent(): boolean {
     return this.#isWhole && !this.#closing.signal.aborted && this.#session?.state === 'connected';
   }
 
   /**
-   * Resolves to the list as soon as it is current and `accept` takes it. Rejects when the folder may
-   * not be read, and with SESSION_EXPIRED when a session has ended that no other one follows.
+   * Resolves to the list as soon as it is up to date and `accept` returns true for it. Rejects if reading the parent
+   * znode is denied, and with SESSION_EXPIRED if the session has ended and no other will follow.
    */
   async when(
     accept: (items: readonly Item[]) => boolean | Promise<boolean>,
@@ -89,7 +94,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
       { clock: this.clock, source: this.#source, path: this.folder, cause },
       options,
       async ({ signal }) => {
-        // The condition is called from here, so that it runs in the async context of this call.
+        // Call the condition from here, so that it runs in the caller's async context.
         for (let items = await this.#next(null, signal); ; items = await this.#next(items, signal)) {
           if (await until(signal, Promise.resolve(accept(items)))) return items;
         }
@@ -97,7 +102,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
     );
   }
 
-  /** Resolves to the current list as soon as it is not `seen`. */
+  /** Resolves to the current list as soon as it differs from `seen`. */
   async #next(seen: readonly Item[] | null, signal: AbortSignal): Promise<readonly Item[]> {
     let items = this.#items;
     await this.#waiters.when(() => {
@@ -108,12 +113,13 @@ export abstract class LiveList<Item extends { readonly id: string }>
     return items;
   }
 
-  /** Ends it. The list stays as it is. */
+  /** Stops updating the list. The last state remains readable. */
   close(): Promise<void> {
     this.#closing.abort();
     return this.#done;
   }
 
+  /** Calls `close()`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
@@ -170,7 +176,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
     this.emit('unreadable', inFolder(this.folder, name), error);
   }
 
-  /** Changes of the same turn are told together. */
+  /** Changes within one turn of the event loop are published together. */
   #changed(isOther: boolean): void {
     if (!isOther) return;
     this.#isChanged = true;

@@ -2,20 +2,20 @@ import { badArgument, show } from '../../session/arguments.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 
 /**
- * Whose members take part: Curator's `GroupMember`, kazoo's `Party` or kazoo's `ShallowParty`. All
- * members of one path must use the same layout.
+ * The znode layout, for compatibility with Curator's `GroupMember`, kazoo's `Party` or kazoo's `ShallowParty`. All
+ * members of a path must use the same layout.
  */
 export type GroupLayout = 'curator' | 'kazoo' | 'kazoo-shallow';
 
 /** How a member's znode is named. */
 export interface MemberLayout {
-  /** `unique` is a text that no other member has. */
+  /** `unique` is a string that no other member uses. */
   nameOf(id: string, unique: string): string;
-  /** Undefined for a znode of something else. */
+  /** Undefined for an unrelated znode. */
   idOf(name: string, znode: ZnodeData): string | undefined;
-  /** The id is the znode's data, so there is no room for other data. */
+  /** Whether the id is stored as the znode's data, which rules out other data. */
   readonly isIdData: boolean;
-  /** A missing directory is created as a container. kazoo's members fail when theirs was removed. */
+  /** Whether a missing parent is created as a container. kazoo's members fail if their parent is removed. */
   readonly hasContainers: boolean;
 }
 
@@ -30,7 +30,7 @@ const LAYOUTS: Readonly<Record<GroupLayout, MemberLayout>> = {
     hasContainers: false,
   },
   'kazoo-shallow': {
-    // The id begins behind the first hyphen.
+    // The id starts after the first hyphen.
     nameOf: (id, unique) => `${unique.replaceAll('-', '_')}-${id}`,
     idOf: (name) => name.slice(name.indexOf('-') + 1),
     isIdData: false,

@@ -8,17 +8,18 @@ import type { WaitOptions } from '../waits.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
 import { type GroupLayout, memberLayoutOf } from './member-layouts.ts';
 
+/** Options of {@link Membership}. */
 export interface MembershipOptions extends RegistrationOptions {
-  /** What the other members see beside the id. The layout `kazoo` has no room for it. @default '' */
+  /** Data that the other members can read. Not supported in the layout `kazoo`. @default '' */
   readonly data?: DataInput;
   /** @default 'curator' */
   readonly layout?: GroupLayout;
 }
 
 /**
- * Makes this process a member of a group for as long as it lives, or until `close()`. `path` is the
- * group's folder, which is made if it is missing. In the layout `curator` the id must be the member's
- * own: the newest member of an id takes the place of an earlier one.
+ * Makes this process a member of a group until it exits or calls `close()`. `path` is the group's parent znode, and is
+ * created if it is missing. In the layout `curator` ids must be unique: a newer member replaces an older one with the
+ * same id.
  */
 export class Membership extends KeptZnode {
   readonly id: string;
@@ -31,9 +32,9 @@ export class Membership extends KeptZnode {
   ) {
     const { nameOf, isIdData, hasContainers } = memberLayoutOf(layout);
     if (typeof id !== 'string') throw badArgument(`the id must be a string, not ${show(id)}`);
-    if (isIdData && data !== undefined) throw badArgument('a member in the layout kazoo has an id and no other data');
+    if (isIdData && data !== undefined) throw badArgument('option data is not supported in the layout kazoo');
     const name = nameOf(id, 'unique');
-    if (name.includes('/')) throw badArgument(`the id must not have a / in it: ${show(id)}`);
+    if (name.includes('/')) throw badArgument(`the id must not contain a slash: ${show(id)}`);
     checkedTarget(inFolder(path, name));
     const pathIn = (session: Session): string => inFolder(path, nameOf(id, uniqueId(session, clock.wall())));
     super(source, pathIn, isIdData ? id : (data ?? ''), clock, { path, hasContainers });
@@ -41,8 +42,8 @@ export class Membership extends KeptZnode {
   }
 
   /**
-   * Gives the member other data: in the layout `kazoo` another id. Resolves when the ensemble has it.
-   * Rejects when the ensemble refuses it: then the member keeps what it has.
+   * Replaces the member's data, or in the layout `kazoo` its id. Resolves when the change is committed. If the ensemble
+   * rejects it, the call rejects and the member keeps its old data.
    */
   update(data: DataInput, options?: WaitOptions): Promise<void> {
     return this.write(data ?? '', options);

@@ -5,10 +5,7 @@ import type { KeptSession } from '../kept-session.ts';
 import type { WaitOptions } from '../waits.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
 
-/**
- * An entry at `path` that tells others of this process: an ephemeral znode with data. The folder is
- * made if it is missing.
- */
+/** Announces this process to others through an ephemeral znode at `path`. Missing parents are created. */
 export class Registration extends KeptZnode {
   readonly path: string;
 
@@ -19,8 +16,8 @@ export class Registration extends KeptZnode {
   }
 
   /**
-   * Gives the entry other data. Resolves when the ensemble has it. Rejects when the ensemble refuses
-   * it: then the entry keeps what it has.
+   * Replaces the znode's data. Resolves when the change is committed. If the ensemble rejects it, the call rejects and
+   * the znode keeps its old data.
    */
   update(data: DataInput, options?: WaitOptions): Promise<void> {
     return this.write(data, options);

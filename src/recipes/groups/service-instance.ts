@@ -2,19 +2,19 @@ import { badArgument, show } from '../../session/arguments.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { buildUri, type UriPart, uriParts, uriSpecOf } from './uri-spec.ts';
 
-/** What Curator calls the lifetime of an instance. Those of this library are `DYNAMIC`: they go with their session. */
+/** Curator's lifetime of an instance. This library registers `DYNAMIC` instances, which end with their session. */
 export type ServiceType = 'DYNAMIC' | 'STATIC' | 'PERMANENT' | 'DYNAMIC_SEQUENTIAL';
 
-/** What an instance tells of itself. */
+/** What an instance publishes about itself. */
 export interface ServiceDetails<Payload = unknown> {
   readonly address?: string | null;
   readonly port?: number | null;
   readonly sslPort?: number | null;
-  /** Anything that JSON can hold. */
+  /** Any JSON value. */
   readonly payload?: Payload | null;
-  /** How to make a URI of the other fields, such as `{scheme}://{address}:{port}/api`. See {@link uriOf}. */
+  /** A URI template over the other fields, such as `{scheme}://{address}:{port}/api`. See {@link uriOf}. */
   readonly uriSpec?: string | null;
-  /** False for an instance that should not be chosen now. @default true */
+  /** Set to false to take the instance out of load balancing. @default true */
   readonly enabled?: boolean;
 }
 
@@ -23,23 +23,25 @@ export interface ServiceInstance<Payload = unknown> extends Required<ServiceDeta
   /** Name of the service. */
   readonly name: string;
   readonly id: string;
-  /** When it was registered, ms since 1970 by its own clock. */
+  /** The registration time by the instance's own clock, in ms since the Unix epoch. */
   readonly registrationTimeUTC: number;
   readonly serviceType: ServiceType;
 }
 
-/** The name or the id of a service, if it can be the name of a znode. */
+/** Checks that a service's name or id is a valid znode name. */
 export function checkedName(field: 'name' | 'id', value: string): string {
   if (typeof value === 'string' && value !== '' && !value.includes('/')) return value;
-  throw badArgument(`the ${field} of a service must be a text without a /, not ${show(value)}`);
+  throw badArgument(`the ${field} of a service must be a non-empty string without a slash, not ${show(value)}`);
 }
 
-/** The instance as Curator stores it. Versions before 2.12 do not accept `enabled`, and the others take it for true. */
+/**
+ * Encodes an instance as Curator does. Curator before 2.12 rejects `enabled`, and later versions default it to true.
+ */
 export function encodeInstance(instance: ServiceInstance): string {
   const { name, id, address, port, sslPort, payload, registrationTimeUTC, serviceType, uriSpec, enabled } = instance;
   for (const [field, value] of Object.entries({ port, sslPort })) {
     if (value !== null && !(Number.isInteger(value) && value >= 0 && value <= 65535)) {
-      throw badArgument(`the ${field} must be a whole number from 0 to 65535, not ${show(value)}`);
+      throw badArgument(`the ${field} must be an integer from 0 to 65535, not ${show(value)}`);
     }
   }
   if (address !== null && typeof address !== 'string')
@@ -50,12 +52,12 @@ export function encodeInstance(instance: ServiceInstance): string {
     return JSON.stringify({ ...stored, uriSpec: parts, ...(enabled ? {} : { enabled }) });
   } catch (error) {
     throw badArgument(
-      `the payload cannot be written as JSON: ${error instanceof Error ? error.message : String(error)}`,
+      `the payload cannot be serialized as JSON: ${error instanceof Error ? error.message : String(error)}`,
     );
   }
 }
 
-/** Throws when the data is not that of an instance. `Payload` is what registrations put there. */
+/** Throws if the data is not an instance. `Payload` is not validated. */
 export function decodeInstance<Payload>(
   service: string,
   znodeName: string,
@@ -63,7 +65,7 @@ export function decodeInstance<Payload>(
 ): ServiceInstance<Payload> {
   const stored = znode.json();
   if (typeof stored !== 'object' || stored === null || Array.isArray(stored))
-    throw new TypeError('the data is no ServiceInstance');
+    throw new TypeError('the data is not a ServiceInstance');
   const { name, id, address, port, sslPort, payload, registrationTimeUTC, serviceType, uriSpec, enabled } =
     stored as Partial<Omit<ServiceInstance<Payload>, 'uriSpec'> & { uriSpec: { parts?: readonly UriPart[] } | null }>;
   return {
@@ -81,9 +83,9 @@ export function decodeInstance<Payload>(
 }
 
 /**
- * The URI that the instance's `uriSpec` makes, '' without one. `fields` are for names beside those that
- * Curator knows: `scheme` (`https` for an instance with an `sslPort`, else `http`), `name`, `id`,
- * `address`, `port`, `ssl-port`, `registration-time-utc` and `service-type`.
+ * Expands the instance's `uriSpec`; returns '' if it has none. `fields` adds variables to Curator's: `scheme` (`https`
+ * if the instance has an `sslPort`, otherwise `http`), `name`, `id`, `address`, `port`, `ssl-port`,
+ * `registration-time-utc` and `service-type`.
  */
 export function uriOf(instance: ServiceInstance, fields: Readonly<Record<string, string | number>> = {}): string {
   const { name, id, address, port, sslPort, registrationTimeUTC, serviceType, uriSpec } = instance;

@@ -10,23 +10,24 @@ import type { RegistrationOptions } from './kept-znode.ts';
 import { LiveList } from './live-list.ts';
 import { checkedName, decodeInstance, type ServiceInstance } from './service-instance.ts';
 
+/** Options of {@link ServiceInstances}. */
 export interface ServiceInstancesOptions<Payload = unknown> extends RegistrationOptions {
-  /** How `choose()` picks one. @default 'round-robin' */
+  /** The load-balancing strategy of `choose()`. @default 'round-robin' */
   readonly choice?: ChoiceName | Choice<Payload>;
-  /** @default the host's */
+  /** @default the system's random numbers */
   readonly random?: Random;
 }
 
-/** How long an instance is avoided, ms. */
+/** How long an instance is avoided by default, in ms. */
 const AVOIDED = 30_000;
 
-/** The instances of one service, kept current in memory, and the choice of one of them. */
+/** A live, in-memory list of a service's instances, with client-side load balancing. */
 export class ServiceInstances<Payload = unknown> extends LiveList<ServiceInstance<Payload>> {
   readonly name: string;
   readonly #choice: Choice<Payload>;
-  /** Until when instances are avoided, by the clock. */
+  /** The time until which each instance is avoided, on the monotonic clock. */
   readonly #avoided = new Map<string, number>();
-  /** Those that can be chosen, for as long as the list is `of` and the same ones are avoided. */
+  /** The eligible instances, cached until the list `of` or the set of avoided instances changes. */
   #eligible: {
     readonly of: readonly ServiceInstance<Payload>[];
     readonly instances: readonly ServiceInstance<Payload>[];
@@ -44,14 +45,14 @@ export class ServiceInstances<Payload = unknown> extends LiveList<ServiceInstanc
     this.#choice = choice;
   }
 
-  /** All instances as they were read last, by their ids. */
+  /** All instances as last read, sorted by id. */
   get instances(): readonly ServiceInstance<Payload>[] {
     return this.items;
   }
 
   /**
-   * Picks an instance that is enabled and not avoided, or any enabled one if all are avoided. Undefined
-   * when there is none.
+   * Picks an instance that is enabled and not avoided, or any enabled one if all are avoided. Returns undefined if
+   * there is none.
    */
   choose(): ServiceInstance<Payload> | undefined {
     const now = this.clock.now();
@@ -65,12 +66,10 @@ export class ServiceInstances<Payload = unknown> extends LiveList<ServiceInstanc
     return instances.length === 0 ? undefined : this.#choice(instances);
   }
 
-  /**
-   * Chooses others for so many ms, because this instance has failed. One that registers anew is not avoided any more.
-   */
+  /** Takes a failed instance out of load balancing for `ms` milliseconds, or until it registers again. */
   avoid(instance: ServiceInstance<Payload>, ms: number = AVOIDED): void {
     if (!(typeof ms === 'number' && ms >= 0))
-      throw badArgument(`the time must be a number of ms from 0, not ${show(ms)}`);
+      throw badArgument(`the time must be a non-negative number of ms, not ${show(ms)}`);
     this.#avoided.set(keyOf(instance), this.clock.now() + ms);
     this.#eligible = null;
   }

@@ -12,11 +12,11 @@ import { checkedName, encodeInstance, type ServiceDetails, type ServiceInstance 
 export interface NewService<Payload = unknown> extends ServiceDetails<Payload> {
   /** Name of the service. */
   readonly name: string;
-  /** The instance's own: the newest instance of an id takes the place of an earlier one. */
+  /** Must be unique: a newer instance replaces an older one with the same id. */
   readonly id: string;
 }
 
-/** An instance that others find for as long as this process lives, or until `close()`. */
+/** A registered instance. Others can find it until this process exits or calls `close()`. */
 export class ServiceRegistration<Payload = unknown> extends KeptZnode {
   #instance: ServiceInstance<Payload>;
 
@@ -34,14 +34,14 @@ export class ServiceRegistration<Payload = unknown> extends KeptZnode {
     this.#instance = copyOf(instance);
   }
 
-  /** What others find, or will find when `update()` has resolved. */
+  /** The instance as others see it, or will see it once `update()` has resolved. */
   get instance(): ServiceInstance<Payload> {
     return copyOf(this.#instance);
   }
 
   /**
-   * Changes some details. Resolves when the ensemble has them. Rejects when the ensemble refuses them:
-   * then others find what they found before.
+   * Changes some details. Resolves when the change is committed. If the ensemble rejects it, the call rejects and the
+   * old details remain.
    */
   async update(changes: ServiceDetails<Payload>, options?: WaitOptions): Promise<void> {
     const before = this.#instance;
@@ -65,7 +65,7 @@ const copyOf = <Payload>(instance: ServiceInstance<Payload>): ServiceInstance<Pa
 
 const NO_DETAILS = { address: null, port: null, sslPort: null, payload: null, uriSpec: null, enabled: true };
 
-/** The details with these changes. What is undefined stays as it is. */
+/** Applies changes to the details. Undefined fields are left unchanged. */
 function changed<Payload>(
   details: Required<ServiceDetails<Payload>>,
   changes: ServiceDetails<Payload>,

@@ -1,17 +1,17 @@
 import type Long from 'long';
 
-/** What a list has of one znode. */
+/** A list's record of one znode. */
 export interface Entry<Item> {
-  /** The znode's name in its folder. */
+  /** The znode's name. */
   readonly name: string;
-  /** What the list is sorted by. Entries of the same id are in the order of their names. */
+  /** The sort key. Entries with the same id are ordered by name. */
   readonly id: string;
-  /** The transaction that has changed the znode last. */
+  /** The transaction that last modified the znode. */
   readonly mzxid: Long;
   readonly item: Item;
 }
 
-/** Entries by name, kept in their order: a change of one does not sort the others again. */
+/** Entries by name, kept sorted so that one change does not re-sort the others. */
 export class SortedEntries<Item> {
   readonly #byName = new Map<string, Entry<Item>>();
   readonly #sorted: Entry<Item>[] = [];
@@ -24,7 +24,7 @@ export class SortedEntries<Item> {
     return this.#sorted.map(({ item }) => item);
   }
 
-  /** Returns whether that changes anything. */
+  /** Returns whether anything changed. */
   put(entry: Entry<Item>): boolean {
     const known = this.#byName.get(entry.name);
     if (known?.mzxid.equals(entry.mzxid)) return false;
@@ -34,7 +34,7 @@ export class SortedEntries<Item> {
     return true;
   }
 
-  /** Returns whether it was there. */
+  /** Returns whether the entry existed. */
   drop(name: string): boolean {
     const known = this.#byName.get(name);
     if (known === undefined) return false;
@@ -43,7 +43,7 @@ export class SortedEntries<Item> {
     return true;
   }
 
-  /** The index of an entry, or the one that it should get. */
+  /** The index of an entry, or its insertion point. */
   #placeOf(entry: Entry<Item>): number {
     let [from, to] = [0, this.#sorted.length];
     while (from < to) {

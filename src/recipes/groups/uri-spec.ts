@@ -1,26 +1,26 @@
 import { badArgument } from '../../session/arguments.ts';
 
-/** A URI with fields, as Curator's `UriSpec` stores it: a text, or the name of a field. */
+/** A part of a URI template as Curator's `UriSpec` stores it: literal text or a variable name. */
 export interface UriPart {
   readonly value: string;
   readonly variable: boolean;
 }
 
-/** Fields that stand for braces. */
+/** The variables that expand to literal braces. */
 const BRACES: Readonly<Record<string, string>> = { '[': '{', ']': '}' };
 
-/** The parts of a text such as `{scheme}://{address}:{port}/api`. Throws BAD_ARGUMENTS for braces that do not match. */
+/** Parses a template such as `{scheme}://{address}:{port}/api`. Throws BAD_ARGUMENTS for unbalanced braces. */
 export function uriParts(spec: string): UriPart[] {
   const parts: UriPart[] = [];
   for (const piece of spec.match(/\{[^{}]*\}|[^{}]+|[{}]/g) ?? []) {
-    if (piece === '{' || piece === '}') throw badArgument(`the braces of the uriSpec ${spec} do not match`);
+    if (piece === '{' || piece === '}') throw badArgument(`the uriSpec ${spec} has unbalanced braces`);
     const variable = piece.startsWith('{');
     parts.push({ value: variable ? piece.slice(1, -1).trim() : piece, variable });
   }
   return parts;
 }
 
-/** The text that {@link uriParts} makes these of. */
+/** The inverse of {@link uriParts}. */
 export const uriSpecOf = (parts: readonly UriPart[]): string =>
   parts
     .map(({ value, variable }) =>
@@ -28,7 +28,7 @@ export const uriSpecOf = (parts: readonly UriPart[]): string =>
     )
     .join('');
 
-/** The URI with the fields filled in. Unknown ones are left out, as Curator does. */
+/** Expands a template. Unknown variables expand to nothing, as in Curator. */
 export const buildUri = (spec: string, fields: Readonly<Record<string, unknown>>): string =>
   uriParts(spec)
     .map(({ value, variable }) =>

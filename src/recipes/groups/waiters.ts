@@ -5,22 +5,22 @@ interface Waiter {
   readonly fail: (error: unknown) => void;
 }
 
-/** Calls that wait for a condition on something that changes. */
+/** Calls that wait for a condition on mutable state. */
 export class Waiters {
   readonly #waiting = new Set<Waiter>();
   #end: { readonly reason: unknown } | undefined;
 
-  /** Something has changed. */
+  /** Re-evaluates all conditions. */
   changed(): void {
     for (const { look } of [...this.#waiting]) look();
   }
 
-  /** All waits of this moment reject. */
+  /** Rejects the current waits. */
   fail(error: unknown): void {
     for (const { fail } of [...this.#waiting]) fail(error);
   }
 
-  /** All waits reject from now on. */
+  /** Rejects the current and all future waits. */
   end(reason: unknown): void {
     this.#end ??= { reason };
     this.fail(this.#end.reason);

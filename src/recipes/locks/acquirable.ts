@@ -1,46 +1,46 @@
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { systemClock } from '../../seams/system-clock.ts';
+import { badArgument } from '../../session/arguments.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
 import { type KeptSession, sessionOf } from '../kept-session.ts';
+import { checkSession } from '../options.ts';
 import { DeletedError } from '../presence.ts';
 import { isUnusable, Wait, type WaitOptions, within } from '../waits.ts';
 import type { Contender } from './contenders.ts';
 import type { Held, Hold } from './hold.ts';
 import type { Report } from './line.ts';
 
-/** Something that clients wait for and then hold for a time. */
+/** The base class of locks and semaphores: something that clients wait for, hold and release. */
 export abstract class Acquirable<H extends Held = Hold> {
   protected readonly source: Session | KeptSession;
   protected readonly clock: Clock;
   readonly #path: string | undefined;
 
-  /** `path` is for errors. */
+  /** `path` is used in error messages. */
   protected constructor(source: Session | KeptSession, clock: Clock = systemClock(), path?: string) {
-    if (typeof source?.on !== 'function')
-      throw new ZabError('BAD_ARGUMENTS', 'BAD_ARGUMENTS: the first argument must be a session');
+    checkSession(source);
     this.source = source;
     this.clock = clock;
     this.#path = path;
   }
 
   /**
-   * Waits for it. When the session ends meanwhile, this rejects with SESSION_EXPIRED, or waits on in
-   * the next session of a `KeptSession`, behind all who have come before that.
+   * Waits for it and acquires it. If the session ends during the wait, this rejects with SESSION_EXPIRED. With a
+   * `KeptSession` it instead rejoins the end of the wait queue in the next session.
    */
   acquire(options?: WaitOptions): Promise<H> {
     return this.#take(options, true, (hold) => hold as H);
   }
 
-  /** Takes it if it is free. Otherwise resolves to undefined without waiting for those who hold it. */
+  /** Acquires it if it is free. Otherwise resolves to undefined without waiting for the holders. */
   tryAcquire(options?: WaitOptions): Promise<H | undefined> {
     return this.#take(options, false, (hold) => hold);
   }
 
-  /** Waits for it, does the work and releases it, also when the work fails. */
+  /** Acquires it, runs `work` and releases it, even if `work` fails. */
   async run<T>(work: (hold: H) => T | Promise<T>, options?: WaitOptions): Promise<T> {
-    if (typeof work !== 'function') throw new ZabError('BAD_ARGUMENTS', 'BAD_ARGUMENTS: the work must be a function');
+    if (typeof work !== 'function') throw badArgument('the work must be a function');
     return this.#take(options, true, async (taken) => {
       const hold = taken as H;
       try {
@@ -51,7 +51,7 @@ export abstract class Acquirable<H extends Held = Hold> {
     });
   }
 
-  /** Those who hold it and those who wait, in the order of their requests. */
+  /** The holders and the waiters, in request order. */
   contenders(options?: WaitOptions): Promise<Contender[]> {
     const subject = { clock: this.clock, source: this.source, path: this.#path };
     return within(subject, options, async ({ signal }) => this.list(await sessionOf(this.source, signal), signal));
@@ -59,7 +59,7 @@ export abstract class Acquirable<H extends Held = Hold> {
 
   protected abstract list(session: Session, signal: AbortSignal): Promise<Contender[]>;
 
-  /** Gets a hold in one session. Undefined is only for those who are not `patient`. */
+  /** Acquires a hold in one session. Resolves to undefined only for a non-blocking attempt. */
   protected abstract enter(
     session: Session,
     signal: AbortSignal,
@@ -67,7 +67,7 @@ export abstract class Acquirable<H extends Held = Hold> {
     report?: Report,
   ): Promise<H | undefined>;
 
-  /** Waits within the limits, and calls `use` with a hold whose signal is clear at that moment. */
+  /** Waits until the timeout or abort, and calls `use` with a hold whose signal is not aborted at that moment. */
   async #take<T>(
     options: WaitOptions | undefined,
     isPatient: boolean,
@@ -96,7 +96,7 @@ export abstract class Acquirable<H extends Held = Hold> {
     return use(hold);
   }
 
-  /** Starts again when its znode was deleted, and in the next session of a `KeptSession`. */
+  /** Retries if its znode was deleted, and in the next session of a `KeptSession`. */
   async #enter(signal: AbortSignal, isPatient: boolean, report: Report): Promise<H | undefined> {
     for (;;) {
       const session = await sessionOf(this.source, signal);

@@ -8,24 +8,24 @@ import { inFolder } from '../own-znode.ts';
 import { steadily } from '../waits.ts';
 import { type EntryKind, entryOf, hasMark, isEntry } from './entries.ts';
 
-/** A client that holds something or waits for it. */
+/** A client that holds or waits for a lock, a lease or the leadership. */
 export interface Contender {
-  /** What it says of itself. */
+  /** The `label` that the client passed in its options. */
   readonly label: string;
   readonly holds: boolean;
   /** Its fencing token. */
   readonly token: Long;
-  /** Its session. */
+  /** The id of its session. */
   readonly session: Long;
 }
 
-/** The names of a folder's children; none if it is missing. */
+/** The names of a znode's children; empty if the znode is missing. */
 export async function namesIn(session: Session, folder: string, signal?: AbortSignal): Promise<readonly string[]> {
   const found = await unlessMissing(steadily(session, signal, () => session.getChildren(folder, { signal })));
   return found?.children ?? [];
 }
 
-/** Those who wait in a line and those who hold, the oldest first. */
+/** The holders and waiters of a wait queue, oldest first. */
 export async function contendersIn(
   session: Session,
   folder: string,
@@ -52,10 +52,10 @@ export function contenderOf(znode: ZnodeData, holds: boolean): Contender {
   return { label: znode.text(), holds, token: fencingToken(znode.stat.czxid), session: znode.stat.ephemeralOwner };
 }
 
-/** The most reads that `readAll` has in flight. */
+/** The maximum number of reads that `readAll` has in flight. */
 const BATCH = 1000;
 
-/** Reads children of a folder, and returns them with the oldest first. Those that have gone meanwhile are left out. */
+/** Reads the given children and returns them oldest first. Omits those that have been deleted. */
 export async function readAll(
   session: Session,
   folder: string,

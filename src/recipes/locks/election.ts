@@ -1,7 +1,7 @@
 import type { Session } from '../../api/session.ts';
-import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { systemClock } from '../../seams/system-clock.ts';
+import { badArgument } from '../../session/arguments.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { checkedOptions } from '../options.ts';
@@ -13,21 +13,23 @@ import { LeaderObserver, type Leadership } from './leader-observer.ts';
 import { LineLock } from './lock.ts';
 import { type LockOptions, layoutOf } from './lock-line.ts';
 
+/** Options of {@link Election}. */
 export interface ElectionOptions extends Omit<LockOptions, 'layout'> {
   /**
-   * Whose candidates take part: Curator's `LeaderLatch`, Curator's `LeaderSelector` or kazoo's
-   * `Election`. All candidates of one path must use the same layout.
+   * The znode layout, for compatibility with Curator's `LeaderLatch`, Curator's `LeaderSelector` or kazoo's `Election`.
+   * All candidates on a path must use the same layout.
+   *
    * @default 'curator'
    */
   readonly layout?: Layout | 'curator-selector';
 }
 
-/** The time for which one candidate leads. It ends with the work, or when its signal is aborted. */
+/** One candidate's term as leader. It ends when the work ends or its signal is aborted. */
 export type Term = Pick<Hold, 'token' | 'signal' | 'lost'>;
 
 /**
- * Elects one of several processes. The one that has stood longest leads. This is the application's own
- * leader, and has nothing to do with that of the ensemble.
+ * Leader election among the application's processes. The oldest candidate leads. This is unrelated to the leader of the
+ * ensemble.
  */
 export class Election {
   readonly #lead: LineLock;
@@ -48,22 +50,22 @@ export class Election {
   }
 
   /**
-   * Stands for election and does the work while this process leads. The work should end soon after the
-   * signal of its term is aborted. Then this process stands again, behind the other candidates. When
-   * the work ends before that, this process steps down, and the result is the work's.
+   * Becomes a candidate and runs `work` while this process leads. `work` should return soon after the signal of its
+   * term is aborted; the process then becomes a candidate again, after the existing ones. If `work` returns earlier,
+   * the process steps down and this resolves to its result.
    *
-   * `signal` leaves the election, and aborts the term. `timeout` is for the wait for the first term.
+   * `signal` withdraws from the election and aborts the term. `timeout` limits the wait for the first term.
    */
   async lead<T>(work: (term: Term) => T | Promise<T>, options: WaitOptions = {}): Promise<T> {
     const { signal, timeout } = checkedWait(options, this.#path);
-    if (typeof work !== 'function') throw new ZabError('BAD_ARGUMENTS', 'BAD_ARGUMENTS: the work must be a function');
+    if (typeof work !== 'function') throw badArgument('the work must be a function');
     for (let limit = timeout; ; ) {
       const hold = await this.#lead.acquire({ signal, timeout: limit });
       const { token, lost } = hold;
       const end = firstOf([hold.signal, signal]);
       const standsAgain = (): boolean => hold.signal.aborted && !signal?.aborted;
       try {
-        // The connection can be lost, or the caller leave, just before the work begins.
+        // The connection can be lost, or the caller can abort, just before the work starts.
         if (end.signal.aborted) continue;
         limit = undefined;
         const result = await work({ token, lost, signal: end.signal });
@@ -77,16 +79,16 @@ export class Election {
     }
   }
 
-  /** All candidates, in the order in which they will lead. The first one leads. */
+  /** All candidates in order of succession. The first one is the leader. */
   candidates(options?: WaitOptions): Promise<Contender[]> {
     return this.#lead.contenders(options);
   }
 
   /**
-   * Yields who leads, at once and after each change, without standing for election. A consumer that is
-   * slower than the changes gets the latest state.
+   * Yields the current leader, immediately and after each change, without becoming a candidate. A slow consumer skips
+   * to the latest state.
    *
-   * `signal` ends the iteration. `timeout` is for the wait for the first state.
+   * `signal` ends the iteration. `timeout` limits the wait for the first state.
    */
   observe(options?: WaitOptions): AsyncIterableIterator<Leadership> {
     const observer = new LeaderObserver(this.#source, this.#path, this.#mark, this.#clock);

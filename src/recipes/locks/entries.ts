@@ -3,7 +3,7 @@ import type { Stat } from '../../model/records.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import { isEphemeral } from '../child-stats.ts';
 
-/** A child whose name ends in a sequence number, which tells its place in the line. */
+/** A child whose name ends in a sequence number, which gives its position in the wait queue. */
 export interface LineEntry {
   readonly name: string;
   /** The name without the number. */
@@ -13,18 +13,24 @@ export interface LineEntry {
   readonly czxid?: Long;
 }
 
-/** What the names of one sort of entries have before the number, and which sorts must go first. */
+/**
+ * A kind of queue entry: the marker that precedes the number in its name, and the kinds that block it.
+ *
+ * Not part of the public API.
+ *
+ * @internal
+ */
 export interface EntryKind {
   readonly mark: string;
   readonly waitsFor: readonly string[];
 }
 
-/** The counter of a directory stops here, so all later entries have this number. */
+/** A parent's sequence counter saturates here, so all later entries have this number. */
 export const CEILING = 2 ** 31 - 1;
 
 const DIGITS = 10;
 
-/** ZooKeeper's own servers give negative numbers to creates that are in flight together at the ceiling. */
+/** Apache ZooKeeper assigns negative numbers to concurrent creates at the ceiling. */
 const OVERFLOWED = /[-_]-21\d{8}$/;
 
 /** Undefined if the name does not end in a sequence number. */
@@ -39,7 +45,7 @@ export function entryOf(name: string): LineEntry | undefined {
 export const hasMark = ({ stem }: LineEntry, marks: readonly string[]): boolean =>
   marks.some((mark) => stem.endsWith(mark));
 
-/** The order of a line. */
+/** The order of a wait queue. */
 export const compare = (a: LineEntry, b: LineEntry): number =>
   a.sequence - b.sequence || (a.czxid && b.czxid ? compareZxid(a.czxid, b.czxid) : 0);
 
@@ -51,8 +57,8 @@ export const areAdjacent = (first: LineEntry, second: LineEntry): boolean =>
 const OF_KAZOO = /(?:^|\/)[\da-f]{32}[^/]+$/;
 
 /**
- * Tells an entry from a directory that is named like one. Entries are ephemeral, except for those of
- * kazoo's `acquire(ephemeral=False)`, which unlike a directory have never had a child.
+ * Distinguishes an entry from an unrelated znode with a similar name. Entries are ephemeral, except those of kazoo's
+ * `acquire(ephemeral=False)`, which are recognised by never having had a child.
  */
 export const isEntry = (name: string, stat: Stat): boolean =>
   isEphemeral(stat) || (OF_KAZOO.test(name) && stat.cversion === 0);

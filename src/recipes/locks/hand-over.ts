@@ -8,16 +8,15 @@ import { isOver, steadily } from '../waits.ts';
 import { isEntry } from './entries.ts';
 
 /*
- * Who waits in a line watches the znode before its own. When that is deleted its client has either
- * held, and the next one has its turn, or it has given up, and others may still be before it. So a
- * holder makes and deletes another znode in the transaction that deletes its own. Nobody ever finds
- * that znode, but a watch tells of it. Without such a sign the list of all who wait must be read, as
- * after a client of Curator or kazoo.
+ * A waiter watches its predecessor's znode. A deletion means either that the predecessor held the lock, so the waiter
+ * is next, or that it cancelled, so others might still be ahead. To signal the first case, a holder creates and deletes
+ * a second znode in the transaction that deletes its own. No read ever finds that znode, but a watch reports it.
+ * Without this signal the waiter must list the whole queue, as it does after a client of Curator or kazoo.
  */
 
 const signOf = (place: string): string => `${place}-next`;
 
-/** Deletes a place in a line, and tells the next one that nobody is before it. */
+/** Operations that delete a ticket and signal to the next waiter that it is first. */
 export const handingOver = (place: string): MultiOperation[] => [
   { type: 'create', path: signOf(place) },
   { type: 'delete', path: signOf(place) },
@@ -25,24 +24,25 @@ export const handingOver = (place: string): MultiOperation[] => [
 ];
 
 /**
- * Does so, however often the connection is lost. Resolves when the place is gone, also because its session has ended.
+ * Executes those operations, retrying on connection loss. Resolves when the ticket is gone, even if that is because its
+ * session ended.
  */
 export async function handOver(session: Session, place: string): Promise<void> {
   try {
     await steadily(session, undefined, () => session.multi(handingOver(place)));
   } catch (error) {
     if (error instanceof ZabError && (error.code === 'NO_NODE' || isOver(session))) return;
-    // A quota may forbid another znode.
+    // A quota might forbid the additional znode.
     await remove(session, place);
   }
 }
 
 /**
- * Tells the tasks of this session that wait for a place whose hold is over. They need not wait until
- * the ensemble has deleted it: others wait for the whole session. `isAlone` tells that nobody is before it.
+ * Wakes this session's tasks that wait for a released ticket. They need not wait for the deletion to commit, because
+ * other clients are blocked by the session as a whole. `isAlone` means that no entry precedes the ticket.
  */
 export function tellOwn(session: Session, place: string, isAlone: boolean): void {
-  // A place that was deleted proves nothing about the line.
+  // A ticket that was deleted proves nothing about the queue.
   if (watchedZnode(session, place) === undefined) return;
   const sign = signs.get(session)?.get(place);
   if (sign !== undefined && isAlone) sign.wasGiven = true;
@@ -53,14 +53,14 @@ interface Sign {
   wasGiven: boolean;
 }
 
-/** The signs that each session looks out for, by the place that they would come from. */
+/** The hand-over signals that each session is watching for, by ticket path. */
 const signs = new WeakMap<Session, Map<string, Sign>>();
 
-/** Resolves when a place is gone, or turns out to be a directory that is only named like one. */
+/** Resolves when a ticket is gone, or turns out to be an unrelated znode with a similar name. */
 const vacated = (session: Session, place: string, signal?: AbortSignal): Promise<unknown> =>
   znodeWhen(session, place, (znode) => znode === null || !isEntry(place, znode.stat), signal);
 
-/** Looks out for the sign of a place for as long as that exists. */
+/** Watches for a ticket's hand-over signal for as long as the ticket exists. */
 function lookOut(session: Session, place: string): Sign {
   const awaited = getOrAdd(signs, session, () => new Map<string, Sign>());
   const known = awaited.get(place);
@@ -79,7 +79,7 @@ function lookOut(session: Session, place: string): Sign {
   return sign;
 }
 
-/** Resolves when a place is gone: to true if its client has held, so that nobody is before the next one. */
+/** Resolves when a ticket is gone: to true if its client held the lock, so that the next waiter is first. */
 export async function handedOver(session: Session, place: string, signal?: AbortSignal): Promise<boolean> {
   const sign = lookOut(session, place);
   await vacated(session, place, signal);

@@ -8,30 +8,28 @@ import { onDoubt } from '../lease.ts';
 import { type OwnZnode, remove } from '../own-znode.ts';
 import { endOf, onEnd } from '../waits.ts';
 
-/**
- * Something that one session has for a time. It ends by `release()`, with the session, or when its
- * znode is deleted.
- */
+/** Something that a session holds until `release()`, the end of the session, or the deletion of its znode. */
 export interface Held extends AsyncDisposable {
   /**
-   * Aborted as soon as the hold is in doubt: the session is suspended or being closed, the leader has
-   * not confirmed it lately, or the hold is over. The reason is a `ZabError`. Work should stop then.
+   * Aborted as soon as the hold is in doubt: the session is suspended or closing, the leader has not confirmed it
+   * recently, or the hold has ended. The reason is a `ZabError`. The protected work should then stop.
    */
   readonly signal: AbortSignal;
-  /** Aborted when the hold is over for certain. After a short loss of the connection it may go on. */
+  /** Aborted when the hold has definitely ended. A hold can survive a short connection loss. */
   readonly lost: AbortSignal;
   /**
-   * Lets the next one have it. Resolves when that is certain, or when the session has been suspended for its timeout.
+   * Releases the hold. Resolves when the release is committed, or when the session has been suspended for its whole
+   * timeout.
    */
   release(): Promise<void>;
 }
 
-/** A lock, a lease or the lead, held by one session. */
+/** A lock, a semaphore lease or the leadership, held by one session. */
 export interface Hold extends Held {
   /**
-   * A fencing token that only grows from one holder to the next. Give it to whatever the hold
-   * protects, and let that refuse a token below one that it has seen: a process that was paused can
-   * still believe that it holds.
+   * A fencing token, which increases from one holder to the next. Pass it to the protected resource, and have the
+   * resource reject tokens below the highest it has seen: a paused process can still believe that it is the holder.
+   * Compare tokens with `compareZxid` or with `<` and `>`.
    */
   readonly token: Long;
 }

@@ -1,18 +1,18 @@
 import type { EntryKind } from './entries.ts';
 
 /**
- * Whose clients take part: those of Apache Curator or of Python's kazoo. They name the znodes of a
- * line differently and do not see each other, so all clients of one path must use the same layout.
+ * The znode layout, for compatibility with clients of Apache Curator or of Python's kazoo. The two name their znodes
+ * differently and ignore each other's, so all clients of a path must use the same layout.
  */
 export type Layout = 'curator' | 'kazoo';
 
-/** How the znodes of a line are named. */
+/** How the znodes of a wait queue are named. */
 export interface LineLayout {
-  /** What stands before the unique part of a name. */
+  /** The text before the unique part of a name. */
   readonly before: string;
-  /** What stands between the unique part and the mark. */
+  /** The text between the unique part and the marker. */
   readonly after: string;
-  /** Whether missing directories are created as containers. */
+  /** Whether missing parents are created as containers. */
   readonly hasContainers: boolean;
   readonly lock: EntryKind;
   readonly read: EntryKind;
@@ -33,7 +33,7 @@ export const LAYOUTS: Readonly<Record<Layout, LineLayout>> = {
   kazoo: {
     before: '',
     after: '',
-    // A lock of kazoo creates its directory only once, and fails from then on if that is removed.
+    // kazoo's lock creates its parent only once, and fails permanently if the parent is removed.
     hasContainers: false,
     lock: alone('__lock__'),
     read: { mark: '__rlock__', waitsFor: ['__lock__'] },
@@ -41,10 +41,10 @@ export const LAYOUTS: Readonly<Record<Layout, LineLayout>> = {
   },
 };
 
-/** The line of Curator's `LeaderLatch`. Its `LeaderSelector` and kazoo's `Election` use a lock. */
+/** The entries of Curator's `LeaderLatch`. Its `LeaderSelector` and kazoo's `Election` use a lock. */
 export const LATCH: EntryKind = alone('latch-');
 
-/** The marks of all lines: those above, and those of a semaphore's leases and of a queue's clients. */
+/** The markers of all wait queues: those above, semaphore leases and the clients of a queue. */
 export const ALL_MARKS: readonly string[] = [
   ...Object.values(LAYOUTS).flatMap(({ lock, read, write }) => [lock.mark, read.mark, write.mark]),
   LATCH.mark,

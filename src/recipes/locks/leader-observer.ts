@@ -5,11 +5,11 @@ import { firstOf, isUnusable, onState, steadily, type WaitOptions, within } from
 import type { Contender } from './contenders.ts';
 import { Succession } from './succession.ts';
 
-/** Who leads an election. */
+/** The state of an election, as {@link Election.observe} yields it. */
 export interface Leadership {
   /** Undefined when there is no candidate. */
   readonly leader: Contender | undefined;
-  /** False while the session is not connected. `leader` is then the last one that was known. */
+  /** False while the session is not connected. `leader` is then the last known leader. */
   readonly isCurrent: boolean;
 }
 
@@ -73,7 +73,7 @@ export class LeaderObserver {
     signal: AbortSignal,
   ): Promise<Contender | undefined> {
     if (this.#succession?.session !== session) this.#succession = new Succession(session, this.#path, this.#mark);
-    // The server may be behind, and show a leader whose term is long over.
+    // A lagging server could report a leader whose term ended long ago.
     if (!last?.isCurrent) await steadily(session, signal, () => session.sync(this.#path, { signal }));
     for (;;) {
       const leader = await this.#succession.leader(signal);

@@ -18,8 +18,8 @@ import type { LockOptions } from './lock-line.ts';
 const KAZOO_LEASE = /^(?:[\da-f]{32}|-?[\da-f]+-[-\da-z.]+-\d+)$/;
 
 /**
- * The directory with the leases of a semaphore. In kazoo's layout that is the semaphore's own path,
- * so it can also have the directories of other recipes in it.
+ * The parent znode of a semaphore's leases. In kazoo's layout that is the semaphore's own path, so it can also contain
+ * the znodes of other recipes.
  */
 export class LeasePool {
   readonly #folder: string;
@@ -40,7 +40,7 @@ export class LeasePool {
     return inFolder(this.#folder, this.#isKazoo ? id : `_c_${id}-lease-`);
   }
 
-  /** kazoo keeps the limit as the directory's data. Refuses another one than this. */
+  /** kazoo stores the limit in the parent's data. Rejects if the stored limit differs. */
   async agree(session: Session, signal: AbortSignal): Promise<void> {
     if (!this.#isKazoo) return;
     const [path, limit] = [this.#folder, String(this.#limit)];
@@ -86,7 +86,7 @@ export class LeasePool {
     let count = leases.size;
     for await (const [{ name }, stat] of childStats(session, this.#folder, unknown, signal)) {
       if (isEphemeral(stat)) leases.add(name);
-      // The list may be out of date by more than this deletion, which causes another count.
+      // The list might be stale by more than this deletion, which triggers a recount.
       if (stat === null || isEphemeral(stat)) count++;
     }
     this.#known = leases;
@@ -94,8 +94,8 @@ export class LeasePool {
   }
 
   /**
-   * Creates the lease at `path` and lets the next client look for one, in one transaction. Rejects with
-   * a `DeletedError` if the place is gone, because another client may have taken the free lease then.
+   * Creates the lease at `path` and releases the ticket, in one transaction. Rejects with a `DeletedError` if the
+   * ticket is gone, because another client might then have taken the free lease.
    */
   async exchange(session: Session, place: Place, path: string): Promise<void> {
     const lease: MultiOperation = { type: 'create', path, data: this.#label, mode: 'ephemeral' };
@@ -107,13 +107,13 @@ export class LeasePool {
         : inContainers(session, this.#folder, write));
     } catch (error) {
       if (!(error instanceof ZabError)) throw error;
-      // An earlier try whose answer was lost has done it.
+      // An earlier attempt succeeded, but its reply was lost.
       if (error.code === 'NODE_EXISTS') return;
       throw error.code === 'NO_NODE' ? new DeletedError(place.path) : error;
     }
   }
 
-  /** The oldest comes first. */
+  /** Oldest first. */
   async holders(session: Session, signal: AbortSignal): Promise<Contender[]> {
     const names = (await namesIn(session, this.#folder, signal)).filter(
       (name) => !this.#isKazoo || KAZOO_LEASE.test(name),

@@ -13,10 +13,16 @@ import { handedOver, handingOver, handOver, tellOwn } from './hand-over.ts';
 import type { Listing } from './listing.ts';
 import { type Neighbour, SharedLine } from './shared-line.ts';
 
-/** Gets a function that describes what a wait is waiting for, for the error of its timeout. */
+/**
+ * Receives a function that describes what a call is waiting for, for its timeout error.
+ *
+ * Not part of the public API.
+ *
+ * @internal
+ */
 export type Report = (cause: () => string) => void;
 
-/** One wait for a turn. */
+/** The parameters of one wait. */
 interface Turn {
   readonly kind: EntryKind;
   readonly family: readonly string[];
@@ -25,20 +31,17 @@ interface Turn {
   readonly report: Report | undefined;
 }
 
-/** The nearest entry that must go first. */
+/** The nearest blocking entry. */
 interface Predecessor {
   readonly name: string;
-  /** Nobody else must go first. */
+  /** Whether it is the only blocking entry. */
   readonly isOnly: boolean;
 }
 
-/** How the names begin that Curator, kazoo and this library give to entries. A directory is rarely named so. */
+/** The name prefixes of entries created by Curator, kazoo and this library. Other znodes rarely match. */
 const GENERATED = /^(?:_c_|[\da-f]{12})/;
 
-/**
- * A place in a line: an ephemeral sequential znode in a folder. The znodes before it decide when its
- * turn comes.
- */
+/** A position in a wait queue: an ephemeral sequential znode. Its predecessors determine when its turn comes. */
 export class Place implements OwnZnode {
   readonly path: string;
   readonly czxid: OwnZnode['czxid'];
@@ -46,14 +49,14 @@ export class Place implements OwnZnode {
   readonly #folder: string;
   readonly #entry: LineEntry;
   readonly #line: SharedLine;
-  /** Only a listing that was requested after this time of the shared line will do. */
+  /** Only a listing requested after this logical time of the shared queue is valid. */
   #since: number;
   #presence: Presence | undefined;
   #asNeighbour: Neighbour | undefined;
   #hasLeft = false;
-  /** Its turn proves that everybody before it is gone. That of a reader does not. */
+  /** Whether its turn proves that all predecessors are gone. A reader's turn does not. */
   #isExclusive = false;
-  /** Those behind it may have come while others were before it, and do not know that it holds. */
+  /** Whether later waiters might have seen other entries ahead of this one, and so need the hand-over signal. */
   #mustTell = false;
 
   private constructor(session: Session, { path, czxid }: OwnZnode, line: SharedLine, since: number) {
@@ -68,8 +71,8 @@ export class Place implements OwnZnode {
   }
 
   /**
-   * Goes to the end of the line. `prefix` is a name that only this call uses. The folder and those
-   * above it are made if they are missing, as containers if `hasContainers`.
+   * Joins the end of the queue. `prefix` must be unique to this call. Missing parents are created, as containers if
+   * `hasContainers` is set.
    */
   static async take(
     session: Session,
@@ -83,7 +86,7 @@ export class Place implements OwnZnode {
     let since = 0;
     const sent = (): void => {
       since = line.now();
-      // The list is asked for without waiting for the answer to the create: it comes right behind it.
+      // Pipeline the listing directly after the create, without waiting for its reply.
       if (!line.isShared) line.listing(since);
     };
     const create = (parents?: readonly MultiOperation[]): Promise<OwnZnode> =>
@@ -99,16 +102,15 @@ export class Place implements OwnZnode {
     }
   }
 
-  /** Watches the znode, from the first use until the place is given up. */
+  /** Watches the znode from first use until the ticket is discarded. */
   get presence(): Presence {
     return (this.#presence ??= new Presence(this.#session, this.path, () => this.forget()));
   }
 
   /**
-   * Resolves to true when nothing that `kind` waits for is before this place. Leaves the line if the
-   * wait is given up, or to resolve to false if there is one and the caller is not `patient`.
-   * `family` has the marks of all entries that may stand in this line. Rejects with a `DeletedError`
-   * when somebody deletes the znode.
+   * Resolves to true when no entry that blocks `kind` precedes this ticket. Otherwise a non-blocking call leaves the
+   * queue and resolves to false. An aborted wait also leaves the queue. `family` lists the markers of all entries
+   * allowed in this queue. Rejects with a `DeletedError` if the znode is deleted.
    */
   async turn(
     kind: EntryKind,
@@ -136,7 +138,7 @@ export class Place implements OwnZnode {
     return false;
   }
 
-  /** Resolves to true when nobody is left who must go first. */
+  /** Resolves to true when no blocking entry remains. */
   async #advance(turn: Turn, neighbour: Neighbour | undefined): Promise<boolean> {
     const floor = neighbour && turn.isPatient && (await this.#follow(turn, neighbour)) ? neighbour.entry : undefined;
     if (floor !== undefined && areAdjacent(floor, this.#entry)) return true;
@@ -144,35 +146,35 @@ export class Place implements OwnZnode {
       const predecessor = await this.#predecessor(turn, floor, isFirst && turn.isPatient);
       if (predecessor === undefined) return true;
       if (!turn.isPatient) return false;
-      // No new entry can come before this place.
+      // No new entry can precede this ticket.
       if ((await this.#outlast(turn, predecessor.name)) || predecessor.isOnly) return true;
     }
   }
 
   /**
-   * Waits behind an earlier place of the same session, which needs no listing. Resolves to true if
-   * neither that nor anybody before it must go first any more.
+   * Waits for an earlier ticket of the same session, which needs no listing. Resolves to true if neither that ticket
+   * nor any predecessor still blocks this one.
    */
   async #follow(turn: Turn, { entry, hasTurn }: Neighbour): Promise<boolean> {
     const { kind, signal, report } = turn;
     if (compare(entry, this.#entry) >= 0) return false;
     if (hasMark(entry, kind.waitsFor)) return this.#outlast(turn, entry.name);
     if (!hasMark(entry, [kind.mark]) || !areAdjacent(entry, this.#entry)) return false;
-    report?.(() => 'waiting behind a writer');
-    // If the other reader still exists, the directory was not replaced between the two.
+    report?.(() => 'queued behind a writer');
+    // If the other reader still exists, the parent was not recreated between the two tickets.
     return (
       (await until(signal, hasTurn)) &&
       (await znodeWhen(this.#session, inFolder(this.#folder, entry.name), () => true, signal)) !== null
     );
   }
 
-  /** Waits until an entry is gone. Resolves to true if it has handed over, so that nobody before it is left. */
+  /** Waits until an entry is gone. Resolves to true if it handed over, which means that it had no predecessor. */
   async #outlast({ signal, report }: Turn, name: string): Promise<boolean> {
     const path = inFolder(this.#folder, name);
     this.#mustTell = this.#isExclusive;
     report?.(() => {
       const label = watchedZnode(this.#session, path)?.text();
-      return `waiting behind ${label ? `${JSON.stringify(label.slice(0, 100))} (${name})` : name}`;
+      return `queued behind ${label ? `${JSON.stringify(label.slice(0, 100))} (${name})` : name}`;
     });
     if (await handedOver(this.#session, path, signal)) return true;
     this.presence.recheck();
@@ -180,8 +182,8 @@ export class Place implements OwnZnode {
   }
 
   /**
-   * Apart from `#advance`, which would keep the listing in memory while it waits. With `mayGuess` the
-   * result may be gone already or be a directory, which saves a request.
+   * Separate from `#advance`, which would otherwise retain the listing while it waits. `mayGuess` saves a request, but
+   * the result might be already deleted or not an entry.
    */
   async #predecessor(
     { kind, family, signal }: Turn,
@@ -205,20 +207,20 @@ export class Place implements OwnZnode {
     return undefined;
   }
 
-  /** The entries that must go first. Throws when this place is gone, or stands in the line of another recipe. */
+  /** The blocking entries. Throws if this ticket is gone, or is in the queue of another recipe. */
   async before(kind: EntryKind, family: readonly string[], signal?: AbortSignal): Promise<readonly LineEntry[]> {
     const blockers = (await this.#look(family, signal)).select(kind.waitsFor);
     this.#since = this.#line.now();
     return blockers.entries.slice(0, blockers.rankOf(this.#entry));
   }
 
-  /** A listing with this place in it. Throws if the line belongs to another recipe. */
+  /** A listing that includes this ticket. Throws if the queue belongs to another recipe. */
   async #look(family: readonly string[], signal?: AbortSignal): Promise<Listing> {
     const listing = await this.#read(family, signal);
     this.#line.trim();
     const intruder = await until(signal, listing.intruder(family));
     if (intruder === undefined || compare(intruder, this.#entry) > 0) return listing;
-    const what = `BAD_ARGUMENTS: ${this.#folder} is the folder of another recipe or layout, which has ${intruder.name} in it`;
+    const what = `BAD_ARGUMENTS: ${this.#folder} is used by another recipe or layout: it contains ${intruder.name}`;
     throw new ZabError('BAD_ARGUMENTS', what, 'not-done', this.#folder);
   }
 
@@ -227,37 +229,37 @@ export class Place implements OwnZnode {
       const listing = await until(signal, this.#line.listing(this.#since));
       if (listing.select(family).has(this.#entry)) return listing;
       if (isSynced) throw new DeletedError(this.path);
-      // If the session has ended this call tells so. Otherwise the server may have been behind.
+      // The sync fails if the session has ended. Otherwise the server might have been lagging.
       await steadily(this.#session, signal, () => this.#session.sync(this.#folder, { signal }));
       this.#since = this.#line.now();
     }
   }
 
-  /** Gives up the place without having had a turn. Resolves when the znode is gone. */
+  /** Leaves the queue without having had a turn. Resolves when the znode is gone. */
   leave(): Promise<void> {
     this.forget();
     return remove(this.#session, this.path);
   }
 
-  /** Lets the next one have its turn. Resolves when the znode is gone. */
+  /** Passes the turn to the next waiter. Resolves when the znode is gone. */
   pass(): Promise<void> {
     this.forget();
     return this.#mustTell ? handOver(this.#session, this.path) : this.leave();
   }
 
-  /** The same after a hold: the next one has its turn at once if it is a task of the same session. */
+  /** Like {@link pass}, after a hold: a next waiter in the same session gets its turn immediately. */
   release(): Promise<void> {
     this.forget();
     tellOwn(this.#session, this.path, this.#isExclusive);
     return this.pass();
   }
 
-  /** {@link pass} as parts of a transaction. {@link forget} must follow it. */
+  /** {@link pass} as operations of a transaction. Call {@link forget} afterwards. */
   passing(): MultiOperation[] {
     return this.#mustTell ? handingOver(this.path) : [{ type: 'delete', path: this.path }];
   }
 
-  /** Frees what the place has in this process. */
+  /** Frees the ticket's resources in this process. */
   forget(): void {
     if (this.#hasLeft) return;
     this.#hasLeft = true;

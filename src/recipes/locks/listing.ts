@@ -5,7 +5,7 @@ import { namesIn } from './contenders.ts';
 import { CEILING, compare, entryOf, hasMark, isEntry, type LineEntry } from './entries.ts';
 import { ALL_MARKS } from './layouts.ts';
 
-/** The entries of a listing that have certain marks, in order. Those that turn out to be gone can be dropped. */
+/** The entries of a listing that have certain markers, in order. Entries found to be deleted can be dropped. */
 export class Selection {
   readonly entries: readonly LineEntry[];
   /** For each entry its own index, or a lower one if the entries from there up to it were dropped. */
@@ -28,7 +28,7 @@ export class Selection {
   }
 
   has(entry: LineEntry): boolean {
-    // A directory may have the same number.
+    // An unrelated znode can have the same number.
     for (let at = this.rankOf(entry); at < this.entries.length && compare(this.entries[at], entry) === 0; at++) {
       if (this.entries[at].name === entry.name) return true;
     }
@@ -62,8 +62,8 @@ export class Selection {
 }
 
 /**
- * The children of a line's directory at one moment. New entries only join at the end, so for every
- * entry in it a listing stays a complete list of those that may be ahead.
+ * A snapshot of a wait queue's children. New entries only join at the end, so a listing remains a complete list of the
+ * possible predecessors of every entry in it.
  */
 export class Listing {
   readonly #session: Session;
@@ -104,7 +104,7 @@ export class Listing {
     );
   }
 
-  /** The head of the line, if it belongs to another recipe or layout than the one with these marks. */
+  /** The head of the queue, if it belongs to a recipe or layout other than the one with these markers. */
   intruder(family: readonly string[]): Promise<LineEntry | undefined> {
     return getOrAdd(this.#intruders, family.join('/'), async () => {
       if (this.#entries.every((entry) => hasMark(entry, family) || !hasMark(entry, ALL_MARKS))) return undefined;

@@ -11,23 +11,24 @@ import type { EntryKind } from './entries.ts';
 import { LAYOUTS, type Layout, type LineLayout } from './layouts.ts';
 import { Place, type Report } from './line.ts';
 
+/** Options of locks and semaphores. */
 export interface LockOptions {
-  /** What others see of a client that waits or holds. @default '' */
+  /** Identifies this client in `contenders()` and in the timeout errors of other clients. @default '' */
   readonly label?: DataInput;
   /** @default 'curator' */
   readonly layout?: Layout;
-  /** @default the clock of the host */
+  /** @default the system clock */
   readonly clock?: Clock;
 }
 
-/** How the znodes are named that a layout stands for. Throws BAD_ARGUMENTS for an unknown one. */
+/** The naming scheme of a layout. Throws BAD_ARGUMENTS for an unknown layout. */
 export function layoutOf(layout: Layout = 'curator'): LineLayout {
   if (Object.hasOwn(LAYOUTS, layout)) return LAYOUTS[layout];
   const known = Object.keys(LAYOUTS).join(' or ');
   throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS: the layout must be ${known}, not ${String(layout)}`);
 }
 
-/** The line in front of a lock: how this client takes a place in it, and who else is there. */
+/** The wait queue of a lock: joins it, and lists its contenders. */
 export class LockLine {
   readonly path: string;
   readonly #label: DataInput;
@@ -37,7 +38,7 @@ export class LockLine {
   readonly #kinds: readonly EntryKind[];
   readonly #family: readonly string[];
 
-  /** `kinds` are all that may stand in the line, `kind` among them. */
+  /** `kinds` lists all kinds of entry allowed in the queue, including `kind`. */
   constructor(
     path: string,
     { label, layout, clock }: LockOptions,
@@ -45,7 +46,7 @@ export class LockLine {
     kinds: readonly EntryKind[] = [kind],
   ) {
     this.path = checkedPath(path);
-    // Curator fails to list contenders when one of them has null for its data.
+    // Curator fails to list contenders if the data of one is null.
     this.#label = copyOfData(label ?? '');
     this.#clock = clock ?? systemClock();
     this.#layout = layoutOf(layout);
@@ -55,8 +56,8 @@ export class LockLine {
   }
 
   /**
-   * Goes to the end of the line and waits for its turn. Undefined if it is not `patient` and must wait.
-   * Rejects with a `DeletedError` when somebody deletes its znode.
+   * Joins the end of the queue and waits for its turn. A non-blocking call resolves to undefined instead of waiting.
+   * Rejects with a `DeletedError` if its znode is deleted.
    */
   async take(session: Session, signal: AbortSignal, isPatient: boolean, report?: Report): Promise<Place | undefined> {
     const { before, after, hasContainers } = this.#layout;

@@ -8,11 +8,17 @@ import { type Hold, ZnodeHold } from './hold.ts';
 import type { Report } from './line.ts';
 import { LockLine, type LockOptions, layoutOf } from './lock-line.ts';
 
-/** What a client holds while it is its turn in the line of a folder. */
+/**
+ * A lock that is held by the head of a wait queue.
+ *
+ * Not part of the public API.
+ *
+ * @internal
+ */
 export class LineLock extends Acquirable {
   readonly #line: LockLine;
 
-  /** `kinds` are all that may stand in the line, `kind` among them. */
+  /** `kinds` lists all kinds of entry allowed in the queue, including `kind`. */
   constructor(
     source: Session | KeptSession,
     path: string,
@@ -40,8 +46,8 @@ export class LineLock extends Acquirable {
 }
 
 /**
- * A lock that one client at a time holds, in the order of their requests. `path` is its folder, which
- * is made if it is missing.
+ * A fair distributed mutex: one client holds it at a time, in request order. `path` is the parent znode of its wait
+ * queue, and is created if it is missing.
  */
 export class Lock extends LineLock {
   constructor(source: Session | KeptSession, path: string, options: LockOptions = {}) {
@@ -51,8 +57,8 @@ export class Lock extends LineLock {
 }
 
 /**
- * A lock for readers and writers. Any number of readers hold it together, a writer holds it alone, and
- * all get it in the order of their requests. The `contenders()` of both sides are the same.
+ * A fair read-write lock. Any number of readers can hold it together, a writer holds it exclusively, and it is granted
+ * in request order. Both sides return the same `contenders()`.
  */
 export class ReadWriteLock {
   readonly read: Acquirable;

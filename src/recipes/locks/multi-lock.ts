@@ -13,13 +13,12 @@ import { LockLine, type LockOptions, layoutOf } from './lock-line.ts';
 
 /** Several locks, held together. */
 export interface MultiHold extends Held {
-  /** The fencing token of each lock, by its path. Those of different paths cannot be compared. */
+  /** The fencing token of each lock, by path. Tokens of different paths are not comparable. */
   readonly tokens: ReadonlyMap<string, Long>;
 }
 
 /**
- * Several locks that are held all or not at all. They are taken in the order of their paths, so two
- * clients that both need some of them never wait for each other.
+ * Acquires several locks, all or none. They are taken in path order, so clients with overlapping sets cannot deadlock.
  */
 export class MultiLock extends Acquirable<MultiHold> {
   readonly #lines: readonly LockLine[];
@@ -28,16 +27,16 @@ export class MultiLock extends Acquirable<MultiHold> {
     super(source, checkedOptions(options).clock, Array.isArray(paths) ? paths[0] : undefined);
     const checked = checkedOptions(options);
     if (!Array.isArray(paths) || paths.length === 0)
-      throw new ZabError('BAD_ARGUMENTS', 'BAD_ARGUMENTS: there must be a list of paths');
+      throw new ZabError('BAD_ARGUMENTS', 'BAD_ARGUMENTS: the paths must be a non-empty array');
     const sorted = [...paths].sort();
     const twice = sorted.find((path, i) => path === sorted[i - 1]);
     if (twice !== undefined)
-      throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS: ${twice} is there twice`, 'not-done', twice);
+      throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS: ${twice} is listed twice`, 'not-done', twice);
     const { lock } = layoutOf(checked.layout);
     this.#lines = sorted.map((path) => new LockLine(path, checked, lock));
   }
 
-  /** The holds begin together at the end, so a lost connection during the wait puts none of them in doubt. */
+  /** The holds start together at the end, so a connection loss during the wait puts none of them in doubt. */
   protected async enter(
     session: Session,
     signal: AbortSignal,
@@ -46,7 +45,7 @@ export class MultiLock extends Acquirable<MultiHold> {
   ): Promise<MultiHold | undefined> {
     const places: Place[] = [];
     const passAll = (): Promise<unknown> => Promise.all(places.map((place) => place.pass()));
-    // If a place is deleted all are given up: taking it again while later locks are held could deadlock.
+    // If one ticket is deleted, all are abandoned: reacquiring it while later locks are held could deadlock.
     const takeRest = async (limit: AbortSignal): Promise<boolean> => {
       const line = this.#lines[places.length];
       if (line === undefined) return true;
@@ -73,7 +72,7 @@ export class MultiLock extends Acquirable<MultiHold> {
     return undefined;
   }
 
-  /** Those of all the locks, one lock after the other. */
+  /** The contenders of all locks, lock by lock. */
   protected async list(session: Session, signal: AbortSignal): Promise<Contender[]> {
     return (await Promise.all(this.#lines.map((line) => line.contenders(session, signal)))).flat();
   }

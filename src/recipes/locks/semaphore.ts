@@ -15,8 +15,8 @@ import type { Place, Report } from './line.ts';
 import { LockLine, type LockOptions, layoutOf } from './lock-line.ts';
 
 /**
- * At most `limit` clients hold it at a time, in the order of their requests. Each has a znode in a
- * folder of leases. A lock lets one client at a time wait for a free lease and take it.
+ * A fair counting semaphore: at most `limit` clients hold it at a time, in request order. Each holder has a lease
+ * znode. An internal lock lets one client at a time wait for a free lease and take it.
  */
 export class Semaphore extends Acquirable {
   readonly #limit: number;
@@ -28,7 +28,7 @@ export class Semaphore extends Acquirable {
     if (!Number.isInteger(limit) || limit < 1) {
       throw new ZabError(
         'BAD_ARGUMENTS',
-        `BAD_ARGUMENTS: the limit must be a whole number from 1, not ${String(limit)}`,
+        `BAD_ARGUMENTS: the limit must be a positive integer, not ${String(limit)}`,
         'not-done',
         path,
       );
@@ -65,7 +65,7 @@ export class Semaphore extends Acquirable {
     return undefined;
   }
 
-  /** Waits at the end of the line while there is a free lease. Undefined when there is none. */
+  /** Waits in the queue as long as a lease is free. Resolves to undefined when none is. */
   async #takeUnlessFull(session: Session, signal: AbortSignal): Promise<Place | undefined> {
     if (!(await this.#pool.isFree(session, signal))) return undefined;
     const over = new AbortController();
@@ -85,7 +85,7 @@ export class Semaphore extends Acquirable {
     }
   }
 
-  /** The token is that of the place in the line: leases are given in its order. */
+  /** The token is the ticket's, because leases are granted in queue order. */
   async #takeLease(session: Session, place: Place, signal: AbortSignal): Promise<Hold> {
     const path = this.#pool.pathOf(uniqueId(session, this.clock.wall()));
     const exchanged = this.#pool.exchange(session, place, path);
@@ -101,7 +101,7 @@ export class Semaphore extends Acquirable {
     }
   }
 
-  /** Those who have a lease, then those who wait. */
+  /** The lease holders, then the waiters. */
   protected async list(session: Session, signal: AbortSignal): Promise<Contender[]> {
     const holders = await this.#pool.holders(session, signal);
     const waiting = await this.#line.contenders(session, signal);

@@ -3,21 +3,21 @@ import { getOrAdd } from '../../util/get-or-add.ts';
 import type { LineEntry } from './entries.ts';
 import { Listing } from './listing.ts';
 
-/** A place as later places of the same session see it. */
+/** A ticket as later tickets of the same session see it. */
 export interface Neighbour {
   readonly entry: LineEntry;
-  /** Resolves to whether it has got its turn. */
+  /** Resolves to whether it got its turn. */
   readonly hasTurn: Promise<boolean>;
 }
 
 const lines = new WeakMap<Session, Map<string, SharedLine>>();
 
 /**
- * What the places of one session in one line share, for as long as there are any. Otherwise each of
- * a thousand tasks would read a list of a thousand names.
+ * State shared by one session's tickets in one wait queue, for as long as any exist. Without it, each of a thousand
+ * tasks would read a list of a thousand names.
  */
 export class SharedLine {
-  /** The newest place, while it is in the line. */
+  /** The newest ticket, while it is in the queue. */
   tail: Neighbour | undefined;
   readonly #session: Session;
   readonly #folder: string;
@@ -31,7 +31,7 @@ export class SharedLine {
     this.#folder = folder;
   }
 
-  /** Each call needs one of `leave`. */
+  /** Each call must be paired with a call of `leave`. */
   static join(session: Session, folder: string): SharedLine {
     const all = getOrAdd(lines, session, () => new Map<string, SharedLine>());
     const line = getOrAdd(all, folder, () => new SharedLine(session, folder));
@@ -65,7 +65,7 @@ export class SharedLine {
     return listing;
   }
 
-  /** Frees the listing unless another place may need it. */
+  /** Frees the listing unless another ticket might need it. */
   trim(): void {
     if (!this.isShared) this.#latest = undefined;
   }

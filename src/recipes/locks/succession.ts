@@ -9,16 +9,16 @@ import { entryOf, hasMark, isEntry, type LineEntry } from './entries.ts';
 import { Listing } from './listing.ts';
 
 /**
- * The candidates of an election, as one session knows them. New ones only join at the end, so the
- * directory is listed again only when all of the last listing are gone, and only the leader is watched.
+ * One session's view of the candidates of an election. New candidates only join at the end, so the parent is listed
+ * again only when all candidates of the last listing are gone, and only the leader is watched.
  */
 export class Succession {
   readonly session: Session;
   readonly #folder: string;
   readonly #marks: readonly string[];
-  /** What is left of the last listing. The next leader comes last. */
+  /** The remainder of the last listing, with the next leader last. */
   #candidates: LineEntry[] = [];
-  /** Children of the last listing that are only named like candidates. */
+  /** Children in the last listing that are named like candidates but are not. */
   readonly #directories = new Set<string>();
   /** The last listing has no entry that was created after this zxid. */
   #listedAt: Session['lastZxid'];
@@ -40,7 +40,7 @@ export class Succession {
     }
   }
 
-  /** Resolves when `leader`, the last result of the method above, may be out of date. */
+  /** Resolves when `leader`, the last result of {@link Succession.leader}, might be stale. */
   async change(leader: Contender | undefined, signal: AbortSignal): Promise<void> {
     if (leader !== undefined) {
       const path = inFolder(this.#folder, this.#candidates.at(-1)!.name);
@@ -75,7 +75,7 @@ export class Succession {
       if (stat !== null && !isEntry(name, stat)) this.#directories.add(name);
       else if (stat !== null) {
         const znode = await znodeWhen(this.session, inFolder(this.#folder, name), () => true, signal);
-        // kazoo can use a name again in a directory that was replaced.
+        // kazoo can reuse a name under a parent that was recreated.
         if (znode?.stat.czxid.lessThanOrEqual(this.#listedAt)) return contenderOf(znode, true);
       }
       candidates.pop();

@@ -9,7 +9,7 @@ import { type FollowerHost, type FollowerOptions, SubtreeFollower } from './foll
 import { closed, MirrorView } from './mirror-view.ts';
 import { TreeCopy } from './tree-copy.ts';
 
-/** The pause between two looks for a zxid that no change of the subtree has brought, ms. */
+/** The polling interval for a zxid that no change of the subtree has delivered, in ms. */
 const LOOK_AGAIN = 100;
 
 /** The mirror in a process without a replica: a copy that a session keeps current. */
@@ -24,9 +24,9 @@ export class CopiedMirror extends MirrorView implements FollowerHost {
   #session: Session | null = null;
   #follower: SubtreeFollower | null = null;
   #isCurrent = false;
-  /** Why nothing is followed any more. */
+  /** Why the mirror has stopped. */
   #end: ZabError | null = null;
-  /** Calls of `reached` that wait. */
+  /** The number of pending `reached` calls. */
   #awaited = 0;
   #isLooking = false;
 
@@ -50,7 +50,9 @@ export class CopiedMirror extends MirrorView implements FollowerHost {
   ready(options?: WaitOptions): Promise<void> {
     const refusal = (): ZabError | null => {
       if (this.#end !== null) return this.#end;
-      return this.#isCurrent ? null : new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: ${this.path} is not followed`);
+      return this.#isCurrent
+        ? null
+        : new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: the mirror of ${this.path} is not current`);
     };
     return within({ clock: this.#options.clock, source: this.#source, path: this.path }, options, ({ signal }) =>
       this.#ready.ask({ signal }, refusal),
@@ -105,7 +107,7 @@ export class CopiedMirror extends MirrorView implements FollowerHost {
     }
   }
 
-  /** Resolves when the session is over and another one may follow. Otherwise it rejects with the reason. */
+  /** Resolves when the session has ended and another can follow. Otherwise rejects with the reason. */
   async #follow(session: Session): Promise<void> {
     const { signal } = this.#closing;
     const follower = new SubtreeFollower(session, this.path, this.#copy, this, this.#options);
@@ -137,7 +139,7 @@ export class CopiedMirror extends MirrorView implements FollowerHost {
     for (const change of changes) this.emit('change', change);
   }
 
-  /** Nothing is followed from now on. The last state stays. */
+  /** Stops updating. The last state remains readable. */
   #finish(error: unknown): void {
     if (this.#end !== null) return;
     const end = this.#closing.signal.aborted
@@ -151,13 +153,13 @@ export class CopiedMirror extends MirrorView implements FollowerHost {
   }
 
   /**
-   * Asks how far the server is while calls of `reached` wait. Changes elsewhere in the tree move the
-   * zxid too, and no watch reports them.
+   * Polls the server's zxid while `reached` calls are pending. Changes elsewhere in the tree also advance the zxid, and
+   * no watch reports them.
    */
   async #lookForZxid(): Promise<void> {
     if (this.#isLooking) return;
     this.#isLooking = true;
-    // Calls that need not wait are over after this.
+    // Lets calls that need not wait complete first.
     await null;
     while (this.#awaited > 0 && this.#end === null) {
       await this.#follower?.refresh();
@@ -168,7 +170,7 @@ export class CopiedMirror extends MirrorView implements FollowerHost {
 }
 
 const broken = (path: string, cause: unknown): ZabError =>
-  new ZabError('SYSTEM_ERROR', `SYSTEM_ERROR: the mirror of ${path} has ended because of an error`, 'not-done', path, {
+  new ZabError('SYSTEM_ERROR', `SYSTEM_ERROR: the mirror of ${path} stopped because of an error`, 'not-done', path, {
     cause,
   });
 

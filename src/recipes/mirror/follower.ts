@@ -9,18 +9,18 @@ import { inFolder } from '../own-znode.ts';
 import { isOver, sleep, steadily } from '../waits.ts';
 import type { TreeCopy } from './tree-copy.ts';
 
-/** Reads under way at a time. More would delay the other calls of the session. */
+/** The maximum number of reads in flight. More would delay the session's other calls. */
 const MAX_READS = 256;
-/** The pause before a read is repeated that the session could not make, ms. */
+/** The delay before a failed read is retried, in ms. */
 const RETRY_PAUSE = 10;
 
-/** A read of one znode that is under way. */
+/** A read of one znode that is in flight. */
 interface Look {
-  /** Whether it lists the children, though they are known. */
+  /** Whether it lists the children even if they are known. */
   readonly lists: boolean;
   /**
-   * Set when the znode has changed since the read was sent, because the answer may be from before
-   * that. The value is `lists` for the next read.
+   * Set if the znode changed after the read was sent, so that the reply might be stale. The value is `lists` for the
+   * next read.
    */
   again?: boolean;
 }
@@ -34,11 +34,11 @@ interface Answer {
 export interface FollowerHost {
   /** The copy has everything up to the session's `lastZxid`. */
   complete(): void;
-  /** For `maxDelay` there was no moment at which the copy had everything. */
+  /** The copy has not been complete at any moment for `maxDelay`. */
   delayed(): void;
-  /** A znode cannot be read. It is left out of the copy, with all below it. */
+  /** A znode cannot be read. It and its descendants are omitted from the copy. */
   unreadable(error: ZabError): void;
-  /** Nothing more is read because of this error. */
+  /** Reading has stopped because of this error. */
   failed(error: unknown): void;
 }
 
@@ -48,11 +48,11 @@ export interface FollowerOptions {
 }
 
 /**
- * Keeps a copy of a subtree current through one session: reads every znode once, and each one again
- * when a watch reports a change of it.
+ * Keeps a copy of a subtree up to date through one session. It reads every znode once, and again whenever a watch
+ * reports a change to it.
  *
- * A session gets the event of a change before any answer that shows the change or a later one. So
- * when nothing is left to be read, the copy is the subtree as it was at the session's `lastZxid`.
+ * A session receives the event of a change before any reply that reflects that change or a later one. So when nothing
+ * remains to be read, the copy equals the subtree at the session's `lastZxid`.
  */
 export class SubtreeFollower {
   readonly #session: Session;
@@ -61,18 +61,18 @@ export class SubtreeFollower {
   readonly #host: FollowerHost;
   readonly #options: FollowerOptions;
   #hasBegun = false;
-  /** False before the first survey and after the end: events do not matter then. */
+  /** False before the first full scan and after `stop`, when events are ignored. */
   #isActive = false;
   readonly #ending = new AbortController();
-  /** Znodes to be read, in order, and whether to list their children though they are known. */
+  /** The znodes to read, in order, and whether to list their children even if they are known. */
   readonly #waiting = new Map<string, boolean>();
-  /** Takes znodes out of `#waiting`. A new iterator for each would step over all deleted entries. */
+  /** Dequeues from `#waiting`. A new iterator each time would have to skip all deleted entries. */
   #queue = this.#waiting.entries();
   readonly #looks = new Map<string, Look>();
   #reads = 0;
   #timer: TimerHandle | null = null;
   #stopWatch = (): void => {};
-  /** Asks for one-shot watches if the server has no recursive ones. */
+  /** Requests one-shot watches if the server does not support recursive ones. */
   #readOptions: ReadOptions | undefined;
 
   constructor(session: Session, root: string, copy: TreeCopy, host: FollowerHost, options: FollowerOptions) {
@@ -84,28 +84,28 @@ export class SubtreeFollower {
   }
 
   /**
-   * Begins, or continues after a lost connection. The session must be connected. Leads to `complete`,
-   * also if nothing has changed.
+   * Starts, or resumes after a connection loss. The session must be connected. Always results in `complete`, even if
+   * nothing changed.
    */
   resume(): void {
     if (this.#isActive) return this.#want(this.#root, false);
     if (this.#hasBegun) return;
     this.#hasBegun = true;
     this.#begin().catch((error: unknown) => {
-      // Otherwise the session is over, and its owner knows.
+      // A ZabError means that the session has ended, which its owner already knows.
       if (!(error instanceof ZabError)) this.#host.failed(error);
     });
   }
 
-  /** Watches the subtree, brings the server up to date and begins to read. */
+  /** Watches the subtree, syncs the server and starts reading. */
   async #begin(): Promise<void> {
     this.#stopWatch = this.#session.watch(this.#root, this.#changed, { recursive: true });
     const probe = this.#session.watch(this.#root, { recursive: true, capacity: 1 });
     let isRefused = false;
     const listen = (): void => void probe.next().then(({ done }) => (done ? (isRefused = true) : listen()));
     listen();
-    // A server that is behind would take the copy back to before what an earlier session has read.
-    // The answer also comes after that to the watch.
+    // A lagging server would roll the copy back to before what an earlier session read. The reply to the sync also
+    // arrives after the reply to the watch.
     await this.#sync();
     if (isRefused) this.#readOptions = { watch: this.#changed };
     void probe.return?.();
@@ -120,7 +120,7 @@ export class SubtreeFollower {
     this.#setTimer(false);
   }
 
-  /** Leads to `complete` with all that was committed when this was called, unless the session is lost. */
+  /** Results in `complete` with everything committed before this call, unless the session is lost. */
   async refresh(): Promise<void> {
     await this.#sync().catch(() => {});
     this.resume();
@@ -151,7 +151,7 @@ export class SubtreeFollower {
     if (type === 'overflow') return this.#survey();
     if (path === this.#root) return this.#want(path, false);
     if (type === 'deleted') {
-      // Another event follows if it is created again. So the memory in use is for znodes that exist.
+      // Another event follows if it is recreated, so memory is only used for znodes that exist.
       this.#waiting.delete(path);
       this.#looks.delete(path);
       this.#copy.missing(path);
@@ -160,7 +160,7 @@ export class SubtreeFollower {
     if (type === 'created' || type === 'deleted') this.#want(outer(parentOf(path)), false);
   };
 
-  /** Reads a znode soon, and again if a read of it is under way. */
+  /** Schedules a read of a znode, or a second one if a read is in flight. */
   #want(path: string, lists: boolean): void {
     const look = this.#looks.get(path);
     if (look === undefined) this.#waiting.set(path, lists || this.#waiting.get(path) === true);
@@ -193,8 +193,8 @@ export class SubtreeFollower {
     } catch (error) {
       if (counts()) await this.#failed(path, look, error);
     }
-    // Only at the end of the turn: in process all reads are answered at once, and thousands of them
-    // in a row would hold up the event loop.
+    // Deferred to the end of the turn: in-process reads complete immediately, and thousands in a row would block the
+    // event loop.
     this.#options.clock.defer(this.#release);
     if (!counts()) return;
     this.#looks.delete(path);
@@ -214,7 +214,7 @@ export class SubtreeFollower {
     return { znode, names: znode.stat.numChildren === 0 ? [] : (await this.#session.getChildren(path)).children };
   }
 
-  /** The same with one-shot watches. The data comes last, so that its Stat is not older than the names. */
+  /** Like `#read`, with one-shot watches. The data is read last, so that its Stat is not older than the names. */
   async #readAndWatch(path: string): Promise<Answer> {
     // Parents report new children. A missing root needs a watch of its own for its creation.
     if (path === this.#root) await this.#session.exists(path, this.#readOptions);
@@ -222,7 +222,7 @@ export class SubtreeFollower {
     return { znode: await this.#session.getData(path, this.#readOptions), names: children };
   }
 
-  /** Reads the children that are new, and all of them in a survey. Those that are gone are removed. */
+  /** Reads the new children, or all of them during a full scan, and removes the deleted ones. */
   #compare(path: string, names: readonly string[], isSurvey: boolean): void {
     const left = new Set(this.#copy.childrenOf(path));
     for (const name of names) {
@@ -232,7 +232,7 @@ export class SubtreeFollower {
     }
     for (const name of left) {
       const child = inFolder(path, name);
-      // A child that was created after the list was made has been reported, and is about to be read.
+      // A child created after the listing has been reported by the watch and is about to be read.
       if (!this.#waiting.has(child) && !this.#looks.has(child)) this.#copy.missing(child);
     }
   }
@@ -244,11 +244,11 @@ export class SubtreeFollower {
       this.#copy.missing(path);
       this.#host.unreadable(error);
     } else if (error.code === 'MARSHALLING_ERROR') {
-      // Leaving the znode out would mean asking for the same reply after each change below it.
+      // Omitting the znode would mean requesting the same oversized reply after each change below it.
       this.#host.unreadable(error);
       this.#host.failed(error);
     } else {
-      // The session has lost its connection, has too many calls under way, or is over.
+      // The session is disconnected, has too many calls in flight, or has ended.
       await sleep(this.#options.clock, RETRY_PAUSE);
       look.again = look.lists || look.again === true;
     }
@@ -260,7 +260,7 @@ export class SubtreeFollower {
     this.#host.complete();
   }
 
-  /** The timer runs while something is left to be read. */
+  /** The timer runs while reads are outstanding. */
   #setTimer(runs: boolean): void {
     const { clock, maxDelay } = this.#options;
     if (this.#timer !== null) clock.clearTimer(this.#timer);

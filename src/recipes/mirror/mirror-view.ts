@@ -10,54 +10,55 @@ import type { WaitOptions } from '../waits.ts';
 import type { MirrorChange } from './tree-copy.ts';
 
 /**
- * The reads that `node.tree` and a mirror have in common. A mirror has no ACLs, because servers
- * report no change of an ACL.
+ * The reads that `node.tree` and a mirror have in common. A mirror has no ACLs, because watches do not report ACL
+ * changes.
  */
 export type SubtreeReader = Omit<TreeReader, 'getAcl'>;
 
+/** Events of a {@link TreeMirror}. */
 export interface MirrorEvents {
-  /** A difference from what the mirror has shown before. All of the new state can be read. */
+  /** A znode changed. The complete new state is already readable. */
   change: [change: MirrorChange];
-  /** The mirror is current from now on, or is cut off and shows its last state. */
+  /** The mirror became current, or was disconnected and now serves its last state. */
   current: [isCurrent: boolean];
   /** @deprecated Listen to `current`. */
   following: [isFollowing: boolean];
   /**
-   * The session may not read a znode: the mirror leaves it out, with all below it. Or a reply is over
-   * `maxReplyBytes`: the mirror ends.
+   * The session is not permitted to read a znode, so the mirror omits it and its descendants. Also emitted when a reply
+   * exceeds `maxReplyBytes`, which stops the mirror.
    */
   unreadable: [error: ZabError];
   /**
-   * A listener of another event has thrown, or its promise was rejected. Without a listener of this event the console
-   * tells of it.
+   * A listener of another event threw, or its promise rejected. If this event has no listener, the error is written to
+   * the console.
    */
   listenerError: [error: unknown, listener: string];
 }
 
 /**
- * A live copy of a subtree. Its reads are those of `node.tree`, with the same paths. They throw
- * BAD_ARGUMENTS for a path outside of the subtree.
+ * A live, local cache of a subtree. It has the same reads and paths as `node.tree`. Reads throw BAD_ARGUMENTS for a
+ * path outside the subtree.
  */
 export interface TreeMirror extends SubtreeReader, EventEmitter<MirrorEvents>, AsyncDisposable {
   /** The root of the subtree. It need not exist. */
   readonly path: string;
-  /** Whether the mirror is current. While it is false the mirror shows the last state that it has read. */
+  /** Whether the mirror is up to date. While this is false, it serves the last state that it read. */
   readonly isCurrent: boolean;
   /** @deprecated Use `isCurrent`. */
   readonly following: boolean;
-  /** Resolves when the mirror is current, at once if it is. Before the first time it is empty. */
+  /** Resolves when the mirror is current, immediately if it already is. Until then a new mirror is empty. */
   ready(options?: WaitOptions): Promise<void>;
-  /** Ends the mirror. It still shows its last state. */
+  /** Stops updating the mirror. The last state remains readable. */
   close(): Promise<void>;
 }
 
-/** The error of a wait at a mirror that was closed. */
+/** The error for a wait on a closed mirror. */
 export const closed = (path: string): ZabError =>
   new ZabError('ABORTED', `ABORTED: the mirror of ${path} was closed`, 'not-done', path);
 
 export abstract class MirrorView extends GuardedEmitter<MirrorEvents> implements TreeMirror {
   readonly path: string;
-  /** Has the subtree, and may have more. */
+  /** Contains the subtree, and possibly more. */
   protected abstract readonly tree: TreeReader;
   readonly #prefix: string;
 
@@ -122,7 +123,7 @@ export abstract class MirrorView extends GuardedEmitter<MirrorEvents> implements
     if ((checkedPath(path) || '/') === this.path) return path;
     throw new ZabError(
       'BAD_ARGUMENTS',
-      `BAD_ARGUMENTS ${path}: the mirror has ${this.path} and what is below it`,
+      `BAD_ARGUMENTS ${path}: the path is outside the mirrored subtree ${this.path}`,
       'not-done',
       path,
     );

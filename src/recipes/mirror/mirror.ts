@@ -8,22 +8,23 @@ import { CopiedMirror } from './copied-mirror.ts';
 import type { TreeMirror } from './mirror-view.ts';
 import { NodeMirror } from './node-mirror.ts';
 
+/** Options of {@link mirrorTree}. */
 export interface MirrorOptions {
   /**
-   * How long changes may be kept back until all that belongs to one moment has been read, ms. After
-   * that each znode is shown as it was last read. `Infinity` shows nothing but states that the whole
-   * subtree has had.
+   * How long changes can be held back while the mirror waits for a consistent snapshot, in ms. After that it exposes
+   * each znode as last read. With `Infinity` it exposes only states that the whole subtree actually had.
+   *
    * @default 1000
    */
   readonly maxDelay?: number;
-  /** @default the clock of the host */
+  /** @default the system clock */
   readonly clock?: Clock;
 }
 
 /**
- * Makes a live copy of the znode at `path` and all below it, which is read without a network. From a
- * node of this process it is the node's own tree, without a copy. With a `KeptSession` it continues
- * after an expiry. With a plain session it ends with that.
+ * Creates a live, local cache of the znode at `path` and its descendants. Given a node, it is a view of that node's
+ * tree and copies nothing. With a `KeptSession` it survives session expiry; with a plain session it stops when the
+ * session ends.
  */
 export function mirrorTree(
   source: EnsembleNode | Session | KeptSession,
@@ -37,7 +38,7 @@ export function mirrorTree(
   if (!(typeof maxDelay === 'number' && maxDelay > 0)) {
     throw new ZabError(
       'BAD_ARGUMENTS',
-      `BAD_ARGUMENTS: maxDelay must be a number of ms above 0, not ${String(maxDelay)}`,
+      `BAD_ARGUMENTS: maxDelay must be a positive number of ms, not ${String(maxDelay)}`,
     );
   }
   return 'tree' in source ? new NodeMirror(source, path, clock) : new CopiedMirror(source, path, { clock, maxDelay });

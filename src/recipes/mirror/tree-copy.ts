@@ -6,21 +6,21 @@ import type { ZnodeData } from '../../tree/znode-data.ts';
 
 /** A difference between two states of a subtree. */
 export interface MirrorChange {
-  /** `dataChanged` is a write of the data, also one with the same data. */
+  /** `dataChanged` reports any write, even of identical data. */
   readonly type: 'created' | 'dataChanged' | 'deleted';
   readonly path: string;
 }
 
-/** So much is read before it is put into the tree when nothing has been shown yet. */
+/** During the initial load, the draft is moved into the tree in batches of this many znodes. */
 const FIRST_PARTS = 1000;
 
 /**
- * A copy of a subtree, in the compact form in which a replica keeps its tree. What is read stays in a
- * draft until `apply`, so the copy can move from one state of the subtree to a later one at once.
+ * A copy of a subtree, in a replica's compact representation. Reads accumulate in a draft until `apply`, so the copy
+ * moves atomically from one state of the subtree to a later one.
  */
 export class TreeCopy {
   readonly #root: string;
-  /** The subtree only, without the znodes above it. */
+  /** The subtree only, without its ancestors. */
   readonly #tree = new ZnodeTree({ blank: true });
   /** Empty until the whole subtree has been read. */
   #shown = new ZnodeTree({ blank: true });
@@ -31,12 +31,12 @@ export class TreeCopy {
     this.#root = inner(root);
   }
 
-  /** What is shown. */
+  /** The visible state. */
   get tree(): ZnodeTree {
     return this.#shown;
   }
 
-  /** Whether there is a znode as far as is known, shown or not. */
+  /** Whether a znode is known to exist, in the visible state or the draft. */
   has(path: string): boolean {
     const draft = this.#draft.get(inner(path));
     return draft === undefined ? this.#tree.has(path) : draft !== null;
@@ -52,7 +52,7 @@ export class TreeCopy {
     if (this.#shown !== this.#tree && this.#draft.size >= FIRST_PARTS) this.apply();
   }
 
-  /** There is no such znode, and so none below it. */
+  /** Records that a znode and its descendants do not exist. */
   missing(path: string): void {
     if (this.#tree.has(path)) this.#draft.set(inner(path), null);
     else this.#draft.delete(inner(path));
@@ -64,9 +64,9 @@ export class TreeCopy {
   }
 
   /**
-   * Shows what was read, and returns the differences from what was shown: deletions with children
-   * first, then the others with parents first. With a `zxid` this is the state of that moment. Without
-   * one, a znode whose parent has not been read yet stays in the draft.
+   * Makes the draft visible and returns the changes: deletions with children first, then the others with parents first.
+   * With a `zxid`, the result is the state at that zxid. Without one, a znode whose parent has not been read yet stays
+   * in the draft.
    */
   apply(zxid?: Long): readonly MirrorChange[] {
     const changes: MirrorChange[] = [];
@@ -97,7 +97,7 @@ export class TreeCopy {
     }
   }
 
-  /** Takes a znode out of the draft into the tree, behind its parent. Returns its slot, 0 if it has none. */
+  /** Moves a znode from the draft into the tree, after its parent. Returns its slot, or 0 if it has none. */
   #enter(path: string, draft: Map<string, ZnodeData | null>, changes: MirrorChange[]): number {
     const { table } = this.#tree;
     const znode = draft.get(path);
@@ -122,7 +122,7 @@ export class TreeCopy {
   }
 
   #setStat(slot: number, { stat }: ZnodeData): void {
-    // A row counts creations of children, a Stat deletions too.
+    // A row counts only creations of children, whereas a Stat also counts deletions.
     this.#tree.table.setStat(slot, { ...stat, cversion: (stat.cversion + stat.numChildren) / 2 });
   }
 }

@@ -8,13 +8,13 @@ import { byTurn, type Entry, entryOf } from './layout.ts';
 import { Listing } from './listing.ts';
 import type { Workplace } from './workplace.ts';
 
-/** The watches of a backlog end when it was not used for at least this long, and at most twice as long, ms. */
+/** An unused backlog drops its watches after between one and two times this long, in ms. */
 const IDLE = 5 * 60_000;
 
 /** The backlogs that have watches, by the path of `entries`. All Queue objects of a session share them. */
 const watching = new WeakMap<Session, Map<string, Backlog>>();
 
-/** What one session knows of the elements that can be taken. */
+/** One session's view of the available elements. */
 export class Backlog {
   readonly #place: Workplace;
   readonly #free = new Heap<Entry>(byTurn);
@@ -22,7 +22,7 @@ export class Backlog {
   readonly #taken: Listing;
   readonly #delays: Delays;
   readonly #listings: readonly Listing[];
-  /** The end of the last call of `first`. */
+  /** Settles when the last call of `first` does. */
   #last: Promise<unknown> = Promise.resolve();
   #idleTimer: TimerHandle | null = null;
   #wasUsed = false;
@@ -38,7 +38,7 @@ export class Backlog {
     this.#entries = new Listing(place, place.folders.entries, { added: update, removed: update });
     this.#taken = new Listing(place, place.folders.taken, { added: update, removed: update });
     this.#delays = new Delays(place);
-    // Claims are read before the elements: one that is done in between is in neither list.
+    // Read claims before elements, so that an element completed in between is in neither list.
     this.#listings = [this.#taken, this.#entries, this.#delays.listing];
   }
 
@@ -50,12 +50,12 @@ export class Backlog {
     );
   }
 
-  /** How long a consumer may wait for a change before it calls `first` again, ms. */
+  /** How long a consumer can wait for a change before it calls `first` again, in ms. */
   get pause(): number {
     return this.#delays.pause;
   }
 
-  /** The first `count` elements that no consumer has, including delayed ones that are due. */
+  /** The first `count` unclaimed elements, including delayed ones that are due. */
   first(count: number, signal: AbortSignal): Promise<Entry[]> {
     const finding = this.#last.then(async () => {
       await this.#refresh(signal);

@@ -24,8 +24,8 @@ interface Claimed {
 }
 
 /**
- * Deletes a znode in `taken` if it belongs to the session and, with `token`, has that czxid. Another
- * session can have one of the same name as soon as it is gone, so each try checks first.
+ * Deletes a znode in `taken` if it belongs to the session and, given `token`, has that czxid. Another session can reuse
+ * the name as soon as it is gone, so each attempt checks first.
  */
 export async function deleteClaim(session: Session, path: string, token?: Long): Promise<void> {
   try {
@@ -38,7 +38,7 @@ export async function deleteClaim(session: Session, path: string, token?: Long):
   }
 }
 
-/** An element that this session has: there is an ephemeral znode for it in `taken`. */
+/** An element that this session has claimed with an ephemeral znode in `taken`. */
 export class Claim {
   readonly place: Workplace;
   readonly entry: Entry;
@@ -72,24 +72,24 @@ export class Claim {
     else this.lost.addEventListener('abort', stop, { once: true });
   }
 
-  /** Aborted when the claim is over: it was ended, its session has ended, or it or its element was deleted. */
+  /** Aborted when the claim has ended: it was released, its session ended, or it or its element was deleted. */
   get lost(): AbortSignal {
     return this.#loss.signal;
   }
 
-  /** Leaves the element in its place, for other consumers. Idempotent. */
+  /** Releases the claim, leaving the element in its position for other consumers. Idempotent. */
   giveBack(): Promise<void> {
     this.#lose(this.takenPath, 'released');
     this.#deletion ??= deleteClaim(this.place.session, this.takenPath, this.token);
     return this.#deletion;
   }
 
-  /** Gives the element back without waiting. */
+  /** Releases the claim without waiting. */
   abandon(): void {
     this.giveBack().catch(() => {});
   }
 
-  /** Counts an attempt before it begins, so that it counts also if the process dies. */
+  /** Counts an attempt before it starts, so that it also counts if the process crashes. */
   countAttempt(signal: AbortSignal): Promise<void> {
     const count: MultiOperation = { type: 'setData', path: this.path, data: this.data };
     return this.#write([{ type: 'check', path: this.takenPath }, count], [], signal);
@@ -107,18 +107,18 @@ export class Claim {
     });
   }
 
-  /** Makes the element available again after `delay` ms, behind the others of its priority. */
+  /** Makes the element available again after `delay` ms, after the others of its priority. */
   delay(delay: number, attempts: number): Promise<void> {
     const { folders, clock } = this.place;
     return this.#moveTo(folders.delayed, delayedPrefix(clock.wall(), delay, this.entry.priority, attempts));
   }
 
-  /** Keeps the element where no consumer looks. */
+  /** Moves the element to the dead letters. */
   setAside(signal: AbortSignal): Promise<void> {
     return this.#moveTo(this.place.folders.setAside, entryPrefix(this.entry.priority), signal);
   }
 
-  /** Sets the element aside with a record of its failure. Resolves to its new name. */
+  /** Moves the element to the dead letters with a record of its failure. Resolves to its new name. */
   async bury(failure: Failure): Promise<string> {
     const { folders } = this.place;
     const name = deadLetterName(this.entry.priority, this.token.toString());
@@ -140,8 +140,7 @@ export class Claim {
   }
 
   async #move(creates: readonly MultiOperation[], signal?: AbortSignal): Promise<void> {
-    // Producers with a limit count the elements of two directories one after the other. This makes
-    // them count again.
+    // Producers with a limit count the children of two parents in separate reads. This write makes them recount.
     const recount: MultiOperation = { type: 'setData', path: this.place.folders.entries, data: null };
     for (;;) {
       try {

@@ -7,13 +7,13 @@ import { lineUp } from './line-up.ts';
 import { claimElement } from './taker.ts';
 import type { Workplace } from './workplace.ts';
 
-/** How often a call goes for elements that other clients get before it waits in the line. */
+/** How many races for elements a call can lose before it joins the wait queue. */
 const TRIES = 5;
 
-/** How many elements a client may skip, so that not all clients go for the same ones. */
+/** The maximum number of elements that a client skips, so that clients do not all contend for the same ones. */
 const MOST_SKIPPED = 31;
 
-/** What a call gets: no elements if there are none, undefined if another look may find some. */
+/** The result of a search: empty if there are no elements, undefined if a retry might find some. */
 type Found = Claim[] | undefined;
 
 /** A call that wants elements. */
@@ -25,8 +25,8 @@ interface Request {
 }
 
 /**
- * Claims elements for the calls of one Queue. All that wait at the same time are served by one
- * search, so they do not go for the same elements. A search runs no code of the application.
+ * Claims elements for the calls of one Queue. Concurrent calls share one search, so they do not contend for the same
+ * elements. A search runs no application code.
  */
 export class Consumer {
   readonly #label: DataInput;
@@ -36,7 +36,7 @@ export class Consumer {
   #search: { readonly requests: Set<Request>; readonly stop: AbortController } | undefined;
   #isRunning = false;
   #linedUp = 0;
-  /** Up to how many elements are skipped: none while no other client is faster. */
+  /** The upper bound of skipped elements: zero while there is no contention. */
   #spread = 0;
   #dice = 0;
 
@@ -45,7 +45,7 @@ export class Consumer {
     this.#label = label;
   }
 
-  /** Whether calls have found no element and wait for one. */
+  /** Whether calls are waiting for an element. */
   get isWaiting(): boolean {
     return this.#linedUp > 0;
   }
@@ -89,7 +89,7 @@ export class Consumer {
 
   async #run(): Promise<void> {
     this.#isRunning = true;
-    // Calls of the same moment come along.
+    // Batch the calls made in the same tick.
     await Promise.resolve();
     while (this.#requests.size > 0) {
       const [{ place }] = this.#requests;
@@ -132,7 +132,7 @@ export class Consumer {
   }
 }
 
-/** Elements that no call waits for any more go back. */
+/** Distributes claims among the requests, and releases those that no call still wants. */
 function share(requests: ReadonlySet<Request>, found: Found): void {
   const left = found ?? [];
   const nothing = found?.length === 0 ? [] : undefined;

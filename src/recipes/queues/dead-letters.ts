@@ -7,18 +7,18 @@ import { type Entry, entryOf, isMissing } from './layout.ts';
 import { enqueue } from './moves.ts';
 import { transactions, type Workplace } from './workplace.ts';
 
-/** An element that was set aside: by a worker, by `setAside()`, or because a codec could not read it. */
+/** An element that was dead-lettered by a worker, by `setAside()`, or because the codec could not decode it. */
 export interface DeadLetter<T> {
-  /** What `retry` and `discard` take. */
+  /** The id to pass to `retry` and `discard`. */
   readonly id: string;
-  /** Undefined if the codec cannot read the element. */
+  /** Undefined if the codec cannot decode the element. */
   readonly value: T | undefined;
   readonly data: Uint8Array;
-  /** How many attempts workers have begun. 0 after `setAside()`. */
+  /** The number of attempts that workers started. 0 after `setAside()`. */
   readonly attempts: number;
   /** The message of the last error, up to 1000 characters. Undefined after `setAside()`. */
   readonly error: string | undefined;
-  /** When it was set aside, by the leader's clock. */
+  /** When it was dead-lettered, by the leader's clock. */
   readonly time: Date;
 }
 
@@ -32,7 +32,7 @@ export function checkedId(id: string, path: string): Entry {
   return entry;
 }
 
-/** The elements that were set aside, by priority and then by number. */
+/** The dead letters, by priority and then by number. */
 export async function listDeadLetters({ session, folders }: Workplace, signal: AbortSignal): Promise<Entry[]> {
   const entries = (await namesIn(session, folders.setAside, signal)).flatMap((name) => entryOf(name) ?? []);
   return entries.sort((a, b) => a.priority - b.priority || a.sequence - b.sequence);
@@ -74,10 +74,10 @@ export async function retryDeadLetter(
   return wasThere;
 }
 
-/** Resolves to how many there were. */
+/** Resolves to the number of dead letters. */
 export async function retryDeadLetters(place: Workplace, signal: AbortSignal): Promise<number> {
   const entries = await listDeadLetters(place, signal);
-  // The first goes alone: it may have to create directories, and the others would overtake it.
+  // Move the first one alone: it might have to create parents, and the others would overtake it.
   for (let from = 0, to = 1; from < entries.length; from = to, to += PAGE) {
     await Promise.all(entries.slice(from, to).map((entry) => retryDeadLetter(place, entry, signal)));
   }

@@ -6,21 +6,21 @@ import { Listing } from './listing.ts';
 import { enqueue } from './moves.ts';
 import type { Workplace } from './workplace.ts';
 
-/** How many elements one call moves at most. */
+/** The maximum number of elements that one call moves. */
 const AT_ONCE = 100;
 
-/** The longest pause while there are delayed elements, and the smallest jump of the wall clock that counts, ms. */
+/** The polling interval while there are delayed elements, and the smallest wall-clock jump that is detected, in ms. */
 const TICK = 1000;
 
-/** Times are those of the monotonic clock. */
+/** Times are on the monotonic clock. */
 interface Delayed extends Entry {
   readonly seenAt: number;
   readonly readyAt: number;
 }
 
 /**
- * Makes delayed elements available when their time has come: by the clock of this process, or when
- * it has seen them for as long as their delay. So a wrong clock holds nothing up for ever.
+ * Makes delayed elements available when they are due by this process's clock, or when it has seen them for the length
+ * of their delay. So a wrong clock cannot delay an element forever.
  */
 export class Delays {
   readonly listing: Listing;
@@ -28,7 +28,7 @@ export class Delays {
   readonly #waiting = new Heap<Delayed>((a, b) => a.readyAt - b.readyAt || byTurn(a, b));
   /** The monotonic clock minus the wall clock. */
   #offset: number;
-  /** Whether `entries` has refused an element because its sequence counter is exhausted. */
+  /** Whether `entries` rejected an element because its sequence counter is exhausted. */
   #isBlocked = false;
 
   constructor(place: Workplace) {
@@ -44,7 +44,7 @@ export class Delays {
     });
   }
 
-  /** How long a consumer may wait before it calls `release` again, ms. */
+  /** How long a consumer can wait before it calls `release` again, in ms. */
   get pause(): number {
     const next = this.#waiting.top;
     if (next === undefined) return Number.POSITIVE_INFINITY;
@@ -64,9 +64,9 @@ export class Delays {
     const move = (entry: Entry): Promise<unknown> =>
       enqueue(this.#place, inFolder(folders.delayed, entry.name), entry, signal).catch((error: unknown) => {
         if (!(error instanceof ZabError)) throw error;
-        // Consumers must go on, because they make the name free.
+        // Consumers must continue, because consuming frees the name.
         if (error.code === 'NODE_EXISTS') this.#isBlocked = true;
-        // With a deleted mark the outcome is unknown. The next list shows it.
+        // If the marker was deleted, the outcome is unknown. The next listing reveals it.
         else if (error.code !== 'NO_NODE') throw error;
       });
     await Promise.all(due.map(move));

@@ -10,30 +10,30 @@ import { checkedWait, isOver } from '../waits.ts';
 import type { Claim } from './claim.ts';
 
 /**
- * An element that one consumer has, until `done()`, `release()` or `setAside()`. When its session
- * ends first, the element is back in its place in the queue, and another consumer gets it.
+ * An element held by one consumer until `done()`, `release()` or `setAside()`. If the consumer's session ends first,
+ * the element returns to its position in the queue and is redelivered.
  */
 export interface Delivery<T> extends Hold {
   readonly value: T;
-  /** The name of the element. It changes when the element is set aside or released with a delay. */
+  /** The name of the element. It changes when the element is dead-lettered or released with a delay. */
   readonly id: string;
   /**
-   * Removes the element. `operations` are carried out in the same transaction, so they happen
-   * exactly once for each element, however often it is delivered. When one of them is refused this
-   * rejects with its error, and the consumer still has the element. Without a quorum it rejects with
-   * CONNECTION_LOSS after the session's timeout, and the delivery is over.
+   * Acknowledges and removes the element. `operations` run in the same transaction, so they are applied exactly once
+   * per element, however often it is delivered. If one of them fails, this rejects with its error and the consumer
+   * keeps the element. Without a quorum this rejects with CONNECTION_LOSS after the session timeout, which ends the
+   * delivery.
    */
   done(operations?: readonly MultiOperation[]): Promise<void>;
-  /** Gives the element back to its place. With a `delay` in ms, it comes later, behind the others. */
+  /** Returns the element to its position. With a `delay` in ms it is redelivered later, after the others. */
   release(options?: { readonly delay?: number }): Promise<void>;
-  /** Takes an element out of the queue that no consumer can use. `Queue.restore` puts it back. */
+  /** Moves the element to the dead letters. `Queue.retry` and `Queue.restore` put it back. */
   setAside(): Promise<void>;
 }
 
-/** `delay` as whole ms. Throws BAD_ARGUMENTS. */
+/** Rounds `delay` up to an integer. Throws BAD_ARGUMENTS if it is invalid. */
 export function checkedDelay(delay: number): number {
   if (typeof delay === 'number' && delay >= 0 && delay <= 1e12) return Math.ceil(delay);
-  throw badArgument(`the delay must be a number of ms from 0, not ${show(delay)}`);
+  throw badArgument(`the delay must be a non-negative number of ms, not ${show(delay)}`);
 }
 
 /** Settles as `cleanup` does. Without a quorum it resolves after the session's timeout, or soon after `stop`. */
@@ -41,7 +41,7 @@ export function patiently({ place }: Claim, stop: AbortSignal | undefined, clean
   return awaitCleanup(place.session, cleanup, stop);
 }
 
-/** Runs a write whose outcome the caller must know. It is cancelled when {@link patiently} stops waiting. */
+/** Runs a write whose outcome the caller must know. It is cancelled when {@link awaitClaimCleanup} stops waiting. */
 export async function decided(
   claim: Claim,
   stop: AbortSignal | undefined,
@@ -50,7 +50,7 @@ export async function decided(
   const patience = new AbortController();
   const writing = write(patience.signal);
   await patiently(claim, stop, writing);
-  patience.abort('the ensemble does not answer');
+  patience.abort('the ensemble is not responding');
   try {
     await writing;
   } catch (error) {
@@ -59,7 +59,7 @@ export async function decided(
       error.outcome === 'unknown' ? 'the request was sent and may have been applied' : 'the element stays in the queue';
     throw new ZabError(
       'CONNECTION_LOSS',
-      `CONNECTION_LOSS ${claim.path}: the ensemble does not answer; ${result}`,
+      `CONNECTION_LOSS ${claim.path}: the ensemble is not responding; ${result}`,
       error.outcome,
       claim.path,
     );
@@ -83,7 +83,7 @@ export class ElementDelivery<T> implements Delivery<T> {
     this.token = fencingToken(claim.token);
     this.#claim = claim;
     this.#stop = stop;
-    // Handlers take a delivery apart, as in `({ value, done }) => …`.
+    // Handlers destructure a delivery, as in `({ value, done }) => …`.
     for (const name of ['done', 'release', 'setAside'] as const)
       Object.defineProperty(this, name, { value: this[name].bind(this), writable: true, configurable: true });
     const stopListening = onDoubt(place.session, takenPath, (reason) => this.#doubt.abort(reason));
@@ -112,16 +112,14 @@ export class ElementDelivery<T> implements Delivery<T> {
     return this.#isOver;
   }
 
-  /**
-   * After the work: removes the element unless the work has ended the delivery, also by a call that it did not await.
-   */
+  /** Called after the work: removes the element, unless the work ended the delivery, possibly without awaiting it. */
   async finish(): Promise<void> {
     if (this.#ending !== undefined) await this.#ending;
     else if (!this.#isOver) await this.done();
   }
 
   async done(operations: readonly MultiOperation[] = []): Promise<void> {
-    if (!Array.isArray(operations)) throw badArgument(`done takes a list of operations, not ${show(operations)}`);
+    if (!Array.isArray(operations)) throw badArgument(`done takes an array of operations, not ${show(operations)}`);
     const copies = operations.map(copyOfOperation);
     await this.#end(() => decided(this.#claim, this.#stop, (signal) => this.#claim.remove(copies, signal)));
   }
@@ -160,7 +158,7 @@ export class ElementDelivery<T> implements Delivery<T> {
     return this.release();
   }
 
-  /** Must precede any request that lets another consumer have the element. */
+  /** Must precede any request that makes the element available to another consumer. */
   #giveUp(): void {
     const { takenPath } = this.#claim;
     this.#doubt.abort(new ZabError('NO_NODE', `NO_NODE: ${takenPath} was released`, 'not-done', takenPath));

@@ -5,11 +5,11 @@ import { steadily } from '../waits.ts';
 import { failuresOf, isMissing, type QueueFolders } from './layout.ts';
 import type { Workplace } from './workplace.ts';
 
-/* The record of a dead letter is a znode of its own, so that the element keeps its data. */
+/* A dead letter's failure record is a separate znode, so that the element keeps its data. */
 
 /** Why an element is a dead letter. */
 export interface Failure {
-  /** How many attempts workers have begun. */
+  /** The number of attempts that workers started. */
   readonly attempts: number;
   /** The message of the last error, and those of its causes. */
   readonly error: string;
@@ -23,7 +23,7 @@ export function failure(attempts: number, error: unknown): Failure {
   return { attempts, error: messageOf(error).slice(0, MAX_MESSAGE) };
 }
 
-/** With its causes: the message of a failed `fetch` alone says nothing. */
+/** Includes the causes, because the message of a failed `fetch` alone says nothing. */
 function messageOf(error: unknown, depth = 0): string {
   try {
     if (typeof error !== 'object' || error === null) return String(error);
@@ -44,7 +44,7 @@ export const failureRecord = (folders: QueueFolders, name: string, { attempts, e
   data: JSON.stringify({ attempts, error }),
 });
 
-/** Undefined if the element was set aside without a record, or if the record is corrupt. */
+/** Undefined if the element was dead-lettered without a record, or if the record is corrupt. */
 export async function readFailure(
   { session, folders }: Workplace,
   name: string,
@@ -68,8 +68,8 @@ export function forgetFailure({ session, folders }: Workplace, name: string): vo
 }
 
 /**
- * Deletes the records of elements that are gone, if there are more records than elements. Operators
- * and released clients leave them behind.
+ * Deletes orphaned records if there are more records than elements. Operators and clients of earlier releases leave
+ * them.
  */
 export async function sweepFailures({ session, folders }: Workplace): Promise<void> {
   const directory = failuresOf(folders);

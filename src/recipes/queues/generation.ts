@@ -8,10 +8,9 @@ import type { QueueFolders } from './layout.ts';
 import type { Workplace } from './workplace.ts';
 
 /*
- * When `entries` is deleted and created again, its sequence numbers start again, so a request that
- * is in flight could hit a new element with the name of an old one. Transactions cannot check a
- * czxid. So each transaction on a claimed element checks a znode that is named after the czxid of
- * `entries`, and whoever creates `entries` deletes that znode first.
+ * When `entries` is deleted and recreated, its sequence numbers restart, so a request in flight could hit a new element
+ * with the name of an old one. Transactions cannot check a czxid. So each transaction on a claimed element checks a
+ * znode named after the czxid of `entries`, and any client that creates `entries` deletes that znode first.
  */
 
 const PREFIX = 'generation-';
@@ -21,7 +20,7 @@ export const generationPath = ({ marks }: QueueFolders, czxid: Long): string =>
   inFolder(marks, PREFIX + czxid.toString(16));
 
 /**
- * Makes the transactions of earlier generations fail. Deleting the current one does no harm: consumers create it again.
+ * Makes the transactions of earlier generations fail. Deleting the current one is safe, because consumers recreate it.
  */
 export async function endGenerations(
   { session, folders }: Workplace,
@@ -33,13 +32,13 @@ export async function endGenerations(
   await until(signal, Promise.all(paths.map((path) => remove(session, path))));
 }
 
-/** Creates one of the queue's directories, unless it exists. */
+/** Creates one of the queue's parent znodes, unless it exists. */
 export async function makeDirectory(place: Workplace, directory: string, signal?: AbortSignal): Promise<void> {
   if (directory === place.folders.entries) await endGenerations(place, signal);
   await makeFolder(place.session, directory, signal).catch(notDone);
 }
 
-/** For a write that only prepares a transaction: whatever became of it, the transaction was not applied. */
+/** For a write that only prepares a transaction: whatever its outcome, the transaction itself was not applied. */
 export function notDone(error: unknown): never {
   if (!(error instanceof ZabError) || error.outcome === 'not-done') throw error;
   const what = `${error.code}: interrupted while the queue's own znodes were being created; no element was changed`;

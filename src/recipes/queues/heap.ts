@@ -30,7 +30,7 @@ export class Heap<T extends { readonly name: string }> {
     if (at < this.#items.length) this.#settle(last, at);
   }
 
-  /** The first `count` items in order, up to one that `accept` refuses. They stay in the heap. */
+  /** The first `count` items in order, stopping at one that `accept` rejects. They stay in the heap. */
   first(count: number, accept: (item: T) => boolean = () => true): T[] {
     const found: T[] = [];
     for (let item = this.top; item !== undefined && found.length < count && accept(item); item = this.top) {
@@ -41,7 +41,7 @@ export class Heap<T extends { readonly name: string }> {
     return found;
   }
 
-  /** Puts `item` into the gap at `gap`, and moves it up or down to its place. */
+  /** Puts `item` at index `gap`, and sifts it up or down. */
   #settle(item: T, gap: number): void {
     const items = this.#items;
     let at = gap;

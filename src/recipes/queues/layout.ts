@@ -2,26 +2,25 @@ import { ZabError } from '../../model/errors.ts';
 import { inFolder, split } from '../own-znode.ts';
 
 /*
- * The znodes of a queue. `entries` and `taken` are those of kazoo's LockingQueue: an element is a
- * sequential znode in `entries`, and its consumer has an ephemeral one of the same name in `taken`.
- * kazoo's clients do not look at the others.
+ * The znodes of a queue. `entries` and `taken` match kazoo's LockingQueue: an element is a sequential znode in
+ * `entries`, and its consumer owns an ephemeral znode of the same name in `taken`. kazoo's clients ignore the others.
  *
- * Released clients refuse a queue with an unknown child and count the children of the directories
- * with elements. So any further bookkeeping must go below `marks`.
+ * Clients of earlier releases reject a queue with an unknown child, and count the children of the parents that hold
+ * elements. So any further bookkeeping must go below `marks`.
  */
 
 export interface QueueFolders {
   readonly entries: string;
   readonly taken: string;
-  /** Elements whose time has not come. */
+  /** Elements that are not due yet. */
   readonly delayed: string;
-  /** Elements that no consumer can use. */
+  /** Dead letters. */
   readonly setAside: string;
-  /** The marks of transactions that are carried out exactly once. */
+  /** The markers of exactly-once transactions. */
   readonly marks: string;
   /** Consumers that wait for an element. */
   readonly consumers: string;
-  /** Producers that wait for room. */
+  /** Producers that wait for capacity. */
   readonly producers: string;
 }
 
@@ -35,20 +34,20 @@ export const foldersOf = (path: string): QueueFolders => ({
   producers: inFolder(path, 'producers'),
 });
 
-/** The directory with the attempts and the last error of dead letters, under their names. */
+/** The parent of the dead letters' failure records, which have the same names as the dead letters. */
 export const failuresOf = ({ marks }: QueueFolders): string => inFolder(marks, 'failures');
 
 /** An element as its name describes it. */
 export interface Entry {
   readonly name: string;
-  /** From 0, which goes first, to 999. */
+  /** From 0 (highest) to 999. */
   readonly priority: number;
   readonly sequence: number;
-  /** The attempts before the element got this name. Without meaning in `set-aside`. */
+  /** The number of attempts before the element got this name. Meaningless in `set-aside`. */
   readonly attempts: number;
-  /** When it may be taken by its producer's clock, ms since 1970. 0 for an element in `entries`. */
+  /** When it is due by its producer's clock, in ms since the Unix epoch. 0 for an element in `entries`. */
   readonly due: number;
-  /** How long it waits, ms. */
+  /** Its delay, in ms. */
   readonly delay: number;
 }
 
@@ -58,13 +57,13 @@ export const MAX_ATTEMPTS = 100;
 const digits = (value: number, length: number): string => String(value).padStart(length, '0');
 
 /**
- * Each attempt is one more zero before the sequence number. So the count moves with the element in
- * one transaction, its data is untouched, and released clients parse the same number.
+ * Each attempt adds one zero before the sequence number. So the count moves with the element in one transaction, its
+ * data is untouched, and clients of earlier releases parse the same number.
  */
 const suffix = (priority: number, attempts: number): string =>
   `${digits(priority, 3)}-${'0'.repeat(Math.min(attempts, MAX_ATTEMPTS))}`;
 
-/** What stands before the sequence number of an element. */
+/** The part of an element's name before its sequence number. */
 export const entryPrefix = (priority: number, attempts = 0): string => `entry-${suffix(priority, attempts)}`;
 export const delayedPrefix = (now: number, delay: number, priority: number, attempts = 0): string =>
   `due-${digits(now + delay, 15)}-${delay}-${suffix(priority, attempts)}`;
@@ -94,7 +93,7 @@ export function entryOf(name: string): Entry | undefined {
 /** The order in which elements are taken. The difference has 32 bits, so that negative numbers come last. */
 export const byTurn = (a: Entry, b: Entry): number => a.priority - b.priority || (a.sequence - b.sequence) | 0;
 
-/** Whether a sequential create below `prefix` was refused because the directory's counter gave a name in use. */
+/** Whether a sequential create with `prefix` failed because the parent's counter produced a name in use. */
 export const isOutOfNames = (error: unknown, prefix: string): boolean =>
   error instanceof ZabError && error.code === 'NODE_EXISTS' && error.path?.startsWith(prefix) === true;
 
@@ -103,12 +102,12 @@ export function explained(error: unknown, prefix: string): unknown {
   if (!isOutOfNames(error, prefix)) return error;
   const [directory] = split(prefix);
   const what =
-    `NODE_EXISTS ${directory}: its sequence counter, which stops at 2147483647, gives a name that is in use, so nothing was stored. ` +
-    'Let consumers empty this directory and then delete it, which resets the counter';
+    `NODE_EXISTS ${directory}: its sequence counter is exhausted at 2147483647, so nothing was stored. ` +
+    'To reset the counter, let consumers drain this znode and then delete it';
   return new ZabError('NODE_EXISTS', what, 'not-done', directory, { cause: error });
 }
 
-/** Whether a request was refused because a znode is missing: any one, or that at `path`. */
+/** Whether a request failed because a znode is missing: any znode, or the one at `path`. */
 export const isMissing = (error: unknown, path?: string): boolean =>
   error instanceof ZabError &&
   error.code === 'NO_NODE' &&

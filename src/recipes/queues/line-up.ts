@@ -8,29 +8,29 @@ import { within } from '../waits.ts';
 import { isMissing } from './layout.ts';
 import type { Workplace } from './workplace.ts';
 
-/** The name of a place in the line ends in this and its number. */
+/** A ticket's name ends in this marker and its sequence number. */
 const NEXT: EntryKind = { mark: 'next-', waitsFor: ['next-'] };
 
 /**
- * How long the first client in the line may leave a chance unused, ms. The next one tries after
- * that, the third after twice as long, and so on: the first one's process may stand still.
+ * How long the head of the wait queue has to act, in ms, in case its process is stalled. The second client tries after
+ * this long, the third after twice as long, and so on.
  */
 const PATIENCE = 2000;
 
 export interface Chance<T> {
-  /** The directory of the line. */
+  /** The parent znode of the wait queue. */
   readonly line: string;
-  /** The directories whose children decide. */
+  /** The parent znodes whose children determine whether an attempt can succeed. */
   readonly watched: readonly string[];
   /** Resolves to undefined if there is nothing to get yet. */
   readonly attempt: () => Promise<T | undefined>;
-  /** How long to wait for a change before the next attempt, ms. @default no limit */
+  /** How long to wait for a change before the next attempt, in ms. @default no limit */
   readonly pause?: () => number | undefined;
 }
 
 /**
- * Tries until an attempt succeeds. Clients wait in a line, and only the first one watches the
- * directories. So one change wakes one client.
+ * Retries until an attempt succeeds. Clients form a wait queue and only its head watches for changes, which avoids a
+ * thundering herd.
  */
 export async function lineUp<T>(place: Workplace, chance: Chance<T>, signal: AbortSignal): Promise<T> {
   for (;;) {
@@ -39,7 +39,7 @@ export async function lineUp<T>(place: Workplace, chance: Chance<T>, signal: Abo
   }
 }
 
-/** Resolves to undefined if somebody has deleted the place in the line. */
+/** Resolves to undefined if the ticket was deleted. */
 async function standInLine<T>(
   { session, clock }: Workplace,
   { line, watched, attempt, pause }: Chance<T>,
@@ -71,7 +71,7 @@ async function standInLine<T>(
   }
 }
 
-/** Resolves to false when the time was over first. */
+/** Resolves to false if the wait timed out. */
 async function untilLimit(wait: Promise<void>): Promise<boolean> {
   try {
     await wait;

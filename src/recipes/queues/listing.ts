@@ -5,30 +5,30 @@ import { steadily } from '../waits.ts';
 import { isMissing } from './layout.ts';
 import type { Workplace } from './workplace.ts';
 
-/** A directory with more children is watched instead of listed, until it has half as many. */
+/** A parent with more children than this is watched instead of listed, until it has half as many. */
 const LONG = 100;
-/** A watch that nobody uses ends after this many more events than there are names: listing is cheaper then. */
+/** An unused watch is removed once it has seen this many more events than there are names, when listing is cheaper. */
 const SPARE_EVENTS = 1000;
-/** How long a list that was over the reply limit is not requested again, ms. */
+/** The backoff after a list that exceeded the reply limit, in ms. */
 const BACKOFF = 1000;
 
-/** Is told of each difference that a listing finds. */
+/** Is notified of each difference that a listing finds. */
 export interface ListingObserver {
   added(name: string): void;
   removed(name: string): void;
 }
 
 /**
- * The children of a directory. A short list is read for each refresh. A long one is read once and
- * then kept current by a recursive watch, whose events name the children. So the cost of a refresh
- * does not depend on their number. Only one refresh may run at a time.
+ * The children of a znode. A short list is read on each refresh. A long one is read once and then kept current by a
+ * recursive watch, whose events name the children, so the cost of a refresh does not depend on their number. Only one
+ * refresh may run at a time.
  */
 export class Listing {
   readonly #place: Workplace;
   readonly #path: string;
   readonly #observer: ListingObserver;
   #names = new Set<string>();
-  /** Whether the directory is known to exist and to be short, so that its Stat need not be read first. */
+  /** Whether the parent is known to exist and to have few children, so that its Stat need not be read first. */
   #isShort = false;
   #stopWatch: (() => void) | undefined;
   /** The `cversion` of the last list, plus the events since. */
@@ -71,7 +71,7 @@ export class Listing {
     await this.#list(count, signal);
   }
 
-  /** The names stay, and the next refresh lists the directory. */
+  /** Keeps the names. The next refresh lists the children again. */
   unwatch(): void {
     this.#stopWatch?.();
     this.#stopWatch = undefined;

@@ -5,8 +5,8 @@ import { type Entry, entryPrefix, explained, isMissing } from './layout.ts';
 import { transactions, type Workplace } from './workplace.ts';
 
 /**
- * Moves the element at `from` to `entries`, behind the others of its priority, in one transaction.
- * Resolves to false if it is not there.
+ * Moves the element at `from` to `entries`, after the others of its priority, in one transaction. Resolves to false if
+ * it does not exist.
  */
 export async function enqueue(
   place: Workplace,

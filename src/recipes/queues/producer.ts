@@ -14,19 +14,19 @@ import { transactions, type Workplace } from './workplace.ts';
 export interface Batch {
   readonly elements: readonly (Uint8Array | string)[];
   readonly priority: number;
-  /** 0 for elements that can be taken at once, ms. */
+  /** In ms; 0 for elements that are available immediately. */
   readonly delay: number;
 }
 
 export interface PutTerms {
   readonly limit: number;
-  /** Whether a call waits for room. */
+  /** Whether a call blocks while the queue is full. */
   readonly waits: boolean;
 }
 
 /** Calls share a transaction up to about this many bytes. */
 const SHARED_BYTES = 64 * 1024;
-/** An estimate of what a create needs besides its directory and data, bytes. */
+/** The estimated size of a create, excluding its parent's path and its data, in bytes. */
 const CREATE_BYTES = 100;
 
 /** A call that has not settled. */
@@ -34,11 +34,11 @@ interface Put extends Batch {
   readonly bytes: number;
   readonly resolve: (isStored: boolean) => void;
   readonly reject: (error: unknown) => void;
-  /** A shared transaction was refused, and one of its own must show whose fault that was. */
+  /** A shared transaction failed, so this call is retried alone to find the culprit. */
   isAlone: boolean;
 }
 
-/** The free places of the queue at a version of `entries`. No version without a limit. */
+/** The queue's free capacity at a version of `entries`. An unbounded queue has no version. */
 interface Room {
   readonly free: number;
   readonly version?: number;
@@ -50,8 +50,8 @@ const producers = new WeakMap<Session, Map<string, Producer>>();
 const keyOf = ({ folders }: Workplace, { limit, waits }: PutTerms): string => `${limit} ${waits} ${folders.entries}`;
 
 /**
- * Stores the elements of a session's calls in call order. One transaction is in flight at a time,
- * and the calls that arrive meanwhile share the next one. So they never compete for room.
+ * Stores the elements of a session's calls in call order. One transaction is in flight at a time, and calls that arrive
+ * meanwhile share the next one, so they never compete for capacity.
  */
 export class Producer {
   readonly #place: Workplace;
@@ -68,7 +68,7 @@ export class Producer {
     this.#terms = terms;
   }
 
-  /** Resolves to false if there is no room for all elements and the call does not wait. */
+  /** Resolves to false if the elements do not fit and the call is non-blocking. */
   static put(place: Workplace, terms: PutTerms, batch: Batch, signal: AbortSignal): Promise<boolean> {
     const all = getOrAdd(producers, place.session, () => new Map<string, Producer>());
     const key = keyOf(place, terms);
@@ -82,7 +82,7 @@ export class Producer {
     return stored;
   }
 
-  /** Whether the session's calls wait for room. */
+  /** Whether the session's calls are waiting for capacity. */
   static isFull(place: Workplace, terms: PutTerms): boolean {
     const producer = producers.get(place.session)?.get(keyOf(place, terms));
     return producer === undefined ? false : producer.#isFull;
@@ -112,7 +112,7 @@ export class Producer {
     const isSent = this.#sent.has(put);
     // Its transaction rejects with the true outcome.
     if (isSent && this.#sent.size === 1) return this.#step.abort(reason);
-    // The next call may need less room.
+    // The next call might need less capacity.
     if (!isSent && put === this.#first) this.#step.abort(reason);
     const what = isSent ? 'the elements were sent and may still be stored' : 'the elements were not stored';
     put.reject(
@@ -127,7 +127,7 @@ export class Producer {
   }
 
   async #run(ended: () => void): Promise<void> {
-    // Calls of the same moment come along.
+    // Batch the calls made in the same tick.
     await Promise.resolve();
     while (this.#puts.size > 0) {
       if (this.#step.signal.aborted) this.#step = new AbortController();
@@ -141,7 +141,7 @@ export class Producer {
     ended();
   }
 
-  /** If calls wait, resolves only when the first one fits. */
+  /** For blocking calls, resolves only when the first one fits. */
   async #room(signal: AbortSignal): Promise<Room> {
     const attempt = async (): Promise<Room | undefined> => {
       const room = await this.#count(signal);
@@ -157,8 +157,7 @@ export class Producer {
     const { limit } = this.#terms;
     if (limit === Number.POSITIVE_INFINITY) return connected(session, signal).then(() => ({ free: limit }));
     for (;;) {
-      // An element that moves between the two directories meanwhile is counted twice, or changes
-      // the version.
+      // An element that moves between the two parents meanwhile is counted twice, or changes the version.
       const [before, later, now] = await steadily(session, signal, () =>
         Promise.all(
           [folders.entries, folders.delayed, folders.entries].map((path) => session.exists(path, { signal })),
@@ -170,7 +169,7 @@ export class Producer {
     }
   }
 
-  /** The first calls that fit into the room and into one transaction. */
+  /** The first calls that fit into the free capacity and into one transaction. */
   #select({ free }: Room): Put[] {
     const puts: Put[] = [];
     let count = 0;
@@ -189,13 +188,13 @@ export class Producer {
     return puts;
   }
 
-  /** Sends one transaction. Its calls stay in line if it must be repeated. */
+  /** Sends one transaction. Its calls stay queued if it must be retried. */
   async #store(room: Room, signal: AbortSignal): Promise<void> {
     const { entries } = this.#place.folders;
     const puts = signal.aborted ? [] : this.#select(room);
     if (puts.length === 0) return;
     const operations = puts.flatMap((put) => creates(this.#place, put));
-    // Each producer with a limit changes the version, so no other one has used the room.
+    // Each producer with a limit bumps the version, so no other one can have used the capacity.
     if (room.version !== undefined)
       operations.unshift({ type: 'setData', path: entries, data: null, version: room.version });
     const sent = new Set(puts);
@@ -212,7 +211,7 @@ export class Producer {
     }
   }
 
-  /** Removes the cause of a refusal, or rejects the call that is at fault. */
+  /** Repairs the cause of a failure, or rejects the call that is at fault. */
   async #refused(error: ZabError, puts: readonly Put[], signal: AbortSignal): Promise<void> {
     const { entries, delayed } = this.#place.folders;
     const directory = error.path?.startsWith(delayed) ? delayed : entries;

@@ -10,6 +10,7 @@ import { inSession } from '../in-session.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { confirmed } from '../lease.ts';
 import { namesIn } from '../locks/contenders.ts';
+import { checkSession } from '../options.ts';
 import { split } from '../own-znode.ts';
 import { type Codec, checkedCodec, decoded, encoded } from '../values/codecs.ts';
 import { checkedWait, steadily, until, type WaitOptions, within } from '../waits.ts';
@@ -32,63 +33,67 @@ import { Producer } from './producer.ts';
 import { Worker, type WorkerHost, type WorkOptions } from './worker.ts';
 import type { Workplace } from './workplace.ts';
 
+/** Options of {@link Queue}. */
 export interface QueueOptions<T> {
   /** How elements are stored: `json()`, `text`, `bytes`, or your own. */
   readonly codec: Codec<T>;
   /**
-   * How many elements there may be, those with consumers and the delayed ones included. All
-   * producers must give the same limit. @default no limit
+   * The maximum number of elements, including claimed and delayed ones. A full queue applies backpressure to producers.
+   * All producers must use the same limit.
+   *
+   * @default no limit
    */
   readonly limit?: number;
-  /** What others see of a consumer that has an element. @default '' */
+  /** Identifies this consumer: the data of its claims. @default '' */
   readonly label?: DataInput;
-  /** @default the clock of the host */
+  /** @default the system clock */
   readonly clock?: Clock;
 }
 
+/** Options of {@link Queue.put}. */
 export interface PutOptions {
-  /** From 0, which goes first, to 999. @default 100 */
+  /** From 0 (highest) to 999. @default 100 */
   readonly priority?: number;
-  /** Consumers get the element after so many ms, by their own clocks. @default 0 */
+  /** Delays delivery by this many ms, as measured by the consumers' clocks. @default 0 */
   readonly delay?: number;
 }
 
+/** Events of a {@link Queue}. */
 export interface QueueEvents {
-  /** An element was set aside because the codec cannot read it. */
+  /** An element was dead-lettered because the codec cannot decode it. */
   unreadable: [error: ZabError];
-  /** An attempt of a worker has failed: its handler threw, or the element could not be removed afterwards. */
+  /** A worker's attempt failed: its handler threw, or the element could not be removed afterwards. */
   failed: [error: unknown, element: { readonly id: string; readonly attempt: number }];
-  /** A worker has set an element aside after its last attempt. */
+  /** A worker dead-lettered an element after its last attempt. */
   deadLetter: [letter: { readonly id: string; readonly attempts: number; readonly error: string }];
   /**
-   * A listener of another event threw, or its promise rejected. Without a listener of this event
-   * the error is written to the console.
+   * A listener of another event threw, or its promise rejected. If this event has no listener, the error is written to
+   * the console.
    */
   listenerError: [error: unknown, listener: string];
 }
 
-/** How many elements are where. */
+/** The number of elements in each state. */
 export interface QueueCounts {
-  /** Elements that consumers have or can take. */
+  /** Available and claimed elements. */
   readonly entries: number;
-  /** Those of them that a consumer has. */
+  /** Claimed elements. */
   readonly taken: number;
-  /** Elements whose time has not come. */
+  /** Elements that are not due yet. */
   readonly delayed: number;
+  /** Dead letters. */
   readonly setAside: number;
 }
 
-/** How many elements one call takes at most. */
+/** The maximum number of elements that one call takes. */
 const MOST = 1000;
 
 /** The znodes of locks and of other queues are sequential. Any other child is a recipe below this one. */
 const SEQUENTIAL = /\d{10}$/;
 
 /**
- * A queue that several processes put elements into and take them from, in the order of their
- * priorities and then of their arrival. A consumer that takes an element has it alone. If its
- * session ends before it is done, another consumer gets the element, so each one is delivered at
- * least once.
+ * A distributed priority queue with at-least-once delivery. Elements of equal priority are FIFO. A consumer holds an
+ * element exclusively; if its session ends before it is done, the element is redelivered.
  */
 export class Queue<T> extends GuardedEmitter<QueueEvents> {
   readonly #source: Session | KeptSession;
@@ -105,9 +110,9 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
   constructor(source: Session | KeptSession, path: string, options: QueueOptions<T>) {
     super(logListenerErrors(silent));
     const { codec, limit = Number.POSITIVE_INFINITY, label = '', clock = systemClock() } = options ?? {};
-    if (typeof source?.on !== 'function') throw badArgument('the first argument must be a session');
+    checkSession(source);
     if (limit !== Number.POSITIVE_INFINITY && !(Number.isSafeInteger(limit) && limit > 0)) {
-      throw badArgument(`the limit must be a whole number from 1, not ${show(limit)}`, path);
+      throw badArgument(`the limit must be a positive integer, not ${show(limit)}`, path);
     }
     this.#source = source;
     this.#path = checkedPath(path);
@@ -118,17 +123,17 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
     this.#consumer = new Consumer(copyOfData(label));
   }
 
-  /** Puts an element at the end. Waits while the queue is full. */
+  /** Appends an element. Waits while the queue is full. */
   put(element: T, options?: PutOptions & WaitOptions): Promise<void> {
     return this.putAll([element], options);
   }
 
-  /** Puts all elements in one transaction, in this order. Waits until there is room for them all. */
+  /** Appends all elements in one transaction, in order. Waits until all of them fit. */
   async putAll(elements: readonly T[], options?: PutOptions & WaitOptions): Promise<void> {
     await this.#put(elements, options, true);
   }
 
-  /** Puts an element unless the queue is full. Resolves to whether it has done so. */
+  /** Appends an element unless the queue is full. Resolves to whether it was stored. */
   tryPut(element: T, options?: PutOptions & WaitOptions): Promise<boolean> {
     // Without a limit nothing waits, and all puts keep their order.
     return this.#put([element], options, this.#limit === Number.POSITIVE_INFINITY);
@@ -139,14 +144,14 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
     return (await this.takeAll(1, options))[0];
   }
 
-  /** Waits until there is an element, and takes up to `most` of those that are there. */
+  /** Waits until an element is available, and takes up to `most` elements. */
   async takeAll(most: number, options?: WaitOptions): Promise<Delivery<T>[]> {
     if (!Number.isInteger(most) || most < 1 || most > MOST)
       throw badArgument(`takeAll takes 1 to ${MOST} elements, not ${show(most)}`);
     return this.#take(most, options);
   }
 
-  /** Takes an element if there is one. Otherwise resolves to undefined without waiting for one. */
+  /** Takes an element if one is available. Otherwise resolves to undefined without waiting. */
   async tryTake(options?: WaitOptions): Promise<Delivery<T> | undefined> {
     return this.#work(options, async (place, signal) => {
       for (;;) {
@@ -159,8 +164,8 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
   }
 
   /**
-   * Takes an element and does the work with it. The element is done when the work ends, and goes
-   * back to its place when the work fails. The work may also end the delivery itself.
+   * Takes an element and runs `work` on it. The element is removed when `work` returns, and released if it throws.
+   * `work` can also end the delivery itself.
    */
   async run<R>(work: (delivery: Delivery<T>) => R | Promise<R>, options?: WaitOptions): Promise<R> {
     if (typeof work !== 'function') throw badArgument(`the work must be a function, not ${show(work)}`);
@@ -175,9 +180,9 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
   }
 
   /**
-   * Runs `handler` for each element until `signal` aborts, and resolves when the running handlers
-   * have ended. An element is done when its handler returns. If that throws, the element comes again
-   * after a backoff, and is a dead letter after its last attempt.
+   * Runs `handler` for each element until `signal` aborts, and resolves when the running handlers have finished. An
+   * element is removed when its handler returns. If the handler throws, the element is retried after a backoff, and
+   * dead-lettered after its last attempt.
    */
   async work(handler: (delivery: Delivery<T>, attempt: number) => unknown, options?: WorkOptions): Promise<void> {
     const host: WorkerHost<T> = {
@@ -191,7 +196,7 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
     await new Worker(host, handler, options).run();
   }
 
-  /** The elements that were set aside when the iteration began. A `timeout` applies to each read. */
+  /** Yields the dead letters that existed when the iteration started. A `timeout` applies to each read. */
   async *deadLetters(options?: WaitOptions): AsyncIterableIterator<DeadLetter<T>> {
     const entries = await this.#work(options, listDeadLetters);
     for (let from = 0; from < entries.length; from += PAGE) {
@@ -204,24 +209,24 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
     }
   }
 
-  /** Puts a dead letter back at the end, with no attempts. Resolves to false if it is gone. */
+  /** Re-enqueues a dead letter and resets its attempt count. Resolves to false if it no longer exists. */
   async retry(id: string, options?: WaitOptions): Promise<boolean> {
     const entry = checkedId(id, this.#path);
     return this.#work(options, (place, signal) => retryDeadLetter(place, entry, signal));
   }
 
-  /** Deletes a dead letter. Resolves to false if it is gone. */
+  /** Deletes a dead letter. Resolves to false if it no longer exists. */
   async discard(id: string, options?: WaitOptions): Promise<boolean> {
     const entry = checkedId(id, this.#path);
     return this.#work(options, (place, signal) => discardDeadLetter(place, entry, signal));
   }
 
-  /** Puts all dead letters back at the end, with no attempts. Resolves to how many there were. */
+  /** Re-enqueues all dead letters and resets their attempt counts. Resolves to their number. */
   restore(options?: WaitOptions): Promise<number> {
     return this.#work(options, retryDeadLetters);
   }
 
-  /** How many elements there are, as the session's server has them. */
+  /** Counts the elements, as the session's server sees them. */
   counts(options?: WaitOptions): Promise<QueueCounts> {
     return this.#work(options, async ({ session, folders }, signal) => {
       const paths = [folders.entries, folders.taken, folders.delayed, folders.setAside];
@@ -239,12 +244,12 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
     waits: boolean,
   ): Promise<boolean> {
     const { priority = 100, delay = 0 } = checkedWait(options, this.#path);
-    if (!Array.isArray(elements)) throw badArgument(`putAll takes a list of elements, not ${show(elements)}`);
+    if (!Array.isArray(elements)) throw badArgument(`putAll takes an array of elements, not ${show(elements)}`);
     if (!Number.isInteger(priority) || priority < 0 || priority > 999) {
-      throw badArgument(`the priority must be a whole number from 0 to 999, not ${show(priority)}`);
+      throw badArgument(`the priority must be an integer from 0 to 999, not ${show(priority)}`);
     }
     if (elements.length > this.#limit)
-      throw badArgument(`${elements.length} elements are more than the limit of ${this.#limit}`, this.#path);
+      throw badArgument(`${elements.length} elements exceed the limit of ${this.#limit}`, this.#path);
     const batch = {
       elements: elements.map((element) => encoded(this.#codec, element, this.#path)),
       priority,
@@ -283,15 +288,15 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
     });
   }
 
-  /** Sets an element aside that the codec cannot read. */
+  /** Dead-letters an element that the codec cannot decode. */
   #decode(claim: Claim): { readonly value: T } | undefined {
     try {
-      // The value may be these very bytes, and the claim may have to store them again.
+      // The value might alias these bytes, and the claim might have to store them again.
       return { value: decoded(this.#codec, copyOfData(claim.data ?? new Uint8Array()), claim.path) };
     } catch (error) {
       const report = (reason: unknown): void => void this.emit('unreadable', reason as ZabError);
       const failed = (reason: unknown): void => {
-        // One that is refused stays claimed, because it would come again at once.
+        // If the move was rejected, keep the claim: the element would be redelivered immediately.
         if ((reason as ZabError).outcome === 'unknown') claim.abandon();
         report(reason);
       };
@@ -321,7 +326,7 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
     );
   }
 
-  /** Refuses a path where another recipe or layout has its znodes. */
+  /** Rejects a path that another recipe or layout uses. */
   #check(session: Session): Promise<void> {
     if (this.#checking?.session === session) return this.#checking.done;
     const own = new Set(Object.values(this.#folders).map((folder: string) => split(folder)[1]));
@@ -329,7 +334,7 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
       try {
         const foreign = (await namesIn(session, this.#path)).find((name) => !own.has(name) && SEQUENTIAL.test(name));
         if (foreign !== undefined)
-          throw badArgument(`it is the directory of another recipe or layout, which has ${foreign} in it`, this.#path);
+          throw badArgument(`this path is used by another recipe or layout: it contains ${foreign}`, this.#path);
         this.#isChecked = true;
       } finally {
         this.#checking = undefined;

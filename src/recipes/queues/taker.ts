@@ -16,7 +16,7 @@ export async function claimElement(place: Workplace, entry: Entry, label: DataIn
   let isOurs = false;
   try {
     await transactions(place).multi([
-      // One that is done meanwhile must not be taken again.
+      // An element that was completed in the meantime must not be claimed again.
       { type: 'check', path },
       { type: 'create', path: claimPath, data: label, mode: 'ephemeral' },
     ]);
@@ -33,7 +33,7 @@ export async function claimElement(place: Workplace, entry: Entry, label: DataIn
     await deleteClaim(session, claimPath);
     return undefined;
   } catch (error) {
-    // Whatever was taken in a session that has ended is back in the queue.
+    // Everything claimed in a session that has ended is back in the queue.
     if (isOver(session)) throw endOf(session);
     if (!(error instanceof ZabError)) throw error;
     if (isOurs || error.outcome === 'unknown') deleteClaim(session, claimPath).catch(() => {});

@@ -8,15 +8,17 @@ import { checkedDelay, type Delivery, decided, ElementDelivery, patiently } from
 import { type Failure, failure } from './failures.ts';
 import { MAX_ATTEMPTS } from './layout.ts';
 
+/** Options of {@link Queue.work}. */
 export interface WorkOptions {
-  /** Stops the worker: it takes no more elements, and ends when its running handlers have. */
+  /** Stops the worker gracefully: it takes no more elements, and ends when its running handlers have finished. */
   readonly signal?: AbortSignal;
   /** How many handlers run at a time. @default 1 */
   readonly concurrency?: number;
-  /** After this many attempts, from 1 to 100, an element is a dead letter. @default 5 */
+  /** The number of attempts, from 1 to 100, after which an element is dead-lettered. @default 5 */
   readonly attempts?: number;
   /**
-   * The delay after a failed attempt, ms. The first attempt is 1.
+   * Returns the delay after a failed attempt, in ms. Attempts are numbered from 1.
+   *
    * @default 1 s, doubled for each attempt up to 5 minutes
    */
   readonly backoff?: (attempt: number, error: unknown) => number | Promise<number>;
@@ -24,12 +26,12 @@ export interface WorkOptions {
 
 export type Handler<T> = (delivery: Delivery<T>, attempt: number) => unknown;
 
-/** What a worker needs of its queue. */
+/** What a worker needs from its queue. */
 export interface WorkerHost<T> {
   readonly path: string;
   /** Waits for an element, and claims at most `count`. */
   claim(count: number, signal: AbortSignal): Promise<Claim[]>;
-  /** Undefined for an element that the codec cannot read, which is then set aside. */
+  /** Undefined for an element that the codec cannot decode, which is then dead-lettered. */
   decode(claim: Claim): { readonly value: T } | undefined;
   failed(error: unknown, id: string, attempt: number): void;
   buried(id: string, failure: Failure): void;
@@ -38,7 +40,7 @@ export interface WorkerHost<T> {
 const exponential = (attempt: number): number => Math.min(1000 * 2 ** (attempt - 1), 300_000);
 
 const NO_RESULT =
-  'the last attempt ended without a result: its process died, its session ended, or it released the element';
+  'the last attempt ended without a result: its process crashed, its session ended, or it released the element';
 
 /** Runs a handler for each element, and retries those for which it fails. */
 export class Worker<T> {
@@ -48,9 +50,9 @@ export class Worker<T> {
   readonly #concurrency: number;
   readonly #attempts: number;
   readonly #backoff: NonNullable<WorkOptions['backoff']>;
-  /** Elements that have failed and are too large to move. They stay claimed, so that they starve no others. */
+  /** Failed elements that are too large to move. They stay claimed, so that they do not starve the others. */
   readonly #parked = new Set<Claim>();
-  /** The end of the line of last attempts that run one at a time. */
+  /** The tail of the chain of final attempts that run one at a time. */
   #suspects: Promise<unknown> = Promise.resolve();
 
   constructor(host: WorkerHost<T>, handler: Handler<T>, options: WorkOptions | undefined) {
@@ -64,10 +66,10 @@ export class Worker<T> {
     );
     if (options && 'timeout' in options) throw badArgument('a worker has no timeout: stop it with a signal', path);
     if (!Number.isSafeInteger(concurrency) || concurrency < 1) {
-      throw badArgument(`the concurrency must be a whole number from 1, not ${show(concurrency)}`, path);
+      throw badArgument(`the concurrency must be a positive integer, not ${show(concurrency)}`, path);
     }
     if (!Number.isInteger(attempts) || attempts < 1 || attempts > MAX_ATTEMPTS) {
-      throw badArgument(`the attempts must be a whole number from 1 to ${MAX_ATTEMPTS}, not ${show(attempts)}`, path);
+      throw badArgument(`the attempts must be an integer from 1 to ${MAX_ATTEMPTS}, not ${show(attempts)}`, path);
     }
     if (typeof backoff !== 'function')
       throw badArgument(`the backoff must be a function such as () => 1000, not ${show(backoff)}`, path);
@@ -110,8 +112,8 @@ export class Worker<T> {
   }
 
   /**
-   * A crash interrupts all running elements, and they come again together. So their last attempts run
-   * one at a time: only the element that causes the crash becomes a dead letter.
+   * A crash interrupts all running elements, and they are redelivered together. Their final attempts therefore run one
+   * at a time, so that only the poison message is dead-lettered.
    */
   #schedule(claim: Claim, stop: AbortSignal): Promise<void> {
     const wasInterrupted = claim.attempts > claim.entry.attempts;
@@ -159,7 +161,7 @@ export class Worker<T> {
       if (delivery.isOver || delivery.lost.aborted) return;
       if (attempt >= this.#attempts) return delivery.handOn(() => this.#bury(claim, failure(attempt, error)));
       const delay = checkedDelay(await backoff(attempt, error));
-      // Also without a delay it goes behind the others, so that it cannot starve them.
+      // Even without a delay it moves to the end, so that it cannot starve the others.
       await delivery.handOn(() => claim.delay(delay, attempt));
     }
   }
@@ -176,7 +178,7 @@ export class Worker<T> {
   }
 }
 
-/** Whether a request with the data of an element is over the limit. It is a little longer than the put was. */
+/** Whether a request with an element's data exceeds the size limit. It is slightly larger than the put was. */
 const isTooLarge = (error: unknown): boolean =>
   error instanceof ZabError && error.code === 'BAD_ARGUMENTS' && error.message.includes('maxRequestBytes');
 

@@ -13,28 +13,28 @@ import { namesIn } from '../locks/contenders.ts';
 import { inFolder, remove, uniqueId } from '../own-znode.ts';
 import { sleep, steadily } from '../waits.ts';
 
-/** A clock that is this close to the agreed time is right, ms. */
+/** A clock within this distance of the agreed time counts as correct, in ms. */
 const TOLERANCE = 1000;
-/** How long a poll waits for the votes of other processes, ms. */
+/** How long a poll waits for the votes of other processes, in ms. */
 const PATIENCE = 1000;
 const FIRST_PAUSE = 10;
 const PREFIX = 'clock-';
 
 /** The result of a poll. */
 interface Agreement {
-  /** When it was made, by the monotonic clock and by the wall clock. */
+  /** When it was taken, on the monotonic clock and on the wall clock. */
   readonly at: number;
   readonly wall: number;
   /** What must be added to the wall clock. */
   readonly correction: number;
-  /** The last transaction in which a process came or went. */
+  /** The last transaction in which a process joined or left. */
   readonly pzxid: Stat['pzxid'];
 }
 
 /**
- * The time that the processes of a schedule agree on. A poll sets the data of a directory. Each process
- * answers by writing its wall clock into an ephemeral znode there, whose mtime is the time of the
- * ensemble's leader. The difference is its vote, and the median of the votes counts.
+ * The time that the processes of a schedule agree on. A poll sets the data of a parent znode. Each process responds by
+ * writing its wall clock into an ephemeral child, whose mtime is the time of the ensemble's leader. The difference is
+ * its vote, and the median vote wins.
  */
 export class ClockPoll {
   readonly #source: Session | KeptSession;
@@ -54,8 +54,8 @@ export class ClockPoll {
   }
 
   /**
-   * The agreed time. It polls if the last poll is older than `maxAge` ms, or if since then the wall clock was set or a
-   * process came or went.
+   * The agreed time. Polls if the last poll is older than `maxAge` ms, or if the wall clock has jumped or a process has
+   * joined or left since.
    */
   async now(maxAge: number, signal: AbortSignal): Promise<number> {
     const clock = this.#clock;
@@ -89,13 +89,13 @@ export class ClockPoll {
     const sentAt = clock.now();
     const poll = await write(session, this.#folder, () => '', 'persistent', signal);
     const [at, wall] = [clock.now(), clock.wall()];
-    // The poll was committed between its request and its answer.
+    // The poll was committed between its request and its reply.
     const earliest = Number(poll.mtime) + median(await this.#votes(session, poll, signal));
     const isRight = wall >= earliest - TOLERANCE && wall <= earliest + (at - sentAt) + TOLERANCE;
     return { at, wall, correction: isRight ? 0 : earliest - wall, pzxid: poll.pzxid };
   }
 
-  /** How far each clock is ahead of the ensemble's, ms. */
+  /** How far each clock is ahead of the ensemble's, in ms. */
   async #votes(session: Session, poll: Stat, signal: AbortSignal): Promise<number[]> {
     const deadline = this.#clock.now() + PATIENCE;
     for (let pause = FIRST_PAUSE; ; pause *= 2) {
@@ -114,8 +114,8 @@ export class ClockPoll {
 }
 
 /**
- * The ensemble's clock decides against a single process, and breaks a tie. It has no vote otherwise,
- * because it often is the clock of one of the processes.
+ * The ensemble's clock overrules a single process and breaks ties. It has no vote otherwise, because it is often the
+ * clock of one of the processes.
  */
 function median(votes: readonly number[]): number {
   if (votes.length < 2) return 0;
@@ -126,7 +126,7 @@ function median(votes: readonly number[]): number {
 const hasCode = (error: unknown, ...codes: readonly string[]): boolean =>
   error instanceof ZabError && codes.includes(error.code);
 
-/** Sets the data of a znode, which is created if it is missing. `data` is asked for each attempt. */
+/** Sets the data of a znode, creating it if it is missing. `data` is called for each attempt. */
 async function write(
   session: Session,
   path: string,

@@ -1,9 +1,9 @@
-/** Which member has each item. */
+/** The owner of each item. */
 export type Plan = Readonly<Record<string, string>>;
 
 /**
- * Divides items among members, so that no member has two more than another. As few items as possible
- * change hands. Returns the plan itself if it is right.
+ * Assigns items to members so that their counts differ by at most one, moving as few items as possible. Returns the
+ * same plan if it needs no change.
  */
 export function divide(items: readonly string[], members: readonly string[], plan: Plan): Plan {
   if (members.length === 0) return plan;
@@ -15,7 +15,7 @@ export function divide(items: readonly string[], members: readonly string[], pla
   }
   const least = Math.floor(items.length / members.length);
   let larger = items.length % members.length;
-  // Members that have most keep one more than the others, where the items do not divide evenly.
+  // If the items do not divide evenly, the members with the most items keep the extra ones.
   const most = [...kept].sort(([a, x], [b, y]) => y.length - x.length || (a < b ? -1 : 1));
   const quotas = most.map(([member, own]) => ({ member, own, quota: least + (larger-- > 0 ? 1 : 0) }));
   for (const { own, quota } of quotas) free.push(...own.splice(quota));

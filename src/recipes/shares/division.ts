@@ -15,17 +15,17 @@ import { divide, type Plan } from './divide.ts';
 import type { Work } from './item-works.ts';
 import { ItemWorks } from './item-works.ts';
 
-/** A process that takes part. */
+/** A participating process. */
 export interface Participant {
   readonly id: string;
   readonly work: Work;
-  /** Gets the errors that must end the run. */
+  /** Receives the errors that must end the run. */
   readonly fail: (error: unknown) => void;
 }
 
-/** What the close of a session lists for a lock besides its directory: the name of its znode and a length, bytes. */
+/** The bytes per lock in a closeSession, excluding its parent's path: the znode's name and a length. */
 const ENTRY_BYTES = 64;
-/** How long the planner waits to see a plan that it has written, ms. It may have been deleted at once. */
+/** How long the planner waits to observe a plan that it wrote, in ms. It might have been deleted immediately. */
 const RETRY = 1000;
 
 /** The name of an item's znode. */
@@ -38,8 +38,8 @@ export function lockBytes(path: string, items: readonly string[]): number {
 }
 
 /**
- * Items with a lock each. An elected planner writes which member should have which item, and each
- * member takes the locks of its own.
+ * Items with one lock each. An elected planner writes the assignment of items to members, and each member takes the
+ * locks of its items.
  */
 export class Division {
   readonly plannerPath: string;
@@ -60,7 +60,7 @@ export class Division {
     this.#plan = new SharedValue<Plan>(source, inFolder(path, 'plan'), { codec: json(), initial: {}, clock });
   }
 
-  /** Ends only with an error, which is ABORTED after `signal`. All work has ended then. */
+  /** Runs until it fails, with ABORTED after `signal`. All work has finished by then. */
   async takePart({ id, work, fail }: Participant, signal: AbortSignal): Promise<void> {
     const [source, clock] = [this.#source, this.#clock];
     const election = (path: string): Election => new Election(source, path, { label: id, clock });
@@ -92,13 +92,13 @@ export class Division {
     }
   }
 
-  /** Takes all items away from their members. Only while nobody else can be the planner. */
+  /** Unassigns all items. Only safe while no other process can be the planner. */
   async clearPlan(signal: AbortSignal): Promise<void> {
     while (Object.keys((await this.#plan.get({ signal })).value).length > 0)
       await this.#plan.set({}, { signal }).catch(unlessUnknown);
   }
 
-  /** Keeps the plan right for the members that there are. One process at a time does this. */
+  /** Keeps the plan balanced for the current members. One process at a time runs this. */
   async #divide(group: Group, plan: LiveValue<Plan>, signal: AbortSignal): Promise<never> {
     for (;;) {
       const members = await group.when(() => true, { signal });
@@ -114,7 +114,7 @@ export class Division {
     }
   }
 
-  /** Resolves when the members or the plan have changed, and after a while if the plan is not right. */
+  /** Resolves when the members or the plan change, or after a delay if the plan is out of date. */
   #change(group: Group, plan: LiveValue<Plan>, isRight: boolean, signal: AbortSignal): Promise<void> {
     return abortable<void>(signal, (resolve) => {
       const changed = (): void => resolve();

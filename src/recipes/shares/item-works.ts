@@ -4,7 +4,7 @@ import { abortable } from '../waits.ts';
 /** The application's work on one item. */
 export type Work = (item: string, term: Term) => unknown;
 
-/** Does the work of one item in each term, until the signal is aborted. */
+/** Runs the work for one item in each term, until the signal is aborted. */
 type Lead = (item: string, work: (term: Term) => Promise<void>, signal: AbortSignal) => Promise<void>;
 
 interface ItemWork {
@@ -12,7 +12,7 @@ interface ItemWork {
   readonly done: Promise<void>;
 }
 
-/** The work on the items that one process has. */
+/** The work on the items assigned to one process. */
 export class ItemWorks {
   readonly #work: Work;
   readonly #lead: Lead;
@@ -20,18 +20,18 @@ export class ItemWorks {
   readonly #running = new Map<string, ItemWork>();
   #items: ReadonlySet<string> = new Set();
 
-  /** `lead` competes with the other processes for an item. `failed` gets the errors of the work. */
+  /** `lead` competes with the other processes for an item. `failed` receives the errors of the work. */
   constructor(work: Work, lead: Lead, failed: (error: unknown) => void) {
     this.#work = work;
     this.#lead = lead;
     this.#failed = failed;
   }
 
-  /** From now on this process has these items. */
+  /** Sets the items assigned to this process. */
   have(items: ReadonlySet<string>): void {
     this.#items = items;
     for (const [item, { end }] of this.#running) if (!items.has(item)) end.abort();
-    // An item that left and came back begins again when its earlier work has ended.
+    // An item that was revoked and reassigned restarts when its earlier work has finished.
     for (const item of items) if (!this.#running.has(item)) this.#begin(item);
   }
 
@@ -54,9 +54,9 @@ export class ItemWorks {
     this.#running.set(item, { end, done });
   }
 
-  /** Keeps the item when its work has ended early: otherwise the work would begin again. */
+  /** Holds the item even if its work returns early, because the work would otherwise restart. */
   async #turn(item: string, term: Term): Promise<void> {
-    // Work that listens for the end of a term would wait for ever.
+    // Work that listens for the end of an already ended term would wait forever.
     if (term.signal.aborted) return;
     await this.#work(item, term);
     await abortable<never>(term.signal, () => () => {}).catch(() => {});

@@ -4,33 +4,34 @@ import { systemClock } from '../../seams/system-clock.ts';
 import { badArgument, checkedPath, show } from '../../session/arguments.ts';
 import { type KeptSession, sessionOf } from '../kept-session.ts';
 import type { Term } from '../locks/election.ts';
-import { checkedOptions } from '../options.ts';
+import { checkedOptions, checkSession } from '../options.ts';
 import { uniqueId } from '../own-znode.ts';
 import { checkedWait, firstOf } from '../waits.ts';
 import { Division, lockBytes } from './division.ts';
 import { shareSlots, slotsPath } from './slot-gate.ts';
 import { SLOTS, slotWork } from './slots.ts';
 
+/** Options of {@link Partitioner}. */
 export interface PartitionerOptions {
-  /** The name of this process, which no other one may use. @default a new one for each `run` */
+  /** A unique name for this process. @default a new name for each `run` */
   readonly id?: string;
-  /** @default the clock of the host */
+  /** @default the system clock */
   readonly clock?: Clock;
 }
 
 /**
- * Bytes for the locks of one process. The transaction that closes a session lists its ephemeral znodes,
- * and Apache's servers fail at one over 1 MiB (ZOOKEEPER-4306).
+ * Bytes for the locks of one process. The transaction that closes a session lists its ephemeral znodes, and Apache
+ * ZooKeeper fails on one over 1 MiB (ZOOKEEPER-4306).
  */
 const LOCK_BUDGET = 768 * 1024;
 
 /**
- * Divides items, such as the shards of a database, among the processes that work on them. One process
- * at a time works on an item, and no process has two items more than another. When a process comes or
- * goes, as few items as possible change hands.
+ * Partitions items, such as database shards, among worker processes. Each item has one owner at a time, and the
+ * processes' item counts differ by at most one. When a process joins or leaves, rebalancing moves as few items as
+ * possible.
  *
- * A list that is too long for a lock per item, about 9,000 short names, is hashed into 1024 slots. The
- * slots are locked and divided in the same way.
+ * A list that is too long for one lock per item (about 9,000 short names) is hashed into 1024 slots, which are locked
+ * and partitioned in the same way.
  */
 export class Partitioner {
   readonly #source: Session | KeptSession;
@@ -40,9 +41,9 @@ export class Partitioner {
   readonly #clock: Clock;
   readonly #hasSlots: boolean;
 
-  /** All processes should give the same `items`. If they differ, those of the oldest process count. */
+  /** All processes should pass the same `items`. If they differ, the oldest process's list applies. */
   constructor(source: Session | KeptSession, path: string, items: readonly string[], options: PartitionerOptions = {}) {
-    if (typeof source?.on !== 'function') throw badArgument('the first argument must be a session');
+    checkSession(source);
     const { id, clock = systemClock() } = checkedOptions(options, path);
     this.#source = source;
     this.#path = checkedPath(path);
@@ -59,9 +60,9 @@ export class Partitioner {
   }
 
   /**
-   * Takes part until `signal` is aborted, and resolves when all work has ended. `work` is called for
-   * each item that this process gets. It should end soon after the signal of its term is aborted: only
-   * then another process gets the item. An error of the work ends the run, and `run` rejects with it.
+   * Participates until `signal` is aborted, and resolves when all work has finished. `work` is called for each item
+   * assigned to this process. It should return soon after the signal of its term is aborted, because only then does the
+   * item move to another process. If `work` throws, `run` stops and rejects with that error.
    */
   async run(
     work: (item: string, term: Term) => unknown,
@@ -88,12 +89,12 @@ export class Partitioner {
 }
 
 function checkedItems(items: readonly string[]): readonly string[] {
-  if (!Array.isArray(items) || items.length === 0) throw badArgument('there must be a list of items');
+  if (!Array.isArray(items) || items.length === 0) throw badArgument('the items must be a non-empty array');
   const seen = new Set<string>();
   for (const item of items) {
     if (typeof item !== 'string' || item === '' || /\p{Surrogate}/u.test(item))
-      throw badArgument(`an item must be a text, not ${show(item)}`);
-    if (seen.has(item)) throw badArgument(`the item ${show(item)} is there twice`);
+      throw badArgument(`an item must be a non-empty, well-formed string, not ${show(item)}`);
+    if (seen.has(item)) throw badArgument(`the item ${show(item)} is listed twice`);
     seen.add(item);
   }
   return [...seen];

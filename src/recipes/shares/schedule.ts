@@ -14,17 +14,19 @@ import { checkedWait, firstOf, sleep } from '../waits.ts';
 import { ClockPoll } from './clock-poll.ts';
 import { type Timetable, timetableOf } from './timetable.ts';
 
+/** Options of a {@link Schedule} with a fixed interval. */
 export interface ScheduleOptions {
-  /** Time from one start of the job to the next, ms. */
+  /** The interval between starts of the job, in ms. */
   readonly every: number;
-  /** Moves the times, which are multiples of `every` since 1970 in UTC, ms. @default 0 */
+  /** Shifts the start times, which are multiples of `every` since the Unix epoch, in ms. @default 0 */
   readonly offset?: number;
-  /** What others see of this process. @default '' */
+  /** Identifies this process in the schedule's election. @default '' */
   readonly label?: string;
-  /** @default the clock of the host */
+  /** @default the system clock */
   readonly clock?: Clock;
 }
 
+/** Options of a {@link Schedule} with a cron expression. */
 export interface CronScheduleOptions extends Omit<ScheduleOptions, 'every' | 'offset'> {
   /** A cron expression of five fields, or of six with the seconds first, such as `30 2 * * MON-FRI`. */
   readonly cron: string;
@@ -32,46 +34,47 @@ export interface CronScheduleOptions extends Omit<ScheduleOptions, 'every' | 'of
   readonly timeZone?: string;
 }
 
-/** One time at which a job is done. */
+/** One run of a scheduled job. */
 export interface Occurrence extends Term {
   /** When it was due. */
   readonly due: Date;
 }
 
+/** Events of a {@link Schedule}. */
 export interface ScheduleEvents {
-  /** The job has failed. It is not repeated before its next time. */
+  /** The job failed. It is not retried before its next scheduled time. */
   failed: [error: unknown, due: Date];
   /**
-   * A listener of another event has thrown, or its promise was rejected. Without a listener of this event the console
-   * tells of it.
+   * A listener of another event threw, or its promise rejected. If this event has no listener, the error is written to
+   * the console.
    */
   listenerError: [error: unknown, listener: string];
 }
 
-/** The next value of the last time, and whether the job starts for it. */
+/** The next value of `last`, and whether the job runs for it. */
 interface Step {
   readonly time: number;
   readonly isDue: boolean;
 }
 
-/** The longest sleep, ms: the wall clock may be set meanwhile. */
+/** The longest sleep, in ms, because the wall clock can jump meanwhile. */
 const MAX_SLEEP = 60_000;
-/** The greatest age of the last poll of the clocks when a job starts, and while it waits, ms. */
+/** The maximum age of the last clock poll when a job starts, and while it waits, in ms. */
 const POLL_TO_START = 60_000;
 const POLL_TO_WAIT = 600_000;
-/** The schedule waits for a last time that is this far in the future, ms. A later one came from a wrong clock. */
+/** The schedule waits for a `last` up to this far in the future, in ms. A later one came from a wrong clock. */
 const MAX_AHEAD = 30_000;
 
 /**
- * Does a job at regular times, each time in one process of a group. A job is started at most once for
- * each time. When it is late, because no process was there or the last run took long, it is started at
- * once, and of several missed times only the last one counts.
+ * A distributed scheduler: runs a job periodically, each time in one process of a group. Each occurrence starts at most
+ * once. An occurrence that is late, because no process was running or the previous run took too long, starts
+ * immediately. Of several missed occurrences only the last one runs.
  */
 export class Schedule extends GuardedEmitter<ScheduleEvents> {
   readonly #election: Election;
-  /** The last time for which the job was started, ms since 1970. */
+  /** The last time for which the job was started, in ms since the Unix epoch. */
   readonly #last: SharedValue<number>;
-  /** The last time before the schedule was set back. */
+  /** The value of `#last` before the schedule was reset to an earlier time. */
   readonly #beforeReset: SharedValue<number>;
   readonly #path: string;
   readonly #times: Timetable;
@@ -94,8 +97,8 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
   }
 
   /**
-   * Takes part until `signal` is aborted, and then resolves when the job has ended. Without a listener
-   * of `failed` an error of the job ends this run, and `run` rejects with it.
+   * Participates until `signal` is aborted, and then resolves when the running job has finished. If the event `failed`
+   * has no listener, an error of the job stops `run`, which rejects with it.
    */
   async run(job: (occurrence: Occurrence) => unknown, options: { readonly signal?: AbortSignal } = {}): Promise<void> {
     if (typeof job !== 'function') throw badArgument('the job must be a function');
@@ -119,11 +122,10 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
     await this.#poll.now(0, signal);
     for (let last = 0; !signal.aborted; ) {
       const { value, version } = await this.#last.get({ signal });
-      // If the znode was deleted, what this term knows still holds.
+      // If the znode was deleted, the value known to this term still holds.
       last = value || last;
       const step = await this.#nextStep(last, signal);
-      // The znode tells that this time has had its start, before the job begins. A process that
-      // believes that it still leads fails here.
+      // Record the start before running the job. A deposed process that believes it still leads fails here.
       if (step === undefined || !(await this.#last.trySet(step.time, version, { signal }).catch(unlessUnknown)))
         continue;
       last = step.time;
@@ -146,7 +148,7 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
     }
     const due = Math.max(next, this.#times.latest(now));
     if (due > next) {
-      // If it was the clock of the reset that was wrong, the times up to the one before it had their start.
+      // If the reset itself came from a wrong clock, the occurrences up to the previous `last` have already started.
       const { value: before } = await this.#beforeReset.get({ signal });
       if (due <= before && before - MAX_AHEAD <= now) return { time: before, isDue: false };
     }

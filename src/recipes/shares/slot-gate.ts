@@ -13,26 +13,25 @@ import { firstOf, isUnusable, steadily, until } from '../waits.ts';
 import { Division, type Participant } from './division.ts';
 
 /*
- * Processes that lock slots and processes that lock single items would not exclude each other, so
- * only one kind may work at a time. The planner's election of the second kind decides which: a process
- * of the first kind stands in it for as long as it works, and begins when only its own kind is ahead.
- * Nobody behind it can write a plan then. It empties the plan that there is, and waits until the locks
- * of all items are released.
+ * Processes that lock slots and processes that lock single items would not exclude each other, so only one kind can
+ * work at a time. The planner election of the single-item kind arbitrates: a slot process stays a candidate in it for
+ * as long as it works, and starts when only slot processes are ahead of it. No later candidate can then write a plan.
+ * It clears the existing plan, and waits until all item locks are released.
  *
- * It also deletes their directories. A process that still acts on an earlier plan then needs a second
- * request to get a lock, and has read the empty plan before that is answered.
+ * It also deletes their parent znodes. A process that still acts on an old plan then needs a second request to get a
+ * lock, and reads the empty plan before that request is answered.
  */
 
-/** To the others it looks like the name of any candidate. */
+/** Other processes see this as an ordinary candidate's name. */
 const MARK = 'slots-latch-';
 /** The name of a candidate that locks single items. */
 const SINGLE = /(?<!slots-)latch--?\d+$/;
-/** Directories that are deleted at the same time. */
+/** The number of lock parents that are deleted concurrently. */
 const PARALLEL = 100;
 
 export const slotsPath = (path: string): string => inFolder(path, 'slots');
 
-/** Takes part in the division of the slots of the partitioner at `path`. Ends as `Division.takePart` does. */
+/** Participates in the division of the slots of the partitioner at `path`. Ends like `Division.participate`. */
 export async function shareSlots(
   source: Session | KeptSession,
   path: string,
@@ -52,8 +51,8 @@ export async function shareSlots(
 }
 
 /**
- * Runs `work` while no process works on the items of `single`. Its signal is aborted when that is no
- * longer certain. Resolves when this process must stand again.
+ * Runs `work` while no process works on the items of `single`. Its signal is aborted when that is no longer certain.
+ * Resolves when this process must become a candidate again.
  */
 async function excluding(
   single: Division,
@@ -116,7 +115,7 @@ async function deleteLocks(session: Session, folder: string, signal: AbortSignal
   await until(signal, Promise.all(Array.from({ length: PARALLEL }, deleteSome)));
 }
 
-/** Waits until nobody holds the lock. A directory with anything else in it stays. */
+/** Waits until the lock is free, and deletes its parent znode unless that has unrelated children. */
 async function deleteLock(session: Session, lock: string, signal: AbortSignal): Promise<void> {
   for (;;) {
     try {

@@ -12,9 +12,7 @@ export function slotOf(item: string): number {
   return ((hash ^ (hash >>> 16)) >>> 0) % SLOTS.length;
 }
 
-/**
- * The work on a slot, which is that on all of its items. `fail` gets an error at once, while the other items still run.
- */
+/** Runs the work for all items of a slot. `fail` receives an error immediately, while the other items keep running. */
 export function slotWork(items: readonly string[], work: Work, fail: (error: unknown) => void): Work {
   const slots: string[][] = SLOTS.map(() => []);
   for (const item of items) slots[slotOf(item)].push(item);
@@ -32,7 +30,7 @@ export function slotWork(items: readonly string[], work: Work, fail: (error: unk
   };
 }
 
-/** Each item gets its own signals: Node warns of a leak at the eleventh listener of one. */
+/** Each item gets its own signals, because Node.js warns of a leak when a signal has more than ten listeners. */
 function copiesOf(signal: AbortSignal, count: number): AbortSignal[] {
   const copies = Array.from({ length: count }, () => new AbortController());
   const abort = (): void => {

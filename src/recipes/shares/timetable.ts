@@ -1,7 +1,7 @@
 import { Cron } from 'croner';
 import { badArgument, show } from '../../session/arguments.ts';
 
-/** The times at which a job is due, ms since 1970. */
+/** The times at which a job is due, in ms since the Unix epoch. */
 export interface Timetable {
   /** The first one after `time`; Infinity if there is none. */
   next(time: number): number;
@@ -19,7 +19,7 @@ interface Times {
 /** Throws BAD_ARGUMENTS. */
 export function timetableOf({ every, offset, cron, timeZone }: Times): Timetable {
   if (cron === undefined) {
-    if (timeZone !== undefined) throw badArgument('timeZone goes with cron, not with every');
+    if (timeZone !== undefined) throw badArgument('timeZone requires cron, and cannot be combined with every');
     return interval(every, offset);
   }
   if (every !== undefined || offset !== undefined) throw badArgument('cron cannot be combined with every or offset');
@@ -28,7 +28,7 @@ export function timetableOf({ every, offset, cron, timeZone }: Times): Timetable
 
 function interval(every: number | undefined, offset = 0): Timetable {
   if (!(every !== undefined && Number.isInteger(every) && every > 0)) {
-    throw badArgument(`every must be a number of ms above 0, not ${show(every)}`);
+    throw badArgument(`every must be a positive integer number of ms, not ${show(every)}`);
   }
   if (!Number.isInteger(offset)) throw badArgument(`offset must be a number of ms, not ${show(offset)}`);
   const latest = (time: number): number => Math.floor((time - offset) / every) * every + offset;

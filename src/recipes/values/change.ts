@@ -2,32 +2,32 @@ import type { Octets } from '../../util/bytes.ts';
 import { isThenable } from './codecs.ts';
 import { octetsOf, type Stored, type ValueZnode } from './value-znode.ts';
 
-/** Makes a new value of the current one. */
+/** Computes a new value from the current one. */
 export type Make<T> = (value: T) => T | PromiseLike<T>;
 
-/** The new value; undefined if the change has failed or was given up. */
+/** The new value; undefined if the update failed or was aborted. */
 export type Result<T> = Stored<T> | undefined;
 
-/** The result, or that of an async function that has not returned yet. */
+/** The result, or the pending result of an async function. */
 export type Outcome<T> = Result<T> | { readonly later: Promise<Result<T>> };
 
 /** One call of `update`. */
 export class Change<T> {
   readonly resolve: (value: T) => void;
   readonly reject: (error: unknown) => void;
-  /** Whether a transaction with it is in flight. */
+  /** Whether a transaction that includes it is in flight. */
   isSent = false;
-  /** Whether its caller has an answer. */
+  /** Whether the call has settled. */
   isOver = false;
   /** Whether its function has returned a promise that is pending. */
   isPending = false;
-  /** The longest time that its function was pending, ms. */
+  /** The longest time that its function was pending, in ms. */
   took = 0;
   readonly #make: Make<T>;
   readonly #znode: ValueZnode<T>;
   /** Runs a task in the async context of the caller. */
   #enter: ((task: () => void) => void) | undefined;
-  /** The last result of an async function, and the data that it was made of. */
+  /** The last result of an async function, and the data from which it was computed. */
   #known: { readonly from: Octets; readonly result: Stored<T> } | undefined;
 
   constructor(make: Make<T>, znode: ValueZnode<T>, resolve: (value: T) => void, reject: (error: unknown) => void) {
@@ -38,8 +38,8 @@ export class Change<T> {
   }
 
   /**
-   * From now on the function is called in the present async context. A reaction to a promise runs in
-   * the context in which it was added, whoever resolves the promise.
+   * Makes later calls of the function run in the current async context. A promise reaction runs in the context in which
+   * it was registered, regardless of who resolves the promise.
    */
   captureContext(): void {
     new Promise<() => void>((resolve) => {
@@ -50,7 +50,7 @@ export class Change<T> {
     });
   }
 
-  /** Calls the function. An error goes to the caller. */
+  /** Calls the function. An error rejects the update. */
   apply(current: Stored<T>): Outcome<T> | Promise<Outcome<T>> {
     const enter = this.#enter;
     if (enter === undefined) return this.#call(current);

@@ -2,41 +2,41 @@ import { ZabError } from '../../model/errors.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
 
-/** Turns values into the data of a znode and back. */
+/** Converts values to znode data and back. */
 export interface Codec<T> {
   /** Throws for a value that cannot be stored. */
   encode(value: T): Uint8Array | string;
-  /** Throws for data that it cannot read. Empty data is an empty array. */
+  /** Throws for invalid data. Empty data is passed as an empty array. */
   decode(data: Uint8Array): T;
 }
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** Bytes as they are. */
+/** Raw bytes. */
 export const bytes: Codec<Uint8Array> = Object.freeze<Codec<Uint8Array>>({
   encode: checkedBytes,
   decode: (data) => data,
 });
 
-/** Text in UTF-8. */
+/** UTF-8 text. */
 export const text: Codec<string> = Object.freeze<Codec<string>>({
   encode: (value) => {
-    if (typeof value !== 'string') throw new TypeError(`${show(value)} is not a text`);
+    if (typeof value !== 'string') throw new TypeError(`${show(value)} is not a string`);
     return value;
   },
   decode: (data) => strict.decode(data),
 });
 
 /**
- * JSON. `check` gets what was parsed, and returns it as a `T` or throws. Without it the data is
- * trusted to have the form of a `T`.
+ * JSON. `check` validates the parsed value: it returns it as a `T` or throws. Without `check` the data is assumed to be
+ * a `T`.
  */
 export function json<T>(check: (value: unknown) => T = (value) => value as T): Codec<T> {
   return {
     encode: (value) => {
       const written: string | undefined = JSON.stringify(value);
       if (written === undefined || (typeof value === 'number' && written === 'null')) {
-        throw new TypeError(`${show(value)} has no form in JSON`);
+        throw new TypeError(`${show(value)} cannot be represented in JSON`);
       }
       if (written.includes('{}')) JSON.stringify(value, refuseOpaque);
       return written;
@@ -45,7 +45,7 @@ export function json<T>(check: (value: unknown) => T = (value) => value as T): C
   };
 }
 
-/** A number in decimal digits, as kazoo's `Counter` keeps it. */
+/** A number as decimal text, as kazoo's `Counter` stores it. */
 export const decimal: Codec<number> = Object.freeze<Codec<number>>({
   encode: (value) => String(checkedNumber(value)),
   decode: (data) => {
@@ -55,23 +55,22 @@ export const decimal: Codec<number> = Object.freeze<Codec<number>>({
   },
 });
 
-/** A whole number in 4 bytes, as Curator's `SharedCount` keeps it. */
+/** A 32-bit integer, as Curator's `SharedCount` stores it. */
 export const int: Codec<number> = Object.freeze<Codec<number>>({
   encode: (value) => {
     if (typeof value !== 'number' || (value | 0) !== value)
-      throw new RangeError(`${show(value)} is not a whole number of 32 bits`);
+      throw new RangeError(`${show(value)} is not a 32-bit integer`);
     return filled(4, (view) => view.setInt32(0, value));
   },
   decode: (data) => viewOf(data, 4).getInt32(0),
 });
 
 /**
- * A whole number in 8 bytes, as Curator's `DistributedAtomicLong` keeps it. It takes numbers up to
- * 2^53 - 1, because JavaScript's numbers are exact up to there.
+ * A 64-bit integer, as Curator's `DistributedAtomicLong` stores it. Only safe integers (up to 2^53 - 1) are supported.
  */
 export const long: Codec<number> = Object.freeze<Codec<number>>({
   encode: (value) => {
-    if (!Number.isSafeInteger(value)) throw new RangeError(`${show(value)} is not a whole number up to 2^53 - 1`);
+    if (!Number.isSafeInteger(value)) throw new RangeError(`${show(value)} is not a safe integer (at most 2^53 - 1)`);
     return filled(8, (view) => view.setBigInt64(0, BigInt(value)));
   },
   decode: (data) => {
@@ -84,14 +83,14 @@ export const long: Codec<number> = Object.freeze<Codec<number>>({
 export const isThenable = (value: unknown): value is PromiseLike<unknown> =>
   typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function';
 
-/** A replacer that throws for objects whose content JSON would drop, by writing `{}`. */
+/** A replacer that throws for objects that JSON would serialize as `{}`, losing their content. */
 function refuseOpaque(key: string, value: unknown): unknown {
   const where = key === '' ? 'it' : `its property ${show(key)}`;
   if (isThenable(value)) throw new TypeError(`${where} is a promise: await it first`);
   if (value instanceof Map && value.size > 0)
-    throw new TypeError(`${where} is a Map, which has no form in JSON: use an object`);
+    throw new TypeError(`${where} is a Map, which cannot be represented in JSON: use an object`);
   if (value instanceof Set && value.size > 0)
-    throw new TypeError(`${where} is a Set, which has no form in JSON: use an array`);
+    throw new TypeError(`${where} is a Set, which cannot be represented in JSON: use an array`);
   return value;
 }
 
@@ -102,7 +101,7 @@ function checkedBytes(value: Uint8Array): Uint8Array {
 
 function checkedNumber(value: number): number {
   const isExact = Number.isInteger(value) ? Number.isSafeInteger(value) : Number.isFinite(value);
-  if (!isExact) throw new RangeError(`${show(value)} is not a number that can be counted with exactly`);
+  if (!isExact) throw new RangeError(`${show(value)} is not a finite number in the safe range`);
   return value;
 }
 
@@ -117,16 +116,13 @@ function viewOf(data: Uint8Array, size: number): DataView {
   return new DataView(data.buffer, data.byteOffset, size);
 }
 
-/** `codec` if it is one. Throws BAD_ARGUMENTS. */
+/** Returns `codec`, or throws BAD_ARGUMENTS if it is not a codec. */
 export function checkedCodec<T>(codec: Codec<T>): Codec<T> {
   if (typeof codec?.encode === 'function' && typeof codec.decode === 'function') return codec;
   throw badArgument(`option codec must be json(), text or another object with encode and decode, not ${show(codec)}`);
 }
 
-/**
- * The data of a value, which later changes of the value do not affect. Throws BAD_ARGUMENTS for a value that the codec
- * refuses.
- */
+/** Encodes a value into a private copy of its data. Throws BAD_ARGUMENTS if the codec rejects the value. */
 export function encoded<T>(codec: Codec<T>, value: T, path: string): Uint8Array | string {
   try {
     if (isThenable(value)) throw new TypeError('it is a promise: await it first');
@@ -147,7 +143,7 @@ export function encoded<T>(codec: Codec<T>, value: T, path: string): Uint8Array 
   }
 }
 
-/** The value of data. Throws MARSHALLING_ERROR for data that the codec cannot read. */
+/** Decodes data. Throws MARSHALLING_ERROR if the codec rejects it. */
 export function decoded<T>(codec: Codec<T>, data: Uint8Array, path: string): T {
   try {
     return codec.decode(data);

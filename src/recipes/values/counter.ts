@@ -10,6 +10,7 @@ import { SharedValue } from './shared-value.ts';
 import { Updates } from './updates.ts';
 import { ValueZnode } from './value-znode.ts';
 
+/** Options of {@link Counter}. */
 export interface CounterOptions {
   /**
    * `decimal` for kazoo's `Counter`, `int` for Curator's `SharedCount`, `long` for its
@@ -18,13 +19,13 @@ export interface CounterOptions {
   readonly codec?: Codec<number>;
   /** @default 0 */
   readonly initial?: number;
-  /** @default the clock of the host */
+  /** @default the system clock */
   readonly clock?: Clock;
 }
 
 /**
- * A number that clients add to. Each `add` counts exactly once, as the changes of a `SharedValue` do.
- * Many at the same time cost one transaction.
+ * A distributed atomic counter. Each `add` is applied exactly once, like an update of a {@link SharedValue}. Concurrent
+ * calls on one object are batched into one transaction.
  */
 export class Counter {
   readonly #value: SharedValue<number>;
@@ -36,12 +37,12 @@ export class Counter {
     this.#updates = new Updates(source, new ValueZnode(path, codec, initial, clock), clock);
   }
 
-  /** The number as the session's server has it, which may be a little behind. */
+  /** Reads the number from the session's server, which can lag slightly. */
   async get(options?: WaitOptions): Promise<number> {
     return (await this.#value.get(options)).value;
   }
 
-  /** Adds a number, which may be negative. Resolves to the sum. */
+  /** Adds `amount`, which can be negative, and resolves to the new value. */
   async add(amount = 1, options?: WaitOptions): Promise<number> {
     if (!Number.isFinite(amount)) throw badArgument(`the amount must be a number, not ${show(amount)}`);
     return this.#updates.submit((value) => value + amount, options, false);

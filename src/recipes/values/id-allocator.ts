@@ -6,30 +6,31 @@ import { systemClock } from '../../seams/system-clock.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { inSession } from '../in-session.ts';
 import type { KeptSession } from '../kept-session.ts';
-import { checkedOptions } from '../options.ts';
+import { checkedOptions, checkSession } from '../options.ts';
 import { type Subject, steadily, until, type WaitOptions, within } from '../waits.ts';
 import { type Codec, decimal } from './codecs.ts';
 import { unlessUnknown } from './unknown-outcome.ts';
 import { MISSING, type Reading, ValueZnode } from './value-znode.ts';
 
+/** Options of {@link IdAllocator}. */
 export interface IdAllocatorOptions {
-  /** How many ids one request reserves. Those that are left are lost with the process. @default 1000 */
+  /** How many ids one request reserves. Unused ones are lost when the process exits. @default 1000 */
   readonly block?: number;
   /** How the last reserved id is stored. @default decimal */
   readonly codec?: Codec<number>;
-  /** @default the clock of the host */
+  /** @default the system clock */
   readonly clock?: Clock;
 }
 
-/** Ids that are reserved and not given out yet. */
+/** Reserved ids that have not been allocated yet. */
 interface Block {
   next: number;
   readonly last: number;
 }
 
 /**
- * Gives out ids from 1 on that never repeat, also after crashes. It reserves a block of them with one
- * request, and the next block before the first one is used up.
+ * Allocates unique ids, starting at 1, that never repeat even after crashes. It reserves a block of ids per request,
+ * and prefetches the next block before the current one runs out.
  */
 export class IdAllocator {
   readonly #source: Session | KeptSession;
@@ -39,17 +40,17 @@ export class IdAllocator {
   #block: Block = { next: 1, last: 0 };
   #spare: Block | undefined;
   #reserving: Promise<void> | undefined;
-  /** The highest id that is known to be reserved, and the creation of the znode that said so. */
+  /** The highest id known to be reserved, and the czxid of the znode that reported it. */
   #highest = Number.NEGATIVE_INFINITY;
   #czxid: Long | undefined;
-  /** A loss of the znode that no caller has been told of. */
+  /** A loss of the znode that has not been reported to a caller yet. */
   #loss: ZabError | undefined;
 
   constructor(source: Session | KeptSession, path: string, options: IdAllocatorOptions = {}) {
-    if (typeof source?.on !== 'function') throw badArgument('the first argument must be a session');
+    checkSession(source);
     const { block = 1000, codec = decimal, clock = systemClock() } = checkedOptions(options, path);
     if (!Number.isSafeInteger(block) || block < 1)
-      throw badArgument(`option block must be a whole number from 1, not ${show(block)}`, path);
+      throw badArgument(`option block must be a positive integer, not ${show(block)}`, path);
     this.#source = source;
     this.#znode = new ValueZnode(path, codec, 0, clock);
     this.#size = block;
@@ -57,8 +58,8 @@ export class IdAllocator {
   }
 
   /**
-   * An id that no other call gets. Those of one process grow. Rejects with DATA_INCONSISTENCY when the
-   * znode was deleted or set back, because ids may repeat then.
+   * Resolves to a unique id. The ids of one process increase. Rejects with DATA_INCONSISTENCY if the znode was deleted
+   * or reset, because ids could then repeat.
    */
   next(options?: WaitOptions): Promise<number> {
     return within(this.#subject, options, async ({ signal }) => {
@@ -81,7 +82,7 @@ export class IdAllocator {
     const { next, last } = this.#block;
     if (next > last) return undefined;
     this.#block.next++;
-    // An error is told to the call that finds no id left.
+    // An error is reported to the call that finds no id left.
     if (last - next < this.#size / 2 && this.#spare === undefined && this.#loss === undefined)
       this.#reserve().catch(() => {});
     return next;
@@ -110,7 +111,7 @@ export class IdAllocator {
       this.#czxid = found.czxid;
       this.#highest = found.value;
       const last = found.value + this.#size;
-      // The ids of a lost answer may be reserved, so others are taken.
+      // After a lost reply the block might be reserved, so the next attempt takes another.
       if (await znode.write(session, znode.encode(last), found).catch(unlessUnknown)) {
         this.#highest = last;
         this.#spare = { next: found.value + 1, last };
@@ -120,13 +121,13 @@ export class IdAllocator {
     }
   }
 
-  /** It cannot restore the znode itself: other processes may have reserved ids that it has not seen. */
+  /** The allocator cannot repair the znode itself: other processes might have reserved ids that it has not seen. */
   #lossIn({ value, czxid }: Reading<number>): ZabError | undefined {
     const isBehind = value < this.#highest;
     if (!isBehind && (this.#czxid?.equals(czxid) ?? true)) return undefined;
     const { path } = this.#znode;
-    const what = `the znode was ${isBehind ? 'deleted or set back' : 'deleted and created again'}, so ids may repeat`;
-    const advice = `It is at ${value}, and ids up to at least ${this.#highest} were reserved. Set it above every id in use`;
+    const what = `the znode was ${isBehind ? 'deleted or reset' : 'deleted and recreated'}, so ids may repeat`;
+    const advice = `Its value is ${value}, and ids up to at least ${this.#highest} were reserved. Set it above every id in use`;
     return new ZabError('DATA_INCONSISTENCY', `DATA_INCONSISTENCY ${path}: ${what}. ${advice}`, 'not-done', path);
   }
 }

@@ -8,16 +8,17 @@ import type { KeptSession } from '../kept-session.ts';
 import { until } from '../waits.ts';
 import type { ValueZnode, Versioned } from './value-znode.ts';
 
+/** Events of a {@link LiveValue}. */
 export interface LiveValueEvents<T> {
-  /** The value has changed. Of several changes in a short time only the last may be reported. */
+  /** The value changed. Rapid changes can be coalesced into the last one. */
   change: [now: Versioned<T>];
-  /** The codec cannot read the data. `current` stays as it is until the data is readable again. */
+  /** The codec cannot decode the data. `current` keeps its value until the data is valid again. */
   unreadable: [error: ZabError];
-  /** There will be no more changes, because the session has ended and no other one follows. */
+  /** Updates have stopped, because the session has ended and no other will follow. */
   end: [error: unknown];
   /**
-   * A listener of another event has thrown, or its promise was rejected. Without a listener of this event the console
-   * tells of it.
+   * A listener of another event threw, or its promise rejected. If this event has no listener, the error is written to
+   * the console.
    */
   listenerError: [error: unknown, listener: string];
 }
@@ -29,7 +30,7 @@ export interface LiveValue<T> extends EventEmitter<LiveValueEvents<T>>, AsyncDis
   readonly isCurrent: boolean;
   /** @deprecated Use `!isCurrent`. */
   readonly isStale: boolean;
-  /** Ends the watch. `current` stays as it is. */
+  /** Stops watching. `current` keeps its last value. */
   close(): Promise<void>;
 }
 
@@ -108,7 +109,7 @@ class Follower<T> extends GuardedEmitter<LiveValueEvents<T>> implements LiveValu
     }
   }
 
-  /** Ends only with an error. */
+  /** Runs until it fails. */
   async #follow(session: Session, signal: AbortSignal): Promise<never> {
     using changed = new Changed(session, [this.#znode.path], ['created', 'deleted', 'dataChanged']);
     for (;;) {

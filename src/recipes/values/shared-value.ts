@@ -4,26 +4,27 @@ import { systemClock } from '../../seams/system-clock.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { inSession } from '../in-session.ts';
 import type { KeptSession } from '../kept-session.ts';
-import { checkedOptions } from '../options.ts';
+import { checkedOptions, checkSession } from '../options.ts';
 import { type Subject, type WaitOptions, within } from '../waits.ts';
 import type { Codec } from './codecs.ts';
 import { follow, type LiveValue } from './live-value.ts';
 import { Updates } from './updates.ts';
 import { ValueZnode, type Versioned } from './value-znode.ts';
 
+/** Options of {@link SharedValue}. */
 export interface SharedValueOptions<T> {
   /** How the value is stored: `json()`, `text`, `int`, `long`, `decimal`, `bytes`, or your own. */
   readonly codec: Codec<T>;
-  /** The value until one is set. All clients should give the same. */
+  /** The value until one is set. All clients should pass the same. */
   readonly initial: T;
-  /** @default the clock of the host */
+  /** @default the system clock */
   readonly clock?: Clock;
 }
 
 /**
- * A value that clients share, in the data of the znode at `path`. Each change counts exactly once,
- * also when the connection is lost before its answer. When the session ends before that, the call
- * rejects with the outcome `unknown`.
+ * A value shared between clients, stored as the data of the znode at `path`. Each update is applied exactly once, even
+ * if the connection is lost before its reply. If the session ends before the reply, the call rejects with the outcome
+ * `unknown`.
  */
 export class SharedValue<T> {
   readonly #source: Session | KeptSession;
@@ -32,7 +33,7 @@ export class SharedValue<T> {
   readonly #subject: Subject;
 
   constructor(source: Session | KeptSession, path: string, options: SharedValueOptions<T>) {
-    if (typeof source?.on !== 'function') throw badArgument('the first argument must be a session');
+    checkSession(source);
     const { codec, initial, clock = systemClock() } = checkedOptions(options, path);
     this.#source = source;
     this.#subject = { clock, source, path };
@@ -41,8 +42,8 @@ export class SharedValue<T> {
   }
 
   /**
-   * The value as the session's server has it, which may be a little behind. `session.sync()` before it makes it
-   * current.
+   * Reads the value from the session's server, which can lag slightly. Call `session.sync()` first for an up-to-date
+   * read.
    */
   get(options?: WaitOptions): Promise<Versioned<T>> {
     return within(this.#subject, options, ({ signal }) =>
@@ -50,28 +51,29 @@ export class SharedValue<T> {
     );
   }
 
-  /** Sets the value, whatever it was. */
+  /** Sets the value unconditionally. */
   async set(value: T, options?: WaitOptions): Promise<void> {
     await this.#write(value, undefined, options);
   }
 
-  /** Sets the value if it still has that version. Otherwise resolves to false. */
+  /** Compare-and-set: sets the value if it still has this version, and otherwise resolves to false. */
   trySet(value: T, version: number, options?: WaitOptions): Promise<boolean> {
     if (!Number.isInteger(version) || version < -1)
-      throw badArgument(`the version must be that of a value, not ${show(version)}`);
+      throw badArgument(`the version must be an integer of at least -1, not ${show(version)}`);
     return this.#write(value, version, options);
   }
 
   /**
-   * Makes a new value of the current one, and resolves to it. `change` is called again when another
-   * client was faster, so it should have no side effects, and should not alter its argument. It may be async.
+   * Atomically replaces the value with `change(value)`, and resolves to the result. `change` is called again after a
+   * conflict with another client, so it should have no side effects and should not mutate its argument. It can be
+   * async.
    */
   async update(change: (value: T) => T | PromiseLike<T>, options?: WaitOptions): Promise<T> {
     if (typeof change !== 'function') throw badArgument(`the change must be a function, not ${show(change)}`);
     return this.#updates.submit(change, options, true);
   }
 
-  /** Follows the value. Resolves when the first one is known. The limits are for that only. */
+  /** Watches the value. Resolves after the first read; `options` apply only to that. */
   follow(options?: WaitOptions): Promise<LiveValue<T>> {
     return within(this.#subject, options, ({ signal }) => follow(this.#source, this.#znode, signal));
   }

@@ -10,24 +10,24 @@ import type { Stored, ValueZnode } from './value-znode.ts';
 /** The value after a change. */
 type Applied<T> = readonly [change: Change<T>, result: Stored<T>];
 
-/** How long a batch waits for async functions, ms. */
+/** How long a batch waits for async functions, in ms. */
 const PATIENCE = 250;
 
 /**
- * Changes a value that other clients change too. Changes that are asked for while one is written are
- * made one after the other and written together, so many of them cost as much as one.
+ * Applies updates to a contended value. Updates that arrive during a write are applied in sequence and written as one
+ * batch, so many cost as much as one.
  *
- * A batch goes on without an async function that is slow. Its result joins a later batch if the value
- * is still the same. Otherwise it is called again, and that batch waits twice as long as it took.
+ * A batch proceeds without a slow async function. Its result joins a later batch if the value is unchanged. Otherwise
+ * the function is called again, and that batch waits twice as long as the function took.
  */
 export class Updates<T> {
   readonly #source: Session | KeptSession;
   readonly #znode: ValueZnode<T>;
   readonly #clock: Clock;
   readonly #waiting = new Set<Change<T>>();
-  /** Aborted when no call waits. */
+  /** Aborted when no call is waiting. */
   #round = new AbortController();
-  /** The async function that the batch waits for, and how to go on without it. */
+  /** The async function that the batch is waiting for, and a way to skip it. */
   #awaited: { readonly change: Change<T>; readonly skip: () => void } | undefined;
   #isRunning = false;
 
@@ -37,19 +37,16 @@ export class Updates<T> {
     this.#clock = clock;
   }
 
-  /**
-   * Resolves to the value after this change. A function that is not the application's needs no async context, which is
-   * faster.
-   */
+  /** Resolves to the value after this update. Internal functions need no async context, which is faster. */
   submit(make: Make<T>, options: WaitOptions | undefined, needsContext: boolean): Promise<T> {
     const { path } = this.#znode;
     let change: Change<T> | undefined;
     const cause = (): string | undefined => {
       if (change?.isPending)
         return change.took > 0
-          ? 'the value changed each time before its function returned'
-          : 'its function has not returned';
-      return this.#awaited && 'it waits for the function of another update';
+          ? 'the value kept changing before the update function returned'
+          : 'the update function has not returned';
+      return this.#awaited && 'waiting for the function of another update';
     };
     return within({ clock: this.#clock, source: this.#source, path, cause }, options, async ({ signal }) => {
       try {
@@ -62,7 +59,7 @@ export class Updates<T> {
         });
       } catch (error) {
         if (!change?.isSent || !(error instanceof ZabError) || error.code !== 'ABORTED') throw error;
-        const message = `ABORTED ${path}: the change was sent, and may still happen`;
+        const message = `ABORTED ${path}: the update was sent and may still be applied`;
         throw new ZabError('ABORTED', message, 'unknown', path, { cause: error.cause });
       }
     });
@@ -88,22 +85,22 @@ export class Updates<T> {
       try {
         await inSession(this.#source, signal, (session) => this.#write(session, signal));
       } catch (error) {
-        // All calls of this round have given up. Those that wait have come later.
+        // All calls of this round were aborted. Those now waiting arrived later.
         if (signal.aborted) continue;
         const isUnknown = error instanceof ZabError && error.outcome === 'unknown';
-        // Changes that were not in a lost transaction are made by the next one.
+        // Updates that were not part of a lost transaction go into the next one.
         for (const change of [...this.#waiting]) if (change.isSent || !isUnknown) change.reject(error);
       }
     }
     this.#isRunning = false;
   }
 
-  /** Makes the changes that wait when the value has been read. */
+  /** Reads the value, then applies and writes the updates that are waiting by then. */
   async #write(session: Session, signal: AbortSignal): Promise<void> {
     for (;;) {
       const found = await this.#znode.inspect(session, signal);
       const applied = await this.#applyAll(found);
-      // The later results contain the change of a caller that has given up meanwhile.
+      // Later results include the update of a caller that has since aborted.
       const gap = applied.findIndex(([change]) => change.isOver);
       if (gap >= 0) applied.length = gap;
       const last = applied.at(-1);
@@ -120,12 +117,12 @@ export class Updates<T> {
         throw error;
       }
       for (const [change] of applied) change.isSent = false;
-      // Another client was faster. The server of this session may not know its change yet.
+      // Another client won the race. This session's server might not have its write yet.
       await steadily(session, signal, () => session.sync(this.#znode.path, { signal }));
     }
   }
 
-  /** A change that fails or is slow is left out. */
+  /** Skips updates that fail or are slow. */
   async #applyAll(found: Stored<T>): Promise<Applied<T>[]> {
     const applied: Applied<T>[] = [];
     let current = found;
@@ -139,15 +136,15 @@ export class Updates<T> {
         result = await this.#inTime(change, result.later);
       }
       if (result !== undefined) applied.push([change, result]);
-      // A function that is left out may have altered its argument.
+      // A skipped function might have mutated its argument.
       current = result ?? this.#znode.copyOf(current);
     }
     return applied;
   }
 
   /**
-   * The result of an async function, or undefined if the batch goes on without it. Then it waits again when it has
-   * returned.
+   * The result of an async function, or undefined if the batch proceeds without it. The update is then queued again
+   * when the function returns.
    */
   #inTime(change: Change<T>, later: Promise<Result<T>>): Promise<Result<T>> {
     const clock = this.#clock;

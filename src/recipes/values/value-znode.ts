@@ -11,12 +11,12 @@ import { ExactlyOnce } from '../exactly-once.ts';
 import { steadily } from '../waits.ts';
 import { type Codec, checkedCodec, decoded, encoded } from './codecs.ts';
 
-/** A value as it was at one moment. */
+/** A value with its version. */
 export interface Versioned<T> {
   readonly value: T;
-  /** Grows by 1 with each change. -1 while the znode does not exist. */
+  /** Incremented by each update. -1 while the znode does not exist. */
   readonly version: number;
-  /** The transaction that has set the value. 0 while the znode does not exist. */
+  /** The transaction that set the value. 0 while the znode does not exist. */
   readonly zxid: Long;
 }
 
@@ -26,11 +26,11 @@ export interface Stored<T> {
   readonly data: Uint8Array | string;
 }
 
-/** What a read has found. */
+/** The result of a read. */
 export interface Reading<T> extends Versioned<T>, Stored<T> {
-  /** The transaction that has created the znode. 0 while it does not exist. */
+  /** The transaction that created the znode. 0 while it does not exist. */
   readonly czxid: Long;
-  /** The last one that has changed its children. */
+  /** The last transaction that changed its children. */
   readonly pzxid: Long;
 }
 
@@ -59,13 +59,13 @@ export class ValueZnode<T> {
     return encoded(this.#codec, value, this.path);
   }
 
-  /** The value as the server of the session has it. Throws MARSHALLING_ERROR if it cannot be read. */
+  /** Reads the value from the session's server. Throws MARSHALLING_ERROR if it cannot be decoded. */
   async read(session: Session, signal?: AbortSignal): Promise<Versioned<T>> {
     const { value, version, zxid } = await this.inspect(session, signal);
     return { value, version, zxid };
   }
 
-  /** The same, with what only the recipes need. */
+  /** Like `read`, with the fields that only recipes need. */
   async inspect(session: Session, signal?: AbortSignal): Promise<Reading<T>> {
     try {
       const { data, stat } = await steadily(session, signal, () => session.getData(this.path, { signal }));
@@ -85,8 +85,8 @@ export class ValueZnode<T> {
   }
 
   /**
-   * Sets the data exactly once, if the znode has the version `basis`, or is unchanged since that
-   * reading. Without one it may be in any state. Resolves to false if it has changed.
+   * Sets the data exactly once, provided that the znode has the version `basis` or is unchanged since that reading.
+   * Without `basis` the write is unconditional. Resolves to false on a conflict.
    */
   async write(
     session: Session,
@@ -112,37 +112,37 @@ export class ValueZnode<T> {
   }
 
   /**
-   * Makes the znode with the initial value. Resolves to undefined if it has another one: clients of
-   * Curator make it with the first value that they set.
+   * Creates the znode with the initial value. Resolves to undefined if it has another value: Curator's clients create
+   * it with the first value that they set.
    */
   async create(session: Session, signal?: AbortSignal): Promise<Reading<T> | undefined> {
     const initial = this.#initial.data;
     await makeFolder(session, this.path, signal, initial).catch((error: unknown) => {
-      // A parent was deleted meanwhile. The mark of the write creates it again.
+      // A parent was deleted concurrently. The write's marker recreates it.
       if (!(error instanceof ZabError) || error.code !== 'NO_NODE') throw error;
     });
     const found = await this.inspect(session, signal);
     return found.version <= 0 && String(this.encode(found.value)) === String(initial) ? found : undefined;
   }
 
-  /** An object is decoded again, so that nobody else has the result. */
+  /** Decodes an object again, so that the result is not shared. */
   copyOf(stored: Stored<T>): Stored<T> {
     const { value, data } = stored;
     if (typeof value !== 'object' || value === null) return stored;
     try {
       return { value: this.#codec.decode(octetsToBytes(octetsOf(data))), data };
     } catch {
-      // A placeholder that the codec's check refuses.
+      // A placeholder that the codec's check rejects.
       return stored;
     }
   }
 
-  /** A znode without data, or with empty data that is no value, is as kazoo's recipes make it: not set yet. */
+  /** Null data, or empty data that does not decode, means "not set yet". kazoo's recipes create such znodes. */
   #stored(data: Uint8Array | null): Stored<T> {
     if (data === null) return this.copyOf(this.#initial);
     try {
       const value = decoded(this.#codec, data, this.path);
-      // A value that is a view of the data could change it.
+      // A value that is a view of the data could mutate it.
       return { value, data: ArrayBuffer.isView(value) ? copyOfData(data) : data };
     } catch (error) {
       if (data.length === 0) return this.copyOf(this.#initial);
