@@ -5,8 +5,8 @@ import type { Machine } from './time/machine.ts';
 import { whoIs } from './time/trace.ts';
 
 /**
- * The process of the node or session has died, so the call will never be answered. The outcome of a
- * write is unknown, as after any lost connection.
+ * The process of the node or session crashed, so the call will never get a reply. The outcome of a write is unknown, as
+ * after any connection loss.
  */
 export class ProcessDied extends Error {
   declare readonly name: 'ProcessDied';
@@ -15,7 +15,7 @@ export class ProcessDied extends Error {
 
   /** @param server the id of the server or client */
   constructor(readonly server: number) {
-    super(`the process of ${whoIs(server)} died before it could answer; the outcome is unknown`);
+    super(`the process of ${whoIs(server)} died before it replied; the outcome is unknown`);
   }
 }
 setErrorName(ProcessDied, 'ProcessDied');
@@ -31,7 +31,7 @@ export function awaitable<T extends object>(target: T, kernel: Kernel, machine: 
 
   const wait = (promise: Promise<unknown>): Promise<unknown> => {
     if (machine.life !== life) {
-      // Ignore what a dead node answers: an unhandled rejection would end the test process.
+      // Ignore the results of a dead node: an unhandled rejection would end the test process.
       promise.catch(() => {});
       return Promise.reject(new ProcessDied(machine.id));
     }

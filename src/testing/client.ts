@@ -14,10 +14,7 @@ import { type ProgramTools, programTools } from './program.ts';
 import type { Chance } from './time/chance.ts';
 import type { Machine } from './time/machine.ts';
 
-/**
- * Options of a session over the wire: those of the client except the simulated parts, and the
- * servers that it may use.
- */
+/** Options of a simulated client's session: those of `connect` without the simulated parts, plus the servers to use. */
 export interface ClientOptions extends Omit<ConnectOptions, 'sockets' | 'clock' | 'random'> {
   /**
    * Ids of the servers to connect to, or one name for them: `ensemble` has the addresses of all,
@@ -26,7 +23,7 @@ export interface ClientOptions extends Omit<ConnectOptions, 'sockets' | 'clock' 
   readonly servers?: readonly number[] | string;
   /** A prefix for all paths of the session, such as `/app`. This znode must exist. @default none */
   readonly chroot?: string;
-  /** Sees what the session sends and receives. */
+  /** Observes what the session sends and receives. */
   readonly wire?: WireProbe;
 }
 
@@ -94,26 +91,26 @@ export class SimClient {
   }
 
   /**
-   * Runs a program in this process: at once if the process is up, and again each time it starts. An
-   * error that it throws ends the simulation as a failure.
+   * Runs a program in this process: immediately if the process is up, and again after each restart. If the program
+   * throws, the simulation fails.
    */
   spawn(program: (program: ClientProgram) => unknown): void {
     this.#programs.push(program);
     if (this.machine.up) this.#run(program);
   }
 
-  /** Kills the process, as by kill -9. With `power` its machine stops too and no longer answers. */
+  /** Kills the process, like kill -9. With `power` its machine also goes down and stops responding. */
   crash(options: { power?: boolean } = {}): void {
     const { machine } = this;
     if (!machine.up) return;
     const how = options.power ? 'power' : 'process';
-    machine.kernel.note(this.id, options.power ? 'loses its power' : 'process is killed');
+    machine.kernel.note(this.id, options.power ? 'loses power' : 'process is killed');
     this.#setup.crashed(how);
     machine.kill();
     this.#setup.did('client is killed');
   }
 
-  /** Starts the process and its programs again. Does nothing if it is up. */
+  /** Restarts the process and its programs. Has no effect if it is up. */
   restart(): void {
     const { machine, name } = this;
     if (machine.up) return;

@@ -12,9 +12,9 @@ export interface ProgramTools {
   readonly clock: Clock;
   /** Resolves after `ms` on that clock. */
   sleep(ms: number): Promise<void>;
-  /** Random numbers from the seed, in a stream of their own. */
+  /** A seeded PRNG with an independent stream. */
   readonly chance: Chance;
-  /** Writes a line into the story of the run. */
+  /** Writes a line to the run's trace. */
   note(text: string): void;
 }
 

@@ -27,7 +27,7 @@ const MAX_UNREAD = 262_144;
 /** The slices of a synchronisation with pauses: two or three small transactions. */
 const SLICE_BYTES = 500;
 
-/** The replica that each machine has started last, for what only the admin port can ask of it. */
+/** The replica that each machine started last, for operations that only the admin port exposes. */
 export const REPLICAS = new WeakMap<Machine, Replica>();
 
 /** What a simulation gives to each of its servers. */
@@ -57,7 +57,7 @@ export class SimServer {
   readonly disk: SimDisk;
   /** The node of the running process; null while the server is down. */
   node: EnsembleNode | null = null;
-  /** Members that an operator has written into the options, in place of those at first. */
+  /** The membership that an operator wrote into the options, replacing the initial one. */
   told: Pick<PortableNodeOptions, 'servers' | 'configVersion'> | undefined;
   /** The error that ended the last node; null if there was none. */
   error: Error | null = null;
@@ -74,7 +74,7 @@ export class SimServer {
     this.disk = setup.disk;
   }
 
-  /** Runs `program` in this server's process: at once if it is up, and again in every later one. */
+  /** Runs `program` in this server's process: immediately if it is up, and again after each restart. */
   install(program: (program: Program) => void): void {
     this.#programs.push(program);
     if (this.node !== null) program(this.#program(this.node));
@@ -126,7 +126,7 @@ export class SimServer {
       if (this.node !== node) return;
       this.node = null;
       this.error = error;
-      tapped.kernel.note(this.id, error === null ? 'node has stopped' : `node has ended: ${error.message}`);
+      tapped.kernel.note(this.id, error === null ? 'node has stopped' : `node has failed: ${error.message}`);
       tapped.probe.stopped(this.id, error);
     };
     node.closed.then(
@@ -173,7 +173,7 @@ export class SimServer {
   crash(how: 'process' | 'power', remains?: Remains): void {
     if (!this.machine.up) return;
     const { tapped } = this.setup;
-    tapped.kernel.note(this.id, how === 'power' ? 'loses its power' : 'process is killed');
+    tapped.kernel.note(this.id, how === 'power' ? 'loses power' : 'process is killed');
     const ran = this.node !== null;
     this.node = null;
     this.machine.kill();

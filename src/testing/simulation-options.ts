@@ -32,9 +32,9 @@ export interface SharedOptions
 /** A server of a simulated ensemble. */
 export type SimulatedServer = Pick<ServerSpec, 'id' | 'role' | 'weight' | 'group'>;
 
-/** All times are in simulated milliseconds. */
+/** Options of {@link createSimulation}. All times are in simulated milliseconds. */
 export interface SimulationOptions {
-  /** Decides everything random in the run: a whole number from 0 to 2^53 - 1. */
+  /** Determines all randomness in the run: an integer from 0 to 2^53 - 1. */
   readonly seed: number;
   /** The number of participants, or a list of all servers. @default 3 */
   readonly servers?: number | readonly SimulatedServer[];
@@ -45,9 +45,9 @@ export interface SimulationOptions {
    * `clientPort: 2181`; `clientPort: undefined` turns the port off
    */
   readonly ensemble?: SharedOptions;
-  /** Shortest and longest time of a piece of data between two servers. @default [0.1, 2] */
+  /** The minimum and maximum network latency between two servers. @default [0.1, 2] */
   readonly latency?: readonly [number, number];
-  /** Shortest and longest time in which a disk makes data durable. @default [0.05, 1] */
+  /** The minimum and maximum latency of a disk sync. @default [0.05, 1] */
   readonly diskLatency?: readonly [number, number];
   /**
    * The longest pause after every few znodes while a snapshot is read from the tree. Transactions
@@ -56,13 +56,17 @@ export interface SimulationOptions {
    */
   readonly snapshotPause?: number;
   /**
-   * The longest pause after every few transactions that a synchronisation sends or applies. Other
-   * things happen in between, as for a server that has missed much. @default 0, which means no pauses
+   * The longest pause after every few transactions that a synchronisation sends or applies. Other events interleave, as
+   * for a server that is far behind.
+   *
+   * @default 0, which means no pauses
    */
   readonly syncPause?: number;
   /**
-   * Gives every replica a thread of its own beside the application's. This is the shortest and the
-   * longest time of a message between the two. @default they share a thread
+   * Gives every replica its own simulated thread, with this minimum and maximum message latency to the application's
+   * thread.
+   *
+   * @default they share a thread
    */
   readonly threadLatency?: readonly [number, number];
   /** Sizes of the log files, bytes. @default 65536 each */
@@ -78,9 +82,9 @@ export interface SimulationOptions {
    * made durable, as a real one does. @default `fileStorage` on the simulated disk
    */
   readonly storage?: (parts: ProcessParts) => Storage;
-  /** How many lines of the story are kept, and as many of its details. @default 1000 */
+  /** How many trace lines are retained, and as many detail lines. @default 1000 */
   readonly story?: number;
-  /** The run fails after this many events, because it may never end. @default 20000000 */
+  /** The run fails after this many events, as a guard against endless runs. @default 20000000 */
   readonly maxEvents?: number;
 }
 
@@ -96,13 +100,13 @@ export interface ProcessParts {
   readonly sockets: Sockets;
   /** The simulated disk. */
   readonly fs: FileSystem;
-  /** Random numbers from the seed, in a stream of their own. */
+  /** A seeded PRNG with an independent stream. */
   readonly chance: Chance;
 }
 
 /** Options of {@link Simulation.partition}. */
 export interface PartitionOptions {
-  /** Holds up only what the first group sends to the second. @default false */
+  /** Holds back only what the first group sends to the second. @default false */
   readonly oneWay?: boolean;
 }
 

@@ -46,21 +46,21 @@ export type {
 } from './simulation-options.ts';
 
 /**
- * A whole ensemble in this process: real nodes with the real TCP codecs and the real file storage,
- * on simulated sockets, files and clocks. Everything random comes from one seed, so the same calls
- * with the same seed give the same run, event for event.
+ * A deterministic simulation of a whole ensemble in this process: real nodes with the real TCP codecs and file storage,
+ * on simulated sockets, files and clocks. All randomness comes from one seed, so the same calls with the same seed
+ * produce the same run, event for event.
  *
- * Time passes only while code awaits a promise of this object, or of the nodes and sessions that it
- * returns. The rules of Zab and of the tree are checked at every event. If a rule is broken,
- * everything that is awaited rejects with a {@link Violation}.
+ * Time advances only while code awaits a promise of this object, or of the nodes and sessions that it returns. The
+ * invariants of Zab and of the tree are checked at every event. If one is violated, all awaited promises reject with a
+ * {@link Violation}.
  */
 export class Simulation implements Disposable {
   readonly seed: number;
   readonly kernel: Kernel;
   readonly network: SimNetwork;
-  /** Ids of all servers: those of the beginning, participants first, then those that were added. */
+  /** The ids of all servers: the initial ones with participants first, then those that were added. */
   readonly servers: readonly number[];
-  /** Those of the beginning. */
+  /** The ids of the initial participants. */
   readonly participants: readonly number[];
   /** All servers with their addresses. */
   readonly specs: readonly ServerSpec[];
@@ -70,7 +70,7 @@ export class Simulation implements Disposable {
    * it.
    */
   readonly clock: Clock;
-  /** Random numbers for the caller, in a stream of their own. */
+  /** A seeded PRNG for the caller, with an independent stream. */
   readonly chance: Chance;
   readonly checks: Checks;
   /** The end of each server's durable history. */
@@ -88,7 +88,7 @@ export class Simulation implements Disposable {
   constructor(options: SimulationOptions) {
     const { seed } = options;
     if (!Number.isSafeInteger(seed) || seed < 0)
-      throw new RangeError(`seed must be a whole number from 0 to 2^53 - 1, not ${String(seed)}`);
+      throw new RangeError(`seed must be an integer from 0 to 2^53 - 1, not ${String(seed)}`);
     this.seed = seed;
     this.#options = options;
     this.kernel = new Kernel(new Trace(options.story ?? 1000), options.maxEvents ?? 20_000_000);
@@ -112,12 +112,11 @@ export class Simulation implements Disposable {
   }
 
   /**
-   * Starts another server, which knows those that there are and is in no configuration of the
-   * ensemble. It follows without a vote until a change of members adds it, with the line or the spec
-   * that is returned. Needs `reconfigEnabled` in the options of the ensemble.
+   * Starts a new server that knows the existing ones but is not a member. It follows without a vote until a
+   * reconfiguration adds the returned spec. Requires `reconfigEnabled` in the ensemble's options.
    */
   addServer(server: SimulatedServer): ServerSpec {
-    if (this.#servers.has(server.id)) throw new RangeError(`there is a server ${server.id} already`);
+    if (this.#servers.has(server.id)) throw new RangeError(`server ${server.id} already exists`);
     const spec = specOf(server);
     // As an observer it cannot found an ensemble of its own.
     const others = this.specs.map((other) => ({ ...other }));
@@ -175,9 +174,9 @@ export class Simulation implements Disposable {
     return (deliver) => void clock.setTimer(min + ((max - min) * chance.below(1000)) / 1000, deliver);
   }
 
-  // ---- looking ----
+  // ---- inspection ----
 
-  /** Simulated milliseconds since the beginning. */
+  /** Simulated milliseconds since the start. */
   get now(): number {
     return this.kernel.now;
   }
@@ -192,12 +191,12 @@ export class Simulation implements Disposable {
     return this.kernel.failure;
   }
 
-  /** Writes a line into the story of the run. */
+  /** Writes a line to the run's trace. */
   note(text: string): void {
     this.kernel.note(0, text);
   }
 
-  /** The last lines of the story of the run, as text. */
+  /** The last lines of the run's trace, as text. */
   story(lines = 50): string {
     const kept = this.kernel.trace.lines();
     return kept.slice(-lines).map(formatLine).join('\n');
@@ -238,7 +237,7 @@ export class Simulation implements Disposable {
   states(): string {
     const stateOf = ({ id, node, error, tree }: SimServer): string => {
       if (node === null || tree === null) return `server ${id} is down${error === null ? '' : ` (${error.message})`}`;
-      return `server ${id} is ${node.role}${node.serving ? ', serves' : ''} at ${formatZxid(tree.lastZxid)}`;
+      return `server ${id} is ${node.role}${node.serving ? ', serving' : ''} at ${formatZxid(tree.lastZxid)}`;
     };
     return [...this.#servers.values()].map(stateOf).join('; ');
   }
@@ -291,7 +290,7 @@ export class Simulation implements Disposable {
     await this.kernel.until(
       isSettled,
       this.#paused() + within,
-      () => `one leader for all that are up; ${this.states()}`,
+      () => `all running servers have the same leader; ${this.states()}`,
     );
   }
 
@@ -300,7 +299,7 @@ export class Simulation implements Disposable {
     return 30 * this.tickTime + 20 * (this.#options.threadLatency?.[1] ?? 0);
   }
 
-  /** Lets simulated time pass. */
+  /** Advances simulated time. */
   advance(ms: number): Promise<void> {
     return this.kernel.sleep(ms);
   }
@@ -318,9 +317,9 @@ export class Simulation implements Disposable {
   }
 
   /**
-   * Runs the simulation until the promise, or that of the function, is settled. Use it for code
-   * that waits for something other than a call of a node or a session, such as a watch or a timer
-   * of {@link clock}. Otherwise time would not pass for it.
+   * Runs the simulation until the promise, or the function's promise, settles. Use it for code that waits for something
+   * other than a call of a node or a session, such as a watch or a timer of {@link clock}. Time would not advance
+   * otherwise.
    */
   run<T>(work: Promise<T> | (() => Promise<T>)): Promise<T> {
     return this.kernel.keepRunning(typeof work === 'function' ? work() : work);
@@ -344,10 +343,9 @@ export class Simulation implements Disposable {
   }
 
   /**
-   * A process that hosts no server, on a machine of its own. The first call with a name makes and
-   * starts it, and later calls return the same one. Every call without a name makes a new one. It
-   * opens sessions at the servers' client ports over the simulated network, and it can be cut off,
-   * paused and killed like a server.
+   * A client process on its own machine. The first call with a name creates and starts it, and later calls return the
+   * same one. Each call without a name creates a new one. It connects to the servers' client ports over the simulated
+   * network, and can be partitioned, paused and killed like a server.
    */
   client(name?: string): SimClient {
     const known = name === undefined ? undefined : this.#clients.get(name);
@@ -389,10 +387,9 @@ export class Simulation implements Disposable {
   // ---- processes ----
 
   /**
-   * Runs a program in the process of a server: at once if the server is up, and again with each
-   * node that starts there. The node may not serve yet, and `await program.node.start()` waits for
-   * that. The program ends with its process. An error that it throws ends the simulation as a
-   * failure, unless the error only says that its node has ended.
+   * Runs a program in a server's process: immediately if the server is up, and again with each node that starts there.
+   * The node might not be serving yet; `await program.node.start()` waits for that. The program ends with its process.
+   * If it throws, the simulation fails, unless the error only says that its node has stopped.
    */
   spawn(id: number, program: (program: Program) => unknown): void {
     this.#server(id).install((context) => {
@@ -421,8 +418,8 @@ export class Simulation implements Disposable {
   }
 
   /**
-   * Kills the process, as by kill -9. With `power` its machine stops too and loses data that was
-   * not synced to disk, except what `remains`. By default that is drawn at random.
+   * Kills the process, like kill -9. With `power` its machine also goes down and loses unsynced data, except what
+   * `remains`, which is random by default.
    */
   crash(id: number, options: { power?: boolean; remains?: Remains } = {}): void {
     const client = this.#clientAt(id);
@@ -448,9 +445,8 @@ export class Simulation implements Disposable {
   }
 
   /**
-   * Starts the server or the client again. A server keeps what is on its disk. Does nothing if it
-   * is up. If the node has ended with an error, its process is replaced too, unless `node` is true:
-   * then a new node starts in the same process.
+   * Restarts a server or a client. A server keeps its disk. Has no effect if it is up. If the node failed with an
+   * error, its process is replaced too, unless `node` is true: a new node then starts in the same process.
    */
   restart(id: number, options: { node?: boolean } = {}): void {
     const client = this.#clientAt(id);
@@ -463,17 +459,17 @@ export class Simulation implements Disposable {
   }
 
   /**
-   * Starts a server again with the present members in its options. An operator has to do that for one
-   * that was away while those that it knows have moved.
+   * Restarts a server with the current membership in its options. An operator must do this for a server that was down
+   * while all members that it knew moved.
    */
   guide(id: number, { version, servers }: Members): void {
     const server = this.#server(id);
     const isMember = servers.some((member) => member.id === id);
-    // A version before the ensemble's, so that it takes that one.
+    // An older version than the ensemble's, so that the server adopts the ensemble's.
     server.told = isMember
       ? { servers, configVersion: version }
       : { servers: [...servers, { ...server.setup.spec, role: 'observer' }], configVersion: version.sub(1) };
-    this.kernel.note(id, 'gets the present members from its operator');
+    this.kernel.note(id, 'gets the current membership from its operator');
     this.crash(id);
     this.restart(id);
   }
@@ -491,7 +487,7 @@ export class Simulation implements Disposable {
 
   // ---- network ----
 
-  /** Holds up all data between two groups of servers and clients until {@link heal}. */
+  /** Partitions the network between two groups of servers and clients until {@link heal}. */
   partition(groupA: readonly number[], groupB: readonly number[], options: PartitionOptions = {}): void {
     const [a, b] = [groupA, groupB].map((group) => group.map((id) => (id < FIRST_CLIENT ? id : whoIs(id))).join());
     this.kernel.note(0, `partition: ${a} ${options.oneWay ? '-/->' : '|'} ${b}`);
@@ -521,7 +517,7 @@ export class Simulation implements Disposable {
     this.#filter = filter;
   }
 
-  /** The same for election messages. */
+  /** Like {@link filterSends}, for election messages. */
   filterVotes(filter: VoteFilter | null): void {
     this.#voteFilter = filter;
   }
@@ -529,8 +525,8 @@ export class Simulation implements Disposable {
   // ---- rules ----
 
   /**
-   * Adds a rule that is checked after every event. If it is false or throws, the simulation ends
-   * with a {@link Violation}. Returns a function that removes the rule.
+   * Adds an invariant that is checked after every event. If it is false or throws, the simulation fails with a
+   * {@link Violation}. Returns a function that removes it.
    *
    * @param rule its name, for reports
    */
@@ -544,9 +540,7 @@ export class Simulation implements Disposable {
     });
   }
 
-  /**
-   * Adds a probe that sees what the servers do. It may have any of the methods of {@link Probe}.
-   */
+  /** Adds a probe that observes the servers. It can implement any subset of {@link Probe}. */
   addProbe(probe: Partial<Probe>): void {
     this.#probes.add(probe);
   }
@@ -565,7 +559,7 @@ export class Simulation implements Disposable {
 
   #server(id: number): SimServer {
     const server = this.#servers.get(id);
-    if (server === undefined) throw new RangeError(`there is no server ${id}, only ${this.servers}`);
+    if (server === undefined) throw new RangeError(`server ${id} does not exist; the servers are ${this.servers}`);
     return server;
   }
 }

@@ -75,7 +75,7 @@ export class SlowWalk {
     };
     this.#giveUp = () => {
       end();
-      this.#clock.defer(() => done(new Error('the walk over the tree was given up')));
+      this.#clock.defer(() => done(new Error('the walk over the tree was cancelled')));
     };
     this.#later(step);
   }

@@ -17,7 +17,7 @@ export interface TwoThreads {
   readonly hangTimeout?: number;
 }
 
-/** One end of a way between two threads that are one. What is sent is copied as between real ones. */
+/** One end of a simulated channel between two threads. Messages are cloned, as between real threads. */
 class LinkEnd<Out, In> implements ThreadLink<Out, In> {
   other: LinkEnd<In, Out> | null = null;
   #received: ((message: In) => void) | null = null;
@@ -30,7 +30,7 @@ class LinkEnd<Out, In> implements ThreadLink<Out, In> {
 
   post(message: Out): void {
     this.#sent.push(structuredClone(message));
-    // The first that was sent, whichever delay is over.
+    // Deliver in send order, whichever delay expired.
     this.#later(() => this.other?.arrived(this.#sent.shift()!));
   }
 
@@ -50,8 +50,8 @@ class LinkEnd<Out, In> implements ThreadLink<Out, In> {
 }
 
 /**
- * Makes the engine of an application's node: a replica behind a link between threads, but in this
- * thread. The node needs {@link applicationOptions}.
+ * Creates the engine of an application's node: a replica across a thread link, but running in this thread. The node
+ * needs {@link applicationOptions}.
  */
 export function inTwoThreads(
   options: ResolvedOptions,

@@ -201,7 +201,7 @@ describe('sessions', () => {
       if (state === 'suspended') say('expired');
     });
     const { rule, what } = await broken(lies, { plan });
-    expect([rule, what]).toEqual(['SessionExpiry', expect.stringContaining('was given up after 0 ms')]);
+    expect([rule, what]).toEqual(['SessionExpiry', expect.stringContaining('was expired locally after 0 ms')]);
   });
 
   test('one that is never given up', async () => {

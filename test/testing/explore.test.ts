@@ -201,7 +201,7 @@ test('a plan of the caller is carried out, with defaults for what it leaves open
 });
 
 test.each([
-  [{ at: 1, kind: 'crush', servers: [1] }, /no such kind, only crash, /],
+  [{ at: 1, kind: 'crush', servers: [1] }, /the kind must be one of crash, /],
   [{ at: 1, kind: 'crash', servers: [4] }, /servers must name some of 1,2,3/],
   [{ at: 1, kind: 'crash', servers: [] }, /servers/],
   [{ at: -1, kind: 'crash', servers: [1] }, /at and ms/],

@@ -89,7 +89,7 @@ describe('kernel: how it ends', () => {
   });
 
   test('waiting for what nothing can bring is an error, no hang', async () => {
-    await expect(newKernel().keepRunning(new Promise(() => {}))).rejects.toThrow('nothing can happen');
+    await expect(newKernel().keepRunning(new Promise(() => {}))).rejects.toThrow('no event is scheduled');
   });
 
   test('what a process throws is a failure that names the server', async () => {

@@ -159,7 +159,7 @@ describe.runIf(has('chromium'))('in a browser, a long run', () => {
       changes: story.map(([at, lane], line) => [line, at, lane, 'tree', `0x${line}`]),
     };
     const { page, troubles } = await opened(playerPage(many));
-    expect(await page.textContent('body')).toContain('Only the last 100,000 of 100,005 events are here');
+    expect(await page.textContent('body')).toContain('Only the last 100,000 of 100,005 events are shown');
     expect(await page.textContent('#now')).toContain('event 99999');
     await page.keyboard.press('Home');
     await page.keyboard.press('PageDown');

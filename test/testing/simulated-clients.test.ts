@@ -35,7 +35,7 @@ test('a client is made once for a name, and no two machines have the same', asyn
   expect(sim.client('worker')).toBe(worker);
   expect([worker.name, sim.isUp(worker.id), sim.machine(worker.id) === worker.machine]).toEqual(['worker', true, true]);
   expect(() => sim.client('server1')).toThrow('another machine already has the name server1');
-  expect(() => sim.isUp(1002)).toThrow('there is no server 1002');
+  expect(() => sim.isUp(1002)).toThrow('server 1002 does not exist');
 });
 
 test('which servers, and below which znode', async () => {
@@ -48,7 +48,7 @@ test('which servers, and below which znode', async () => {
   await session.create('/a');
   await sim.node(one).sync();
   expect([asked, sim.node(one).tree.exists('/app/a')?.version]).toEqual([[two], 0]);
-  await expect(sim.connect({ servers: [9] })).rejects.toThrow('there is no server 9');
+  await expect(sim.connect({ servers: [9] })).rejects.toThrow('server 9 does not exist');
 });
 
 test('without a client port nobody connects', async () => {

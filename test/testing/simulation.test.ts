@@ -50,11 +50,11 @@ test('servers are chosen one by one, with roles, weights and groups', async () =
     'observing',
   ]);
   expect(() => sim.node(1)).toThrow(RangeError);
-  expect(() => sim.crash(1)).toThrow('there is no server 1');
+  expect(() => sim.crash(1)).toThrow('server 1 does not exist');
 });
 
 test.each([-1, 1.5, Number.NaN, 2 ** 53, '7' as unknown as number])('%s is no seed', (seed) => {
-  expect(() => createSimulation({ seed })).toThrow('seed must be a whole number');
+  expect(() => createSimulation({ seed })).toThrow('seed must be an integer');
 });
 
 test('a start that cannot come to its end rejects within its bound and says why', async () => {
@@ -378,7 +378,7 @@ test('an error that would have ended a process ends the simulation and names the
   const session = await sim.openSession(2);
   sim.spawn(2, ({ clock }) => void clock.setTimer(5, () => (undefined as unknown as string).length));
   await expect(session.create('/a').then(() => sim.advance(100))).rejects.toThrow(
-    /^server 2: an error would have ended the process: TypeError/,
+    /^server 2: an uncaught error would have crashed the process: TypeError/,
   );
 });
 

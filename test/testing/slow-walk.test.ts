@@ -89,6 +89,6 @@ it('closes the source of a walk that is given up, and tells that', () => {
   expect(errors).toEqual([]);
   while (timers.count > 0) timers.run();
   expect(got).toEqual([]);
-  expect(errors.map((error) => error?.message)).toEqual(['the walk over the tree was given up']);
+  expect(errors.map((error) => error?.message)).toEqual(['the walk over the tree was cancelled']);
   expect(closed()).toBe(1);
 });

@@ -12,42 +12,38 @@ class Link {
   epoch = 0;
   /** The epoch that the learner had accepted when LEADERINFO arrived. */
   acceptedBefore = 0;
-  /** Where the history ends that it received before NEWLEADER. Null if it received none. */
+  /** The end of the history that it received before NEWLEADER. Null if it received none. */
   synced: Long | null = null;
   newLeader = false;
   acknowledged = false;
 
-  /** A leader's end gets none of this. */
+  /** Whether this is the learner's end of the link. A leader's end receives none of this. */
   get isLearners(): boolean {
     return this.epoch !== 0 || this.synced !== null;
   }
 }
 
 /**
- * DurableBeforeAck: what is acknowledged was durable before, as reported by the sender's store
- * (docs/internals/protocol/quorum-port.md#joining, ZOOKEEPER-3023, ZOOKEEPER-4643, ZOOKEEPER-4646,
- * ZOOKEEPER-4685).
+ * DurableBeforeAck: everything that is acknowledged is already durable, as reported by the sender's storage
+ * (docs/internals/protocol/quorum-port.md#joining, ZOOKEEPER-3023, ZOOKEEPER-4643, ZOOKEEPER-4646, ZOOKEEPER-4685).
  *
- * - NEWLEADER leaves with the leader's own promise, the accepted epoch, on disk.
- * - ACKEPOCH leaves with the accepted epoch on disk, and its claims about the log and the current
- *   epoch match the disk.
- * - The ACK of NEWLEADER leaves when everything sent before NEWLEADER and the current epoch are on
- *   disk. Behind that the log holds only proposals of the new epoch.
- * - The ACK of a proposal leaves when it is on disk, and a learner's never before that of NEWLEADER.
- * - The current epoch is written after its leader's history. A crash in between could otherwise let
- *   a shorter history win an election.
+ * - NEWLEADER is sent with the leader's own accepted epoch on disk.
+ * - ACKEPOCH is sent with the accepted epoch on disk, and its claims about the log and the current epoch match the
+ * disk.
+ * - The ACK of NEWLEADER is sent when the current epoch and everything sent before NEWLEADER are on disk. After that
+ * the log holds only proposals of the new epoch.
+ * - The ACK of a proposal is sent when the proposal is on disk, and by a learner never before its ACK of NEWLEADER.
+ * - The current epoch is written after its leader's history. Otherwise a crash in between could let a shorter history
+ * win an election.
  *
- * And EpochsNeverGoBack: no server accepts an earlier epoch than it has accepted.
+ * EpochsNeverGoBack: no server accepts an epoch below one that it has accepted.
  */
 export class Acks extends Blind {
   readonly #ledger: Ledger;
   readonly #epochs: EpochRules;
   /** Links by learner and number, for as long as the learner's process lives. */
   readonly #links = new Map<number, Map<number, Link>>();
-  /**
-   * Links over which NEWLEADER has come and whose epoch is not the current one yet, in order, by
-   * learner.
-   */
+  /** By learner, the links on which NEWLEADER has arrived and whose epoch is not yet current, in order. */
   readonly #newLeaders = new Map<number, Link[]>();
 
   constructor(ledger: Ledger, epochs: EpochRules) {
@@ -66,7 +62,7 @@ export class Acks extends Blind {
     return getOrAdd(links, number, () => new Link());
   }
 
-  // ---- what a learner gets ----
+  // ---- what a learner receives ----
 
   override received(_from: number, to: number, number: number, message: QuorumMessage): void {
     switch (message.type) {
@@ -109,7 +105,7 @@ export class Acks extends Blind {
     const log = this.#ledger.log(server);
     if (end === undefined || !log.has(end))
       this.#violated(
-        `server ${server} has made ${epoch} its current epoch with a log to ${log.last}, it was sent all to ${formatZxid(synced ?? ZXID_NONE)}`,
+        `server ${server} made ${epoch} its current epoch with its log at ${log.last}, but was sent everything up to ${formatZxid(synced ?? ZXID_NONE)}`,
       );
   }
 
@@ -132,13 +128,13 @@ export class Acks extends Blind {
   #promised(server: number, epoch: number): void {
     const { accepted } = this.#epochs.of(server);
     if (accepted < epoch)
-      this.#violated(`server ${server} sends NEWLEADER of epoch ${epoch}, it has accepted ${accepted}`);
+      this.#violated(`server ${server} sends NEWLEADER of epoch ${epoch}, but its accepted epoch is ${accepted}`);
   }
 
   #ackEpoch(server: number, link: Link, { zxid, currentEpoch }: AckEpochMessage): void {
     const { accepted, current } = this.#epochs.of(server);
     if (accepted < link.epoch)
-      this.#violated(`server ${server} sends ACKEPOCH of epoch ${link.epoch}, it has accepted ${accepted}`);
+      this.#violated(`server ${server} sends ACKEPOCH of epoch ${link.epoch}, but its accepted epoch is ${accepted}`);
     if (link.acceptedBefore > link.epoch)
       this.#ledger.violated(
         'EpochsNeverGoBack',
@@ -147,27 +143,25 @@ export class Acks extends Blind {
     const log = this.#ledger.log(server);
     const reached = Math.max(current, log.last.epoch);
     if (currentEpoch > reached)
-      this.#violated(
-        `server ${server} says in ACKEPOCH that its current epoch is ${currentEpoch}, which is ${reached}`,
-      );
+      this.#violated(`server ${server} reports current epoch ${currentEpoch} in ACKEPOCH, but it is ${reached}`);
     // Counter 0 names no entry but asks for a snapshot.
     if (counterOf(zxid) === 0) return;
     const last = this.#ledger.proposals.find(zxid);
     if (last === undefined || !log.has(last))
-      this.#violated(`server ${server} says in ACKEPOCH that it has ${formatZxid(zxid)}, its disk has ${log.last}`);
+      this.#violated(`server ${server} reports ${formatZxid(zxid)} in ACKEPOCH, but its disk is at ${log.last}`);
   }
 
   #ackNewLeader(server: number, link: Link, epoch: number): void {
     const says = `server ${server} acknowledges NEWLEADER of epoch ${epoch}`;
-    if (!link.newLeader || link.synced === null) return this.#violated(`${says}, which it has not got`);
+    if (!link.newLeader || link.synced === null) return this.#violated(`${says}, which it has not received`);
     const { current } = this.#epochs.of(server);
-    if (current < epoch) this.#violated(`${says}, its current one is ${current}`);
+    if (current < epoch) this.#violated(`${says}, but its current epoch is ${current}`);
     const log = this.#ledger.log(server);
     const synced = this.#ledger.proposals.find(link.synced);
     if (synced === undefined || !log.has(synced))
-      this.#violated(`${says} with a log to ${log.last}, it was sent all to ${formatZxid(link.synced)}`);
+      this.#violated(`${says} with its log at ${log.last}, but was sent everything up to ${formatZxid(link.synced)}`);
     else if (log.last !== synced && log.last.epoch !== epoch)
-      this.#violated(`${says} with a log to ${log.last}, the leader's ends at ${synced}`);
+      this.#violated(`${says} with its log at ${log.last}, but the leader's ends at ${synced}`);
     link.acknowledged = true;
   }
 
@@ -175,7 +169,7 @@ export class Acks extends Blind {
     const says = `server ${server} acknowledges ${formatZxid(zxid)}`;
     const log = this.#ledger.log(server);
     const proposal = this.#ledger.proposals.find(zxid);
-    if (proposal === undefined || !log.has(proposal)) this.#violated(`${says} with a log to ${log.last}`);
+    if (proposal === undefined || !log.has(proposal)) this.#violated(`${says} with its log at ${log.last}`);
     else if (link.isLearners && !link.acknowledged) this.#violated(`${says} before NEWLEADER`);
   }
 

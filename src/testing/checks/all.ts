@@ -16,19 +16,25 @@ import { Progress } from './progress.ts';
 import { SessionRules } from './sessions.ts';
 import { Synchronisations } from './synchronisations.ts';
 
-/** All rules of Zab and of the tree, checked at every event. */
+/**
+ * All invariants of Zab and of the tree, checked at every event.
+ *
+ * Not part of the public API.
+ *
+ * @internal
+ */
 export class Checks extends Panel {
   readonly #ledger: Ledger;
 
-  /** @param report gets every broken rule at once; later ones may be consequences of the first */
+  /** @param report receives every violation immediately; later ones can be consequences of the first */
   constructor(servers: readonly Pick<ServerSpec, 'id' | 'role' | 'weight' | 'group'>[], report: Report) {
     const ledger = new Ledger(report);
     const deliveries = new Deliveries(ledger);
     const epochs = new EpochRules(ledger);
-    // A change of members needs a quorum of the old participants, then also one of the new.
+    // A reconfiguration needs a quorum of the old participants, and then also one of the new.
     const quorum = new Electorate(servers, () => commits.changed());
     const commits = new Commits(ledger, deliveries, quorum);
-    // In this order, because some rules ask others that must have seen the event before.
+    // The order matters: some checks query others, which must have seen the event first.
     super([
       ledger,
       epochs,
@@ -48,18 +54,18 @@ export class Checks extends Panel {
   }
 
   /**
-   * The server's disk is damaged. Until it serves again, the checks allow it to have forgotten
-   * data. Call this before its process ends.
+   * Declares the server's disk corrupt. Until the server serves again, the checks allow it to have lost data. Call this
+   * before its process ends.
    *
-   * @param most how many of its last entries it may miss without refusing to start
+   * @param most how many of its last entries can be missing without preventing its start
    */
   forgot(server: number, most = Number.POSITIVE_INFINITY): void {
     this.#ledger.forgot(server, most);
   }
 
   /**
-   * Adds history that is on disks before the run begins: consecutive entries, the first right after
-   * `after`. An entry without bytes may hold anything.
+   * Adds history that is on disk before the run starts: consecutive entries, the first directly after `after`. An entry
+   * without bytes matches any content.
    */
   preload(after: Long, entries: readonly LogEntry[]): void {
     this.#ledger.preload(after, entries);

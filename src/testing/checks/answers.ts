@@ -15,17 +15,17 @@ interface Question {
 }
 
 interface Link {
-  /** Requests without an answer. */
+  /** Requests without a reply. */
   readonly questions: Question[];
-  /** The learner has said that the order matters only within a session. */
+  /** Whether the learner announced that order matters only within a session. */
   sessionOrder: boolean;
 }
 
 /**
- * AnswersInOrder: a learner gets the answers to what it forwards in the order in which the leader
- * got the requests: SYNC for a sync, COMMIT or INFORM for the rest. A ZooKeeper server depends on
- * this. If an answer comes out of turn, it never answers its clients again. For a learner that has
- * announced `sessionOrder`, no answer overtakes an earlier write of the same session.
+ * AnswersInOrder: a learner receives the replies to forwarded requests in the order in which the leader received them:
+ * SYNC for a sync, COMMIT or INFORM for the rest. Apache ZooKeeper depends on this: after an out-of-order reply it
+ * never answers its clients again. For a learner that announced `sessionOrder`, no reply overtakes an earlier write of
+ * the same session.
  */
 export class Answers extends Blind {
   readonly #ledger: Ledger;
@@ -63,7 +63,7 @@ export class Answers extends Blind {
   }
 
   #committed(leader: number, learner: number, link: number, zxid: Long, bytes: Uint8Array | undefined): void {
-    // An entry that was there before the run may have no bytes.
+    // An entry that predates the run might have no bytes.
     if (bytes === undefined || bytes.length < HEADER) return;
     const view = new DataView(bytes.buffer, bytes.byteOffset);
     const session = Long.fromBits(view.getInt32(4), view.getInt32(0), true);

@@ -51,9 +51,9 @@ export class Commits extends Blind {
     this.#check(`server ${server} delivers`, first);
   }
 
-  /** The participants have changed: a quorum of the new ones must have all that is delivered. */
+  /** Called after a reconfiguration: a quorum of the new participants must have everything delivered. */
   changed(): void {
-    this.#check('the new participants begin with', this.#seen);
+    this.#check('the new participants start with', this.#seen);
   }
 
   #check(what: string, first: number): void {
@@ -72,7 +72,7 @@ export class Commits extends Blind {
   }
 
   override truncated(server: number, zxid: Long): void {
-    this.#lose(server, `cut its log at ${formatZxid(zxid)}`);
+    this.#lose(server, `truncated its log at ${formatZxid(zxid)}`);
   }
 
   override installed(server: number, _zxid: Long): void {
@@ -81,7 +81,7 @@ export class Commits extends Blind {
   }
 
   override recovered(server: number, _found: Recovered): void {
-    this.#lose(server, 'started again');
+    this.#lose(server, 'restarted');
     this.#gain(server);
   }
 
@@ -122,7 +122,7 @@ export class Commits extends Blind {
     const holders = this.#holders(proposal);
     this.#ledger.violated(
       'CommittedOnQuorum',
-      `${who} ${proposal}, which is durable on ${this.#quorum.names(holders)} only`,
+      `${who} ${proposal}, which is durable only on ${this.#quorum.names(holders)}`,
     );
   }
 }

@@ -20,7 +20,7 @@ import { CHILDREN } from '../../tree/store/znode-table.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 
 /**
- * Each server writes this znode by itself, so it says nothing about replication
+ * Each server writes this znode locally, so it says nothing about replication
  * (docs/internals/protocol/configuration.md#dynamic-configuration).
  */
 const LOCAL = '/zookeeper/config';
@@ -83,8 +83,7 @@ function compareZnode(a: ZnodeTree, slotA: number, b: ZnodeTree, slotB: number):
 }
 
 /**
- * All that a row says, under the names of Stat; cversion and owner as they are stored, which tells
- * more.
+ * All fields of a row, under their names in Stat. cversion and the owner are given as stored, which is more precise.
  */
 function fieldsOf(tree: ZnodeTree, slot: number): [name: string, value: string | number | null][] {
   const words = tree.table.words(slot);
@@ -123,13 +122,13 @@ export function checkTree(tree: ZnodeTree): string | null {
     const list = ownerList(tree, slot, containers, ttls);
     if (list === null) continue;
     owned++;
-    if (list?.has(slot) !== true) return `${outer(table.path(slot))}: missing among what its owner has`;
+    if (list?.has(slot) !== true) return `${outer(table.path(slot))}: missing from its owner's list`;
   }
   const difference =
-    differ('owned znodes (listed and there)', listed, owned) ??
+    differ('owned znodes (listed and present)', listed, owned) ??
     differ('znodes (counted and linked)', tree.nodeCount, count);
   if (difference !== null || !tree.digestOn) return difference;
-  return differ('digest (kept and computed)', tree.digest().toString(), tree.recomputeDigest().toString());
+  return differ('digest (maintained and recomputed)', tree.digest().toString(), tree.recomputeDigest().toString());
 }
 
 /** The list that must hold an owned znode, or null for one without an owner. */

@@ -13,14 +13,13 @@ interface Pulse {
   pongs: number;
 }
 
-/** A sync without an answer: for each link, how many PINGs had left when it arrived. */
+/** A pending sync: for each link, how many PINGs had been sent when it arrived. */
 type Pending = ReadonlyMap<number, number>;
 
 /**
- * SyncConfirmed: a leader answers a sync only after a quorum has confirmed that it still follows.
- * Each of these servers has answered a PING that left after the request arrived. Answers come in
- * the order of the PINGs, so an earlier one proves nothing: its sender may have another leader by
- * now (ZOOKEEPER-1675, ZOOKEEPER-2136).
+ * SyncConfirmed: a leader answers a sync only after a quorum has confirmed that it still follows. Each of those servers
+ * has answered a PING that was sent after the request arrived. A reply to an earlier PING proves nothing: its sender
+ * might have another leader by now (ZOOKEEPER-1675, ZOOKEEPER-2136).
  */
 export class Confirmations extends Blind {
   readonly #ledger: Ledger;
@@ -87,7 +86,7 @@ export class Confirmations extends Blind {
       if (this.#quorum.isQuorum(set)) continue;
       this.#ledger.violated(
         'SyncConfirmed',
-        `server ${leader} answers a sync of server ${learner}, since it came only ${this.#quorum.names(set)} follow for sure`,
+        `server ${leader} answers a sync of server ${learner}, but only ${this.#quorum.names(set)} confirmed the leader after it arrived`,
       );
     }
   }

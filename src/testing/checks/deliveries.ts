@@ -36,7 +36,7 @@ export class Deliveries extends Blind {
   readonly #at = new Map<number, Proposal>();
   /** The furthest that each server has ever delivered. */
   readonly #furthest = new Map<number, Proposal>();
-  /** The latest epoch of a leader that has begun to serve. */
+  /** The latest epoch of a leader that has started serving. */
   #latestEpoch = 0;
   readonly #writer = new JuteWriter(1024);
 
@@ -46,9 +46,7 @@ export class Deliveries extends Blind {
     this.committed = [ledger.proposals.origin];
   }
 
-  /**
-   * The position of the server's visible tree, or undefined if it is not a known place in history.
-   */
+  /** The position of the server's visible tree, or undefined if it is not a known point in the history. */
   positionOf(server: number): Proposal | undefined {
     return this.#at.get(server);
   }
@@ -81,7 +79,7 @@ export class Deliveries extends Blind {
     if (!this.#isTxn(proposal, txn))
       this.#ledger.violated(
         'Integrity',
-        `server ${server} applies another transaction as ${proposal} than was broadcast`,
+        `server ${server} applies a transaction as ${proposal} that differs from the broadcast one`,
       );
     const before = this.#at.get(server);
     if (before !== undefined && proposal.parent !== before) this.#outOfOrder(server, before, proposal);
@@ -136,7 +134,7 @@ export class Deliveries extends Blind {
     const isBack = next.depth <= before.depth;
     const what = `server ${server} delivers ${next} right after ${before}`;
     if (isBack) ledger.violated('TimeNeverBack', what);
-    else ledger.violated('NoGap', `${what}; it was broadcast behind ${next.parent}`);
+    else ledger.violated('NoGap', `${what}; it was broadcast after ${next.parent}`);
     const missed = isBack ? before : (next.parent as Proposal);
     if (missed.epoch === next.epoch) ledger.violated('LocalPrimaryOrder', what);
     if (isBack && next.epoch < before.epoch) ledger.violated('GlobalPrimaryOrder', what);
@@ -164,7 +162,7 @@ export class Deliveries extends Blind {
    */
   #committedNow(server: number, proposal: Proposal): void {
     if (proposal.epoch >= this.#latestEpoch) return;
-    const what = `server ${server} is the first to deliver ${proposal}, and epoch ${this.#latestEpoch} has a leader already`;
+    const what = `server ${server} is the first to deliver ${proposal}, but epoch ${this.#latestEpoch} already has a leader`;
     this.#ledger.violated('PrimaryIntegrity', what);
   }
 
@@ -177,7 +175,7 @@ export class Deliveries extends Blind {
       if (committed[depth] === at.parent) break;
       at = at.parent as Proposal;
     }
-    const what = `server ${server} delivers ${at} behind ${committed[depth]}, where another delivered ${committed[depth + 1]}`;
+    const what = `server ${server} delivers ${at} after ${committed[depth]}, where another server delivered ${committed[depth + 1]}`;
     this.#ledger.violated('PrefixConsistency', what);
     this.#ledger.violated('Agreement', what);
   }

@@ -9,8 +9,8 @@ import type { Proposal } from './proposal.ts';
 
 /**
  * EqualDigest: after the same transaction all visible trees have the same digest
- * (docs/internals/protocol/transactions.md#digest), which is the one that the leader foresaw. Servers without
- * digests are skipped.
+ * (docs/internals/protocol/transactions.md#digest), which is the one that the leader predicted. Servers without digests
+ * are skipped.
  */
 export class Digests extends Blind {
   readonly #ledger: Ledger;
@@ -26,7 +26,7 @@ export class Digests extends Blind {
   override applied(server: number, txn: Txn, tree: ZnodeTree): void {
     const { digest } = txn;
     if (tree.digestOn && digest !== null && digest.version === DIGEST_VERSION && !tree.sum.equals(digest.value))
-      this.#differ(server, tree, digest.value, 'the leader foresaw');
+      this.#differ(server, tree, digest.value, 'the leader predicted');
     this.#compare(server, tree);
   }
 
@@ -36,7 +36,7 @@ export class Digests extends Blind {
     if (tree.digestMismatches > 0)
       this.#ledger.violated(
         'EqualDigest',
-        `server ${server} shows a tree whose digest was ${tree.digestMismatches} times another than it was to be`,
+        `server ${server} shows a tree with ${tree.digestMismatches} digest mismatches`,
       );
     this.#compare(server, tree);
   }
@@ -51,7 +51,7 @@ export class Digests extends Blind {
 
   #differ(server: number, tree: ZnodeTree, expected: Long, whose: string): void {
     const hex = (value: Long): string => `0x${value.toUnsigned().toString(16)}`;
-    const at = this.#deliveries.positionOf(server) ?? 'an unknown place';
+    const at = this.#deliveries.positionOf(server) ?? 'an unknown position';
     this.#ledger.violated(
       'EqualDigest',
       `server ${server} has the digest ${hex(tree.digest())} after ${at}, ${whose} ${hex(expected)}`,

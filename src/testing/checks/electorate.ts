@@ -11,8 +11,8 @@ import { Blind } from '../probes/probe.ts';
 export type Member = Pick<ServerSpec, 'id' | 'role' | 'weight' | 'group'>;
 
 /**
- * The participants, by the latest configuration that some server has delivered or goes by. A set of servers has
- * the same bits for the whole run, whatever the members are.
+ * The participants, according to the latest configuration that any server has delivered or adopted. A set of servers
+ * has the same bits for the whole run, regardless of membership.
  */
 export class Electorate extends Blind {
   readonly #bits = new Map<number, number>();
@@ -21,7 +21,7 @@ export class Electorate extends Blind {
   readonly #first: readonly Member[];
   /** What each server shows. */
   readonly #trees = new Map<number, ZnodeTree>();
-  /** The text that was read last. Mostly all servers have the same. */
+  /** The most recently parsed text. Usually all servers have the same. */
   #read: { readonly text: string; readonly servers: readonly Member[] } | null = null;
   #rules!: QuorumRules;
   #version = 0;
@@ -34,7 +34,7 @@ export class Electorate extends Blind {
     this.#take(servers);
   }
 
-  /** The present participants. */
+  /** The current participants. */
   get ids(): readonly number[] {
     return this.#rules.ids;
   }
@@ -69,7 +69,7 @@ export class Electorate extends Blind {
 
   /** The participants in a set, for messages. */
   names(set: VoterSet): string {
-    return this.ids.filter((id) => set & this.bit(id)).join(', ') || 'nobody';
+    return this.ids.filter((id) => set & this.bit(id)).join(', ') || 'no server';
   }
 
   override applied(_server: number, { body }: Txn, _tree: ZnodeTree): void {

@@ -12,9 +12,8 @@ export interface Epochs {
 const NONE: Epochs = { accepted: 0, current: 0 };
 
 /**
- * EpochsNeverGoBack: neither of a server's epochs falls, over restarts too. No epoch is current
- * that was not accepted before. A server never serves in an earlier epoch than it has served in
- * (ZOOKEEPER-335, ZOOKEEPER-2307, ZOOKEEPER-4269).
+ * EpochsNeverGoBack: neither of a server's epochs decreases, even across restarts. No epoch becomes current before it
+ * is accepted. A server never serves in an earlier epoch than before (ZOOKEEPER-335, ZOOKEEPER-2307, ZOOKEEPER-4269).
  */
 export class EpochRules extends Blind {
   readonly #ledger: Ledger;
@@ -49,7 +48,7 @@ export class EpochRules extends Blind {
     if (epoch < before)
       this.#ledger.violated(
         'EpochsNeverGoBack',
-        `server ${server} is ${role} in epoch ${epoch}, it has served in ${before}`,
+        `server ${server} is ${role} in epoch ${epoch}, but has already served in ${before}`,
       );
     this.#served.set(server, epoch);
   }

@@ -34,8 +34,7 @@ export class Leadership extends Blind {
   /** The server that has shown itself as the leader of an epoch. */
   readonly #leaders = new Map<number, number>();
   /**
-   * The server that has sent UPTODATE in an epoch. It may never show itself as the leader, if it has
-   * to leave that to another one at once.
+   * The server that sent UPTODATE in an epoch. It might never appear as the leader, if it has to hand over immediately.
    */
   readonly #established = new Map<number, number>();
   /** Epochs of the servers that lead now. */
@@ -45,7 +44,7 @@ export class Leadership extends Blind {
 
   /** By server: whether it observes over the link with this number. */
   readonly #observing = new Map<number, Map<number, boolean>>();
-  /** The servers that serve as observers. One that still catches up has the tree of earlier members. */
+  /** The servers that serve as observers. One that is still catching up has a tree with the earlier membership. */
   readonly #observers = new Set<number>();
 
   constructor(ledger: Ledger, quorum: Electorate) {
@@ -101,7 +100,7 @@ export class Leadership extends Blind {
     if (other !== undefined && !this.#ledger.isForgetful(server))
       this.#ledger.violated(
         'Leadership1',
-        `server ${server} promises epoch ${epoch} to server ${leader}, after it has done so to server ${other}`,
+        `server ${server} promises epoch ${epoch} to server ${leader}, after promising it to server ${other}`,
       );
     promises.set(server, leader);
   }
@@ -126,7 +125,7 @@ export class Leadership extends Blind {
     } else if (known.server !== server || known.life !== life)
       this.#ledger.violated(
         'Leadership1',
-        `server ${server} sends NEWLEADER of epoch ${epoch}, after server ${known.server} has done so`,
+        `server ${server} sends NEWLEADER of epoch ${epoch}, which server ${known.server} already sent`,
       );
   }
 
@@ -166,7 +165,7 @@ export class Leadership extends Blind {
     if (this.#quorum.isQuorum(supporters)) return;
     this.#ledger.violated(
       'Leadership2',
-      `server ${server} leads epoch ${epoch}, which is the current one of ${this.#quorum.names(supporters)} only`,
+      `server ${server} leads epoch ${epoch}, which is current only on ${this.#quorum.names(supporters)}`,
     );
   }
 

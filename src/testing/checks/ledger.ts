@@ -12,19 +12,17 @@ import { ServerLog } from './server-log.ts';
 export type Report = (violation: Violation) => void;
 
 /**
- * The basis of all rules: everything that was broadcast, and each server's log. It must see every
- * event before the rules that ask it. It reports itself:
+ * The basis of all checks: everything that was broadcast, and each server's log. It must see every event before the
+ * checks that query it. It reports these violations itself:
  *
- * - Integrity: what is logged or sent was broadcast by a leader of its epoch, with the same bytes.
- * - LocalPrimaryOrder, GlobalPrimaryOrder: a leader broadcasts in the order of its zxids, behind a
- *   history of earlier epochs.
- * - NoGap: a log holds an entry only directly after the entry that it was broadcast after, and is
- *   cut only between entries.
- * - DurableIsKept: a restart finds what the store had reported as durable, and nothing else. Of a
- *   damaged log it may miss what looks like a write that was torn at the end. Anything else that is
- *   missing must keep the server from starting.
- * - LogBeforeSnapshot: a snapshot counts only when the log holds everything in it. Otherwise the
- *   history behind the snapshot before it would have a gap.
+ * - Integrity: whatever is logged or sent was broadcast by a leader of its epoch, with the same bytes.
+ * - LocalPrimaryOrder, GlobalPrimaryOrder: a leader broadcasts in zxid order, after a history of earlier epochs.
+ * - NoGap: a log holds an entry only directly after its predecessor in the broadcast, and is truncated only between
+ * entries.
+ * - DurableIsKept: a restart finds what the storage reported as durable, and nothing else. A corrupt log can lose what
+ * looks like a torn write at its end. Any other loss must prevent the server from starting.
+ * - LogBeforeSnapshot: a snapshot counts only when the log holds everything in it. Otherwise the history after the
+ * previous snapshot would have a gap.
  */
 export class Ledger extends Blind {
   readonly proposals = new Proposals();
@@ -32,7 +30,7 @@ export class Ledger extends Blind {
   readonly #logs = new Map<number, ServerLog>();
   /** Epochs of the servers that lead. */
   readonly #leading = new Map<number, number>();
-  /** Servers with a damaged disk, and how many of its last entries each may miss. */
+  /** Servers with a corrupt disk, and how many of its last entries each can have lost. */
   readonly #forgetful = new Map<number, number>();
 
   constructor(report: Report) {
@@ -54,20 +52,17 @@ export class Ledger extends Blind {
   }
 
   /**
-   * Adds history that was on disks before the run begins: consecutive entries, the first right
-   * after `after`. An entry without bytes may hold anything.
+   * Adds history that is on disk before the run starts: consecutive entries, the first directly after `after`. An entry
+   * without bytes matches any content.
    */
   preload(after: Long, entries: readonly LogEntry[]): void {
     let parent = this.proposals.find(after);
-    if (parent === undefined) throw new RangeError(`${formatZxid(after)} was not put down`);
+    if (parent === undefined) throw new RangeError(`${formatZxid(after)} is not in the history`);
     for (const entry of entries)
       parent = this.proposals.find(entry.zxid) ?? this.proposals.add(entry.zxid, entry.bytes, parent);
   }
 
-  /**
-   * The disk was damaged: until the server serves again, its log may miss up to `most` entries at
-   * the end.
-   */
+  /** Declares the disk corrupt: until the server serves again, its log can lack up to `most` entries at the end. */
   forgot(server: number, most: number): void {
     this.#forgetful.set(server, most);
   }
@@ -114,15 +109,15 @@ export class Ledger extends Blind {
     if (last === undefined) return;
     if (isTrusted) {
       const mayBe = isFirst ? log.mayComeBackAs(last) : last === log.last;
-      if (!mayBe) this.violated('DurableIsKept', `server ${server} finds a log to ${last}, ${log.last} was durable`);
+      if (!mayBe)
+        this.violated('DurableIsKept', `server ${server} recovers a log up to ${last}, but ${log.last} was durable`);
     }
     if (missing > (this.#forgetful.get(server) ?? Number.POSITIVE_INFINITY))
       this.violated(
         'DurableIsKept',
-        `server ${server} starts with a log to ${last} after damage to its disk, ${log.last} was durable`,
+        `server ${server} starts with its log at ${last} after disk corruption, but ${log.last} was durable`,
       );
-    // Within a process the store is read again after a truncation. Later calls are then still under
-    // way.
+    // Within a process the storage is reread after a truncation, while later calls are still in flight.
     if (isFirst) log.handed.clear();
     log.become(last);
   }
@@ -132,13 +127,13 @@ export class Ledger extends Blind {
     for (const entry of entries) {
       const known = this.proposals.find(entry.zxid);
       if (known !== undefined && !sameBytes(known.bytes, entry.bytes))
-        this.violated('Integrity', `server ${server} logs other bytes for ${known} than were broadcast`);
+        this.violated('Integrity', `server ${server} logs bytes for ${known} that differ from the broadcast`);
       log.handed.push({ kind: 'append', to: known ?? this.#broadcast(server, log.end, entry) });
     }
   }
 
   override truncating(server: number, zxid: Long): void {
-    const to = this.#known(server, zxid, 'cuts its log at');
+    const to = this.#known(server, zxid, 'truncates its log at');
     if (to !== undefined) this.log(server).handed.push({ kind: 'truncate', to });
   }
 
@@ -156,14 +151,14 @@ export class Ledger extends Blind {
       if (next.to.parent !== log.last)
         this.violated(
           'NoGap',
-          `server ${server} logs ${next.to} behind ${log.last}; it was broadcast behind ${next.to.parent}`,
+          `server ${server} logs ${next.to} after ${log.last}, but it was broadcast after ${next.to.parent}`,
         );
       log.become(next.to);
       if (zxidEquals(next.to.zxid, zxid)) return;
     }
     this.violated(
       'DurableIsKept',
-      `the store of server ${server} calls ${formatZxid(zxid)} durable, which was not under way`,
+      `the store of server ${server} reports ${formatZxid(zxid)} as durable, which was not in flight`,
     );
   }
 
@@ -171,7 +166,7 @@ export class Ledger extends Blind {
     const log = this.log(server);
     const to = this.#carriedOut(server, log, 'truncate', zxid);
     if (to === undefined) return;
-    if (!log.has(to)) this.violated('NoGap', `server ${server} cuts its log at ${to}, which is not in it`);
+    if (!log.has(to)) this.violated('NoGap', `server ${server} truncates its log at ${to}, which is not in it`);
     log.become(to);
   }
 
@@ -185,13 +180,13 @@ export class Ledger extends Blind {
     const log = this.log(server);
     const at = this.#known(server, zxid, 'writes a snapshot of');
     if (at !== undefined && !log.has(at))
-      this.violated('LogBeforeSnapshot', `server ${server} has a snapshot of ${at}, and a log to ${log.last}`);
+      this.violated('LogBeforeSnapshot', `server ${server} has a snapshot of ${at}, but its log is at ${log.last}`);
   }
 
   #carriedOut(server: number, log: ServerLog, kind: 'truncate' | 'install', zxid: Long): Proposal | undefined {
     const next = log.handed.shift();
     if (next?.kind === kind && zxidEquals(next.to.zxid, zxid)) return next.to;
-    this.violated('DurableIsKept', `the store of server ${server} has done ${kind} ${formatZxid(zxid)} out of order`);
+    this.violated('DurableIsKept', `the store of server ${server} completed ${kind} ${formatZxid(zxid)} out of order`);
     return undefined;
   }
 
@@ -202,7 +197,7 @@ export class Ledger extends Blind {
     const { zxid, bytes } = message.entry;
     const known = this.#known(from, zxid, 'sends');
     if (known !== undefined && !sameBytes(known.bytes, bytes))
-      this.violated('Integrity', `server ${from} sends other bytes for ${known} than were broadcast`);
+      this.violated('Integrity', `server ${from} sends bytes for ${known} that differ from the broadcast`);
   }
 
   /** An unknown entry: its leader gives it to its own store before any other server gets it. */
@@ -214,7 +209,7 @@ export class Ledger extends Blind {
         `server ${server} logs ${formatZxid(zxid)}, which no leader of that epoch has broadcast`,
       );
     else if (after.epoch > epoch)
-      this.violated('GlobalPrimaryOrder', `server ${server} broadcasts ${formatZxid(zxid)} behind ${after}`);
+      this.violated('GlobalPrimaryOrder', `server ${server} broadcasts ${formatZxid(zxid)} after ${after}`);
     else if (!followsInHistory(after.zxid, zxid))
       this.violated('LocalPrimaryOrder', `server ${server} broadcasts ${formatZxid(zxid)} right after ${after}`);
     return this.proposals.add(zxid, bytes, after);

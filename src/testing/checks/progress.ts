@@ -26,12 +26,12 @@ interface Reign {
   readonly epoch: number;
   durable: Long;
   committed: Long;
-  /** The last change of members that it has proposed. */
+  /** The last reconfiguration that it proposed. */
   change: { readonly zxid: Long; readonly servers: readonly Member[] } | null;
   /** The last ACK over each link. */
   readonly acks: Map<number, Long>;
   round: Round | null;
-  /** Whether a message has come since the round, so that the step with the round is over. */
+  /** Whether a message has arrived since the round, which means that the round's step is complete. */
   isOver: boolean;
 }
 
@@ -41,9 +41,8 @@ const OWN = 0;
 const votersOf = (members: readonly Member[]): readonly Member[] => members.filter(({ role }) => role !== 'observer');
 
 /**
- * AcknowledgedIsCommitted: what a quorum had acknowledged by one round of PINGs, the leader has
- * committed by the next. From the proposal of a change of members on, this takes a quorum of the old
- * and of the new participants.
+ * AcknowledgedIsCommitted: whatever a quorum has acknowledged by one round of PINGs, the leader has committed by the
+ * next. Once a reconfiguration is proposed, this takes quorums of both the old and the new participants.
  */
 export class Progress extends Blind {
   readonly #ledger: Ledger;
@@ -113,8 +112,8 @@ export class Progress extends Blind {
   #begin(leader: number, reign: Reign): void {
     const due = reign.round === null || !reign.isOver ? null : dueIn(reign.round);
     if (due !== null && epochOf(due) === reign.epoch && compareZxid(reign.committed, due) < 0) {
-      const has = `server ${leader} has committed all to ${formatZxid(reign.committed)}`;
-      this.#ledger.violated('AcknowledgedIsCommitted', `${has}, and a quorum had acknowledged ${formatZxid(due)}`);
+      const has = `server ${leader} has committed up to ${formatZxid(reign.committed)}`;
+      this.#ledger.violated('AcknowledgedIsCommitted', `${has}, but a quorum had acknowledged ${formatZxid(due)}`);
     }
     const { change, committed, durable } = reign;
     const isPending = change !== null && compareZxid(change.zxid, committed) > 0;

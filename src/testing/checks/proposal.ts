@@ -3,14 +3,14 @@ import { epochOf, formatZxid, ZXID_NONE } from '../../model/zxid.ts';
 import { LongMap } from '../../util/long-map.ts';
 
 /**
- * A transaction that a leader has broadcast, at its place in history. Zab gives a zxid once, by the
- * one leader of its epoch, after a history that no longer changes. So the entries before it are the
- * same everywhere, and the last entry of a log or a tree names it completely.
+ * A transaction that a leader broadcast, at its position in the history. Zab assigns a zxid once, by the only leader of
+ * its epoch, after a history that no longer changes. So its predecessors are the same everywhere, and the last entry of
+ * a log or a tree identifies it completely.
  */
 export class Proposal {
   constructor(
     readonly zxid: Long,
-    /** Empty if unknown: the history that a run began with. */
+    /** Empty if unknown, as for the history that a run started with. */
     readonly bytes: Uint8Array,
     /** The entry directly before it, or null for the origin. */
     readonly parent: Proposal | null,

@@ -7,15 +7,12 @@ interface Handed {
   readonly to: Proposal;
 }
 
-/**
- * The history on one server's disk, as its store reports it: what is durable, and what is under
- * way.
- */
+/** The history on one server's disk, as its storage reports it: what is durable, and what is in flight. */
 export class ServerLog {
   /** What is durable, by depth. The first is the origin. */
   readonly entries: Proposal[];
   readonly handed = new Fifo<Handed>();
-  /** A process has begun and has not read its store yet. */
+  /** Whether a process has started and has not read its storage yet. */
   recovering = false;
   /** No process has read this disk yet. */
   unread = true;
@@ -39,10 +36,7 @@ export class ServerLog {
     return this.entries[proposal.depth] === proposal;
   }
 
-  /**
-   * How many durable entries are missing in a history that ends at `last`. 0 while anything but
-   * entries is under way.
-   */
+  /** How many durable entries a history that ends at `last` lacks. 0 while anything other than appends is in flight. */
   missingAfter(last: Proposal): number {
     for (const { kind } of this.handed) if (kind !== 'append') return 0;
     let common: Proposal | null = last;
@@ -59,9 +53,8 @@ export class ServerLog {
   }
 
   /**
-   * Whether an honest store may come back like this after a crash. It carries out its calls in
-   * order, so a first part of them may be done. A truncation may be done in part, a snapshot exists
-   * or does not.
+   * Whether a correct storage can recover to this state after a crash. It executes calls in order, so any prefix of
+   * them can be complete. A truncation can be partial; a snapshot is atomic.
    */
   mayComeBackAs(last: Proposal): boolean {
     let at = this.last;

@@ -40,7 +40,7 @@ export class SessionModel {
   /** What each closeSession has removed, by depth. */
   readonly #removed = new Map<number, readonly EphemeralSpan[]>();
 
-  /** The ephemeral znodes after the last entry, one at each call, in a circle. */
+  /** The ephemeral znodes after the last entry, one per call, round-robin. */
   nextEphemeral(): EphemeralSpan | undefined {
     let next = this.#walk.next();
     if (next.done) {

@@ -35,20 +35,20 @@ export class SessionRules extends Blind {
     const at = this.#catchUp(server);
     if (at === undefined) return;
     if (type === Op.createSession && !tree.sessions.has(clientId))
-      this.#incomplete(server, at, `session ${formatZxid(clientId)} is not there`);
+      this.#incomplete(server, at, `session ${formatZxid(clientId)} is missing`);
     if (type === Op.closeSession) this.#closed(server, at, clientId, tree);
     // Checking all of them each time would take too long, and a missing one stays missing.
     const ephemeral = this.#model.nextEphemeral();
     if (ephemeral !== undefined && isThere(ephemeral, at.depth) && !isOwned(tree, ephemeral))
       this.#ledger.violated(
         'EphemeralsGone',
-        `server ${server} has lost ${ephemeral.path} by ${at}: nobody has deleted it, and its session is open`,
+        `server ${server} has lost ${ephemeral.path} by ${at}: it was not deleted, and its session is open`,
       );
   }
 
   #closed(server: number, at: Proposal, session: Long, tree: ZnodeTree): void {
     const name = formatZxid(session);
-    if (tree.sessions.has(session)) this.#incomplete(server, at, `session ${name} is there after its end`);
+    if (tree.sessions.has(session)) this.#incomplete(server, at, `session ${name} exists after it was closed`);
     const left =
       this.#model.removedAt(at.depth).find(({ path }) => tree.has(path))?.path ?? tree.getEphemerals(session)[0];
     if (left !== undefined)
@@ -72,18 +72,18 @@ export class SessionRules extends Blind {
     for (const { id, timeout } of sessions.filter((session) => isThere(session, at.depth))) {
       open++;
       if (tree.sessions.get(id)?.timeout !== timeout)
-        this.#incomplete(server, at, `session ${formatZxid(id)} of ${timeout} ms is not there`);
+        this.#incomplete(server, at, `session ${formatZxid(id)} of ${timeout} ms is missing`);
     }
     if (tree.sessions.size !== open)
-      this.#incomplete(server, at, `${tree.sessions.size} sessions are there instead of ${open}`);
+      this.#incomplete(server, at, `${tree.sessions.size} sessions exist instead of ${open}`);
     let alive = 0;
     for (const ephemeral of ephemerals.filter((one) => isThere(one, at.depth))) {
       alive++;
-      if (!isOwned(tree, ephemeral)) this.#incomplete(server, at, `${ephemeral.path} is not there`);
+      if (!isOwned(tree, ephemeral)) this.#incomplete(server, at, `${ephemeral.path} is missing`);
     }
     let owned = 0;
     for (const slots of tree.owners.sets()) owned += slots.size;
-    if (owned !== alive) this.#incomplete(server, at, `${owned} ephemerals are there instead of ${alive}`);
+    if (owned !== alive) this.#incomplete(server, at, `${owned} ephemerals exist instead of ${alive}`);
   }
 
   /** The position of the server's tree, if the model can say anything about it. */

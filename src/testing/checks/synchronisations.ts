@@ -6,29 +6,29 @@ import { Blind } from '../probes/probe.ts';
 import type { Ledger } from './ledger.ts';
 
 /**
- * How often a server may refuse an answer before it must ask for something else. Links that break
- * between question and answer use up a turn.
+ * How often a server can reject a TRUNC before it must request something else. A link that breaks between request and
+ * reply counts as one.
  */
 const TURNS = 3;
 
 /** What the leaders have sent to a server that tried to follow them, while its process lives. */
 interface Told {
-  /** A snapshot has come, and its NEWLEADER has not. */
+  /** A snapshot has arrived, but its NEWLEADER has not. */
   isEarly: boolean;
-  /** TRUNC has come, and the log has not been cut. */
+  /** TRUNC has arrived, but the log has not been truncated. */
   isUncut: boolean;
-  /** How often in a row TRUNC has come without a cut. */
+  /** The number of consecutive TRUNCs without a truncation. */
   refusals: number;
 }
 
 /**
  * What a learner does with the history that it receives:
  *
- * - KeptUntilNewLeader: a snapshot replaces a history at NEWLEADER, not earlier. Until then its
- *   leader may have no quorum, and the snapshot ends at the last commit that this leader knows. The
- *   learner's own entries beyond it may be all that a commit rests on (ZOOKEEPER-3642).
- * - NoVainSynchronisation: a learner that cannot cut its log where it should asks for a snapshot.
- *   Otherwise the same question would get the same answer for ever.
+ * - KeptUntilNewLeader: a snapshot replaces a history at NEWLEADER, not earlier. Until then its leader might have no
+ * quorum, and the snapshot ends at the last commit that this leader knows. A commit might depend on the learner's own
+ * later entries (ZOOKEEPER-3642).
+ * - NoVainSynchronisation: a learner that cannot truncate its log as instructed requests a snapshot. Otherwise the same
+ * exchange would repeat forever.
  */
 export class Synchronisations extends Blind {
   readonly #ledger: Ledger;
@@ -64,7 +64,7 @@ export class Synchronisations extends Blind {
     const has = formatZxid(message.zxid);
     this.#ledger.violated(
       'NoVainSynchronisation',
-      `server ${from} has not cut its log ${TURNS} times, and says again that it ends at ${has}`,
+      `server ${from} failed to truncate its log ${TURNS} times, and again reports that it ends at ${has}`,
     );
   }
 

@@ -40,10 +40,7 @@ export interface Surroundings {
   sleep(ms: number): Promise<void>;
 }
 
-/**
- * Draws from the plan what a client does with its session: one call, or several that belong
- * together. No promise rejects.
- */
+/** Draws a client's actions from the plan: one call, or several related ones. No promise rejects. */
 export class Actions {
   readonly #context: ActionContext;
   readonly #surroundings: Surroundings;
@@ -71,7 +68,7 @@ export class Actions {
     }
   }
 
-  /** Makes one random action. */
+  /** Performs one random action. */
   one(): Promise<Call | null> {
     switch (this.#draw()) {
       case 'register':

@@ -1,4 +1,4 @@
-import { Err, Perms } from '../../model/codes.ts';
+import { Err, Op, Perms } from '../../model/codes.ts';
 import { type ErrorCode, ZabError } from '../../model/errors.ts';
 import type { CreateTxn, Id, Stat, TxnBody } from '../../model/records.ts';
 import { zxidEquals, zxidHex } from '../../model/zxid.ts';
@@ -169,13 +169,13 @@ export class AnswerChecks {
     if (entry === undefined || entry.position > call.shownAfter) {
       return this.#complain(
         'AcknowledgedWrites',
-        `${describeCall(call)} is ${entry === undefined ? 'nowhere' : 'not yet'} in the committed history`,
+        `${describeCall(call)} is ${entry === undefined ? 'not' : 'not yet'} in the committed history`,
       );
     }
     const problem =
       call.shown === null || call.shown === entry.position
         ? this.#problem(handle, call, entry)
-        : 'the answer has another zxid';
+        : 'the reply has a different zxid';
     if (problem !== null) {
       const txn = JSON.stringify(entry.txn, longsAsHex);
       this.#complain('AcknowledgedWrites', `${describeCall(call)}: ${problem}; it is ${txn.slice(0, 400)}`);
@@ -191,22 +191,22 @@ export class AnswerChecks {
     const { body, header } = entry.txn;
     const told = zxidTold(call);
     if (told !== undefined && call.outcome === 'ok' && !zxidEquals(told, header.zxid))
-      return `the answer has zxid 0x${zxidHex(told)}`;
-    const bodies = body.type === 14 ? body.txns : [body];
-    const failed = bodies.find((part) => part.type === -1);
+      return `the reply has zxid 0x${zxidHex(told)}`;
+    const bodies = body.type === Op.multi ? body.txns : [body];
+    const failed = bodies.find((part) => part.type === Op.error);
     if (call.outcome === 'refused') {
-      if (failed === undefined || failed.type !== -1) return 'it was refused but took effect';
+      if (failed === undefined || failed.type !== Op.error) return 'it was refused but took effect';
       const code = ZabError.fromNumber(failed.err).code;
       if (code !== call.code) return `the transaction says ${code}`;
     } else {
       if (failed !== undefined) return 'it was acknowledged but has failed';
-      if (bodies.length !== call.parts.length) return 'the transaction is another';
+      if (bodies.length !== call.parts.length) return 'the transaction differs';
       for (let i = 0; i < bodies.length; i++)
-        if (!matches(call.parts[i], bodies[i])) return `part ${i} of the transaction is another`;
+        if (!matches(call.parts[i], bodies[i])) return `part ${i} of the transaction differs`;
     }
     if (call.kind === 'multi') return call.outcome === 'ok' ? this.#multiProblem(call, entry) : null;
     const right = this.#codeOf(call.parts[0], entry.position - 1, call.ids);
-    if (right !== call.code) return `the history before it demands ${right ?? 'success'}`;
+    if (right !== call.code) return `the history before it requires ${right ?? 'success'}`;
     return call.outcome === 'ok' ? this.#resultProblem(handle, call, entry) : null;
   }
 
@@ -219,13 +219,13 @@ export class AnswerChecks {
     if (results.length !== parts.length) return `it has ${results.length} results`;
     for (const [i, { type, path }] of parts.entries()) {
       const result = results[i];
-      if (result.type !== type) return `result ${i} is one of ${result.type}`;
+      if (result.type !== type) return `result ${i} has type ${result.type}`;
       if (!('stat' in result) || parts.filter((part) => isWithin(part.path, path)).length > 1) continue;
       const stat: Stat | null = result.stat;
       // Over the wire the result of a create in a multi has only the path.
       if (result.type === 'create' && stat === null) continue;
       const znode = this.#committed.reference.at(result.type === 'create' ? result.path : path, position);
-      if (znode === null || stat === null || !sameStat(znode, stat)) return `the Stat of part ${i} is another`;
+      if (znode === null || stat === null || !sameStat(znode, stat)) return `the Stat of part ${i} differs`;
     }
     return null;
   }
@@ -243,9 +243,7 @@ export class AnswerChecks {
     if (znode === null) return `there is no ${path} after it`;
     if (!sameStat(znode, answer.stat as Stat)) return `the Stat is ${JSON.stringify(znode.stat, longsAsHex)}`;
     const isOwn = zxidEquals(znode.stat.ephemeralOwner, handle.session.id);
-    return kind === 'create' && parts[0].mode.startsWith('ephemeral') !== isOwn
-      ? 'the ephemeral owner is another'
-      : null;
+    return kind === 'create' && parts[0].mode.startsWith('ephemeral') !== isOwn ? 'the ephemeral owner differs' : null;
   }
 
   /**
@@ -286,7 +284,7 @@ export class AnswerChecks {
           this.#complain('AcknowledgedWrites', `${describeCall(call)} happened twice`);
         done.add(tag);
         if (call === undefined || call.outcome === 'ok' || call.outcome === 'unknown') continue;
-        if (txn.body.type === 14 && txn.body.txns.some((part) => part.type === -1)) continue;
+        if (txn.body.type === Op.multi && txn.body.txns.some((part) => part.type === Op.error)) continue;
         this.#complain('AcknowledgedWrites', `${describeCall(call)}, but it happened at 0x${zxidHex(txn.header.zxid)}`);
       }
     }
@@ -334,16 +332,16 @@ export class AnswerChecks {
 }
 
 const succeeded = (body: TxnBody): boolean =>
-  body.type !== -1 && !(body.type === 14 && body.txns.some((part) => part.type === -1));
+  body.type !== Op.error && !(body.type === Op.multi && body.txns.some((part) => part.type === Op.error));
 
-const isRefused = (body: TxnBody, err: number): boolean => body.type === -1 && body.err === err;
+const isRefused = (body: TxnBody, err: number): boolean => body.type === Op.error && body.err === err;
 
 function* tagsIn(body: TxnBody): Generator<string> {
-  if (body.type === 14) for (const part of body.txns) yield* tagsIn(part);
+  if (body.type === Op.multi) for (const part of body.txns) yield* tagsIn(part);
   else if ('data' in body && body.data !== null) yield tagOf(body.data);
 }
 
-const CREATES: readonly number[] = [1, 15, 19, 21];
+const CREATES: readonly number[] = [Op.create, Op.create2, Op.createContainer, Op.createTtl];
 
 /** Whether a part of a transaction does what the call asked for. */
 function matches(part: Part, body: TxnBody): boolean {
@@ -352,14 +350,17 @@ function matches(part: Part, body: TxnBody): boolean {
       return CREATES.includes(body.type) && isCreateOf(part, body as CreateTxn);
     case 'setData':
       return (
-        body.type === 5 && body.path === part.path && body.data === part.data && follows(part.version, body.version)
+        body.type === Op.setData &&
+        body.path === part.path &&
+        body.data === part.data &&
+        follows(part.version, body.version)
       );
     case 'delete':
-      return body.type === 2 && body.path === part.path;
+      return body.type === Op.delete && body.path === part.path;
     case 'check':
-      return body.type === 13 && body.path === part.path;
+      return body.type === Op.check && body.path === part.path;
     case 'setAcl':
-      return body.type === 7 && body.path === part.path && follows(part.version, body.version);
+      return body.type === Op.setAcl && body.path === part.path && follows(part.version, body.version);
   }
 }
 

@@ -100,7 +100,13 @@ export interface Call {
 /** How many calls of each kind had each outcome. */
 export type CallCounts = Partial<Record<CallKind, Partial<Record<CallOutcome, number>>>>;
 
-/** All calls of the clients in a run, with their answers. */
+/**
+ * All calls of the clients in a run, with their replies.
+ *
+ * Not part of the public API.
+ *
+ * @internal
+ */
 export class CallHistory {
   readonly calls: Call[] = [];
   readonly #now: () => number;

@@ -27,10 +27,10 @@ export type Step =
   | { readonly kind: 'applied'; readonly entry: Entry }
   | { readonly kind: 'replaced'; readonly from: number; readonly to: number; readonly zxid: Long };
 
-/** One life of a node, as the code in its process sees it. */
+/** One incarnation of a node, as the code in its process sees it. */
 export interface NodeLife extends Place {
   readonly server: number;
-  /** Counts the lives of the server's node, from 1. */
+  /** Counts the incarnations of the server's node, from 1. */
   readonly number: number;
   serving: boolean;
   /** Simulated ms. */
@@ -105,7 +105,7 @@ export class CommittedHistory extends Blind implements ApplicationProbe {
     return this.entries.length;
   }
 
-  /** The latest life of the server's node; undefined before the first. */
+  /** The latest incarnation of the server's node; undefined before the first. */
   life(server: number): NodeLife | undefined {
     return this.#lives.get(server);
   }
@@ -140,8 +140,8 @@ export class CommittedHistory extends Blind implements ApplicationProbe {
   }
 
   /**
-   * When there last were two leaders: a new one, and one that did not know yet that it was replaced.
-   * What the old one says of a session is unknown to the new one.
+   * When there were last two leaders: a new one, and a deposed one that did not know it yet. The new leader is unaware
+   * of what the old one says about a session.
    */
   get hadTwoLeaders(): number {
     return this.#leaders.size > 1 ? this.#now() : this.#hadTwoLeaders;
@@ -394,7 +394,7 @@ export class CommittedHistory extends Blind implements ApplicationProbe {
       return;
     }
     const describe = (stat: object | undefined): string =>
-      stat === undefined ? 'not there' : JSON.stringify(stat, longsAsHex);
+      stat === undefined ? 'missing' : JSON.stringify(stat, longsAsHex);
     const zxid = zxidHex(tree.lastZxid);
     const what = `${path} at 0x${zxid} is ${describe(is?.stat)}; the committed transactions make it ${describe(right?.stat)}`;
     this.#complain('TreeMatchesHistory', `server ${server}: ${what}`);

@@ -74,8 +74,7 @@ export const CREDENTIAL = 'u:p';
 export const never = <T>(): Promise<T> => new Promise(() => {});
 
 /**
- * Makes a call and records it. Resolves when the call has ended in any way, or never if the process
- * is dead by then.
+ * Makes a call and records it. Resolves when the call has ended in any way, or never if the process has died by then.
  */
 export function record<T>(
   ledger: Ledger,
@@ -222,8 +221,8 @@ export class Handle {
   }
 
   /**
-   * Since when the leader has been told without interruption that the session is alive; Infinity
-   * while it is not told. Simulated ms.
+   * Since when the leader has continuously received heartbeats for the session; Infinity while it does not. In
+   * simulated ms.
    */
   get keptAliveSince(): number {
     if (this.node !== null)
@@ -338,7 +337,7 @@ export class Handle {
     return this.#call('close', '', [], () => this.session.close());
   }
 
-  /** Gives the session up without closing it, unless another client already has it. */
+  /** Abandons the session without closing it, unless another client already has it. */
   detach(): Promise<Call> {
     return this.#call('detach', '', [], () => this.session.detach());
   }

@@ -2,11 +2,11 @@
 export interface Operation<S> {
   /** For reports. */
   readonly name: string;
-  /** Position of the call in the order of all calls and answers of the history. */
+  /** The position of the invocation in the order of all invocations and responses. */
   readonly called: number;
   /**
-   * Position of the answer; Infinity if the outcome is unknown. Such an operation may take effect
-   * at any time after its call, or never.
+   * The position of the response; Infinity if the outcome is unknown. Such an operation can take effect at any time
+   * after its invocation, or never.
    */
   readonly returned: number;
   /**
@@ -16,16 +16,16 @@ export interface Operation<S> {
   step(state: S): S | undefined;
 }
 
-/** A sequential model of the object on which the operations work. */
+/** A sequential specification of the object that the operations act on. */
 export interface SequentialModel<S> {
   readonly initial: S;
-  /** A text that is equal exactly for equal states. */
+  /** A string that is equal if and only if the states are equal. */
   key(state: S): string;
 }
 
 /**
- * `undecided`: the search has reached its bound. `violated` names the operation that the longest
- * valid order could not include.
+ * The result of {@link checkLinearizable}. `undecided` means that the search reached its bound. `violated` names the
+ * operation that the longest valid order could not include.
  */
 export type Verdict =
   | { readonly kind: 'linearizable' }
@@ -33,12 +33,12 @@ export type Verdict =
   | { readonly kind: 'violated'; readonly at: string; readonly state: string };
 
 /**
- * Searches for an order of the operations that explains all results. In it an operation that was
- * answered before another one was called comes first. This is the search of Wing and Gong, with
- * Lowe's memory of earlier attempts. Operations with unknown outcome are tried last. An attempt is
- * dropped if an earlier one failed that differs only in having used fewer of them.
+ * Searches for a linearization: an order of the operations that explains all results, and in which an operation that
+ * returned before another was invoked comes first. This is Wing and Gong's search with Lowe's memoization. Operations
+ * with an unknown outcome are tried last, and an attempt is pruned if an earlier one failed that differs only in having
+ * used fewer of them.
  *
- * @param maxSteps bound on how often an operation is tried
+ * @param maxSteps the maximum number of operations to try
  */
 export function checkLinearizable<S>(
   model: SequentialModel<S>,

@@ -4,8 +4,8 @@ import type { Handle } from './handle.ts';
 import type { Complain } from './reference.ts';
 
 /**
- * Checks that a one-shot watch gets `overflow` exactly once if its session ends before a change,
- * and otherwise never. Another check judges the events about changes.
+ * Checks that a one-shot watch gets `overflow` exactly once if its session ends before a change, and otherwise never.
+ * Another checker verifies change events.
  */
 export class LostWatch {
   readonly #complain: Complain;

@@ -1,16 +1,16 @@
 import type { Clock } from '../../seams/clock.ts';
 
-/** One life of a process with sessions. Everything that it holds ends with it. */
+/** One incarnation of a process with sessions. Everything that it holds ends with it. */
 export interface Place {
   /** For reports. */
   readonly name: string;
   over: boolean;
 }
 
-/** One life of a process with sessions over the wire. */
+/** One incarnation of a process with sessions over the wire. */
 export class ClientLife implements Place {
   readonly name: string;
-  /** Counts the lives of the process, from 1. */
+  /** Counts the incarnations of the process, from 1. */
   readonly number: number;
   over = false;
   readonly #clock: Clock;

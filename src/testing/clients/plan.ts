@@ -15,7 +15,7 @@ export interface Mix {
   readonly nodeSync: number;
 }
 
-/** What the clients of a run do. Times are in simulated ms, probabilities from 0 to 1. */
+/** The behaviour of a run's clients. Times are in simulated ms, and probabilities range from 0 to 1. */
 export interface WorkloadPlan {
   /** Number of clients in each process, including those without a server. */
   readonly clientsPerServer: number;
@@ -28,7 +28,7 @@ export interface WorkloadPlan {
   readonly size: number;
   readonly largeSize: number;
   readonly large: number;
-  /** The most calls that a client makes at once, and how often it does so. */
+  /** The maximum number of pipelined calls, and the probability of pipelining. */
   readonly pipeline: number;
   readonly pipelined: number;
   /**
@@ -36,7 +36,7 @@ export interface WorkloadPlan {
    */
   readonly oneShot: number;
   readonly aborted: number;
-  /** Fewest and most calls in one session. */
+  /** The minimum and maximum number of calls per session. */
   readonly sessionCalls: readonly [number, number];
   /** How often a client resumes a session that another client has left, instead of opening one. */
   readonly resumed: number;

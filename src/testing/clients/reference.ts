@@ -1,6 +1,6 @@
 import type Long from 'long';
 import type { WatchEvent } from '../../api/watches.ts';
-import { Perms } from '../../model/codes.ts';
+import { Op, Perms } from '../../model/codes.ts';
 import type { Acl, CreateTxn, Id, Stat, Txn, TxnBody } from '../../model/records.ts';
 import { ZXID_NONE, zxidEquals, zxidHex } from '../../model/zxid.ts';
 import type { Octets } from '../../util/bytes.ts';
@@ -87,7 +87,7 @@ export const allows = ({ acl }: Znode, perm: number, ids: readonly Id[]): boolea
       (entry.scheme === 'world' || ids.some(({ scheme, id }) => scheme === entry.scheme && id === entry.id)),
   );
 
-/** Reports a broken rule. */
+/** Reports a violation. */
 export type Complain = (rule: string, what: string) => void;
 
 /**
@@ -127,7 +127,7 @@ export class ReferenceTree {
     }
   }
 
-  // ---- looking ----
+  // ---- queries ----
 
   /** The znode at a position; null if it did not exist. */
   at(path: string, position: number): Znode | null {
@@ -205,25 +205,26 @@ export class ReferenceTree {
     this.#events = [];
     this.#touched = new Set();
     const { body } = txn;
-    if (body.type !== 14) this.#applyPart(txn, body);
-    else if (body.txns.every((part) => part.type !== -1)) for (const part of body.txns) this.#applyPart(txn, part);
+    if (body.type !== Op.multi) this.#applyPart(txn, body);
+    else if (body.txns.every((part) => part.type !== Op.error))
+      for (const part of body.txns) this.#applyPart(txn, part);
     return { events: this.#events, touched: this.#touched };
   }
 
   #applyPart(txn: Txn, body: TxnBody): void {
     this.#checkSession(txn, body);
     switch (body.type) {
-      case 1:
-      case 15:
-      case 19:
-      case 21:
+      case Op.create:
+      case Op.create2:
+      case Op.createContainer:
+      case Op.createTtl:
         return this.#create(txn, body);
-      case 2:
+      case Op.delete:
         return this.#delete(body.path, txn);
-      case 20:
+      case Op.deleteContainer:
         this.#checkCleanup(body.path, txn);
         return this.#delete(body.path, txn);
-      case 5:
+      case Op.setData:
         return this.#change(body.path, txn, 'dataChanged', ({ stat, ...znode }) => {
           this.#mustBe(txn, body.path, 'version', stat.version + 1, body.version);
           return {
@@ -232,19 +233,19 @@ export class ReferenceTree {
             stat: { ...stat, version: body.version, mzxid: txn.header.zxid, mtime: txn.header.time },
           };
         });
-      case 7:
+      case Op.setAcl:
         return this.#change(body.path, txn, null, ({ stat, ...znode }) => {
           this.#mustBe(txn, body.path, 'aversion', stat.aversion + 1, body.version);
           return { ...znode, acl: body.acl, stat: { ...stat, aversion: body.version } };
         });
-      case 16:
+      case Op.reconfig:
         return this.#change(body.path, txn, 'dataChanged', ({ stat, ...znode }) => ({
           ...znode,
           stat: { ...stat, mzxid: txn.header.zxid, mtime: txn.header.time },
         }));
-      case -10:
+      case Op.createSession:
         return this.#openSession(txn, body.timeout);
-      case -11:
+      case Op.closeSession:
         return this.#closeSession(txn, body.paths);
     }
   }
@@ -263,7 +264,7 @@ export class ReferenceTree {
    * and because it has expired.
    */
   #checkSession({ header }: Txn, { type }: TxnBody): void {
-    if (header.clientId.isZero() || type === -1 || type === -10 || type === -11) return;
+    if (header.clientId.isZero() || type === Op.error || type === Op.createSession || type === Op.closeSession) return;
     const session = this.sessions.get(zxidHex(header.clientId));
     if (session !== undefined && session.closed === null) return;
     const state = session === undefined ? 'was never opened' : 'is closed';
@@ -287,7 +288,7 @@ export class ReferenceTree {
 
   #change(path: string, txn: Txn, event: WatchEvent['type'] | null, change: (znode: Znode) => Znode): void {
     const znode = this.#now(path);
-    if (znode === null) return this.#fault(txn, `changes ${path}, which is not there`);
+    if (znode === null) return this.#fault(txn, `changes ${path}, which does not exist`);
     this.#put(path, change(znode));
     if (event !== null) this.#events.push({ type: event, path });
   }
@@ -296,14 +297,20 @@ export class ReferenceTree {
     const { path, data, acl, ttl } = body;
     const { zxid, time, clientId } = txn.header;
     const parentPath = parentOf(path);
-    if (this.#now(path) !== null) return this.#fault(txn, `creates ${path}, which is there`);
+    if (this.#now(path) !== null) return this.#fault(txn, `creates ${path}, which already exists`);
     if (this.#now(parentPath)?.kind === 'ephemeral') this.#fault(txn, `creates ${path} below an ephemeral znode`);
     this.#change(parentPath, txn, null, ({ stat, ...parent }) => ({
       ...parent,
       stat: { ...stat, numChildren: stat.numChildren + 1, cversion: stat.cversion + 1, pzxid: zxid },
     }));
     const kind =
-      body.type === 19 ? 'container' : body.type === 21 ? 'ttl' : body.ephemeral ? 'ephemeral' : 'persistent';
+      body.type === Op.createContainer
+        ? 'container'
+        : body.type === Op.createTtl
+          ? 'ttl'
+          : body.ephemeral
+            ? 'ephemeral'
+            : 'persistent';
     const ephemeralOwner = kind === 'ephemeral' ? clientId : ZXID_NONE;
     const counters = { version: 0, cversion: 0, aversion: 0, numChildren: 0 };
     const stat = { czxid: zxid, mzxid: zxid, pzxid: zxid, ctime: time, mtime: time, ephemeralOwner, ...counters };
@@ -315,7 +322,7 @@ export class ReferenceTree {
 
   #delete(path: string, txn: Txn): void {
     const znode = this.#now(path);
-    if (znode === null) return this.#fault(txn, `deletes ${path}, which is not there`);
+    if (znode === null) return this.#fault(txn, `deletes ${path}, which does not exist`);
     if (znode.stat.numChildren > 0) this.#fault(txn, `deletes ${path}, which has children`);
     this.#put(path, null);
     if (znode.kind === 'ephemeral') this.#ephemerals.get(zxidHex(znode.stat.ephemeralOwner))?.delete(path);
@@ -336,7 +343,7 @@ export class ReferenceTree {
     if (znode === null) return;
     const { stat, kind, ttl } = znode;
     const over = kind === 'ttl' ? txn.header.time - stat.mtime > ttl : kind === 'container' && stat.cversion > 0;
-    if (!over) this.#fault(txn, `the cleaner deletes ${path}, whose time has not come`);
+    if (!over) this.#fault(txn, `the cleaner deletes ${path}, which has not expired`);
   }
 
   #openSession({ header }: Txn, timeout: number): void {
@@ -357,10 +364,10 @@ export class ReferenceTree {
     const fits = [...owned].reduce((bytes, path) => bytes + 3 * path.length + 4, 0) <= THRESHOLDS.closeSessionBytes;
     for (const path of paths ?? []) {
       if (owned.has(path)) this.#delete(path, txn);
-      else this.#fault(txn, `the end of session 0x${key} deletes ${path}, which is not its own`);
+      else this.#fault(txn, `the end of session 0x${key} deletes ${path}, which it does not own`);
     }
     for (const path of [...owned].sort()) {
-      if (fits) this.#fault(txn, `the end of session 0x${key} forgets ${path}`);
+      if (fits) this.#fault(txn, `the end of session 0x${key} omits ${path}`);
       this.#delete(path, txn);
     }
   }

@@ -46,7 +46,7 @@ export class ResentWrites {
     if (surplus === undefined) return;
     this.#complain(
       'AcknowledgedWrites',
-      `${this.#handle.name} has a transaction too many: 0x${zxidHex(surplus.txn.header.zxid)}`,
+      `${this.#handle.name} has an extra transaction: 0x${zxidHex(surplus.txn.header.zxid)}`,
     );
   }
 

@@ -8,8 +8,7 @@ import { ClientLife } from './place.ts';
 import type { Complain } from './reference.ts';
 
 /**
- * Time limits that apply once the ensemble is calm: a stable leader, no faults, and clocks at true
- * speed. Simulated ms.
+ * Time limits that apply once the ensemble is stable: one leader, no faults, and clocks at true speed. In simulated ms.
  */
 export interface Bounds {
   /** A call in a living process is answered within this time. */
@@ -136,9 +135,8 @@ export class SessionChecks {
   }
 
   /**
-   * A client gives its session up when no server can have kept it, by the clock of its process:
-   * neither earlier nor later. In a calm ensemble it loses no connection, unless another client has
-   * asked for the session.
+   * A client expires its session locally exactly when no server can have kept it, by the clock of its process. In a
+   * stable ensemble it loses no connection, unless another client has requested the session.
    */
   changedOverWire(handle: Handle, before: SessionState, calls: readonly Call[]): void {
     const { life, state, key, name } = handle;
@@ -146,8 +144,8 @@ export class SessionChecks {
     const calmFor = this.#now() - this.#calmSince;
     const isAlone =
       this.#handles.get(key)?.length === 1 && !calls.some(({ kind, session }) => kind === 'resume' && session === key);
-    // A server that the client had given up may still have got the session. The client learns that
-    // by its next write and connects again.
+    // A server that the client abandoned might still have received the session. The client finds out with its next
+    // write and reconnects.
     const askedAt = this.#committed.askedFor(key, handle.wire?.server ?? 0);
     const isTaken = askedAt > handle.soughtAt && askedAt < this.#calmSince + this.#bounds.answer;
     if (state === 'suspended' && calmFor > this.#bounds.answer && isAlone && !isTaken) {
@@ -167,20 +165,17 @@ export class SessionChecks {
     if (state === 'expired' && session.closed === null && away < timeout / 3 - 1)
       this.#complain(
         'SessionExpiry',
-        `${name} was given up after ${away} ms without a connection (timeout ${timeout}), but is still open`,
+        `${name} was expired locally after ${away} ms without a connection (timeout ${timeout}), but is still open`,
       );
     // If the session has an identity, there may have been short connections in between.
     if (handle.ids.length === 0 && away - stalled > (timeout * 4) / 3 + this.#bounds.alive)
       this.#complain(
         'SessionExpiry',
-        `${name} had no connection for ${away} ms (timeout ${timeout}) and was not given up`,
+        `${name} had no connection for ${away} ms (timeout ${timeout}) and was not expired locally`,
       );
   }
 
-  /**
-   * A client that tried to resume the session was told that it has expired, so it must have been
-   * closed by then.
-   */
+  /** A client that tried to resume the session got SESSION_EXPIRED, so the session must have been closed by then. */
   saidExpired(call: Call): void {
     const session = this.#committed.reference.sessions.get(call.session);
     if (session !== undefined && (session.closed ?? Number.POSITIVE_INFINITY) > call.shownAfter) {
@@ -260,7 +255,7 @@ export class SessionChecks {
       if (openFor > this.#bounds.answer)
         this.#complain(
           'NoHang',
-          `${describeCall(call)} has waited for an answer for ${Math.round(openFor)} ms without faults`,
+          `${describeCall(call)} has waited for a reply for ${Math.round(openFor)} ms without faults`,
         );
     }
   }

@@ -23,7 +23,7 @@ interface Due {
 export interface WatchHolder {
   readonly life: NodeLife;
   readonly name: string;
-  /** Whether events arrive at once, in the turn of the change. Otherwise they are held back. */
+  /** Whether events are delivered in the same turn as the change. Otherwise they are held back. */
   isOpen(): boolean;
   /** Whether no event may arrive, because the session waits for the leader to confirm it. */
   isHeldBack(): boolean;
@@ -259,7 +259,7 @@ export class OneShotCheck {
   settled({ outcome }: Call): void {
     this.#set = true;
     if (outcome !== 'ok') {
-      if (this.#told !== null) this.#complain('Watches', `${this.#name}, whose read failed, was set all the same`);
+      if (this.#told !== null) this.#complain('Watches', `${this.#name}, whose read failed, was set anyway`);
       return this.end();
     }
     if (this.#told !== null) this.#verify(this.#told);

@@ -102,18 +102,18 @@ const matcher = (path: string, recursive: boolean) => (event: TreeEvent) =>
   recursive ? event.type !== 'childrenChanged' && isWithin(event.path, path) : event.path === path;
 
 /**
- * The possible places of a watch in its script. There are several as long as equal events follow
- * each other. At first it is unknown since when the server has the watch, and the client also
- * delivers the events of its other watches on the same znodes. So events may be missing.
+ * The possible positions of a watch in its script. There are several while equal events follow each other. Initially it
+ * is unknown since when the server has had the watch, and the client also delivers the events of its other watches on
+ * the same znodes, so events can be missing.
  */
 class Places {
   readonly #script: Script;
-  /** Null means any place from `#low` on. */
+  /** Null means any position from `#low` on. */
   #at: ReadonlySet<number> | null = new Set([0]);
   #low = 0;
-  /** Events before this place may be missing. */
+  /** Events before this position can be missing. */
   #gapsUntil = Number.POSITIVE_INFINITY;
-  /** Places at which the watch may have started again. */
+  /** Positions at which the watch might have restarted. */
   readonly #again = new Set<number>();
 
   constructor(script: Script) {
@@ -166,8 +166,7 @@ class Places {
   }
 
   /**
-   * Removes the places that would leave an event up to `position` undelivered. If no place is left,
-   * returns that event.
+   * Removes the candidates that would leave an event up to `position` undelivered. If none remains, returns that event.
    */
   reach(position: number): Due | null {
     if (this.#at === null) return null;
@@ -189,7 +188,7 @@ class Places {
   expected(): string {
     const { events } = this.#script;
     const next = [...(this.#at ?? [])].map((i) => (i < events.length ? describe(events[i]) : 'nothing'));
-    return this.#at === null ? 'nothing like it' : next.join(' or ');
+    return this.#at === null ? 'no such event' : next.join(' or ');
   }
 }
 
@@ -265,7 +264,7 @@ export class WirePersistentCheck implements WireWatch {
   }
 
   #overflow({ zxid }: WatchEvent): void {
-    if (this.#phase !== 'restoring') return this.#wrong('got overflow, but it can have missed nothing');
+    if (this.#phase !== 'restoring') return this.#wrong('got overflow, but it cannot have missed anything');
     this.#restore(this.#committed.positionOf(zxid));
   }
 
@@ -472,8 +471,7 @@ export class WireOneShotCheck implements WireWatch {
 
   lost(since: number): void {
     if (this.over || this.#phase === 'asked') return;
-    // An event that came with a lost answer cannot be judged, because it is unknown to which state
-    // it belongs.
+    // An event that arrived with a lost reply cannot be checked, because the state that it belongs to is unknown.
     if (this.#told !== null) return this.end();
     if (this.#phase === 'on') this.#since = Math.max(this.#base, since);
     this.#phase = 'off';

@@ -18,18 +18,19 @@ import { checkTransparency } from './transparency.ts';
 import { PersistentCheck, WatchChecks } from './watch-checks.ts';
 import { WireLog } from './wire-log.ts';
 
+/** Options of {@link Workload}. */
 export interface WorkloadOptions {
-  /** Random numbers for everything that the programs do not draw from their own. */
+  /** The PRNG for everything that the programs do not draw from their own. */
   readonly chance: Chance;
   /** Simulated ms. */
   readonly now: () => number;
-  /** Called at once for every broken rule. Later ones may be consequences of the first. */
+  /** Called immediately for every violation. Later ones can be consequences of the first. */
   readonly report: (violation: Violation) => void;
   /** The tick of the ensemble, ms. */
   readonly tickTime: number;
   /** @default drawn from `chance` */
   readonly plan?: WorkloadPlan;
-  /** @default 20 ticks for an answer, 10 for an expiry, 5 for a sign of life */
+  /** @default 20 ticks for a reply, 10 for an expiry, 5 for a heartbeat */
   readonly bounds?: Bounds;
   /** Bound on the search for an order of the operations, for each znode. @default 200000 */
   readonly maxSteps?: number;
@@ -50,7 +51,7 @@ export interface WorkloadStatistics {
   readonly expired: number;
   /** Number of checked events that persistent watches with a listener got. */
   readonly watchEvents: number;
-  /** Acknowledged writes that could not be identified, so they were not checked one by one. */
+  /** Acknowledged writes that could not be identified, and so were not checked individually. */
   readonly untold: number;
 }
 
@@ -98,7 +99,7 @@ export class Workload {
   readonly #context: ActionContext;
   readonly #handles = new Set<Handle>();
   readonly #left: LeftSession[] = [];
-  /** The latest lives of clients, by id. */
+  /** The latest incarnations of clients, by id. */
   readonly #clientLives = new Map<number, ClientLife>();
   #tags = 0;
   #quiet = false;
@@ -174,7 +175,7 @@ export class Workload {
     await this.#clients(stage, `c${server}.${life.number}`, chance);
   }
 
-  /** The same for the process of a client, which has its sessions over the wire. */
+  /** Like {@link Workload.boot}, for a client process, whose sessions are over the wire. */
   async bootClient(program: ClientProgram): Promise<void> {
     const { client, name, clock, chance } = program;
     const number = (this.#clientLives.get(client)?.number ?? 0) + 1;
@@ -211,26 +212,24 @@ export class Workload {
   }
 
   /**
-   * Tells the workload that the server's process has died or its node has stopped. Not needed if
-   * the probe reports that.
+   * Notifies the workload that the server's process has died or its node has stopped. Not needed if the probe reports
+   * that.
    */
   ended(server: number): void {
     this.#committed.died(server);
   }
 
-  /**
-   * From this simulated time on there is a stable leader and no fault, so the time limits apply.
-   */
+  /** Declares that from this simulated time on there is a stable leader and no fault, so the time limits apply. */
   calm(since = this.#options.now()): void {
     this.#sessions.calm(since);
   }
 
-  /** Lets the clients finish. Calls that are under way are answered, and no new ones are made. */
+  /** Stops the clients gracefully: calls in flight complete, and no new ones start. */
   quiet(): void {
     this.#quiet = true;
   }
 
-  /** Makes the checks that are possible only at the end, and returns the statistics. */
+  /** Runs the checks that are possible only at the end, and returns the statistics. */
   finish(): WorkloadStatistics {
     const { calls } = this.history;
     const { report, maxSteps = 200_000 } = this.#options;

@@ -1,21 +1,22 @@
 import type { Clock } from '../../seams/clock.ts';
 import { type ConformanceCase, check, same } from './conformance.ts';
 
-/** A clock to be tested. */
+/** A clock under test. */
 export interface ClockHarness {
   readonly clock: Clock;
   /**
-   * Drives the clock until `work` is settled and returns its result. For a clock that moves only
-   * when told to.
+   * Advances the clock until `work` settles, and returns its result. Needed for a manually driven clock.
+   *
    * @default waits for `work`
    */
   drive?<T>(work: Promise<T>): Promise<T>;
 }
 
 /**
- * Tests that every {@link Clock} has to pass, for any test runner: `make` is called once per test.
- * Real clocks need about half a second for all of them. Example with vitest: `for (const { name,
- * run } of clockConformance(() => ({ clock }))) it(name, run);`
+ * The conformance suite for a {@link Clock}, for any test runner. `make` is called once per test. With a real clock the
+ * suite takes about half a second.
+ *
+ * With Vitest: `for (const { name, run } of clockConformance(() => ({ clock }))) it(name, run);`
  */
 export function clockConformance(make: () => ClockHarness): readonly ConformanceCase[] {
   return Object.entries(CASES).map(([name, test]) => ({
@@ -109,7 +110,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     check(last - start >= 10, `ten timers of 1 ms took ${last - start} ms`);
   },
 
-  async 'the wall clock shows whole milliseconds'(bench) {
+  async 'the wall clock returns integer milliseconds'(bench) {
     for (const ms of [0, 0.3, 1.7]) {
       await bench.sleep(ms);
       const wall = bench.clock.wall();
@@ -117,23 +118,23 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     }
   },
 
-  async 'a timer runs once, when its time has come'(bench) {
+  async 'a timer runs once, when it is due'(bench) {
     const failures = new Failures();
     const runs: number[] = [];
     for (const ms of [0, 1, 2, 5, 10, 20]) bench.timer(ms, () => runs.push(ms), failures.add);
-    same(runs, [], 'timers that ran at once');
+    same(runs, [], 'timers that ran synchronously');
     await bench.sleep(60);
     failures.check();
     runs.sort((a, b) => a - b);
     same(runs, [0, 1, 2, 5, 10, 20], 'timers that ran');
   },
 
-  async 'a timer may have a fraction of a millisecond, none, or less'(bench) {
+  async 'a timer accepts a fractional, zero or negative delay'(bench) {
     const failures = new Failures();
     let runs = 0;
     for (const ms of [0.1, 0.5, 0.999, 1.001, 3.3333, 7.77]) {
       await bench.sleep(ms);
-      // Also from a time that is not a whole number.
+      // Also from a fractional time.
       bench.timer(ms / 3, () => runs++, failures.add);
     }
     for (const ms of [0, -0, -1, -1e9]) bench.timer(Math.min(0, ms), () => runs++, failures.add);
@@ -142,7 +143,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     same(runs, 10, 'timers that ran');
   },
 
-  async 'the longest timer does not run at once'(bench) {
+  async 'the longest timer does not run immediately'(bench) {
     const failures = new Failures();
     const handles = [2 ** 31 - 1, 2 ** 31 - 2, 2 ** 30].map((ms) => bench.timer(ms, () => {}, failures.add));
     await bench.sleep(20);
@@ -150,7 +151,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     failures.check();
   },
 
-  async 'timers of one turn and one length run in the order set'(bench) {
+  async 'timers set in one turn with the same delay run in order'(bench) {
     const failures = new Failures();
     const runs: number[] = [];
     for (let i = 0; i < 20; i++) {
@@ -183,7 +184,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     same(runs, ['outer', 'inner'], 'timers that ran');
   },
 
-  async 'a cleared timer does not run, and no other is touched'(bench) {
+  async 'a cleared timer does not run, and no other is affected'(bench) {
     const failures = new Failures();
     const runs: number[] = [];
     const handles = Array.from({ length: 9 }, (_, i) => bench.timer(i % 3, () => runs.push(i), failures.add));
@@ -194,7 +195,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     same(runs, [1, 3, 5, 7], 'timers that ran');
   },
 
-  async 'a timer is cleared even by another one that ran in the same moment'(bench) {
+  async 'a timer can be cleared by another that is due at the same time'(bench) {
     const failures = new Failures();
     const runs: string[] = [];
     const handles: unknown[] = [];
@@ -207,7 +208,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     same(runs, ['kept'], 'timers that ran');
   },
 
-  async 'clearing twice, or a timer that has run or runs, does nothing'(bench) {
+  async 'clearing a cleared, finished or running timer has no effect'(bench) {
     const failures = new Failures();
     let runs = 0;
     const cleared = bench.timer(1, () => runs++, failures.add);
@@ -229,7 +230,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     same(runs, 6, 'timers that ran');
   },
 
-  async 'deferred functions run once, in order, behind the microtasks'(bench) {
+  async 'deferred functions run once, in order, after the microtasks'(bench) {
     const failures = new Failures();
     const runs: string[] = [];
     const settled = Promise.resolve();
@@ -237,14 +238,14 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     void settled.then(() => runs.push('microtask')).then(() => runs.push('its microtask'));
     for (let i = 0; i < 20; i++) bench.defer(() => runs.push(`${i}`), failures.add);
     void settled.then(() => bench.defer(() => runs.push('deferred by a microtask'), failures.add));
-    same(runs, [], 'functions that ran at once');
+    same(runs, [], 'functions that ran synchronously');
     await bench.sleep(5);
     failures.check();
     const numbers = Array.from({ length: 20 }, (_, i) => `${i}`);
     same(runs, ['microtask', 'its microtask', 'a', ...numbers, 'deferred by a microtask'], 'order');
   },
 
-  async 'what a deferred function defers comes behind all of its turn'(bench) {
+  async 'a function deferred by a deferred function runs in the next turn'(bench) {
     const failures = new Failures();
     const runs: string[] = [];
     const chain = (name: string, left: number) => (): void => {
@@ -258,10 +259,10 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     failures.check();
     const deferred = runs.filter((run) => run !== 'microtask');
     same(deferred, ['a2', 'b2', 'a1', 'b1', 'a0', 'b0'], 'order');
-    check(runs.indexOf('microtask') < runs.indexOf('a1'), 'a microtask came behind the next turn');
+    check(runs.indexOf('microtask') < runs.indexOf('a1'), 'a microtask ran after the next turn');
   },
 
-  async 'a deferred function comes soon, timers or not'(bench) {
+  async 'a deferred function runs soon, regardless of timers'(bench) {
     const failures = new Failures();
     const runs: string[] = [];
     await bench.sleep(1);
@@ -281,7 +282,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     same(runs.slice(0, 2), ['deferred', 'deferred in a timer'], 'what ran first');
   },
 
-  async 'timers set by deferred functions, and many of them, all run'(bench) {
+  async 'many timers set by deferred functions all run'(bench) {
     const failures = new Failures();
     let runs = 0;
     for (let i = 0; i < 300; i++) {

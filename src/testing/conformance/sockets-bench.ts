@@ -2,7 +2,7 @@ import type { Sockets } from '../../seams/sockets.ts';
 import { check, same } from './conformance.ts';
 import { End, Port, Watch } from './sockets-kit.ts';
 
-/** Sockets to be tested, without any connection. */
+/** The sockets under test, with no open connection. */
 export interface SocketsHarness {
   /** Where connections are opened. */
   readonly near: Sockets;
@@ -10,26 +10,26 @@ export interface SocketsHarness {
   readonly far: Sockets;
   /** An address that `far` can listen on and `near` can connect to. */
   readonly address: string;
-  /** A name of `address`, for `near`. */
+  /** A host name that `near` resolves to `address`. */
   readonly name: string;
-  /** A name that `near` does not know. */
+  /** A host name that `near` cannot resolve. */
   readonly unknownName: string;
   /** An address that does not belong to `far`. */
   readonly foreignAddress: string;
-  /** A port of `address` on which nothing listens, another one each time. */
+  /** An unused port of `address`, different on each call. */
   freePort(): Promise<number>;
-  /** Waits so many ms; where time is simulated, lets them pass. */
+  /** Waits for `ms`, or advances simulated time by that much. */
   sleep(ms: number): Promise<void>;
-  /** Clears away what the harness has made. */
+  /** Releases the harness's resources. */
   dispose(): Promise<void>;
 }
 
-/** How often a condition is checked, 1 ms apart, before a test gives up. */
+/** How often a condition is polled, 1 ms apart, before a test times out. */
 const PATIENCE = 5000;
 /** Time to wait for events that must not happen, ms. */
 const WHILE = 60;
 
-/** The surroundings of one test of sockets. */
+/** The fixture of one sockets test. */
 export class Bench {
   readonly #harness: SocketsHarness;
   readonly #watch = new Watch();
@@ -45,7 +45,7 @@ export class Bench {
     for (let tries = 0; ; tries++) {
       this.#watch.look();
       if (condition()) return;
-      check(tries < PATIENCE, `it never came: ${what}`);
+      check(tries < PATIENCE, `timed out waiting for: ${what}`);
       await this.#harness.sleep(1);
     }
   }
@@ -60,13 +60,13 @@ export class Bench {
     const listening = new Port(this.#watch, port ?? (await this.#harness.freePort()));
     this.#ports.push(listening);
     const opened = listening.open(this.#harness.far, host, accepting);
-    await this.#settled(opened, 'done of listen');
+    await this.#settled(opened, 'the callback of listen');
     await opened;
     return listening;
   }
 
   async close(port: Port): Promise<void> {
-    await this.#settled(port.close(), 'done of close');
+    await this.#settled(port.close(), 'the callback of close');
   }
 
   dial(port: number, host = this.#harness.address): End {
@@ -89,14 +89,14 @@ export class Bench {
       let done = 0;
       this.#watch.call('lookup', () =>
         this.#harness.near.lookup(host, (error, address) => {
-          this.#watch.told('done of lookup');
-          if (++done > 1) this.#watch.breach('done of lookup came twice');
+          this.#watch.told('the callback of lookup');
+          if (++done > 1) this.#watch.breach('the callback of lookup was called twice');
           if (error !== null) reject(error);
           else resolve(address ?? '');
         }),
       );
     });
-    await this.#settled(found, 'done of lookup');
+    await this.#settled(found, 'the callback of lookup');
     return found;
   }
 
@@ -138,5 +138,5 @@ export class Bench {
 export function sameBytes(actual: Uint8Array, expected: Uint8Array, what: string): void {
   same(actual.length, expected.length, `${what}: bytes`);
   const wrong = actual.findIndex((byte, i) => byte !== expected[i]);
-  check(wrong < 0, `${what}: another byte at ${wrong}`);
+  check(wrong < 0, `${what}: mismatch at byte ${wrong}`);
 }

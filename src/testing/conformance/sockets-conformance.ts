@@ -4,8 +4,9 @@ import { type End, sampleBytes } from './sockets-kit.ts';
 import { PAUSE_CASES } from './sockets-pause-cases.ts';
 
 /**
- * Tests that all {@link Sockets} have to pass, for any test runner: `make` is called once per test.
- * Example with vitest: `for (const { name, run } of socketsConformance(make)) it(name, run);`
+ * The conformance suite for {@link Sockets}, for any test runner. `make` is called once per test.
+ *
+ * With Vitest: `for (const { name, run } of socketsConformance(make)) it(name, run);`
  */
 export function socketsConformance(make: () => Promise<SocketsHarness>): readonly ConformanceCase[] {
   return Object.entries({ ...CASES, ...PAUSE_CASES }).map(([name, test]) => ({
@@ -25,15 +26,15 @@ export function socketsConformance(make: () => Promise<SocketsHarness>): readonl
 }
 
 const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => Promise<void>>> = {
-  async 'a connection stands on both sides, and each knows whom it talks to'(bench) {
+  async 'a connection opens on both sides, and each knows its remote address'(bench) {
     const [near, far, port] = await bench.pair();
-    same([near.events, far.events], [['opened'], []], 'what was told');
+    same([near.events, far.events], [['opened'], []], 'events');
     check(near.socket.remote.includes(String(port.port)), `the remote of the dialling side is '${near.socket.remote}'`);
     check(far.socket.remote !== '', 'the accepting side has no remote');
     same([near.socket.pending, far.socket.pending], [0, 0], 'pending');
   },
 
-  async 'bytes come in order, both ways at once, whatever the size of the writes'(bench) {
+  async 'bytes arrive in order in both directions, for any write size'(bench) {
     const [near, far] = await bench.pair();
     const [there, back] = [sampleBytes(3_000_000, 1), sampleBytes(2_000_000, 2)];
     let size = 1;
@@ -48,7 +49,7 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
     sameBytes(near.bytes, back, 'back');
   },
 
-  async 'what is written before a connection stands is pending, and goes first'(bench) {
+  async 'data written before a connection opens is pending, and is sent first'(bench) {
     const port = await bench.listen();
     const near = bench.dial(port.port);
     const bytes = sampleBytes(1000);
@@ -62,7 +63,7 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
     await bench.until(() => near.socket.pending === 0, 'nothing pending');
   },
 
-  async 'taken comes once for every write that asks for it, in order, and then nothing is pending'(bench) {
+  async 'taken is called once per write, in order, and then nothing is pending'(bench) {
     const [near, far] = await bench.pair();
     const order: number[] = [];
     for (let i = 0; i < 100; i++) near.write(sampleBytes(i * 1000, i), i % 3 === 0 ? undefined : () => order.push(i));
@@ -76,7 +77,7 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
     );
   },
 
-  async 'bytes may change once they were taken'(bench) {
+  async 'a buffer can be reused once it was taken'(bench) {
     const [near, far] = await bench.pair();
     const buffer = new Uint8Array(50_000);
     let round = 0;
@@ -90,7 +91,7 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
     sameBytes(far.bytes, expected, 'received');
   },
 
-  async 'end comes after all that was written, and the other direction goes on'(bench) {
+  async 'end follows all written data, and the other direction stays open'(bench) {
     const [near, far] = await bench.pair();
     const [there, back] = [sampleBytes(800_000, 3), sampleBytes(700_000, 4)];
     near.write(there);
@@ -100,7 +101,7 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
     await bench.until(() => far.hasEnded, 'ended');
     sameBytes(far.bytes, there, 'there');
     await bench.settle();
-    same([near.events, far.events], [['opened'], ['ended']], 'what was told of one end');
+    same([near.events, far.events], [['opened'], ['ended']], 'events after one side ended');
     far.write(back);
     far.end();
     await bench.until(() => near.isClosed && far.isClosed, 'closed');
@@ -111,12 +112,12 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
         ['opened', 'ended', 'closed'],
         ['ended', 'closed'],
       ],
-      'what was told',
+      'events',
     );
     same([near.reason, far.reason], ['', ''], 'reasons');
   },
 
-  async 'a dialling side may write and end before the connection stands'(bench) {
+  async 'a client can write and end before the connection opens'(bench) {
     const port = await bench.listen();
     const near = bench.dial(port.port);
     near.write(sampleBytes(100));
@@ -125,10 +126,10 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
     sameBytes(port.accepted[0].bytes, sampleBytes(100), 'received');
     port.accepted[0].end();
     await bench.until(() => near.isClosed && port.accepted[0].isClosed, 'closed');
-    same([near.events, near.reason], [['opened', 'ended', 'closed'], ''], 'what the dialling side was told');
+    same([near.events, near.reason], [['opened', 'ended', 'closed'], ''], 'events of the dialling side');
   },
 
-  async 'destroy ends both sides, and only its own end is told to the one that called it'(bench) {
+  async 'destroy closes both sides, and its caller sees only closed'(bench) {
     for (const who of ['dialled', 'accepted']) {
       const [near, far] = await bench.pair();
       const [own, other] = who === 'dialled' ? [near, far] : [far, near];
@@ -143,7 +144,7 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
     }
   },
 
-  async 'nothing is taken after destroy, and no call does anything after the end'(bench) {
+  async 'nothing is taken after destroy, and later calls have no effect'(bench) {
     const [near, far] = await bench.pair();
     const taken = bench.never('taken after the end');
     near.write(sampleBytes(10), taken);
@@ -161,7 +162,7 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
     await bench.settle();
   },
 
-  async 'a side may end it while it is told of bytes, and is told nothing more'(bench) {
+  async 'a side can destroy the connection in its data callback, and gets no more data'(bench) {
     const port = await bench.listen(undefined, undefined, (end) => {
       end.receiving = () => end.destroy();
     });
@@ -169,10 +170,10 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
     for (let i = 0; i < 50; i++) near.write(sampleBytes(10_000, i));
     near.end();
     await bench.until(() => port.accepted[0]?.isClosed && near.isClosed, 'closed');
-    same(port.accepted[0].events, ['closed'], 'what the side that ended it was told');
+    same(port.accepted[0].events, ['closed'], 'events of the side that ended it');
   },
 
-  async 'an attempt that is destroyed at once is closed without having been opened'(bench, { address }) {
+  async 'an attempt that is destroyed immediately closes without opening'(bench, { address }) {
     const port = await bench.listen();
     const ends = [bench.dial(port.port), bench.dial(70_000), bench.dial(port.port, '')];
     for (const end of ends) end.destroy();
@@ -180,31 +181,31 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
     same(
       ends.map((end) => end.events),
       [['closed'], ['closed'], ['closed']],
-      'what was told',
+      'events',
     );
     same(ends[0].reason, '', 'reason');
   },
 
-  async 'where nobody listens, the end says why'(bench, { freePort }) {
+  async 'a refused connection closes with a reason'(bench, { freePort }) {
     const near = bench.dial(await freePort());
     near.write(sampleBytes(100), bench.never('taken without a connection'));
     await bench.until(() => near.isClosed, 'closed');
-    same(near.events, ['closed'], 'what was told');
+    same(near.events, ['closed'], 'events');
     check(near.reason !== '', 'a refused connection has no reason');
   },
 
-  async 'an address that is none, and a name that is not known, are ends as well'(bench, { unknownName }) {
+  async 'an invalid address or an unknown name closes with a reason'(bench, { unknownName }) {
     const port = (await bench.listen()).port;
     const attempts = [70_000, -1, 1.5, Number.NaN].map((none) => bench.dial(none));
     attempts.push(bench.dial(port, ''), bench.dial(port, unknownName));
     await bench.until(() => attempts.every((end) => end.isClosed), 'closed');
     for (const [i, end] of attempts.entries()) {
-      same(end.events, ['closed'], `what was told of attempt ${i}`);
+      same(end.events, ['closed'], `events of attempt ${i}`);
       check(end.reason !== '', `attempt ${i} has no reason`);
     }
   },
 
-  async 'a name leads to its address'(bench, { name, address, unknownName }) {
+  async 'a name resolves to its address'(bench, { name, address, unknownName }) {
     const port = await bench.listen();
     same(await bench.lookup(address), address, 'the address of an address');
     const found = await bench.lookup(name);
@@ -214,24 +215,27 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
     await fails(bench.lookup(''), 'looking up no name');
   },
 
-  async 'a port in use, or one that is none, is an error, and harms nobody'(bench, { foreignAddress, freePort }) {
+  async 'listening on a busy or invalid port fails, and affects no other listener'(
+    bench,
+    { foreignAddress, freePort },
+  ) {
     const [near, far, port] = await bench.pair();
     await fails(bench.listen(port.port), 'listening on a port in use');
     await fails(bench.listen(70_000), 'listening on port 70000');
     await fails(bench.listen(-1), 'listening on port -1');
-    await fails(bench.listen(await freePort(), foreignAddress), 'listening on the address of somebody else');
+    await fails(bench.listen(await freePort(), foreignAddress), 'listening on a foreign address');
     await fails(bench.listen(await freePort(), ''), 'listening on no address');
     near.write(sampleBytes(5));
     const second = bench.dial(port.port);
-    await bench.until(() => far.count === 5 && second.isOpen, 'the first listener goes on');
+    await bench.until(() => far.count === 5 && second.isOpen, 'the first listener still works');
   },
 
-  async 'a listener that closes takes nobody more, and leaves alone what stands'(bench) {
+  async 'a closed listener accepts nothing more, and keeps existing connections'(bench) {
     const [near, far, port] = await bench.pair();
     await bench.close(port);
     const late = bench.dial(port.port);
     await bench.until(() => late.isClosed, 'the end of a late connection');
-    same([late.events, port.accepted.length], [['closed'], 1], 'what a late connection was told');
+    same([late.events, port.accepted.length], [['closed'], 1], 'events of a late connection');
     near.write(sampleBytes(10));
     far.write(sampleBytes(20));
     await bench.until(() => far.count === 10 && near.count === 20, 'bytes over the old connection');
@@ -239,14 +243,14 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
     const next = bench.dial(port.port);
     await bench.until(() => next.isOpen && again.accepted.length === 1, 'a connection to the new listener');
     near.write(sampleBytes(10));
-    await bench.until(() => far.count === 20, 'bytes over the old connection beside the new one');
+    await bench.until(() => far.count === 20, 'bytes over the old connection alongside the new one');
   },
 
-  async 'a connection may be ended while it is accepted'(bench) {
+  async 'a connection can be destroyed while it is accepted'(bench) {
     const port = await bench.listen(undefined, undefined, (end) => end.destroy());
     const near = bench.dial(port.port);
     await bench.until(() => port.accepted[0]?.isClosed, 'closed of the accepted side');
-    same([port.accepted[0].events, port.accepted[0].reason], [['closed'], ''], 'what the accepting side was told');
+    same([port.accepted[0].events, port.accepted[0].reason], [['closed'], ''], 'events of the accepting side');
     await bench.until(() => near.hasEnded || near.isClosed, 'the end of the dialling side');
   },
 
@@ -257,7 +261,7 @@ const CASES: Readonly<Record<string, (bench: Bench, harness: SocketsHarness) => 
     sameBytes(near.bytes, sampleBytes(300), 'received');
   },
 
-  async 'many connections do not mix'(bench) {
+  async 'many connections stay independent'(bench) {
     const ports = [await bench.listen(), await bench.listen()];
     const ends = Array.from({ length: 60 }, (_, i) => bench.dial(ports[i % 2].port));
     for (const [i, end] of ends.entries()) end.write(sampleBytes(5000 + i, i));

@@ -16,7 +16,7 @@ export function sampleBytes(length: number, mark = 0): Uint8Array {
   return bytes;
 }
 
-/** Watches over one test: whether a call is running, and which calls broke the contract. */
+/** Monitors one test: whether a call is running, and which calls broke the contract. */
 export class Watch {
   /** Whether a call of the owner is on the stack. */
   inside = false;
@@ -47,7 +47,7 @@ export class Watch {
 
   /** An event was reported. */
   told(what: string): void {
-    if (this.inside) this.breach(`${what} came from inside a call`);
+    if (this.inside) this.breach(`${what} was reported synchronously from a call`);
   }
 }
 
@@ -102,7 +102,7 @@ export class End implements SocketHandler {
       let times = 0;
       this.socket.write(bytes, () => {
         this.#watch.told('taken');
-        if (++times > 1) this.#watch.breach('taken came twice');
+        if (++times > 1) this.#watch.breach('taken was called twice');
         if (this.#destroyed || this.isClosed) this.#watch.breach('taken came after the end');
         taken();
       });
@@ -128,11 +128,11 @@ export class End implements SocketHandler {
     this.#watch.call('destroy', () => this.socket.destroy());
   }
 
-  // ---- what it is told ----
+  // ---- events ----
 
   opened(): void {
     this.#event('opened');
-    if (this.#name === 'accepted') this.#watch.breach('opened was told of an accepted connection');
+    if (this.#name === 'accepted') this.#watch.breach('opened was reported for an accepted connection');
   }
 
   data(chunk: Uint8Array): void {
@@ -156,7 +156,7 @@ export class End implements SocketHandler {
 
   #event(what: string): void {
     this.#told(what);
-    if (this.events.includes(what)) this.#watch.breach(`${what} came twice`);
+    if (this.events.includes(what)) this.#watch.breach(`${what} was called twice`);
     this.events.push(what);
   }
 
@@ -186,7 +186,7 @@ export class Port {
     return new Promise((resolve, reject) => {
       const accept = (socket: ByteSocket): SocketHandler => {
         watch.told('accept');
-        if (this.#listener === null) watch.breach('accept came while it does not listen');
+        if (this.#listener === null) watch.breach('accept was called while not listening');
         const end = new End(watch, 'accepted');
         end.socket = socket;
         this.accepted.push(end);
@@ -195,15 +195,15 @@ export class Port {
       };
       let done = 0;
       const listening = (error: Error | null, listener?: Listener): void => {
-        watch.told('done of listen');
-        if (++done > 1) watch.breach('done of listen came twice');
+        watch.told('the callback of listen');
+        if (++done > 1) watch.breach('the callback of listen was called twice');
         if ((error === null) === (listener === undefined))
-          watch.breach('done of listen must give an error or a listener');
+          watch.breach('the callback of listen must give an error or a listener');
         this.#listener = listener ?? null;
         if (error === null) resolve();
         else reject(error);
       };
-      const trouble = (reason: string): void => watch.breach(`trouble of a port: ${reason}`);
+      const trouble = (reason: string): void => watch.breach(`listener error: ${reason}`);
       watch.call('listen', () => sockets.listen(host, this.port, accept, listening, trouble));
     });
   }
@@ -217,8 +217,8 @@ export class Port {
       let done = 0;
       this.watch.call('close', () =>
         listener.close(() => {
-          this.watch.told('done of close');
-          if (++done > 1) this.watch.breach('done of close came twice');
+          this.watch.told('the callback of close');
+          if (++done > 1) this.watch.breach('the callback of close was called twice');
           resolve();
         }),
       );

@@ -2,12 +2,12 @@ import { check, same } from './conformance.ts';
 import { type Bench, sameBytes } from './sockets-bench.ts';
 import { sampleBytes } from './sockets-kit.ts';
 
-/** More than the network holds between two sides. */
+/** More bytes than the network can buffer between two sides. */
 const FLOOD = 12_000_000;
 
 /** Tests of `pause` and `resume`. */
 export const PAUSE_CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
-  async 'a side that is paused is told nothing and holds up the other side, and then gets all in order'(bench) {
+  async 'a paused side gets no data and applies backpressure, then receives everything in order'(bench) {
     const [near, far] = await bench.pair();
     const bytes = sampleBytes(FLOOD, 5);
     near.pause();
@@ -16,9 +16,9 @@ export const PAUSE_CASES: Readonly<Record<string, (bench: Bench) => Promise<void
     near.write(sampleBytes(50));
     await bench.until(() => far.count === 50, 'bytes of the side that is paused');
     await bench.settle();
-    same([near.count, near.events], [0, ['opened']], 'what was told');
+    same([near.count, near.events], [0, ['opened']], 'events');
     const { pending } = far.socket;
-    check(pending > 0, 'the network has taken all that nobody reads');
+    check(pending > 0, 'the network took all data although the receiver is paused');
     await bench.settle();
     same(far.socket.pending, pending, 'pending a while later');
     near.resume();
@@ -29,7 +29,7 @@ export const PAUSE_CASES: Readonly<Record<string, (bench: Bench) => Promise<void
     sameBytes(near.bytes, bytes, 'received');
   },
 
-  async 'a side may pause while it is told of bytes, and as often as it likes'(bench) {
+  async 'a side can pause in its data callback, repeatedly'(bench) {
     const [near, far] = await bench.pair();
     const bytes = sampleBytes(400_000, 6);
     near.resume();
@@ -48,11 +48,11 @@ export const PAUSE_CASES: Readonly<Record<string, (bench: Bench) => Promise<void
       near.resume();
       near.resume();
     }
-    check(rounds > 2, `it was told all in ${rounds} pieces`);
+    check(rounds > 2, `everything arrived in ${rounds} pieces`);
     sameBytes(near.bytes, bytes, 'received');
   },
 
-  async 'the end of a side waits while the other one is paused, also when the connection is over with it'(bench) {
+  async 'an end is not reported to a paused side, even if it completes the close'(bench) {
     for (const first of ['none', 'near']) {
       const [near, far] = await bench.pair();
       if (first === 'near') {
@@ -62,20 +62,20 @@ export const PAUSE_CASES: Readonly<Record<string, (bench: Bench) => Promise<void
       near.pause();
       far.end();
       await bench.settle();
-      same(near.events, ['opened'], 'what was told of the end');
+      same(near.events, ['opened'], 'events at the end');
       near.resume();
       near.pause();
       await bench.settle();
-      same(near.events, ['opened'], 'what was told when paused again at once');
+      same(near.events, ['opened'], 'events after pausing again immediately');
       near.resume();
       await bench.until(() => near.hasEnded, 'ended');
       near.end();
       await bench.until(() => near.isClosed && far.isClosed, 'closed');
-      same([near.events, near.reason, far.reason], [['opened', 'ended', 'closed'], '', ''], 'what was told');
+      same([near.events, near.reason, far.reason], [['opened', 'ended', 'closed'], '', ''], 'events');
     }
   },
 
-  async 'a side that is paused may destroy it at any time, and is told nothing else'(bench) {
+  async 'a paused side can destroy the connection at any time, and sees only closed'(bench) {
     for (const [i, what] of ['nothing', 'bytes', 'end', 'end', 'end of both', 'end of both'].entries()) {
       const [near, far] = await bench.pair();
       near.pause();
@@ -86,7 +86,7 @@ export const PAUSE_CASES: Readonly<Record<string, (bench: Bench) => Promise<void
       near.destroy();
       if (i % 2 === 1) near.resume();
       await bench.until(() => near.isClosed, 'closed');
-      same([near.events, near.reason, near.count], [['opened', 'closed'], '', 0], `what was told after ${what}`);
+      same([near.events, near.reason, near.count], [['opened', 'closed'], '', 0], `events after ${what}`);
     }
   },
 
@@ -102,12 +102,12 @@ export const PAUSE_CASES: Readonly<Record<string, (bench: Bench) => Promise<void
         return near.isClosed;
       };
       await bench.until(writes, 'closed');
-      same([near.events, near.count], [['opened', 'closed'], 0], `what was told after ${size} bytes`);
+      same([near.events, near.count], [['opened', 'closed'], 0], `events after ${size} bytes`);
       check(near.reason !== '', 'a broken connection has no reason');
     }
   },
 
-  async 'a connection may be paused while it is dialled, and while it is accepted'(bench) {
+  async 'a connection can be paused while connecting, and while it is accepted'(bench) {
     const port = await bench.listen(undefined, undefined, (end) => {
       end.pause();
       end.write(sampleBytes(2000));
@@ -118,13 +118,13 @@ export const PAUSE_CASES: Readonly<Record<string, (bench: Bench) => Promise<void
     await bench.until(() => near.isOpen && port.accepted.length === 1, 'a connection');
     await bench.settle();
     const [far] = port.accepted;
-    same([near.count, far.count], [0, 0], 'bytes told to sides that are paused');
+    same([near.count, far.count], [0, 0], 'bytes delivered to paused sides');
     near.resume();
     far.resume();
     await bench.until(() => near.count === 2000 && far.count === 3000, 'bytes');
   },
 
-  async 'pause and resume do nothing after the end'(bench) {
+  async 'pause and resume have no effect after the close'(bench) {
     const [near, far] = await bench.pair();
     near.destroy();
     near.pause();

@@ -4,22 +4,20 @@ import type { Storage } from '../../seams/storage.ts';
 import { type ConformanceCase, check, fails, same } from './conformance.ts';
 import { SampleSource, StorageCalls, sampleEntries, sampleEntry, showEntry } from './storage-kit.ts';
 
-/** A storage to be tested, empty and not open. */
+/** The storage under test, empty and not open. */
 export interface StorageHarness {
   readonly storage: Storage;
   readonly clock: Clock;
-  /**
-   * The storage as the next process would make it over the same data. Called when the former is
-   * closed.
-   */
+  /** Creates a new storage over the same data, as the next process would. Called after the previous one is closed. */
   reopen(): Storage;
-  /** Clears away what the harness has made. */
+  /** Releases the harness's resources. */
   dispose(): Promise<void>;
 }
 
 /**
- * Tests that every {@link Storage} has to pass, for any test runner: `make` is called once per
- * test. Example with vitest: `for (const { name, run } of storageConformance(make)) it(name, run);`
+ * The conformance suite for a {@link Storage}, for any test runner. `make` is called once per test.
+ *
+ * With Vitest: `for (const { name, run } of storageConformance(make)) it(name, run);`
  */
 export function storageConformance(make: () => Promise<StorageHarness>): readonly ConformanceCase[] {
   return Object.entries(CASES).map(([name, test]) => ({
@@ -80,7 +78,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     );
   },
 
-  async 'entries come back after a restart, in order and unchanged'(bench) {
+  async 'entries are recovered after a restart, in order and unchanged'(bench) {
     await bench.calls.recover();
     await Promise.all(sampleEntries(1, 1, 50).map((entry) => bench.calls.append(entry)));
     await bench.calls.append(...sampleEntries(1, 51, 60), ...sampleEntries(3, 1, 2));
@@ -114,7 +112,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     );
   },
 
-  async 'an entry that leaves a gap or goes back is refused, and the rest goes on'({ calls }) {
+  async 'an entry that leaves a gap or goes backwards is rejected, and later appends still work'({ calls }) {
     await calls.recover();
     await fails(calls.append(sampleEntry(1, 2)), 'starting at 2');
     await calls.append(sampleEntry(1, 1));
@@ -132,7 +130,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     await calls.append(sampleEntry(5, 1));
   },
 
-  async 'an append of nothing is done when everything before it is durable'(bench) {
+  async 'an empty append completes when everything before it is durable'(bench) {
     await bench.calls.recover();
     const order: string[] = [];
     const first = bench.calls.append(...sampleEntries(1, 1, 100)).then(() => order.push('entries'));
@@ -142,7 +140,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     same((await (await bench.restart()).recover()).entries.length, 100, 'entries');
   },
 
-  async 'epochs are kept and never fall'(bench) {
+  async 'epochs are persisted and never decrease'(bench) {
     await bench.calls.recover();
     await bench.calls.setAcceptedEpoch(4);
     await bench.calls.setCurrentEpoch(3);
@@ -154,9 +152,9 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     same([found.acceptedEpoch, found.currentEpoch], [4, 3], 'epochs');
   },
 
-  async 'the configuration that was kept last comes back when the store is opened'(bench) {
+  async 'the last stored configuration is returned when the store is opened'(bench) {
     if (bench.storage.keepConfig === undefined) return;
-    same(bench.calls.config, undefined, 'a configuration that nobody has kept');
+    same(bench.calls.config, undefined, 'the configuration before one is stored');
     await bench.calls.recover();
     for (const text of ['server.1=a:1:2\nversion=1', 'server.1=é:1:2\nversion=2']) {
       await bench.calls.keepConfig(text);
@@ -166,7 +164,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     }
   },
 
-  async 'the identity that was kept last is recovered, also after a snapshot is installed'(bench) {
+  async 'the last stored identity is recovered, also after a snapshot is installed'(bench) {
     if (bench.storage.keepIdentity === undefined) return;
     same((await bench.calls.recover()).identity, undefined, 'the identity of an empty store');
     const { calls } = bench;
@@ -228,7 +226,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     same((await (await bench.restart()).recover()).currentEpoch, 2, 'the raised epoch after a truncation');
   },
 
-  async 'calls take effect in the order made'(bench) {
+  async 'calls take effect in call order'(bench) {
     await bench.calls.recover();
     const calls = bench.calls;
     await Promise.all([
@@ -244,7 +242,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     same(found.entries, [...shown(1, 1, 6), ...shown(1, 7, 8, 'other'), ...shown(2, 1, 1)], 'entries');
   },
 
-  async 'truncation removes every later entry for good'(bench) {
+  async 'truncation removes every later entry permanently'(bench) {
     await bench.calls.recover();
     await bench.calls.append(...sampleEntries(1, 1, 20));
     await bench.restart();
@@ -255,7 +253,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     same((await bench.calls.recover()).entries.length, 25, 'entries after a truncation that failed');
     await bench.calls.truncate(z(2, 5));
     await bench.calls.truncate(z(1, 7));
-    same((await bench.calls.recover()).entries, shown(1, 1, 7), 'entries at once');
+    same((await bench.calls.recover()).entries, shown(1, 1, 7), 'entries immediately afterwards');
     await fails(bench.calls.readLog(z(1, 8), z(1, 9)), 'reading from a removed entry');
     await bench.calls.append(sampleEntry(1, 8, 'new'));
     same(
@@ -279,7 +277,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     same([found.snapshot, found.entries], ['0x200000004 with 10 znodes', []], 'history');
   },
 
-  async 'truncation takes back snapshots beyond it'(bench) {
+  async 'truncation removes later snapshots'(bench) {
     await bench.calls.recover();
     await bench.calls.append(...sampleEntries(1, 1, 10));
     await bench.calls.saveSnapshot(new SampleSource(z(1, 5)));
@@ -304,7 +302,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     same([found.snapshot, found.entries], ['0x100000006 with 3000 znodes', shown(1, 7, 8, 'new')], 'history');
   },
 
-  async 'a saved snapshot stands beside the log'(bench) {
+  async 'a saved snapshot coexists with the log'(bench) {
     await bench.calls.recover();
     await bench.calls.append(...sampleEntries(1, 1, 10));
     const source = new SampleSource(z(1, 10), 2000);
@@ -320,7 +318,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     check(zxidEquals(found.snapshotZxid, z(1, 10)), 'snapshot zxid');
   },
 
-  async 'a snapshot at the very start of an epoch fits in'(bench) {
+  async 'a snapshot at the very start of an epoch is accepted'(bench) {
     await bench.calls.recover();
     await bench.calls.setAcceptedEpoch(2);
     await bench.calls.append(...sampleEntries(1, 1, 3));
@@ -334,7 +332,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     await bench.calls.recover();
     await bench.calls.append(...sampleEntries(1, 1, 3));
     const broken = (): never => {
-      throw new Error('the tree has gone');
+      throw new Error('the tree is gone');
     };
     for (const call of ['installSnapshot', 'saveSnapshot'] as const) {
       const source = new SampleSource(z(1, 2), 10, 10, broken);
@@ -346,16 +344,16 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     same([found.snapshot, found.entries], ['none', shown(1, 1, 4)], 'history');
   },
 
-  async 'readLog gives exactly the range asked for, or an error'({ calls }) {
+  async 'readLog returns exactly the requested range, or an error'({ calls }) {
     await calls.recover();
     await calls.append(...sampleEntries(1, 1, 30), ...sampleEntries(2, 1, 30));
     same(await calls.readLog(z(1, 28), z(2, 2)), [...shown(1, 29, 30), ...shown(2, 1, 2)], 'across an epoch');
     same(await calls.readLog(z(2, 29), z(7, 1)), shown(2, 30, 30), 'beyond the end');
     same(await calls.readLog(z(2, 30), z(2, 30)), [], 'nothing');
     same((await calls.readLog(z(1, 1), z(2, 30), 1e9, 5)).length, 5, 'a sink that stops');
-    await fails(calls.readLog(z(1, 31), z(2, 3)), 'reading after an entry that is not there');
-    await fails(calls.readLog(z(2, 31), z(2, 33)), 'reading after an entry that is not there yet');
-    await fails(calls.readLog(z(2, 0), z(2, 3)), 'reading after the start of an epoch, which is no entry');
+    await fails(calls.readLog(z(1, 31), z(2, 3)), 'reading after an entry that does not exist');
+    await fails(calls.readLog(z(2, 31), z(2, 33)), 'reading after an entry that does not exist yet');
+    await fails(calls.readLog(z(2, 0), z(2, 3)), 'reading after the start of an epoch, which is not an entry');
     await fails(calls.readLog(z(1, 1), z(2, 30), 500), 'more than the limit of bytes');
   },
 
@@ -390,7 +388,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     await saved;
   },
 
-  async 'one opener at a time, one server for good'(bench) {
+  async 'the store can be open only once, and belongs to one server'(bench) {
     await fails(bench.calls.open(), 'opening it twice');
     await bench.calls.recover();
     await bench.calls.append(sampleEntry(1, 1));
@@ -402,7 +400,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     same((await bench.calls.recover()).entries, shown(1, 1, 1), 'entries');
   },
 
-  async 'nothing goes before the recovery'({ calls }) {
+  async 'calls before the recovery are rejected'({ calls }) {
     await fails(calls.append(sampleEntry(1, 1)), 'append');
     await fails(calls.truncate(ZXID_NONE), 'truncate');
     await fails(calls.setAcceptedEpoch(1), 'setAcceptedEpoch');
@@ -411,7 +409,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     same((await calls.recover()).entries, [], 'entries');
   },
 
-  async 'close answers what is under way, and keeps what was reported durable'(bench) {
+  async 'close completes the calls in flight, and keeps what was reported durable'(bench) {
     await bench.calls.recover();
     const outcomes = sampleEntries(1, 1, 200).map((entry) => settled(bench.calls.append(entry)));
     await outcomes[20];

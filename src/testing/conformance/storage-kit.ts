@@ -1,4 +1,5 @@
 import type Long from 'long';
+import { Op } from '../../model/codes.ts';
 import type { SnapshotDigest, SnapshotHead, SnapshotSource, ZnodeRecord } from '../../model/records.ts';
 import { formatZxid, makeZxid, ZXID_NONE } from '../../model/zxid.ts';
 import type { Clock } from '../../seams/clock.ts';
@@ -13,14 +14,14 @@ import { LogEntry } from '../../zab/entry.ts';
  * What tests of storages need: small histories, and the calls of a Storage as promises.
  */
 
-/** A transaction that sets data: `mark` tells apart two of the same zxid. */
+/** A setData transaction. `mark` distinguishes two with the same zxid. */
 export function sampleEntry(epoch: number, counter: number, mark = '', dataBytes = 20): LogEntry {
   const zxid = makeZxid(epoch, counter);
   const w = new JuteWriter(128);
   const data = octetsFromText(mark.padEnd(dataBytes, 'd'));
   encodeTxn(w, {
-    header: { clientId: makeZxid(1, 7), cxid: counter, zxid, time: 1_600_000_000_000 + counter, type: 5 },
-    body: { type: 5, path: `/n${counter % 10}`, data, version: counter },
+    header: { clientId: makeZxid(1, 7), cxid: counter, zxid, time: 1_600_000_000_000 + counter, type: Op.setData },
+    body: { type: Op.setData, path: `/n${counter % 10}`, data, version: counter },
     digest: null,
   });
   return new LogEntry(zxid, w.copy());
@@ -62,7 +63,7 @@ export class SampleSource implements SnapshotSource {
     readonly zxid: Long,
     readonly count = 10,
     readonly dataBytes = 30,
-    /** Called before each slice is given out; may throw. */
+    /** Called before each slice is returned; can throw. */
     readonly onNext: () => void = () => {},
   ) {
     this.head = sampleHead(zxid);
@@ -109,7 +110,7 @@ export class RecordingSink implements RecoverySink {
     if (this.snapshot === 'none') return;
     for (const node of batch) {
       const expected = sampleNode(this.#nodes, this.#zxid, node.data?.length ?? 0);
-      if (show(node) !== show(expected)) throw new Error(`znode ${this.#nodes} has come back as ${show(node)}`);
+      if (show(node) !== show(expected)) throw new Error(`znode ${this.#nodes} was recovered as ${show(node)}`);
       this.#nodes++;
     }
   }
@@ -117,9 +118,9 @@ export class RecordingSink implements RecoverySink {
   end(digest: SnapshotDigest | null): void {
     if (this.snapshot === 'none') return;
     if (show(this.#head) !== show(sampleHead(this.#zxid)))
-      throw new Error('the head of the snapshot has come back changed');
+      throw new Error('the head of the snapshot changed in storage');
     if (digest === null || show(digest) !== show(new SampleSource(this.#zxid).digest()))
-      throw new Error('the digest has come back changed');
+      throw new Error('the digest changed in storage');
     this.snapshot = `${formatZxid(this.#zxid)} with ${this.#nodes} znodes`;
   }
 
@@ -189,7 +190,7 @@ export class StorageCalls {
         done(error);
       }),
     );
-    if (found === undefined) throw new Error('a recovery without error tells what it found');
+    if (found === undefined) throw new Error('a successful recovery must report what it found');
     return { ...found, snapshot: sink.snapshot, entries: sink.entries };
   }
 
@@ -237,8 +238,8 @@ export class StorageCalls {
       let returned = false;
       let called = 0;
       start((error) => {
-        if (!returned) reject(new Error('the callback came before the call had returned'));
-        else if (++called > 1) throw new Error('the callback came twice');
+        if (!returned) reject(new Error('the callback was called synchronously'));
+        else if (++called > 1) throw new Error('the callback was called twice');
         else if (error === null) resolve();
         else reject(error);
       });

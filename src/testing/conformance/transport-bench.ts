@@ -3,18 +3,19 @@ import type { ServerAddress, Transport } from '../../seams/transport.ts';
 import { check } from './conformance.ts';
 import { type LinkLog, openStation, poll, Referee, Station, type StationOptions } from './transport-kit.ts';
 
-/** A network for one test, and transports over it. */
+/** The transports under test, on a fresh network for each test. */
 export interface TransportHarness {
-  /** The time that passes for the test; the transports are opened with it too. */
+  /** The clock of the test, which is also passed to the transports. */
   readonly clock: Clock;
   /** Unused addresses for servers with these ids. Called once, before any other method. */
   addresses(ids: readonly number[]): Promise<readonly ServerAddress[]>;
   /** A transport for that server, not open. It may be called again for the same server. */
   transport(server: number): Transport;
   /**
-   * Resolves as soon as `condition` holds, and rejects when that takes too long. Tests wait only by
-   * this, so a simulation can run meanwhile.
-   * @default checks every 2 ms of `clock`, for 10 s
+   * Resolves as soon as `condition` holds, and rejects on a timeout. Tests wait only through this method, so it can
+   * drive a simulation.
+   *
+   * @default polls every 2 ms of `clock`, for 30 s
    */
   until?(condition: () => boolean, what: string): Promise<void>;
   /**
@@ -29,7 +30,7 @@ export interface TransportHarness {
   stall?(a: number, b: number): void;
   /** Ends every cut and stall. */
   heal?(): void;
-  /** Clears away what the harness has made. Every transport is closed by then. */
+  /** Releases the harness's resources. Every transport is closed by then. */
   dispose?(): Promise<void>;
 }
 
@@ -48,12 +49,12 @@ export class TransportBench {
     return this.#harness.clock;
   }
 
-  /** Says which servers there are. Not needed for 1 to 3. */
+  /** Declares the servers. Not needed for the ids 1 to 3. */
   async ensemble(ids: readonly number[]): Promise<void> {
     this.#servers = await this.#harness.addresses(ids);
     check(
       ids.every((id, i) => this.#servers[i]?.id === id),
-      'the harness has given other addresses than those asked for',
+      'the harness returned addresses for the wrong ids',
     );
   }
 
@@ -106,7 +107,7 @@ export class TransportBench {
   async link(a: Station, b: Station): Promise<[LinkLog, LinkLog]> {
     const before = b.accepted.length;
     const out = a.dial(b.self.id);
-    await this.until(() => b.accepted.length > before, 'a link that was dialled has come in');
+    await this.until(() => b.accepted.length > before, 'the dialled link is accepted');
     return [out, b.accepted[before]];
   }
 

@@ -2,9 +2,9 @@ import { check, same } from './conformance.ts';
 import type { TransportCases } from './transport-bench.ts';
 import { ack, acks, counters, leaders, vote } from './transport-samples.ts';
 
-/** Connections that break, and none that can be made. */
+/** Connections that break or cannot be established. */
 export const CUT_CASES: TransportCases = {
-  async 'a link that breaks is told on both sides once, and nothing of it comes later'(bench) {
+  async 'a broken link is reported once on each side, and delivers nothing afterwards'(bench) {
     const [a, b] = await bench.pair();
     const c = await bench.open(3);
     const [out, inn] = await bench.link(a, b);
@@ -14,17 +14,17 @@ export const CUT_CASES: TransportCases = {
     out.send(...acks(11, 500));
     inn.send(...acks(1, 500));
     bench.cut(1, 2);
-    await bench.until(() => out.ends.length > 0 && inn.ends.length > 0, 'both sides have been told');
+    await bench.until(() => out.ends.length > 0 && inn.ends.length > 0, 'both sides are notified');
     for (const log of [out, inn]) {
       same(
         counters(log.got),
         log.got.map((_, i) => i + 1),
-        'what came before the break',
+        'messages before the break',
       );
       log.send(ack(600));
     }
     const refused = a.dial(2);
-    await bench.until(() => refused.ends.length > 0, 'a link cannot be made');
+    await bench.until(() => refused.ends.length > 0, 'the attempt has failed');
     bench.heal();
     await bench.settle();
     const [again, innAgain] = await bench.link(a, b);
@@ -41,23 +41,23 @@ export const CUT_CASES: TransportCases = {
     );
   },
 
-  async 'a link closed by its owner when it has broken, but was not told yet, stays silent'(bench) {
+  async 'a link that is closed before its break is reported stays silent'(bench) {
     const [a, b] = await bench.pair();
     const [out, inn] = await bench.link(a, b);
     bench.cut(1, 2);
     out.close();
-    await bench.until(() => inn.ends.length > 0, 'the other side has been told');
+    await bench.until(() => inn.ends.length > 0, 'the other side is notified');
     await bench.settle();
-    same([out.ends.length, inn.ends.length], [0, 1], 'ends told');
+    same([out.ends.length, inn.ends.length], [0, 1], 'close events');
   },
 
-  async 'an election link that breaks comes back by itself, with the newest message'(bench) {
+  async 'an election link that breaks reconnects automatically, and resends the newest message'(bench) {
     const [a, b] = await bench.pair();
     a.sendElection(2, vote(1));
     b.sendElection(1, vote(1));
     await bench.until(() => a.elections.length > 0 && b.elections.length > 0, 'both have heard each other');
     bench.cut(1, 2);
-    await bench.until(() => a.ups.at(-1) === '2 down' && b.ups.at(-1) === '1 down', 'both have been told');
+    await bench.until(() => a.ups.at(-1) === '2 down' && b.ups.at(-1) === '1 down', 'both are notified');
     const before = b.elections.length;
     a.sendElection(2, vote(2));
     a.sendElection(2, vote(3));
@@ -65,11 +65,11 @@ export const CUT_CASES: TransportCases = {
     check(!a.isUp(2) && !b.isUp(1), 'a link is up through a cut');
     bench.heal();
     await bench.until(() => b.elections.length > before && a.isUp(2) && b.isUp(1), 'the link is up again');
-    await bench.until(() => leaders(b.from(1)).at(-1) === 3, 'the newest message has come');
+    await bench.until(() => leaders(b.from(1)).at(-1) === 3, 'the newest message has arrived');
     same([...new Set(leaders(b.from(1).slice(before)))], [3], 'messages after the break');
   },
 
-  async 'a transport closes in the midst of a cut'(bench) {
+  async 'a transport closes during a partition'(bench) {
     const [a, b] = await bench.pair();
     const [out, inn] = await bench.link(a, b);
     a.sendElection(2, vote(1));
@@ -77,16 +77,16 @@ export const CUT_CASES: TransportCases = {
     out.send(...acks(1, 100));
     bench.cut(1, 2);
     await bench.close(a);
-    await bench.until(() => inn.ends.length === 1 && !b.isUp(1), 'the other side has been told');
+    await bench.until(() => inn.ends.length === 1 && !b.isUp(1), 'the other side is notified');
     bench.heal();
     await bench.open(1);
-    await bench.until(() => inn.ends.length === 1, 'nothing more is told');
+    await bench.until(() => inn.ends.length === 1, 'nothing more is reported');
   },
 };
 
-/** Silence: nothing breaks and nothing comes. */
+/** Stalls: nothing breaks and nothing arrives. */
 export const STALL_CASES: TransportCases = {
-  async 'an attempt to connect that gets no answer is given up in time'(bench) {
+  async 'an unanswered connection attempt times out'(bench) {
     const connectTimeout = 300;
     const [a] = await bench.pair({ connectTimeout });
     bench.stall(1, 2);
@@ -94,13 +94,13 @@ export const STALL_CASES: TransportCases = {
     const out = a.dial(2);
     out.send(ack(1));
     a.sendElection(2, vote(1));
-    await bench.until(() => out.ends.length > 0 && a.ups.includes('2 down'), 'both attempts have been given up');
+    await bench.until(() => out.ends.length > 0 && a.ups.includes('2 down'), 'both attempts have timed out');
     const took = bench.clock.now() - start;
-    check(took < 5 * connectTimeout, `an attempt was given up after ${took} ms instead of ${connectTimeout}`);
+    check(took < 5 * connectTimeout, `an attempt timed out after ${took} ms instead of ${connectTimeout}`);
     bench.heal();
   },
 
-  async 'what was held up comes in order when the silence ends'(bench) {
+  async 'delayed messages arrive in order when a stall ends'(bench) {
     const [a, b] = await bench.pair();
     const [out, inn] = await bench.link(a, b);
     out.send(ack(1));
@@ -111,19 +111,15 @@ export const STALL_CASES: TransportCases = {
       inn.send(...acks(1 + 50 * i, 50 + 50 * i));
       await bench.settle(10);
     }
-    same(
-      [inn.got.length, out.got.length, out.ends.length, inn.ends.length],
-      [1, 0, 0, 0],
-      'what was told in the silence',
-    );
+    same([inn.got.length, out.got.length, out.ends.length, inn.ends.length], [1, 0, 0, 0], 'events during the stall');
     bench.heal();
-    await bench.until(() => inn.got.length >= 501 && out.got.length >= 500, 'all has come');
+    await bench.until(() => inn.got.length >= 501 && out.got.length >= 500, 'everything has arrived');
     const expected = Array.from({ length: 501 }, (_, i) => i + 1);
     same([counters(inn.got), counters(out.got)], [expected, expected.slice(0, 500)], 'order');
     await bench.until(() => out.drains > 0 && out.link.buffered === 0, 'it has drained');
   },
 
-  async 'a transport closes in the midst of silence'(bench) {
+  async 'a transport closes during a stall'(bench) {
     const [a, b] = await bench.pair({ connectTimeout: 300 });
     const [out, inn] = await bench.link(a, b);
     bench.stall(1, 2);
@@ -134,6 +130,6 @@ export const STALL_CASES: TransportCases = {
     await bench.turn();
     await bench.close(a);
     bench.heal();
-    await bench.until(() => inn.ends.length === 1, 'the other side has been told');
+    await bench.until(() => inn.ends.length === 1, 'the other side is notified');
   },
 };

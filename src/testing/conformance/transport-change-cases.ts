@@ -3,19 +3,16 @@ import type { TransportBench, TransportCases } from './transport-bench.ts';
 import type { Station } from './transport-kit.ts';
 import { ack, leaders, vote } from './transport-samples.ts';
 
-/** Waits until the newest vote from server `from` has come to `to`. */
+/** Waits until the newest vote from server `from` has arrived at `to`. */
 const newest = (bench: TransportBench, to: Station, from: number, leader: number): Promise<void> =>
   bench.until(
     () => leaders(to.from(from)).at(-1) === leader,
-    `the vote for ${leader} from server ${from} has come to ${to.self.id}`,
+    `the vote for ${leader} from server ${from} has arrived at ${to.self.id}`,
   );
 
-/**
- * Changes of the servers while a transport is open. A transport without `setServers` passes, and is
- * opened again instead.
- */
+/** Reconfiguration while a transport is open. A transport without `setServers` passes, and is reopened instead. */
 export const CHANGE_CASES: TransportCases = {
-  async 'a server outside the ensemble finds one that accepts others, whoever has the larger id'(bench) {
+  async 'a server outside the ensemble finds one that accepts others, whichever has the larger id'(bench) {
     for (const [member, other] of [
       [1, 3],
       [3, 1],
@@ -31,7 +28,7 @@ export const CHANGE_CASES: TransportCases = {
     }
   },
 
-  async 'links stay when the servers change, and later ones go to the new servers'(bench) {
+  async 'links survive a reconfiguration, and new links go to the new servers'(bench) {
     const [a, b] = await bench.pair();
     const c = await bench.open(3);
     const [out, inn] = await bench.link(a, b);
@@ -51,6 +48,6 @@ export const CHANGE_CASES: TransportCases = {
     a.open.setServers([a.self, b.self, c.self], a.self);
     a.sendElection(2, vote(4));
     await newest(bench, b, 1, 4);
-    same([out.ends, inn.ends], [[], []], 'ends told');
+    same([out.ends, inn.ends], [[], []], 'close events');
   },
 };

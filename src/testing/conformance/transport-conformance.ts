@@ -22,10 +22,11 @@ export interface TransportAbilities {
 }
 
 /**
- * Tests that every {@link Transport} has to pass, for any test runner: `make` is called once per
- * test. Tests that need a missing ability pass without doing anything, and their names say so. Over
- * real sockets all of them take some seconds. Example with vitest: `for (const { name, run } of
- * transportConformance(make)) it(name, run);`
+ * The conformance suite for a {@link Transport}, for any test runner. `make` is called once per test. Tests that need
+ * an ability that the harness lacks pass without running, and their names say so. Over real sockets the suite takes a
+ * few seconds.
+ *
+ * With Vitest: `for (const { name, run } of transportConformance(make)) it(name, run);`
  */
 export function transportConformance(
   make: () => Promise<TransportHarness>,
@@ -52,7 +53,7 @@ function casesOf(cases: TransportCases, make: () => Promise<TransportHarness>): 
         await test(bench);
         await bench.end();
       } catch (error) {
-        // The first failure counts, not that the rest cannot be closed either.
+        // Report the first failure, not a subsequent failure to close.
         await bench.end().catch(() => {});
         throw error;
       } finally {

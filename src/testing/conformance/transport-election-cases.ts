@@ -4,10 +4,7 @@ import type { TransportBench, TransportCases } from './transport-bench.ts';
 import type { Station } from './transport-kit.ts';
 import { basicMessages, leaders, notifications, shownElection, vote } from './transport-samples.ts';
 
-/**
- * Messages may repeat when a link is made again. Apart from that they come in the order sent, the
- * newest last.
- */
+/** Messages can be duplicated after a reconnect. Otherwise they arrive in order, the newest last. */
 function checkOrder(station: Station, from: number, newest: number): void {
   const seen = leaders(station.from(from));
   check(
@@ -21,7 +18,7 @@ function checkOrder(station: Station, from: number, newest: number): void {
 async function newest(bench: TransportBench, station: Station, from: number, leader: number): Promise<void> {
   await bench.until(
     () => leaders(station.from(from)).at(-1) === leader,
-    `the newest message from ${from} has come to ${station.self.id}`,
+    `the newest message from ${from} has arrived at ${station.self.id}`,
   );
   checkOrder(station, from, leader);
 }
@@ -32,10 +29,10 @@ async function bothUp(bench: TransportBench, a: Station, b: Station): Promise<vo
     [a, b],
     [b, a],
   ])
-    await bench.until(() => one.ups.includes(`${other.self.id} up`), 'that the link is up has been told');
+    await bench.until(() => one.ups.includes(`${other.self.id} up`), 'the link is reported as up');
 }
 
-/** Each message in turn, and the next only when it has come. */
+/** Sends each message only after the previous one has arrived. */
 async function carries(
   bench: TransportBench,
   from: Station,
@@ -47,14 +44,14 @@ async function carries(
     const came = (): string[] => shownElection(to.from(from.self.id));
     await bench.until(
       () => to.from(from.self.id).length > 0 && came().at(-1) === line,
-      `message ${i} has come: ${line.slice(0, 200)}`,
+      `message ${i} has arrived: ${line.slice(0, 200)}`,
     );
   }
 }
 
 /** Election links. */
 export const ELECTION_CASES: TransportCases = {
-  async 'an election message finds its way, whoever has the larger id'(bench) {
+  async 'an election message is delivered, whichever server has the larger id'(bench) {
     for (const [from, to] of [
       [1, 2],
       [2, 1],
@@ -82,15 +79,15 @@ export const ELECTION_CASES: TransportCases = {
     await carries(bench, b, a, basicMessages());
   },
 
-  async 'without a link the newest message alone waits, and goes out when the other one comes'(bench) {
+  async 'without a link only the newest message is kept, and is sent when the peer starts'(bench) {
     const a = await bench.open(1);
     const c = await bench.open(3);
     for (let leader = 1; leader <= 5; leader++) for (const station of [a, c]) station.sendElection(2, vote(leader));
     await bench.until(
       () => [a, c].every((station) => station.ups.includes('2 down')),
-      'the failed attempts have been told',
+      'the failed attempts are reported',
     );
-    check(!a.isUp(2) && !c.isUp(2), 'a link to nobody is up');
+    check(!a.isUp(2) && !c.isUp(2), 'a link to a stopped server is up');
     const b = await bench.open(2);
     for (const station of [a, c]) {
       await newest(bench, b, station.self.id, 5);
@@ -99,7 +96,7 @@ export const ELECTION_CASES: TransportCases = {
     }
   },
 
-  async 'while the link is up messages arrive in order, and the newest in any case'(bench) {
+  async 'while the link is up messages arrive in order, and the newest always arrives'(bench) {
     const [a, b] = await bench.pair();
     a.sendElection(2, vote(1));
     await bothUp(bench, a, b);
@@ -126,10 +123,10 @@ export const ELECTION_CASES: TransportCases = {
     const b = await bench.open(2);
     b.react.election = () => b.sendElection(1, vote(b.elections.length));
     b.sendElection(1, vote(0));
-    await bench.until(() => a.elections.length >= 30, '30 messages have gone to and fro');
+    await bench.until(() => a.elections.length >= 30, '30 messages have been exchanged');
   },
 
-  async 'a link that goes is told on the other side, and comes back with the last message'(bench) {
+  async 'a lost link is reported on the other side, and reconnects with the last message'(bench) {
     for (const [own, other] of [
       [1, 2],
       [2, 1],
@@ -140,7 +137,7 @@ export const ELECTION_CASES: TransportCases = {
       await newest(bench, goes, own, 7);
       await bothUp(bench, stays, goes);
       await bench.close(goes);
-      await bench.until(() => stays.ups.at(-1) === `${other} down` && !stays.isUp(other), 'the loss has been told');
+      await bench.until(() => stays.ups.at(-1) === `${other} down` && !stays.isUp(other), 'the loss is reported');
       // At this point no server asks for the link.
       const back = await bench.open(other);
       await newest(bench, back, own, 7);
@@ -150,11 +147,11 @@ export const ELECTION_CASES: TransportCases = {
     }
   },
 
-  async 'reconnectElection connects to everybody, though nothing was sent'(bench) {
+  async 'reconnectElection connects to all peers even if nothing was sent'(bench) {
     const [a, b] = await bench.pair();
     a.reconnectElection();
     await bothUp(bench, a, b);
-    await bench.until(() => a.ups.includes('3 down'), 'the failed attempt has been told');
+    await bench.until(() => a.ups.includes('3 down'), 'the failed attempt is reported');
     same([a.elections.length, b.elections.length], [0, 0], 'messages');
     const c = await bench.open(3);
     a.reconnectElection();
@@ -163,23 +160,26 @@ export const ELECTION_CASES: TransportCases = {
     b.reconnectElection();
     await bothUp(bench, b, c);
     await bench.settle();
-    check(a.isUp(2) && a.isUp(3) && b.isUp(1), 'reconnectElection has broken a link that stood');
+    check(a.isUp(2) && a.isUp(3) && b.isUp(1), 'reconnectElection broke an established link');
   },
 
-  async 'a whole ensemble connects, all talking at once'(bench) {
+  async 'a whole ensemble connects, all sending concurrently'(bench) {
     const ids = [1, 2, 3, 4, 5];
     await bench.ensemble(ids);
     const all: Station[] = [];
     for (const id of ids) all.push(await bench.open(id));
     const pairs = all.flatMap((a) => all.filter((b) => b !== a).map((b) => [a, b] as const));
     for (const [a, b] of pairs) a.sendElection(b.self.id, vote(a.self.id));
-    await bench.until(() => pairs.every(([a, b]) => b.from(a.self.id).length > 0), 'everybody has heard everybody');
+    await bench.until(
+      () => pairs.every(([a, b]) => b.from(a.self.id).length > 0),
+      'every server has heard every other',
+    );
     await bench.until(() => pairs.every(([a, b]) => a.isUp(b.self.id)), 'all links are up');
     for (const [a, b] of pairs) a.sendElection(b.self.id, vote(100 + a.self.id));
     for (const [a, b] of pairs) await newest(bench, b, a.self.id, 100 + a.self.id);
   },
 
-  async 'a transport may close when it is told of a link'(bench) {
+  async 'a transport can be closed from its link callback'(bench) {
     for (const [own, other] of [
       [1, 2],
       [2, 1],
@@ -197,12 +197,12 @@ export const ELECTION_CASES: TransportCases = {
       await bench.until(() => done, 'the close has called back');
       await bench.until(() => !stays.isUp(own), 'the other side has no link');
       await bench.settle();
-      check(stays.ups.at(-1) !== `${own} up`, 'the last that the other side was told of the link is that it is up');
+      check(stays.ups.at(-1) !== `${own} up`, 'the other side still reports the link as up');
       await bench.close(stays);
     }
   },
 
-  async 'nothing is sent to an unknown id, nor to oneself'(bench) {
+  async 'nothing is sent to an unknown id, or to the server itself'(bench) {
     const [a, b] = await bench.pair();
     for (const id of [9, 1, 0, 255]) {
       a.sendElection(id, vote(1));
@@ -210,7 +210,7 @@ export const ELECTION_CASES: TransportCases = {
     }
     await bench.settle();
     const told = a.ups.filter((what) => !/^[23] /.test(what));
-    same([told, a.elections, b.elections], [[], [], []], 'what was told');
+    same([told, a.elections, b.elections], [[], [], []], 'events');
     a.sendElection(2, vote(2));
     await newest(bench, b, 1, 2);
   },

@@ -33,10 +33,10 @@ export class Referee {
     }
   }
 
-  /** A call of a handler. `over` says why no call was allowed any more. */
+  /** Records a handler call. `over` says why no more calls are allowed. */
   told(what: string, over: string): void {
-    if (this.#inside > 0) this.breach(`${what} was told from inside a call of a link or transport`);
-    if (over !== '') this.breach(`${what} was told after ${over}`);
+    if (this.#inside > 0) this.breach(`${what} was reported synchronously from a call of a link or transport`);
+    if (over !== '') this.breach(`${what} was reported after ${over}`);
   }
 
   breach(what: string): void {
@@ -125,7 +125,7 @@ export class Station implements TransportHandler {
   open!: OpenTransport;
   readonly accepted: LinkLog[] = [];
   readonly elections: { readonly from: number; readonly message: ElectionMessage }[] = [];
-  /** What was told of election links: `2 up`, `2 down`. */
+  /** The reported states of election links: `2 up`, `2 down`. */
   readonly ups: string[] = [];
   /** What the test does inside these calls. */
   react: {
@@ -166,7 +166,7 @@ export class Station implements TransportHandler {
     this.#told('electionLink');
     if (this.#over === '' && this.open.electionLinkUp(peer) !== up)
       this.referee.breach(
-        `server ${this.self.id} was told that the link to ${peer} is ${up ? 'up' : 'down'} when it was not`,
+        `server ${this.self.id} was notified that the link to ${peer} is ${up ? 'up' : 'down'} when it was not`,
       );
     this.ups.push(`${peer} ${up ? 'up' : 'down'}`);
     this.react.electionLink?.(peer, up);
@@ -210,8 +210,8 @@ export class Station implements TransportHandler {
     });
     this.referee.call(() =>
       this.open.close(() => {
-        if (!returned) this.referee.breach('the callback of close came before the call had returned');
-        if (++called > 1) return this.referee.breach('the callback of close came twice');
+        if (!returned) this.referee.breach('the callback of close was called synchronously');
+        if (++called > 1) return this.referee.breach('the callback of close was called twice');
         done();
         resolve();
       }),
@@ -248,10 +248,10 @@ export function openStation(
   let called = 0;
   referee.call(() =>
     transport.open(all, station, (error, open) => {
-      if (!returned) referee.breach('the callback of open came before the call had returned');
-      if (++called > 1) return referee.breach('the callback of open came twice');
+      if (!returned) referee.breach('the callback of open was called synchronously');
+      if (++called > 1) return referee.breach('the callback of open was called twice');
       if (error === null && open !== undefined) station.opened(open);
-      done(error ?? (open === undefined ? new Error('open has given neither an error nor a transport') : null));
+      done(error ?? (open === undefined ? new Error('open returned neither an error nor a transport') : null));
     }),
   );
   returned = true;
@@ -260,7 +260,7 @@ export function openStation(
 /** How long a condition may take to come true, ms on the clock of the harness. */
 const LIMIT = 30_000;
 
-/** Looks at `condition` every few ms of `clock` until it holds; rejects when it takes too long. */
+/** Polls `condition` every few ms of `clock` until it holds, and rejects on a timeout. */
 export function poll(clock: Clock, condition: () => boolean, what: string): Promise<void> {
   const deadline = clock.now() + LIMIT;
   return new Promise((resolve, reject) => {

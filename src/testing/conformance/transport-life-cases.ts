@@ -4,14 +4,14 @@ import { ack, leaders, vote } from './transport-samples.ts';
 
 /** A transport from its opening to its close. */
 export const LIFE_CASES: TransportCases = {
-  async 'open calls back once, and nothing is told before'(bench) {
+  async 'open calls back once, and nothing is reported before'(bench) {
     const a = await bench.open(1);
     const b = await bench.open(2);
     await bench.settle();
-    same([a.accepted.length, a.elections.length, b.accepted.length, b.elections.length], [0, 0, 0, 0], 'what was told');
+    same([a.accepted.length, a.elections.length, b.accepted.length, b.elections.length], [0, 0, 0, 0], 'events');
   },
 
-  async 'of two at one address the second gets an error, and the first goes on'(bench) {
+  async 'a second transport at the same address fails, and the first still works'(bench) {
     const first = await bench.open(1);
     await bench.refused(1);
     const other = await bench.open(2);
@@ -25,7 +25,7 @@ export const LIFE_CASES: TransportCases = {
     await bench.link(other, second);
   },
 
-  async 'it can be opened again at its address after a close, often'(bench) {
+  async 'a transport can be reopened at its address repeatedly'(bench) {
     const other = await bench.open(2);
     await bench.close(await bench.open(1));
     const transport = bench.transport(1);
@@ -40,7 +40,7 @@ export const LIFE_CASES: TransportCases = {
     }
   },
 
-  async 'a close breaks the links on the other sides, and tells nothing here'(bench) {
+  async 'a close breaks the links at the peers, and reports nothing locally'(bench) {
     const [a, b] = await bench.pair();
     const [out, inn] = await bench.link(a, b);
     const [fromB, atA] = await bench.link(b, a);
@@ -50,12 +50,12 @@ export const LIFE_CASES: TransportCases = {
     await bench.close(b);
     await bench.until(() => out.ends.length > 0 && atA.ends.length > 0, 'both links have ended');
     const again = a.dial(2);
-    await bench.until(() => again.ends.length > 0, 'nobody listens there any more');
+    await bench.until(() => again.ends.length > 0, 'a new link is refused');
     await bench.settle();
-    same([out.ends.length, atA.ends.length, inn.ends.length, fromB.ends.length], [1, 1, 0, 0], 'ends told');
+    same([out.ends.length, atA.ends.length, inn.ends.length, fromB.ends.length], [1, 1, 0, 0], 'close events');
   },
 
-  async 'after a close no call does anything'(bench) {
+  async 'calls after a close have no effect'(bench) {
     const [a, b] = await bench.pair();
     const [out] = await bench.link(a, b);
     a.sendElection(2, vote(1));
@@ -69,13 +69,13 @@ export const LIFE_CASES: TransportCases = {
       out.close();
       const dead = a.dial(2);
       dead.send(ack(1));
-      check(typeof dead.link.remote === 'string' && dead.link.buffered >= 0, 'what dial gives is no link');
+      check(typeof dead.link.remote === 'string' && dead.link.buffered >= 0, 'dial did not return a link');
       a.dial(9).close();
       dead.close();
       if (round === 0) await closed;
     }
     await bench.settle();
-    same([leaders(b.from(1)).includes(5), b.accepted.length], [false, 1], 'what came to the other server');
+    same([leaders(b.from(1)).includes(5), b.accepted.length], [false, 1], 'messages at the other server');
   },
 
   async 'every call of close calls back once'(bench) {
@@ -89,7 +89,7 @@ export const LIFE_CASES: TransportCases = {
     same(done, 4, 'callbacks');
   },
 
-  async 'a close leaves nothing of what is under way'(bench) {
+  async 'a close cleans up everything in flight'(bench) {
     const b = await bench.open(2);
     for (let turns = 0; turns < 4; turns++) {
       const a = await bench.open(1);
@@ -101,7 +101,7 @@ export const LIFE_CASES: TransportCases = {
       b.dial(1).send(ack(1));
       for (let i = 0; i < turns; i++) await bench.turn();
       await bench.close(a);
-      await bench.until(() => b.accepted.every((log) => log.ends.length === 1), 'what came in has ended');
+      await bench.until(() => b.accepted.every((log) => log.ends.length === 1), 'the accepted links have closed');
     }
     const a = await bench.open(1);
     const [out, inn] = await bench.link(a, b);
@@ -109,7 +109,7 @@ export const LIFE_CASES: TransportCases = {
     await bench.until(() => inn.got.length === 1, 'the next one works');
   },
 
-  async 'a close may come from inside each call of a handler'(bench) {
+  async 'a transport can be closed from every callback'(bench) {
     const b = await bench.open(2);
     for (const call of ['incoming', 'messages', 'closed', 'drained', 'election', 'electionLink'] as const) {
       const a = await bench.open(1);
@@ -130,7 +130,7 @@ export const LIFE_CASES: TransportCases = {
       if (call === 'election') for (const leader of [1, 2, 3]) b.sendElection(1, vote(leader));
       if (call === 'electionLink') a.reconnectElection();
       await bench.until(() => done, `the close in \`${call}\` has called back`);
-      await bench.until(() => call === 'closed' || inn.ends.length === 1, 'the other side has been told');
+      await bench.until(() => call === 'closed' || inn.ends.length === 1, 'the other side is notified');
       await bench.settle(10);
     }
   },

@@ -5,30 +5,30 @@ import { ack, acks, counters } from './transport-samples.ts';
 
 const numbers = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, i) => from + i);
 
-/** What has come is the beginning of what was sent. */
+/** Checks that the received messages are a prefix of those sent. */
 function checkPrefix(log: LinkLog, what: string): void {
   same(counters(log.got), numbers(1, log.got.length), what);
 }
 
-/** Quorum links: order, what is told and when, and their ends. */
+/** Quorum links: ordering, events and closing. */
 export const LINK_CASES: TransportCases = {
-  async 'messages arrive in order both ways, those sent before the link stands too'(bench) {
+  async 'messages arrive in order in both directions, including those sent before the link opens'(bench) {
     const [a, b] = await bench.pair();
     const out = a.dial(2);
     out.send(...acks(1, 500));
-    check(out.link.buffered > 0, 'nothing is buffered of 500 messages on a link that does not stand yet');
-    same([b.accepted.length, out.ends.length], [0, 0], 'what was told in the same turn');
-    await bench.until(() => b.accepted.length === 1, 'the link has come in');
+    check(out.link.buffered > 0, '500 messages on a link that is not open yet are not counted as buffered');
+    same([b.accepted.length, out.ends.length], [0, 0], 'events in the same turn');
+    await bench.until(() => b.accepted.length === 1, 'the link is accepted');
     const inn = b.accepted[0];
     for (let turn = 0; turn < 20; turn++) {
       out.send(...acks(501 + 10 * turn, 510 + 10 * turn));
       inn.send(...acks(1 + 10 * turn, 10 + 10 * turn));
       await bench.turn();
     }
-    await bench.until(() => inn.got.length >= 700 && out.got.length >= 200, 'all has arrived');
+    await bench.until(() => inn.got.length >= 700 && out.got.length >= 200, 'everything has arrived');
     await bench.settle();
-    same(counters(inn.got), numbers(1, 700), 'what came to the one that was dialled');
-    same(counters(out.got), numbers(1, 200), 'what came to the one that dialled');
+    same(counters(inn.got), numbers(1, 700), 'messages at the accepting side');
+    same(counters(out.got), numbers(1, 200), 'messages at the dialling side');
   },
 
   async 'messages may be sent from inside every call of a handler'(bench) {
@@ -39,19 +39,19 @@ export const LINK_CASES: TransportCases = {
     };
     const out = a.dial(2);
     out.react = { messages: () => out.got.length < 100 && out.send(ack(out.got.length)) };
-    await bench.until(() => out.got.length >= 100, '100 messages have gone to and fro');
+    await bench.until(() => out.got.length >= 100, '100 messages have been exchanged');
     await bench.settle();
     checkPrefix(out, 'answers');
     checkPrefix(b.accepted[0], 'questions');
   },
 
-  async 'drained is told when all has been taken, and only then'(bench) {
+  async 'drained is reported when everything has been sent, and only then'(bench) {
     const [a, b] = await bench.pair();
     const [out, inn] = await bench.link(a, b);
     await bench.settle();
     same([out.drains, inn.drains], [0, 0], 'drains with nothing sent');
     out.send(ack(1));
-    check(out.link.buffered > 0, 'nothing is buffered of a message sent in this turn');
+    check(out.link.buffered > 0, 'a message sent in this turn is not counted as buffered');
     await bench.until(() => out.drains > 0, 'one message has drained');
     same(out.link.buffered, 0, 'bytes buffered');
     const { drains } = out;
@@ -64,7 +64,7 @@ export const LINK_CASES: TransportCases = {
     same(out.link.buffered, 0, 'bytes buffered in the end');
   },
 
-  async 'a close is told to the other side once, and not to the one that closed'(bench) {
+  async 'a close is reported once to the other side, and not to its caller'(bench) {
     const [a, b] = await bench.pair();
     for (const closer of ['dialled', 'accepted'] as const) {
       const [out, inn] = await bench.link(a, b);
@@ -76,7 +76,7 @@ export const LINK_CASES: TransportCases = {
       own.close();
       own.send(ack(2));
       other.send(ack(3));
-      await bench.until(() => other.ends.length > 0, 'the close has been told');
+      await bench.until(() => other.ends.length > 0, 'the close is reported');
       other.send(ack(4));
       other.close();
       await bench.settle();
@@ -84,22 +84,22 @@ export const LINK_CASES: TransportCases = {
     }
   },
 
-  async 'before a close comes the beginning of what was sent, after it nothing'(bench) {
+  async 'a prefix of the messages arrives before a close, and nothing after it'(bench) {
     const [a, b] = await bench.pair();
     for (const wait of [0, 1]) {
       const [out, inn] = await bench.link(a, b);
       out.send(...acks(1, 300));
-      await bench.until(() => inn.got.length >= wait, 'something has come');
+      await bench.until(() => inn.got.length >= wait, 'something has arrived');
       out.send(...acks(301, 600));
       out.close();
       out.send(ack(601));
-      await bench.until(() => inn.ends.length > 0, 'the close has been told');
-      checkPrefix(inn, 'what came before the close');
+      await bench.until(() => inn.ends.length > 0, 'the close is reported');
+      checkPrefix(inn, 'messages before the close');
       await bench.settle();
     }
   },
 
-  async 'a link may be closed before it stands'(bench) {
+  async 'a link may be closed before it opens'(bench) {
     const [a, b] = await bench.pair();
     const before = a.dial(2);
     before.send(ack(1));
@@ -109,7 +109,7 @@ export const LINK_CASES: TransportCases = {
     later.close();
     for (const peer of [3, 9]) a.dial(peer).close();
     await bench.settle();
-    await bench.until(() => b.accepted.every((log) => log.ends.length === 1), 'what came in of it has ended');
+    await bench.until(() => b.accepted.every((log) => log.ends.length === 1), 'its accepted ends have closed');
     const [out, inn] = await bench.link(a, b);
     out.send(ack(1));
     await bench.until(() => inn.got.length === 1, 'the next link works');
@@ -157,11 +157,11 @@ export const LINK_CASES: TransportCases = {
       inn.send(ack(1));
       for (const log of i % 2 === 0 ? [out, inn] : [inn, out]) log.close();
       await bench.settle(10);
-      same([out.ends.length, inn.ends.length], [0, 0], 'ends told');
+      same([out.ends.length, inn.ends.length], [0, 0], 'close events');
     }
   },
 
-  async 'links between the same servers have nothing to do with each other'(bench) {
+  async 'links between the same servers are independent'(bench) {
     const [a, b] = await bench.pair();
     const pairs = [await bench.link(a, b), await bench.link(a, b), await bench.link(b, a)];
     for (const [i, [out, inn]] of pairs.entries()) {
@@ -169,21 +169,21 @@ export const LINK_CASES: TransportCases = {
       inn.send(ack(1));
     }
     pairs[1][0].close();
-    await bench.until(() => pairs[1][1].ends.length > 0, 'the close has been told');
+    await bench.until(() => pairs[1][1].ends.length > 0, 'the close is reported');
     for (const [out] of [pairs[0], pairs[2]]) out.send(ack(1000));
-    await bench.until(() => pairs[0][1].got.length === 11 && pairs[2][1].got.length === 31, 'the others go on');
+    await bench.until(() => pairs[0][1].got.length === 11 && pairs[2][1].got.length === 31, 'the others still work');
     for (const [out, inn] of [pairs[0], pairs[2]])
       same([out.got.length, out.ends.length, inn.ends.length], [1, 0, 0], 'the others');
   },
 
-  async 'to dial nobody, or an unknown id, ends with closed'(bench) {
+  async 'dialling a stopped server or an unknown id ends with closed'(bench) {
     const [a] = await bench.pair();
     const logs = [3, 9, 200].map((peer) => a.dial(peer));
     for (const log of logs) log.send(ack(1));
     same(
       logs.map((log) => log.ends.length),
       [0, 0, 0],
-      'ends told in the same turn',
+      'close events in the same turn',
     );
     await bench.until(() => logs.every((log) => log.ends.length > 0), 'every attempt has failed');
     for (const log of logs) {
@@ -202,7 +202,7 @@ export const LINK_CASES: TransportCases = {
     );
   },
 
-  async 'a link says who is on its other side'(bench) {
+  async 'a link reports its remote address'(bench) {
     const [a, b] = await bench.pair();
     for (const log of [...(await bench.link(a, b)), a.dial(9)])
       check(typeof log.link.remote === 'string' && log.link.remote !== '', 'an empty `remote`');

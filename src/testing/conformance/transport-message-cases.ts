@@ -17,7 +17,7 @@ import {
   snapshotStream,
 } from './transport-samples.ts';
 
-/** Sends all at once and waits until it has come, unchanged, behind what came before. */
+/** Sends all messages at once and waits until they have arrived unchanged, after the earlier ones. */
 async function carries(
   bench: TransportBench,
   from: LinkLog,
@@ -27,7 +27,7 @@ async function carries(
   const before = countShown(to.got);
   const sent = shown(messages);
   from.send(...messages);
-  await bench.until(() => countShown(to.got) >= before + sent.length, `${messages.length} messages have come`);
+  await bench.until(() => countShown(to.got) >= before + sent.length, `${messages.length} messages have arrived`);
   await bench.turn();
   const came = shown(to.got).slice(before);
   same(came.length, sent.length, 'messages');
@@ -50,13 +50,13 @@ export const MESSAGE_CASES: TransportCases = {
     for (const message of fromLeader()) await carries(bench, leader, learner, [message]);
   },
 
-  async 'requests of the own process arrive, with a record or a body'(bench) {
+  async 'in-process requests arrive, with a record or a body'(bench) {
     const [a, b] = await bench.pair();
     const [learner, leader] = await bench.link(a, b);
     await carries(bench, learner, leader, requestsWithRecord());
   },
 
-  async 'snapshots of any size arrive, with packets before and behind'(bench) {
+  async 'snapshots of any size arrive, with packets before and after'(bench) {
     const [a, b] = await bench.pair();
     const [learner, leader] = await bench.link(a, b);
     await carries(bench, leader, learner, [ack(1), ...snapshotStream(1, 0, 0)]);
@@ -65,7 +65,7 @@ export const MESSAGE_CASES: TransportCases = {
     await carries(bench, leader, learner, [...snapshotStream(4, 5, 300_000), ...fromLeader()]);
   },
 
-  async 'a snapshot sent in many turns arrives, while another link goes on'(bench) {
+  async 'a snapshot sent in many turns arrives, while another link stays usable'(bench) {
     const [a, b] = await bench.pair();
     const [learner, leader] = await bench.link(a, b);
     const [other, otherLeader] = await bench.link(a, b);
@@ -75,7 +75,7 @@ export const MESSAGE_CASES: TransportCases = {
       other.send(ack(i + 1));
       await bench.turn();
     }
-    await bench.until(() => learner.got.at(-1)?.type === Packet.NEWLEADER, 'the end of the snapshot has come');
+    await bench.until(() => learner.got.at(-1)?.type === Packet.NEWLEADER, 'the end of the snapshot has arrived');
     same(shown(learner.got).join('\n'), shown(stream).join('\n'), 'the snapshot');
     await bench.until(() => otherLeader.got.length === stream.length, 'the other link has carried all');
   },
@@ -100,7 +100,7 @@ export const MESSAGE_CASES: TransportCases = {
     await carries(bench, learner, leader, [rawRequest(1, maxPacket - 16)]);
     learner.send(...acks(2, 4), rawRequest(5, maxPacket - 15), ...acks(6, 8));
     await bench.until(() => learner.ends.length > 0 && leader.ends.length > 0, 'the link has closed on both sides');
-    same(counters(leader.got.slice(1)), [2, 3, 4], 'what came before the large one');
+    same(counters(leader.got.slice(1)), [2, 3, 4], 'messages before the large one');
     other.send(ack(1));
     await bench.until(() => otherLeader.got.length === 1, 'the other link works');
     const [again, leaderAgain] = await bench.link(a, b);

@@ -1,4 +1,5 @@
 import Long from 'long';
+import { Op } from '../../model/codes.ts';
 import type { Request, SyncRequest, WriteRequest, ZnodeRecord } from '../../model/records.ts';
 import { formatZxid, makeZxid, ZXID_NONE } from '../../model/zxid.ts';
 import { octetsFromBytes, octetsFromText } from '../../util/bytes.ts';
@@ -55,7 +56,7 @@ export const leaders = (messages: readonly ElectionMessage[]): number[] =>
 /** A request as it comes from a client of another process: `bodyBytes` of it have no meaning. */
 export function rawRequest(cxid: number, bodyBytes: number): QuorumMessage {
   const body = Uint8Array.from({ length: bodyBytes }, (_, i) => i);
-  return { type: Packet.REQUEST, request: { sessionId: SESSION, cxid, op: 1, auth: [], record: null, body } };
+  return { type: Packet.REQUEST, request: { sessionId: SESSION, cxid, op: Op.create, auth: [], record: null, body } };
 }
 
 function ownRequest(cxid: number, record: WriteRequest | SyncRequest): QuorumMessage {
@@ -103,31 +104,31 @@ export const fromLearner = (): QuorumMessage[] => [
 /** Requests of sessions in the learner's own process: they have a record and no bytes. */
 export const requestsWithRecord = (): QuorumMessage[] => [
   ownRequest(1, {
-    op: 1,
+    op: Op.create,
     path: '/Ä',
     data: octetsFromText('data'),
     acl: [{ perms: 31, scheme: 'world', id: 'anyone' }],
     flags: 3,
     ttl: -1,
   }),
-  ownRequest(2, { op: 21, path: '/ttl', data: null, acl: null, flags: 5, ttl: 5000 }),
-  ownRequest(3, { op: 2, path: '/a/b', version: -1 }),
-  ownRequest(4, { op: 5, path: '/a', data: octetsFromText(''), version: 7 }),
-  ownRequest(5, { op: 7, path: '/a', acl: [{ perms: 1, scheme: 'digest', id: 'u:p' }], version: 0 }),
-  ownRequest(6, { op: 9, path: '/' }),
+  ownRequest(2, { op: Op.createTtl, path: '/ttl', data: null, acl: null, flags: 5, ttl: 5000 }),
+  ownRequest(3, { op: Op.delete, path: '/a/b', version: -1 }),
+  ownRequest(4, { op: Op.setData, path: '/a', data: octetsFromText(''), version: 7 }),
+  ownRequest(5, { op: Op.setAcl, path: '/a', acl: [{ perms: 1, scheme: 'digest', id: 'u:p' }], version: 0 }),
+  ownRequest(6, { op: Op.sync, path: '/' }),
   ownRequest(7, {
-    op: 14,
+    op: Op.multi,
     ops: [
-      { op: 13, path: '/a', version: 3 },
-      { op: 5, path: '/a', data: octetsFromText('x'.repeat(5000)), version: 3 },
-      { op: 2, path: '/b', version: -1 },
+      { op: Op.check, path: '/a', version: 3 },
+      { op: Op.setData, path: '/a', data: octetsFromText('x'.repeat(5000)), version: 3 },
+      { op: Op.delete, path: '/b', version: -1 },
     ],
   }),
-  ownRequest(8, { op: -10, timeout: 6000 }),
-  ownRequest(9, { op: -11 }),
+  ownRequest(8, { op: Op.createSession, timeout: 6000 }),
+  ownRequest(9, { op: Op.closeSession }),
 ];
 
-/** Every packet that a leader sends, but for a snapshot. */
+/** Every packet that a leader sends, except for a snapshot. */
 export const fromLeader = (): QuorumMessage[] => [
   { type: Packet.LEADERINFO, zxid: z(8, 0), protocolVersion: PROTOCOL_VERSION },
   { type: Packet.DIFF, zxid: LAST_ZXID },
@@ -147,7 +148,7 @@ export const fromLeader = (): QuorumMessage[] => [
   { type: Packet.INFORMANDACTIVATE, entry: sampleEntry(8, 4), designatedLeader: 1 },
 ];
 
-/** A snapshot of `count` znodes as a leader sends it, and NEWLEADER behind it. */
+/** A snapshot of `count` znodes as a leader sends it, followed by NEWLEADER. */
 export function snapshotStream(epoch: number, count: number, dataBytes: number): QuorumMessage[] {
   const zxid = z(epoch, 9);
   const source = new SampleSource(zxid, count, dataBytes);
@@ -267,8 +268,8 @@ function withBody(request: Request): Request {
 }
 
 /**
- * Without what may differ: the kind of byte array, the sign of a Long, the order of fields, fields
- * that are not there.
+ * Normalizes irrelevant differences: the class of a byte array, the signedness of a Long, field order and absent
+ * fields.
  */
 function plain(value: unknown): unknown {
   if (Long.isLong(value)) return formatZxid(value.toUnsigned());

@@ -63,7 +63,7 @@ export class FileContent {
     this.size = Math.max(this.size, position + bytes.length);
   }
 
-  /** Cuts the content, or extends it with zeros. */
+  /** Truncates the content, or extends it with zeros. */
   truncate(size: number): void {
     if (size < this.size) {
       const whole = Math.ceil(size / PAGE);

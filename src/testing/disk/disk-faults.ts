@@ -2,9 +2,12 @@
 export type DiskFault = 'EIO' | 'ENOSPC';
 
 /**
- * When a crash happens, relative to a step. `before`: the step has no effect. `torn`: a first part
- * of a write takes effect and is as durable as the whole write would be. Any other step has no
- * effect. `after`: the whole step takes effect, but its caller is not told.
+ * When a crash happens, relative to a disk step.
+ *
+ * - `before`: the step has no effect.
+ * - `torn`: a prefix of a write takes effect, and is as durable as the whole write would be. Other steps have no
+ * effect.
+ * - `after`: the whole step takes effect, but its caller is not notified.
  */
 export type CrashMoment = 'before' | 'torn' | 'after';
 
@@ -16,7 +19,7 @@ export type StepPattern = RegExp | number;
 
 /** Counts the steps, and the faults by kind. */
 export interface DiskCounts {
-  /** Changes: creates, writes, truncations, syncs, renames, unlinks and new folders. */
+  /** Mutations: creates, writes, truncations, syncs, renames, unlinks and new directories. */
   steps: number;
   bytesWritten: number;
   crashes: number;
@@ -24,7 +27,7 @@ export interface DiskCounts {
   ENOSPC: number;
   /** Steps that took effect only in part, because the machine went down. */
   torn: number;
-  /** Pieces of data and changes of names that were lost with the power. */
+  /** Pieces of data and directory entries that were lost in a power failure. */
   lost: number;
   /** Syncs and durable writes that reported success but made nothing durable. */
   lied: number;

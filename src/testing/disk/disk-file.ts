@@ -123,8 +123,8 @@ export class DiskNames {
   }
 
   /**
-   * Makes the names in `folder` durable. After a failed sync only the first changes become durable,
-   * until `keep` returns false. A later sync makes the others durable.
+   * Makes the entries of `directory` durable. After a failed sync only the first changes become durable, until `keep`
+   * returns false. A later sync makes the others durable.
    */
   sync(folder: string, keep: () => boolean = () => true): void {
     let goesOn = true;

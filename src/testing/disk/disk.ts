@@ -5,7 +5,7 @@ import type { FileImage } from './disk-content.ts';
 import { type CrashMoment, type DiskCounts, type DiskFault, DiskFaults, type StepPattern } from './disk-faults.ts';
 import { DiskFile, DiskNames, folderOf } from './disk-file.ts';
 
-/** What a disk uses of its machine. A `Machine` has all of it. */
+/** What a disk needs from its machine. A `Machine` provides all of it. */
 export interface DiskHost {
   readonly id: number;
   readonly up: boolean;
@@ -14,23 +14,21 @@ export interface DiskHost {
   after(ms: number, kind: string, run: () => void, detail?: number): unknown;
 }
 
-/** The content of a disk at one moment: files by path, and folders. It never changes. */
+/** An immutable snapshot of a disk: files by path, and directories. */
 export interface DiskImage {
   readonly files: ReadonlyMap<string, FileImage>;
   readonly folders: ReadonlySet<string>;
 }
 
-/** Shortest and longest time of operations, in simulated ms, with a precision of 0.001 ms. */
+/** The minimum and maximum latency of operations, in simulated ms, with a precision of 0.001 ms. */
 export interface DiskLatency {
-  /** Operations that the system's cache answers. */
+  /** Operations served from the page cache. */
   readonly cached: readonly [min: number, max: number];
-  /** Syncs of files and folders, and durable writes. */
+  /** Syncs of files and directories, and durable writes. */
   readonly durable: readonly [min: number, max: number];
 }
 
-/**
- * What a power loss leaves of the data that was not synced: nothing, all of it, or random pieces.
- */
+/** How much unsynced data survives a power loss: nothing, all of it, or random pieces. */
 export type Remains = 'nothing' | 'all' | 'some';
 
 type Answer<T> = (error: Error | null, value?: T) => void;
@@ -58,14 +56,12 @@ const failure = (code: string, line: string): Error =>
   Object.assign(new Error(`${code}: simulated disk, ${line}`), { code });
 
 /**
- * The disk of a simulated machine. It separates durable from merely visible changes. Data is
- * durable after a sync of the file or a durable write, a name after a sync of its folder, and a new
- * folder at once.
+ * The disk of a simulated machine. It distinguishes durable changes from merely visible ones. Data is durable after a
+ * sync of its file or a durable write, a name after a sync of its directory, and a new directory immediately.
  *
- * Every operation takes a random time and takes effect at its end. Operations on one file keep
- * their order. If the machine goes down during an operation, that takes effect wholly, in part or
- * not at all. Operations of a machine that is down are ignored, and a process never gets the
- * results of an earlier one.
+ * Every operation takes a random time and takes effect at its end. Operations on one file keep their order. If the
+ * machine goes down during an operation, it takes effect fully, partly or not at all. Operations on a machine that is
+ * down are ignored, and a process never receives the results of an earlier one.
  */
 export class SimDisk implements FileSystem {
   readonly #host: DiskHost;
@@ -76,7 +72,7 @@ export class SimDisk implements FileSystem {
   readonly #locks = new Set<string>();
   readonly #faults = new DiskFaults();
   readonly #listeners = new Set<(line: string) => void>();
-  /** Running operations, in the order in which they began. */
+  /** Operations in flight, in start order. */
   readonly #flying = new Set<{ readonly step: Step | null }>();
   /** Counts the ends of processes. If it changes during a step, no process waits for the result. */
   #ends = 0;
@@ -150,15 +146,12 @@ export class SimDisk implements FileSystem {
     return () => void this.#listeners.delete(listener);
   }
 
-  /**
-   * No operation ends until {@link resume}, also in a later process. With a pattern only the steps whose text matches
-   * hang.
-   */
+  /** Makes operations hang until {@link resume}, even across restarts. With a pattern, only the matching steps hang. */
   hang(pattern?: RegExp): void {
     this.#hangs = (step) => pattern === undefined || (step !== null && step.line.search(pattern) >= 0);
   }
 
-  /** The operations that hang end, in their order. */
+  /** Completes the hung operations, in order. */
   resume(): void {
     if (this.#hangs === null) return;
     this.#hangs = null;
@@ -184,9 +177,9 @@ export class SimDisk implements FileSystem {
   }
 
   /**
-   * Tells the disk that the process has died. Its files and locks are closed. `process`: the system
-   * stays up and keeps its cache. `power`: the machine went down too, and data that was not synced
-   * is lost, except what `remains`. By default that is drawn at random.
+   * Notifies the disk that the process has died, which closes its files and locks. With `process` the system stays up
+   * and keeps its cache. With `power` the machine goes down too and unsynced data is lost, except what `remains`, which
+   * is random by default.
    */
   crash(how: 'process' | 'power', remains?: Remains): void {
     this.#life = this.#host.life;
@@ -254,7 +247,7 @@ export class SimDisk implements FileSystem {
     return { files, folders: new Set(this.#folders) };
   }
 
-  /** Writes a file durably and creates its folders. */
+  /** Writes a file durably and creates its directories. */
   put(path: string, bytes: Uint8Array): void {
     const file = new DiskFile();
     file.writeDurably(bytes, 0);
@@ -271,7 +264,7 @@ export class SimDisk implements FileSystem {
     return bytes;
   }
 
-  /** Durably removes a file, or a folder with its whole content. */
+  /** Durably removes a file, or a directory with all its content. */
   remove(path: string): void {
     const gone = (name: string): boolean => name === path || name.startsWith(`${path}/`);
     for (const name of [...this.#names.live.keys(), ...this.#names.durable.keys()])
@@ -279,7 +272,7 @@ export class SimDisk implements FileSystem {
     for (const folder of [...this.#folders]) if (gone(folder)) this.#folders.delete(folder);
   }
 
-  /** Paths of all files in and below `folder`, sorted. */
+  /** The sorted paths of all files in and below a directory. */
   list(folder = ''): string[] {
     return [...this.#names.live.keys()].filter((path) => path.startsWith(`${folder}/`)).sort();
   }
@@ -393,7 +386,7 @@ export class SimDisk implements FileSystem {
   }
 
   #checkFolder(path: string): Error | null {
-    return this.#folders.has(folderOf(path)) ? null : failure('ENOENT', `folder of ${path}`);
+    return this.#folders.has(folderOf(path)) ? null : failure('ENOENT', `directory of ${path}`);
   }
 
   #handle(path: string, file: DiskFile, durableWrites: boolean): OpenFile {
@@ -445,7 +438,7 @@ export class SimDisk implements FileSystem {
       if (durable) file.writeDurably(part, position);
       else file.write(part, position);
     };
-    /** A random first part, never the whole. */
+    /** A random proper prefix. */
     const part = (least: number): Uint8Array =>
       bytes.subarray(0, this.#chance.between(Math.min(least, bytes.length - 1), bytes.length - 1));
     return {

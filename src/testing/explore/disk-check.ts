@@ -15,7 +15,7 @@ import { Trace } from '../time/trace.ts';
 
 /** Where the server's files are on the disk, and how its tree is built. */
 export interface RecoveryOptions {
-  /** @default the folder of `myid`, or `/data` if there is no such file */
+  /** @default the directory of `myid`, or `/data` if there is no such file */
   readonly dataDir?: string;
   /** @default dataDir */
   readonly dataLogDir?: string;
@@ -48,9 +48,8 @@ export interface FailedRecovery {
 }
 
 /**
- * What a server would find if it started with this disk. The real file storage reads a copy of the
- * image at once, on a clock of its own. This neither changes the simulation nor uses its random
- * numbers.
+ * What a server would recover if it started with this disk. The real file storage synchronously reads a copy of the
+ * image, on its own clock. This neither changes the simulation nor consumes its random numbers.
  */
 export function recoverFrom(image: DiskImage, options: RecoveryOptions = {}): RecoveredDisk | FailedRecovery {
   const loop = new Loop();
@@ -62,7 +61,7 @@ export function recoverFrom(image: DiskImage, options: RecoveryOptions = {}): Re
   const serverId = stored === undefined ? 1 : Number(octetsToText(octetsFromBytes(stored)));
   const storage = fileStorage({ dataDir, dataLogDir, fs: disk });
   const history = new RecoveryCopy();
-  let outcome: { error: Error | null; found?: Recovered } = { error: new Error('the recovery never came to an end') };
+  let outcome: { error: Error | null; found?: Recovered } = { error: new Error('the recovery never completed') };
   const recover = (error: Error | null): void => {
     if (error !== null) outcome = { error };
     else storage.recover(history, (failed, found) => void (outcome = { error: failed, found }));
@@ -71,7 +70,7 @@ export function recoverFrom(image: DiskImage, options: RecoveryOptions = {}): Re
   loop.run();
   close(storage, loop);
   const { error, found } = outcome;
-  if (error !== null || found === undefined) return { error: error ?? new Error('the recovery has found nothing') };
+  if (error !== null || found === undefined) return { error: error ?? new Error('the recovery returned no result') };
   const treeAt = (zxid: Long): ZnodeTree => history.treeAt(zxid, found, digest);
   try {
     return { error: null, found, entries: history.entries, tree: treeAt(found.lastZxid), treeAt };
@@ -85,7 +84,7 @@ function close(storage: Storage, loop: Loop): void {
   loop.run();
 }
 
-/** A machine on which every step follows at once, and time stands still. */
+/** A machine on which every step runs immediately and time does not advance. */
 class Loop implements DiskHost {
   readonly id = 0;
   readonly up = true;

@@ -7,6 +7,7 @@ import { formatLine } from '../time/trace.ts';
 import { describeFault, type Fault } from './faults.ts';
 import { type RunOptions, type RunResult, runSeed } from './run.ts';
 
+/** Options of {@link explore}. */
 export interface ExploreOptions extends RunOptions {
   /**
    * The seeds: a list, or a number n for the seeds 1 to n. An iterable may stop when the time is
@@ -15,33 +16,31 @@ export interface ExploreOptions extends RunOptions {
   readonly seeds: number | Iterable<number>;
   /** Whether to stop after the first failure. @default true */
   readonly stopAtFirst?: boolean;
-  /**
-   * How many runs may be used to remove unneeded faults from a failing run; 0 for none.
-   * @default 100
-   */
+  /** The maximum number of runs for shrinking a failure's fault plan; 0 disables shrinking. @default 100 */
   readonly shrinkRuns?: number;
   /** Prints one line of the report of a failing seed. @default console.log */
   readonly print?: (line: string) => void;
   /**
-   * The folder for the page that shows a failing run step by step; false for no page. Pages are
-   * written in Node only, from 20.16 on.
-   * @default a new folder for temporary files
+   * The directory for the HTML page that replays a failing run; false for no page. Pages are written only on Node.js
+   * 20.16 or later.
+   *
+   * @default a new temporary directory
    */
   readonly player?: string | false;
   /** Called after each run of a seed. */
   readonly onRun?: (result: RunResult) => void;
 }
 
-/** The result of an exploration that no failure has stopped. */
+/** The result of an exploration that was not stopped by a failure. */
 export interface Exploration {
   readonly runs: number;
   readonly events: number;
   readonly simulatedMs: number;
-  /** The failing runs, without unneeded faults if `shrinkRuns` allowed that. */
+  /** The failing runs, shrunk as far as `shrinkRuns` allowed. */
   readonly failures: readonly RunResult[];
 }
 
-/** A seed of an exploration has failed. `cause` is the error of the run. */
+/** A seed of an exploration failed. `cause` is the error of the run. */
 export class ExplorationFailed extends Error {
   declare readonly name: 'ExplorationFailed';
   // Private, because Node would print the long result with the error.
@@ -52,7 +51,7 @@ export class ExplorationFailed extends Error {
     this.#result = result;
   }
 
-  /** The failing run, without unneeded faults. */
+  /** The failing run, after shrinking. */
   get result(): RunResult {
     return this.#result;
   }
@@ -63,12 +62,12 @@ const summary = ({ faults }: RunResult): string =>
   faults.length === 1 ? 'with 1 fault' : `with ${faults.length} faults`;
 
 /**
- * Runs a scenario with many seeds, each with other timings and faults. For the first failing seed
- * it removes unneeded faults, prints a report with the last events, and rejects with {@link
- * ExplorationFailed}. With `stopAtFirst: false` it continues instead.
+ * Runs a scenario with many seeds, each with different timings and faults. For the first failing seed it shrinks the
+ * fault plan, prints a report with the last events, and rejects with {@link ExplorationFailed}. With `stopAtFirst:
+ * false` it continues instead.
  *
- * A failing run is first repeated. If any event differs, the report says so: then the code under
- * test uses time or random numbers from outside the simulation.
+ * A failing run is first replayed. If any event differs, the report says so: the code under test then takes time or
+ * random numbers from outside the simulation.
  */
 export async function explore(options: ExploreOptions): Promise<Exploration> {
   const { seeds, stopAtFirst = true, shrinkRuns = 100, print = (line: string) => console.log(line), onRun } = options;
@@ -97,16 +96,16 @@ async function savePlayer(result: RunResult, options: ExploreOptions): Promise<s
   try {
     return `step by step: ${saveText(options.player || undefined, `seed-${result.seed}.html`, await playerOf(result, options))}`;
   } catch (error) {
-    return `the page that shows the run could not be written: ${asError(error).message}`;
+    return `the replay page could not be written: ${asError(error).message}`;
   }
 }
 
 const NOT_REPEATABLE =
-  'THIS RUN CANNOT BE REPEATED: the same seed gave another run. The code under test must take time and random numbers only from the simulation.';
+  'THIS RUN CANNOT BE REPEATED: the same seed produced a different run. The code under test must take time and random numbers only from the simulation.';
 
 /**
- * Runs one seed again with the same options, or a run that {@link traceOf} has saved. The result
- * has everything up to the failure.
+ * Replays one seed with the same options, or a run saved by {@link traceOf}. The result covers everything up to the
+ * failure.
  */
 export function replay(run: number | string, options: RunOptions): Promise<RunResult> {
   if (typeof run === 'number') return runSeed(run, options);
@@ -115,9 +114,8 @@ export function replay(run: number | string, options: RunOptions): Promise<RunRe
 }
 
 /**
- * Removes faults from a failing run and shortens the others, as long as the run still breaks the
- * same rule. The result is not always the smallest plan. But no single fault can be removed from
- * it, unless `maxRuns` was reached.
+ * Shrinks a failing run: removes faults and shortens the others, as long as the run still violates the same rule. The
+ * result is not necessarily the smallest plan, but no single fault can be removed from it unless `maxRuns` was reached.
  */
 export async function shrink(failing: RunResult, options: RunOptions, maxRuns = 100): Promise<RunResult> {
   const rule = ruleOf(failing);
@@ -177,17 +175,14 @@ export function report(result: RunResult, lines = 40): string[] {
   ];
 }
 
-/**
- * The message of a broken rule says everything. For any other error the stack shows where it comes
- * from.
- */
+/** A violation's message is sufficient. For any other error the stack shows its origin. */
 function describeFailure(failure: Error | null): string[] {
   if (failure === null) return ['nothing'];
   const text = failure instanceof Violation ? failure.message : (failure.stack ?? failure.message);
   return text.split('\n').slice(0, 12);
 }
 
-/** A run as text for a file: what {@link replay} needs, and the story of the run. */
+/** Serializes a run for a file: what {@link replay} needs, and the run's trace. */
 export function traceOf(result: RunResult): string {
   const { seed, digest, events, simulatedMs, faults, story, failure } = result;
   const head = { format: 1, seed, digest, events, simulatedMs, failure: failure?.message ?? null, faults };

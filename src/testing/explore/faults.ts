@@ -2,25 +2,25 @@ import type { Chance } from '../time/chance.ts';
 import { FIRST_CLIENT, whoIs } from '../time/trace.ts';
 
 /**
- * The kinds of faults:
+ * The kinds of fault that are injected by default:
  *
- * - crash: kills a process and starts it again; powerLoss: stops its machine too; crashAtStep:
- *   kills it during one step of its disk; crashAll: kills all servers at once
- * - restartNode: stops the node cleanly and starts it again in the same process
- * - pause: blocks an event loop
- * - partition, oneWay, isolate: hold data up; reset: breaks connections in the middle of a frame;
- *   loss: loses packets, which delays data
- * - slowLink, slowReader, slowDisk
- * - diskError: one operation fails with EIO or ENOSPC; diskFull: all writes fail for a while
- * - lyingDisk: syncs do nothing, then the power is lost; bitRot: a stored bit flips while the
- *   server is down
- * - clockJump: changes the wall clock; clockDrift: changes the speed of the monotonic clock
- * - lookupFailure: a host name cannot be resolved
+ * - `crash` kills and restarts a process; `powerLoss` also stops its machine; `crashAtStep` kills it during a disk
+ * step; `crashAll` kills all servers at once.
+ * - `restartNode` stops the node cleanly and restarts it in the same process.
+ * - `pause` blocks an event loop.
+ * - `partition`, `oneWay` and `isolate` hold data back; `reset` breaks connections in the middle of a frame; `loss`
+ * drops packets, which delays data.
+ * - `slowLink`, `slowReader` and `slowDisk` add latency.
+ * - `diskError` fails one operation with EIO or ENOSPC; `diskFull` fails all writes for a while.
+ * - `lyingDisk` ignores syncs and then loses power; `bitRot` flips a stored bit while the server is down.
+ * - `clockJump` changes the wall clock; `clockDrift` changes the rate of the monotonic clock.
+ * - `lookupFailure` makes a host name unresolvable.
  *
- * Further kinds are not among them and must be asked for:
+ * These further kinds must be requested in {@link FaultMix.kinds}:
  *
- * - members: changes which servers are members, and needs `reconfigEnabled`
- * - hungDisk: no operation of a disk ends; dnsOutage: no name of a server can be resolved
+ * - `members` reconfigures the ensemble, and needs `reconfigEnabled`.
+ * - `hungDisk` blocks all operations of a disk.
+ * - `dnsOutage` makes all server names unresolvable.
  */
 export const FAULT_KINDS = [
   'crash',
@@ -46,10 +46,8 @@ export const FAULT_KINDS = [
   'lookupFailure',
 ] as const;
 
+/** One of {@link FAULT_KINDS}. */
 export type FaultKind = (typeof FAULT_KINDS)[number];
-
-/** Only runs that ask for these kinds have them, so a program that tells all kinds apart need not know them. */
-type OptionalKind = 'members' | 'hungDisk' | 'dnsOutage';
 
 export const MEMBERS = 'members' as string as FaultKind;
 export const HUNG_DISK = 'hungDisk' as string as FaultKind;
@@ -71,39 +69,41 @@ const CLIENT_KINDS: readonly FaultKind[] = [
   'clockDrift',
 ];
 
-/** A planned fault. It is plain data, so that a plan can be stored, reduced and repeated. */
+/** A planned fault. It is plain data, so that a plan can be stored, shrunk and replayed. */
 export interface Fault {
   /** Simulated ms since the start of the plan. */
   readonly at: number;
-  readonly kind: FaultKind | OptionalKind;
+  /** The last three are not in {@link FaultKind}, so a program that handles every default kind need not know them. */
+  readonly kind: FaultKind | 'members' | 'hungDisk' | 'dnsOutage';
   /**
-   * The servers that it hits: one server, one side of a partition, or the two ends of a link. 0
-   * stands for the leader at that moment. -1 stands for the first client, -2 for the second, and so
-   * on, starting over after the last. The other side of a partition are the servers that are not
-   * listed. `members` starts listed servers that there are not yet.
+   * The targets: one server, one side of a partition, or the two ends of a link. 0 stands for the current leader, -1
+   * for the first client, -2 for the second, and so on, wrapping around. The other side of a partition consists of the
+   * servers not listed. `members` starts listed servers that do not exist yet.
    */
   readonly servers: readonly number[];
   /** How long it lasts, or how long the process stays down, ms. @default 1000 */
   readonly ms?: number;
   /**
-   * - crashAtStep, diskError: the number of the disk's step, counted from then on; @default 1
-   * - crashAll: ms between the starts of two servers; @default 0
-   * - clockJump: ms, negative to set the clock back; @default 5000
-   * - clockDrift: speed of the clock in thousandths of the true speed; @default 1100
-   * - loss: percent; @default 10
-   * - slowLink, slowReader: bytes per ms; @default 10
-   * - slowDisk: the longest time of a sync, ms; @default 50
+   * Depends on the kind:
+   *
+   * - `crashAtStep`, `diskError`: the number of the disk step, counted from the fault's start (default 1)
+   * - `crashAll`: ms between the restarts of two servers (default 0)
+   * - `clockJump`: ms, negative to set the clock back (default 5000)
+   * - `clockDrift`: the clock's rate in thousandths of the true rate (default 1100)
+   * - `loss`: percent (default 10)
+   * - `slowLink`, `slowReader`: bytes per ms (default 10)
+   * - `slowDisk`: the maximum latency of a sync in ms (default 50)
    */
   readonly amount?: number;
   /**
-   * - crashAtStep: `before`, `torn` or `after`, then `process` or `power`; @default 'before
-   *   process'
-   * - diskError: `EIO` or `ENOSPC`; @default 'EIO'
-   * - crashAll: `process` or `power`; @default 'process'
-   * - oneWay: `from` holds up what the listed servers send, `to` what is sent to them; @default
-   *   'from'
-   * - members: the listed servers become participants (`add`), observers (`observe`), no members
-   *   (`remove`), get other ports (`move`), or are all members there are (`only`); @default 'add'
+   * Depends on the kind. The first value is the default.
+   *
+   * - `crashAtStep`: `before`, `torn` or `after`, then `process` or `power`, as in `before process`
+   * - `diskError`: `EIO` or `ENOSPC`
+   * - `crashAll`: `process` or `power`
+   * - `oneWay`: `from` holds back what the listed servers send, `to` what is sent to them
+   * - `members`: the listed servers become participants (`add`) or observers (`observe`), leave (`remove`), get other
+   * ports (`move`), or become the only members (`only`)
    */
   readonly how?: string;
 }
@@ -140,7 +140,7 @@ export function wholeFault(fault: Fault, servers: readonly number[]): WholeFault
     throw new RangeError(`fault ${JSON.stringify(fault)}: ${what}`);
   };
   const kinds: readonly FaultKind[] = [...FAULT_KINDS, MEMBERS, HUNG_DISK, DNS_OUTAGE];
-  if (!kinds.includes(kind)) refuse(`there is no such kind, only ${kinds.join(', ')}`);
+  if (!kinds.includes(kind)) refuse(`the kind must be one of ${kinds.join(', ')}`);
   if (!(at >= 0 && ms >= 0)) refuse('at and ms must be 0 or more');
   const isMachine = (id: number): boolean =>
     id === 0 || servers.includes(id) || (Number.isSafeInteger(id) && (id < 0 || (kind === MEMBERS && id <= 255)));
@@ -152,10 +152,10 @@ export function wholeFault(fault: Fault, servers: readonly number[]): WholeFault
   return { at, kind, servers: fault.servers, ms, amount, how };
 }
 
-/** How plans of faults are drawn. */
+/** How fault plans are generated. */
 export interface FaultMix {
   /** Kinds to draw from. @default all */
-  readonly kinds?: readonly (FaultKind | OptionalKind)[];
+  readonly kinds?: readonly Fault['kind'][];
   /** Average number of faults in ten simulated seconds. @default 5 */
   readonly density?: number;
   /** The longest duration of a fault, ms. @default 5000 */
@@ -222,8 +222,8 @@ function drawOne(
 ): WholeFault {
   const kind = chance.pick(kinds);
   const at = chance.below(Math.max(1, duration));
-  // Short faults are more frequent, because a fault in the middle of some work finds more than one
-  // that outlasts it.
+  // Short faults are more frequent, because a fault that ends in the middle of some work finds more bugs than one that
+  // outlasts it.
   const ms = chance.between(1, Math.max(1, chance.pick([10, 100, 500, longest])));
   return { at, kind, ms, servers: drawServers(chance, servers, kind), ...drawDetail(chance, kind) };
 }

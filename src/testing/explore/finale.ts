@@ -8,13 +8,12 @@ import type { Simulation } from '../simulation.ts';
 import { recoverFrom } from './disk-check.ts';
 
 /**
- * The end of a run, when there are no more faults. All servers must reach the same state within a
- * time limit, with trees that are equal in every field, in memory and on disk. If clients keep
- * writing, so that the states are never all equal, the servers must keep up with the leader
- * instead.
+ * The final check of a run, after all faults have ended. All servers must converge within a time limit, with trees that
+ * are equal in every field, in memory and on disk. If clients keep writing, so that the states are never all equal, the
+ * servers must keep up with the leader instead.
  *
- * @param within simulated ms until all must serve the same state; the default is far longer than
- * elections and synchronisation may take
+ * @param within simulated ms until all must serve the same state; the default is far longer than an election and a
+ * synchronisation take
  */
 export async function finale(sim: Simulation, within = 60 * sim.tickTime): Promise<void> {
   // All faults end at once, except pauses.
@@ -53,16 +52,16 @@ export async function finale(sim: Simulation, within = 60 * sim.tickTime): Promi
     if (shown !== undefined && !shown.equals(version))
       throw new Violation(
         'MembersAreShown',
-        `server ${id} goes by the members of ${formatZxid(version)}, its tree has ${formatZxid(shown)}`,
+        `server ${id} uses configuration ${formatZxid(version)}, but its tree has ${formatZxid(shown)}`,
       );
     if (!isStill && !has(sim, id, tree.lastZxid)) continue;
     const recovered = recoverFrom(sim.disk(id).image());
     if (recovered.error !== null)
-      throw new Violation('RestartEqualsMemory', `server ${id} could not start again: ${recovered.error.message}`);
+      throw new Violation('RestartEqualsMemory', `server ${id} could not restart: ${recovered.error.message}`);
     if (compareZxid(recovered.found.lastZxid, tree.lastZxid) < 0)
       throw new Violation(
         'RestartEqualsMemory',
-        `server ${id} shows ${formatZxid(tree.lastZxid)}, its disk has ${formatZxid(recovered.found.lastZxid)}`,
+        `server ${id} shows ${formatZxid(tree.lastZxid)}, but its disk has ${formatZxid(recovered.found.lastZxid)}`,
       );
     const difference = compareTrees(tree, recovered.treeAt(tree.lastZxid));
     if (difference !== null) throw new Violation('RestartEqualsMemory', `server ${id} (memory, disk): ${difference}`);

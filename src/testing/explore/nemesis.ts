@@ -5,22 +5,18 @@ import type { Simulation } from '../simulation.ts';
 import { Chance } from '../time/chance.ts';
 import { DNS_OUTAGE, describeFault, HUNG_DISK, MEMBERS, type WholeFault } from './faults.ts';
 
-/**
- * How often to look for servers whose node has ended by itself, ms. Such a server stays down at
- * most this long.
- */
+/** The polling interval for servers whose node has failed, in ms. Such a server stays down at most this long. */
 const LOOK = 200;
 
 /** The bit of its ports that a server changes when it moves. */
 const MOVED = 0x2000;
 
 /**
- * Carries out a plan of faults and ends each of them in time. Restarts servers whose node has ended
- * by itself, as a supervisor does.
+ * Executes a fault plan and ends each fault on time. Restarts servers whose node has failed, as a supervisor does.
  *
- * Zab promises nothing if a disk loses synced data. So a disk lies or rots only while all other
- * servers are healthy and have all data, and no other fault happens until that server is healthy
- * again. An operator who replaces a disk must take the same care.
+ * Zab guarantees nothing if a disk loses synced data. So a disk lies or rots only while all other servers are healthy
+ * and up to date, and no other fault happens until that server has recovered. An operator who replaces a disk must take
+ * the same care.
  */
 export class Nemesis {
   /** How many faults of each kind have happened. */
@@ -39,7 +35,7 @@ export class Nemesis {
   #forgetful: number | null = null;
   /** Whether that disk has already lost the data. */
   #hasForgotten = false;
-  /** Whether the plan changes the members. Then no disk loses data: a new quorum may rest on it. */
+  /** Whether the plan includes reconfigurations. No disk loses data then, because a new quorum might depend on it. */
   #changesMembers = false;
   #active = true;
 
@@ -99,7 +95,7 @@ export class Nemesis {
     this.#sim.kernel.after(LOOK, null, 'look', () => {
       for (const id of this.#sim.servers) {
         if (this.#sim.isUp(id) || this.#down.has(id)) continue;
-        // A server that refuses to start with its damaged disk gets an empty one.
+        // A server that refuses to start with its corrupt disk gets an empty one.
         if (this.#forgetful === id && this.#hasForgotten && this.#sim.errorOf(id) !== null) {
           this.#sim.checks.forgot(id);
           this.#sim.disk(id).remove('/data');
@@ -216,8 +212,9 @@ export class Nemesis {
   // ---- members ----
 
   /**
-   * Asks the leader, and gives up after `ms`. The ensemble may refuse. One server moves at a time,
-   * and only while all know the members: one that was down must find somebody where it looks.
+   * Sends the request to the leader, and aborts after `ms`. The ensemble can reject it. Only one server moves at a
+   * time, and only while all know the membership: a server that was down must find a member at an address that it
+   * knows.
    */
   #changeMembers({ servers, how, ms }: WholeFault): boolean {
     const { leader } = this.#sim;
@@ -404,7 +401,7 @@ function changeOf(servers: readonly ServerSpec[], how: string): MembersChange {
   }
 }
 
-/** With ports that it has not now. */
+/** The same server with different ports. */
 function moved(server: ServerSpec): ServerSpec {
   const { quorumPort, electionPort } = server;
   return { ...server, quorumPort: quorumPort ^ MOVED, electionPort: electionPort ^ MOVED };

@@ -16,24 +16,24 @@ export interface RunControl {
    */
   calm(): void;
   /**
-   * Ends all faults and stops the servers in `dead` for good. The others must still form a quorum.
-   * Call it only while {@link RunControl.mayLose} is true.
+   * Ends all faults and permanently stops the servers in `dead`. The others must still form a quorum. Call it only
+   * while {@link RunControl.mayLose} is true.
    */
   calmExcept(dead: readonly number[]): void;
   /**
-   * False while a server has not recovered from a disk that lost data. Then no other server may be
-   * stopped for good.
+   * False while a server has not recovered from a disk that lost data. No other server may be stopped permanently then.
    */
   readonly mayLose: boolean;
 }
 
 /**
- * The code under test, with its ensemble. If it throws or rejects, the run fails. It may resolve to
- * a Map that counts what it did. If a rule is broken or a program of {@link Simulation.spawn}
- * throws, the scenario does not continue, and not even a `finally` runs.
+ * The code under test, given its ensemble. If it throws or rejects, the run fails. It can resolve to a Map of counters.
+ * If an invariant is violated or a program of {@link Simulation.spawn} throws, the scenario does not continue, and not
+ * even a `finally` block runs.
  */
 export type Scenario = (sim: Simulation, control: RunControl) => Promise<unknown>;
 
+/** Options of {@link runSeed}. */
 export interface RunOptions {
   /**
    * Options of the ensemble, or a function that draws them from the seed. @default three servers
@@ -44,7 +44,7 @@ export interface RunOptions {
    * creates.
    */
   readonly setup?: (sim: Simulation) => Promise<unknown>;
-  /** How to draw the faults, a plan of faults, or false for none. @default drawn from all kinds */
+  /** How to generate faults, an explicit plan, or false for none. @default generated from all kinds */
   readonly faults?: FaultMix | readonly Fault[] | false;
   /** How long faults happen after the setup, simulated ms. @default 20000 */
   readonly duration?: number;
@@ -60,15 +60,13 @@ export interface RunResult {
   readonly seed: number;
   /** The error that ended the run; null if it has succeeded. */
   readonly failure: Error | null;
-  /** Equal for equal runs. */
+  /** A hash of all events. Identical runs have identical digests. */
   readonly digest: string;
   readonly events: number;
   readonly simulatedMs: number;
   /** The plan of faults. */
   readonly faults: readonly WholeFault[];
-  /**
-   * How many faults of each kind have hit something, with the faults that the network has counted.
-   */
+  /** How many faults of each kind were injected, including those that the network counted. */
   readonly injected: ReadonlyMap<string, number>;
   /** How often each transition of the protocol was reached. */
   readonly transitions: ReadonlyMap<string, number>;
@@ -88,7 +86,7 @@ export function runSeed(seed: number, options: RunOptions): Promise<RunResult> {
   return runWatched(seed, options, () => {});
 }
 
-/** The same; `watch` gets the simulation before it begins, and must not change anything. */
+/** Like {@link runSeed}. `watch` receives the simulation before it starts, and must not change it. */
 export async function runWatched(
   seed: number,
   options: RunOptions,

@@ -2,8 +2,8 @@ import type { SimulatedServer, SimulationOptions } from '../simulation.ts';
 import { Chance } from '../time/chance.ts';
 
 /**
- * Draws an ensemble and its surroundings from a seed: sizes, weights, limits and speeds. All
- * choices are valid, and many are unusual.
+ * Generates an ensemble and its environment from a seed: sizes, weights, limits and speeds. All choices are valid, and
+ * many are unusual.
  */
 export function drawOptions(seed: number): SimulationOptions {
   const chance = new Chance(seed, 'options');

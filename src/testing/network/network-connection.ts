@@ -4,10 +4,7 @@ import type { Machine } from '../time/machine.ts';
 import { drawTime, type Path } from './network-path.ts';
 import { type Medium, Pipe, type SegmentKind, type Sink, type Source } from './network-pipe.ts';
 
-/**
- * Overwrites a chunk after the call that delivered it, so that a process that has kept the chunk is
- * found out.
- */
+/** Overwrites a chunk after the call that delivered it, to expose a process that retained the chunk. */
 const USED_UP = 0xdb;
 
 /** The machine at one end of a connection. */
@@ -32,8 +29,11 @@ export interface Switchboard extends Medium {
 }
 
 /**
- * One side of a connection: the socket of its process, and what the machine does without the
- * process.
+ * One side of a connection: the socket of its process, and what the machine does without the process.
+ *
+ * Not part of the public API.
+ *
+ * @internal
  */
 export class End implements ByteSocket, Sink, Source {
   readonly remote: string;
@@ -50,11 +50,11 @@ export class End implements ByteSocket, Sink, Source {
    */
   state: 'connecting' | 'open' | 'gone' = 'connecting';
   readonly #connection: SimulatedConnection;
-  /** The life of the process that owns the connection; null while no process has accepted it. */
+  /** The incarnation of the process that owns the connection; null until a process accepts it. */
   #life: number | null;
   /** Whether the process has called `end`. */
   #isEnded = false;
-  /** Whether the process has been told that the other side has ended. */
+  /** Whether the process has been notified that the other side has ended. */
   #isRead = false;
 
   constructor(connection: SimulatedConnection, station: Station, remote: string, handler: SocketHandler | null) {
@@ -216,7 +216,13 @@ export class End implements ByteSocket, Sink, Source {
   }
 }
 
-/** A connection between two machines, from the first attempt until neither side has it any more. */
+/**
+ * A connection between two machines, from the first attempt until both sides have closed it.
+ *
+ * Not part of the public API.
+ *
+ * @internal
+ */
 export class SimulatedConnection {
   /** The side that connects. */
   readonly client: End;
@@ -274,7 +280,7 @@ export class SimulatedConnection {
     return [this.client, this.server];
   }
 
-  /** How the story of the run calls it. */
+  /** Its name in the trace. */
   get name(): string {
     return `connection ${this.number} from ${this.client.machine.id} to ${this.server.machine.id}:${this.port}`;
   }
@@ -320,13 +326,10 @@ export class SimulatedConnection {
     this.#switchboard.kernel.trace.mixBytes(bytes);
   }
 
-  /**
-   * One side has heard nothing for too long. The other side hears nothing either, so it soon gives
-   * up too.
-   */
+  /** One side has timed out. The other side receives nothing either, so it soon times out too. */
   timedOut(end: End): void {
     const { kernel, settings } = this.#switchboard;
-    kernel.note(0, `${this.name} has been silent for too long and breaks`);
+    kernel.note(0, `${this.name} times out`);
     end.giveUp();
     const other = end === this.client ? this.server : this.client;
     const later = drawTime(this.chance, { min: 0, max: settings.breakAfter / 2 });
@@ -334,8 +337,8 @@ export class SimulatedConnection {
   }
 
   /**
-   * Breaks the connection. Only a part of the data on the way arrives. Then each side learns of the
-   * break at a different time, or one of them only when it sends or after a long silence.
+   * Breaks the connection. Only part of the data in flight arrives. The two sides then detect the break at different
+   * times, or one of them only when it sends or times out.
    */
   reset(): void {
     const { kernel, settings } = this.#switchboard;

@@ -6,19 +6,16 @@ export interface Range {
   readonly max: number;
 }
 
-/** How data gets from one machine to another. */
+/** The properties of the network path from one machine to another. */
 export interface PathSettings {
   /**
-   * How long a piece of data takes, ms. Each connection has its own order, so later data may arrive
-   * earlier on another connection.
+   * The one-way latency in ms. Each connection is ordered separately, so later data can arrive earlier on another
+   * connection.
    */
   latency: Range;
   /** Bandwidth, shared by all connections of this direction. */
   bytesPerMs: number;
-  /**
-   * How often a packet is lost, 0 to 1. It arrives after it was sent again, and delays the later
-   * data of its connection.
-   */
+  /** The packet loss rate, from 0 to 1. A lost packet is retransmitted, and delays the later data of its connection. */
   loss: number;
 }
 
@@ -29,21 +26,15 @@ export interface PathSettings {
 export interface NetworkSettings extends PathSettings {
   /** How many bytes a connection takes from the sender before the receiver has read them. */
   window: number;
-  /** The largest piece in which data travels, bytes. */
+  /** The maximum segment size, in bytes. */
   segment: number;
   /**
-   * How often a piece is smaller than possible, 0 to 1. This splits data that was written together.
+   * The probability, from 0 to 1, that a segment is smaller than necessary. This splits data that was written together.
    */
   tear: number;
-  /**
-   * How long it takes until a lost packet is sent again, ms. Data that a cut held up arrives this
-   * long after its end.
-   */
+  /** The retransmission delay in ms. Data held back by a cut arrives this long after the cut ends. */
   retransmit: Range;
-  /**
-   * How long a side waits without any answer before it gives the connection up, ms. Infinity means
-   * for ever.
-   */
+  /** How long a side waits without any response before the connection times out, in ms. Infinity means never. */
   breakAfter: number;
 }
 
@@ -79,7 +70,13 @@ interface Traveller {
   retimed(): void;
 }
 
-/** The way from one machine to another. The way back is another path. */
+/**
+ * The one-way path from one machine to another.
+ *
+ * Not part of the public API.
+ *
+ * @internal
+ */
 export class Path {
   readonly #defaults: PathSettings;
   #own: Partial<PathSettings> = {};

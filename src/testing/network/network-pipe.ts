@@ -5,9 +5,8 @@ import type { Machine } from '../time/machine.ts';
 import { countFault, drawTime, type NetworkCounts, type NetworkSettings, type Path } from './network-path.ts';
 
 /**
- * What travels over a connection. `syn` asks for it, `opened` answers, and `accept` tells the
- * listening process. Then comes `data`. `fin` says that nothing more comes, and `rst` that the
- * connection does not exist.
+ * The segments of a connection. `syn` requests it, `opened` answers, and `accept` notifies the listening process.
+ * `data` follows. `fin` ends the stream, and `rst` says that the connection does not exist.
  */
 export type SegmentKind = 'syn' | 'opened' | 'accept' | 'data' | 'fin' | 'rst';
 
@@ -59,9 +58,13 @@ const NO_BYTES = new Uint8Array();
 const isRead = ({ kind }: Segment): boolean => kind === 'data' || kind === 'fin';
 
 /**
- * One direction of a connection. Written data waits in a queue until the window has room. Then the
- * network takes it in segments, which arrive in order, each at its own time. At most one delivery
- * is scheduled at a time, so that no pause can change the order.
+ * One direction of a connection. Written data is queued until the window has capacity. The network then takes it in
+ * segments, which arrive in order, each at its own time. At most one delivery is scheduled at a time, so that a pause
+ * cannot reorder them.
+ *
+ * Not part of the public API.
+ *
+ * @internal
  */
 export class Pipe {
   readonly #medium: Medium;
@@ -231,8 +234,8 @@ export class Pipe {
       else if (left > 0) {
         if (size > 1 && this.#chance.chance(tear)) size = this.#chance.between(1, size);
         this.#unread += size;
-        // Copy the bytes only when the network takes them, so that a sender that changes them too
-        // early is found out. The `slice` of a Buffer would be no copy.
+        // Copy the bytes only when the network takes them, to expose a sender that reuses them too early. The `slice`
+        // of a Buffer would not copy.
         const bytes = new Uint8Array(write.bytes.subarray(write.offset, write.offset + size));
         this.#send({ kind: 'data', bytes, at: 0 }, 0);
       }
@@ -263,7 +266,7 @@ export class Pipe {
     this.#twin.push('rst', drawTime(this.#chance, this.#path.latency));
   }
 
-  // ---- the way ----
+  // ---- in transit ----
 
   get #isStuck(): boolean {
     return this.#path.isCut || this.#sink === null;

@@ -100,9 +100,9 @@ export class SimNetwork implements Switchboard, NetworkSettings {
   }
 
   /**
-   * Connects a machine to the network, once for all its lives. All machines can look up `hostName`.
-   * A name of digits and dots, or with a colon, is also its address. With any other name the
-   * machine gets an address of its own. Calls do nothing while no process runs on the machine.
+   * Attaches a machine to the network, once for all its incarnations. All machines can resolve `hostName`. A name of
+   * digits and dots, or with a colon, is also its address; otherwise the machine is assigned one. Calls have no effect
+   * while no process runs on the machine.
    */
   attach(machine: Machine, hostName: string): Sockets {
     const { id } = machine;
@@ -161,8 +161,8 @@ export class SimNetwork implements Switchboard, NetworkSettings {
   // ---- faults ----
 
   /**
-   * Holds up everything that `from` sends to `to`, attempts to connect included, until {@link
-   * heal}. Nothing is lost unless the cut lasts longer than `breakAfter`.
+   * Holds back everything that `from` sends to `to`, including connection attempts, until {@link heal}. Nothing is lost
+   * unless the cut lasts longer than `breakAfter`.
    */
   cut(from: number, to: number): void {
     this.#count('cut');
@@ -229,9 +229,9 @@ export class SimNetwork implements Switchboard, NetworkSettings {
   }
 
   /**
-   * Breaks every connection between two servers, in either direction. Only a part of the data on
-   * the way arrives. Then both sides learn of the break at different times, or one of them only
-   * when it sends. Returns the number of connections.
+   * Breaks every connection between two servers, in either direction. Only part of the data in flight arrives. The two
+   * sides then detect the break at different times, or one of them only when it sends. Returns the number of
+   * connections.
    */
   reset(a: number, b: number): number {
     const broken = [...this.#connections].filter(({ stands, client, server }) => {
@@ -258,20 +258,17 @@ export class SimNetwork implements Switchboard, NetworkSettings {
     this.#count('port taken');
   }
 
-  /**
-   * Gives the machine another address, as when a container is replaced. Its name leads to the new
-   * one.
-   */
+  /** Gives the machine a new address, as when a container is replaced. Its name resolves to the new one. */
   readdress(id: number, address: string): void {
     this.#host(id).address = address;
     this.#count('new address');
   }
 
   /**
-   * Tells the network that the process of a machine has died. Call it before or after {@link
-   * Machine.kill}. `process`: data that the machine had taken is still sent, then an end or a
-   * reset, and the ports are free. `power`: nothing is sent, and the machine does not answer until
-   * a new process uses the network. Then it answers data of old connections with a reset.
+   * Notifies the network that a machine's process has died. Call it before or after {@link Machine.kill}. With
+   * `process`, buffered data is still sent, followed by an end or a reset, and the ports are freed. With `power`,
+   * nothing is sent and the machine does not respond until a new process uses the network; it then resets old
+   * connections.
    */
   crashed(machine: Machine, how: CrashKind): void {
     const host = this.#host(machine.id);
@@ -291,7 +288,7 @@ export class SimNetwork implements Switchboard, NetworkSettings {
     countFault(this.traffic, `network: ${kind}`);
   }
 
-  // ---- what connections ask ----
+  // ---- calls from connections ----
 
   hasListener(connection: SimulatedConnection): boolean {
     return this.#listener(connection) !== undefined;
@@ -312,7 +309,7 @@ export class SimNetwork implements Switchboard, NetworkSettings {
     return found?.life === host.machine.life ? found : undefined;
   }
 
-  // ---- what processes ask ----
+  // ---- calls from processes ----
 
   #connect(host: Host, to: string, port: number, handler: SocketHandler): ByteSocket {
     if (!this.#isRunning(host)) return new FailedSocket(`${to}:${port}`, '');
@@ -427,7 +424,7 @@ export class SimNetwork implements Switchboard, NetworkSettings {
     return drawTime(this.#lookups, this.latency);
   }
 
-  // ---- small things ----
+  // ---- helpers ----
 
   #host(id: number): Host {
     const host = this.#hosts.get(id);

@@ -1,6 +1,6 @@
 /*
- * The part of a browser that the player uses. The types of all browsers cannot be loaded for a few
- * files: every other file could use their globals then.
+ * The browser APIs that the player uses. The DOM types cannot be loaded for only a few files: every other file could
+ * then use their globals.
  */
 
 export interface PageEvent {

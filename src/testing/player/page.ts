@@ -61,28 +61,28 @@ const LEGEND = [
   'fault',
 ];
 const NAMES: Readonly<Record<string, string>> = {
-  disk: 'write to the disk',
-  pause: 'event loop stands still',
+  disk: 'disk write',
+  pause: 'event loop blocked',
   message: 'message',
   bad: 'lost',
 };
 
-/** What some compilers call in the text of the classes. */
+/** A helper that some compilers reference in the source text of the classes. */
 const HELPERS = 'const __name = (named) => named;';
 
 const escaped = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
 
-/** A recorded run as one HTML file, which loads nothing from anywhere. */
+/** A recorded run as one self-contained HTML file. */
 export function playerPage(run: Recording): string {
   const failed = run.failure === null ? '' : `<p class="rule">${escaped(run.failure)}</p>`;
   const whole = `${run.events.toLocaleString('en')} steps in ${(run.simulatedMs / 1000).toFixed(3)} simulated seconds, digest ${run.digest}.`;
   const part =
     run.dropped === 0
       ? ''
-      : ` Only the last ${run.story.length.toLocaleString('en')} of ${(run.dropped + run.story.length).toLocaleString('en')} events are here.`;
+      : ` Only the last ${run.story.length.toLocaleString('en')} of ${(run.dropped + run.story.length).toLocaleString('en')} events are shown.`;
   const other = run.isSame
     ? ''
-    : '<p class="rule">This is another run than the one that was asked for: the code under test takes time or random numbers from outside the simulation.</p>';
+    : '<p class="rule">This run differs from the requested one: the code under test takes time or random numbers from outside the simulation.</p>';
   const faults = run.faults
     .map(
       ([begin, , line, text]) =>
@@ -96,16 +96,16 @@ export function playerPage(run: Recording): string {
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'">
 <title>Seed ${run.seed}${run.failure === null ? '' : ': failed'}</title><style>${STYLE}</style></head><body>
-<h1>Seed ${run.seed} ${run.failure === null ? 'has broken no rule' : 'has failed'}</h1>${failed}${other}
+<h1>Seed ${run.seed} ${run.failure === null ? 'passed' : 'failed'}</h1>${failed}${other}
 <p class="soft">${whole}${part}</p><ul id="faults" aria-label="Faults">${faults}</ul>
-<canvas id="map" role="img" aria-label="The whole run. Press to go there."></canvas>
-<canvas id="lanes" role="img" aria-label="Servers, messages and disks over time. The list below tells the same."></canvas>
+<canvas id="map" role="img" aria-label="The whole run. Click to jump to a time."></canvas>
+<canvas id="lanes" role="img" aria-label="Servers, messages and disks over time. The list below has the same information."></canvas>
 <div class="legend">${legend}</div>
 <p id="now" aria-live="polite"></p>
 <div class="bar"><button id="first">First</button><button id="back">Back</button><button id="play">Play</button><button id="next">Next</button><button id="last">Last</button>
-<button id="closer" aria-label="Closer">+</button><button id="wider" aria-label="Wider">&minus;</button>
-<input id="search" type="search" placeholder="Find" aria-label="Find in the story"><label><input id="messages" type="checkbox" checked> messages</label><span id="found" class="soft"></span></div>
-<div class="parts"><div id="story" role="listbox" tabindex="0" aria-label="Story"></div>
+<button id="closer" aria-label="Zoom in">+</button><button id="wider" aria-label="Zoom out">&minus;</button>
+<input id="search" type="search" placeholder="Find" aria-label="Find in the trace"><label><input id="messages" type="checkbox" checked> messages</label><span id="found" class="soft"></span></div>
+<div class="parts"><div id="story" role="listbox" tabindex="0" aria-label="Trace"></div>
 <table><caption>After this event, log and tree up to</caption><thead><tr><th>server</th><th>role</th><th>epoch</th><th>log</th><th>tree</th></tr></thead><tbody id="states"></tbody></table></div>
 <p class="soft">Keys: arrows for one event, Page Up and Page Down for twenty, Home, End, space to play, + and - to zoom, / to find.</p>
 <script id="run" type="application/json">${JSON.stringify(run).replaceAll('<', '\\u003c')}</script>

@@ -9,16 +9,13 @@ export interface PlayerParts {
   readonly StoryList: typeof StoryList;
 }
 
-/**
- * Leads through a run step by step. Its text goes into a page, so it uses nothing from outside the
- * class.
- */
+/** Steps through a run. Its source text is embedded in a page, so it must use nothing from outside the class. */
 export class Player {
   readonly #browser: Browser;
   readonly #run: Recording;
   readonly #timeline: Timeline;
   readonly #list: StoryList;
-  /** For each server and field the lines from which on it has a value. */
+  /** For each server and field, its values and the lines at which they were set. */
   readonly #states = new Map<string, { lines: number[]; values: string[] }>();
   #line: number;
   #playing: number | null = null;
@@ -91,7 +88,7 @@ export class Player {
   #press(event: PageEvent, keys: Readonly<Record<string, () => void>>): void {
     const { key, target } = event;
     const isField = target.tagName === 'INPUT' && target.id === 'search';
-    // A button has its own use for the space key.
+    // A focused button handles the space key itself.
     if (
       event.ctrlKey ||
       event.metaKey ||
@@ -106,7 +103,7 @@ export class Player {
     deed();
   }
 
-  /** Lists what the fields ask for. */
+  /** Applies the search and filter fields. */
   #filter(): void {
     const wanted = this.#at('search').value.toLowerCase();
     const hasDetails = this.#at('messages').checked;
@@ -168,7 +165,7 @@ export class Player {
     return row;
   }
 
-  /** What a server was when the event had happened. */
+  /** A server's state after the current event. */
   #stateOf(server: number, field: Field): string {
     const { lines, values } = this.#states.get(`${server} ${field}`) ?? { lines: [], values: [] };
     let [low, high] = [0, lines.length];

@@ -6,9 +6,8 @@ import { Recorder } from './recorder.ts';
 const KEPT = 100_000;
 
 /**
- * Repeats a run and returns it as one HTML file, which shows servers, messages, disks and faults on
- * a time line, with the story and the broken rule. `options` are those of the run. Of a long run it
- * has the last `keep` events.
+ * Replays a run and returns a self-contained HTML page that shows servers, messages, disks and faults on a timeline,
+ * with the trace and the violated rule. `options` must be those of the run. The page keeps the last `keep` events.
  */
 export async function playerOf(result: RunResult, options: RunOptions, keep = KEPT): Promise<string> {
   const { seed, faults } = result;

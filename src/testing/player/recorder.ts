@@ -13,12 +13,12 @@ import type { Change, Field, Message, Recording, Write } from './recording.ts';
 
 /** The line that `Simulation.pause` writes. */
 const PAUSE = /^is paused for (\d+) ms$/;
-/** What `Nemesis` writes about a fault that has hit. */
+/** The line that `Nemesis` writes for an injected fault. */
 const FAULT = /^fault: [\d.]+ s: (.* for (\d+) ms.*)$/;
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
-/** The newest items of a list that may be endless. */
+/** The newest items of an unbounded list. */
 class Newest<T> {
   items: T[] = [];
   readonly #keep: number;
@@ -36,21 +36,21 @@ class Newest<T> {
   }
 }
 
-/** Records what the player shows beside the story: messages, writes to disks, states of servers. */
+/** Records what the player shows in addition to the trace: messages, disk writes and server states. */
 export class Recorder extends Blind {
   readonly #sim: Simulation;
   readonly #keep: number;
   readonly #messages: Newest<Mutable<Message>>;
-  /** Messages under way, by sender and receiver. */
+  /** Messages in flight, by sender and receiver. */
   readonly #underWay = new Map<string, { link: number; messages: Mutable<Message>[] }>();
   readonly #writes: Newest<Mutable<Write>>;
-  /** Writes under way by server, each up to a zxid. */
+  /** Writes in flight by server, each up to a zxid. */
   readonly #writing = new Map<number, { write: Mutable<Write>; upTo: Long }[]>();
-  /** Forgotten changes leave the state that they have made. */
+  /** The state that evicted changes left. */
   readonly #before = new Map<string, Change>();
   readonly #changes: Newest<Change>;
 
-  /** `keep` is how many lines of the story, and at least how many of everything else, are kept. */
+  /** `keep` is the number of trace lines that are retained, and the minimum number of everything else. */
   constructor(sim: Simulation, keep: number) {
     super();
     this.#sim = sim;
@@ -129,7 +129,7 @@ export class Recorder extends Blind {
     this.#messages.push(sent);
     const key = `${from} ${to}`;
     const before = this.#underWay.get(key);
-    // What was under way on an earlier link is lost.
+    // Messages in flight on an earlier link are lost.
     if (before?.link === link) before.messages.push(sent);
     else this.#underWay.set(key, { link, messages: [sent] });
   }
@@ -142,16 +142,16 @@ export class Recorder extends Blind {
     if (at < 0) return;
     const [arrived] = messages.splice(0, at + 1).slice(-1);
     arrived[3] = this.#sim.now;
-    // The story has the arrival in its last line.
+    // The arrival is the last line of the trace.
     arrived[4] = this.#sim.kernel.trace.notes - 1;
   }
 
   // ---- the end ----
 
-  /** What was recorded, with the numbers of the lines that the story still has. */
+  /** The recording, with the line numbers of the retained trace. */
   recording(result: RunResult, isSame: boolean): Recording {
     const { trace } = this.#sim.kernel;
-    // The last lines without a gap, so a line's number tells its place.
+    // The last lines have no gap, so a line's number gives its index.
     const story = trace.lines().slice(-this.#keep);
     const dropped = trace.notes - story.length;
     const begin = dropped === 0 ? 0 : story[0].at;

@@ -6,18 +6,18 @@ export interface Recording {
   readonly simulatedMs: number;
   /** What went wrong; null if nothing did. */
   readonly failure: string | null;
-  /** False if the recorded run was another one: the code under test cannot be repeated. */
+  /** False if the recorded run differed, because the code under test is not deterministic. */
   readonly isSame: boolean;
-  /** How many earlier lines of the story are left out. */
+  /** The number of earlier trace lines that were dropped. */
   readonly dropped: number;
   readonly lanes: readonly Lane[];
-  /** Those that have hit something. */
+  /** The faults that were injected. */
   readonly faults: readonly (readonly [begin: number, end: number, line: number, text: string])[];
   readonly story: readonly StoryLine[];
   readonly messages: readonly Message[];
   readonly writes: readonly Write[];
   readonly changes: readonly Change[];
-  /** Event loops that stood still. */
+  /** Blocked event loops. */
   readonly pauses: readonly (readonly [lane: number, begin: number, end: number])[];
 }
 
@@ -32,10 +32,10 @@ export type StoryLine = readonly [at: number, lane: number, isDetail: 0 | 1, tex
 /** `arrived` is -1 for a message that was lost, and `line` that of its arrival, or -1. */
 export type Message = readonly [from: number, to: number, sent: number, arrived: number, line: number, text: string];
 
-/** Data on its way to a disk. `isLost`: a crash came first. */
+/** A disk write. `isLost` means that a crash came first. */
 export type Write = readonly [server: number, begin: number, end: number, isLost: 0 | 1];
 
-/** What a server is from a line of the story on. */
+/** A server's state from a line of the trace on. */
 export type Change = readonly [line: number, at: number, server: number, field: Field, value: string];
 
 /** `log` and `tree` are the zxids of the last durable and of the last applied transaction. */

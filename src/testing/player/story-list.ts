@@ -2,8 +2,8 @@ import type { Page, PageElement } from './browser.ts';
 import type { Recording } from './recording.ts';
 
 /**
- * The story as a list of any length: only the lines that are in view exist. Its text goes into a
- * page, so it uses nothing from outside the class.
+ * The trace as a virtualized list: only the visible lines exist. Its source text is embedded in a page, so it must use
+ * nothing from outside the class.
  */
 export class StoryList {
   readonly #page: Page;
@@ -48,7 +48,7 @@ export class StoryList {
     this.#draw();
   }
 
-  /** Where a line stands, or the first one after it. */
+  /** The index of a line, or of the first one after it. */
   placeOf(line: number): number {
     let [low, high] = [0, this.#lines.length];
     while (low < high) {
@@ -59,7 +59,7 @@ export class StoryList {
     return low;
   }
 
-  /** The line that stands `by` places away, or the last one in that direction. */
+  /** The line `by` rows away, or the last one in that direction. */
   step(by: number): number {
     const place = this.placeOf(this.#line);
     const isListed = this.#lines[place] === this.#line;

@@ -10,8 +10,8 @@ interface RoleSpan {
 }
 
 /**
- * Draws a lane for each server: its role, its writes to the disk, the events, and the messages
- * between the lanes. Its text goes into a page, so it uses nothing from outside the class.
+ * Draws a lane for each server, with its role, disk writes and events, and the messages between lanes. Its source text
+ * is embedded in a page, so it must use nothing from outside the class.
  */
 export class Timeline {
   readonly #browser: Browser;
@@ -24,7 +24,7 @@ export class Timeline {
   /** The longest time that a message took. */
   #slowest = 0;
   #longestWrite = 0;
-  /** The message that arrives with a line of the story. */
+  /** The message that arrives at each line of the trace. */
   readonly #arrivals = new Map<number, Recording['messages'][number]>();
   readonly #end: number;
   #from = 0;
@@ -56,7 +56,7 @@ export class Timeline {
       open.set(lane, next);
       this.#roles.push(next);
     }
-    // Some forty events at the end fill the first picture.
+    // The initial view shows about the last forty events.
     const [near, last] = [run.story.at(-40) ?? run.story[0], run.story.at(-1)];
     this.#span = Math.max(5, (last![0] - near[0]) * 1.2);
     this.#listen();
@@ -98,7 +98,7 @@ export class Timeline {
     this.#map.addEventListener('pointerup', (event) => void this.#touches.delete(event.pointerId));
   }
 
-  /** One finger moves the picture, two stretch it. */
+  /** One finger pans, two zoom. */
   #move(event: PageEvent): void {
     const before = this.#touches.get(event.pointerId);
     if (before === undefined) return;
@@ -135,7 +135,7 @@ export class Timeline {
     return low;
   }
 
-  /** What is in the picture; of many thousands only some, because more would show nothing else. */
+  /** The items in view, sampled if there are many thousands. */
   #inView<T>(items: readonly T[], timeOf: (item: T) => number, longest = 0): T[] {
     const first = this.#firstAfter(items, timeOf, this.#from - longest);
     const last = this.#firstAfter(items, timeOf, this.#from + this.#span);
@@ -151,7 +151,7 @@ export class Timeline {
     this.draw();
   }
 
-  /** Shows `factor` times as much around a place from 0, left, to 1, right. */
+  /** Zooms out by `factor` around a point from 0 (left) to 1 (right). */
   zoom(factor: number, place = (this.#run.story[this.#line][0] - this.#from) / this.#span): void {
     const fixed = place >= 0 && place <= 1 ? place : 0.5;
     const span = Math.min(Math.max(this.#span * factor, 0.5), this.#end * 1.2);
@@ -160,7 +160,7 @@ export class Timeline {
     this.#scroll(0);
   }
 
-  /** Marks a line of the story, and moves there if it is not in the picture. */
+  /** Highlights a line of the trace, and pans to it if it is out of view. */
   show(line: number): void {
     this.#line = line;
     const at = this.#run.story[line][0];
@@ -320,7 +320,7 @@ export class Timeline {
     g.stroke();
   }
 
-  /** The whole run in a strip, with the part that is in the picture. */
+  /** An overview of the whole run, with the visible range marked. */
   #drawMap(color: (name: string) => string): void {
     const g = this.#prepared(this.#map, 34);
     const width = this.#map.clientWidth;

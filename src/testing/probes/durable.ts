@@ -3,7 +3,13 @@ import { ZXID_NONE } from '../../model/zxid.ts';
 import type { Recovered } from '../../seams/storage.ts';
 import { Blind } from './probe.ts';
 
-/** The end of each server's durable history, as its storage has reported it. */
+/**
+ * The end of each server's durable history, as its storage reported it.
+ *
+ * Not part of the public API.
+ *
+ * @internal
+ */
 export class DurableEnds extends Blind {
   readonly #ends = new Map<number, Long>();
 

@@ -10,7 +10,7 @@ const KINDS = {
   moved: 'a member gets another address',
 } as const;
 
-/** Each kind of change of the members. */
+/** Each kind of reconfiguration. */
 export const MEMBER_CHANGES: readonly string[] = Object.values(KINDS);
 
 /** The kind of each difference between two sets of members. None if one of them is empty. */

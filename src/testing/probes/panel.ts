@@ -2,7 +2,7 @@ import type Long from 'long';
 import type { Txn } from '../../model/records.ts';
 import type { Probe } from './probe.ts';
 
-/** A probe that sees what a node shows to its application, not what the replica behind it shows. */
+/** A probe that sees what a node exposes to its application, rather than the state of its replica. */
 export interface ApplicationProbe extends Probe {
   /** The replica has this transaction. If it has a thread of its own, the application may not. */
   reached(server: number, zxid: Long, txn: Txn | null): void;
@@ -10,7 +10,13 @@ export interface ApplicationProbe extends Probe {
 
 const isOfApplication = (probe: Partial<Probe>): probe is ApplicationProbe => 'reached' in probe;
 
-/** Passes every call to several probes, in order. */
+/**
+ * Forwards every call to several probes, in order.
+ *
+ * Not part of the public API.
+ *
+ * @internal
+ */
 export class Panel implements Probe {
   readonly #members: Partial<Probe>[];
 
@@ -22,7 +28,7 @@ export class Panel implements Probe {
     this.#members.push(probe);
   }
 
-  /** The two sides of a node whose replica has a thread of its own. Each tells its own probes what it shows. */
+  /** The two sides of a node whose replica has its own thread. Each notifies its own probes. */
   get sides(): { readonly replica: Probe; readonly application: Probe } {
     const reached = (server: number, zxid: Long, txn: Txn | null): void => {
       for (const member of this.#members) if (isOfApplication(member)) member.reached(server, zxid, txn);

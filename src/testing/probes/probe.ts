@@ -9,10 +9,9 @@ import type { QuorumMessage } from '../../zab/messages.ts';
 import type { WireDeed } from './wire-deeds.ts';
 
 /**
- * Sees what the servers of a simulation do. The calls come from the seams around the protocol,
- * inside the acting process, at the moment of each event and in the order of events. A probe must
- * not change anything. `server` is an id. A server's calls between `booted` and `died` or `stopped`
- * belong to one process.
+ * Observes the servers of a simulation. The calls come from the seams around the protocol, inside the acting process,
+ * synchronously and in event order. A probe must not change anything. `server` is an id. A server's calls between
+ * `booted` and `died` or `stopped` belong to one process.
  */
 export interface Probe {
   /** A process has started and will recover from its disk. */
@@ -50,11 +49,11 @@ export interface Probe {
   truncated(server: number, zxid: Long): void;
   /** A snapshot has durably replaced the whole history. */
   installed(server: number, zxid: Long): void;
-  /** A snapshot of `zxid` was durably written beside the log. A restart may begin with it. */
+  /** A snapshot of `zxid` was durably written alongside the log. A restart can start from it. */
   saved(server: number, zxid: Long): void;
   /** An epoch was durably replaced. */
   epoch(server: number, which: 'accepted' | 'current', epoch: number): void;
-  /** The server goes by these members, to which the ensemble has agreed, and gives them to its storage. */
+  /** The server adopted this committed configuration and passed it to its storage. */
   agreed(server: number, config: string): void;
 
   /**
@@ -82,10 +81,7 @@ export interface Probe {
    */
   shown(server: number, tree: ZnodeTree): void;
 
-  /**
-   * Something else that is counted, such as a snapshot written beside the log. `server` may also be
-   * the id of a client.
-   */
+  /** Any other counted event, such as a written snapshot. `server` can also be the id of a client. */
   did(server: number, what: Deed): void;
 }
 
@@ -103,7 +99,13 @@ export type Deed =
   | 'badInput'
   | WireDeed;
 
-/** A probe that ignores every call. Subclasses override the calls that they need. */
+/**
+ * A probe that ignores every call. Subclasses override the calls that they need.
+ *
+ * Not part of the public API.
+ *
+ * @internal
+ */
 export class Blind implements Probe {
   booted(_server: number): void {}
   died(_server: number): void {}
@@ -128,7 +130,7 @@ export class Blind implements Probe {
   did(_server: number, _what: Deed): void {}
 }
 
-/** An error for a rule that a run has broken. */
+/** The error for an invariant that a run violated. */
 export class Violation extends Error {
   declare readonly name: 'Violation';
 

@@ -29,9 +29,8 @@ import type { Probe } from './probe.ts';
 export type SendFilter = (from: number, to: number, message: QuorumMessage, send: () => void) => boolean;
 
 /**
- * The same for election messages. They go from mailbox to mailbox: a newer message to a server
- * replaces one that waits. `send` may get another message, to simulate a server that remembers
- * something else.
+ * Like {@link SendFilter}, for election messages. A newer message to a server replaces one that is still waiting.
+ * `send` accepts a different message, to simulate a server that remembers something else.
  */
 export type VoteFilter = (
   from: number,
@@ -302,7 +301,7 @@ class TappedStorage implements Storage {
   #told(done: Done, tell: () => void): Done {
     return (error) => {
       if (error === null) tell();
-      else this.tapped.kernel.note(this.tapped.id, `the storage has failed: ${error.message}`);
+      else this.tapped.kernel.note(this.tapped.id, `the storage failed: ${error.message}`);
       done(error);
     };
   }
@@ -332,8 +331,8 @@ export function tapHooks(hooks: ReplicaHooks, tapped: Tapped, engine: () => Engi
     },
     applied(txn: Txn, result: TxnResult | null) {
       kernel.detail(id, () => `applies ${describeTxn(txn)}`);
-      // An application in another thread may get its tree before its server serves. What changes till
-      // then is recovery, and no watch tells of it.
+      // An application in another thread can receive its tree before its server serves. Changes until then are part of
+      // recovery, and no watch reports them.
       if (hasServed) probe.applied(id, txn, engine().tree);
       hooks.applied(txn, result);
     },

@@ -43,7 +43,7 @@ export const CLIENT_REQUESTS = [
   'removeWatches',
 ] as const;
 
-/** Why a client port closes a connection, by the beginning of the reason in its log. */
+/** Why a client port closes a connection, by the prefix of the logged reason. */
 export const PORT_DEEDS = {
   'nothing has come for': 'port drops a connection that nothing comes from',
   'Refusing session request: the client has seen zxid': 'port turns away a client that has seen more',
@@ -60,6 +60,7 @@ export const PORT_DEEDS = {
 
 const THROTTLED = 'port stops reading from a client';
 
+/** The events of sessions over the wire and of client ports that {@link Probe.did} reports. */
 export type WireDeed =
   | (typeof CLIENT_DEEDS)[number]
   | (typeof PORT_DEEDS)[keyof typeof PORT_DEEDS]

@@ -11,10 +11,9 @@ import { Xid } from '../../wire/client-requests.ts';
 import { JuteReader } from '../../wire/jute.ts';
 
 /**
- * Sees what a session over the wire sends and receives, from inside its process and for one
- * connection after the other. Sent data is reported when it is passed to the network. Received data
- * is reported when the client has processed the whole piece that contained it. A probe must not
- * change anything. `server` is an id.
+ * Observes what a session over the wire sends and receives, from inside its process, one connection at a time. Sent
+ * data is reported when it is passed to the network, and received data when the client has processed the whole chunk
+ * that contained it. A probe must not change anything. `server` is an id.
  */
 export interface WireProbe {
   /**
@@ -72,7 +71,7 @@ export function tapSockets(inner: Sockets, serverAt: (host: string) => number, p
   };
 }
 
-/** Stands between the client and the network: a socket for the one, and a handler for the other. */
+/** Sits between the client and the network, as a socket to the one and a handler to the other. */
 class Tap implements ByteSocket, SocketHandler {
   socket!: ByteSocket;
   readonly #server: number;

@@ -1,9 +1,9 @@
 import type { Random } from '../../seams/random.ts';
 
 /**
- * A stream of random numbers that depends only on a seed and a name. It uses whole numbers, so
- * every machine and engine draws the same. Streams with different names are independent: drawing
- * more from one changes nothing in another.
+ * A PRNG whose stream depends only on a seed and a name. It uses integer arithmetic, so every machine and engine
+ * produces the same numbers. Streams with different names are independent: drawing more from one does not affect
+ * another.
  */
 export class Chance implements Random {
   #a: number;
@@ -13,7 +13,7 @@ export class Chance implements Random {
   readonly #seed: number;
   readonly #name: string;
 
-  /** @param seed a whole number from 0 to 2^53 - 1 */
+  /** @param seed an integer from 0 to 2^53 - 1 */
   constructor(seed: number, name: string) {
     this.#seed = seed;
     this.#name = name;
@@ -32,7 +32,7 @@ export class Chance implements Random {
     for (let i = 0; i < 12; i++) this.#next();
   }
 
-  /** A stream of its own. */
+  /** Derives an independent stream. */
   fork(name: string): Chance {
     return new Chance(this.#seed, `${this.#name}/${name}`);
   }
@@ -51,22 +51,22 @@ export class Chance implements Random {
     return this.#next() % bound;
   }
 
-  /** A whole number from `low` to `high`, both possible. */
+  /** An integer from `low` to `high`, inclusive. */
   between(low: number, high: number): number {
     return low + this.below(high - low + 1);
   }
 
-  /** True in `p` of all cases, to a millionth. */
+  /** True with probability `p`, with a precision of one millionth. */
   chance(p: number): boolean {
     return this.below(1_000_000) < p * 1_000_000;
   }
 
-  /** One of a list that is not empty. */
+  /** A random element of a non-empty list. */
   pick<T>(list: readonly T[]): T {
     return list[this.below(list.length)];
   }
 
-  /** A copy in another order. */
+  /** A shuffled copy. */
   shuffle<T>(list: readonly T[]): T[] {
     const copy = [...list];
     for (let i = copy.length - 1; i > 0; i--) {

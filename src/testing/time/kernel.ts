@@ -11,7 +11,7 @@ export interface Owner {
   readonly pausedUntil: number;
 }
 
-/** An event to come. */
+/** A future event. */
 export interface Scheduled {
   readonly at: number;
   readonly seq: number;
@@ -24,9 +24,13 @@ export interface Scheduled {
 }
 
 /**
- * Simulated time and the queue of events, in the order of time and then of scheduling. Between two
- * events every settled promise runs on as far as it can. The queue moves only while a caller waits
- * for something ({@link keepRunning}), so nothing happens between two lines of a test.
+ * Simulated time and the event queue, ordered by time and then by scheduling order. The microtask queue drains between
+ * two events. The queue advances only while a caller is waiting ({@link keepRunning}), so nothing happens between two
+ * lines of a test.
+ *
+ * Not part of the public API.
+ *
+ * @internal
  */
 export class Kernel {
   /** Simulated ms since the beginning. */
@@ -43,7 +47,7 @@ export class Kernel {
   #supervisor: ((error: Error) => void) | null = null;
   #closed = false;
   readonly #maxEvents: number;
-  /** Waits until the promises that an event has settled have run on. */
+  /** Waits until the microtasks caused by an event have run. */
   readonly #next = afterTurn(() => this.#turn());
 
   /** @param maxEvents a longer run ends as a failure */
@@ -109,7 +113,7 @@ export class Kernel {
     this.#onFailure.length = 0;
   }
 
-  /** Calls `look` after every event, until the returned function is called. */
+  /** Calls `check` after every event, until the returned function is called. */
   afterEvery(look: () => void): () => void {
     this.#conditions.add(look);
     return () => void this.#conditions.delete(look);
@@ -154,10 +158,7 @@ export class Kernel {
     return this.keepRunning(new Promise((resolve) => void this.after(ms, null, 'sleep', resolve)));
   }
 
-  /**
-   * Resolves as soon as `condition` holds, looked at after every event; rejects when that takes
-   * more than `ms` simulated milliseconds.
-   */
+  /** Resolves as soon as `condition` holds, checked after every event. Rejects after `ms` simulated milliseconds. */
   until(condition: () => boolean, ms: number, what: () => string): Promise<void> {
     const promise = new Promise<void>((resolve, reject) => {
       const end = (settle: () => void): void => {
@@ -181,9 +182,7 @@ export class Kernel {
     return this.keepRunning(promise);
   }
 
-  /**
-   * In a turn of its own, because a caller that retries for ever would otherwise block the host.
-   */
+  /** Rejects in a later turn, because a caller that retries forever would otherwise block the host. */
   #refuse(error: Error): Promise<never> {
     return new Promise((_, reject) => afterTurn(() => reject(error))());
   }
@@ -205,7 +204,7 @@ export class Kernel {
 
   #step(): void {
     const event = this.#pop();
-    if (event === undefined) return this.fail(new Error('somebody waits, but nothing can happen any more'));
+    if (event === undefined) return this.fail(new Error('deadlock: a caller is waiting, but no event is scheduled'));
     const { owner, run } = event;
     if (run === null || (owner !== null && owner.life !== event.life)) return;
     if (owner !== null && owner.pausedUntil > event.at) {
@@ -223,7 +222,9 @@ export class Kernel {
       this.fail(
         owner === null
           ? cause
-          : new Error(`${whoIs(owner.id)}: an error would have ended the process: ${cause.stack}`, { cause }),
+          : new Error(`${whoIs(owner.id)}: an uncaught error would have crashed the process: ${cause.stack}`, {
+              cause,
+            }),
       );
     }
     for (const look of [...this.#conditions]) look();

@@ -15,9 +15,8 @@ interface Timer {
 }
 
 /**
- * The process of one server and the machine under it: its life, its clock, and whether its event
- * loop stands still. The machine owns all events of the process, so a crash ends them all at once
- * and a pause delays them all.
+ * A simulated machine and the process on it: its incarnation, its clock, and whether its event loop is blocked. The
+ * machine owns all events of the process, so a crash cancels them all and a pause delays them all.
  */
 export class Machine implements Owner {
   readonly id: number;
@@ -26,8 +25,8 @@ export class Machine implements Owner {
   /** Whether a process runs on it. */
   up = false;
   /**
-   * The process has died and no other has started. Code that is left of its last turn must not set
-   * timers for the next one.
+   * Whether the process has died and no other has started. Leftover code of its last turn must not set timers for the
+   * next one.
    */
   #isDead = false;
   pausedUntil = 0;
@@ -37,24 +36,24 @@ export class Machine implements Owner {
   #since = 0;
   #wallOffset = 0;
   #deferred: (() => void)[] = [];
-  /** Told when the process dies. */
+  /** Called when the process dies. */
   readonly onKill = new Set<() => void>();
 
-  /** @param base what its monotonic clock shows at the beginning, ms */
+  /** @param base the initial value of its monotonic clock, in ms */
   constructor(kernel: Kernel, id: number, base = 0) {
     this.kernel = kernel;
     this.id = id;
     this.#base = base;
   }
 
-  /** A process begins. */
+  /** Starts a process. */
   boot(): void {
     this.up = true;
     this.#isDead = false;
     this.pausedUntil = 0;
   }
 
-  /** The process is gone at once: nothing that it has scheduled or awaits happens. */
+  /** Kills the process immediately: nothing that it has scheduled or awaits happens. */
   kill(): void {
     this.up = false;
     this.#isDead = true;
@@ -64,7 +63,7 @@ export class Machine implements Owner {
     this.onKill.clear();
   }
 
-  /** Its event loop stands still for `ms`. */
+  /** Blocks its event loop for `ms`. */
   pause(ms: number): void {
     this.pausedUntil = Math.max(this.pausedUntil, this.kernel.now + ms);
   }
@@ -95,7 +94,7 @@ export class Machine implements Owner {
     now: () => this.#now(),
     wall: () => Math.floor(WALL_EPOCH + this.#now() + this.#wallOffset),
     setTimer: (ms, fn): TimerHandle => {
-      // A wait that is too short to move the time would end before it has begun.
+      // A wait too short to advance the time would end before it started.
       const wait = ms > 0 ? Math.max(ms, SHORTEST_WAIT) : 0;
       const timer: Timer = { due: this.#now() + wait, fn, event: null };
       if (!this.#isDead) this.#arm(timer, wait);

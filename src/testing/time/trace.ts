@@ -1,10 +1,10 @@
 /** Ids of machines without a server begin here. No simulated server has one so high. */
 export const FIRST_CLIENT = 1001;
 
-/** The name of this machine for people. */
+/** A machine's display name. */
 export const whoIs = (id: number): string => (id < FIRST_CLIENT ? `server ${id}` : `client ${id - FIRST_CLIENT + 1}`);
 
-/** One line of a run's story. */
+/** One line of a run's trace. */
 export interface TraceLine {
   /** Simulated ms since the beginning. */
   readonly at: number;
@@ -18,13 +18,13 @@ export interface TraceLine {
   readonly isDetail: boolean;
 }
 
-/** A line whose text may not be made yet. */
+/** A line whose text might not be formatted yet. */
 interface Note extends Omit<TraceLine, 'text'> {
   readonly seq: number;
   readonly text: string | (() => string);
 }
 
-/** The newest notes, up to a number. */
+/** A bounded buffer of the newest notes. */
 class Ring {
   readonly #keep: number;
   readonly #notes: Note[] = [];
@@ -48,8 +48,12 @@ class Ring {
 }
 
 /**
- * What happened in a run: a digest over every event, and the last lines as a story for people. Two
- * runs with the same digest were the same, event for event.
+ * The record of a run: a digest of every event, and the last lines in readable form. Two runs with the same digest were
+ * identical, event for event.
+ *
+ * Not part of the public API.
+ *
+ * @internal
  */
 export class Trace {
   readonly #main: Ring;
@@ -60,10 +64,7 @@ export class Trace {
   #h2 = 0x7f4a7c15;
   #events = 0;
 
-  /**
-   * @param keep how many lines of the story are kept, and how many of its details; all with
-   * Infinity
-   */
+  /** @param keep how many lines are retained, and how many detail lines; Infinity retains all */
   constructor(keep: number) {
     this.#main = new Ring(keep);
     this.#details = new Ring(keep);
@@ -74,7 +75,7 @@ export class Trace {
     return this.#events;
   }
 
-  /** How many lines were written into the story. */
+  /** The number of lines written. */
   get notes(): number {
     return this.#notes;
   }
@@ -115,10 +116,7 @@ export class Trace {
     this.mix(h);
   }
 
-  /**
-   * A line of the story. A function is called only if the line is read, so the data that it uses
-   * must not change.
-   */
+  /** Adds a line. A function is called only if the line is read, so the data that it uses must not change. */
   note(at: number, server: number, text: string | (() => string), isDetail = false): void {
     (isDetail ? this.#details : this.#main).push({ seq: this.#notes++, at, server, text, isDetail });
   }
@@ -135,7 +133,7 @@ export class Trace {
   }
 }
 
-/** A line as people read it: seconds, who, what. */
+/** Formats a line as seconds, source and text. */
 export function formatLine({ at, server, text }: Omit<TraceLine, 'isDetail'>): string {
   return `${(at / 1000).toFixed(4).padStart(10)} s  ${server === 0 ? '      -' : whoIs(server).padStart(7)}  ${text}`;
 }
