@@ -5,9 +5,10 @@ import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { describe, expect, test } from 'vitest';
 import { createSimulation } from 'zab-ensemble/testing';
+import { anchorOf } from '../manual/anchors.ts';
 
 /*
- * What the manual says can be checked: its code compiles against the sources, and its links, commands and files exist.
+ * The manual's code compiles against the sources, and its links, commands and files exist. `test/manual` runs the code.
  */
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -19,7 +20,7 @@ const listed = execFileSync('git', ['ls-files', '--cached', '--others', '--exclu
 });
 const pages = listed.split('\n').filter((path) => path !== '' && existsSync(join(root, path)));
 
-/** What the pieces of code that begin in the middle of things may take for granted. */
+/** What a fragment can use without declaring it. */
 const PRELUDE = "import type { EnsembleNode, Session } from 'zab-ensemble';\ndeclare const node: EnsembleNode;\n";
 const SESSION = 'declare const session: Session;\n';
 
@@ -30,7 +31,7 @@ function complete(block: string): string {
 
 const codeBlocks = (text: string): string[] => [...text.matchAll(/^```ts\n(.*?)^```$/gms)].map((match) => match[1]);
 
-/** The compiler's complaints about modules that exist in memory only. */
+/** The compiler's errors for in-memory modules. */
 function compile(blocks: readonly string[]): string[] {
   const { config } = ts.readConfigFile(join(root, 'tsconfig.json'), ts.sys.readFile);
   const { options } = ts.parseJsonConfigFileContent(config, ts.sys, root);
@@ -47,16 +48,9 @@ function compile(blocks: readonly string[]): string[] {
   });
 }
 
-/** The anchor that a heading gets where the pages are shown. */
-const anchorOf = (heading: string): string =>
-  heading
-    .toLowerCase()
-    .replaceAll(/[^\p{L}\p{N}\s_-]/gu, '')
-    .replaceAll(' ', '-');
-
 const anchorsIn = (text: string): string[] => [...text.matchAll(/^#+ (.+)$/gm)].map((match) => anchorOf(match[1]));
 
-/** Links of a page that lead nowhere. */
+/** The broken links of a page. */
 function deadLinks(page: string, text: string): string[] {
   const links = [...text.replaceAll(/^```.*?^```$/gms, '').matchAll(/\]\(([^)\s]+)\)/g)].map((match) => match[1]);
   return links.filter((link) => {
@@ -68,7 +62,7 @@ function deadLinks(page: string, text: string): string[] {
   });
 }
 
-/** Files of `src` that a page names in backticks and that are not there. */
+/** Files of `src` that a page names in backticks and that do not exist. */
 const missingFiles = (text: string): string[] =>
   [...text.matchAll(/`([\w-]+(?:\/[\w-]+)+\.ts)`/g)]
     .map((match) => match[1])
@@ -77,7 +71,7 @@ const missingFiles = (text: string): string[] =>
 describe.each(pages)('%s', (page) => {
   const text = read(page);
 
-  test('its links lead somewhere', () => {
+  test('its links resolve', () => {
     expect(deadLinks(page, text)).toEqual([]);
   });
 
@@ -99,7 +93,7 @@ const code = execFileSync('git', ['ls-files', 'src/**.ts', 'test/**.ts', 'exampl
   .split('\n')
   .filter((path) => path !== '' && existsSync(join(root, path)));
 
-/** Pages that a comment cites and that are not there, with the anchor. */
+/** Pages that a comment cites and that do not exist, with the anchor. */
 const deadCitations = (text: string): string[] =>
   [...text.matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)]
     .filter(
@@ -108,7 +102,7 @@ const deadCitations = (text: string): string[] =>
     )
     .map(([citation]) => citation);
 
-test('what the code cites is there', () => {
+test('the pages and headings that the code cites exist', () => {
   expect(code.length).toBeGreaterThan(300);
   const dead = code.filter((path) => path !== 'test/repo/docs.test.ts').flatMap((path) => deadCitations(read(path)));
   expect(dead).toEqual([]);
@@ -153,19 +147,29 @@ test.each([
   expect(options.filter((option) => !page.includes(`\`${option}\``))).toEqual([]);
 });
 
-test('every metric of a node is in docs/operations/deployment.md', async () => {
+test('every metric of a node is in docs/operations/monitoring.md', async () => {
   const sim = createSimulation({ seed: 1 });
   await sim.start();
-  const manual = read('docs/operations/deployment.md');
+  const manual = read('docs/operations/monitoring.md');
   expect(Object.keys(sim.node(1).metrics()).filter((name) => !manual.includes(`\`${name}\``))).toEqual([]);
 });
 
+test('every error code is in docs/reference/errors.md', () => {
+  const source = read('src/model/errors.ts');
+  const codes = [...source.matchAll(/^ {2}([A-Z_]+): |'(?!TLS_)([A-Z][A-Z_]+)'/gm)].map(
+    (match) => match[1] ?? match[2],
+  );
+  const page = read('docs/reference/errors.md');
+  expect(codes.length).toBeGreaterThan(30);
+  expect(codes.filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
+});
+
 describe('these checks can fail', () => {
-  test('of code', () => {
+  test('on code', () => {
     expect(compile(["await session.create(42);\nimport { nothing } from 'zab-ensemble';"]).length).toBe(2);
   });
 
-  test('of links and files', () => {
+  test('on links and files', () => {
     expect(
       deadLinks('README.md', '# One\n[a](nowhere.md) [b](#two) [c](#one) [d](docs/reference/options.md#none)'),
     ).toEqual(['nowhere.md', '#two', 'docs/reference/options.md#none']);
