@@ -23,8 +23,8 @@ const fromRoot = (path: string): string => fileURLToPath(new URL(`../../${path}`
 
 /** Why an example must not be started: it names an address that is not the test's. */
 export function foreignAddresses(code: string): string[] {
-  const hosts = [...code.matchAll(/(?:\b\w*[hH]ost: '|(?:connect\(|join: |fetch\()'(?:http:\/\/)?)([^':]+)/g)];
-  const ports = [...code.matchAll(/(?:[pP]ort: |127\.0\.0\.1:|listen\()(\d+)/g)];
+  const hosts = [...code.matchAll(/(?:[hH]ost: ?'|(?:connect\(|join: |fetch\()'(?:http:\/\/)?)([^':]+)/g)];
+  const ports = [...code.matchAll(/(?:[pP]ort: ?|127\.0\.0\.1:|listen\()(\d+)/g)];
   const lists = [...code.matchAll(/:\d+,([\w.-]+):\d/g)];
   return [
     ...[...hosts, ...lists].map(([, host]) => host).filter((host) => host !== '127.0.0.1'),
