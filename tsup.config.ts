@@ -1,14 +1,15 @@
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { defineConfig, type Options } from 'tsup';
 
-// Both builds write there at the same time, so neither may clean it.
+// The builds write there concurrently, so none of them may clean it.
 rmSync('dist', { recursive: true, force: true });
 cpSync('src/admin/page/index.html', 'dist/page/index.html');
 cpSync('src/tls/load-forge.cjs', 'dist/load-forge.cjs');
 
 /**
- * Gives every file of types the names that not every project has: `Disposable` comes with a `lib`, `AbortSignal` with
- * the DOM or with Node's types. Where `AbortSignal` exists, the empty declaration adds nothing to it.
+ * Gives every declaration file the global names that not every project has: `Disposable` comes from a `lib`,
+ * `AbortSignal` from the DOM or from Node.js's types. Where `AbortSignal` exists, the empty declaration adds nothing to
+ * it.
  */
 const GLOBAL_TYPES = `/// <reference lib="esnext.disposable" />
 declare global {
@@ -29,7 +30,7 @@ const croner: Plugin = {
     })),
 };
 
-/** What programs import. */
+/** The public entry points. */
 const PUBLISHED = {
   index: 'src/index.ts',
   'testing/index': 'src/testing/index.ts',
@@ -39,7 +40,7 @@ const PUBLISHED = {
 
 type Plugin = NonNullable<Options['esbuildPlugins']>[number];
 
-/** Leaves the imports that match to a file of the build. */
+/** Resolves the matching imports to another file of the build, instead of bundling them. */
 const external = (filter: RegExp, path: string): Plugin => ({
   name: path,
   setup: (build) => build.onResolve({ filter }, () => ({ path, external: true })),
@@ -58,21 +59,21 @@ const common: Options = {
 const library: Options = {
   ...common,
   esbuildPlugins: [forgeLoader, croner],
-  // `npm run check` looks for type errors. Without it the build takes a third of the time.
+  // `npm run check` does the type checking. Skipping it here cuts the build time to a third.
   dts: { banner: GLOBAL_TYPES, compilerOptions: { noCheck: true }, entry: PUBLISHED },
   sourcemap: true,
-  // Puts constants in their places. As variables of a module V8 looks them up at each use.
+  // Inlines constants. V8 would otherwise look up a module variable at each use.
   minifySyntax: true,
-  // One copy of each class for all entries and so one `instanceof`, in CJS too.
+  // One copy of each class for all entry points, so that `instanceof` works, also in CJS.
   splitting: true,
-  // The admin port finds the files of its page beside itself.
+  // The admin port locates its page relative to its own file.
   shims: true,
   // p-queue is published as ESM only: a CJS build that required it would fail. The runtime dependencies stay outside.
   noExternal: ['croner', 'p-queue', 'p-timeout'],
 };
 
 export default defineConfig([
-  // The program of a replica's own thread is beside the library that starts it, also from CJS.
+  // The replica thread's entry point sits next to the library that starts it, also from CJS.
   { ...library, entry: { ...PUBLISHED, worker: 'src/worker.ts' }, format: ['esm'] },
   // `treeshake` lets Rollup write the CommonJS modules. tsup's own way replaces private fields and `??` by slower code.
   { ...library, entry: PUBLISHED, format: ['cjs'], treeshake: true },
@@ -80,7 +81,7 @@ export default defineConfig([
     ...common,
     entry: { cli: 'src/cli.ts' },
     format: ['esm'],
-    // The command runs on the library beside it.
+    // The command imports the built library next to it.
     esbuildPlugins: [forgeLoader, external(/^(?:\.\.?\/)+index\.ts$/, './index.js')],
   },
   {

@@ -3,9 +3,8 @@ import { mirrorTree } from 'zab-ensemble/recipes';
 import { inMemoryEnsemble } from './support/in-memory.ts';
 
 /*
- * Configuration that is the same in every process and changes while they run. Each process reads its
- * settings from its own replica (a function call, no round trip) and is told about changes. A process
- * without a replica passes a session in place of its node.
+ * Shared configuration that changes at run time. Each process reads its settings from its own replica, without a round
+ * trip, and is notified of changes. A process without a replica passes a session instead of its node.
  */
 
 await using ensemble = await inMemoryEnsemble(3);
@@ -30,7 +29,7 @@ console.log(
   configs.map((config) => config.getData('/config/rate-limit')?.json()),
 );
 
-// One setting changes alone; then two change together, and no reader can ever see only one of them.
+// Change one setting, then two atomically: no reader ever sees only one of the two.
 await session.setData('/config/rate-limit', JSON.stringify(250));
 const results = await session.multi([
   { type: 'setData', path: '/config/feature-x', data: JSON.stringify({ on: true }) },
@@ -40,9 +39,9 @@ const last = results[1];
 assert(last.type === 'setData');
 await Promise.all(configs.map((config) => config.reached(last.stat.mzxid)));
 
-// Two admins at once: the version tells the second that it decided on old data.
+// Compare-and-set: the version check rejects an admin who decided on stale data.
 await assert.rejects(session.setData('/config/rate-limit', '1', { version: 0 }), { code: 'BAD_VERSION' });
-console.log('a change that was decided on an old version is refused');
+console.log('an update based on a stale version is rejected');
 
 for (const config of configs) {
   assert.equal(config.getData('/config/rate-limit')?.json(), 500);

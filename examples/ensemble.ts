@@ -9,8 +9,8 @@ import { createEnsembleNode, formatZxid, type ServerSpec } from 'zab-ensemble';
 import { loopbackServers } from './support/ports.ts';
 
 /*
- * Three operating-system processes, each with one replica: TCP on loopback, data on disk. Each process says hello by
- * creating a znode, and waits until its own copy of the tree shows all three.
+ * Three processes with one replica each, over TCP on loopback and with data on disk. Each process creates a znode, and
+ * waits until its own copy of the tree shows all three.
  */
 
 interface Setup {
@@ -31,7 +31,7 @@ async function replica({ id, servers, dataDir }: Setup): Promise<void> {
   const { path, stat } = await session.create(`/hello/from-${id}`, `greetings from process ${process.pid}`);
   console.log(`process ${process.pid}: created ${path} in transaction ${formatZxid(stat.czxid)}`);
 
-  // From here on only the local replica is asked: no network, no waiting.
+  // These reads are local and synchronous.
   const seen = (): string[] => node.tree.getChildren('/hello') ?? [];
   if (seen().length < servers.length) for await (const _ of changes) if (seen().length === servers.length) break;
   const texts = seen()
@@ -44,7 +44,7 @@ async function replica({ id, servers, dataDir }: Setup): Promise<void> {
   await once(process, 'message'); // the others still need a quorum
 }
 
-/** The first process starts the three and sees that all goes well. */
+/** Starts the three processes and checks that they succeed. */
 async function parent(): Promise<void> {
   const servers = await loopbackServers(3);
   const folder = await mkdtemp(join(tmpdir(), 'zab-example-'));

@@ -3,8 +3,8 @@ import { Election } from 'zab-ensemble/recipes';
 import { inMemoryEnsemble } from './support/in-memory.ts';
 
 /*
- * Several instances of an application, of which one at a time does a job. This is the application's own
- * leader, and has nothing to do with that of the ensemble.
+ * Several instances of an application elect one at a time to do a job. This leader is unrelated to the leader of the
+ * ensemble.
  */
 
 await using ensemble = await inMemoryEnsemble(3);
@@ -24,7 +24,7 @@ await Promise.all(
       assert.equal(++leaders, 1, 'two leaders at a time');
       history.push(name);
       const [leader] = await election.candidates();
-      console.log(`${name} leads; the candidates say that ${leader.label} does`);
+      console.log(`${name} leads; the first candidate is ${leader.label}`);
       assert.equal(leader.label, name);
       await session.setData('/job', `done by ${name}`);
       leaders--;

@@ -4,9 +4,9 @@ import { json, Queue } from 'zab-ensemble/recipes';
 import { inMemoryEnsemble } from './support/in-memory.ts';
 
 /*
- * Orders that several processes work off. One of them dies after it has begun, so another one gets
- * its order. The invoice is written in the transaction that removes the order. So there is one for
- * each. Then a worker retries an order that cannot be billed, until it is a dead letter.
+ * A work queue of orders. One consumer crashes after taking an order, so it is redelivered. The invoice is created in
+ * the transaction that removes the order, so each order gets exactly one. Then a worker retries an order that cannot be
+ * billed until it is dead-lettered.
  */
 
 interface Order {
@@ -26,7 +26,7 @@ await ordersOf(shop).putAll([
 ]);
 
 const begun = await ordersOf(unlucky).take();
-console.log(`the first process works on the order of ${begun.value.customer}, and dies`);
+console.log(`the first process takes the order of ${begun.value.customer} and crashes`);
 await unlucky.close();
 
 for (let i = 0; i < 2; i++) {
@@ -34,12 +34,12 @@ for (let i = 0; i < 2; i++) {
     await order.done([
       { type: 'create', path: `/invoices/${order.id}`, data: `${order.value.customer}: ${order.value.amount}` },
     ]);
-    console.log(`the second process has done the order of ${order.value.customer}`);
+    console.log(`the second process completed the order of ${order.value.customer}`);
   });
 }
 
 await assert.rejects(begun.done([{ type: 'create', path: '/invoices/again' }]), { code: 'SESSION_EXPIRED' });
-console.log('the first process wakes up, and can write no invoice');
+console.log('the first process wakes up, and cannot write a second invoice');
 const { children } = await lucky.getChildren('/invoices');
 const invoices = await Promise.all(
   children.sort().map(async (name) => (await lucky.getData(`/invoices/${name}`)).text()),

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { bold, green, red } from './support/print.ts';
 
-/* Runs every example, one after the other; fails when one of them does. `npm run examples` */
+/* `npm run examples`: runs every example in turn, and fails if one does. */
 
 const EXAMPLES = [
   'ensemble.ts',

@@ -3,8 +3,8 @@ import { keepSession, ServiceDiscovery } from 'zab-ensemble/recipes';
 import { inMemoryEnsemble } from './support/in-memory.ts';
 
 /*
- * Processes that find each other by the name of a service. Each one registers its address, and those
- * who need the service have a list of all of them in memory, which changes as they come and go.
+ * Service discovery. Each provider registers its address under a service name, and each consumer keeps a live list of
+ * the providers in memory.
  */
 
 interface Payload {
@@ -14,7 +14,7 @@ interface Payload {
 await using ensemble = await inMemoryEnsemble(3);
 const [shop, ...hosts] = ensemble.nodes;
 
-// Two processes offer the service. A kept session brings them back after an expiry.
+// Two processes provide the service. A kept session registers them again after an expiry.
 const sessions = hosts.map((node) => keepSession((signal) => node.openSession({ signal })));
 const registrations = sessions.map((session, i) =>
   new ServiceDiscovery<Payload>(session, '/services').register({
@@ -41,21 +41,21 @@ assert.deepEqual(used.slice(0, 2), used.slice(2));
 
 const failing = payment.instances[0];
 payment.avoid(failing, 10_000);
-console.log(`a call to ${failing.id} has failed, so the next ones go to ${payment.choose()?.id}`);
+console.log(`a call to ${failing.id} failed, so the next ones go to ${payment.choose()?.id}`);
 assert.equal(payment.choose()?.id, 'host-2');
 
 await registrations[0].update({ payload: { version: '1.1' } });
 const [updated] = await payment.when(([first]) => first.payload?.version === '1.1');
 console.log(`${updated.id} has version ${updated.payload?.version}`);
 
-// The process of host-2 ends, and with its session its place in the list.
+// The process of host-2 exits, and its registration ends with its session.
 await sessions[1].close();
 const left = await payment.when((instances) => instances.length === 1);
 assert.deepEqual(
   left.map(({ id }) => id),
   ['host-1'],
 );
-// It is avoided, but there is no other.
+// It is avoided, but it is the only instance left.
 assert.equal(payment.choose()?.id, 'host-1');
 
 await Promise.all([payment.close(), ...registrations.map((one) => one.close())]);

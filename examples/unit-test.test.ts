@@ -3,11 +3,11 @@ import type { EnsembleNode, Session } from 'zab-ensemble';
 import { type InMemoryEnsemble, inMemoryEnsemble } from './support/in-memory.ts';
 
 /*
- * How to unit-test distributed logic: a whole ensemble in the test's own process, on a network that the test can cut.
- * `npx vitest run examples`
+ * Unit tests for distributed logic, with a whole ensemble in the test's process and a network that the test can
+ * partition. Run with `npx vitest run examples`.
  */
 
-/** The logic under test: workers take jobs from a shared list, and each job is done by one of them only. */
+/** The logic under test: workers claim jobs from a shared list, and each job goes to exactly one of them. */
 async function claim(session: Session, job: string, worker: string): Promise<boolean> {
   try {
     await session.create(`/jobs/${job}/owner`, worker, { mode: 'ephemeral' });
@@ -46,7 +46,7 @@ test('each job is claimed once, however many workers want it', async () => {
   expect(claims.flat().sort()).toEqual([...JOBS].sort());
 });
 
-test('a worker behind a cut claims nothing, and the others go on', async () => {
+test('a partitioned worker claims nothing, and the others continue', async () => {
   const [alone, other] = ensemble.followers();
   const cutOff = await alone.openSession();
   const session = await other.openSession();
@@ -62,7 +62,7 @@ test('a worker behind a cut claims nothing, and the others go on', async () => {
   expect(alone.tree.getData('/jobs/job-0/owner')?.text()).toBe('worker-there');
 });
 
-test('the jobs of a worker that ends are free again', async () => {
+test('the jobs of a worker that exits are released', async () => {
   const [first, second] = await Promise.all(ensemble.nodes.map((node) => node.openSession()));
   expect(await claim(first, 'job-0', 'worker-1')).toBe(true);
   expect(await claim(second, 'job-0', 'worker-2')).toBe(false);

@@ -4,7 +4,7 @@ import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads';
 import type { ServerSpec } from 'zab-ensemble';
 import type { WorkerSetup } from './worker.ts';
 
-/* Three replicas in three threads of one process, over a transport of our own (see port-transport.ts). */
+/* Three replicas in three threads of one process, over a custom transport (see port-transport.ts). */
 
 const INCREMENTS = 50;
 const servers: ServerSpec[] = [1, 2, 3].map((id) => ({
@@ -25,7 +25,7 @@ for (const [a, b] of [
   lines.get(b)?.set(a, port2);
 }
 
-/** A thread that runs a TypeScript module: tsx has to be told in each thread. */
+/** Starts a thread that runs a TypeScript module. tsx must be registered in each thread. */
 function startThread(setup: WorkerSetup): Worker {
   const module = new URL('worker.ts', import.meta.url).href;
   return new Worker(
@@ -47,11 +47,11 @@ const exits = threads.map((thread) => once(thread, 'exit'));
 const reports = async <T>(): Promise<T[]> =>
   (await Promise.all(threads.map((thread) => once(thread, 'message')))).map(([report]) => report as T);
 const goOn = (): void => {
-  for (const thread of threads) thread.postMessage('go on');
+  for (const thread of threads) thread.postMessage('continue');
 };
 
 for (const { id, role } of await reports<{ id: number; role: string }>())
-  console.log(`thread of replica ${id} (${role}) has added ${INCREMENTS} times`);
+  console.log(`thread of replica ${id} (${role}) incremented ${INCREMENTS} times`);
 const totals = reports<{ id: number; total: number }>();
 goOn();
 for (const { id, total } of await totals) {

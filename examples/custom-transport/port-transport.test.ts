@@ -5,8 +5,8 @@ import { type TransportHarness, transportConformance } from 'zab-ensemble/testin
 import { portTransport } from './port-transport.ts';
 
 /*
- * Whether the transport keeps the contract that replicas rely on: the suite of the package says so. All in one thread,
- * which to a port is the same.
+ * Checks the transport against the package's conformance suite. It runs in one thread, which makes no difference to a
+ * MessagePort.
  */
 
 async function make(): Promise<TransportHarness> {
@@ -33,6 +33,6 @@ async function make(): Promise<TransportHarness> {
   };
 }
 
-describe('a transport over the ports of threads', () => {
+describe('a transport over MessagePorts', () => {
   for (const { name, run } of transportConformance(make)) it(name, run);
 });

@@ -17,27 +17,26 @@ import {
 } from 'zab-ensemble';
 
 /*
- * A transport between the threads of one process. Each pair of replicas shares one port, the line: election messages go
- * over it, and so do the ports of new quorum links. What travels is bytes in ZooKeeper's own formats, from the codecs
- * that the package exports for this purpose. port-transport.test.ts proves it with the package's conformance suite.
+ * A transport between the threads of one process. Each pair of replicas shares one MessagePort, called a line, which
+ * carries election messages and the ports of new quorum links. Messages are bytes in ZooKeeper's formats, encoded with
+ * `zab-ensemble/wire`. port-transport.test.ts runs the conformance suite on it.
  */
 
 /**
- * What is sent over a line. `hello` says that the sender listens and wants to hear whether the receiver does; `here`
- * answers it; `bye` takes both back.
+ * The messages of a line. `hello` announces that the sender is listening, `here` answers it, and `bye` withdraws both.
  */
 type LineMessage =
   | { readonly kind: 'hello' | 'here' | 'bye' }
   | { readonly kind: 'election'; readonly bytes: Uint8Array }
   | { readonly kind: 'dial'; readonly port: MessagePort };
 
-/** The first message on the port of a quorum link, from the one that was dialled; all others are bytes. */
+/** The first message on a quorum link's port, from the accepting side. All later ones are bytes. */
 const ACCEPTED = 'accepted';
 
-/** What a learner takes from its leader, bytes: a transaction can be far larger than the request that it comes from. */
+/** The largest packet that a learner accepts, in bytes. A transaction can be far larger than its request. */
 const LARGEST_TRANSACTION = 0x10000000;
 
-/** `lines` holds the port to each other replica. Nobody else may use them. */
+/** `lines` holds the port to each other replica. The transport needs exclusive use of them. */
 export function portTransport(lines: ReadonlyMap<number, MessagePort>): Transport {
   let inUse = false;
   return {
@@ -120,14 +119,14 @@ class PortNode implements OpenTransport {
 }
 
 /**
- * The election side of a pair. It is up while both sides listen. The last message is kept: it goes out (again) when the
+ * The election link of a pair. It is up while both sides listen. The last message is retained, and resent when the
  * other side comes up.
  */
 class Line {
   up = false;
   #last: ElectionMessage | undefined;
   #closed = false;
-  /** Waits for an answer to `hello`. */
+  /** The timeout for a reply to `hello`. */
   #timer: TimerHandle | undefined;
   readonly #writer = new JuteWriter();
   readonly #listen: (message: LineMessage) => void;
@@ -143,11 +142,11 @@ class Line {
     this.#listen = (message) => this.#received(message, incoming);
     port.on('message', this.#listen);
     port.on('close', this.#lost);
-    // Whoever comes later says so, so nobody has to ask again and again.
+    // The side that starts later announces itself, so neither has to poll.
     this.post({ kind: 'hello' });
   }
 
-  /** Asks whether the other side is there; if it does not say so in time, that is told. */
+  /** Probes the other side, and reports the link as down if there is no reply in time. */
   call(): void {
     if (this.up || this.#closed) return;
     this.post({ kind: 'hello' });
@@ -202,7 +201,7 @@ class Line {
   }
 }
 
-/** A quorum link over a port of its own. All messages of one turn leave as one piece. */
+/** A quorum link over its own port. All messages of one turn are sent as one batch. */
 class PortLink implements QuorumLink {
   readonly remote: string;
   handler: QuorumLinkHandler | undefined;
@@ -211,7 +210,7 @@ class PortLink implements QuorumLink {
   readonly #writer = new JuteWriter();
   readonly #decoder: QuorumDecoder;
   readonly #batch: QuorumMessage[] = [];
-  /** Waits until the other side has accepted; undefined once it has. */
+  /** The timeout for the other side to accept; undefined once it has. */
   #timer: TimerHandle | undefined;
   #flushing = false;
 
@@ -231,10 +230,7 @@ class PortLink implements QuorumLink {
     else this.#timer = options.clock.setTimer(options.connectTimeout, () => this.#lost('connect timeout'));
   }
 
-  /**
-   * A port takes whatever it is given, so only what waits for the end of the turn, or for the other side to accept,
-   * counts.
-   */
+  /** A port has no backpressure, so this counts only the bytes that wait for the end of the turn or for the accept. */
   get buffered(): number {
     return this.#writer.pos;
   }
@@ -274,10 +270,10 @@ class PortLink implements QuorumLink {
     } catch (error) {
       bad = error;
     }
-    // What came before the bad bytes is good.
+    // Deliver the messages that preceded the invalid bytes.
     if (this.#batch.length > 0) this.handler?.messages(this.#batch);
     this.#batch.length = 0;
-    if (bad !== undefined) this.#lost(`bad bytes: ${bad instanceof Error ? bad.message : bad}`);
+    if (bad !== undefined) this.#lost(`bad input: ${bad instanceof Error ? bad.message : bad}`);
   }
 
   #lost(reason: string): void {

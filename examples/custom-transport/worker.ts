@@ -4,7 +4,7 @@ import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { createEnsembleNode, memoryStorage, type ServerSpec } from 'zab-ensemble';
 import { portTransport } from './port-transport.ts';
 
-/* One thread, one replica. It counts with the others on one shared counter, and reports what it sees. */
+/* One thread with one replica. It increments a shared counter and reports the total. */
 
 export interface WorkerSetup {
   readonly id: number;
@@ -27,7 +27,7 @@ await node.start();
 const session = await node.openSession();
 await session.create('/counter', '0').catch((error) => assert.equal(error.code, 'NODE_EXISTS'));
 
-// Read, add one, write back under the version that was read; whoever comes second tries again.
+// Compare-and-set: read, add one, and write with the version that was read. Retry on a conflict.
 for (let done = 0; done < increments; ) {
   const before = await session.getData('/counter');
   try {
@@ -44,4 +44,4 @@ await once(parentPort, 'message'); // every thread has finished
 await node.sync();
 await session.close();
 parentPort.postMessage({ id, total: Number(node.tree.getData('/counter')?.text()) });
-await once(parentPort, 'message'); // until every thread has come this far there must be a quorum
+await once(parentPort, 'message'); // keep the quorum until every thread has reported

@@ -3,7 +3,7 @@ import { verify } from './checks.ts';
 import { nameOf } from './names.ts';
 import type { Row, WriteReport } from './replica.ts';
 
-/* The demo's verdict is only worth something if it can be a bad one. */
+/* The demo's verdict is only meaningful if its checks can fail. */
 
 const report = (writes: number): WriteReport => ({
   zxids: Array.from({ length: writes }, (_, i) => `0x10000000${i + 1}`),
@@ -18,36 +18,36 @@ const found = (told: WriteReport, ...lists: Row[][]): string[] =>
     .filter(({ wrong }) => wrong.length > 0)
     .map(({ what }) => what);
 
-test('nothing is wrong when all is there', () => {
+test('passes when every write is present', () => {
   expect(found(report(5), rows(5), rows(5), rows(5))).toEqual([]);
 });
 
-test('a lost write is seen', () => {
+test('a lost write is detected', () => {
   expect(found(report(5), rows(5), rows(5).slice(0, 4))).toContain(
     'replica 2 has every acknowledged write, under its zxid and with its value',
   );
 });
 
-test('a write that was never acknowledged is seen', () => {
+test('a write that was never acknowledged is detected', () => {
   expect(found(report(4), rows(5), rows(5))).toContain('the writer has a zxid for each of 5 writes');
 });
 
-test('a write of nobody is seen', () => {
+test('an extra znode is detected', () => {
   expect(found(report(5), rows(6), rows(5))).toContain('replica 1 has nothing else');
 });
 
-test('another value or zxid is seen', () => {
+test('a wrong value or zxid is detected', () => {
   const [first, ...rest] = rows(5);
   expect(found(report(5), rows(5), [{ ...first, value: 'x' }, ...rest])).toHaveLength(1);
   expect(found(report(5), rows(5), [{ ...first, czxid: '0x1' }, ...rest])).toHaveLength(2);
 });
 
-test('another order is seen', () => {
+test('a different order is detected', () => {
   const [a, b, ...rest] = rows(5);
   expect(found(report(5), rows(5), [b, a, ...rest])).toEqual(['replica 2 has them in the same order as replica 1']);
 });
 
-test('writes that overtook each other are seen', () => {
+test('reordered writes are detected', () => {
   const swapped = report(5);
   const zxids = [...swapped.zxids];
   [zxids[1], zxids[2]] = [zxids[2], zxids[1]];

@@ -1,12 +1,12 @@
 import type { Row, WriteReport } from './replica.ts';
 
-/** A claim of the demo, and every way in which it does not hold. */
+/** A claim of the demo, with its violations. */
 export interface Check {
   readonly what: string;
   readonly wrong: readonly string[];
 }
 
-/** Holds what the writer was told against what each replica has. `lists` are in the order of creation. */
+/** Compares the writer's acknowledgements with each replica's znodes. `lists` are in creation order. */
 export function verify(writes: number, report: WriteReport, lists: ReadonlyMap<number, readonly Row[]>): Check[] {
   const replicas = [...lists];
   const [, reference] = replicas[0];
@@ -42,13 +42,13 @@ function missing(report: WriteReport, rows: readonly Row[]): string[] {
     if (row === undefined) return [`write ${number} is missing`];
     return row.czxid === zxid && row.value === String(number)
       ? []
-      : [`write ${number} has zxid ${row.czxid} and value ${row.value}, acknowledged was ${zxid}`];
+      : [`write ${number} has zxid ${row.czxid} and value ${row.value}, but was acknowledged as ${zxid}`];
   });
 }
 
 function differences(a: readonly Row[], b: readonly Row[]): string[] {
   return a.flatMap((row, i) =>
-    row.name === b[i]?.name && row.czxid === b[i].czxid ? [] : [`place ${i}: ${row.name} and ${b[i]?.name}`],
+    row.name === b[i]?.name && row.czxid === b[i].czxid ? [] : [`position ${i}: ${row.name} and ${b[i]?.name}`],
   );
 }
 

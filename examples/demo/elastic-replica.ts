@@ -8,7 +8,7 @@ let node: EnsembleNode;
 let joined: JoinOptions;
 
 const handlers = {
-  /** Answers when the process has loaded its code, so that this is not measured. */
+  /** Returns once the process has loaded its code, so that loading is not measured. */
   loaded: (): boolean => true,
   begin: async (options: EnsembleNodeOptions): Promise<void> => {
     node = createEnsembleNode(options);

@@ -9,20 +9,19 @@ import type { ElasticHandlers } from './elastic-replica.ts';
 import { FOLDER, nameOf } from './names.ts';
 
 /*
- * An ensemble grows from one replica to three and five, moves to three other processes, which restart, and shrinks to
- * one, while a client writes. Each step prints the longest time in which no write was acknowledged: on a busy machine
- * mostly the time that the processes wait for a processor. Afterwards every acknowledged write must be on the replica
- * that is left.
+ * While a client writes, an ensemble grows from one replica to three and five, moves to three other processes, restarts
+ * them, and shrinks to one. Each step prints the longest gap between acknowledged writes; on a busy machine that is
+ * mostly time spent waiting for a CPU. At the end the remaining replica must have every acknowledged write.
  */
 
 const WRITERS = 4;
 /**
- * Node compiles a function when it is first called, and a change of leader is the first call of many. This flag
- * compiles all of them at the start.
+ * Node.js compiles a function on its first call, and a failover is the first call of many. This flag compiles them all
+ * at startup.
  */
 const NODE_OPTIONS = ['--no-lazy'];
 
-/** Writes numbered znodes without a pause, each until it is acknowledged. */
+/** Continuously creates numbered znodes, retrying each until it is acknowledged. */
 class Load {
   readonly acknowledged: string[] = [];
   #next = 0;
@@ -58,14 +57,14 @@ class Load {
     }
   }
 
-  /** Returns whether the znode is there. */
+  /** Returns whether the znode exists. */
   async #create(path: string): Promise<boolean> {
     try {
       await this.session.create(path);
       return true;
     } catch (error) {
       if (!(error instanceof ZabError)) throw error;
-      // An earlier try was carried out, and its answer was lost.
+      // An earlier attempt succeeded, but its reply was lost.
       if (error.code === 'NODE_EXISTS') return true;
       if (error.code !== 'CONNECTION_LOSS') throw error;
       await this.session.ready();
@@ -92,8 +91,8 @@ class Elastic {
     const client = await connect(`127.0.0.1:${first.clientPort}`, { followMembers: true, timeout: 30_000 });
     await client.create(FOLDER);
     const load = new Load(client);
-    say('A client writes all the time. Last in each line: the longest time without an answer.');
-    await this.#step(load, 'nothing else happens', async () => {});
+    say('A client writes continuously. Each line ends with the longest gap between its replies.');
+    await this.#step(load, 'baseline', async () => {});
     for (const howMany of [2, 2, 3]) {
       const next = await this.#start(howMany);
       await this.#step(load, `${howMany} more processes join`, () => this.#join(next));
@@ -111,7 +110,7 @@ class Elastic {
     const { length } = load.acknowledged;
     say(
       missing.length === 0
-        ? green(`all ${count(length)} acknowledged writes are there`)
+        ? green(`all ${count(length)} acknowledged writes are present`)
         : red(`${missing.length} of ${length} are missing`),
     );
     return missing.length === 0;
@@ -132,7 +131,7 @@ class Elastic {
     say(`${bold(what.padEnd(32))} ${members} ${members === 1 ? 'member ' : 'members'} ${cyan(gap.padStart(8))}`);
   }
 
-  /** Starts processes. The first one of all begins the ensemble. */
+  /** Starts processes. The very first one founds the ensemble. */
   async #start(howMany: number): Promise<Replica[]> {
     const replicas: Replica[] = [];
     for (let k = 0; k < howMany; k++) {

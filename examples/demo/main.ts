@@ -10,14 +10,14 @@ import { verify } from './checks.ts';
 import type { DemoHandlers, WriteReport } from './replica.ts';
 
 /*
- * Three replicas, each in an operating-system process of its own with its data on disk. A client on a follower writes;
- * in the middle of it the leader is killed with SIGKILL and started again. Afterwards every acknowledged write must be
- * on all three replicas, in one order.
+ * Three replicas, each in its own process with its data on disk. While a client on a follower writes, the leader is
+ * killed with SIGKILL and restarted. At the end all three replicas must have every acknowledged write, in the same
+ * order.
  */
 
 type Replica = Child<DemoHandlers>;
 
-/** So few that the killed replica is back before the writes are through. */
+/** Low enough that the killed replica is back before the writes finish. */
 const OUTSTANDING = 6;
 
 class Demo {
@@ -33,13 +33,13 @@ class Demo {
     say(`starting ${bold('three replicas')}, data in ${dim(this.folder)}`);
     await Promise.all(this.servers.map(({ id }) => this.#start(id)));
     const { leaderId, epoch } = await this.#replica(1).call('status', undefined);
-    if (leaderId === undefined) throw new Error('an ensemble that serves has no leader');
+    if (leaderId === undefined) throw new Error('the ensemble is serving without a leader');
     const [writerId, otherId] = this.servers.map(({ id }) => id).filter((id) => id !== leaderId);
     say(`replica ${bold(String(leaderId))} leads epoch ${epoch}; ${writerId} and ${otherId} follow`);
 
     const writer = this.#replica(writerId);
     await writer.call('prepareWriter', { count: this.writes });
-    say(`a client on replica ${writerId} makes ${bold(count(this.writes))} writes, ${OUTSTANDING} under way at a time`);
+    say(`a client on replica ${writerId} sends ${bold(count(this.writes))} writes, ${OUTSTANDING} in flight at a time`);
     const writing = writer.call('write', { outstanding: OUTSTANDING });
     const killAt = Math.floor(this.writes * 0.4);
     await Promise.race([writer.call('acknowledged', { at: killAt }), writing]);
@@ -53,12 +53,12 @@ class Demo {
     say(
       `replica ${bold(String(successor.leader))} leads now; a leader was known ${cyan(`${leaderless.toFixed(0)} ms`)} after the kill`,
     );
-    // One process that starts takes a core for a while; the outage is measured without it.
+    // A starting process occupies a core for a while, so measure the outage before the restart.
     await Promise.race([writer.call('acknowledged', { at: before + 1 }), writing]);
     await this.#start(leaderId);
     const { role } = await this.#replica(leaderId).call('status', undefined);
     say(
-      `replica ${leaderId} was started again and serves as a ${role} one, after ${count(await writer.call('done', undefined))} acknowledged writes`,
+      `replica ${leaderId} has restarted and is ${role}, after ${count(await writer.call('done', undefined))} acknowledged writes`,
     );
 
     const report = await writing;
@@ -86,8 +86,8 @@ class Demo {
 
   #report(report: WriteReport, leaderless: number): void {
     const rate = (this.writes / report.milliseconds) * 1000;
-    say(`all ${count(this.writes)} writes are acknowledged: ${count(rate)} writes/s, the outage included`);
-    say('  no call has failed, and the client has no retry code');
+    say(`all ${count(this.writes)} writes are acknowledged: ${count(rate)} writes/s, including the outage`);
+    say('  no call failed, and the client has no retry code');
     say(
       `  without a leader: ${cyan(`${leaderless.toFixed(0)} ms`)}; longest wait between two acknowledgements: ${cyan(`${report.longestWait.toFixed(0)} ms`)}`,
     );
@@ -114,12 +114,16 @@ class Demo {
 async function main(): Promise<void> {
   const { values } = parseArgs({ options: { writes: { type: 'string', default: '10000' } } });
   const writes = Number(values.writes);
-  if (!Number.isInteger(writes) || writes < 100) throw new Error('--writes takes a whole number from 100');
+  if (!Number.isInteger(writes) || writes < 100) throw new Error('--writes must be an integer of at least 100');
   const folder = await mkdtemp(join(tmpdir(), 'zab-demo-'));
   const demo = new Demo(await loopbackServers(3), folder, writes);
   try {
     const good = await demo.run();
-    say(good ? green('every acknowledged write is on all three replicas, in one order') : red('something is missing'));
+    say(
+      good
+        ? green('every acknowledged write is on all three replicas, in the same order')
+        : red('something is missing'),
+    );
     process.exitCode = good ? 0 : 1;
   } finally {
     await demo.close();

@@ -3,18 +3,18 @@ import { answerCalls, sharedNow } from '../support/processes.ts';
 import { ReplicaProcess } from '../support/replica.ts';
 import { FOLDER, nameOf } from './names.ts';
 
-/* One replica of the demo, in a process of its own. The one that is asked to is also the writer. */
+/* One replica of the demo, in its own process. One of the replicas also runs the writer. */
 
-/** What the writer can say afterwards. */
+/** The writer's results. */
 export interface WriteReport {
-  /** Per number: the zxid that created its znode, as the writer was told. */
+  /** For each number, the zxid with which its write was acknowledged. */
   readonly zxids: readonly string[];
   /** The longest time between two acknowledgements, ms. */
   readonly longestWait: number;
   readonly milliseconds: number;
 }
 
-/** A znode as the replica itself has it. */
+/** A znode as the local replica has it. */
 export interface Row {
   readonly name: string;
   readonly value: string;
@@ -32,7 +32,7 @@ class Writer {
     readonly count: number,
   ) {}
 
-  /** Creates the znodes 0..count-1 with so many calls under way at a time. */
+  /** Creates the znodes 0..count-1, with `outstanding` calls in flight. */
   async run(outstanding: number): Promise<WriteReport> {
     const begin = sharedNow();
     this.#ackTimes.push(begin);
@@ -48,7 +48,7 @@ class Writer {
     return this.#ackTimes.length - 1;
   }
 
-  /** Resolves when so many writes have been acknowledged. */
+  /** Resolves when `at` writes have been acknowledged. */
   acknowledged(at: number): Promise<void> {
     if (this.done >= at) return Promise.resolve();
     return new Promise((reached) => {
@@ -75,10 +75,7 @@ function longestGap(times: readonly number[]): number {
   return longest;
 }
 
-/**
- * The znodes of the demo in the order in which they were created, read from the replica in this process and from
- * nowhere else.
- */
+/** The demo's znodes in creation order, read only from the local replica. */
 function listInOrder(node: EnsembleNode): Row[] {
   const rows = (node.tree.getChildren(FOLDER) ?? []).map((name) => {
     const znode = node.tree.getData(`${FOLDER}/${name}`);

@@ -2,13 +2,13 @@ import { expect, test } from 'vitest';
 import { ExplorationFailed, explore, replay } from 'zab-ensemble/testing';
 import { deposits } from './scenario.ts';
 
-/* How such an exploration stands in a project's tests. `npx vitest run examples` */
+/* An exploration as part of a project's tests. Run with `npx vitest run examples`. */
 
 test('no deposit is lost', async () => {
   await explore({ ...deposits(true), seeds: 20 });
 });
 
-test('this test finds the naive lock, and can show it again', async () => {
+test('the exploration finds the bug in the unfenced lock, and replays it', async () => {
   const lines: string[] = [];
   const failed = await explore({
     ...deposits(false),

@@ -1,15 +1,12 @@
 import { compareZxid } from 'zab-ensemble';
 import type { Hold, Lock } from 'zab-ensemble/recipes';
 
-/*
- * The code under test: a balance at some other service is read, changed and written back, under a lock,
- * so that no two processes do that at the same time.
- */
+/* The code under test: a read-modify-write of a balance at another service, protected by a lock. */
 
 export type Token = Hold['token'];
 
 /**
- * The other service. It refuses a token that is older than one it has seen. Without a token it does what it is told.
+ * The other service. It rejects a token older than the newest that it has seen, and accepts any call without a token.
  */
 export interface Account {
   read(token?: Token): Promise<number>;
@@ -17,31 +14,30 @@ export interface Account {
 }
 
 /**
- * One deposit. Rejects when it was not made.
+ * Makes one deposit. Rejects if it was not applied.
  *
- * @param isFenced whether the service is told under which lock it is called. The naive way is to rely on
- * the lock alone.
+ * @param isFenced whether to send the fencing token; the naive version relies on the lock alone
  */
 export function deposit(lock: Lock, account: Account, amount: number, isFenced: boolean): Promise<void> {
   return lock.run(async (hold) => {
-    // The read has the token too: from then on no older lock can write, so the balance stays what was read.
+    // The read carries the token too, so that no earlier holder can write between it and the write.
     const token = isFenced ? hold.token : undefined;
     const balance = await account.read(token);
-    // This finds most losses of the lock, but not one that comes a moment later.
+    // This detects most losses of the lock, but not one that happens a moment later.
     hold.signal.throwIfAborted();
     await account.write(balance + amount, token);
   });
 }
 
-/** The service's answer to a token that is too old. */
+/** The service's error for a stale token. */
 export class Refused extends Error {
   override readonly name = 'Refused';
 }
 
-/** A service that keeps the balance, and the rules. */
+/** The service that stores the balance and enforces the tokens. */
 export class Ledger {
   balance = 0;
-  /** What all deposits that were made come to. */
+  /** The sum of all applied deposits. */
   deposited = 0;
   #newest: Token | undefined;
 

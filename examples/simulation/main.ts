@@ -3,15 +3,15 @@ import { bold, count, green } from '../support/print.ts';
 import { deposits } from './scenario.ts';
 
 /*
- * Looks for lost deposits under a naive lock, prints what it finds, and shows that a fence helps. `npx tsx
- * examples/simulation/main.ts`
+ * Searches for lost deposits under a naive lock, prints the failure, and shows that a fencing token prevents it. Run
+ * with `npx tsx examples/simulation/main.ts`.
  */
 
 console.log(bold('The naive lock:'));
 const found = await explore({ ...deposits(false), seeds: 300 }).catch((error: unknown) => error);
 if (!(found instanceof ExplorationFailed)) throw new Error('nothing was found');
 
-console.log(bold('\nThe lock with a fence:'));
+console.log(bold('\nThe lock with a fencing token:'));
 let made = 0;
 const { runs, events, simulatedMs } = await explore({
   ...deposits(true),

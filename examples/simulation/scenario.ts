@@ -4,8 +4,8 @@ import type { Program, RunOptions, Simulation } from 'zab-ensemble/testing';
 import { type Account, deposit, Ledger, Refused } from './deposits.ts';
 
 /*
- * How the code is tested: every process of a simulated ensemble makes deposits all the time, while the
- * seed's faults happen. The rule: no deposit is ever lost.
+ * The scenario: every process of a simulated ensemble deposits continuously while faults are injected. The invariant is
+ * that no deposit is ever lost.
  */
 
 const AMOUNT = 10;
@@ -31,7 +31,7 @@ export function deposits(isFenced: boolean): RunOptions {
   };
 }
 
-/** When all is well again there must be deposits again: a lock that nobody gets any more would lose none either. */
+/** Liveness: deposits must resume after the faults end. A lock that is never granted would not lose any either. */
 async function goesOn(sim: Simulation, ledger: Ledger): Promise<void> {
   await sim.settled();
   const before = ledger.deposited;
@@ -56,7 +56,7 @@ async function teller(program: Program, ledger: Ledger, isFenced: boolean): Prom
   }
 }
 
-/** The other service as a process sees it: each call takes its time on the way there and back. */
+/** The other service as a process sees it, with latency in both directions. */
 function remote(program: Program, ledger: Ledger): Account {
   const { sleep, chance } = program;
   return {

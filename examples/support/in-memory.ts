@@ -7,7 +7,7 @@ import {
   systemClock,
 } from 'zab-ensemble';
 
-/** An ensemble whose replicas all live in this process, on a network that can be cut. */
+/** An ensemble whose replicas all run in this process, on a network that can be partitioned. */
 export interface InMemoryEnsemble extends AsyncDisposable {
   readonly network: MemoryNetwork;
   readonly nodes: readonly EnsembleNode[];
@@ -15,7 +15,7 @@ export interface InMemoryEnsemble extends AsyncDisposable {
   followers(): EnsembleNode[];
 }
 
-/** Starts `size` replicas; resolves when all of them serve. Ports are only names here: nothing is bound. */
+/** Starts `size` replicas, and resolves when all of them serve. No real port is opened. */
 export async function inMemoryEnsemble(size: number): Promise<InMemoryEnsemble> {
   const clock = systemClock();
   const network = new MemoryNetwork(clock);

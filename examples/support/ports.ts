@@ -2,24 +2,23 @@ import { createServer } from 'node:net';
 import type { ServerSpec } from 'zab-ensemble';
 
 /*
- * Ports are taken from below the range that the kernel gives to outgoing connections (32768 and up on Linux). A killed
- * replica must find its port free when it comes back, and a peer that dials a dead replica on loopback must not be
- * given that very port as its own end.
+ * Ports are taken from below the ephemeral range (32768 and up on Linux). A killed replica must find its port free when
+ * it restarts, and a peer that dials a dead replica on loopback must not be assigned that same port as its source.
  */
 const FIRST = 10_000;
 const LAST = 32_000;
 
 /*
- * A port that is free right now may be somebody's who is about to open it, or who has been killed and will come back.
- * So no process gives one out twice, and those that run side by side, such as the workers of vitest, look in parts of
- * the range of their own. Two runs at once mostly do, too.
+ * A port that is free now might be about to be opened, or belong to a killed process that will restart. So no process
+ * returns a port twice, and concurrent processes, such as Vitest's workers, use separate parts of the range. Two
+ * concurrent runs usually do too.
  */
 const PARTS = 8;
 const SIZE = (LAST - FIRST) / PARTS;
 const part = (Number(process.env.VITEST_POOL_ID ?? process.pid) + process.ppid) % PARTS;
 let next = Math.floor(Math.random() * SIZE);
 
-/** `count` ports of 127.0.0.1 that nobody listens on, and that nobody else is given. */
+/** Reserves `count` unused ports of 127.0.0.1. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
   while (ports.length < count) {

@@ -13,7 +13,7 @@ export const cyan = paint(36);
 
 const started = performance.now();
 
-/** Prints a line with the seconds since the start before it. */
+/** Prints a line, prefixed with the seconds since the start. */
 export function say(text: string): void {
   console.log(`${dim(`${((performance.now() - started) / 1000).toFixed(2).padStart(7)} s`)}  ${text}`);
 }

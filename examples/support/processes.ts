@@ -4,11 +4,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 
 /*
- * A replica in a process of its own, steered by calls over the channel that `fork` opens: the parent calls a handler of
- * the child by name, and gets what it returns (as JSON) or an error.
+ * Remote calls over the IPC channel of `fork`: the parent calls a handler of the child by name, and receives its result
+ * as JSON, or an error.
  */
 
-/** What a child answers to. Arguments and results must survive JSON. */
+/** A child's handlers. Arguments and results must be JSON values. */
 export type Handlers = Record<string, (argument: never) => unknown>;
 
 interface Call {
@@ -22,15 +22,12 @@ interface Answer {
   readonly error?: string;
 }
 
-/**
- * Tells the parent something without being asked. What was told is with the parent even if this process is killed right
- * after.
- */
+/** Sends an unsolicited note to the parent. It is delivered even if this process is killed right afterwards. */
 export function tellParent(note: unknown): void {
   process.send?.({ note });
 }
 
-/** Makes this process answer its parent's calls; it ends when the parent is gone. */
+/** Serves the parent's calls. The process exits when the parent does. */
 export function answerCalls(handlers: Handlers): void {
   process.on('message', (message: Call) => {
     const handler = handlers[message.name] as ((argument: unknown) => unknown) | undefined;
@@ -53,7 +50,7 @@ export class Child<H extends Handlers> {
   readonly #process: ChildProcess;
   readonly #waiting = new Map<number, { resolve: (value: unknown) => void; reject: (error: Error) => void }>();
   #calls = 0;
-  /** Hears what the child tells with {@link tellParent}. */
+  /** Receives the notes that the child sends with {@link notifyParent}. */
   onNote: ((note: unknown) => void) | undefined;
 
   /** `module` is the URL of the child's TypeScript or JavaScript file. */
@@ -68,7 +65,7 @@ export class Child<H extends Handlers> {
       else this.#answered(message as Answer);
     });
     this.#process.on('error', (error) => this.#failAll(error));
-    this.#process.on('exit', (code, signal) => this.#failAll(new Error(`${name} has ended (${signal ?? code})`)));
+    this.#process.on('exit', (code, signal) => this.#failAll(new Error(`${name} exited (${signal ?? code})`)));
   }
 
   get pid(): number {
@@ -80,13 +77,13 @@ export class Child<H extends Handlers> {
     const call = ++this.#calls;
     return new Promise((resolve, reject) => {
       if (this.#process.exitCode !== null || this.#process.signalCode !== null)
-        return reject(new Error(`${this.name} has ended`));
+        return reject(new Error(`${this.name} has exited`));
       this.#waiting.set(call, { resolve: resolve as (value: unknown) => void, reject });
       this.#process.send({ call, name, argument });
     });
   }
 
-  /** Ends the process as a crash would: nothing of it gets to run any more. Resolves when it is gone. */
+  /** Kills the process with SIGKILL, and resolves when it has exited. */
   async kill(): Promise<void> {
     if (this.#process.exitCode !== null || this.#process.signalCode !== null) return;
     const gone = once(this.#process, 'exit');
@@ -107,14 +104,14 @@ export class Child<H extends Handlers> {
   }
 }
 
-/** Milliseconds on a clock that all processes of this machine share and that never jumps back within one of them. */
+/** Milliseconds on a clock that all processes of this machine share, and that is monotonic within each. */
 export const sharedNow = (): number => performance.timeOrigin + performance.now();
 
-/** Asks every 5 ms until there is an answer; rejects after 30 s. */
+/** Polls every 5 ms until there is a result, and rejects after 30 s. */
 export async function until<T>(what: string, ask: () => Promise<T | undefined | false>): Promise<T> {
   for (const end = sharedNow() + 30_000; sharedNow() < end; await sleep(5)) {
     const answer = await ask();
     if (answer !== undefined && answer !== false) return answer;
   }
-  throw new Error(`30 s have passed without ${what}`);
+  throw new Error(`timed out after 30 s waiting for ${what}`);
 }

@@ -8,12 +8,12 @@ import {
 } from 'zab-ensemble';
 import { sharedNow } from './processes.ts';
 
-/** What a replica process is told at its start. */
+/** The configuration of a replica process. */
 export interface StartOptions {
   readonly id: number;
   readonly servers: readonly ServerSpec[];
   readonly dataDir: string;
-  /** What else the replica shall be made with. */
+  /** Further options of the replica. */
   readonly options?: Partial<Omit<EnsembleNodeOptions, 'id' | 'servers' | 'dataDir'>>;
 }
 
@@ -30,7 +30,7 @@ export interface Status {
 /** The replica of this process and the calls that every replica process answers (see `processes.ts`). */
 export class ReplicaProcess {
   #node: EnsembleNode | undefined;
-  /** When this replica heard of each leader; for how long an ensemble had none. */
+  /** When this replica learned of each leader, to measure how long the ensemble had none. */
   readonly #leaders: { leader: number; at: number }[] = [];
 
   get node(): EnsembleNode {
@@ -67,13 +67,12 @@ export class ReplicaProcess {
     },
 
     /**
-     * When this replica first heard of a leader other than `old`, after the time `since`; undefined when it has not
-     * yet.
+     * When this replica first learned of a leader other than `old` after the time `since`; undefined if it has not yet.
      */
     newLeader: (query: { old: number; since: number }): { leader: number; at: number } | undefined =>
       this.#leaders.find(({ leader, at }) => leader !== query.old && at >= query.since),
 
-    /** Brings the replica up to what is committed now; the zxid reached. */
+    /** Syncs the replica, and returns the zxid that it reached. */
     sync: async (): Promise<string> => formatZxid(await this.node.sync()),
 
     stop: (): Promise<void> => this.node.stop(),

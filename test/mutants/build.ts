@@ -29,10 +29,10 @@ export function mutated({ file, find, replace }: Change, source = readFileSync(f
   return parts.join(replace);
 }
 
-/** Who judges: a rule that is broken in a judge as well would be found to hold. */
+/** The checkers. A fault that also affected them would go undetected. */
 const JUDGES = ['src/testing/checks', 'src/testing/clients', 'test'].map((folder) => resolve(folder) + sep);
 
-/** Puts the changes into their files, for everybody but the judges: these get the files as they are. */
+/** Applies the changes for all importers except the checkers, which get the original files. */
 function plant(changes: readonly Change[]): Plugin {
   const targets = new Map<string, string>();
   for (const change of changes) {
@@ -60,7 +60,7 @@ function plant(changes: readonly Change[]): Plugin {
   };
 }
 
-/** Builds `entry` into a folder of its own, with these changes of the code; `dispose` removes it. */
+/** Builds `entry` with these changes into a temporary directory, which `dispose` removes. */
 export async function buildWith(
   entry: string,
   changes: readonly Change[] = [],

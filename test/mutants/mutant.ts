@@ -1,6 +1,6 @@
 import type { PlanName } from '../sim/plans.ts';
 
-/** A small deliberate fault in the production code: one piece of text in the place of another. */
+/** A small deliberate fault in the production code: one piece of text replaced by another. */
 export interface Mutant {
   readonly name: string;
   /** The rule that it breaks, for readers. */
@@ -13,14 +13,12 @@ export interface Mutant {
   /** The exploration should find it within so many seeds: at least three times the mean, which `--rate` measures. */
   readonly seeds: number;
   /**
-   * The plan whose runs look for it. A fault that shows only in rare circumstances needs one that brings them about.
+   * The plan whose runs search for it. A fault that shows only in rare circumstances needs a plan that produces them.
+   *
    * @default two dense runs, then the general exploration
    */
   readonly plan?: PlanName;
-  /**
-   * Who looks for it: a rule of a recipe, as `ROOM/RULE`.
-   * @default the runs of `plan`
-   */
+  /** The recipe rule that searches for it, as `ROOM/RULE`. @default the runs of `plan` */
   readonly rule?: string;
 }
 

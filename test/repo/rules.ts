@@ -12,12 +12,10 @@ import {
   sourceImports,
 } from './source.ts';
 
-/** A rule of this repository: the breaches it finds, each as one line that names the file. */
+/** A rule of this repository. It returns one line per violation, which names the file. */
 export type Rule = (files: Files) => string[];
 
-/**
- * Who may import whom: a layer sees the layers of a lower rank, and itself. Layers of one rank do not see each other.
- */
+/** A layer can import itself and layers of a lower rank. Layers of equal rank cannot import each other. */
 const RANKS: Readonly<Record<string, number>> = {
   util: 0,
   model: 1,
@@ -58,7 +56,7 @@ const ENTRIES = [
   'src/worker.ts',
   'src/admin/page/app.ts',
 ];
-/** Each folder of recipes lists what it publishes. */
+/** Each directory of recipes lists its exports. */
 const PART_OF_ENTRY = /^src\/recipes\/[^/]+\/index\.ts$/;
 
 function layerOf(path: string): string | undefined {
@@ -87,7 +85,7 @@ export const relativeImportsResolve: Rule = (files) =>
     .filter(({ target }) => target !== undefined && !files.has(target))
     .map(({ from, specifier }) => `${from}: ${specifier} names no file (relative imports end in .ts)`);
 
-/** Types included: a cycle of types is a cycle of the design. */
+/** Includes type imports, because a cycle of types is a cycle in the design. */
 export const noCycles: Rule = (files) => {
   const state = new Map<string, 'open' | 'done'>();
   const cycles: string[] = [];
@@ -135,7 +133,7 @@ const HIDDEN_INPUTS = new Set([
   'Date',
 ]);
 
-/** Time and chance come into the core as arguments, and nothing in it waits. */
+/** The core receives time and randomness as arguments, and is synchronous. */
 export const deterministicCore: Rule = (files) =>
   [...files]
     .filter(([path]) => /^src\/(?:zab|tree)\//.test(path) && isSource(path))
@@ -148,7 +146,7 @@ export const deterministicCore: Rule = (files) =>
       }),
     );
 
-/** Tools that insist on it. */
+/** Configuration files whose tools require a default export. */
 const DEFAULT_EXPORT_ALLOWED = new Set(['tsup.config.ts', 'test/vitest.config.ts', 'test/interop/vitest.config.ts']);
 
 export const noDefaultExports: Rule = (files) =>
