@@ -1,0 +1,23 @@
+import { forceMembers } from '../config/forced-members.ts';
+import { fileStorage, systemClock } from '../index.ts';
+import { ConfigurationError, type ConfiguredServer } from './configured-server.ts';
+import { dryRunLogger, dryRunStorage, hasLockFile } from './inspect.ts';
+
+/** `members`: prints the membership of a stopped server, or replaces it by force. */
+export async function members({ command, options, log }: ConfiguredServer): Promise<void> {
+  const { file, members: ids = [], force } = command;
+  const { dataDir = '', dataLogDir } = options;
+  try {
+    const storage = force ? fileStorage({ dataDir, dataLogDir }) : await dryRunStorage(options);
+    const server = {
+      ...options,
+      storage,
+      clock: systemClock(),
+      logger: force ? log : dryRunLogger(log),
+      mayRun: !force && hasLockFile(dataDir),
+    };
+    process.stdout.write(`${await forceMembers(server, ids, force)}\n`);
+  } catch (error) {
+    throw new ConfigurationError(`${file}: ${(error as Error).message}`);
+  }
+}
