@@ -1,27 +1,13 @@
 import type Long from 'long';
-import type { Members, MembersChange, ReconfigureOptions } from '../api/members.ts';
-import type {
-  CallOptions,
-  CreateOptions,
-  DataInput,
-  MultiOperation,
-  MultiResult,
-  ReadOperation,
-  ReadOptions,
-  ReadResult,
-  VersionOptions,
-} from '../api/operations.ts';
-import type { ProcedureResult } from '../api/procedures.ts';
-import type { Session, SessionEvents, SessionState } from '../api/session.ts';
-import type { WatchEvent, WatchKind, WatchOptions } from '../api/watches.ts';
+import type { CallOptions, MultiResult, ReadOperation, ReadOptions, ReadResult } from '../api/operations.ts';
+import type { SessionState } from '../api/session.ts';
 import { Err, Op } from '../model/codes.ts';
 import { TlsError, type TlsFault, ZabError } from '../model/errors.ts';
-import type { Acl, Id, LeaderRequest, Stat, SyncRequest } from '../model/records.ts';
+import type { Acl, Id, LeaderRequest, MultiOp, Stat, SyncRequest } from '../model/records.ts';
 import { frozenLong } from '../model/zxid.ts';
 import type { Logger } from '../seams/logger.ts';
 import {
   type CallName,
-  checkedKind,
   checkedList,
   checkedPath,
   checkedPrefix,
@@ -29,33 +15,11 @@ import {
   pathError,
   signalOf,
 } from '../session/arguments.ts';
-import {
-  abortError,
-  Call,
-  CallKind,
-  type CallKindCode,
-  LEFT,
-  nextCxid,
-  overloaded,
-  untilAborted,
-} from '../session/calls.ts';
-import { INTERNALS, type SessionInternals } from '../session/internals.ts';
-import { GuardedEmitter, logListenerErrors } from '../session/listeners.ts';
-import { clientAddresses, membersIn, reconfigure } from '../session/members.ts';
-import {
-  createRequest,
-  deleteRequest,
-  multiOps,
-  setAclRequest,
-  setDataRequest,
-  syncRequest,
-} from '../session/operations.ts';
-import { procedureRequest } from '../session/procedures.ts';
-import { ReadyCalls } from '../session/ready.ts';
-import { Answers } from '../session/settling.ts';
-import { createPath, deleteTree } from '../session/subtrees.ts';
-import { INSPECT, sessionSummary } from '../session/summary.ts';
-import { WatchOwner, watchOf } from '../session/watch-owner.ts';
+import { BaseSession, DETACHED, type EndReason, TAKEN_OVER } from '../session/base-session.ts';
+import { Call, CallKind, type CallKindCode, nextCxid, overloaded } from '../session/calls.ts';
+import { logListenerErrors } from '../session/listeners.ts';
+import { clientAddresses, membersIn } from '../session/members.ts';
+import { WatchOwner } from '../session/watch-owner.ts';
 import { CONFIG_PATH, outer } from '../tree/paths.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
 import { decodeWatcherEvent, type ReplyHeader, readChildrenAndStat, readStat } from '../wire/client-replies.ts';
@@ -79,42 +43,35 @@ import { RemoteWatches, type WatchHost } from './remote-watches.ts';
 import * as replies from './replies.ts';
 import type { ServerConnection } from './server-connection.ts';
 
-/** The errors of calls to a session that is ending but has not ended yet. */
-const ENDINGS = {
-  closing: { code: 'SESSION_EXPIRED', why: 'the session is being closed' },
-  leaving: { code: 'SESSION_MOVED', why: LEFT },
-} as const;
+const CLOSED: EndReason = { code: 'SESSION_EXPIRED', why: 'the session is closed' };
 
-/**
- * A session over the network. It sends its calls to the server that the {@link SessionKeeper} has
- * found, and settles them in order.
- */
-export class RemoteSession extends GuardedEmitter<SessionEvents> implements Session, KeeperHost, WatchHost {
+/** A session over the network. It sends calls to the server that the {@link SessionKeeper} found and settles them in order. */
+export class RemoteSession extends BaseSession implements KeeperHost, WatchHost {
   readonly chroot: Chroot;
   readonly logger: Logger;
-  readonly [INTERNALS]: SessionInternals;
+  protected readonly watchOwner: WatchOwner;
   readonly #options: ResolvedConnectOptions;
   readonly #keeper: SessionKeeper;
   readonly #identities: Identities;
   readonly #remoteWatches: RemoteWatches;
-  readonly #watches: WatchOwner;
   readonly #calls = new RemoteCalls();
-  readonly #answers = new Answers();
-  readonly #ready = new ReadyCalls();
-  readonly #closeCalled = new AbortController();
   /** Called once, when the session is open or has failed to open. */
   #opened: ((error: ZabError | null) => void) | null;
   #connection: ServerConnection | null = null;
-  #state: SessionState = 'suspended';
   #lastXid: number;
-  #suspendedAt = 0;
-  #closing: Promise<void> | null = null;
-  #leaving: Promise<void> | null = null;
-  /** Why calls are refused once the state is final. */
-  #end: { readonly code: 'SESSION_EXPIRED' | 'SESSION_MOVED' | 'AUTH_FAILED'; readonly why: string } | null = null;
+  /** Set at the start of `#finish`, before the state changes. */
+  #hasEnded = false;
 
   constructor(options: ResolvedConnectOptions, opened: (error: ZabError | null) => void) {
-    super(logListenerErrors(options.logger));
+    super({
+      state: 'suspended',
+      isInProcess: false,
+      clock: options.clock,
+      defaultAcl: options.defaultAcl,
+      maxRequestBytes: options.maxRequestBytes,
+      transparentFailover: false,
+      listenerFailed: logListenerErrors(options.logger),
+    });
     this.#options = options;
     this.#opened = opened;
     this.logger = options.logger;
@@ -125,15 +82,7 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
     this.#keeper = new SessionKeeper(options, this);
     this.#identities = new Identities(options.auth);
     this.#remoteWatches = new RemoteWatches(this);
-    this.#watches = new WatchOwner(this.#remoteWatches, this.listenerFailed);
-    const trouble = (): string | undefined =>
-      this.#state === 'suspended' ? `no server can be reached (${this.trouble})` : undefined;
-    this[INTERNALS] = {
-      clock: options.clock,
-      closing: this.#closeCalled.signal,
-      suspendedAt: () => this.#suspendedAt,
-      trouble,
-    };
+    this.watchOwner = new WatchOwner(this.#remoteWatches, this.listenerFailed);
   }
 
   get id(): Long {
@@ -148,8 +97,8 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
     return this.#keeper.timeout;
   }
 
-  get state(): SessionState {
-    return this.#state;
+  override get isFinal(): boolean {
+    return this.#hasEnded;
   }
 
   get readOnly(): boolean {
@@ -183,133 +132,51 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
   /** Gives up a session that is not open yet. */
   abandon(): void {
     this.#opened = null;
-    this.#finish('closed', 'SESSION_EXPIRED', 'it was never opened');
-  }
-
-  ready(options?: CallOptions): Promise<void> {
-    return this.#ready.ask(options, (signal) => this.#refusal('', signal));
+    this.#finish('closed', { code: 'SESSION_EXPIRED', why: 'it was never opened' });
   }
 
   // ---- writes ----
 
-  create(path: string, data?: DataInput, options?: CreateOptions & CallOptions): Promise<{ path: string; stat: Stat }> {
-    return this.#write(
-      CallKind.create,
-      path,
-      options,
-      () => createRequest(path, data, options, Op.create2, this.#options.defaultAcl),
-      replies.created(this.chroot),
-    );
-  }
-
-  createPath(path: string, data?: DataInput, options?: CreateOptions & CallOptions): Promise<{ path: string }> {
-    return createPath(this, path, data, options);
-  }
-
-  deleteTree(path: string, options?: CallOptions): Promise<void> {
-    return deleteTree(this, path, options, this.#options.maxRequestBytes);
-  }
-
-  delete(path: string, options?: VersionOptions): Promise<void> {
-    return this.#write(CallKind.delete, path, options, () => deleteRequest(path, options), replies.nothing);
-  }
-
-  setData(path: string, data: DataInput, options?: VersionOptions): Promise<Stat> {
-    return this.#write(CallKind.setData, path, options, () => setDataRequest(path, data, options), readStat);
-  }
-
-  setAcl(path: string, acl: readonly Acl[], options?: VersionOptions): Promise<Stat> {
-    return this.#write(CallKind.setAcl, path, options, () => setAclRequest(path, acl, options), readStat);
-  }
-
-  multi(operations: readonly MultiOperation[], options?: CallOptions): Promise<MultiResult[]> {
-    try {
-      const ops = multiOps(operations, options, this.#options.defaultAcl);
-      if (ops.length === 0) return this.#local('', () => [], options);
-      return this.#write(
-        CallKind.multi,
-        ops[0].path,
-        options,
-        () => ({ op: Op.multi, ops }),
-        replies.multi(this.chroot, ops),
-      );
-    } catch (error) {
-      return Promise.reject(error);
-    }
-  }
-
-  call<Result = unknown>(procedure: string, args?: unknown, options?: CallOptions): Promise<ProcedureResult<Result>> {
-    const request = (): LeaderRequest => procedureRequest(procedure, args, options, false, this.#options.defaultAcl);
-    return this.#submit(CallKind.procedure, procedure, request, replies.procedure(procedure), options, null);
-  }
-
-  /** The znode is outside the session's root. */
-  async getConfig(options?: CallOptions): Promise<Members> {
-    const request = (): ClientRequest => ({ op: Op.getData, path: CONFIG_PATH, watch: false });
-    return membersIn(await this.#read('getConfig', CONFIG_PATH, options, request, replies.data));
-  }
-
-  reconfigure(change: MembersChange, options?: ReconfigureOptions): Promise<Members> {
-    return reconfigure(this, change, options, (request, call) =>
-      this.#submit(CallKind.reconfig, CONFIG_PATH, () => request, replies.data, call, null),
-    );
-  }
-
-  sync(path = '/', options?: CallOptions): Promise<void> {
-    return this.#write(CallKind.sync, path, options, () => syncRequest(path, options), replies.nothing);
-  }
-
-  /** `request` may throw an error for bad arguments. */
-  #write<T>(
+  protected write<T>(
     kind: CallKindCode,
     path: string,
     options: CallOptions | undefined,
     request: () => LeaderRequest | SyncRequest,
-    reply: ReadReply,
   ): Promise<T> {
-    return this.#submit(kind, path, () => this.chroot.request(request()), reply, options, null);
+    // The chroot applies neither to procedures nor to reconfigurations.
+    if (kind === CallKind.procedure) return this.#submit(kind, path, request, replies.procedure(path), options, null);
+    if (kind === CallKind.reconfig) return this.#submit(kind, path, request, replies.data, options, null);
+    return this.#submit(kind, path, () => this.chroot.request(request()), this.#replyOf(kind), options, null);
   }
 
-  /** Closes the session. Without a connection it is left to expire. Never rejects. */
-  close(options?: CallOptions): Promise<void> {
-    return untilAborted(this.#close(), signalOf(options));
+  #replyOf(kind: CallKindCode): ReadReply {
+    if (kind === CallKind.create) return replies.created(this.chroot);
+    return kind === CallKind.setData || kind === CallKind.setAcl ? readStat : replies.nothing;
   }
 
-  #close(): Promise<void> {
-    if (this.#end !== null) return Promise.resolve();
-    const ending = this.#closing ?? this.#leaving;
-    if (ending !== null) return ending;
+  protected writeMulti(ops: readonly MultiOp[], options: CallOptions | undefined): Promise<MultiResult[]> {
+    const request = (): ClientRequest => this.chroot.request({ op: Op.multi, ops });
+    return this.#submit(CallKind.multi, ops[0].path, request, replies.multi(this.chroot, ops), options, null);
+  }
+
+  // ---- closing ----
+
+  /** Never rejects. Without a connection, the session is left to expire. */
+  protected startClose(): Promise<void> {
     if (this.#connection === null) {
-      this.#finish('closed', 'SESSION_EXPIRED', 'the session is closed');
+      this.#finish('closed', CLOSED);
       return Promise.resolve();
     }
-    this.#closing = this.#submit<void>(
-      CallKind.close,
-      '',
-      () => ({ op: Op.closeSession }),
-      replies.nothing,
-      undefined,
-      null,
-    );
-    const closing = this.#closing;
-    this.#closeCalled.abort(null);
+    const request = (): ClientRequest => ({ op: Op.closeSession });
+    const closing = this.#submit<void>(CallKind.close, '', request, replies.nothing, undefined, null);
+    this.ending = closing;
+    this.closeCalled.abort(null);
     return closing;
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.close();
-  }
-
-  detach(options?: CallOptions): Promise<void> {
-    return untilAborted(this.#detach(), signalOf(options));
-  }
-
-  #detach(): Promise<void> {
-    if (this.#end !== null) return Promise.resolve();
-    const ending = this.#closing ?? this.#leaving;
-    if (ending !== null) return ending;
-    const leave = (): void => this.#finish('closed', 'SESSION_MOVED', LEFT);
-    if (this.#state === 'suspended') {
+  protected startDetach(): Promise<void> {
+    const leave = (): void => this.#finish('closed', DETACHED);
+    if (this.currentState === 'suspended') {
       leave();
       return Promise.resolve();
     }
@@ -317,17 +184,10 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
     if (overload !== null) return Promise.reject(overload);
     // Any small read will do. Its answer comes after the answers to all earlier calls, and it is
     // the last request that keeps the session alive.
-    const question = (): ClientRequest => ({ op: Op.getAcl, path: '/' });
-    this.#leaving = this.#submit(CallKind.read, '', question, replies.nothing, undefined, null).then(leave, leave);
-    return this.#leaving;
-  }
-
-  toJSON(): object {
-    return sessionSummary(this);
-  }
-
-  [INSPECT](): object {
-    return sessionSummary(this);
+    const request = (): ClientRequest => ({ op: Op.getAcl, path: '/' });
+    this.ending = this.#submit(CallKind.read, '', request, replies.nothing, undefined, null).then(leave, leave);
+    this.endReason = DETACHED;
+    return this.ending;
   }
 
   // ---- reads ----
@@ -371,7 +231,9 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
       }));
       const asked = parts.filter(({ error }) => error === null);
       if (asked.length === 0)
-        return this.#local('', () => parts.map(({ error }) => ({ type: 'error', error: error! })), options);
+        return this.runLocally('multiRead', '', options, () =>
+          parts.map(({ error }) => ({ type: 'error', error: error! })),
+        );
       const ops = asked.map(({ type, path }) => ({
         op: type === 'getData' ? Op.getData : Op.getChildren,
         path: this.#onWire(path),
@@ -386,6 +248,12 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
     } catch (error) {
       return Promise.reject(error);
     }
+  }
+
+  /** The configuration znode is outside the chroot. */
+  protected readConfigZnode(options: CallOptions | undefined): Promise<ZnodeData> {
+    const request = (): ClientRequest => ({ op: Op.getData, path: CONFIG_PATH, watch: false });
+    return this.#read('getConfig', CONFIG_PATH, options, request, replies.data);
   }
 
   #onWire(path: string): string {
@@ -408,7 +276,7 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
 
   #watchingRead<T>(
     name: CallName,
-    op: 3 | 4 | 12,
+    op: typeof Op.exists | typeof Op.getData | typeof Op.getChildren2,
     path: string,
     table: 'data' | 'child',
     options: ReadOptions | undefined,
@@ -427,7 +295,7 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
   // ---- identities ----
 
   addAuth(scheme: string, credential: string | Uint8Array): Promise<void> {
-    const refusal = this.#refusal('', undefined);
+    const refusal = this.refusal('', undefined, false);
     if (refusal !== null) return Promise.reject(refusal);
     return this.#identities.add(this.#connection!, scheme, credential);
   }
@@ -438,23 +306,8 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
 
   // ---- watches ----
 
-  watch(path: string, listener: (event: WatchEvent) => void, options?: WatchOptions): () => void;
-  watch(path: string, options?: WatchOptions): AsyncIterableIterator<WatchEvent>;
-  watch(
-    path: string,
-    listener?: ((event: WatchEvent) => void) | WatchOptions,
-    options?: WatchOptions,
-  ): (() => void) | AsyncIterableIterator<WatchEvent> {
-    if (this.#isEnding) throw this.#endError('not-done', path);
-    return watchOf(this.#watches, path, listener, options);
-  }
-
-  removeWatches(path: string, kind: WatchKind = 'any'): Promise<void> {
-    const remove = (): void => {
-      if (!this.#watches.remove(path, checkedKind(kind, path)))
-        throw ZabError.fromNumber(Err.noWatcher, checkedPath(path));
-    };
-    return this.#local(path, remove, undefined);
+  protected watchRefusal(path: string): ZabError | null {
+    return this.isFinal || this.ending !== null ? this.endError('not-done', path) : null;
   }
 
   ask(record: ClientRequest, done: (answer: Long | Error) => void): void {
@@ -481,7 +334,7 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
 
   unsupported(path: string, error: Error): void {
     this.logger('error', 'the server refused a persistent watch, so the watch has ended', { path, error });
-    this.#watches.endPersistent(path);
+    this.watchOwner.endPersistent(path);
   }
 
   // ---- calls ----
@@ -498,7 +351,7 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
     return new Promise<T>((resolve, reject) => {
       const record = request();
       const signal = signalOf(options);
-      const refusal = this.#refusal(path, signal) ?? (kind === CallKind.close ? null : this.#overload(path));
+      const refusal = this.refusal(path, signal, false) ?? (kind === CallKind.close ? null : this.#overload(path));
       if (refusal !== null) return reject(refusal);
       const call = new RemoteCall(
         kind,
@@ -508,7 +361,7 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
         reply,
         resolve as (value: never) => void,
         reject,
-        this.#answers,
+        this.settler,
       );
       call.watch = watch;
       if (record.op === Op.multi) call.ops = record.ops;
@@ -520,40 +373,28 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
     });
   }
 
-  /** Runs a call that needs no server once all earlier calls are settled. */
-  #local<T>(path: string, run: () => T, options: CallOptions | undefined): Promise<T> {
+  protected runLocally<T>(_name: CallName, path: string, options: CallOptions | undefined, run: () => T): Promise<T> {
     const signal = signalOf(options);
     return new Promise<T>((resolve, reject) => {
-      const refusal = this.#refusal(path, signal) ?? this.#overload(path);
+      const refusal = this.refusal(path, signal, false) ?? this.#overload(path);
       if (refusal !== null) return reject(refusal);
-      const call = new Call(CallKind.read, 0, path, run, resolve as (value: never) => void, reject, this.#answers);
+      const call = new Call(CallKind.read, 0, path, run, resolve as (value: never) => void, reject, this.settler);
       if (this.#calls.length === 0) return call.runLocal();
       if (signal !== undefined) call.listen(signal);
       this.#calls.push(call);
     });
   }
 
-  /** Whether new calls are refused because the session is ending or has ended. */
-  get #isEnding(): boolean {
-    return this.#end !== null || this.#closing !== null || this.#leaving !== null;
+  protected suspendedError(path: string): ZabError {
+    return notSent(path, 'the session has no connection to a server');
   }
 
-  /** Why a new call is refused; null if it is accepted. */
-  #refusal(path: string, signal: AbortSignal | undefined): ZabError | null {
-    if (this.#isEnding) return this.#endError('not-done', path);
-    if (this.#state === 'suspended') return notSent(path, 'the session has no connection to a server');
-    if (signal?.aborted) return abortError(signal, path, 'not-done');
-    return null;
+  protected suspensionReason(): string {
+    return `no server is reachable (${this.trouble})`;
   }
 
   #overload(path: string): ZabError | null {
     return this.#calls.length >= this.#options.maxOutstanding ? overloaded(path) : null;
-  }
-
-  #endError(outcome: 'not-done' | 'unknown', path: string): ZabError {
-    const ending = this.#leaving === null ? ENDINGS.closing : ENDINGS.leaving;
-    const { code, why } = this.#end ?? ending;
-    return new ZabError(code, `${code} ${path}: ${why}`, outcome, path);
   }
 
   // ---- what the keeper tells ----
@@ -586,7 +427,7 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
 
   #authAnswered(err: number): void {
     const failure = this.#identities.answered(err);
-    if (failure !== null) this.#finish('closed', 'AUTH_FAILED', failure);
+    if (failure !== null) this.#finish('closed', { code: 'AUTH_FAILED', why: failure });
     else if (this.#identities.isProven) this.#announce();
   }
 
@@ -594,26 +435,25 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
     const call = this.#calls.answered(header);
     const result = resultOf(call, header, body, this.chroot.root);
     if (call.watch !== null) this.#enterWatch(call, call.watch, header.err);
-    if (call.kind === CallKind.close) return this.#closed();
+    if (call.kind === CallKind.close) return this.#finish('closed', CLOSED);
     this.#calls.settle(result);
-    if (header.err === Err.sessionMoved)
-      this.#finish('closed', 'SESSION_MOVED', 'another handle has taken the session over');
+    if (header.err === Err.sessionMoved) this.#finish('closed', TAKEN_OVER);
   }
 
   /** As in ZooKeeper, a failed read leaves no watch, except an `exists` for a missing znode. */
   #enterWatch(call: RemoteCall, { table, path, callback }: WantedWatch, err: number): void {
     const isAbsent = err === Err.noNode && call.op === Op.exists;
-    if (!call.settled && (err === Err.ok || isAbsent)) this.#watches.once(table, path, callback);
+    if (!call.settled && (err === Err.ok || isAbsent)) this.watchOwner.once(table, path, callback);
     this.#remoteWatches.hasRead(outer(path), isAbsent || (err === Err.ok ? false : null));
   }
 
   /** Enters the state `connected`. */
   #announce(): void {
-    if (this.#state === 'connected') return;
+    if (this.currentState === 'connected') return;
     const opened = this.#opened;
     this.#opened = null;
     this.#become('connected');
-    this.#ready.succeed();
+    this.readyCalls.succeed();
     opened?.(null);
     if (this.#options.followMembers) this.#followMembers();
   }
@@ -637,9 +477,10 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
     this.#connection = null;
     this.#remoteWatches.lost();
     this.#identities.lost(connection);
-    if (this.#closing !== null) this.#calls.succeed(CallKind.close);
+    const isClosing = this.closeCalled.signal.aborted;
+    if (isClosing) this.#calls.succeed(CallKind.close);
     this.#calls.failAll((call) => lostCall(call, connection, reason));
-    if (this.#closing !== null) this.#closed();
+    if (isClosing) this.#finish('closed', CLOSED);
     else this.#become('suspended');
   }
 
@@ -653,44 +494,40 @@ export class RemoteSession extends GuardedEmitter<SessionEvents> implements Sess
   }
 
   expired(reason: string): void {
-    this.#finish('expired', 'SESSION_EXPIRED', reason);
+    this.#finish('expired', { code: 'SESSION_EXPIRED', why: reason });
   }
 
   loginFailed(reason: string): void {
-    this.#finish('closed', 'AUTH_FAILED', reason);
+    this.#finish('closed', { code: 'AUTH_FAILED', why: reason });
   }
 
-  /** Ends the session: the server has closed it, or can't be reached any more. */
-  #closed(): void {
-    this.#finish('closed', 'SESSION_EXPIRED', 'the session is closed');
-  }
-
-  /** Enters a final state and fails everything that still waits. */
-  #finish(state: 'expired' | 'closed', code: 'SESSION_EXPIRED' | 'SESSION_MOVED' | 'AUTH_FAILED', why: string): void {
-    if (this.#end !== null) return;
-    this.#end = { code, why };
+  /** Enters a final state and fails all pending calls. */
+  #finish(state: 'expired' | 'closed', reason: EndReason): void {
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
+    this.endReason = reason;
     this.#calls.succeed(CallKind.close);
     this.#connection = null;
-    this.#closing = null;
+    this.ending = null;
     this.#remoteWatches.lost();
-    const isLost = state === 'expired' || (code !== 'SESSION_EXPIRED' && why !== LEFT);
-    if (isLost) this.#watches.lose(this.lastZxid);
-    else this.#watches.end();
+    const isLost = state === 'expired' || (reason.code !== 'SESSION_EXPIRED' && reason !== DETACHED);
+    if (isLost) this.watchOwner.lose(this.lastZxid);
+    else this.watchOwner.end();
     this.#keeper.stop();
-    this.#identities.end(this.#endError('not-done', ''));
-    this.#calls.failAll((call) => this.#endError(call.kind === CallKind.read ? 'not-done' : 'unknown', call.path));
-    this.#ready.fail(() => this.#endError('not-done', ''));
+    this.#identities.end(this.endError('not-done', ''));
+    this.#calls.failAll((call) => this.endError(call.kind === CallKind.read ? 'not-done' : 'unknown', call.path));
+    this.readyCalls.fail(() => this.endError('not-done', ''));
     const opened = this.#opened;
     this.#opened = null;
     this.#become(state);
-    if (isLost) this.#watches.release();
-    opened?.(this.#endError('not-done', ''));
+    if (isLost) this.watchOwner.release();
+    opened?.(this.endError('not-done', ''));
   }
 
   #become(state: SessionState): void {
-    if (this.#state === state) return;
-    if (state === 'suspended') this.#suspendedAt = this.#options.clock.now();
-    this.#state = state;
+    if (this.currentState === state) return;
+    if (state === 'suspended') this.suspendedAt = this.#options.clock.now();
+    this.currentState = state;
     this.emit('state', state);
   }
 }

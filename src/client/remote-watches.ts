@@ -22,7 +22,7 @@ import {
 } from '../wire/client-requests.ts';
 import type { Chroot } from './chroot.ts';
 import { NO_ZXID } from './keeper.ts';
-import { watchRequests } from './watch-lists.ts';
+import { type PersistentMode, watchRequests } from './watch-lists.ts';
 
 /** The parts of a session that its watches use. */
 export interface WatchHost {
@@ -68,9 +68,9 @@ export class RemoteWatches implements WatchRegistry {
   readonly #absent = new Set<string>();
   readonly #persistent = new Map<string, Persistent>();
   /** Modes that were requested on this connection. */
-  readonly #registered = new Map<string, 0 | 1>();
+  readonly #registered = new Map<string, PersistentMode>();
   /** Modes that the server has confirmed. Events before the confirmation follow the old mode. */
-  readonly #inForce = new Map<string, 0 | 1>();
+  readonly #inForce = new Map<string, PersistentMode>();
   /** Reads under way that want a one-shot watch, by path. */
   readonly #reading = new Map<string, number>();
   /** The path whose watches are being ended because the server has refused them. */
@@ -83,7 +83,7 @@ export class RemoteWatches implements WatchRegistry {
    * The persistent watches that are being restored, by path; null if all are. Events until then report
    * what one-shot watches have missed, derived from the current state of the znodes.
    */
-  #restoring: ReadonlyMap<string, 0 | 1> | null = null;
+  #restoring: ReadonlyMap<string, PersistentMode> | null = null;
   /** Persistent watches that may have missed events: servers do not replay events to them. */
   readonly #missed = new Set<PersistentWatch>();
 
@@ -175,7 +175,7 @@ export class RemoteWatches implements WatchRegistry {
   // ---- what the server holds ----
 
   /** The mode that covers all persistent watches on the path; undefined if there are none. */
-  #wanted(path: string): 0 | 1 | undefined {
+  #wanted(path: string): PersistentMode | undefined {
     const there = this.#persistent.get(path);
     if (there === undefined) return undefined;
     return there.recursive.size > 0 ? WatchMode.persistentRecursive : WatchMode.persistent;
@@ -269,7 +269,7 @@ export class RemoteWatches implements WatchRegistry {
     return { data, exist, child: [...(this.#shots?.child.keys() ?? [])] };
   }
 
-  #restored(since: Long, zxid: Long, modes: ReadonlyMap<string, 0 | 1>): void {
+  #restored(since: Long, zxid: Long, modes: ReadonlyMap<string, PersistentMode>): void {
     for (const [path, mode] of modes) if (this.#registered.has(path)) this.#inForce.set(path, mode);
     this.#since = null;
     this.#restoring = null;

@@ -1,5 +1,5 @@
 import type { ReadOperation, ReadResult } from '../api/operations.ts';
-import { Op } from '../model/codes.ts';
+import { Err, Op } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
 import type { MultiOp } from '../model/records.ts';
 import { multiError, multiResults } from '../session/answers.ts';
@@ -57,7 +57,7 @@ export const multi =
   (chroot: Chroot, ops: readonly MultiOp[]): ReadReply =>
   (body) => {
     const results = readMultiResults(body);
-    if (results.some(({ err }) => err !== 0)) return multiError(results, ops, chroot.root);
+    if (results.some(({ err }) => err !== Err.ok)) return multiError(results, ops, chroot.root);
     return multiResults(
       results.map((result) => (result.path === null ? result : { ...result, path: chroot.shown(result.path) })),
     );

@@ -5,6 +5,8 @@ import { type SetWatchesRequest, WatchMode } from '../wire/client-requests.ts';
 
 type List = keyof SetWatchesRequest['lists'];
 
+export type PersistentMode = (typeof WatchMode)[keyof typeof WatchMode];
+
 /**
  * The requests that restore the watches of a session (docs/internals/protocol/watches.md): setWatches, or
  * setWatches2 if there are persistent watches. `since` is the zxid up to which no event was missed.
@@ -14,7 +16,7 @@ type List = keyof SetWatchesRequest['lists'];
 export function watchRequests(
   since: Long,
   shots: { readonly data: readonly string[]; readonly exist: readonly string[]; readonly child: readonly string[] },
-  persistent: ReadonlyMap<string, 0 | 1>,
+  persistent: ReadonlyMap<string, PersistentMode>,
   toServer: (path: string) => string,
 ): SetWatchesRequest[] {
   const op = persistent.size > 0 ? Op.setWatches2 : Op.setWatches;

@@ -1,3 +1,4 @@
+import { Err } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Txn, TxnBody } from '../model/records.ts';
 import { multiError, multiResults, refusal } from '../session/answers.ts';
@@ -130,7 +131,7 @@ function answer(call: Call, body: TxnBody, result: TxnResult): void {
     const value = procedureResult(call.path, result.results);
     return value instanceof ZabError ? call.fail(value) : call.succeed(value);
   }
-  if (result.err !== 0) {
+  if (result.err !== Err.ok) {
     const { ops } = call;
     const isMulti = ops !== null && result.results !== null;
     return call.fail(

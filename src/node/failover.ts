@@ -4,8 +4,8 @@ import { ZabError } from '../model/errors.ts';
 import type { MultiOp, Request } from '../model/records.ts';
 import { zxidEquals } from '../model/zxid.ts';
 import type { ReplicaControl } from '../replica/hooks.ts';
+import type { Answers } from '../session/call-settler.ts';
 import { Call, CallKind, type CallKindCode, lostError } from '../session/calls.ts';
-import type { Answers } from '../session/settling.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import type { CallQueue } from './call-queue.ts';
 

@@ -1,6 +1,6 @@
 import type Long from 'long';
 import type { SavedSession, SessionOptions, SessionState } from '../api/session.ts';
-import { Op } from '../model/codes.ts';
+import { Err, Op } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Request, Txn, TxnHeader } from '../model/records.ts';
 import type { HolderHost, ReplicaControl, SessionHolder } from '../replica/hooks.ts';
@@ -218,7 +218,7 @@ export class Sessions implements SessionHost, SessionHolder {
 
   #created(opening: Opening, result: TxnResult): void {
     this.#creating.delete(opening.id);
-    if (result.err !== 0) return opening.fail(ZabError.fromNumber(result.err));
+    if (result.err !== Err.ok) return opening.fail(ZabError.fromNumber(result.err));
     if (!opening.wasAborted) return this.#add(opening, OPENING_CXID);
     // The call was aborted, so close the session. If this request does not reach the leader, the
     // session expires.

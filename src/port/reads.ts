@@ -16,6 +16,7 @@ import {
   writeStat,
 } from '../wire/client-replies.ts';
 import type { MultiReadRequest, ReadRequest, WatchingReadRequest } from '../wire/client-requests.ts';
+import { WatchMode } from '../wire/client-requests.ts';
 import type { JuteWriter } from '../wire/jute.ts';
 import { ListingCache } from './listing-cache.ts';
 
@@ -84,7 +85,7 @@ export class Reads<W extends Reader> {
       case Op.removeWatches:
         return this.#watches.remove(record.path, record.kind, reader) ? Err.ok : Err.noWatcher;
       case Op.addWatch:
-        this.#watches.addPersistent(record.path, reader, record.mode === 1);
+        this.#watches.addPersistent(record.path, reader, record.mode === WatchMode.persistentRecursive);
         // An ErrorResponse (docs/internals/protocol/encoding.md#operation-codes).
         w.int(Err.ok);
         return Err.ok;
@@ -162,8 +163,8 @@ export class Reads<W extends Reader> {
   #readPart(op: number, path: string, auth: readonly Id[]): MultiReadResult {
     const tree = this.#tree();
     const slot = tree.table.find(inner(path));
-    if (slot === 0) return { type: -1, err: Err.noNode };
-    if (!this.#access.permitsSlot(slot, Perms.READ, auth)) return { type: -1, err: Err.noAuth };
+    if (slot === 0) return { type: Op.error, err: Err.noNode };
+    if (!this.#access.permitsSlot(slot, Perms.READ, auth)) return { type: Op.error, err: Err.noAuth };
     if (op === Op.getChildren) return { type: op, children: tree.table.childNames(slot) };
     return { type: Op.getData, data: tree.table.data(slot), stat: tree.stat(slot) };
   }

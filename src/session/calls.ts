@@ -1,7 +1,7 @@
 import { ZabError } from '../model/errors.ts';
 import type { MultiOp } from '../model/records.ts';
 import { type Abortable, forgetAbort, listenToAbort } from './abort.ts';
-import type { Answers } from './settling.ts';
+import type { Answers } from './call-settler.ts';
 
 /**
  * The request number after `cxid`. After the highest comes 1, because 0 and negative numbers have
@@ -132,9 +132,6 @@ export const notServing = (path?: string): ZabError =>
     'not-done',
     path,
   );
-
-/** Why a session that was left by `detach` refuses calls. */
-export const LEFT = 'this handle has left the session';
 
 export const overloaded = (path?: string): ZabError =>
   new ZabError(

@@ -90,15 +90,15 @@ export function checkedAcl(acl: readonly Acl[], path: string | undefined, about 
 const FOREIGN_MODES = ['ephemeral', 'sequence', 'sequential', 'container', 'flags'];
 
 /**
- * `plainOp` is the op code of a plain create. It is 15 for a single request, whose result then has
- * a Stat, and must be 1 in a multi. Both make the same transaction
- * (docs/internals/protocol/client-port.md#multi, docs/internals/protocol/versions.md).
+ * `plainOp` is the opcode of a plain create: `create2` for a single request, whose result then has a Stat, and `create`
+ * in a multi. Both produce the same transaction (docs/internals/protocol/client-port.md#multi,
+ * docs/internals/protocol/versions.md).
  */
 export function createRequest(
   path: string,
   data: DataInput | undefined,
   options: CreateOptions | undefined,
-  plainOp: 1 | 15,
+  plainOp: typeof Op.create | typeof Op.create2,
   defaultAcl: readonly Acl[],
 ): CreateRequest {
   checkOptions('create', options, path);

@@ -1,8 +1,8 @@
 import type { CallOptions } from '../api/operations.ts';
 import type { ZabError } from '../model/errors.ts';
 import { checkOptions, signalOf } from './arguments.ts';
+import { Answers } from './call-settler.ts';
 import { abortError, Call, CallKind } from './calls.ts';
-import { Answers } from './settling.ts';
 
 /** The calls of `ready` that wait until a session or a node serves. */
 export class ReadyCalls {

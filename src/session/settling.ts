@@ -26,36 +26,3 @@ export function fail(resolve: (value: never) => void, reject: (error: unknown) =
     .then(reaction)
     .then(resolve as () => void);
 }
-
-/**
- * Settles the calls of one session in their order, although failed calls take a microtask longer.
- */
-export class Answers {
-  /**
-   * Calls that are settled in the next microtask. While there are any, later calls are delayed too.
-   */
-  #delayed = 0;
-
-  succeed<T>(resolve: (value: T) => void, value: T): void {
-    if (this.#delayed === 0) return resolve(value);
-    this.#delayed++;
-    void Promise.resolve().then(() => {
-      this.#delayed--;
-      resolve(value);
-    });
-  }
-
-  fail(resolve: (value: never) => void, reject: (error: unknown) => void, error: unknown): void {
-    this.#delayed++;
-    const inTurn = (reason: unknown): void => {
-      this.#delayed--;
-      reject(reason);
-    };
-    fail(resolve, inTurn, error);
-  }
-
-  /** A promise for a result that is known at once. */
-  now<T>(value: T): Promise<T> {
-    return this.#delayed === 0 ? Promise.resolve(value) : new Promise((resolve) => this.succeed(resolve, value));
-  }
-}

@@ -1,3 +1,4 @@
+import { Op } from '../model/codes.ts';
 import type { SyncRequest, WriteRequest } from '../model/records.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import type { QuorumLink, QuorumLinkHandler } from '../seams/transport.ts';
@@ -260,6 +261,6 @@ function packetData(message: QuorumMessage): number {
 
 function recordSize(record: WriteRequest | SyncRequest | null): number {
   if (record === null) return 0;
-  if (record.op === 14) return record.ops.reduce((size, op) => size + recordSize(op), 4);
+  if (record.op === Op.multi) return record.ops.reduce((size, op) => size + recordSize(op), 4);
   return 50 + ('path' in record ? record.path.length : 0) + ('data' in record ? (record.data?.length ?? 0) : 0);
 }

@@ -1,5 +1,6 @@
 import {
   type CreateMode,
+  Err,
   formatZxid,
   type MembersChange,
   parseZxidHex,
@@ -321,7 +322,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
     run: async ({ session, watcher }, args) => {
       const [path] = args.words;
       const stat = await session.exists(path, args.has('w') ? { watch: watcher } : {});
-      if (stat === null) throw ZabError.fromNumber(-101, path);
+      if (stat === null) throw ZabError.fromNumber(Err.noNode, path);
       return { lines: statLines(stat), value: stat };
     },
   },

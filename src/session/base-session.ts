@@ -1,0 +1,269 @@
+import type Long from 'long';
+import type { Members, MembersChange, ReconfigureOptions } from '../api/members.ts';
+import type {
+  CallOptions,
+  CreateOptions,
+  DataInput,
+  MultiOperation,
+  MultiResult,
+  ReadOperation,
+  ReadOptions,
+  ReadResult,
+  VersionOptions,
+} from '../api/operations.ts';
+import type { ProcedureResult } from '../api/procedures.ts';
+import type { Session, SessionEvents, SessionState } from '../api/session.ts';
+import type { WatchEvent, WatchKind, WatchOptions } from '../api/watches.ts';
+import { Err, Op } from '../model/codes.ts';
+import { type Outcome, ZabError } from '../model/errors.ts';
+import type { Acl, Id, LeaderRequest, MultiOp, Stat, SyncRequest } from '../model/records.ts';
+import type { Clock } from '../seams/clock.ts';
+import { CONFIG_PATH } from '../tree/paths.ts';
+import type { ZnodeData } from '../tree/znode-data.ts';
+import { type CallName, checkedKind, checkedPath, signalOf } from './arguments.ts';
+import { Answers } from './call-settler.ts';
+import { abortError, CallKind, type CallKindCode, untilAborted } from './calls.ts';
+import { INTERNALS, type SessionInternals } from './internals.ts';
+import { GuardedEmitter, type ListenerErrors } from './listeners.ts';
+import { membersIn, reconfigure } from './members.ts';
+import { createRequest, deleteRequest, multiOps, setAclRequest, setDataRequest, syncRequest } from './operations.ts';
+import { procedureRequest } from './procedures.ts';
+import { ReadyCalls } from './ready.ts';
+import { createPath, deleteTree } from './subtrees.ts';
+import { INSPECT, sessionSummary } from './summary.ts';
+import { type WatchOwner, watchOf } from './watch-owner.ts';
+
+/** Why a session rejects calls while it is ending and after it has ended. */
+export interface EndReason {
+  readonly code: 'SESSION_EXPIRED' | 'SESSION_MOVED' | 'AUTH_FAILED';
+  readonly why: string;
+}
+
+export const DETACHED: EndReason = { code: 'SESSION_MOVED', why: 'this handle was detached from the session' };
+export const TAKEN_OVER: EndReason = { code: 'SESSION_MOVED', why: 'another handle has taken over the session' };
+
+export interface BaseSessionOptions {
+  readonly state: SessionState;
+  readonly clock: Clock;
+  readonly defaultAcl: readonly Acl[];
+  readonly maxRequestBytes: number;
+  /** Whether the session reads the result of a procedure directly from the transaction, without a client port. */
+  readonly isInProcess: boolean;
+  readonly transparentFailover: boolean;
+  /** Receives listener errors if the session has no `listenerError` listener. */
+  readonly listenerFailed: ListenerErrors;
+}
+
+/**
+ * The facade that in-process and network sessions share: it validates arguments, builds write requests and tracks
+ * `close` and `detach`. A subclass delivers the requests and implements the reads.
+ */
+export abstract class BaseSession extends GuardedEmitter<SessionEvents> implements Session {
+  abstract readonly id: Long;
+  abstract readonly password: Uint8Array;
+  abstract readonly timeout: number;
+  abstract readonly readOnly: boolean;
+  abstract readonly lastZxid: Long;
+  readonly [INTERNALS]: SessionInternals;
+  protected readonly settler = new Answers();
+  protected readonly readyCalls = new ReadyCalls();
+  protected readonly closeCalled = new AbortController();
+  protected currentState: SessionState;
+  protected suspendedAt = 0;
+  /** The `close` or `detach` in progress. */
+  protected ending: Promise<void> | null = null;
+  /** Null if the state itself is the reason. */
+  protected endReason: EndReason | null = null;
+  protected abstract readonly watchOwner: WatchOwner;
+  readonly #options: BaseSessionOptions;
+
+  constructor(options: BaseSessionOptions) {
+    super(options.listenerFailed);
+    this.#options = options;
+    this.currentState = options.state;
+    this[INTERNALS] = {
+      clock: options.clock,
+      closing: this.closeCalled.signal,
+      keepsCalls: options.transparentFailover,
+      suspendedAt: () => this.suspendedAt,
+      trouble: () => (this.currentState === 'suspended' ? this.suspensionReason() : undefined),
+    };
+  }
+
+  get state(): SessionState {
+    return this.currentState;
+  }
+
+  get isFinal(): boolean {
+    return this.currentState === 'closed' || this.currentState === 'expired';
+  }
+
+  ready(options?: CallOptions): Promise<void> {
+    return this.readyCalls.ask(options, (signal) => this.refusal('', signal, false));
+  }
+
+  toJSON(): object {
+    return sessionSummary(this);
+  }
+
+  [INSPECT](): object {
+    return sessionSummary(this);
+  }
+
+  // ---- writes ----
+
+  create(path: string, data?: DataInput, options?: CreateOptions & CallOptions): Promise<{ path: string; stat: Stat }> {
+    return this.write(CallKind.create, path, options, () =>
+      createRequest(path, data, options, Op.create2, this.#options.defaultAcl),
+    );
+  }
+
+  createPath(path: string, data?: DataInput, options?: CreateOptions & CallOptions): Promise<{ path: string }> {
+    return createPath(this, path, data, options);
+  }
+
+  delete(path: string, options?: VersionOptions): Promise<void> {
+    return this.write(CallKind.delete, path, options, () => deleteRequest(path, options));
+  }
+
+  deleteTree(path: string, options?: CallOptions): Promise<void> {
+    return deleteTree(this, path, options, this.#options.maxRequestBytes);
+  }
+
+  setData(path: string, data: DataInput, options?: VersionOptions): Promise<Stat> {
+    return this.write(CallKind.setData, path, options, () => setDataRequest(path, data, options));
+  }
+
+  setAcl(path: string, acl: readonly Acl[], options?: VersionOptions): Promise<Stat> {
+    return this.write(CallKind.setAcl, path, options, () => setAclRequest(path, acl, options));
+  }
+
+  multi(operations: readonly MultiOperation[], options?: CallOptions): Promise<MultiResult[]> {
+    try {
+      const ops = multiOps(operations, options, this.#options.defaultAcl);
+      return ops.length === 0 ? this.runLocally('multi', '', options, () => []) : this.writeMulti(ops, options);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  call<Result = unknown>(procedure: string, args?: unknown, options?: CallOptions): Promise<ProcedureResult<Result>> {
+    return this.write(CallKind.procedure, procedure, options, () =>
+      procedureRequest(procedure, args, options, this.#options.isInProcess, this.#options.defaultAcl),
+    );
+  }
+
+  sync(path = '/', options?: CallOptions): Promise<void> {
+    return this.write(CallKind.sync, path, options, () => syncRequest(path, options));
+  }
+
+  /** Sends the request that `request` builds. If that throws for an invalid argument, the call rejects. */
+  protected abstract write<T>(
+    kind: CallKindCode,
+    path: string,
+    options: CallOptions | undefined,
+    request: () => LeaderRequest | SyncRequest,
+  ): Promise<T>;
+
+  /** Sends a multi with at least one operation. */
+  protected abstract writeMulti(ops: readonly MultiOp[], options: CallOptions | undefined): Promise<MultiResult[]>;
+
+  /** Runs a call that needs no request, in order with the other calls. */
+  protected abstract runLocally<T>(
+    name: CallName,
+    path: string,
+    options: CallOptions | undefined,
+    run: () => T,
+  ): Promise<T>;
+
+  // ---- reads and identities ----
+
+  abstract exists(path: string, options?: ReadOptions): Promise<Stat | null>;
+  abstract getData(path: string, options?: ReadOptions): Promise<ZnodeData>;
+  abstract getChildren(path: string, options?: ReadOptions): Promise<{ children: string[]; stat: Stat }>;
+  abstract getAllChildrenNumber(path: string, options?: CallOptions): Promise<number>;
+  abstract getEphemerals(prefix?: string, options?: CallOptions): Promise<string[]>;
+  abstract getAcl(path: string, options?: CallOptions): Promise<{ acl: readonly Acl[]; stat: Stat }>;
+  abstract multiRead(operations: readonly ReadOperation[], options?: CallOptions): Promise<ReadResult[]>;
+  abstract addAuth(scheme: string, credential: string | Uint8Array): Promise<void>;
+  abstract whoAmI(): Promise<Id[]>;
+
+  // ---- membership ----
+
+  async getConfig(options?: CallOptions): Promise<Members> {
+    return membersIn(await this.readConfigZnode(options));
+  }
+
+  reconfigure(change: MembersChange, options?: ReconfigureOptions): Promise<Members> {
+    return reconfigure(this, change, options, (request, call) =>
+      this.write(CallKind.reconfig, CONFIG_PATH, call, () => request),
+    );
+  }
+
+  protected abstract readConfigZnode(options: CallOptions | undefined): Promise<ZnodeData>;
+
+  // ---- watches ----
+
+  watch(path: string, listener: (event: WatchEvent) => void, options?: WatchOptions): () => void;
+  watch(path: string, options?: WatchOptions): AsyncIterableIterator<WatchEvent>;
+  watch(
+    path: string,
+    listener?: ((event: WatchEvent) => void) | WatchOptions,
+    options?: WatchOptions,
+  ): (() => void) | AsyncIterableIterator<WatchEvent> {
+    const refusal = this.watchRefusal(path);
+    if (refusal !== null) throw refusal;
+    return watchOf(this.watchOwner, path, listener, options);
+  }
+
+  removeWatches(path: string, kind: WatchKind = 'any'): Promise<void> {
+    return this.runLocally('removeWatches', path, undefined, () => {
+      if (!this.watchOwner.remove(path, checkedKind(kind, path)))
+        throw ZabError.fromNumber(Err.noWatcher, checkedPath(path));
+    });
+  }
+
+  /** The error for a new persistent watch, or null if it is accepted. */
+  protected abstract watchRefusal(path: string): ZabError | null;
+
+  // ---- closing ----
+
+  close(options?: CallOptions): Promise<void> {
+    return untilAborted(this.isFinal ? Promise.resolve() : (this.ending ?? this.startClose()), signalOf(options));
+  }
+
+  detach(options?: CallOptions): Promise<void> {
+    return untilAborted(this.isFinal ? Promise.resolve() : (this.ending ?? this.startDetach()), signalOf(options));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** Called only while the session is neither ending nor final. Sets `ending` unless it completes immediately. */
+  protected abstract startClose(): Promise<void>;
+
+  /** Like {@link startClose}, for `detach`. */
+  protected abstract startDetach(): Promise<void>;
+
+  /** The error for a new call, or null if it is accepted. With `canWait`, a suspended session accepts it too. */
+  protected refusal(path: string, signal: AbortSignal | undefined, canWait: boolean): ZabError | null {
+    if (this.isFinal || this.ending !== null) return this.endError('not-done', path);
+    if (this.currentState === 'suspended' && !canWait) return this.suspendedError(path);
+    if (signal?.aborted) return abortError(signal, path, 'not-done');
+    return null;
+  }
+
+  /** The error for a call of a session that is ending or has ended. */
+  protected endError(outcome: Outcome, path: string): ZabError {
+    const code = this.endReason?.code ?? 'SESSION_EXPIRED';
+    const why = this.endReason?.why ?? `the session is ${this.isFinal ? this.currentState : 'being closed'}`;
+    return new ZabError(code, `${code} ${path}: ${why}`, outcome, path);
+  }
+
+  /** The error for a call that is rejected because the session is suspended. */
+  protected abstract suspendedError(path: string): ZabError;
+
+  /** Why the session is suspended, for the errors of recipes. */
+  protected abstract suspensionReason(): string;
+}
