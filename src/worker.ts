@@ -26,8 +26,15 @@ const warn = (text: string): void => port.postMessage({ kind: 'optionWarning', t
 
 const link: ApplicationLink = { post, listen: (received) => void port.on('message', received) };
 
+function loadModule(url: string): Promise<object> {
+  return import(url).catch((cause: unknown) => {
+    const message = `option thread.module: cannot load ${url}: ${asError(cause).message}`;
+    throw new ZabError('BAD_OPTIONS', message, 'not-done', undefined, { cause });
+  });
+}
+
 async function optionsOf({ options, module, exported }: ThreadStart): Promise<EnsembleNodeOptions> {
-  const own = module === null ? {} : exportedOptions(await import(module), warn);
+  const own = module === null ? {} : exportedOptions(await loadModule(module), warn);
   const missing = exported.find((name) => own[name] === undefined);
   if (missing !== undefined)
     throw new ZabError('BAD_OPTIONS', `option ${missing}: the module ${module} must export it for the replica`);

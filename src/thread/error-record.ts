@@ -3,6 +3,7 @@ import { asError, InvariantError } from '../util/assert.ts';
 
 /** An error on its way between threads, which keep only the classes that the language has. */
 export interface ErrorRecord {
+  readonly type: 'DataError' | 'ZabError' | 'InvariantError' | 'Error';
   readonly name: string;
   readonly message: string;
   readonly stack: string | undefined;
@@ -14,27 +15,39 @@ export interface ErrorRecord {
 const isPlain = (value: unknown): value is string | number | boolean =>
   ['string', 'number', 'boolean'].includes(typeof value);
 
+function typeOf(error: Error): ErrorRecord['type'] {
+  // Before ZabError, its base class.
+  if (error instanceof DataError) return 'DataError';
+  if (error instanceof ZabError) return 'ZabError';
+  return error instanceof InvariantError ? 'InvariantError' : 'Error';
+}
+
 export function errorRecord(error: Error): ErrorRecord {
   const { name, message, stack, cause } = error;
   const fields = Object.fromEntries(Object.entries(error).filter(([, value]) => isPlain(value)));
-  return { name, message, stack, fields, cause: cause === undefined ? null : errorRecord(asError(cause)) };
+  return {
+    type: typeOf(error),
+    name,
+    message,
+    stack,
+    fields,
+    cause: cause === undefined ? null : errorRecord(asError(cause)),
+  };
 }
 
 /** The error again: of this library's classes those that may end a node. */
 export function errorOf(record: ErrorRecord): Error {
   const { name, message, stack, fields, cause } = record;
   const options = cause === null ? undefined : { cause: errorOf(cause) };
-  const error = ofClass(record, options);
-  if (error instanceof ZabError) return Object.assign(error, { stack });
-  return Object.assign(error, { name, message, stack }, fields);
+  return Object.assign(ofClass(record, options), { name, message, stack }, fields);
 }
 
-function ofClass({ name, message, fields }: ErrorRecord, options: ErrorOptions | undefined): Error {
+function ofClass({ type, message, fields }: ErrorRecord, options: ErrorOptions | undefined): Error {
   const { code, outcome, path } = fields;
-  if (name === 'ZabError')
+  if (type === 'DataError') return new DataError(code as DataError['code'], message, options);
+  if (type === 'ZabError')
     return new ZabError(code as ErrorCode, message, outcome as Outcome, path as string | undefined, options);
-  if (name === 'DataError') return new DataError(code as DataError['code'], message, options);
-  return name === 'InvariantError' ? new InvariantError(message, options) : new Error(message, options);
+  return type === 'InvariantError' ? new InvariantError(message, options) : new Error(message, options);
 }
 
 interface SentError {

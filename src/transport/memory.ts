@@ -1,3 +1,4 @@
+import { ZabError } from '../model/errors.ts';
 import type { Clock } from '../seams/clock.ts';
 import type {
   OpenTransport,
@@ -53,7 +54,8 @@ export class MemoryNetwork {
       open(options, handler, done) {
         hub.clock.defer(() => {
           const { id } = options.self;
-          if (hub.nodes.has(id)) return done(new Error(`server ${id} is already on this network`));
+          if (hub.nodes.has(id))
+            return done(new ZabError('PORT_UNAVAILABLE', `server ${id} is already on this network`));
           const node = new MemoryNode(hub, options, handler);
           hub.nodes.set(id, node);
           done(null, node);

@@ -1,3 +1,4 @@
+import { ZabError } from '../model/errors.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { ByteSocket, Listener, SocketHandler, Sockets } from '../seams/sockets.ts';
@@ -45,6 +46,12 @@ export function openPort(options: PortOptions, done: PortDone): () => void {
   opening.attempt();
   return () => opening.giveUp();
 }
+
+/** The error for a port that cannot be opened. `cause` is the system error, whose message has its code. */
+export const portUnavailable = (address: string, cause: Error, hint = ''): ZabError =>
+  new ZabError('PORT_UNAVAILABLE', `cannot listen on ${address}: ${cause.message}${hint}`, 'not-done', undefined, {
+    cause,
+  });
 
 class Opening {
   readonly #options: PortOptions;
@@ -109,22 +116,21 @@ class Opening {
     const code = (error as { code?: unknown }).code;
     if (code === 'EADDRNOTAVAIL') {
       const hint = `this machine does not have this address; ${settingForAll} listens on all addresses`;
-      return this.#failed(new Error(`${error.message} (${hint})`, { cause: error }), this.#bindTime);
+      return this.#failed(error, this.#bindTime, ` (${hint})`);
     }
     // The application has used up the file descriptors, which must not end the replica.
     if (code === 'EMFILE' || code === 'ENFILE') return this.#failed(error, Number.POSITIVE_INFINITY);
     this.#failed(error, code === 'EADDRINUSE' && waitsForPort ? this.#bindTime : 0);
   }
 
-  /** Tries again until `patience` ms after the first attempt. */
-  #failed(error: Error, patience: number): void {
+  /** Retries until `timeout` ms after the first attempt. `hint` is appended to the error message. */
+  #failed(error: Error, timeout: number, hint = ''): void {
     const { clock, logger } = this.#options;
     const now = clock.now();
-    const left = this.#since + patience - now;
-    if (this.#isGivenUp || left <= 0)
-      return this.#done(new Error(`cannot listen on ${this.#name}: ${error.message}`, { cause: error }));
+    const left = this.#since + timeout - now;
+    if (this.#isGivenUp || left <= 0) return this.#done(portUnavailable(this.#name, error, hint));
     if (this.#throttle.admits(this.#name, now))
-      logger('warn', `Couldn't bind to ${this.#name}, trying again`, { reason: error.message });
+      logger('warn', `Couldn't bind to ${this.#name}, trying again`, { reason: error.message + hint });
     this.#timer = clock.setTimer(Math.min(this.#wait, left), this.attempt);
     this.#wait = Math.min(2 * this.#wait, RETRY_LAST);
   }
@@ -134,6 +140,6 @@ class Opening {
     if (this.#timer === null) return;
     this.#options.clock.clearTimer(this.#timer);
     this.#timer = null;
-    this.#options.clock.defer(() => this.#done(new Error(`cannot listen on ${this.#name}: the attempt was stopped`)));
+    this.#options.clock.defer(() => this.#done(portUnavailable(this.#name, new Error('the attempt was cancelled'))));
   }
 }

@@ -5,6 +5,7 @@ import type { ServerSpec } from '../../api/members.ts';
 import { type Property, readProperties } from '../../config/properties.ts';
 import { VERSION_SUFFIX } from '../../config/settings.ts';
 import { MemberLines } from '../../membership/member-lines.ts';
+import { ZabError } from '../../model/errors.ts';
 import { counterOf, type LongInput, zxidHex } from '../../model/zxid.ts';
 import { checkedLong } from '../../session/arguments.ts';
 import { readTextFile } from '../../util/text-file.ts';
@@ -28,7 +29,7 @@ export async function keepMembers(
   id?: number,
 ): Promise<string | undefined> {
   const { text } = readTextFile(await readFile(path));
-  const properties = readProperties(text);
+  const properties = propertiesOf(path, text);
   const dynamic = properties.findLast(({ key }) => key === 'dynamicConfigFile');
   const listed = properties.filter(({ key }) => MemberLines.has(key));
   const line = dynamic ?? listed.shift();
@@ -55,6 +56,14 @@ export async function keepMembers(
   // A symbolic link stays one.
   await replace(await realpath(path), lines.join('\n'), access);
   return file;
+}
+
+function propertiesOf(path: string, text: string): Property[] {
+  try {
+    return readProperties(text);
+  } catch (cause) {
+    throw new ZabError('BAD_OPTIONS', `${path}: ${(cause as Error).message}`, 'not-done', undefined, { cause });
+  }
 }
 
 /** What followed from the server lines of a file, and would change with their move to a dynamic file. */

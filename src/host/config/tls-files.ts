@@ -91,7 +91,7 @@ export function tlsFromFiles(settings: TlsSettings, prefix: Prefix): Renewable<Q
   const files = [keyStore, trustStore].flatMap(({ location, passwordPath }) => [location, passwordPath]);
   const state = (): string => files.map((file) => (file === undefined ? '' : stampOf(file))).join();
   // Before the files are read: one that changes meanwhile is read again.
-  let last = settings.reload ? state() : '';
+  let last = settings.reload ? initialState(state) : '';
   let options = readTlsFiles(settings, prefix);
   if (!settings.reload) return options;
   let failure: { readonly state: string; readonly retryAt: number; readonly error: unknown } | undefined;
@@ -108,6 +108,15 @@ export function tlsFromFiles(settings: TlsSettings, prefix: Prefix): Renewable<Q
     last = now;
     return options;
   };
+}
+
+/** If a file is inaccessible, reading it fails next, with an error that names its key. */
+function initialState(state: () => string): string {
+  try {
+    return state();
+  } catch {
+    return '';
+  }
 }
 
 function stampOf(file: string): string {

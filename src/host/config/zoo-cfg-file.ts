@@ -63,7 +63,7 @@ export async function configFromZooCfg(path: string): Promise<ZooCfgFile> {
   } catch (error) {
     if (!(error instanceof ZabError)) throw error;
     const lines = error.message.split('\n').map((line) => `${path}: ${line}`);
-    throw new ZabError('BAD_OPTIONS', lines.join('\n'));
+    throw new ZabError('BAD_OPTIONS', lines.join('\n'), undefined, undefined, { cause: error.cause ?? error });
   }
 }
 

@@ -7,6 +7,7 @@ import type { HttpAddress } from '../../seams/http.ts';
 import type { Renewable, TlsServerOptions } from '../../seams/tls.ts';
 import { badOption, wholeOption } from '../../session/options.ts';
 import { type Door, Handshakes } from '../../tls/handshakes.ts';
+import { portUnavailable } from '../../transport/open-port.ts';
 import { monotonicNow, setImmediate } from '../../util/host-timers.ts';
 import { LogThrottle } from '../../util/log-throttle.ts';
 
@@ -63,9 +64,11 @@ export class HttpService implements Service {
     server.maxConnections = MAX_CONNECTIONS;
     if (this.#handshakes !== null) this.#secure(server, this.#handshakes, host);
     const url = `${this.#handshakes === null ? 'http' : 'https'}://${listenHost.includes(':') ? `[${listenHost}]` : listenHost}:${port}`;
-    server.on('error', (error) =>
-      host.logger('error', `${this.#name} cannot listen on ${listenHost}:${port}: ${error.message}`, fields),
-    );
+    server.on('error', (cause) => {
+      const address = `${listenHost}:${port}`;
+      const text = `${this.#name} cannot listen on ${address}; the replica continues without it`;
+      host.logger('error', text, { ...fields, error: portUnavailable(address, cause) });
+    });
     server.listen({ port, host: listenHost }, () => host.logger('info', `${this.#name} on ${url}`, fields));
     this.#server = server;
   }
