@@ -16,12 +16,12 @@ import { withThreadDefaults } from './thread/thread-defaults.ts';
 import { transferred } from './thread/transferred.ts';
 import { asError } from './util/assert.ts';
 
-/* The program of a replica's own thread. */
+/* The entry point of a replica thread. */
 
 const port = parentPort!;
 const post = (message: ToApplication): void => port.postMessage(message, transferred(message));
 
-/** The application emits it, unless it has done so for its own options. */
+/** The application emits the warning, unless it already has for its own options. */
 const warn = (text: string): void => port.postMessage({ kind: 'optionWarning', text } satisfies OptionWarning);
 
 const link: ApplicationLink = { post, listen: (received) => void port.on('message', received) };

@@ -15,7 +15,7 @@ export interface Credential {
   readonly secret: Octets | null;
 }
 
-/** What an HTTP request shows of its sender. */
+/** What an HTTP request reveals about its sender. */
 export interface Evidence {
   readonly client: ConnectedClient;
   readonly credentials: readonly Credential[];
@@ -28,14 +28,14 @@ export interface Evidence {
 export class Caller {
   readonly address: string;
   readonly ids: readonly Id[];
-  /** Whether a credential was refused. The caller then has the identities of its connection only. */
+  /** Whether a credential was rejected. The caller then has only the identities of its connection. */
   readonly isRejected: boolean;
   /** Whether it has presented a credential or a certificate. */
   readonly hasCredentials: boolean;
   readonly #host: ServiceHost;
   readonly #needsCertificate: boolean;
 
-  /** `needsCertificate`: no client port accepts a connection without a client certificate. */
+  /** `needsCertificate`: every client port requires a client certificate. */
   constructor({ client, credentials }: Evidence, host: ServiceHost, needsCertificate: boolean) {
     const own = host.authentication.identitiesOf(client);
     const proven = credentials.reduce<readonly Id[] | null>(
@@ -54,7 +54,7 @@ export class Caller {
     return hasScheme(this.ids, 'super');
   }
 
-  /** Whether the server serves clients that prove nothing. */
+  /** Whether the server accepts unauthenticated clients. */
   get isServerOpen(): boolean {
     return !this.#needsCertificate && this.#host.authentication.admits([]);
   }
@@ -64,12 +64,12 @@ export class Caller {
     return this.#needsCertificate && !this.isSuper && !hasScheme(this.ids, 'x509');
   }
 
-  /** Whether the client port would take its requests. */
+  /** Whether the client port would accept its requests. */
   get isAdmitted(): boolean {
     return !this.lacksCertificate && this.#host.authentication.admits(this.ids);
   }
 
-  /** Whether the client port would answer this four-letter word, which takes no login. */
+  /** Whether the client port would serve it this four-letter word, which needs no authentication. */
   mayAsk(word: string): boolean {
     return !this.lacksCertificate && isAllowed(word, this.#host.fourLetterWords, false);
   }
@@ -79,17 +79,17 @@ export class Caller {
     return this.isAdmitted && this.#host.access.permitsBy(acl, perm, this.ids);
   }
 
-  /** The same for the current ACL of a znode; undefined if the znode does not exist. */
+  /** Like {@link permits}, for the current ACL of a znode. Undefined if the znode does not exist. */
   permitsAt(path: string, perm: number): boolean | undefined {
     return this.isAdmitted && this.#host.access.permits(path, perm, this.ids);
   }
 
-  /** Whether it passes every ACL, even one that is not known. */
+  /** Whether it bypasses every ACL, even an unknown one. */
   get bypassesAcls(): boolean {
     return this.permits(CLOSED_ACL, Perms.ALL);
   }
 
-  /** Whether it may read the znode, if there is one, and list every ancestor: a name can be a secret too. */
+  /** Whether it can read the znode, if that exists, and list every ancestor, because a name can be a secret too. */
   maySee(path: string): boolean {
     // The path of a watch is not validated.
     for (let at = path; at.lastIndexOf('/') >= 0; at = parentOf(at))
@@ -97,7 +97,7 @@ export class Caller {
     return this.permitsAt('/', Perms.READ) === true;
   }
 
-  /** The metrics without those that name top-level znodes, unless it may list these. */
+  /** Omits the metrics that name top-level znodes, unless the caller can list those. */
   *visibleMetrics(families: Iterable<Family>): Generator<Family> {
     const seesNames = this.mayAsk('mntr') || this.maySee('/');
     for (const family of families) if (seesNames || !family.name.endsWith('_per_namespace')) yield family;

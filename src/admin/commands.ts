@@ -15,15 +15,13 @@ import { visibleEphemerals, visibleWatches } from './visible-paths.ts';
 type Fields = Readonly<Record<string, Json>>;
 
 export interface Command {
-  /** The name in the answer, then others under which it can be asked for. */
+  /** The name in the response, followed by its aliases. */
   readonly names: readonly string[];
-  /**
-   * The four-letter word that reports the same, or the closest to it. Null if the command tells no more than `/readyz`.
-   */
+  /** The equivalent or closest four-letter word. Null if the command reveals no more than `/readyz`. */
   readonly word: string | null;
   /** Set for a command that names no znode and no session, and changes nothing. */
   readonly isMonitoring?: boolean;
-  /** Whether it is answered while the server does not serve too. */
+  /** Whether it also works while the server is not serving. */
   readonly always?: boolean;
   answer(host: ServiceHost, caller: Caller): Fields | Promise<Fields>;
 }

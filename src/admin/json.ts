@@ -1,11 +1,11 @@
 import Long from 'long';
 
-/** JSON whose numbers may have 64 bits. */
+/** JSON with 64-bit integers. */
 export type Json = string | number | boolean | null | Long | readonly Json[] | { readonly [name: string]: Json };
 
 /**
- * Writes JSON as ZooKeeper's admin server does, because health checks search the text: an entry a
- * line, ` : ` behind a name, lists in one line.
+ * Formats JSON as ZooKeeper's admin server does, because health checks search the text: one entry per line, ` : ` after
+ * a name, and arrays on one line.
  */
 export function jsonText(value: Json, margin = ''): string {
   if (Long.isLong(value)) return value.toSigned().toString();

@@ -6,7 +6,7 @@ import { afterTurn } from '../util/host-timers.ts';
 /** Resolves after this turn of the event loop, so that the replica's I/O comes first. */
 export const nextTurn = (): Promise<void> => new Promise((resolve) => afterTurn(resolve)());
 
-/** Gives each of its callers a turn of the event loop of its own, in order. */
+/** Gives each caller its own turn of the event loop, in order. */
 export class Turns {
   #last: Promise<void> = Promise.resolve();
 
@@ -16,11 +16,11 @@ export class Turns {
   }
 }
 
-/** Requests that read files or walk the tree: how many run at once, and how many may wait. */
+/** Limits for requests that read files or walk the tree: how many run concurrently, and how many can be queued. */
 const MAX_RUNNING = 2;
 const MAX_WAITING = 100;
 
-/** Limits the long requests in flight, each of which may build a tree of its own. */
+/** Limits the long requests in flight, each of which might build its own tree. */
 export class LongRequests {
   readonly #queue = new PQueue({ concurrency: MAX_RUNNING });
 

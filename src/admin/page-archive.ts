@@ -10,20 +10,20 @@ export interface HistoryQuery {
   readonly onFirstAcl?: (acl: readonly Acl[]) => void;
 }
 
-/** The past of this server, read from its files. */
+/** The history of this server, read from its files. */
 export interface PageArchive {
   openAt(moment: Moment): Promise<PastTree>;
   history(path: string, query: HistoryQuery): AsyncIterable<ZnodeChange>;
-  /** The first time that can be shown, ms; undefined if there is none yet. */
+  /** The earliest time that can be shown, in ms. Undefined if there is none yet. */
   beginning(): Promise<number | undefined>;
 }
 
-/** Trees that are kept for the next request: the slider's, and the one before it. */
+/** How many trees are cached: the one at the slider's position, and the previous one. */
 const KEPT = 2;
 /** They are dropped after this time without a request, ms: each is as large as the replica's tree. */
 const IDLE_TIMEOUT = 60_000;
 
-/** Keeps the last trees, because a page asks for many znodes of one. */
+/** Caches the most recent point-in-time trees, because the page requests many znodes of the same tree. */
 export class PastTrees {
   readonly #archive: PageArchive;
   readonly #trees = new Map<number, Promise<PastTree>>();

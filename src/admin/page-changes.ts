@@ -5,7 +5,7 @@ import type { Acl, Id } from '../model/records.ts';
 import type { ServiceHost } from '../node/service.ts';
 import { PageError } from './page-error.ts';
 
-/** What the page asks to be changed. `data` is in base64, `version` the one that the page shows. */
+/** A change that the page requests. `data` is in base64, and `version` is the one that the page displays. */
 export type PageChange =
   | {
       readonly kind: 'create';
@@ -30,19 +30,19 @@ const STATUS: Partial<Record<ErrorCode, number>> = {
   SESSION_EXPIRED: 503,
 };
 
-/** In the words of somebody at a page. */
+/** Messages for the user of the page. */
 const TEXT: Partial<Record<ErrorCode, string>> = {
   NO_AUTH: 'The ACL does not permit this with these credentials.',
-  NO_NODE: 'The znode does not exist any more.',
-  NODE_EXISTS: 'There is such a znode already.',
-  NOT_EMPTY: 'The znode has children. Delete these first.',
+  NO_NODE: 'The znode no longer exists.',
+  NODE_EXISTS: 'The znode already exists.',
+  NOT_EMPTY: 'The znode has children. Delete them first.',
   NO_CHILDREN_FOR_EPHEMERALS: 'An ephemeral znode cannot have children.',
-  BAD_VERSION: 'Somebody else has changed it meanwhile.',
+  BAD_VERSION: 'Another client has changed the znode.',
 };
 
 /**
- * Makes a change with the rights of `ids`, in a session of its own, and returns the path. The leader
- * checks ACLs, quotas and versions as for any client. Throws a {@link PageError}.
+ * Applies a change with the rights of `ids`, in a temporary session, and returns the path. The leader checks ACLs,
+ * quotas and versions as for any client. Throws a {@link PageError}.
  */
 export async function makeChange(
   change: unknown,
@@ -60,10 +60,10 @@ export async function makeChange(
   } catch (error) {
     if (!(error instanceof ZabError)) throw error;
     const { code, outcome, message } = error;
-    const fate = outcome === 'unknown' ? ' Whether the change was made is unknown: look at the znode.' : '';
+    const fate = outcome === 'unknown' ? ' The outcome is unknown: check the znode.' : '';
     throw new PageError(STATUS[code] ?? 400, (TEXT[code] ?? message) + fate, code);
   } finally {
-    // One that cannot be closed is left alone, and expires.
+    // A session that cannot be closed is detached, and expires.
     session?.close().catch(() => session?.detach().catch(() => {}));
   }
 }
@@ -89,7 +89,7 @@ async function carryOut(change: PageChange, session: Session, signal: AbortSigna
 
 const bytesOf = (base64: string): Uint8Array => Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0));
 
-// ---- what may be asked ----
+// ---- request validation ----
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -116,10 +116,10 @@ const NEEDED: Readonly<Record<PageChange['kind'], Readonly<Record<string, (value
 
 function readChange(asked: unknown): PageChange {
   if (!isFields(asked) || !isText(asked.kind) || !Object.hasOwn(NEEDED, asked.kind))
-    throw new PageError(400, 'There is no such change.');
+    throw new PageError(400, 'Unknown kind of change.');
   const needed = { path: isText, ...NEEDED[asked.kind as PageChange['kind']] };
   for (const [name, isGood] of Object.entries(needed)) {
-    if (!isGood(asked[name])) throw new PageError(400, `The field ${name} is missing or wrong.`);
+    if (!isGood(asked[name])) throw new PageError(400, `The field ${name} is missing or invalid.`);
   }
   return asked as unknown as PageChange;
 }

@@ -5,9 +5,9 @@ export class PageError extends Error {
   constructor(
     readonly status: number,
     message: string,
-    /** Why the ensemble has refused a change. */
+    /** Why the ensemble rejected a change. */
     readonly code?: ErrorCode,
-    /** The znode as it is, if that is why. */
+    /** The current state of the znode, after a version conflict. */
     readonly znode?: unknown,
   ) {
     super(message);

@@ -4,9 +4,9 @@ import type { Acl } from '../model/records.ts';
 import type { Caller } from './caller.ts';
 import type { PageArchive } from './page-archive.ts';
 
-/** The most changes in one answer. */
+/** The maximum number of changes in one response. */
 const MAX_CHANGES = 200;
-/** How much of the data of each change is kept, bytes. */
+/** How many bytes of the data of each change are included. */
 const MAX_DATA = 4096;
 
 export interface VisibleHistory {
@@ -42,7 +42,7 @@ export async function visibleHistory(
     total = 0;
   };
   for await (const change of archive.history(path, { signal, onFirstAcl: (found) => void (aclInSnapshot = found) })) {
-    // The snapshot may be later than a change of the ACL, so it does not tell the ACL before that.
+    // The snapshot can be newer than an ACL change, so it does not show the ACL before that change.
     if (acl === undefined && change.type === 'aclChanged' && denies(undefined)) hideEarlier();
     acl = change.acl ?? acl;
     total++;

@@ -6,9 +6,9 @@ import type { Caller } from './caller.ts';
 import { operators } from './policy.ts';
 import { visibleEphemerals, visibleWatches } from './visible-paths.ts';
 
-/* What the page shows of the ensemble and its clients. */
+/* The page's API for the ensemble and its clients. */
 
-/** The most sessions, watches, and ephemeral znodes of a session in one answer. */
+/** The maximum number of sessions, of watches, and of ephemeral znodes per session in one response. */
 const MAX_ROWS = 1000;
 
 /** Metrics that the page draws. */
@@ -17,7 +17,7 @@ const DRAWN =
   cnt_readlatency cnt_updatelatency p50_readlatency p99_readlatency p50_updatelatency p99_updatelatency avg_fsynctime max_fsynctime uptime
   approximate_data_size`.split(/\s+/);
 
-/** `metrics` is null, and `learners` empty, for a caller that may not use the command `monitor`. */
+/** `metrics` is null and `learners` is empty if the caller cannot use the command `monitor`. */
 export async function overview(
   host: ServiceHost,
   caller: Caller,

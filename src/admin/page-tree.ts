@@ -15,10 +15,12 @@ import { visibleHistory } from './page-history.ts';
 import { operators } from './policy.ts';
 import { currentRights, pastRights, type ReadRights, type Tree } from './read-rights.ts';
 
-/** The most of each kind that one answer has. */
+/** The limits for one response. */
 const MOST = { children: 1000, found: 200, bytes: 1 << 20 } as const;
 
-/** How long a search goes on in one piece, ms. The application and the replica share the thread. */
+/**
+ * How long a search runs before it yields, in ms, because it shares the thread with the application and the replica.
+ */
 const SLICE = 5;
 
 /** A request of the page that has passed the policy of its route. */
@@ -26,17 +28,17 @@ export interface PageRequest {
   readonly url: URL;
   readonly host: ServiceHost;
   readonly caller: Caller;
-  /** Aborted when nobody waits for the answer any more. */
+  /** Aborted when the client disconnects. */
   readonly signal: AbortSignal;
 }
 
-/** The current tree or a past one, with what the caller may read of it. */
+/** The current tree or a past one, with the caller's read permissions on it. */
 interface View {
   readonly tree: Tree;
   readonly rights: ReadRights;
 }
 
-/** What the page shows of the tree. The caller sees what the client port would answer to the same identities. */
+/** The page's API for the tree. The caller sees what the client port would return to the same identities. */
 export class PageTree {
   readonly #files: { readonly archive: PageArchive; readonly trees: PastTrees } | undefined;
   readonly #takesChanges: boolean;
@@ -51,7 +53,7 @@ export class PageTree {
     return this.#znode(path, await this.#viewOf(request, path), request);
   }
 
-  /** Paths that contain the text, in slices between which the replica works on. */
+  /** Finds the paths that contain the text, yielding to the replica between slices. */
   async search(request: PageRequest): Promise<unknown> {
     const wanted = (request.url.searchParams.get('text') ?? '').toLowerCase();
     const view = await this.#viewOf(request, '/');
@@ -85,8 +87,7 @@ export class PageTree {
   }
 
   /**
-   * Makes a change and answers with the path. If the znode is no longer the one that the page shows,
-   * the error has it as it is now.
+   * Applies a change and returns the path. After a version conflict, the error includes the current state of the znode.
    */
   async change(change: unknown, request: PageRequest): Promise<unknown> {
     const { host, caller, signal } = request;
@@ -95,7 +96,7 @@ export class PageTree {
     } catch (error) {
       if (!(error instanceof PageError && error.code === 'BAD_VERSION')) throw error;
       const { path } = change as { path: string };
-      // The leader knew the new version. This server may hear of it a little later.
+      // The leader knew the new version, but this server might lag slightly.
       await host.node.sync({ signal }).catch(() => {});
       throw new PageError(
         error.status,
@@ -107,7 +108,8 @@ export class PageTree {
   }
 
   #past(): { readonly archive: PageArchive; readonly trees: PastTrees } {
-    if (this.#files === undefined) throw new PageError(404, 'This server keeps no files, so it has no past.');
+    if (this.#files === undefined)
+      throw new PageError(404, 'This server has no data directory, so no history is available.');
     return this.#files;
   }
 
@@ -122,7 +124,7 @@ export class PageTree {
     return { tree: past, rights: pastRights(caller, { past, current: host.node.tree, archive, root, signal }) };
   }
 
-  /** What getAcl, getData, getChildren and exists would answer. */
+  /** What getAcl, getData, getChildren and exists would return. */
   async #znode(path: string, { tree, rights }: View, { host, caller }: PageRequest): Promise<unknown> {
     const found = tree.getAcl(path);
     if (found === undefined) return { path, exists: false };
@@ -169,7 +171,7 @@ async function isListed(path: string, { tree, rights }: View): Promise<boolean> 
   return true;
 }
 
-/** What the page may offer. The leader decides when it is done. */
+/** The changes that the page offers. The leader makes the actual permission check. */
 const changeRights = (path: string, caller: Caller): unknown => ({
   create: caller.permitsAt(path, Perms.CREATE),
   setData: caller.permitsAt(path, Perms.WRITE),
@@ -177,7 +179,7 @@ const changeRights = (path: string, caller: Caller): unknown => ({
   setAcl: caller.permitsAt(path, Perms.ADMIN),
 });
 
-/** Gives way to other work now and then. */
+/** Periodically yields to the event loop. */
 class Pause {
   #until = monotonicNow() + SLICE;
 

@@ -3,33 +3,33 @@ import type { Acl } from '../model/records.ts';
 import type { ServiceHost } from '../node/service.ts';
 import type { Caller } from './caller.ts';
 
-/* Who may use a route of an HTTP port (docs/operations/security.md#the-admin-port). */
+/* Access policies for the routes of the HTTP ports (docs/operations/security.md#the-admin-port). */
 
-/** Why a request is not answered. */
+/** Why a request is rejected. */
 export interface Refusal {
   readonly status: number;
   readonly error: string;
 }
 
-/** Returns why a caller may not use a route, or undefined if it may. */
+/** Returns why a caller cannot use a route, or undefined if it can. */
 export type Policy = (caller: Caller, host: ServiceHost) => Refusal | undefined;
 
-// Clients of ZooKeeper's admin server know how these three begin.
+// Clients of ZooKeeper's admin server match the start of these three messages.
 const MISSING = 'Auth info is missing for the command';
 const REJECTED: Refusal = { status: 401, error: 'Not authenticated' };
 const forbidden = (why: string): Refusal => ({ status: 403, error: `Not authorized: ${why}` });
 
-/** For what tells nothing about the tree and its clients. */
+/** For routes that reveal nothing about the tree or its clients. */
 export const everybody: Policy = () => undefined;
 
-/** For those whose requests the client port takes. The route must still check the ACL of each znode. */
+/** For callers that the client port would accept. The route must still check the ACL of each znode. */
 export const clients: Policy = (caller) => {
   if (caller.isRejected) return REJECTED;
   if (caller.lacksCertificate)
     return { status: 401, error: 'Not authenticated: this server requires a client certificate' };
   return caller.isAdmitted
     ? undefined
-    : { status: 401, error: 'Not authenticated: this server requires a login (enforceAuthSchemes)' };
+    : { status: 401, error: 'Not authenticated: this server requires authentication (enforceAuthSchemes)' };
 };
 
 /**
@@ -42,20 +42,23 @@ export const operators =
     if (caller.isServerOpen || caller.mayAsk(word)) return undefined;
     const refusal = clients(caller, host);
     if (refusal !== undefined || caller.isSuper) return refusal;
-    return forbidden(`this takes a super user, unless ${word} is in 4lw.commands.whitelist (option fourLetterWords)`);
+    return forbidden(
+      `this requires a super user, unless ${word} is in 4lw.commands.whitelist (option fourLetterWords)`,
+    );
   };
 
-/** For a route that reads or replaces all znodes. As in ZooKeeper 3.9 it takes every permission on the root. */
+/** For a route that reads or replaces all znodes. As in ZooKeeper 3.9, it requires every permission on the root. */
 const wholeTree =
   (suffices: (caller: Caller, acl: readonly Acl[]) => boolean, need: string): Policy =>
   (caller, host) => {
     if (!caller.hasCredentials) return { status: 401, error: MISSING };
     const refusal = clients(caller, host);
     if (refusal !== undefined) return refusal;
-    if (!PERMISSIONS.every((perm) => caller.permitsAt('/', perm))) return forbidden('this takes every permission on /');
+    if (!PERMISSIONS.every((perm) => caller.permitsAt('/', perm)))
+      return forbidden('this requires every permission on /');
     return host.access.everyAcl((acl) => suffices(caller, acl))
       ? undefined
-      : forbidden(`this takes a super user, or ${need}`);
+      : forbidden(`this requires a super user, or ${need}`);
   };
 
 const PERMISSIONS: readonly number[] = [Perms.READ, Perms.WRITE, Perms.CREATE, Perms.DELETE, Perms.ADMIN];

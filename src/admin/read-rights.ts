@@ -30,14 +30,14 @@ export interface PastView {
   readonly past: Tree;
   readonly current: Tree;
   readonly archive: PageArchive;
-  /** The rights are asked for this znode and those below it. */
+  /** The rights are queried only for this znode and its descendants. */
   readonly root: string;
   readonly signal: AbortSignal;
 }
 
 /**
- * The rights in a past tree: those that every ACL of the znode has given from then until now. So
- * neither an ACL that was opened later nor the deletion of a protected znode reveals anything.
+ * The rights in a past tree: those that every ACL of the znode has granted from then until now. So neither an ACL that
+ * was relaxed later nor the deletion of a protected znode reveals anything.
  */
 export function pastRights(caller: Caller, view: PastView): ReadRights {
   if (caller.bypassesAcls) return () => ALL;

@@ -2,12 +2,12 @@ import { type LoneSnapshot, StateSink } from '../archive/state-sink.ts';
 import { ZXID_NONE } from '../model/zxid.ts';
 import { SnapshotFileReader } from '../wire/snapshot.ts';
 
-/** More bytes than there is room for. */
+/** The snapshot does not fit into memory. */
 export class TooLarge extends Error {}
 
 /**
- * Reads a snapshot file of at most `limit` bytes into a tree, with a digest if the server keeps one.
- * Throws an error that names what is damaged or missing, or {@link TooLarge}.
+ * Reads a snapshot file of at most `limit` bytes into a tree, with a digest if the server maintains one. Throws an
+ * error that names what is corrupt or missing, or {@link TooLarge}.
  */
 export async function readSnapshot(
   file: AsyncIterable<Uint8Array>,
@@ -19,12 +19,12 @@ export async function readSnapshot(
   let size = 0;
   for await (const piece of file) {
     size += piece.length;
-    if (size > limit) throw new TooLarge(`it has more than the ${limit} bytes for which there is memory`);
+    if (size > limit) throw new TooLarge(`it exceeds the ${limit} bytes of available memory`);
     reader.push(piece);
   }
   reader.end();
   const state = sink.state();
   if (state.withoutAcl !== undefined)
-    throw new Error(`it lacks the ACL of ${state.withoutAcl}, which was set while it was written`);
+    throw new Error(`it lacks the ACL of ${state.withoutAcl}, which was set while the snapshot was being written`);
   return state;
 }

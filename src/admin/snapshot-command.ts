@@ -2,12 +2,12 @@ import type { SnapshotSource } from '../model/records.ts';
 import { SnapshotFileWriter } from '../wire/snapshot.ts';
 import type { Turns } from './pacing.ts';
 
-/** The bytes of a snapshot file, made as they are read. Downloads take `turns` with each other and with the replica. */
+/** Streams a snapshot file, generated on demand. Downloads take `turns` with each other and with the replica. */
 export async function* snapshotFile(source: SnapshotSource, turns: Turns): AsyncGenerator<Uint8Array, void, undefined> {
   try {
     const writer = new SnapshotFileWriter(source);
     for (let piece = writer.next(); piece !== null; piece = writer.next()) {
-      // The writer uses the memory of a piece again, and `slice` of a Buffer would not copy it.
+      // The writer reuses the memory of a chunk, and `slice` of a Buffer would not copy it.
       yield new Uint8Array(piece);
       await turns.take();
     }

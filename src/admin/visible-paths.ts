@@ -2,8 +2,8 @@ import type { PortView } from '../port/port-view.ts';
 import type { Caller } from './caller.ts';
 
 /*
- * The reports that name znodes, without the paths that the ACLs hide from a caller. Where the
- * client port answers the four-letter word of a report, anybody can have all of it.
+ * Filters the reports that name znodes, removing the paths that ACLs hide from a caller. If the four-letter word for a
+ * report is enabled, anyone can get the whole report, so nothing is filtered.
  */
 
 export function visibleEphemerals(report: PortView, caller: Caller): ReturnType<PortView['ephemerals']> {

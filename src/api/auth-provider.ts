@@ -1,22 +1,22 @@
-/** A client of the client port, or a session of this process. */
+/** The connection of a client that authenticates: a client of the client port, or an in-process session. */
 export interface ConnectedClient {
-  /** Without the port. */
+  /** The IP address, without the port. */
   readonly address: string;
-  /** Whether the connection is encrypted by TLS. */
+  /** Whether the connection uses TLS. */
   readonly isSecure?: boolean;
-  /** The certificate that the client has shown and that has passed the check: DER. */
+  /** The verified client certificate, in DER. */
   readonly peerCertificate?: Uint8Array;
 }
 
-/** A scheme of the application, by which clients prove who they are. */
+/** A custom authentication scheme. Register it in {@link PortableNodeOptions.authProviders}. */
 export interface AuthProvider {
   /**
-   * The identity that a credential proves; null if it proves none. Called for each credential that a
-   * client sends with `addAuth`. It must answer at once.
+   * Returns the identity that `credential` proves, or null to reject it. Called for each credential that a client sends
+   * with `addAuth`. Must be synchronous.
    */
   authenticate(credential: Uint8Array, client: ConnectedClient): string | null;
-  /** Whether an ACL may have this id. @default any but an empty one */
+  /** Whether `aclId` is a valid id for an ACL entry of this scheme. By default, any non-empty id is. */
   isValid?(aclId: string): boolean;
-  /** Whether the id in an ACL means the client with the identity `id`. @default if they are equal */
+  /** Whether an ACL entry with `aclId` applies to the client with the identity `id`. By default, they must be equal. */
   matches?(id: string, aclId: string): boolean;
 }

@@ -6,38 +6,43 @@ import type { CallOptions } from './operations.ts';
 /** One server of the ensemble. */
 export interface ServerSpec extends ServerAddress {
   /**
-   * An observer forwards writes and gets every change, but takes part in no vote and no quorum.
+   * A participant votes and counts towards the quorum. An observer forwards writes and receives every change, but does
+   * not vote.
+   *
    * @default 'participant'
    */
   readonly role?: 'participant' | 'observer';
-  /** Weight in a hierarchical quorum; only with groups. @default 1 */
+  /** The weight in a hierarchical quorum. Only valid together with `group`. @default 1 */
   readonly weight?: number;
-  /** Group in a hierarchical quorum. Either every participant names one or none does. */
+  /** The group in a hierarchical quorum. Set it for every participant or for none. */
   readonly group?: number;
-  /** The address of its client port, as shown in /zookeeper/config. It opens no port. */
+  /** The address of the server's client port, as published in /zookeeper/config. Setting it does not open a port. */
   readonly client?: { readonly host: string; readonly port: number };
 }
 
-/** The members of the ensemble, and the version of its configuration. */
+/** The membership of an ensemble. */
 export interface Members {
+  /** The configuration version, a zxid. It increases with every reconfiguration. */
   readonly version: Long;
+  /** All participants and observers. */
   readonly servers: readonly ServerSpec[];
 }
 
-/** A change of the members. */
+/** A reconfiguration: the members to add, remove or replace. */
 export interface MembersChange {
-  /** All members, before `remove` and `add` apply. @default the present ones */
+  /** The complete membership, to which `remove` and `add` are then applied. @default the current members */
   readonly servers?: readonly ServerSpec[];
-  /** Ids of servers that leave. */
+  /** The ids of the servers to remove. */
   readonly remove?: readonly number[];
-  /** Servers that join, or are members and get this entry in place of their own. */
+  /** The servers to add. An entry with the id of an existing member replaces that member's entry. */
   readonly add?: readonly ServerSpec[];
 }
 
+/** Options of `reconfigure`. */
 export interface ReconfigureOptions extends CallOptions {
   /**
-   * Change only this version of the configuration. @default the present one, as often as another
-   * change comes first
+   * Makes the reconfiguration a compare-and-set: it rejects with BAD_VERSION unless the configuration has this version.
+   * By default, the change is applied to the current version and retried after a concurrent reconfiguration.
    */
   readonly version?: LongInput;
 }

@@ -13,110 +13,132 @@ import type { ServerSpec } from './members.ts';
 import type { Procedure } from './procedures.ts';
 
 /**
- * Options of `createNode`, which works on any host because transport, storage, clock and random
- * numbers are given. Every server of an ensemble needs the same `servers`, `election` and time
- * limits.
+ * Options of `createNode`, which runs on any JavaScript runtime because the caller supplies transport, storage, clock
+ * and random numbers. Every server of an ensemble needs the same `servers`, `election` and timing options.
  */
 export interface PortableNodeOptions {
   /**
-   * This server's id, which must be in `servers`: 0 to 4294967295. ZooKeeper's own servers support
-   * TTL znodes only with ids up to 254.
+   * The id of this server, from 0 to 4294967295. It must appear in `servers`. Apache ZooKeeper servers support TTL
+   * znodes only with ids up to 254.
    */
   readonly id: number;
-  /** At least one and at most 31 participants, and any number of observers. */
+  /** The members of the ensemble: 1 to 31 participants, and any number of observers. */
   readonly servers: readonly ServerSpec[];
   /**
-   * Version of `servers`, if the ensemble has agreed on them: see the event `config`. If the data
-   * directory holds a newer version with other members, the replica needs a quorum of the old and
-   * of the new members until another server confirms the current ones.
+   * The configuration version of `servers`, as reported by the `config` event. If the data directory holds a newer
+   * version with different members, the replica requires a quorum of both the old and the new members until another
+   * server confirms the current membership.
    *
    * @default 0
    */
   readonly configVersion?: LongInput;
   /**
-   * The members of the ensemble may change: this server leads such a change, lets unknown servers
-   * join, and adopts the members of a later configuration from any server that looks for a leader.
-   * Members that a leader has committed are always adopted.
+   * Enables dynamic reconfiguration: as leader this server accepts reconfigurations, it lets unknown servers join, and
+   * it adopts a newer configuration from any server in an election. A membership that a leader has committed is adopted
+   * regardless of this option.
    *
-   * @default true with a `configVersion`, else false
+   * @default true if `configVersion` is set, otherwise false
    */
   readonly reconfigEnabled?: boolean;
   /**
-   * A single server that no other server will join, like ZooKeeper's standalone server. Over TCP it
-   * opens no port for other servers. @default false
+   * Runs a single server that no other server will join, like a standalone ZooKeeper server. Over TCP it opens neither
+   * a quorum port nor an election port.
+   *
+   * @default false
    */
   readonly standalone?: boolean;
   /**
-   * As in ZooKeeper, a server that is alone in its configuration starts standalone. So changes of
-   * the members must leave at least two participants. @default false
+   * ZooKeeper's setting of the same name, under which the only server of a configuration starts standalone. If it is
+   * true, a reconfiguration must leave at least two participants.
+   *
+   * @default false
    */
   readonly standaloneEnabled?: boolean;
+  /** Connects this server to the other members. */
   readonly transport: Transport;
+  /** Stores the transaction log, the snapshots and the epochs. */
   readonly storage: Storage;
+  /** The source of time and timers. */
   readonly clock: Clock;
+  /** The source of random numbers. */
   readonly random: Random;
+  /** Receives the log lines of this server. @default no logging */
   readonly logger?: Logger;
-  /** The unit of the limits below and of session expiry, ms. @default 2000 */
+  /** The length of a tick, in ms: the unit of `initLimit`, `syncLimit` and session expiry. @default 2000 */
   readonly tickTime?: number;
-  /** Ticks that a learner may take to connect and synchronise. @default 10 */
+  /** How long a follower or observer can take to connect to the leader and synchronise, in ticks. @default 10 */
   readonly initLimit?: number;
-  /** Ticks that a learner may be silent, and that a leader may be without a quorum. @default 5 */
+  /** How long a follower or observer can be silent, and a leader can be without a quorum, in ticks. @default 5 */
   readonly syncLimit?: number;
   /**
-   * How long a leader may be silent before its followers elect another one, ms. It does not affect
-   * session timeouts. At least 50, or 0: then only `syncLimit` applies.
+   * How long the leader can be silent before its followers elect a new one, in ms. Lower values speed up failover, and
+   * do not affect session timeouts. Must be at least 50, or 0 to rely on `syncLimit` alone.
    *
-   * @default 600 with `thread` unless `tickTime` or `syncLimit` is given, otherwise 0
+   * @default 600 with `thread` unless `tickTime` or `syncLimit` is set, otherwise 0
    */
   readonly leaderTimeout?: number;
-  /** @default 'fast' */
+  /** The leader election algorithm. ZooKeeper 3.6 and later support only `'fast'`. @default 'fast' */
   readonly election?: 'fast' | 'basic';
   /**
-   * How long a fast election with a quorum waits for a better vote from a server that is connected
-   * but has not voted, ms. @default 200
+   * How long a fast election that has reached a quorum waits for a better vote from a connected server that has not
+   * voted yet, in ms.
+   *
+   * @default 200
    */
   readonly finalizeWait?: number;
-  /** Limits of a session's timeout, ms. @default 2 and 20 ticks */
+  /** The shortest session timeout that the server grants, in ms. @default 2 ticks */
   readonly minSessionTimeout?: number;
+  /** The longest session timeout that the server grants, in ms. @default 20 ticks */
   readonly maxSessionTimeout?: number;
   /**
-   * Transactions between snapshots. Each server draws its own number between half of this and all
-   * of it. @default 100000
+   * The number of transactions between snapshots. Each server picks a random threshold between half of this value and
+   * the full value.
+   *
+   * @default 100000
    */
   readonly snapCount?: number;
-  /** KiB of transactions between snapshots. With 0 only `snapCount` applies. @default 262144 */
+  /** The size of the transactions between snapshots, in KiB. With 0, only `snapCount` applies. @default 262144 */
   readonly snapSizeLimitInKb?: number;
-  /** Snapshots kept, with the logs they need; at least 3. Infinity keeps them all. @default 3 */
+  /** How many snapshots to retain, along with the logs that they need: at least 3, or Infinity for all. @default 3 */
   readonly snapRetainCount?: number;
-  /** Committed transactions kept in memory for learners that are a little behind. @default 500 */
+  /** How many committed transactions to cache in memory for followers and observers that lag slightly. @default 500 */
   readonly commitLogCount?: number;
   /**
-   * Largest request, and so the largest data of a znode, bytes (jute.maxbuffer). @default 1048575
+   * The maximum size of a request, and therefore of a znode's data, in bytes (ZooKeeper's `jute.maxbuffer`).
+   *
+   * @default 1048575
    */
   readonly maxRequestBytes?: number;
   /**
-   * Requests of this process that may be under way at once. Further calls fail with OVERLOADED.
+   * Backpressure for in-process sessions: the maximum number of calls in flight. Further calls reject with OVERLOADED.
    *
    * @default 100000
    */
   readonly maxOutstanding?: number;
   /**
-   * The total size of the writes among these requests, bytes. Further writes fail with
-   * OVERLOADED. A session with nothing in flight may exceed both limits, up to twice their value.
+   * The maximum total size of the in-flight writes of in-process sessions, in bytes. Further writes reject with
+   * OVERLOADED. A session with nothing in flight can exceed this limit and `maxOutstanding`, up to twice their value.
    *
    * @default 536870912
    */
   readonly maxOutstandingBytes?: number;
-  /** Bytes that may wait for one learner before it is disconnected, or for a server's own disk. @default 268435456 */
+  /**
+   * The maximum backlog for one follower or observer before it is disconnected, in bytes. It also limits the backlog
+   * for the server's own disk.
+   *
+   * @default 268435456
+   */
   readonly maxLearnerBacklog?: number;
-  /** A write to the log that takes this long is logged as a warning, ms. @default 1000 */
+  /** Logs a warning if a write to the transaction log takes at least this long, in ms. @default 1000 */
   readonly fsyncWarningThreshold?: number;
-  /** Learners that receive a snapshot at the same time. @default 2 */
+  /** How many followers and observers can receive a snapshot concurrently. @default 2 */
   readonly snapshotConcurrency?: number;
   /**
-   * As a follower whose disk makes a quorum with the leader's, commit what both have without waiting
-   * for COMMIT. A write here takes one round trip to the leader instead of two, and may be answered
-   * before the leader's tree shows it. @default false
+   * Lets a follower that forms a quorum with the leader commit what both have on disk, without waiting for COMMIT. A
+   * write on this server then takes one round trip to the leader instead of two, and can resolve before it is visible
+   * in the leader's tree.
+   *
+   * @default false
    */
   readonly earlyCommit?: boolean;
   /**
@@ -125,126 +147,134 @@ export interface PortableNodeOptions {
    */
   readonly selfRepair?: boolean;
   /**
-   * Whether an empty server may help to found a new ensemble. If false, it does so only with the file
-   * `initialize` in its `dataDir`, as with ZooKeeper's `db.autocreate`. @default true
+   * Whether a server without data can help bootstrap a new ensemble. If false, it does so only if its `dataDir`
+   * contains a file named `initialize`, as with ZooKeeper's `db.autocreate`.
+   *
+   * @default true
    */
   readonly autocreate?: boolean;
   /**
-   * The {@link EnsembleNode.ensembleId} of an existing ensemble. The server refuses any other, even
-   * with an empty disk. @default the one in its storage, or that of its first leader
+   * The {@link EnsembleNode.ensembleId} of an existing ensemble. The server refuses to join any other ensemble, even if
+   * its disk is empty.
+   *
+   * @default the id in its storage, or else that of its first leader
    */
   readonly ensembleId?: string;
-  /** `user:base64(hash(user:password))` of the identity that passes every ACL (see `digestId`). */
+  /** The digest identity that bypasses all ACLs, as `user:base64(hash(user:password))`. See `digestId`. */
   readonly superDigest?: string;
-  /** The hash function for ids of scheme `digest`. Every server needs the same one. @default SHA-1 */
+  /** The hash function for ids of the scheme `digest`. Must be the same on every server. @default SHA-1 */
   readonly digestAlg?: (bytes: Uint8Array) => Uint8Array;
-  /** @default false */
+  /** Disables all ACL checks, like ZooKeeper's `skipACL`. @default false */
   readonly skipAcl?: boolean;
   /**
-   * The users that may log in to the client port by SASL (DIGEST-MD5), with their passwords.
-   * @default none, and no SASL
+   * The users that can authenticate on the client port with SASL (DIGEST-MD5), as passwords by user name.
+   *
+   * @default none, which disables SASL
    */
   readonly saslUsers?: Readonly<Record<string, string>>;
-  /** Clients that could not log in by SASL may go on without that identity. @default false */
+  /** Lets a client continue without a SASL identity after its SASL authentication has failed. @default false */
   readonly allowSaslFailedClients?: boolean;
-  /** Clients that pass every ACL, by their identity of scheme `sasl` or `x509`. @default none */
+  /** Identities of the scheme `sasl` or `x509` that bypass all ACLs. @default none */
   readonly superUsers?: readonly Id[];
   /**
-   * Schemes of which a client needs one identity before it may make requests, such as `sasl`.
+   * Requires clients to authenticate with one of these schemes, such as `sasl`, before they make requests.
+   *
    * @default none
    */
   readonly enforceAuthSchemes?: readonly string[];
-  /**
-   * Schemes of the application's own, by name. Every participant must be given the same ones.
-   * @default none
-   */
+  /** Custom authentication schemes, by name. Every participant needs the same ones. @default none */
   readonly authProviders?: Readonly<Record<string, AuthProvider>>;
   /**
-   * Tells who changes what through this server: `true` with a line to `logger` for each change and
-   * each refused one. A function gets the lines instead. @default false
+   * Enables the audit log, which records every change and every rejected change made through this server. `true` writes
+   * the records to `logger`. A function receives them instead.
+   *
+   * @default false
    */
   readonly audit?: boolean | AuditLog;
   /**
-   * Accept znodes with a TTL. Otherwise they are refused with UNIMPLEMENTED. Must be the same on
-   * every server. @default true
+   * Enables TTL znodes. If false, creating one fails with UNIMPLEMENTED. Must be the same on every server.
+   *
+   * @default true
    */
   readonly extendedTypes?: boolean;
-  /** Refuse writes over a hard quota with QUOTA_EXCEEDED. @default false, as ZooKeeper's */
+  /** Rejects writes that exceed a hard quota with QUOTA_EXCEEDED. @default false */
   readonly enforceQuota?: boolean;
-  /** Keep ZooKeeper's tree digest in log and snapshots. @default false */
+  /** Stores ZooKeeper's tree digest in the transaction log and in snapshots. @default false */
   readonly digest?: boolean;
-  /** How often the leader looks for empty containers and expired TTL znodes, ms. @default 60000 */
+  /** How often the leader deletes empty containers and expired TTL znodes, in ms. @default 60000 */
   readonly containerCheckInterval?: number;
   /**
-   * Functions that the leader runs for `session.call`, by name. Every participant must be given the
-   * same ones. @default none
+   * Functions that the leader runs for {@link Session.call}, by name. Every participant needs the same ones.
+   *
+   * @default none
    */
   readonly procedures?: Readonly<Record<string, Procedure>>;
   /**
-   * What procedures may read: every znode, or only what their caller may. Every participant needs the
-   * same value. @default 'all'
+   * Whether procedures can read every znode, or only those that their caller can read. Must be the same on every
+   * participant.
+   *
+   * @default 'all'
    */
   readonly procedureReads?: 'all' | 'caller';
-  /**
-   * Serves ZooKeeper's client protocol on this port, to clients in any language. @default no port
-   */
+  /** The port on which to serve ZooKeeper's client protocol, for clients in any language. @default no port */
   readonly clientPort?: number;
   /**
-   * Address to listen on for clients: '::' for all of both families, '0.0.0.0' for all of IPv4.
+   * The address of the client port: '::' for all IPv4 and IPv6 addresses, '0.0.0.0' for all IPv4 addresses.
+   *
    * @default '::'
    */
   readonly clientHost?: string;
   /**
-   * How often to try to open the ports for other servers, a second apart, while they are in use or
-   * this server's host name does not resolve to this machine. 0 for no limit.
+   * How many attempts to make, one second apart, to open the quorum and election ports while they are in use or this
+   * server's host name does not resolve to this machine. 0 means no limit.
    *
    * @default 3
    */
   readonly electionPortBindRetry?: number;
-  /** Network sockets for the client port; required with `clientPort`. */
+  /** The sockets for the client port. Required with `clientPort`. */
   readonly sockets?: Sockets;
-  /** Serves clients that connect over TLS on this port. @default no port */
+  /** The port on which to serve clients over TLS. @default no port */
   readonly secureClientPort?: number;
-  /** Address to listen on for clients that connect over TLS. @default '::' */
+  /** The address of the secure client port. @default '::' */
   readonly secureClientHost?: string;
-  /** Network sockets that speak TLS; required with `secureClientPort`. */
+  /** The TLS sockets for the secure client port. Required with `secureClientPort`. */
   readonly secureSockets?: Sockets;
-  /** Clients that may be connected from one address at a time; 0 for no limit. @default 60 */
+  /** The maximum number of concurrent client connections from one IP address, or 0 for no limit. @default 60 */
   readonly maxClientCnxns?: number;
-  /** Clients that may be connected at a time, from all addresses; 0 for no limit. @default 0 */
+  /** The maximum total number of concurrent client connections, or 0 for no limit. @default 0 */
   readonly maxCnxns?: number;
   /**
-   * Client requests that may be under way at once: writes, and the requests queued behind them.
-   * Beyond the limit the next request of a connection waits until some are answered. Pings, and
-   * reads that need not wait, are still answered.
+   * Backpressure for the client port: the maximum number of outstanding requests, counting writes and the requests
+   * queued after them. At the limit, the next request of a connection waits until others complete. Pings, and reads
+   * with no earlier request pending, are still served.
    *
    * @default 10000
    */
   readonly globalOutstandingLimit?: number;
   /**
-   * Four-letter words that the client port answers; '*' for all of them: ruok srvr stat mntr conf
-   * cons crst srst dump envi isro wchs wchc wchp dirs hash. The answer to any other word says that
-   * it is not on the list. As with ZooKeeper `srvr` is always answered, and `isro` in
-   * `readOnlyMode`.
+   * The four-letter words to enable on the client port, or '*' for all: ruok srvr stat mntr conf cons crst srst dump
+   * envi isro wchs wchc wchp dirs hash. The response to any other word says that it is not in the whitelist. As in
+   * ZooKeeper, `srvr` is always enabled, and so is `isro` with `readOnlyMode`.
    *
    * @default ['srvr']
    */
   readonly fourLetterWords?: readonly string[];
   /**
-   * Facts about the host that the word `envi` reports, besides the version. @default nothing; with
-   * `createEnsembleNode` what Node knows of the machine and the user
+   * Returns the host properties that the four-letter word `envi` reports in addition to the version.
+   *
+   * @default none; with `createEnsembleNode`, properties of Node.js, the machine and the user
    */
   readonly environment?: () => Iterable<readonly [name: string, value: string]>;
-  /** Measures this process, for reports. By default nothing does. */
+  /** Provides process metrics for monitoring. @default none; `createEnsembleNode` measures the Node.js process */
   readonly processMeter?: ProcessMeter;
   /**
-   * Serves reads while there is no quorum, to clients that ask for read-only. They see committed
-   * data, which may be old and does not change (ZooKeeper's `readonlymode.enabled`).
+   * Serves reads while there is no quorum, to clients that request read-only mode (ZooKeeper's `readonlymode.enabled`).
+   * They see committed data, which can be stale and does not change.
    *
    * @default false
    */
   readonly readOnlyMode?: boolean;
 }
 
-/** Another name for {@link PortableNodeOptions}. */
+/** @deprecated Use {@link PortableNodeOptions}. */
 export type EnsembleOptions = PortableNodeOptions;

@@ -8,116 +8,123 @@ import type { TreeReader } from './tree.ts';
 import type { WatchEvent, WatchOptions } from './watches.ts';
 
 /**
- * `looking` is electing a leader or synchronising with it. The roles after it serve, unless {@link
- * EnsembleNode.serving} is false.
+ * The role of a replica. `looking` means that it is electing a leader or synchronising with one. In the roles
+ * `leading`, `following` and `observing` it serves requests, unless {@link EnsembleNode.serving} is false.
  */
 export type Role = 'stopped' | 'looking' | 'leading' | 'following' | 'observing';
 
+/** The events of an {@link EnsembleNode}, with their arguments. */
 export interface NodeEvents {
   /** The role changed. */
   role: [role: Role];
   /**
-   * The leader changed: its id, or undefined without a leader, and the epoch of the current or last
+   * The leader changed. `leaderId` is undefined while there is no leader, and `epoch` is that of the current or last
    * leader.
    */
   leader: [leaderId: number | undefined, epoch: number];
-  /** The replica began to serve or stopped serving. */
+  /** The replica started or stopped serving requests. */
   serving: [serving: boolean];
-  /** A session of this process changed its state. */
+  /** An in-process session changed its state. */
   session: [sessionId: Long, state: SessionState];
   /**
-   * The ensemble has a configuration with this version. Its members or their addresses may differ
-   * from the options, and the replica continues among them by itself, also after a restart. If this
-   * server is not among them, it was removed and follows without a vote until it is stopped.
+   * The ensemble has a configuration with this version. Its members or their addresses can differ from the options. The
+   * replica uses the new membership automatically, also after a restart. If this server is not a member, it was
+   * removed, and it follows without voting until it is stopped.
    */
   config: [version: Long, servers: readonly ServerSpec[]];
   /**
-   * Corrupt files, a diverged history or a server of another ensemble was detected. `fatal` follows if
-   * the replica cannot go on. A lasting condition is reported once a minute.
+   * The replica detected corrupt files, a diverged history or a server of another ensemble. `fatal` follows if it
+   * cannot continue. A persistent condition is reported once a minute.
    */
   dataError: [error: DataError];
-  /** The replica has stopped because of this error and can't be started again. */
+  /** The replica stopped because of this error. The node cannot be started again. */
   fatal: [error: Error];
   /**
-   * A listener of the application threw `error`, or its promise rejected with it. The listener
-   * belongs to this node, or to a session of this process that has no `listenerError` listener.
-   * `listener` names it, such as `event role` or `watch /config`. Without a listener here the error
-   * is logged, or written to the console if no `logger` is set.
+   * An application listener threw `error`, or its promise rejected with it. The listener belongs to this node, or to an
+   * in-process session that has no `listenerError` listener. `listener` identifies it, for example `event role` or
+   * `watch /config`. If this event has no listener, the error is logged, or written to the console if no `logger` is
+   * set.
    */
   listenerError: [error: unknown, listener: string];
 }
 
-/** One replica of the ensemble, in this process. */
+/** A replica of the ensemble that runs in this process. Create one with `createEnsembleNode`. */
 export interface EnsembleNode extends EventEmitter<NodeEvents>, AsyncDisposable {
+  /** The id of this server. */
   readonly id: number;
+  /** The current role. The `role` event reports changes. */
   readonly role: Role;
+  /** The id of the current leader, or undefined while there is none. */
   readonly leaderId: number | undefined;
-  /** Epoch of the current or last leader. */
+  /** The epoch of the current or last leader. */
   readonly epoch: number;
+  /** Whether the replica is part of a working quorum and accepts requests. */
   readonly serving: boolean;
+  /** Synchronous reads of the local replica. They need no session and are not subject to ACLs. */
   readonly tree: TreeReader;
-  /** The members of the ensemble as this server knows them. The event `config` tells of others. */
+  /** The membership as known to this server. The `config` event reports changes. */
   readonly members: Members;
   /**
-   * The identity of the ensemble: 16 hexadecimal digits. Undefined until a quorum has stored it, which
-   * servers of Apache ZooKeeper do not.
+   * The id of the ensemble: 16 hexadecimal digits. Undefined until a quorum has stored it, which Apache ZooKeeper
+   * servers do not do.
    */
   readonly ensembleId: string | undefined;
-  /** Resolves when the node has been stopped; rejects with the error that stopped it. */
+  /** Resolves after the node has been stopped. If the node fails, it rejects with the error that stopped it. */
   readonly closed: Promise<void>;
   /**
-   * Resolves when the replica serves for the first time. Rejects if it can't start (port in use,
-   * damaged log) or is stopped before that.
+   * Starts the replica, and resolves when it serves for the first time, which requires a quorum.
+   *
+   * Rejects with PORT_UNAVAILABLE if a client, quorum or election port cannot be opened, with DIRECTORY_LOCKED if the
+   * data directory is in use, with a `DataError` if the data is corrupt, and with NODE_STOPPED if the node is stopped
+   * first. An admin or Prometheus port that cannot be opened is only logged.
    */
   start(): Promise<void>;
   /**
-   * Resolves when the replica serves, at once if it does. Unlike `start` it can be called again
-   * after the replica has lost its ensemble. Rejects with NODE_STOPPED, and with ABORTED when the
-   * signal aborts.
+   * Resolves when the replica serves, immediately if it already does. Unlike `start`, it can be called again after the
+   * replica has lost its quorum. Rejects with NODE_STOPPED, or with ABORTED if the signal aborts.
    */
   ready(options?: CallOptions): Promise<void>;
   /**
-   * Stops the replica and releases all resources. A leader first answers the calls under way, and
-   * the others elect the next one at once. Sessions of this process are not closed: they live on
-   * until they expire. If the disk hangs, it resolves after 5 s or two ticks, and the data directory
-   * stays locked until the write ends.
+   * Stops the replica and releases all resources. A leader first completes the calls in flight, and the other members
+   * then elect a new leader immediately. In-process sessions are not closed: they stay open until they expire.
+   *
+   * If the disk hangs, it resolves after 5 s or two ticks, whichever is longer, and the data directory stays locked
+   * until the pending write returns.
    */
   stop(): Promise<void>;
   /**
-   * Resolves when this replica has applied all transactions that were committed before the call,
-   * and gives the zxid reached. A quorum confirms the leader in between. Rejects with
-   * CONNECTION_LOSS when there is no ensemble.
+   * Waits until this replica has applied every transaction that was committed before the call, and resolves with the
+   * zxid reached. A quorum confirms the leader first, so a read after it is linearizable. Rejects with CONNECTION_LOSS
+   * if there is no quorum.
    */
   sync(options?: { signal?: AbortSignal }): Promise<Long>;
   /**
-   * Changes the members of the ensemble, and resolves with the new ones. It is {@link
-   * Session.reconfigure} with the rights of a server, and it goes on when the leader changes or
-   * another change comes first. A request whose answer was lost is only repeated if it was certainly
-   * not done.
+   * Reconfigures the ensemble and resolves with the new membership. It works like {@link Session.reconfigure} with
+   * super user rights, and it retries after a failover or a concurrent reconfiguration. A request whose response was
+   * lost is repeated only if it certainly was not applied.
    */
   reconfigure(change: MembersChange, options?: ReconfigureOptions): Promise<Members>;
   /**
-   * Removes this server from the members, and stops it. If it leads, another server takes over first.
-   * Rejects with BAD_ARGUMENTS if too few participants would be left. After a rejection the node
-   * still runs.
+   * Removes this server from the ensemble and stops it. If it is the leader, another server takes over first. Rejects
+   * with BAD_ARGUMENTS if too few participants would remain. After a rejection the node is still running.
    */
   leave(options?: CallOptions): Promise<void>;
-  /** Opens a session, or resumes one by its id and password. */
+  /** Opens an in-process session, or resumes an existing session by its id and password. */
   openSession(options?: SessionOptions): Promise<Session>;
   /**
-   * Calls `listener` for every change from now on, or from when the node first serves. It needs no
-   * session. Returns the function that ends the watch.
+   * Adds a persistent watch that needs no session. `listener` is called for every change from now on, or from when the
+   * node first serves. Returns a function that removes the watch.
    *
-   * The listener is called after the whole transaction has been applied, in the same turn of the
-   * event loop. Events wait while the node does not serve. Errors of the listener are reported by
-   * `listenerError`. Throws NODE_STOPPED.
+   * The listener is called after the whole transaction has been applied, in the same turn of the event loop. Events are
+   * buffered while the node is not serving. Errors of the listener are reported by `listenerError`. Throws NODE_STOPPED
+   * if the node has stopped.
    */
   watch(path: string, listener: (event: WatchEvent) => void, options?: WatchOptions): () => void;
   /**
-   * The same as an async iterator. It ends when the signal aborts, when the loop is left, and when
-   * the node stops.
+   * Adds a persistent watch and returns its events as an async iterator. The watch ends when the signal aborts, the
+   * loop exits or the node stops.
    */
   watch(path: string, options?: WatchOptions): AsyncIterableIterator<WatchEvent>;
-  /** Counters since the start, for monitoring. */
+  /** Returns the counters and gauges of this node by name, for monitoring. Counters accumulate from the start. */
   metrics(): Readonly<Record<string, number>>;
 }

@@ -3,11 +3,23 @@ import type { Acl, Stat } from '../model/records.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
 import type { Watcher } from './watches.ts';
 
-/**
- * Data to store: bytes, a string (stored as UTF-8) or null. It is copied before the call returns.
- */
+/** Data to store in a znode: bytes, a string (stored as UTF-8) or null. It is copied before the call returns. */
 export type DataInput = Uint8Array | string | null;
 
+/**
+ * The type of znode to create.
+ *
+ * - `persistent`: exists until it is deleted.
+ * - `ephemeral`: deleted when the session that created it is closed or expires. It cannot have children.
+ * - `persistentSequential`, `ephemeralSequential`: the same, but the server appends a ten-digit sequence number,
+ * which increases with each child of the parent, to the name.
+ * - `container`: deleted automatically some time after its last child was deleted. It stays if it never had a child.
+ * - `persistentTtl`: deleted automatically once it has no children and was not modified for
+ * {@link CreateOptions.ttl} ms.
+ * - `persistentSequentialTtl`: the same, with a sequence number.
+ *
+ * The leader checks containers and TTL znodes every `containerCheckInterval` ms. TTL modes require `extendedTypes`.
+ */
 export type CreateMode =
   | 'persistent'
   | 'ephemeral'
@@ -17,53 +29,72 @@ export type CreateMode =
   | 'persistentTtl'
   | 'persistentSequentialTtl';
 
+/** Options for creating a znode. */
 export interface CreateOptions {
-  /** @default 'persistent' */
+  /** The type of the znode. @default 'persistent' */
   readonly mode?: CreateMode;
-  /** @default the session's {@link SessionOptions.defaultAcl} */
+  /** The ACL of the znode. It is not inherited by children. @default the session's {@link SessionOptions.defaultAcl} */
   readonly acl?: readonly Acl[];
-  /** ms, 1..2^40-1, only with a TTL mode. */
+  /** The time to live in ms, from 1 to 2^40-1. Required with a TTL mode, and not allowed with any other. */
   readonly ttl?: number;
 }
 
+/** Options that every call accepts. */
 export interface CallOptions {
   /**
-   * Makes the call reject with ABORTED. A write that was sent may still be done: then the outcome
-   * is 'unknown'.
+   * Cancels the call, which then rejects with ABORTED. A write that was already sent might still be applied: the
+   * error's `outcome` is then `'unknown'`.
    */
   readonly signal?: AbortSignal;
 }
 
+/** Options of a conditional write. */
 export interface VersionOptions extends CallOptions {
-  /** Version that the znode must have (for setAcl its aversion); -1 for any. @default -1 */
+  /**
+   * Makes the write a compare-and-set: it rejects with BAD_VERSION unless the znode has this `version` (for `setAcl`,
+   * this `aversion`). -1 matches any version.
+   *
+   * @default -1
+   */
   readonly version?: number;
 }
 
+/** Options of `exists`, `getData` and `getChildren`. */
 export interface ReadOptions extends CallOptions {
+  /** Sets a one-shot watch, which is called on the next change to what was read. */
   readonly watch?: Watcher;
 }
 
+/**
+ * One operation of a {@link Session.multi}. `check` changes nothing: it fails the multi unless the znode exists and
+ * has the given version.
+ */
 export type MultiOperation =
   | ({ readonly type: 'create'; readonly path: string; readonly data?: DataInput } & CreateOptions)
   | { readonly type: 'delete'; readonly path: string; readonly version?: number }
   | { readonly type: 'setData'; readonly path: string; readonly data: DataInput; readonly version?: number }
   | { readonly type: 'check'; readonly path: string; readonly version?: number };
 
+/**
+ * The result of one operation of a {@link Session.multi}. For a create, `path` includes the sequence number, and
+ * `stat` is null unless the znode is a container or has a TTL.
+ */
 export type MultiResult =
   | { readonly type: 'create'; readonly path: string; readonly stat: Stat | null }
   | { readonly type: 'delete' | 'check' }
   | { readonly type: 'setData'; readonly stat: Stat };
 
+/** One operation of a {@link Session.multiRead}. */
 export type ReadOperation = { readonly type: 'getData' | 'getChildren'; readonly path: string };
+
+/** The result of one operation of a {@link Session.multiRead}. Each operation fails independently. */
 export type ReadResult =
   | { readonly type: 'getData'; readonly value: ZnodeData }
   | { readonly type: 'getChildren'; readonly children: string[] }
   | { readonly type: 'error'; readonly error: ZabError };
 
-/**
- * The results of a failed multi, of which nothing was applied. `results[k]` is the error of
- * operation k: null before the operation at fault, RUNTIME_INCONSISTENCY after it.
- */
+/** The per-operation errors of a failed multi. None of its operations was applied. */
 export interface MultiErrorResults {
+  /** The error of each operation, by index: null before the operation that failed, RUNTIME_INCONSISTENCY after it. */
   readonly results: readonly (ZabError | null)[];
 }

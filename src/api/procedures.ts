@@ -4,43 +4,52 @@ import type { MultiOperation, MultiResult } from './operations.ts';
 import type { TreeReader } from './tree.ts';
 
 /**
- * Reads for a procedure: the tree with everything applied that the leader has proposed before. They
- * are those of {@link TreeReader}, and see every znode. With `procedureReads: 'caller'` they throw
- * NO_AUTH where the caller's own request would be refused.
+ * The tree that a procedure reads. It includes every transaction that the leader has proposed so far. The methods are
+ * those of {@link TreeReader} and can read every znode. With `procedureReads: 'caller'` they throw NO_AUTH where the
+ * caller's own request would be rejected.
  */
 export type ProcedureTree = Pick<
   TreeReader,
   'getData' | 'exists' | 'getChildren' | 'getAcl' | 'getAllChildrenNumber' | 'walk'
 >;
 
-/** Who calls a procedure, and when. */
+/** The session that calls a procedure, and the time of the call. */
 export interface ProcedureCaller {
-  /** The session's id. */
+  /** The session id. */
   readonly session: Long;
-  /** What the session has proved to be. The operations are checked with these. */
+  /** The authenticated identities of the session. The ACL checks of the returned operations use them. */
   readonly identities: readonly Id[];
-  /** The leader's wall clock, ms since 1970: the `ctime` or `mtime` of what the procedure writes. */
+  /** The leader's wall-clock time, in ms since 1970. It becomes the `ctime` or `mtime` of what the procedure writes. */
   readonly time: number;
 }
 
-/** What a procedure wants done, all or nothing, and what its caller is told, as JSON carries it. */
+/**
+ * What a procedure returns: the operations to apply atomically and, optionally, a result for the caller, which is
+ * serialised as JSON.
+ */
 export type ProcedureReturn =
   | readonly MultiOperation[]
   | { readonly operations: readonly MultiOperation[]; readonly result?: unknown };
 
-/** As a method, so that a procedure may name the type of its arguments. */
+/**
+ * Not part of the public API. Declares a procedure as a method, so that it can narrow the type of `args`.
+ *
+ * @internal
+ */
 interface ProcedureForm {
   run(tree: ProcedureTree, args: unknown, caller: ProcedureCaller): ProcedureReturn;
 }
 
 /**
- * Decides at the leader what a call does. It must be synchronous and depend on nothing but what it
- * is given. `args` is what JSON made of the caller's arguments.
+ * A function that runs on the leader and returns the operations to apply for a {@link Session.call}. It must be
+ * synchronous and depend only on its parameters: the tree, the caller's `args` after a JSON round trip, and the caller.
  */
 export type Procedure = ProcedureForm['run'];
 
-/** What a call of a procedure did: the results of its operations, and its own. */
+/** The outcome of a successful {@link Session.call}. */
 export interface ProcedureResult<Result = unknown> {
+  /** The result of each operation that the procedure returned. */
   readonly results: readonly MultiResult[];
+  /** The procedure's own `result`, after a JSON round trip. */
   readonly result: Result;
 }

@@ -4,31 +4,32 @@ import type { LongInput } from '../model/zxid.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
 
 /**
- * Reads the local replica, synchronously. The data is committed, may be behind the leader's, and
- * never goes back while the node serves. Reads throw BAD_ARGUMENTS for a path that no znode can
- * have.
+ * Synchronous reads of the local replica. The data is committed and can lag behind the leader's, but it never goes back
+ * in time while the node serves. Reads throw BAD_ARGUMENTS for an invalid path.
  */
 export interface TreeReader {
-  /** zxid of the last transaction applied here. */
+  /** The zxid of the last transaction that this replica has applied. */
   readonly lastZxid: Long;
-  /** Number of znodes, the built-in ones included. */
+  /** The number of znodes, including the built-in ones. */
   readonly nodeCount: number;
-  /** Data and Stat; undefined if the znode does not exist. The result is a private copy. */
+  /** Returns a copy of the data and Stat of a znode, or undefined if it does not exist. */
   getData(path: string): ZnodeData | undefined;
+  /** Returns the Stat of a znode, or undefined if it does not exist. */
   exists(path: string): Stat | undefined;
-  /** Names, without the path, in no particular order; undefined if the znode does not exist. */
+  /** Returns the names of a znode's children in no particular order, or undefined if it does not exist. */
   getChildren(path: string): string[] | undefined;
+  /** Returns the ACL and Stat of a znode, or undefined if it does not exist. */
   getAcl(path: string): { acl: readonly Acl[]; stat: Stat } | undefined;
-  /** Number of all descendants; undefined if the znode does not exist. */
+  /** Returns the number of descendants of a znode, or undefined if it does not exist. */
   getAllChildrenNumber(path: string): number | undefined;
   /**
-   * Every znode at and below `path`, parents first. The tree may change between two steps. A znode
-   * that exists all the time is returned once.
+   * Iterates over `path` and its descendants, parents first. The tree can change between two steps. A znode that exists
+   * during the whole iteration is returned exactly once.
    */
   walk(path: string): Iterable<[path: string, node: ZnodeData]>;
   /**
-   * Resolves when the replica has applied the transaction `zxid` or a later one. Rejects with
-   * ABORTED when the signal aborts, and with NODE_STOPPED when the node stops.
+   * Resolves when the replica has applied the transaction `zxid` or a later one. Rejects with ABORTED if the signal
+   * aborts, and with NODE_STOPPED if the node stops.
    */
   reached(zxid: LongInput, options?: { signal?: AbortSignal }): Promise<void>;
 }

@@ -1,37 +1,42 @@
 import type Long from 'long';
 
-/**
- * A change that a watch reports. `zxid` is the transaction's; it is 0 over the network from servers
- * that do not send it (ZooKeeper up to 3.8).
- *
- * `overflow` means that events may be missing: they were dropped because the consumer was slower
- * than `capacity` allows, or were missed while there was no connection. Read the state again after
- * it. The events that follow are complete.
- */
+/** A change that a watch reports. */
 export interface WatchEvent {
+  /**
+   * The kind of change. `overflow` means that events might be missing, because the consumer fell behind by more than
+   * `capacity` or because the session was disconnected. Read the state again after it. The events that follow are
+   * complete.
+   */
   readonly type: 'created' | 'deleted' | 'dataChanged' | 'childrenChanged' | 'overflow';
+  /** The path of the znode that changed. */
   readonly path: string;
+  /** The zxid of the transaction. It is 0 over the network if the server does not send it (ZooKeeper up to 3.8). */
   readonly zxid: Long;
 }
 
+/** Options of a persistent watch. */
 export interface WatchOptions {
   /**
-   * Watch the subtree instead of the one znode. There are no `childrenChanged` events then.
+   * Also watches all descendants. A recursive watch reports no `childrenChanged` events.
    *
    * @default false
    */
   readonly recursive?: boolean;
-  /** Ends the watch. */
+  /** Removes the watch when it aborts. */
   readonly signal?: AbortSignal;
-  /** Events that an async iterator keeps for a slow consumer. @default 10000 */
+  /** How many events an async iterator buffers for a slow consumer before it reports `overflow`. @default 10000 */
   readonly capacity?: number;
 }
 
 /**
- * A one-shot watch: called once with the next change, before any read of this session can see that
- * change. If the session ends without `close`, the watch is called with `overflow`, because it
- * can't see the change any more. The next call of the session rejects with the reason.
+ * A one-shot watch. It is called once with the next change, before any read of the session can observe that change. If
+ * the session ends without `close`, the watch is called with `overflow`, because it can no longer fire. The session's
+ * next call then rejects with the reason.
  */
 export type Watcher = (event: WatchEvent) => void;
 
+/**
+ * The watches that {@link Session.removeWatches} removes: the one-shot watches of `getChildren` (`children`), those
+ * of `getData` and `exists` (`data`), or all, including persistent ones (`any`).
+ */
 export type WatchKind = 'children' | 'data' | 'any';

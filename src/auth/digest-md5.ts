@@ -3,24 +3,24 @@ import { base64 } from '../tree/sha1.ts';
 import { type Octets, octetsFromText } from '../util/bytes.ts';
 import { md5, md5Hex } from './md5.ts';
 
-/** Where a login is valid. Both names are fixed for each kind of port. */
+/** The service that an authentication is valid for. Both names are fixed for each kind of port. */
 export interface SaslService {
   readonly realm: Octets;
   readonly digestUri: Octets;
 }
 
-/** Logins of clients. */
+/** Authentication of clients. */
 export const CLIENT_SERVICE: SaslService = {
   realm: octetsFromText('zk-sasl-md5'),
   digestUri: octetsFromText('zookeeper/zk-sasl-md5'),
 };
-/** Logins of servers at servers. */
+/** Authentication between servers. */
 export const QUORUM_SERVICE: SaslService = {
   realm: octetsFromText('zk-quorum-sasl-md5'),
   digestUri: octetsFromText('zookeeper-quorum/zk-quorum-sasl-md5'),
 };
 
-/** A login may be used once. */
+/** The nonce count. A nonce is used only once. */
 export const FIRST_USE = octetsFromText('00000001');
 
 /** What both sides mix into their proofs. */
@@ -49,10 +49,10 @@ export function proofOf(exchange: Exchange, side: 'client' | 'server'): Octets {
 
 const join = (...parts: readonly Octets[]): Octets => parts.join(':') as Octets;
 
-/** Texts are hashed as Latin-1 if they can be, else as UTF-8, each for itself. */
+/** Each string is hashed as Latin-1 if possible, and otherwise as UTF-8. */
 const hashed = (text: string): Octets => (/^[\0-\xff]*$/.test(text) ? (text as Octets) : octetsFromText(text));
 
-/** A number that is used once: 30 random bytes as base64. */
+/** A nonce: 30 random bytes in base64. */
 export function newNonce(random: Random): Octets {
   return octetsFromText(base64(Uint8Array.from({ length: 30 }, () => random.below(256))));
 }

@@ -4,15 +4,17 @@ import { isSameSecret } from '../util/same-secret.ts';
 import { type Exchange, FIRST_USE, newNonce, proofOf, type SaslService } from './digest-md5.ts';
 import { quote, readDirectives, SaslError, writeDirectives } from './sasl-message.ts';
 
-/** A user and the password that proves it. */
+/** The credentials for SASL authentication (DIGEST-MD5). */
 export interface SaslLogin {
+  /** The user name, which becomes the id of the `sasl` identity. */
   readonly username: string;
+  /** The password. It is never sent in clear text. */
   readonly password: string;
 }
 
 /**
- * One login by DIGEST-MD5 from the client's side. The client sends {@link SaslClient.first}, then
- * what {@link answer} returns for each message of the server, until that is null.
+ * The client side of one DIGEST-MD5 exchange. The client sends {@link SaslClient.first}, and then responds to each
+ * server message until the response is null.
  */
 export class SaslClient {
   static readonly first: Uint8Array = new Uint8Array(0);
@@ -29,8 +31,8 @@ export class SaslClient {
   }
 
   /**
-   * The answer to a message of the server; null when the server has proven that it knows the
-   * password too. Throws {@link SaslError} if it has not, or offers no login by password.
+   * Returns the response to a server message, or null once the server has proven that it knows the password too. Throws
+   * {@link SaslError} if that proof is wrong, or if the server does not support DIGEST-MD5.
    */
   answer(message: Uint8Array): Uint8Array | null {
     const directives = readDirectives(message);
@@ -41,7 +43,7 @@ export class SaslClient {
     }
     const nonce = directives.get('nonce');
     if (nonce === undefined || directives.get('algorithm') !== 'md5-sess')
-      throw new SaslError('the server does not offer DIGEST-MD5');
+      throw new SaslError('the server does not support DIGEST-MD5');
     const realm = directives.get('realm') ?? octetsFromText('');
     const { digestUri } = this.#service;
     const username = octetsFromText(this.#login.username);

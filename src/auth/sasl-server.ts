@@ -4,22 +4,26 @@ import { isSameSecret } from '../util/same-secret.ts';
 import { type Exchange, FIRST_USE, newNonce, proofOf, type SaslService } from './digest-md5.ts';
 import { type Directives, quote, readDirectives, SaslError, writeDirectives } from './sasl-message.ts';
 
-/** The passwords of users by name. */
+/**
+ * Not part of the public API. Passwords by user name.
+ *
+ * @internal
+ */
 export type SaslUsers = ReadonlyMap<string, string>;
 
 /**
- * One login by DIGEST-MD5 from the server's side. It answers the client's first message, whatever
- * is in it, with a challenge, and the second with a proof of its own.
+ * The server side of one DIGEST-MD5 exchange. It responds to the client's first message, whatever it contains, with a
+ * challenge, and to the second with its own proof.
  */
 export class SaslServer {
-  /** Who has logged in; null before. */
+  /** The authenticated user. Null until the exchange has succeeded. */
   user: string | null = null;
   readonly #service: SaslService;
   readonly #users: SaslUsers;
   readonly #random: Random;
   /** Null before the challenge. */
   #nonce: Octets | null = null;
-  /** Whether it has ended, well or not. */
+  /** Whether the exchange has ended, successfully or not. */
   isOver = false;
 
   constructor(service: SaslService, users: SaslUsers, random: Random) {
@@ -29,11 +33,11 @@ export class SaslServer {
   }
 
   /**
-   * The answer to a message of the client. Throws {@link SaslError} with the reason, which is for
-   * the log, if the login fails; the client may not try again on this connection.
+   * Returns the response to a client message. If authentication fails, it throws a {@link SaslError} whose message is
+   * meant for the log, and the client cannot retry on this connection.
    */
   answer(message: Uint8Array): Uint8Array {
-    if (this.isOver) throw new SaslError('the login is over');
+    if (this.isOver) throw new SaslError('the SASL exchange has already ended');
     if (this.#nonce === null) {
       this.#nonce = newNonce(this.#random);
       const realm = quote(this.#service.realm);
@@ -43,9 +47,9 @@ export class SaslServer {
     const directives = readDirectives(message);
     const exchange = this.#exchange(directives, this.#nonce);
     const { username } = exchange;
-    // An unknown user costs the same time as a wrong password.
+    // An unknown user takes as long as a wrong password.
     const isRight = isSameSecret(proofOf(exchange, 'client'), required(directives, 'response'));
-    if (!this.#users.has(username)) throw new SaslError(`there is no user ${JSON.stringify(username)}`);
+    if (!this.#users.has(username)) throw new SaslError(`unknown user ${JSON.stringify(username)}`);
     if (!isRight) throw new SaslError(`wrong password for user ${JSON.stringify(username)}`);
     this.user = username;
     return writeDirectives({ rspauth: proofOf(exchange, 'server') });
@@ -56,7 +60,7 @@ export class SaslServer {
     const expected = { realm, 'digest-uri': digestUri, nonce, nc: FIRST_USE };
     for (const [name, value] of Object.entries(expected)) {
       if (required(directives, name) !== value)
-        throw new SaslError(`the directive ${name} is not what this server has asked for`);
+        throw new SaslError(`the directive ${name} does not match the challenge`);
     }
     if ((directives.get('qop') ?? 'auth') !== 'auth') throw new SaslError('the directive qop must be auth');
     const username = octetsToText(required(directives, 'username'));

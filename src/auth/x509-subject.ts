@@ -1,7 +1,7 @@
 import { asBytes, readUtf8, toHex } from '../util/bytes.ts';
 import { type DerValue, derAt, readDer } from '../util/der.ts';
 
-/** Types of a name's parts that have a word, by number. All others are written as their number. */
+/** The attribute types that have a keyword, by OID. All others are written as their OID. */
 const KEYWORDS: ReadonlyMap<string, string> = new Map([
   ['2.5.4.3', 'CN'],
   ['2.5.4.6', 'C'],
@@ -17,8 +17,8 @@ const KEYWORDS: ReadonlyMap<string, string> = new Map([
 const TEXT_TAGS: ReadonlySet<number> = new Set([12, 19, 20, 22, 27, 30]);
 
 /**
- * The subject of a certificate in DER as ZooKeeper writes it: Java's text of RFC 2253, the last
- * part first (docs/internals/protocol/access.md#x509). Throws a RangeError if the certificate is cut off.
+ * The subject of a DER certificate as ZooKeeper formats it: Java's RFC 2253 form, with the last part first
+ * (docs/internals/protocol/access.md#x509). Throws a RangeError if the certificate is truncated.
  */
 export function subjectOf(certificate: Uint8Array): string {
   const fields = readDer(derAt(asBytes(certificate), 0, 0).content);

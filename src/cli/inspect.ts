@@ -8,7 +8,7 @@ import type { Logger } from '../seams/logger.ts';
 import type { Recovered, Storage } from '../seams/storage.ts';
 import { Disk } from '../storage/disk.ts';
 
-/* Looks at the data of a server as its next start would, without writing. */
+/* Inspects the data of a server as its next start would, without writing. */
 
 /** The storage of a server, whose changes never reach the disk. */
 export async function dryRunStorage({ dataDir = '', dataLogDir = dataDir }: EnsembleNodeOptions): Promise<Storage> {
@@ -22,7 +22,7 @@ export async function dryRunStorage({ dataDir = '', dataLogDir = dataDir }: Ense
 export const hasLockFile = (dataDir: string): boolean =>
   existsSync(dataDir) && readdirSync(dataDir).some((name) => name.startsWith('zab-ensemble.lock'));
 
-/** Rejects if a start would refuse the data, or might begin without a part of it. */
+/** Rejects if a start would refuse the data, or might start with part of it missing. */
 export async function checkData(options: EnsembleNodeOptions, logger: Logger): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     try {
@@ -40,13 +40,13 @@ async function checkOnce(options: EnsembleNodeOptions, logger: Logger): Promise<
   if (!existsSync(folder)) return;
   const marker = readdirSync(folder).find(marksReplacement);
   if (marker !== undefined)
-    return logger('warn', `${folder}/${marker}: the history is being replaced, and a start goes on with that`);
+    return logger('warn', `${folder}/${marker}: the history is being replaced, and the next start will resume that`);
   // A member that has never been part of a quorum has no log.
   if (logFiles !== 0 || (!standalone && currentEpoch === 0)) return;
   const parts = { fs: new DryRunFileSystem(), clock: systemClock() };
   const files = await finished(parts.clock, findFiles(dataDir, { dataLogDir, ...parts }), undefined);
   if (files.snapshots.length > 0) checkLogless(files, lastZxid);
-  else if (currentEpoch > 0) throw new Error(`${dataDir} is of epoch ${currentEpoch} but has no log and no snapshot`);
+  else if (currentEpoch > 0) throw new Error(`${dataDir} is at epoch ${currentEpoch} but has no log and no snapshot`);
 }
 
 /** Passes on the warnings of a dry run, as what a start would report. */

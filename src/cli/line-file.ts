@@ -1,11 +1,11 @@
 import { appendFile, appendFileSync } from 'node:fs';
 
-/** Characters that may wait for a slow disk. Further lines are dropped, and counted. */
+/** The maximum number of characters buffered for a slow disk. Further lines are dropped and counted. */
 const MAX_WAITING = 16 << 20;
 
 /**
- * Appends lines to a file in the order in which they come. The file is opened for each piece, so it
- * may be moved away at any time. Throws if it can't be written at the start; `failed` gets later errors.
+ * Appends lines to a file in order. The file is reopened for each write, so it can be rotated at any time. The
+ * constructor throws if it is not writable, and `failed` receives later errors.
  */
 export class LineFile {
   readonly #path: string;
@@ -34,7 +34,7 @@ export class LineFile {
       this.#isWriting = false;
       if (error !== null) this.#failed(error);
       if (this.#dropped > 0)
-        this.#failed(new Error(`${this.#dropped} lines were dropped, because the disk is too slow`));
+        this.#failed(new Error(`${this.#dropped} lines were dropped because the disk is too slow`));
       this.#dropped = 0;
       if (this.#waiting !== '') this.#write();
     });

@@ -13,7 +13,7 @@ export interface ClientAddress {
  */
 export interface ConnectString {
   readonly servers: readonly ClientAddress[];
-  /** "" or a path without a slash at its end. */
+  /** "" or a path without a trailing slash. */
   readonly chroot: string;
 }
 
@@ -23,22 +23,20 @@ function bad(what: string, text: string): ZabError {
   return new ZabError('BAD_OPTIONS', `servers: ${what} in ${JSON.stringify(text)}`);
 }
 
-/**
- * Matches a further server with its port, behind a comma. The text before it is then not a path.
- */
+/** Matches a comma followed by another host and port. The text before it is then not a chroot. */
 const LATER_SERVER = /,\s*(?:\[[^\]]*\]|[^\s:,/[\]]+):\d+\s*(?:[,/]|$)/;
 
 /**
- * Reads `host:port,host,[::1]:port/chroot`, the format of all ZooKeeper clients. The same chroot
- * may also follow every server. Throws BAD_OPTIONS.
+ * Parses `host:port,host,[::1]:port/chroot`, the format of all ZooKeeper clients. The same chroot can also follow every
+ * server. Throws BAD_OPTIONS.
  */
 export function parseConnectString(text: string): ConnectString {
   if (typeof text !== 'string')
     throw new ZabError('BAD_OPTIONS', `servers: must be a string such as "host:2181", not ${typeof text}`);
-  if (text.includes('?')) throw bad('there is a query (pass options as the second argument)', text);
+  if (text.includes('?')) throw bad('unexpected query (pass options as the second argument)', text);
   const [list, path] = splitChroot(text);
   const servers = partsOf(list).map((part) => parseAddress(part, text));
-  if (servers.length === 0) throw bad('there is no server', text);
+  if (servers.length === 0) throw bad('no server', text);
   return { servers, chroot: parseChroot(path, text) };
 }
 

@@ -6,12 +6,9 @@ import type { ReadRequest } from '../wire/client-requests.ts';
 /** A request that a client sends. */
 export type ClientRequest = LeaderRequest | SyncRequest | ReadRequest;
 
-/**
- * Puts a session's paths below the znode that its connect string names, and removes that prefix
- * from the paths of replies.
- */
+/** Prefixes a session's paths with the chroot of its connect string, and strips that prefix from paths in replies. */
 export class Chroot {
-  /** `root` is "" or a path without a slash at its end. */
+  /** `root` is "" or a path without a trailing slash. */
   constructor(readonly root: string) {}
 
   /**
@@ -21,7 +18,7 @@ export class Chroot {
   toServer(path: string): string {
     if (this.root === '') return path;
     if (path === '' || path === '/') return this.root;
-    if (path.charCodeAt(0) !== 0x2f) throw badArgument('a path must begin with /', path);
+    if (path.charCodeAt(0) !== 0x2f) throw badArgument('a path must start with /', path);
     return this.root + path;
   }
 
@@ -67,14 +64,14 @@ export class Chroot {
       case Op.check:
         return { ...record, path: this.toServer(record.path) };
       case Op.delete:
-        // A session can't delete its root, whichever znode that is.
+        // A session cannot delete its root, whichever znode that is.
         return record.path === '/' || record.path === '' ? record : { ...record, path: this.toServer(record.path) };
       default:
         return { ...record, path: this.#created(record) };
     }
   }
 
-  /** A sequential znode without a name of its own is created below the root, behind a slash. */
+  /** A sequential znode with an empty name is created under the root, so the slash is kept. */
   #created({ path, flags }: CreateRequest): string {
     return path === '/' && isSequential(flags) ? `${this.root}/` : this.toServer(path);
   }

@@ -9,14 +9,8 @@ import { RemoteSession } from './remote-session.ts';
 import { Timer } from './timer.ts';
 
 /**
- * Opens a session at a ZooKeeper ensemble over the network, or resumes one. `servers` is a list
- * such as `host:2181,host2:2181`, tried in random order. A path at its end (`/app`) must exist: all
- * paths of the session are relative to it.
- *
- * Rejects with CONNECTION_LOSS when no server has opened the session within `openTimeout`
- * (`not-done` when none could be reached), with a {@link TlsError} as soon as TLS has failed at every
- * server, with SESSION_EXPIRED when the session to resume does not exist, with
- * AUTH_FAILED, with ABORTED when the signal aborts, and with BAD_OPTIONS.
+ * Opens or resumes a network session with the given sockets, clock and random numbers. `connect` in host/connect.ts
+ * documents `servers` and the errors. The outcome of a CONNECTION_LOSS is `not-done` if no server was reached.
  */
 export function connectSession(servers: string, options: ConnectOptions): Promise<Session> {
   return new Promise((resolve, reject) => {
@@ -44,8 +38,8 @@ export function connectSession(servers: string, options: ConnectOptions): Promis
     listenToAbort(signal, abort);
     if (resolved.openTimeout !== Number.POSITIVE_INFINITY) {
       patience.set(resolved.openTimeout, () => {
-        const trouble = session.trouble === '' ? 'no server has answered' : session.trouble;
-        const rest = session.hasAsked ? '; a session that a server has created will expire' : '';
+        const trouble = session.trouble === '' ? 'no server responded' : session.trouble;
+        const rest = session.hasAsked ? '; if a server created the session, it will expire' : '';
         const problem = `no session within ${resolved.openTimeout} ms (${trouble})${rest}`;
         const { fault } = session;
         giveUp(

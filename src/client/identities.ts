@@ -7,20 +7,17 @@ import { type Credential, checkedCredential } from './options.ts';
 import { notSent } from './remote-calls.ts';
 import type { ServerConnection } from './server-connection.ts';
 
-/** A credential that was sent to the server and is not answered yet. */
+/** A credential that was sent and awaits the server's response. */
 interface Proof {
   readonly credential: Credential;
-  /**
-   * The `addAuth` call that waits for the answer; null for a credential that the session had before
-   * this connection.
-   */
+  /** The pending `addAuth` call. Null for a credential that the session had before this connection. */
   readonly call: { resolve(): void; reject(error: unknown): void } | null;
 }
 
 /** The credentials of a session. Each new connection sends them before any other request. */
 export class Identities {
   readonly #known: Credential[];
-  /** In the order sent, which is the order of the answers. */
+  /** In the order sent, which is also the order of the responses. */
   #proofs: Proof[] = [];
 
   constructor(known: readonly Credential[]) {
@@ -41,8 +38,8 @@ export class Identities {
   }
 
   /**
-   * Adds an identity. Rejects with AUTH_FAILED if the server refuses it. The refusal also ends the
-   * connection, and the session continues without the identity.
+   * Adds an identity. Rejects with AUTH_FAILED if the server rejects it. The server then also closes the connection,
+   * and the session continues without the identity.
    */
   add(connection: ServerConnection, scheme: string, secret: string | Uint8Array): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -53,8 +50,8 @@ export class Identities {
   }
 
   /**
-   * Takes the server's answer to the oldest credential without one. Returns why the session must
-   * end, or null if it can continue.
+   * Handles the server's response to the oldest pending credential. Returns why the session must end, or null if it can
+   * continue.
    */
   answered(err: number): string | null {
     const proof = this.#proofs.shift();
@@ -65,23 +62,21 @@ export class Identities {
       call?.resolve();
       return null;
     }
-    if (call === null) return `the server refused an identity of scheme ${credential.scheme} (${err})`;
+    if (call === null) return `the server rejected a credential for scheme ${credential.scheme} (${err})`;
     fail(
       call.resolve,
       call.reject,
       new ZabError(
         'AUTH_FAILED',
-        `AUTH_FAILED (${err}): the server refused this identity of scheme ${credential.scheme}`,
+        `AUTH_FAILED (${err}): the server rejected this credential for scheme ${credential.scheme}`,
       ),
     );
     return null;
   }
 
-  /**
-   * Fails the calls that wait: the server forgets the credentials of a connection that has ended.
-   */
+  /** Fails the pending calls, because the server discards the credentials of a closed connection. */
   lost(connection: ServerConnection): void {
-    this.end(notSent('', `the connection to ${connection.name} ended before the server accepted the identity`));
+    this.end(notSent('', `the connection to ${connection.name} closed before the server accepted the credential`));
   }
 
   end(error: ZabError): void {

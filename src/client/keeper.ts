@@ -15,28 +15,24 @@ import { type ConnectionOwner, ServerConnection } from './server-connection.ts';
 import { type Server, ServerList } from './server-list.ts';
 import { Timer } from './timer.ts';
 
-/** Gets the events of a {@link SessionKeeper}. */
+/** Receives the events of a {@link SessionKeeper}. */
 export interface KeeperHost {
-  /**
-   * A server serves the session: id, password, timeout and readOnly are known and may have changed.
-   */
+  /** The session is established on a server. Its id, password, timeout and readOnly are set and might have changed. */
   connected(connection: ServerConnection): void;
-  /**
-   * A reply or an event has come on that connection. An exception thrown here ends the connection.
-   */
+  /** A reply or an event arrived on that connection. An exception thrown here closes the connection. */
   received(header: ReplyHeader, body: JuteReader): void;
   /**
-   * A reply of this many bytes is over the limit, and its body is dropped. An exception thrown here ends the
+   * A reply of `bytes` bytes exceeded the limit, and its body was discarded. An exception thrown here closes the
    * connection.
    */
   dropped(header: ReplyHeader, bytes: number): void;
   /** The connection reported by `connected` has ended. The keeper looks for another server. */
   lost(connection: ServerConnection, reason: string): void;
-  /** Every server has failed the checks of TLS, or has refused this client's certificate. */
+  /** TLS verification failed for every server, or every server rejected the client certificate. */
   distrusted(fault: TlsFault): void;
   /** The session has expired or was refused. This is the last event. */
   expired(reason: string): void;
-  /** A server did not let the user log in. This is the last event. */
+  /** A server rejected the authentication. This is the last event. */
   loginFailed(reason: string): void;
 }
 
@@ -44,42 +40,40 @@ export interface KeeperHost {
 export const NO_ZXID = Long.fromInt(-1).toUnsigned();
 const PASSWORD_BYTES = 16;
 /**
- * The least time that a server gets to answer, ms, unless `connectTimeout` is set. A session may
- * ask for a short timeout and be granted a longer one.
+ * The minimum connect timeout, in ms, unless `connectTimeout` is set. A session can request a short timeout and be
+ * granted a longer one.
  */
 const LEAST_PATIENCE = 1000;
-/** After a connection that lasted less than this, ms, the next attempt waits longer. */
+/** A connection that lasts less than this many ms increases the backoff. */
 const SHORT_LIFE = 100;
 /**
- * How many short connections in a row it takes until the pauses are those between rounds. Servers
- * that are replaced one after the other end a connection each, and that is no reason to wait.
+ * How many short-lived connections in a row it takes to reach the backoff between rounds. A rolling restart closes one
+ * connection per server, which is no reason to back off.
  */
 const QUICK_RETURNS = 8;
-/** How long a round waits for slow name look-ups, ms, while it has other addresses to try. */
+/** How long a round waits for slow DNS lookups while it has other addresses to try, in ms. */
 const LOOKUP_WAIT = 500;
 
 /**
- * Keeps one session connected: finds a server of the list, notices when the server is gone, and
- * continues the session at another one.
+ * Keeps one session connected: picks a server from the list, detects when it fails, and resumes the session on another.
  *
- * Without a connection the session expires by the clock of this process, {@link expiryTime} after
- * the last message from a server. So a client that is cut off learns of the expiry too. If a server
- * refuses the session earlier, that counts.
+ * Without a connection, the session expires by the local clock, {@link expiryTime} after the last message from a
+ * server, so a partitioned client also learns of the expiry. It expires earlier if a server rejects it.
  */
 export class SessionKeeper implements ConnectionOwner {
   id: Long;
   password: Uint8Array;
-  /** ms; the wanted timeout until a server has granted one. */
+  /** In ms. The requested timeout until a server has granted one. */
   timeout: number;
   readOnly = false;
-  /** The newest zxid that a reply has shown. */
+  /** The highest zxid seen in a reply. */
   lastZxid: Long = ZXID_NONE;
   readonly #options: ResolvedConnectOptions;
   readonly #host: KeeperHost;
   readonly #servers: ServerList;
   readonly #liveness: Liveness;
   readonly #search: QuorumSearch;
-  /** Runs out when the current attempt takes too long, or when the next one is due. */
+  /** Fires when the current attempt times out, or when the next one is due. */
   readonly #attempt: Timer;
   readonly #expiry: Timer;
   #connection: ServerConnection | null = null;
@@ -93,7 +87,7 @@ export class SessionKeeper implements ConnectionOwner {
   /** Connections in a row that ended soon after they were accepted. */
   #shortLives = 0;
   #connectedAt = 0;
-  /** Whether servers with a quorum know the session. A server without a quorum makes up ids. */
+  /** Whether servers with a quorum know the session. A read-only server issues ids that only it knows. */
   #isReal: boolean;
   /**
    * Whether the connection was opened without the session's id: ZooKeeper servers without a quorum
@@ -115,7 +109,7 @@ export class SessionKeeper implements ConnectionOwner {
     this.#search = new QuorumSearch(options, this.#servers, (server) => this.#moveTo(server));
   }
 
-  /** Whether a server may have created a session. */
+  /** Whether a server might have created a session. */
   get hasAsked(): boolean {
     return this.#hasAsked || this.#connection?.hasAsked === true;
   }
@@ -134,15 +128,12 @@ export class SessionKeeper implements ConnectionOwner {
     this.#dial();
   }
 
-  /** The ensemble has these servers. The connection stays where it is. */
+  /** Replaces the server list. The current connection is unaffected. */
   follow(servers: readonly ClientAddress[]): void {
     this.#servers.follow(servers);
   }
 
-  /**
-   * Gives the session up. Unless it was closed, it stays at the servers until it expires. No event
-   * follows.
-   */
+  /** Abandons the session. Unless it was closed, it stays on the servers until it expires. No event follows. */
   stop(): void {
     this.#over = true;
     this.#attempt.clear();
@@ -150,7 +141,7 @@ export class SessionKeeper implements ConnectionOwner {
     this.#liveness.stop();
     this.#search.stop();
     this.#servers.stop();
-    this.#connection?.end('the session was given up');
+    this.#connection?.end('the session was abandoned');
     this.#connection = null;
   }
 
@@ -166,8 +157,8 @@ export class SessionKeeper implements ConnectionOwner {
 
   #connect(server: Server): void {
     const round = this.#failedRounds;
-    // Ask for read-only only when a whole round has found no server with a quorum. Before that, a
-    // server without a quorum refuses the connection and the round continues.
+    // Requests read-only mode only after a whole round has found no server with a quorum. Until then, a server without
+    // a quorum rejects the connection and the round continues.
     const readOnly = this.#options.readOnly && round > 0;
     this.#isGuest = !this.#isReal || (readOnly && round % 2 === 0);
     const hello = {
@@ -181,11 +172,11 @@ export class SessionKeeper implements ConnectionOwner {
     const connection = new ServerConnection(this.#options, server, hello, this);
     this.#connection = connection;
     this.#server = server;
-    // When a silent server is given up, two thirds of the session's timeout are left. All other
-    // servers must get their turn in that time, with `readOnly` twice.
+    // After a silent server times out, two thirds of the session timeout remain. Every other server must be tried in
+    // that time, and twice with `readOnly`.
     const patience =
       this.#options.connectTimeout ?? Math.max(LEAST_PATIENCE, Math.ceil(this.timeout / (3 * this.#servers.size)));
-    this.#attempt.set(patience, () => connection.end(`no answer within ${patience} ms`));
+    this.#attempt.set(patience, () => connection.end(`no response within ${patience} ms`));
   }
 
   accepted(response: ConnectResponse): void {
@@ -222,10 +213,10 @@ export class SessionKeeper implements ConnectionOwner {
     connection.end('it has a quorum again');
   }
 
-  /** Only a refusal by a server with a quorum ends the session: one without may not know it yet. */
+  /** Only a rejection by a server with a quorum ends the session, because one without might not know it yet. */
   #refused(connection: ServerConnection, response: ConnectResponse): void {
     if (this.#isGuest || response.readOnly === true) return connection.end('it refused the session');
-    this.#expire('the servers do not know the session: it has expired or was closed');
+    this.#expire('the session is unknown to the ensemble: it has expired or was closed');
   }
 
   loginFailed(reason: string): void {
@@ -237,9 +228,9 @@ export class SessionKeeper implements ConnectionOwner {
 
   received(header: ReplyHeader, body: JuteReader): void {
     if (header.err === Err.sessionClosedRequireSaslAuth)
-      return this.loginFailed(`${this.#connection!.name} demands a login`);
+      return this.loginFailed(`${this.#connection!.name} requires authentication`);
     if (header.xid !== Xid.ping) this.#host.received(header, body);
-    // The zxid of an event does not count: more events of its transaction may follow.
+    // The zxid of an event is ignored, because more events of its transaction might follow.
     if (header.xid !== Xid.notification) this.#seen(header.zxid);
   }
 
@@ -252,7 +243,7 @@ export class SessionKeeper implements ConnectionOwner {
     if (!zxidEquals(zxid, NO_ZXID)) this.lastZxid = maxZxid(this.lastZxid, zxid);
   }
 
-  // ---- losing it ----
+  // ---- losing the connection ----
 
   ended(reason: string, fault?: TlsFault): void {
     const connection = this.#connection;
@@ -283,7 +274,7 @@ export class SessionKeeper implements ConnectionOwner {
     this.#host.lost(connection, reason);
   }
 
-  /** Plans the next attempt: at once within a round, after ever longer pauses between rounds. */
+  /** Schedules the next attempt: immediately within a round, with exponential backoff between rounds. */
   #attemptFailed(): void {
     let pause = 0;
     if (this.#servers.isRoundOver) {
@@ -297,7 +288,7 @@ export class SessionKeeper implements ConnectionOwner {
     this.#attempt.set(pause, () => this.#dial());
   }
 
-  /** The longest pause, ms, after this many pauses. */
+  /** The maximum backoff after this many delays, in ms. */
   #backoff(pauses: number): number {
     const { minBackoff, maxBackoff } = this.#options;
     return Math.floor(
@@ -307,8 +298,7 @@ export class SessionKeeper implements ConnectionOwner {
 
   #armExpiry(lastHeard: number): void {
     const left = lastHeard + expiryTime(this.timeout) - this.#options.clock.now();
-    // After this process was suspended, the session gets time to ask a server before it is given
-    // up.
+    // If this process was suspended, the session gets time to contact a server before it expires.
     this.#expiry.set(Math.max(left, this.timeout / 3), () => {
       this.#expire(`no server could be reached for ${Math.round(expiryTime(this.timeout))} ms`);
     });
@@ -331,9 +321,9 @@ export class SessionKeeper implements ConnectionOwner {
 const noPassword = (): Uint8Array => allocBytes(PASSWORD_BYTES).fill(0);
 
 /**
- * How long after the last message from a server a session with this timeout has expired for
- * certain, ms. The servers count from the last message that they got. That may be a ping, sent when
- * a third of the timeout had passed, whose answer was lost. So the client never gives up a session
- * that a working ensemble still keeps, except for the rounding to the ensemble's ticks.
+ * How long after the last message from a server a session with this timeout has certainly expired, in ms. The servers
+ * count from the last message that they received, which can be a ping that was sent after a third of the timeout and
+ * whose response was lost. So the client never abandons a session that a working ensemble still holds, apart from
+ * rounding to the ensemble's ticks.
  */
 export const expiryTime = (timeout: number): number => (timeout * 4) / 3;

@@ -45,10 +45,10 @@ export class Liveness {
       // The ping is only written at the end of this turn, so `lastSent` is still the old time.
       this.#arm(connection, timeout, isIdle ? now : connection.lastSent);
     } else if (now - due > timeout / 6) {
-      // This process was suspended: data that the server has sent meanwhile may not be read yet.
+      // This process was suspended, so data that the server sent in the meantime might still be unread.
       this.#wait(connection, timeout, timeout / 6);
     } else {
-      connection.end(`it has sent nothing for ${Math.round(silence)} ms`);
+      connection.end(`no data received for ${Math.round(silence)} ms`);
     }
   }
 }

@@ -7,10 +7,10 @@ import type { ReplyHeader } from '../wire/client-replies.ts';
 import type { SaslRequest } from '../wire/client-requests.ts';
 import { JuteError, type JuteReader } from '../wire/jute.ts';
 
-/** The user could not log in. The message is the reason. */
+/** SASL authentication failed. The message is the reason. */
 export class LoginFailed extends Error {}
 
-/** Logs in to a server by SASL (docs/internals/protocol/client-port.md#sasl). */
+/** Authenticates to a server with SASL (docs/internals/protocol/client-port.md#sasl). */
 export class Login {
   readonly #username: string;
   readonly #client: SaslClient;
@@ -28,13 +28,15 @@ export class Login {
     this.#send(++this.#xid, { op: Op.sasl, token });
   }
 
-  /** Takes the server's answer and returns whether the user is logged in. Throws {@link LoginFailed}. */
+  /** Handles the server's response and returns whether authentication is complete. Throws {@link LoginFailed}. */
   answered({ xid, err }: ReplyHeader, body: JuteReader): boolean {
     if (xid !== this.#xid) throw new JuteError(`Xid out of order: got ${xid}, expected ${this.#xid}`, 0);
-    if (err !== Err.ok) throw this.#failed(`the server refused the user or the password (${err})`);
+    if (err !== Err.ok) throw this.#failed(`the server rejected the user name or password (${err})`);
     const token = body.bytes();
     if (token === null)
-      throw this.#failed(xid === 1 ? 'the server offers no SASL' : 'the server refused the user or the password');
+      throw this.#failed(
+        xid === 1 ? 'the server does not support SASL' : 'the server rejected the user name or password',
+      );
     try {
       const answer = this.#client.answer(token);
       if (answer === null) return true;
@@ -46,6 +48,6 @@ export class Login {
   }
 
   #failed(why: string): LoginFailed {
-    return new LoginFailed(`user ${JSON.stringify(this.#username)} could not log in by SASL: ${why}`);
+    return new LoginFailed(`SASL authentication failed for user ${JSON.stringify(this.#username)}: ${why}`);
   }
 }

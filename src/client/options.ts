@@ -15,63 +15,66 @@ import { MAX_INT, wholeOption } from '../session/options.ts';
 import { checkedSession } from '../session/saved-session.ts';
 import { type ConnectString, parseConnectString } from './address.ts';
 
-/** Proof of an identity: `credential` is `user:password` for the scheme `digest`. */
+/** A credential to authenticate with, as passed to {@link Session.addAuth}. */
 export interface Credential {
+  /** `digest`, or a custom scheme of the server. */
   readonly scheme: string;
+  /** For the scheme `digest`, `user:password`. */
   readonly credential: string | Uint8Array;
 }
 
-/** Options of a session over the network; times in ms. */
+/** Options of a network session. Times are in ms. */
 export interface ConnectOptions extends SessionOptions {
+  /** The sockets to connect with. */
   readonly sockets: Sockets;
+  /** The source of time and timers. */
   readonly clock: Clock;
+  /** The source of random numbers. */
   readonly random: Random;
+  /** Receives log lines about connections and session expiry. @default no logging */
   readonly logger?: Logger;
-  /** Identities that the session has from the start. `addAuth` adds more later. */
+  /** Credentials to authenticate with on every connection. `addAuth` can add more later. */
   readonly auth?: readonly Credential[];
   /**
-   * Logs in by SASL (DIGEST-MD5) on every connection, before any request is sent. The session ends
-   * with AUTH_FAILED if a server refuses that.
+   * Authenticates with SASL (DIGEST-MD5) on every connection, before any request is sent. If a server rejects it, the
+   * session ends with AUTH_FAILED.
    */
   readonly sasl?: SaslLogin;
   /**
-   * Accepts a server without a quorum if there is no other. It answers reads from its own state,
-   * which may be old. The client keeps looking for a server with a quorum and moves the session
-   * there.
+   * Accepts a server without a quorum if no other is available. Such a server serves reads from its own state, which
+   * can be stale. The client keeps looking for a server with a quorum and moves the session there.
    *
    * @default false
    */
   readonly readOnly?: boolean;
   /**
-   * Follows the members of the ensemble: servers that were added later are tried too, and those that
-   * were removed no longer, unless no other answers. The members must have client addresses in the
-   * ensemble's configuration, and the client must reach them there.
+   * Tracks reconfigurations: the client also tries servers that were added later, and tries removed ones only if no
+   * other responds. The members must have client addresses in the ensemble's configuration, and the client must be able
+   * to reach those.
    *
    * @default false
    */
   readonly followMembers?: boolean;
-  /**
-   * How long `connect` looks for a server before it rejects; Infinity for no limit. @default 30000
-   */
+  /** How long `connect` tries to open the session before it rejects, in ms. Infinity means no limit. @default 30000 */
   readonly openTimeout?: number;
   /**
-   * How long one server may take to answer before the client tries the next. @default a third of
-   * the session's timeout divided by the number of servers, at least 1000
+   * How long to wait for one server before trying the next, in ms.
+   *
+   * @default a third of the session timeout divided by the number of servers, at least 1000
    */
   readonly connectTimeout?: number;
   /**
-   * Pauses between rounds through the servers while none answers. They double from `min` to `max`,
-   * and each is shortened at random by up to a half. No pause is longer than a sixth of the
-   * session's timeout.
+   * The exponential backoff between passes over the server list while no server responds, in ms. The delay doubles from
+   * `min` to `max`, and jitter shortens it by up to half. It never exceeds a sixth of the session timeout.
    *
-   * @default 50 and 2000
+   * @default min 50, max 2000
    */
   readonly backoff?: { readonly min?: number; readonly max?: number };
-  /** Largest request, bytes. It must not exceed the servers' jute.maxbuffer. @default 1048575 */
+  /** The maximum request size, in bytes. It must not exceed the servers' `jute.maxbuffer`. @default 1048575 */
   readonly maxRequestBytes?: number;
-  /** Largest reply that is accepted, bytes. A longer one fails its call. @default 16777216 */
+  /** The maximum reply size, in bytes. A larger reply fails its call with MARSHALLING_ERROR. @default 16777216 */
   readonly maxReplyBytes?: number;
-  /** Calls that may be under way at once. Further calls fail with OVERLOADED. @default 100000 */
+  /** Backpressure: the maximum number of calls in flight. Further calls reject with OVERLOADED. @default 100000 */
   readonly maxOutstanding?: number;
 }
 
@@ -98,12 +101,12 @@ export interface ResolvedConnectOptions extends ConnectString {
 }
 
 /**
- * Fills in the defaults. Throws BAD_OPTIONS, and BAD_ARGUMENTS for session options that
- * `openSession` refuses with that code.
+ * Applies the defaults. Throws BAD_OPTIONS, or BAD_ARGUMENTS for session options that `openSession` rejects with that
+ * code.
  */
 export function resolveConnectOptions(servers: string, options: ConnectOptions): ResolvedConnectOptions {
   if (options.transparentFailover) {
-    const why = 'only a session in the process of a replica sees the log that decides lost calls; use node.openSession';
+    const why = 'only an in-process session can resolve lost calls from the transaction log; use node.openSession';
     throw new ZabError('BAD_OPTIONS', `option transparentFailover: not available over the network, because ${why}`);
   }
   const minBackoff = wholeOption('backoff.min', options.backoff?.min ?? 50, 1);
@@ -132,14 +135,14 @@ export function resolveConnectOptions(servers: string, options: ConnectOptions):
   };
 }
 
-/** A checked copy, so that later changes by the caller have no effect. */
+/** Returns a validated copy, so that later changes by the caller have no effect. */
 export function checkedCredential({ scheme, credential }: Credential): Credential {
   const isSecret = typeof credential === 'string' || credential instanceof Uint8Array;
   if (typeof scheme === 'string' && isSecret) return { scheme, credential: copyOfData(credential) };
-  throw badArgument('an identity must have a string scheme and a credential of a string or bytes');
+  throw badArgument('the scheme must be a string, and the credential a string or bytes');
 }
 
-/** The error does not repeat what may be a password. */
+/** The error omits the value, which might be a password. */
 function checkedLogin(login: SaslLogin): SaslLogin {
   const { username, password } = login ?? {};
   if (typeof username === 'string' && username !== '' && typeof password === 'string') return { username, password };

@@ -4,11 +4,11 @@ import type { ResolvedConnectOptions } from './options.ts';
 import type { Server, ServerList } from './server-list.ts';
 import { Timer } from './timer.ts';
 
-/** The four-letter word `isro`. A server answers `rw` if it has a quorum, else `ro`. */
+/** The four-letter word `isro`. A server responds with `rw` if it has a quorum, otherwise with `ro`. */
 const QUESTION = new Uint8Array([0x69, 0x73, 0x72, 0x6f]);
-/** How long to wait for one server's answer, ms. */
+/** The timeout for one server's response, in ms. */
 const PATIENCE = 2000;
-/** The longest pause between two questions, ms. */
+/** The maximum delay between two probes, in ms. */
 const MAX_PAUSE = 10_000;
 
 /** Asks one server whether it has a quorum. */
@@ -55,8 +55,8 @@ class Question implements SocketHandler {
 }
 
 /**
- * Asks the servers in turn, at growing intervals, until one has a quorum. It runs while the session
- * is served by a server without one.
+ * Probes the servers in turn, with exponential backoff, until one has a quorum. It runs while the session is connected
+ * to a read-only server.
  */
 export class QuorumSearch {
   readonly #options: ResolvedConnectOptions;
@@ -66,7 +66,7 @@ export class QuorumSearch {
   #question: Question | null = null;
   #pause = 0;
 
-  /** `found` gets a server with a quorum. */
+  /** `found` is called with a server that has a quorum. */
   constructor(options: ResolvedConnectOptions, servers: ServerList, found: (server: Server) => void) {
     this.#options = options;
     this.#servers = servers;

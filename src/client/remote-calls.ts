@@ -9,7 +9,7 @@ import type { ReplyHeader } from '../wire/client-replies.ts';
 import { JuteError, type JuteReader } from '../wire/jute.ts';
 import type { ServerConnection } from './server-connection.ts';
 
-/** The one-shot watch that a read asks for; `path` is the session's. */
+/** The one-shot watch that a read requests. `path` is relative to the chroot. */
 export interface WantedWatch {
   readonly table: 'data' | 'child';
   readonly path: string;
@@ -43,9 +43,8 @@ export class RemoteCall extends Call {
 }
 
 /**
- * The unanswered calls of a session, in the order made. The server answers in that order. Calls
- * that need no server stand in the queue as plain {@link Call}s and run when all calls before them
- * are settled.
+ * The pending calls of a session, in the order in which they were made, which is also the order of the replies. Calls
+ * that need no server are queued as plain {@link Call}s and run once all earlier calls have settled.
  */
 export class RemoteCalls {
   readonly #calls = new Fifo<Call>();
@@ -59,9 +58,8 @@ export class RemoteCalls {
   }
 
   /**
-   * The call that a reply belongs to: always the first. The caller must then {@link settle} it.
-   * Throws JuteError if the reply is to another request, because a ZooKeeper server answers in
-   * order.
+   * The call that a reply belongs to, which is always the first. The caller must then {@link settle} it. Throws
+   * JuteError if the xid does not match, because a ZooKeeper server replies in order.
    */
   answered({ xid }: ReplyHeader): RemoteCall {
     const call = this.#calls.peek();
@@ -69,10 +67,7 @@ export class RemoteCalls {
     throw new JuteError(`Xid out of order: got ${xid}, expected ${call === undefined ? 'no reply' : call.cxid}`, 0);
   }
 
-  /**
-   * Settles the first call with the result of {@link resultOf}, and runs the calls behind it that
-   * need no server.
-   */
+  /** Settles the first call with the result of {@link resultOf}, and runs the following calls that need no server. */
   settle(result: unknown): void {
     const call = this.#calls.shift()!;
     if (result instanceof ZabError) call.fail(result);
@@ -94,7 +89,7 @@ export class RemoteCalls {
     }
   }
 
-  /** Settles all calls of a kind that does not need its answer. */
+  /** Resolves all calls of a kind without waiting for their replies. */
   succeed(kind: CallKindCode): void {
     for (const call of this.#calls) if (call.kind === kind) call.succeed(undefined);
   }
@@ -112,28 +107,25 @@ export function resultOf(call: RemoteCall, header: ReplyHeader, body: JuteReader
   return refusal(err, call.path, call.kind === CallKind.create, chroot);
 }
 
-/**
- * The error of a call whose connection has ended. A request that was never written is certainly not
- * done.
- */
+/** The error for a call whose connection has closed. A request that was never written certainly was not applied. */
 export function lostCall(call: Call, connection: ServerConnection, reason: string): ZabError {
   if (call instanceof RemoteCall && connection.hasWritten(call.index)) {
-    return lostError(call, `the connection to ${connection.name} ended before the answer came (${reason})`);
+    return lostError(call, `the connection to ${connection.name} closed before the response arrived (${reason})`);
   }
-  return notSent(call.path, `the connection to ${connection.name} has ended (${reason})`);
+  return notSent(call.path, `the connection to ${connection.name} has closed (${reason})`);
 }
 
 export function notSent(path: string, why: string): ZabError {
   return new ZabError(
     'CONNECTION_LOSS',
-    `CONNECTION_LOSS ${path}: ${why}; nothing was sent, try again once connected`,
+    `CONNECTION_LOSS ${path}: ${why}; nothing was sent, retry after reconnecting`,
     'not-done',
     path,
   );
 }
 
-/** The error of a call whose reply was dropped. A write may have been carried out: only the reply would tell. */
+/** The error for a call whose reply was discarded. For a write, the outcome is unknown. */
 export function replyTooLong({ kind, path }: Call, bytes: number, limit: number): ZabError {
-  const what = `MARSHALLING_ERROR ${path}: the reply has ${bytes} bytes, which is over the limit of ${limit} (maxReplyBytes)`;
+  const what = `MARSHALLING_ERROR ${path}: the reply of ${bytes} bytes exceeds the limit of ${limit} (maxReplyBytes)`;
   return new ZabError('MARSHALLING_ERROR', what, kind === CallKind.read ? 'not-done' : 'unknown', path);
 }

@@ -75,8 +75,8 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     this.#options = options;
     this.#opened = opened;
     this.logger = options.logger;
-    // Requests of an earlier handle of this session may still be carried out. A random start keeps
-    // their numbers apart from ours.
+    // Requests of an earlier handle of this session might still be applied. A random starting xid avoids collisions
+    // with them.
     this.#lastXid = options.resume === null ? 0 : options.random.below(0x40000000);
     this.chroot = new Chroot(options.chroot);
     this.#keeper = new SessionKeeper(options, this);
@@ -109,7 +109,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     return frozenLong(this.#keeper.lastZxid);
   }
 
-  /** Starts to look for a server. */
+  /** Starts connecting to a server. */
   start(): void {
     this.#keeper.start();
   }
@@ -119,17 +119,17 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     return this.#keeper.trouble;
   }
 
-  /** Why TLS fails at every server. */
+  /** Why TLS fails on every server. */
   get fault(): TlsFault | undefined {
     return this.#keeper.fault;
   }
 
-  /** Whether a server may have created the session although none has answered. */
+  /** Whether a server might have created the session although none has responded. */
   get hasAsked(): boolean {
     return this.#keeper.hasAsked;
   }
 
-  /** Gives up a session that is not open yet. */
+  /** Abandons a session that is not open yet. */
   abandon(): void {
     this.#opened = null;
     this.#finish('closed', { code: 'SESSION_EXPIRED', why: 'it was never opened' });
@@ -182,8 +182,8 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     }
     const overload = this.#overload('');
     if (overload !== null) return Promise.reject(overload);
-    // Any small read will do. Its answer comes after the answers to all earlier calls, and it is
-    // the last request that keeps the session alive.
+    // Any small read works. Its reply follows the replies to all earlier calls, and it is the last request that keeps
+    // the session alive.
     const request = (): ClientRequest => ({ op: Op.getAcl, path: '/' });
     this.ending = this.#submit(CallKind.read, '', request, replies.nothing, undefined, null).then(leave, leave);
     this.endReason = DETACHED;
@@ -333,13 +333,13 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   }
 
   unsupported(path: string, error: Error): void {
-    this.logger('error', 'the server refused a persistent watch, so the watch has ended', { path, error });
+    this.logger('error', 'the server rejected a persistent watch, so the watch was removed', { path, error });
     this.watchOwner.endPersistent(path);
   }
 
   // ---- calls ----
 
-  /** Sends a request and queues its call. `request` may throw an error for bad arguments. */
+  /** Sends a request and queues its call. If `request` throws for an invalid argument, the call rejects. */
   #submit<T>(
     kind: CallKindCode,
     path: string,
@@ -397,7 +397,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     return this.#calls.length >= this.#options.maxOutstanding ? overloaded(path) : null;
   }
 
-  // ---- what the keeper tells ----
+  // ---- keeper events ----
 
   connected(connection: ServerConnection): void {
     this.#connection = connection;
@@ -458,7 +458,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     if (this.#options.followMembers) this.#followMembers();
   }
 
-  /** Asks who the members are, and to be told when they change. */
+  /** Reads the membership and sets a watch on it. */
   #followMembers(): void {
     const path = this.chroot.toClient(CONFIG_PATH);
     const watch = path === undefined || !this.#remoteWatches.isRegistered(path);
@@ -468,8 +468,8 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
         const servers = clientAddresses(membersIn(data));
         if (servers.length > 0) this.#keeper.follow(servers);
       },
-      // The next server is asked again.
-      (error) => this.logger('debug', 'the members of the ensemble are not known', { error }),
+      // The read is repeated on the next connection.
+      (error) => this.logger('debug', 'could not read the membership of the ensemble', { error }),
     );
   }
 
@@ -484,7 +484,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     else this.#become('suspended');
   }
 
-  /** An open session goes on looking: certificates are replaced at times. */
+  /** Fails a session that is still opening. An open one keeps retrying, because certificates might be in rotation. */
   distrusted(fault: TlsFault): void {
     const opened = this.#opened;
     if (opened === null) return;

@@ -28,7 +28,7 @@ import { type PersistentMode, watchRequests } from './watch-lists.ts';
 export interface WatchHost {
   readonly chroot: Chroot;
   readonly logger: Logger;
-  /** The newest zxid that a reply has shown. */
+  /** The highest zxid seen in a reply. */
   readonly lastZxid: Long;
   /**
    * Sends a request if there is a connection. `done` gets the reply's zxid or an error. It is not
@@ -46,19 +46,18 @@ interface Persistent {
 }
 
 /**
- * The watches of one session over the network: which of them the server holds for this connection,
- * and which listeners get its events. Paths are the session's.
+ * The watches of one network session: which of them the server holds for this connection, and which listeners receive
+ * its events. Paths are relative to the chroot.
  *
  * A 3.8.0 server keeps one mode per path and connection, and the last request wins
- * (docs/internals/protocol/watches.md). So there is at most one registration for a path, in the mode that
- * covers all local watches there: `recursive` if one of them is, else `persistent`.
+ * (docs/internals/protocol/watches.md). So a path has at most one registration, in the mode that covers all local
+ * watches on it: `recursive` if one of them is, otherwise `persistent`.
  *
- * While a path is registered, a read does not ask for its one-shot watch. The request would end the
- * registration, whose events serve the one-shot watch too.
+ * While a path is registered, a read does not request its one-shot watch. That would replace the registration, whose
+ * events serve the one-shot watch too.
  *
- * A recursive registration sends no changes of children, so they are derived from creations and
- * deletions. Newer servers may also send them, directly after the creation or deletion; these
- * duplicates are dropped.
+ * A recursive registration sends no child events, so they are derived from creations and deletions. Newer servers can
+ * also send them, directly after the creation or deletion. These duplicates are dropped.
  */
 export class RemoteWatches implements WatchRegistry {
   readonly #host: WatchHost;
@@ -71,11 +70,11 @@ export class RemoteWatches implements WatchRegistry {
   readonly #registered = new Map<string, PersistentMode>();
   /** Modes that the server has confirmed. Events before the confirmation follow the old mode. */
   readonly #inForce = new Map<string, PersistentMode>();
-  /** Reads under way that want a one-shot watch, by path. */
+  /** The number of reads in flight that set a one-shot watch, by path. */
   readonly #reading = new Map<string, number>();
   /** The path whose watches are being ended because the server has refused them. */
   #ending: string | null = null;
-  /** The znode whose change of children was derived from the last event. */
+  /** The znode whose child event was derived from the last event. */
   #told: string | null = null;
   /** The zxid up to which no event was missed; null while the connection can't have missed any. */
   #since: Long | null = null;
@@ -91,21 +90,21 @@ export class RemoteWatches implements WatchRegistry {
     this.#host = host;
   }
 
-  // ---- reads that want a one-shot watch ----
+  // ---- reads that set a one-shot watch ----
 
   /** Whether the path is registered, so that a read must not ask for a one-shot watch. */
   isRegistered(path: string): boolean {
     return this.#registered.has(path);
   }
 
-  /** A read that wants a one-shot watch was sent. */
+  /** A read that sets a one-shot watch was sent. */
   reading(path: string): void {
     this.#reading.set(path, (this.#reading.get(path) ?? 0) + 1);
   }
 
   /**
-   * Such a read was answered, and its watch is entered if it has one. `absent` tells whether the
-   * znode is missing. It is null if the read has failed, which leaves earlier watches as they are.
+   * Such a read has completed, and its watch, if any, has been added. `absent` is whether the znode is missing, or null
+   * if the read failed, which leaves earlier watches unchanged.
    */
   hasRead(path: string, absent: boolean | null): void {
     const left = (this.#reading.get(path) ?? 1) - 1;
@@ -126,7 +125,7 @@ export class RemoteWatches implements WatchRegistry {
   removeOneShot(shots: OneShotWatches, table: 'data' | 'child', path: string): boolean {
     const at = outer(path);
     if (!shots[table].delete(at)) return false;
-    // The server would keep a watch for ever that waits for a znode which nobody creates.
+    // The server would keep a watch forever if its znode is never created.
     if (
       table === 'data' &&
       this.#absent.delete(at) &&
@@ -165,8 +164,7 @@ export class RemoteWatches implements WatchRegistry {
   }
 
   /**
-   * The gate only holds back the last events of a session that has ended, because no events come
-   * without a connection.
+   * The gate buffers only the last events of a session that has ended, because no events arrive without a connection.
    */
   open(gate: Gate): void {
     for (const { sink, event } of gate.open()) this.#deliver(sink, event);
@@ -198,14 +196,12 @@ export class RemoteWatches implements WatchRegistry {
       if (answer instanceof Error) this.#refused(path, answer);
       else this.#inForce.set(path, wanted);
     });
-    // Servers since 3.9 keep both modes and would continue to report everything below the path.
-    // Earlier servers refuse this kind, without harm.
+    // Servers since 3.9 keep both modes and would continue to report the whole subtree. Earlier servers reject this
+    // watch kind, which is harmless.
     if (registered === WatchMode.persistentRecursive) this.#remove(path, WatchKind.persistentRecursive);
   }
 
-  /**
-   * Removes a watch from the server. The answer is ignored: the server may not have had the watch.
-   */
+  /** Removes a watch from the server. The response is ignored, because the server might not have had the watch. */
   #remove(path: string, kind: WatchKindCode): void {
     this.#host.ask({ op: Op.removeWatches, path: this.#host.chroot.toServer(path), kind }, () => {});
   }
@@ -238,9 +234,9 @@ export class RemoteWatches implements WatchRegistry {
   }
 
   /**
-   * Asks the server of a new connection for all watches. The server fires at once the one-shot
-   * watches that have missed a change (docs/internals/protocol/watches.md). Persistent watches get an
-   * `overflow` event if any transaction was committed meanwhile.
+   * Restores all watches on a new connection. The server immediately fires the one-shot watches that missed a change
+   * (docs/internals/protocol/watches.md). Persistent watches get an `overflow` event if any transaction was committed
+   * in the meantime.
    */
   restore(): void {
     this.#isConnected = true;
@@ -248,8 +244,8 @@ export class RemoteWatches implements WatchRegistry {
     for (const path of this.#persistent.keys()) this.#registered.set(path, this.#wanted(path)!);
     const asked = new Map(this.#registered);
     const requests = watchRequests(since, this.#lists(), asked, (path) => this.#host.chroot.toServer(path));
-    // `#since` stays until all requests are answered. If the connection breaks before that, the
-    // next one restores the watches from the same zxid.
+    // `#since` is kept until all requests have completed. If the connection breaks first, the next one restores the
+    // watches from the same zxid.
     let open = requests.length;
     this.#restoring = open > 0 ? asked : null;
     if (open === 0) this.#since = null;
@@ -297,7 +293,7 @@ export class RemoteWatches implements WatchRegistry {
     this.#fire({ type: 'childrenChanged', path: parent, zxid: known });
   }
 
-  /** A message other than an event has come from the server. */
+  /** A message other than an event has arrived from the server. */
   noEvent(): void {
     this.#told = null;
   }
@@ -318,7 +314,7 @@ export class RemoteWatches implements WatchRegistry {
     this.#adjust(event.path);
   }
 
-  /** Whether the restoration covers a watch. One that has begun since then has a request of its own. */
+  /** Whether the restoration covers a watch. One that was added since then has its own request. */
   #isRestored({ path, recursive }: PersistentWatch): boolean {
     const mode = this.#restoring?.get(path);
     return recursive ? mode === WatchMode.persistentRecursive : mode !== undefined;

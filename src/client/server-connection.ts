@@ -21,22 +21,22 @@ import type { ClientRequest } from './chroot.ts';
 import { Login, LoginFailed } from './login.ts';
 import type { Server } from './server-list.ts';
 
-/** Gets the events of a {@link ServerConnection}. */
+/** Receives the events of a {@link ServerConnection}. */
 export interface ConnectionOwner {
-  /** The server has answered the handshake, and the user is logged in. */
+  /** The handshake and any SASL authentication have completed. */
   accepted(response: ConnectResponse): void;
-  /** The user could not log in. The connection is over, and `ended` does not follow. */
+  /** SASL authentication failed. The connection is closed, and `ended` does not follow. */
   loginFailed(reason: string): void;
-  /** A reply or an event has come. An exception thrown here ends the connection. */
+  /** A reply or an event arrived. An exception thrown here closes the connection. */
   received(header: ReplyHeader, body: JuteReader): void;
   /**
-   * A reply of this many bytes is over the limit, and its body is dropped. An exception thrown here ends the
+   * A reply of `bytes` bytes exceeded the limit, and its body was discarded. An exception thrown here closes the
    * connection.
    */
   dropped(header: ReplyHeader, bytes: number): void;
   /**
-   * The connection has ended, from either side. This is the last event and comes exactly once.
-   * `fault` tells which part of TLS has failed.
+   * Either side has closed the connection. This is the last event and occurs exactly once. `fault` is set if TLS
+   * failed.
    */
   ended(reason: string, fault?: TlsFault): void;
 }
@@ -47,7 +47,7 @@ export interface ConnectionParts {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly random: Random;
-  /** Who logs in before any request is sent; null if nobody does. */
+  /** The SASL credentials to authenticate with before any request is sent, or null. */
   readonly sasl: SaslLogin | null;
   /** Largest frames that are sent and accepted, bytes. */
   readonly maxRequestBytes: number;
@@ -60,9 +60,9 @@ const REPLY_HEADER_BYTES = 16;
 const isRead = (record: ClientRequest): record is ReadRequest => isReadOp(record.op);
 
 /**
- * One connection to one server: frames in both directions, beginning with the handshake
+ * One connection to one server: frames in both directions, starting with the handshake
  * (docs/internals/protocol/encoding.md, docs/internals/protocol/client-port.md#handshake). All requests of one turn of
- * the event loop leave in one write. Any breach of the protocol ends the connection.
+ * the event loop are sent in one write. Any protocol violation closes the connection.
  */
 export class ServerConnection implements SocketHandler {
   /** The server's name for messages. */
@@ -77,10 +77,10 @@ export class ServerConnection implements SocketHandler {
   readonly #input = new Input();
   readonly #reader: JuteReader;
   #batch = new JuteWriter();
-  /** Whether the handshake was written: from then on the server may have created a session. */
+  /** Whether the handshake was written. From then on, the server might have created a session. */
   hasAsked = false;
   #accepted = false;
-  /** The answer to the handshake while the user logs in. */
+  /** The handshake response, held while SASL authentication is in progress. */
   #response: ConnectResponse | null = null;
   #login: Login | null = null;
   #over = false;
@@ -103,10 +103,7 @@ export class ServerConnection implements SocketHandler {
     return this.#over;
   }
 
-  /**
-   * Whether the request with this number was handed to the network. If not, it is certainly not
-   * done.
-   */
+  /** Whether the request with this index was written to the socket. If not, it certainly was not applied. */
   hasWritten(index: number): boolean {
     return index < this.#written;
   }
@@ -127,7 +124,7 @@ export class ServerConnection implements SocketHandler {
     if (bytes > this.#parts.maxRequestBytes) {
       w.pos = start;
       throw badArgument(
-        `a request of ${bytes} bytes is over the limit of ${this.#parts.maxRequestBytes} (maxRequestBytes)`,
+        `a request of ${bytes} bytes exceeds the limit of ${this.#parts.maxRequestBytes} (maxRequestBytes)`,
       );
     }
     if (!this.#flushPlanned) {
@@ -151,7 +148,7 @@ export class ServerConnection implements SocketHandler {
     this.#socket.write(w.copy());
   }
 
-  /** Ends the connection at once. */
+  /** Closes the connection immediately. */
   end(reason: string, fault?: TlsFault): void {
     if (this.#over) return;
     this.#over = true;
@@ -159,7 +156,7 @@ export class ServerConnection implements SocketHandler {
     this.#owner.ended(reason, fault);
   }
 
-  // ---- what the network tells ----
+  // ---- socket events ----
 
   opened(): void {
     if (this.#over) return;
@@ -180,7 +177,7 @@ export class ServerConnection implements SocketHandler {
       const length = input.peekInt(0);
       const isTooLong = length > this.#parts.maxReplyBytes;
       if (length <= 0 || (isTooLong && !this.#accepted))
-        return this.end(`a frame of ${length} bytes: this is not a ZooKeeper server`);
+        return this.end(`invalid frame length ${length}: this is not a ZooKeeper server`);
       // Of a reply over the limit only the header is read. The rest is dropped as it arrives.
       const used = isTooLong ? REPLY_HEADER_BYTES : length;
       if (input.length < 4 + used) break;
@@ -204,8 +201,8 @@ export class ServerConnection implements SocketHandler {
       else if (this.#login.answered(readReplyHeader(reader), reader)) this.#accept(this.#response!);
     } catch (error) {
       if (error instanceof LoginFailed) return this.#loginFailed(error.message);
-      this.#parts.logger('warn', `${this.name} sent a frame that can't be decoded, so its connection ends`, { error });
-      this.end(`it sent a frame that can't be decoded: ${error instanceof Error ? error.message : String(error)}`);
+      this.#parts.logger('warn', `${this.name} sent a malformed frame; closing the connection`, { error });
+      this.end(`it sent a malformed frame: ${error instanceof Error ? error.message : String(error)}`);
     }
   }
 
@@ -234,8 +231,8 @@ export class ServerConnection implements SocketHandler {
 
   closed(reason: string, fault?: TlsFault): void {
     const why = reason === '' ? 'the server closed the connection' : reason;
-    // Many servers refuse a certificate without a word.
+    // Many servers reject a certificate without sending an alert.
     const isMute = this.#socket.isSecure === true && fault === undefined && this.hasAsked && !this.#accepted;
-    this.end(isMute ? `${why} after the TLS handshake: it may not accept this client's certificate` : why, fault);
+    this.end(isMute ? `${why} after the TLS handshake: it might have rejected the client certificate` : why, fault);
   }
 }

@@ -6,10 +6,7 @@ import { isIpAddress } from '../util/ip-address.ts';
 import type { ClientAddress } from './address.ts';
 import { Timer } from './timer.ts';
 
-/**
- * How long to wait for a name look-up, ms. After that it counts as failed, and the next round asks
- * again.
- */
+/** The DNS lookup timeout, in ms. After it, the lookup counts as failed and the next round repeats it. */
 const LOOKUP_PATIENCE = 10_000;
 
 /** The dependencies of the list, and the hosts of the connect string. */
@@ -24,7 +21,7 @@ export interface ServerListParts {
 export class Server {
   /** Why the last attempt to open or resume a session there has failed. */
   trouble = '';
-  /** Which part of TLS has failed then. */
+  /** The TLS fault of that attempt. */
   fault: TlsFault | undefined;
 
   constructor(
@@ -45,11 +42,11 @@ export class Server {
   }
 }
 
-/** A host of the connect string, and the addresses that its last successful look-up gave. */
+/** A host of the connect string, and the addresses from its last successful lookup. */
 class Host {
   addresses: readonly string[] = [];
   trouble = '';
-  /** When the current look-up began; null while there is none. */
+  /** When the current lookup started. Null if none is in flight. */
   askedAt: number | null = null;
   readonly isAddress: boolean;
 
@@ -63,15 +60,15 @@ class Host {
 }
 
 /**
- * The servers in the order in which they are tried, round by round. Each round first looks the
- * names up. A name may have many addresses, and each counts as a server.
+ * The servers in the order in which they are tried, round by round. Each round starts by resolving the host names. A
+ * name can have many addresses, and each counts as a server.
  *
- * A name that is not found keeps its earlier addresses. A headless service of Kubernetes has none
- * while its servers elect a leader, and the session must outlive that.
+ * A name that does not resolve keeps its previous addresses. A Kubernetes headless service has none while its servers
+ * elect a leader, and the session must survive that.
  */
 export class ServerList {
   readonly #parts: ServerListParts;
-  /** Those of the connect string. */
+  /** The hosts of the connect string. */
   readonly #given: readonly Host[];
   #hosts: readonly Host[];
   readonly #timer: Timer;
@@ -79,9 +76,9 @@ export class ServerList {
   #servers: Server[] = [];
   /** How many servers are still to be tried in this round. */
   #left = 0;
-  /** Called when enough look-ups are done. */
+  /** Called when enough lookups have completed. */
   #ready: (() => void) | null = null;
-  /** Whether the wait for all look-ups is over: one address is then enough to begin the round. */
+  /** Whether the wait for all lookups has timed out. One address is then enough to start the round. */
   #isLate = false;
 
   constructor(parts: ServerListParts) {
@@ -103,7 +100,7 @@ export class ServerList {
   /** The known reasons why there is no session. */
   get trouble(): string {
     const hosts = this.#hosts.map(({ host, trouble, askedAt }) => {
-      return [host, trouble === '' && askedAt !== null ? 'its address is still being looked up' : trouble];
+      return [host, trouble === '' && askedAt !== null ? 'DNS lookup still in progress' : trouble];
     });
     return [...hosts, ...this.#servers.map(({ name, trouble }) => [name, trouble])]
       .filter(([, trouble]) => trouble !== '')
@@ -111,7 +108,7 @@ export class ServerList {
       .join('; ');
   }
 
-  /** Why TLS fails at every server; undefined if one of them has another trouble or none. */
+  /** Why TLS fails on every server. Undefined if any server failed for another reason or has not failed. */
   get fault(): TlsFault | undefined {
     const faults = this.#servers.map(({ fault }) => fault);
     if (faults.includes(undefined) || this.#hosts.some(({ addresses }) => addresses.length === 0)) return undefined;
@@ -120,8 +117,8 @@ export class ServerList {
   }
 
   /**
-   * Gives the next server, or null if a new round has no address. Before a new round it waits for
-   * the look-ups, but no longer than `wait` ms if an address is known. Only the last call counts.
+   * Passes the next server to `found`, or null if a new round has no address. Before a new round it waits for the
+   * lookups, but at most `wait` ms if an address is known. A new call cancels the previous one.
    */
   next(wait: number, found: (server: Server | null) => void): void {
     this.stop();
@@ -139,7 +136,7 @@ export class ServerList {
     this.#timer.clear();
   }
 
-  /** From the next round on these are the servers. */
+  /** Replaces the server list, starting with the next round. */
   follow(servers: readonly ClientAddress[]): void {
     this.#hosts = servers.map(
       ({ host, port }) =>
@@ -147,7 +144,7 @@ export class ServerList {
     );
   }
 
-  /** None of the servers has answered: from the next round on those of the connect string are tried too. */
+  /** No server responded, so the next rounds include the hosts of the connect string again. */
   widen(): void {
     this.#hosts = [...new Set([...this.#hosts, ...this.#given])];
   }
@@ -157,7 +154,7 @@ export class ServerList {
     this.#left = 0;
   }
 
-  /** Begins a round with this server, without a name look-up. */
+  /** Starts a round with this server, without a DNS lookup. */
   startWith(server: Server): void {
     this.#servers = [server, ...this.#servers.filter((other) => other !== server)];
     this.#left = this.#servers.length;
@@ -182,7 +179,7 @@ export class ServerList {
     });
     const now = this.#parts.clock.now();
     for (const host of this.#hosts) {
-      // The resolver would only queue a second look-up behind the first.
+      // The resolver would only queue a second lookup after the first.
       const isAsked = host.askedAt !== null && now - host.askedAt < LOOKUP_PATIENCE;
       if (!host.isAddress && !isAsked) this.#ask(host, now);
     }
@@ -192,7 +189,7 @@ export class ServerList {
   #ask(host: Host, now: number): void {
     host.askedAt = now;
     this.#parts.sockets.lookup(host.host, (error, address, all) => {
-      // A late answer, to a look-up that was given up, still counts.
+      // A late result of a lookup that timed out is still used.
       host.askedAt = null;
       host.trouble = error?.message ?? '';
       if (address !== undefined) host.addresses = all ?? [address];

@@ -1,6 +1,6 @@
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 
-/** A timer that can be set again; only the last setting counts. */
+/** A resettable timer. Setting it cancels the previous timeout. */
 export class Timer {
   readonly #clock: Clock;
   #handle: TimerHandle | null = null;

@@ -10,7 +10,7 @@ export const newAdminSettings = (): AdminSettings => ({
   needClientAuth: false,
   admin: { port: 8080 },
   isMeasured: false,
-  // As with ZooKeeper all addresses, because Prometheus is on another machine.
+  // All addresses, as in ZooKeeper, because Prometheus runs on another machine.
   prometheus: { port: 7000, host: '::' },
 });
 
@@ -27,13 +27,12 @@ const set =
 const enableServer: Setting = (value, { admin }, warn) => {
   admin.isOn = value !== 'false';
   if (admin.isOn && !/^(?:true|yes|on|1)$/i.test(value))
-    warn('opens the admin port, as in ZooKeeper: only the word false does not');
+    warn('opens the admin port, as in ZooKeeper: only the value false disables it');
 };
 
 const metricsProvider: Setting = (value, { admin }, warn) => {
   admin.isMeasured = value === PROMETHEUS;
-  if (!admin.isMeasured && !BUILT_IN.test(value))
-    warn('has no effect: the only provider with a port is the one for Prometheus');
+  if (!admin.isMeasured && !BUILT_IN.test(value)) warn('has no effect: only the Prometheus provider opens a port');
 };
 
 export const ADMIN_SETTINGS: ReadonlyMap<string, Setting> = new Map([
@@ -59,9 +58,12 @@ export const ADMIN_SETTINGS: ReadonlyMap<string, Setting> = new Map([
   ],
 ]);
 
-const NO_KEY_STORE = 'needs ssl.quorum.keyStore.location or ssl.keyStore.location';
+const NO_KEY_STORE = 'requires ssl.quorum.keyStore.location or ssl.keyStore.location';
 
-/** Takes over what is on. Returns an error if the port would have less protection than the file asks for. */
+/**
+ * Applies the enabled services to the options. Returns an error if the port would be less secure than the file
+ * specifies.
+ */
 export function finishAdmin({ options, admin, tls }: Draft, warn: (text: string) => void): string | undefined {
   if (admin.isMeasured) options.prometheus = admin.prometheus as PrometheusOptions;
   if (!admin.isOn) return undefined;

@@ -6,8 +6,8 @@ const KEY_EXCHANGES: Readonly<Record<string, string>> = {
 };
 
 /**
- * The name by which OpenSSL, and so Node, knows a cipher suite of Java. Undefined for a suite that
- * OpenSSL does not offer. Those of TLS 1.3 have one name everywhere.
+ * The OpenSSL (and Node.js) name of a Java cipher suite, or undefined if OpenSSL does not support it. TLS 1.3 suites
+ * have the same name in both.
  */
 export function opensslName(suite: string): string | undefined {
   if (/^TLS_(?:AES_(?:128|256)_GCM|CHACHA20_POLY1305)_SHA(?:256|384)$/.test(suite)) return suite;

@@ -20,17 +20,17 @@ const superUser =
     options.superUsers = [...superUsers, { scheme, id: filled(id) }];
   };
 
-/** Schemes that this server has in any case. In ZooKeeper ACLs may name them only with these classes. */
+/** Schemes that this server always supports. In ZooKeeper, ACLs can use them only if these classes are configured. */
 const BUILT_IN = /^org\.apache\.zookeeper\.server\.auth\.(?:SASL|X509|Digest|IP)AuthenticationProvider$/;
 
-/** The value may also be a module for Node, which ZooKeeper's servers pass over with a warning. */
+/** The value can also be a JavaScript module, which Apache ZooKeeper ignores with a warning. */
 const authProvider =
   (scheme: string): Setting =>
   (value, { auth }, warn) => {
     if (/\.[cm]?js$/.test(value)) auth.providers.set(scheme, value);
     else if (!BUILT_IN.test(value)) {
       warn(
-        'has no effect: it is a Java class. A path that ends in .js is loaded, as the provider of the scheme at the end of the key',
+        'has no effect: it is a Java class. Use the path of a .js module, which becomes the provider of the scheme that the key ends in',
       );
     }
   };
@@ -54,31 +54,33 @@ const SETTINGS: ReadonlyMap<string, Setting> = new Map([
 
 export const CLIENT_AUTH_KEYS: readonly string[] = [...SETTINGS.keys()];
 
-/** The setting of a key about the identities of clients; undefined for any other key. */
+/** The setting for a client authentication key, or undefined for any other key. */
 export function clientAuthSetting(key: string): Setting | undefined {
   const [, family, end] = /^(authProvider|superUser)\.(.+)$/.exec(key) ?? [];
   if (family === 'superUser') return superUser('sasl');
   return family === 'authProvider' ? authProvider(end) : SETTINGS.get(key);
 }
 
-/** Takes over whom the server keeps out. Returns an error if the keys contradict each other. */
+/** Applies the authentication requirements to the options. Returns an error if the keys contradict each other. */
 export function finishClientAuth({ options, auth, sasl }: Draft, warn: (text: string) => void): string | undefined {
   const { superDigest, digestAlg = 'SHA1' } = options;
   if (superDigest !== undefined && hashLengthOf(superDigest) !== algorithmOf(digestAlg)?.length) {
     delete options.superDigest;
-    warn(`superDigest matches no password: it is not a hash by ${digestAlg} (DigestAuthenticationProvider.digestAlg)`);
+    warn(
+      `superDigest matches no password: it was not hashed with ${digestAlg} (DigestAuthenticationProvider.digestAlg)`,
+    );
   }
   const { requiresSasl, isEnforced, schemes } = auth;
   if (requiresSasl) options.enforceAuthSchemes = ['sasl'];
   else if (isEnforced) options.enforceAuthSchemes = schemes;
   if (isEnforced && !requiresSasl && schemes.length === 0)
-    return 'enforce.auth.enabled=true: needs enforce.auth.schemes';
+    return 'enforce.auth.enabled=true: requires enforce.auth.schemes';
   const demandsLogin = options.enforceAuthSchemes?.join() === 'sasl';
   if (!demandsLogin || sasl.jaasFile !== undefined) return undefined;
-  return 'clients must log in by SASL: this needs java.security.auth.login.config=FILE, the file with their passwords';
+  return 'mandatory SASL authentication of clients requires java.security.auth.login.config=FILE, the file with their passwords';
 }
 
-/** The users that may log in, with their passwords; undefined if the file has none for clients. */
+/** The passwords of the SASL users by name, or undefined if the file has no section for clients. */
 export function clientUsersFrom(
   file: JaasFile,
   { section, superPassword }: ClientAuthSettings,

@@ -4,7 +4,7 @@ import type { AdminOptions, PrometheusOptions } from '../seams/http.ts';
 import type { QuorumSecurity } from '../seams/quorum-security.ts';
 import type { ClientSecurity, TlsOptions } from '../seams/tls.ts';
 
-/** Options read from a configuration file, for `createEnsembleNode`. */
+/** The options that `configFromZooCfg` reads from a configuration file. Pass them to `createEnsembleNode`. */
 export interface ZooCfgOptions
   extends Omit<
       PortableNodeOptions,
@@ -20,45 +20,52 @@ export interface ZooCfgOptions
     >,
     QuorumSecurity,
     ClientSecurity {
+  /** The configuration version, from the suffix of the dynamic file name. */
   readonly configVersion?: Long;
+  /** From `DigestAuthenticationProvider.digestAlg`. */
   readonly digestAlg?: string;
+  /** The data directory. */
   readonly dataDir: string;
+  /** A separate directory for the transaction log. */
   readonly dataLogDir?: string;
+  /** The address of the quorum and election ports: `::` with `quorumListenOnAllIPs=true`. */
   readonly listenHost?: string;
+  /** From the `admin.*` keys, if the admin server is enabled. */
   readonly admin?: AdminOptions;
+  /** From the `metricsProvider.*` keys, if the Prometheus provider is selected. */
   readonly prometheus?: PrometheusOptions;
 }
 
-/** Where a key store or a trust store is, and how it is opened. */
+/** The location and password of a key store or trust store. */
 export interface StoreSettings {
   location?: string;
   password?: string;
-  /** A file with the password, which counts instead of `password`. */
+  /** A file that contains the password. It takes precedence over `password`. */
   passwordPath?: string;
 }
 
-/** What a file says about TLS: its keys `ssl.*` for clients, or `ssl.quorum.*` for servers. */
+/** The keys `ssl.*` for clients, or `ssl.quorum.*` for servers. */
 export interface TlsSettings {
   readonly keyStore: StoreSettings;
   readonly trustStore: StoreSettings;
   clientAuth?: 'none' | 'want' | 'need';
   hostnameVerification?: boolean;
   clientHostnameVerification?: boolean;
-  /** In ascending order. `enabledProtocols` counts before `protocol`. */
+  /** In ascending order. `enabledProtocols` takes precedence over `protocol`. */
   protocol?: readonly TlsVersion[];
   enabledProtocols?: readonly TlsVersion[];
   ciphers?: string;
-  /** Whether the files are read again when they have changed. */
+  /** Whether the files are reloaded when they change. */
   reload?: boolean;
 }
 
-/** What a file says about logins by password. Users and passwords stand in a file of their own. */
+/** The SASL settings. Users and passwords are in a separate JAAS file. */
 export interface SaslSettings {
   jaasFile?: string;
   readonly quorum: QuorumSaslSettings;
 }
 
-/** The keys `quorum.auth.*`, for logins between servers. */
+/** The keys `quorum.auth.*`, for authentication between servers. */
 export interface QuorumSaslSettings {
   enableSasl: boolean;
   learnerRequireSasl: boolean;
@@ -68,23 +75,23 @@ export interface QuorumSaslSettings {
   serverSection: string;
 }
 
-/** What a file says about the identities of clients. */
+/** The settings for client authentication. */
 export interface ClientAuthSettings {
-  /** Of the JAAS file, with the users that may log in. */
+  /** The JAAS section that lists the users. */
   section: string;
   /** The password of the user `super`, instead of the one in the JAAS file. */
   superPassword?: string;
   requiresSasl: boolean;
   isEnforced: boolean;
-  /** Those that count if `isEnforced`. */
+  /** The schemes that apply if `isEnforced`. */
   schemes: readonly string[];
-  /** Modules with schemes of the application, by scheme. */
+  /** The module path of each custom scheme. */
   readonly providers: Map<string, string>;
 }
 
 export type TlsVersion = NonNullable<TlsOptions['minVersion']>;
 
-/** What a file says about the admin server and the metrics, whether they are on or not. */
+/** The settings of the admin server and of the metrics provider, whether or not they are enabled. */
 export interface AdminSettings {
   isOn: boolean;
   forceHttps: boolean;
@@ -97,7 +104,7 @@ export interface AdminSettings {
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
-/** What has been read from the lines of a file so far. */
+/** The settings parsed so far. */
 export interface Draft {
   readonly options: Partial<Mutable<ZooCfgOptions>>;
   readonly tls: { readonly client: TlsSettings; readonly quorum: TlsSettings };
@@ -114,7 +121,7 @@ export interface Draft {
   autocreate: boolean;
 }
 
-/** Applies the value of one key. Throws a RangeError with the rule that the value breaks. */
+/** Applies the value of one key. Throws a RangeError that states the rule that the value violates. */
 export type Setting = (value: string, draft: Draft, warn: (text: string) => void) => void;
 
 /** The options whose values are of type T. */

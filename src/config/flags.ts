@@ -17,7 +17,7 @@ export const onlyIf =
     if (on !== expected) warn(`has no effect: ${why}`);
   };
 
-/** For a value that would leave the server weaker than the file asks for. */
+/** For a value that would leave the server weaker than the file specifies. */
 export const refusedIf =
   (refused: boolean, why: string): Flag =>
   (on) => {
@@ -30,7 +30,6 @@ const MEANS_OFF = /^(?:false|no|off|0|)$/i;
 export const systemFlag =
   (take: Flag): Setting =>
   (value, draft, warn) => {
-    if (!isTrue(value) && !MEANS_OFF.test(value))
-      warn('counts as false: only the word true, without quotation marks, is true');
+    if (!isTrue(value) && !MEANS_OFF.test(value)) warn('is treated as false: only the unquoted value true enables it');
     take(isTrue(value), draft, warn);
   };

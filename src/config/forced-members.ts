@@ -8,7 +8,7 @@ import { toHex } from '../util/bytes.ts';
 import { configText, EnsembleConfig } from '../zab/ensemble-config.ts';
 import { formatIdentity, type IdentityRecord, parseIdentity } from '../zab/identity.ts';
 
-/** The server whose members are forced, which must not run. */
+/** The server whose membership is forced. It must not be running. */
 export interface StoppedServer extends Pick<PortableNodeOptions, 'id' | 'servers' | 'configVersion' | 'standalone'> {
   readonly storage: Storage;
   readonly clock: Clock;
@@ -20,10 +20,9 @@ export interface StoppedServer extends Pick<PortableNodeOptions, 'id' | 'servers
 const NOTHING: RecoverySink = { begin() {}, nodes() {}, end() {}, entry() {} };
 
 /**
- * Makes `ids` the only members that a stopped server knows, without the agreement of the others,
- * because most of them are lost. They all become participants with one vote each. Resolves to a
- * report for the operator. Without `force` it tells what would happen, and without `ids` which
- * members there are; nothing changes then.
+ * Recovers from a permanent loss of quorum: makes `ids` the only members of a stopped server, without the agreement of
+ * the others. They all become participants with one vote each. Resolves with a report for the operator. Without `force`
+ * it is a dry run, and without `ids` it only lists the current members.
  */
 export async function forceMembers(server: StoppedServer, ids: readonly number[], force: boolean): Promise<string> {
   const { id, storage, clock, logger } = server;
@@ -34,16 +33,17 @@ export async function forceMembers(server: StoppedServer, ids: readonly number[]
   try {
     const ensemble = new EnsembleConfig(id, server.servers, longOf(server.configVersion));
     const hasStoredMembers = kept !== undefined && ensemble.restore(kept);
-    if (server.standalone && !hasStoredMembers) throw new Error(`server ${id} is standalone: it waits for no others`);
+    if (server.standalone && !hasStoredMembers)
+      throw new Error(`server ${id} is standalone: it does not depend on other members`);
     const found = (await call<Recovered>((done) => storage.recover(NOTHING, done)))!;
     const { lastZxid } = found;
     const state = `Server ${id} ${server.mayRun ? 'is running or was killed' : 'is stopped'}. Its last transaction is ${formatZxid(lastZxid)}, and its members are:\n${linesOf(ensemble.text)}`;
     if (ids.length === 0) return state;
     const others = ids.filter((other) => other !== id);
     if (lastZxid.isZero() && others.length === 0)
-      throw new Error(`server ${id} has no data: name a server that has some too`);
+      throw new Error(`server ${id} has no data: also list a server that has data`);
 
-    // A correction may name a server again that the earlier command has left out.
+    // A correcting command can list a server that the previous command left out.
     const leftOut =
       pendingForce(found) === undefined ? [] : server.servers.filter((member) => !ensemble.ids.has(member.id));
     const members = [...ensemble.servers, ...leftOut].sort((a, b) => a.id - b.id);
@@ -51,11 +51,11 @@ export async function forceMembers(server: StoppedServer, ids: readonly number[]
     const stranger = ids.find((other) => !known.includes(other));
     if (stranger !== undefined)
       throw new Error(`server ${stranger} is not a member: the members are ${known.join(', ')}`);
-    if (!ids.includes(id)) throw new Error(`server ${id} itself must be among the members that are left`);
+    if (!ids.includes(id)) throw new Error(`server ${id} itself must be among the surviving members`);
     const left = members.filter((member) => ids.includes(member.id));
-    // Groups and roles were made for an ensemble that is gone.
+    // Groups and roles were chosen for an ensemble that no longer exists.
     const voters = left.map(({ group, weight, ...member }) => ({ ...member, role: 'participant' as const }));
-    // Later than all that this server knows, so that it counts at the next start and for the others.
+    // A version above everything that this server knows, so that it wins on the next start and on the other servers.
     const text = configText(voters, nextZxid(maxZxid(lastZxid, ensemble.version)));
     const lost = known.filter((other) => !ids.includes(other));
     const identity = successorOf(found, voters);
@@ -67,17 +67,17 @@ export async function forceMembers(server: StoppedServer, ids: readonly number[]
 
     return [
       state,
-      `${force ? 'From its next start on it has' : 'With --force it begins again with'} these members alone:`,
+      `${force ? 'On its next start it has' : 'With --force it restarts with'} only these members:`,
       linesOf(text),
       ...(lastZxid.isZero() ? [`It has no data, and must get it from ${serversOf(others)}.`] : []),
       ...(identity === undefined
         ? []
-        : [`Their ensemble has the new identity ${identity.id}, which must be the same at each of them.`]),
+        : [`The new ensemble id is ${identity.id}, which must be the same on each of them.`]),
       ...(lost.length === 0 ? [] : [`Acknowledged writes that only ${serversOf(lost)} had are lost.`]),
       ...(lost.length === 0
         ? []
-        : [`Never start ${serversOf(lost)} with the old data again: a second ensemble could form.`]),
-      ...(others.length === 0 ? [] : [`Run the same command at ${serversOf(others)} before any of them starts.`]),
+        : [`Never start ${serversOf(lost)} with the old data again: a second ensemble could form (split brain).`]),
+      ...(others.length === 0 ? [] : [`Run the same command on ${serversOf(others)} before any of them starts.`]),
       force ? 'The members are saved.' : 'Nothing has changed.',
     ].join('\n');
   } finally {
@@ -85,16 +85,16 @@ export async function forceMembers(server: StoppedServer, ids: readonly number[]
   }
 }
 
-/** The lost servers may have gone through epochs that the survivors never saw. Their zxids must not be reused. */
+/** The lost servers might have had epochs that the survivors never saw. Their zxids must not be reused. */
 const SKIPPED_EPOCHS = 1000;
 
-/** An earlier command that no leader has followed yet. The next command corrects and replaces it. */
+/** An earlier forced membership under which no leader has been elected yet. The next command replaces it. */
 function pendingForce({ identity, currentEpoch }: Recovered): IdentityRecord['forced'] {
   const forced = parseIdentity(identity)?.forced;
   return forced?.epoch === currentEpoch ? forced : undefined;
 }
 
-/** The identity that keeps the lost servers out. Each survivor derives the same one on its own. */
+/** The new ensemble id, which keeps the lost servers out. Each survivor derives the same one independently. */
 function successorOf(found: Recovered, survivors: readonly { readonly id: number }[]): IdentityRecord | undefined {
   const former = parseIdentity(found.identity);
   const ids = survivors.map(({ id }) => id).sort((a, b) => a - b);

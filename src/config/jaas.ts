@@ -3,7 +3,7 @@ export type LoginSection = ReadonlyMap<string, string>;
 
 /** White space and comments. */
 const BETWEEN = /(?:\s|\/\/.*|\/\*[\s\S]*?\*\/)*/y;
-/** A text in quotes, a bare word, one of `{ } = ;`, or the end. */
+/** A quoted string, a bare word, one of `{ } = ;`, or the end. */
 const TOKEN = /"((?:[^"\\\n]|\\.)*)"|([\w$*.\-\u0080-\uffff]+)|([{}=;]|$)/y;
 const ESCAPED: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' };
 const PASSWORDS = 'org.apache.zookeeper.server.auth.DigestLoginModule';
@@ -18,7 +18,7 @@ const unescaped = (text: string): string =>
 
 type Token = { readonly text: string; readonly isSign: boolean };
 
-/** The tokens of a file, with one of them to look at. */
+/** The tokens of a file, with one token of lookahead. */
 class Tokens {
   next!: Token;
   readonly #text: string;
@@ -39,7 +39,7 @@ class Tokens {
     throw new RangeError(`line ${line}: ${rule}`);
   }
 
-  /** Takes a word, or a text in quotes. */
+  /** Consumes a word or a quoted string. */
   word(what: string): string {
     const { text, isSign } = this.next;
     if (isSign) this.fail(`${what} is expected${text === '' ? '' : ` before ${text}`}`);
@@ -47,7 +47,7 @@ class Tokens {
     return text;
   }
 
-  /** Takes `sign`, or returns false if something else comes. */
+  /** Consumes `sign`, or returns false if the next token is something else. */
   takes(sign: string): boolean {
     const isNext = this.next.isSign && this.next.text === sign;
     if (isNext) this.#read();
@@ -64,7 +64,8 @@ class Tokens {
     this.#start = BETWEEN.lastIndex;
     TOKEN.lastIndex = this.#start;
     const match = TOKEN.exec(this.#text);
-    if (match === null) this.fail('a value with other characters than letters, digits and . - _ needs double quotes');
+    if (match === null)
+      this.fail('a value with characters other than letters, digits and . - _ must be in double quotes');
     this.#end = TOKEN.lastIndex;
     const [, quoted, bare, sign] = match;
     const text = quoted === undefined ? bare : unescaped(quoted);
@@ -73,8 +74,8 @@ class Tokens {
 }
 
 /**
- * Reads a JAAS file, where ZooKeeper's servers have their users and passwords, as Java does. Throws
- * a RangeError that has the line and never a value, for that may be a password.
+ * Parses a JAAS file, which holds the users and passwords of a ZooKeeper server, as Java does. Throws a RangeError with
+ * the line number but never a value, which might be a password.
  */
 export class JaasFile {
   readonly #sections = new Map<string, { readonly modules: readonly string[]; readonly options: LoginSection }>();
@@ -83,7 +84,7 @@ export class JaasFile {
     const tokens = new Tokens(text);
     while (!tokens.isEnd) {
       const name = tokens.word('the name of a section');
-      if (this.#sections.has(name)) tokens.fail('this section has been there before');
+      if (this.#sections.has(name)) tokens.fail('duplicate section');
       tokens.sign('{', 'after the name of a section');
       const modules: string[] = [];
       const options = new Map<string, string>();
@@ -93,24 +94,24 @@ export class JaasFile {
     }
   }
 
-  /** The passwords of the users who may log in, by name; undefined without such a section. */
+  /** The passwords of the accepted users by name, or undefined if the section is missing. */
   users(name: string): Record<string, string> | undefined {
     const options = this.#options(name);
     if (options === undefined) return undefined;
     const users = [...options]
       .filter(([key]) => key.startsWith('user_'))
       .map(([key, password]) => [key.slice('user_'.length), password]);
-    if (users.length === 0) throw new RangeError(`section ${name}: has no user; a line user_NAME="password" adds one`);
+    if (users.length === 0) throw new RangeError(`section ${name}: has no user; add a line user_NAME="password"`);
     return Object.fromEntries(users);
   }
 
-  /** As whom to log in; undefined without such a section. */
+  /** The credentials to authenticate with, or undefined if the section is missing. */
   login(name: string): { username: string; password: string } | undefined {
     const options = this.#options(name);
     if (options === undefined) return undefined;
     const [username, password] = [options.get('username'), options.get('password')];
     if (username === undefined || password === undefined)
-      throw new RangeError(`section ${name}: needs username and password`);
+      throw new RangeError(`section ${name}: requires username and password`);
     return { username, password };
   }
 
@@ -124,7 +125,9 @@ export class JaasFile {
     }
     const replaced = [...section.options].find(([, value]) => /\$\{/.test(value));
     if (replaced !== undefined)
-      throw new RangeError(`section ${name}: ${replaced[0]} has a Java property \${...}, which is not replaced here`);
+      throw new RangeError(
+        `section ${name}: ${replaced[0]} has a Java property \${...}, which this server does not expand`,
+      );
     return section.options;
   }
 }

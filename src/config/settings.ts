@@ -35,7 +35,7 @@ const folder =
   (option: 'dataDir' | 'dataLogDir'): Setting =>
   (value, { options }, warn) => {
     options[option] = filled(value);
-    if (/^["']|\s#/.test(value)) warn('is the whole path: quotation marks and comments after a value belong to it');
+    if (/^["']|\s#/.test(value)) warn('is used verbatim: quotation marks and trailing comments are part of the path');
     else if (!/^(?:\.{0,2}\/|[A-Za-z]:[\\/])/.test(value))
       warn('is relative to the working directory. Prepend ./ if that is intended');
   };
@@ -53,18 +53,18 @@ const refused =
 const electionAlg: Setting = (value, { options }, warn) => {
   const algorithm = whole(value, 0, 3);
   if (algorithm !== 0 && algorithm !== 3)
-    throw new RangeError('must be 3, the fast election. The elections over UDP are not supported');
+    throw new RangeError('must be 3, the fast election. UDP elections are not supported');
   options.election = algorithm === 3 ? 'fast' : 'basic';
-  if (algorithm === 0) warn('is the basic election, in which no ZooKeeper server since 3.6 can take part');
+  if (algorithm === 0) warn('is the basic election, which ZooKeeper 3.6 and later do not support');
 };
 
 const snapRetainCount: Setting = (value, { options }, warn) => {
   const count = whole(value, -MAX_INT);
   options.snapRetainCount = Math.max(count, 3);
-  if (count < 3) warn('counts as 3, the minimum');
+  if (count < 3) warn('is treated as 3, the minimum');
 };
 
-/** The end of the name of a dynamic file: the version of the configuration. */
+/** The suffix of a dynamic file name: the configuration version. */
 export const VERSION_SUFFIX = /\.([0-9a-f]{1,16})$/i;
 
 const dynamicConfigFile: Setting = (value, draft) => {
@@ -101,8 +101,8 @@ const FILE_KEYS = new Map<string, Setting>([
     },
   ],
   ['syncEnabled', flag(onlyIf(true, 'an observer always writes its log and its snapshots'))],
-  ['localSessionsEnabled', flag(onlyIf(false, 'every session is a global one'))],
-  ['localSessionsUpgradingEnabled', flag(onlyIf(false, 'every session is a global one'))],
+  ['localSessionsEnabled', flag(onlyIf(false, 'all sessions are global'))],
+  ['localSessionsUpgradingEnabled', flag(onlyIf(false, 'all sessions are global'))],
   ['multiAddress.enabled', flag(onlyIf(false, 'a server has one address'))],
   ['sslQuorum', flag(sets('sslQuorum'))],
   ['sslQuorumReloadCertFiles', flag((on, { tls }) => void (tls.quorum.reload = on))],
@@ -112,7 +112,7 @@ const FILE_KEYS = new Map<string, Setting>([
   ['quorum.auth.serverRequireSasl', flag((on, { sasl }) => void (sasl.quorum.serverRequireSasl = on))],
   ['quorum.auth.learner.saslLoginContext', (value, { sasl }) => void (sasl.quorum.learnerSection = filled(value))],
   ['quorum.auth.server.saslLoginContext', (value, { sasl }) => void (sasl.quorum.serverSection = filled(value))],
-  ['oraclePath', refused('an oracle that decides for a quorum is not supported')],
+  ['oraclePath', refused('a quorum oracle is not supported')],
 ]);
 
 /** The setting of a key; undefined for a key that ZooKeeper does not know. */
@@ -128,7 +128,7 @@ export function settingOf(key: string): Setting | undefined {
   );
 }
 
-/** The known key that is most like `key`. */
+/** The known key that is most similar to `key`. */
 export const closestKey = (key: string): string =>
   closest(key, [
     ...FILE_KEYS.keys(),

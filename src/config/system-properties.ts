@@ -26,17 +26,17 @@ const number =
     const given = systemNumber(value);
     if (given === undefined) {
       delete options[option];
-      return warn('is not a whole number, so the default is used');
+      return warn('is not an integer, so the default is used');
     }
     options[option] = Math.max(given, min);
-    if (given < min) warn(`counts as ${min}, the minimum`);
+    if (given < min) warn(`is treated as ${min}, the minimum`);
   };
 
-/** A negative value means ZooKeeper's default, and 0 means for ever. */
+/** A negative value means ZooKeeper's default, and 0 means no limit. */
 const electionPortBindRetry: Setting = (value, { options }, warn) => {
   const given = systemNumber(value) ?? -1;
   if (given >= 0) options.electionPortBindRetry = given;
-  else warn('counts as 3, the default');
+  else warn('is treated as 3, the default');
 };
 
 /** Zero and negative values turn the limit off. */
@@ -48,7 +48,7 @@ const snapSizeLimit: Setting = (value, draft, warn) => {
 const skipAcl: Setting = (value, { options }, warn) => {
   options.skipAcl = value === 'yes';
   if (value !== 'yes' && !MEANS_OFF.test(value))
-    warn('counts as no, and ACLs are checked: only the word yes turns them off');
+    warn('is treated as no, so ACLs are checked: only the value yes disables them');
 };
 
 const superDigest: Setting = (value, { options }, warn) => {
@@ -71,7 +71,7 @@ const fourLetterWords: Setting = (value, { options }, warn) => {
     .map((word) => word.trim())
     .filter((word) => word !== '');
   const missing = words.filter((word) => !isOffered(word));
-  if (missing.length > 0) warn(`names four-letter words that are not supported: ${missing.join(', ')}`);
+  if (missing.length > 0) warn(`lists unsupported four-letter words: ${missing.join(', ')}`);
   options.fourLetterWords = words.filter(isOffered);
 };
 
@@ -93,8 +93,7 @@ export const SYSTEM_PROPERTIES: ReadonlyMap<string, Setting> = new Map<string, S
   ['extendedTypesEnabled', flag(sets('extendedTypes'))],
   ['db.autocreate', flag(sets('autocreate'))],
   ['datadir.autocreate', flag((on, draft) => void (draft.autocreate = on))],
-  // ZooKeeper takes these only from the command line of its JVM. Here the file is the place for
-  // them.
+  // ZooKeeper accepts these only on the JVM command line. Here they go in the file.
   ['znode.container.checkIntervalMs', number('containerCheckInterval', 1)],
   ['jute.maxbuffer', number('maxRequestBytes', 1024)],
   ['readonlymode.enabled', flag(sets('readOnlyMode'))],
@@ -115,18 +114,18 @@ export const SYSTEM_PROPERTIES: ReadonlyMap<string, Setting> = new Map<string, S
   ['emulate353TTLNodes', flag(refusedIf(true, 'the TTL znodes of ZooKeeper 3.5.3 are not supported'))],
   ['client.portUnification', flag(sets('clientPortUnification'))],
   ['client.certReload', flag((on, { tls }) => void (tls.client.reload = on))],
-  // ZooKeeper takes this too only from the command line of its JVM.
+  // ZooKeeper also accepts this only on the JVM command line.
   ['java.security.auth.login.config', (value, { sasl }) => void (sasl.jaasFile = filled(value))],
   ['DigestAuthenticationProvider.digestAlg', digestAlg],
   // Warnings: the server behaves differently, but gives no weaker guarantee.
   ['forceSync', unlessNo('a change is always on disk before it is acknowledged')],
   ['leaderServes', unlessNo('the leader serves clients too')],
   ['observer.syncEnabled', flag(onlyIf(true, 'an observer always writes its log and its snapshots'))],
-  ['DigestAuthenticationProvider.enabled', flag(onlyIf(true, 'clients may always authenticate by digest'))],
+  ['DigestAuthenticationProvider.enabled', flag(onlyIf(true, 'digest authentication is always enabled'))],
   ['audit.enable', flag((on, { options }) => void (options.audit = on))],
   [
     'snapshot.trust.empty',
-    flag(onlyIf(false, 'a log without a snapshot is accepted only if it begins with the first transaction')),
+    flag(onlyIf(false, 'a log without a snapshot is accepted only if it starts with the first transaction')),
   ],
   ['enableEagerACLCheck', flag(onlyIf(false, 'ACLs are checked by the leader'))],
   [

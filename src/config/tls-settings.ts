@@ -19,8 +19,8 @@ const versions =
     // Java's name for a context with every version that is enabled by default.
     const isAny = key === 'protocol' && names.join() === 'TLS';
     const offered = VERSIONS.filter((version) => isAny || names.includes(version.toUpperCase()));
-    if (offered.length === 0) throw new RangeError(`must have ${VERSIONS.join(' or ')}`);
-    if (offered.length < names.length) warn(`counts as ${offered.join(',')}: other versions are not offered`);
+    if (offered.length === 0) throw new RangeError(`must include ${VERSIONS.join(' or ')}`);
+    if (offered.length < names.length) warn(`is treated as ${offered.join(',')}: other versions are not supported`);
     settings[key] = offered;
   };
 
@@ -29,7 +29,8 @@ function suites(value: string): string {
   const unknown = names.filter((name) => opensslName(name) === undefined);
   if (names.length === 0)
     throw new RangeError('must name a cipher suite, such as TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384');
-  if (unknown.length > 0) throw new RangeError(`has cipher suites that Node does not offer: ${unknown.join(', ')}`);
+  if (unknown.length > 0)
+    throw new RangeError(`has cipher suites that Node.js does not support: ${unknown.join(', ')}`);
   return names.map(opensslName).join(':');
 }
 
@@ -42,10 +43,10 @@ function store(name: 'keyStore' | 'trustStore'): [string, Take][] {
   ];
 }
 
-/** The content tells JKS, PEM and PKCS12 apart. */
+/** Only validated: the format is detected from the content. */
 const storeType: Take = (value) => {
   const type = value.toUpperCase();
-  if (type === 'BCFKS') throw new RangeError('is not supported; keytool -importkeystore makes a PKCS12 store of it');
+  if (type === 'BCFKS') throw new RangeError('is not supported; keytool -importkeystore converts it to PKCS12');
   if (!['', 'JKS', 'PEM', 'PKCS12'].includes(type)) throw new RangeError('must be JKS, PEM or PKCS12');
 };
 
@@ -56,7 +57,7 @@ const clientAuth: Take = (value, settings) => {
 };
 
 const revocation: Take = (value) => {
-  if (isTrue(value)) throw new RangeError('is not supported: certificates are not looked up in lists of revoked ones');
+  if (isTrue(value)) throw new RangeError('is not supported: certificate revocation is not checked');
 };
 
 const foreign: Take = () => {

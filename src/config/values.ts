@@ -24,7 +24,7 @@ const UNITS: Readonly<Record<string, number>> = { '': 1, d: 24, h: 1, m: 1 / 60,
 export function hours(value: string): number {
   const [, count, unit] = /^([+-]?\d{1,10})(d|h|m|s|ms|)$/i.exec(value) ?? [];
   if (count !== undefined) return Number(count) * UNITS[unit.toLowerCase()];
-  throw new RangeError('must be a whole number of hours, or one with the unit ms, s, m, h or d');
+  throw new RangeError('must be an integer number of hours, or an integer with the unit ms, s, m, h or d');
 }
 
 /** Java's `Boolean.parseBoolean`. */

@@ -10,7 +10,7 @@ import { type Property, readProperties } from './properties.ts';
 import { NO_QUORUM_SASL, quorumSaslProblems } from './quorum-sasl.ts';
 import { closestKey, settingOf } from './settings.ts';
 
-/** The content of other files that belong to a configuration file. */
+/** The contents of the other files that belong to a configuration file. */
 export interface ZooCfgContext {
   /** Text of `<dataDir>/myid`; undefined if the file does not exist. */
   readonly myid?: string;
@@ -22,32 +22,29 @@ export interface ZooCfgContext {
 export interface ZooCfg {
   /** For `createEnsembleNode`. */
   readonly options: ZooCfgOptions;
-  /**
-   * One line for each unknown key and for each key that has no effect here or another one than in
-   * ZooKeeper.
-   */
+  /** One line for each key that is unknown, has no effect or behaves differently than in ZooKeeper. */
   readonly warnings: string[];
-  /** False (`datadir.autocreate=false`): the folders must exist when the server starts. */
+  /** If false (`datadir.autocreate=false`), the directories must exist when the server starts. */
   readonly autocreate: boolean;
-  /** What the keys `ssl.*` and `ssl.quorum.*` say. */
+  /** From the keys `ssl.*` and `ssl.quorum.*`. */
   readonly tls: Draft['tls'];
-  /** What it says about logins by password. */
+  /** The SASL settings. */
   readonly sasl: Draft['sasl'];
-  /** What it says about the identities of clients. */
+  /** The settings for client authentication. */
   readonly auth: Draft['auth'];
-  /** What the keys `admin.*` say. */
+  /** From the keys `admin.*`. */
   readonly admin: Draft['admin'];
 }
 
-/** A setting and its place in a file, for messages. */
+/** A setting and its location in a file, for messages. */
 interface Located extends Property {
   readonly where: string;
 }
 
 /** Explains two common mistakes: comments and quotation marks are part of a value. */
 function hint(value: string): string {
-  if (/\s[#!]/.test(value)) return '. A comment needs a line of its own';
-  return /^(["']).*\1$/.test(value) ? '. Quotation marks belong to the value' : '';
+  if (/\s[#!]/.test(value)) return '. A comment must be on its own line';
+  return /^(["']).*\1$/.test(value) ? '. Quotation marks are part of the value' : '';
 }
 
 /** Collects the warnings and errors of a file, so that one run reports all of them. */
@@ -55,7 +52,7 @@ class Findings {
   readonly warnings: string[] = [];
   readonly errors: string[] = [];
 
-  /** Runs `take`. If the value breaks a rule, notes the error. */
+  /** Runs `take`, and records an error if the value is invalid. */
   check(property: Located, take: () => void): void {
     try {
       take();
@@ -74,8 +71,8 @@ class Findings {
 const SECRET = /(?:^|\.)sasl\.|pass|pwd|digest$|secret|credential|private/i;
 
 /**
- * Keeps secrets out of messages and logs. The value of an unknown key may be a secret too: the key
- * may be misspelt, or the line may be the rest of another one.
+ * Keeps secrets out of messages and logs. The value of an unknown key can be a secret too: the key might be misspelt,
+ * or the line might be the continuation of another.
  */
 function shown({ where, key, value }: Located): string {
   const isKnown = MemberLines.has(key) || settingOf(withoutPrefix(key)) !== undefined;
@@ -90,15 +87,13 @@ const withoutPrefix = (key: string): string => (key.startsWith(PREFIX) ? key.sli
 const MAX_ID_WITH_TTLS = 254;
 
 /**
- * Parses the text of a ZooKeeper configuration file, as described in the administrator's guide of
- * ZooKeeper 3.8. Settings that the file omits have ZooKeeper's defaults where that is visible from
- * outside (tickTime 3000, digests, no TTL znodes, nothing purged). A file with at most one server
- * line describes a standalone server.
+ * Parses a ZooKeeper configuration file, as described in the administrator's guide of ZooKeeper 3.8. Omitted settings
+ * get ZooKeeper's defaults where the difference is observable (tickTime 3000, digests, no TTL znodes, no purging). A
+ * file with at most one server line describes a standalone server.
  *
- * A key is an error if the server would be weaker than the file asks for (SASL, an election
- * over UDP). Other keys without effect and unknown keys cause a warning. Throws a ZabError with
- * code BAD_OPTIONS whose message has a line for each error, with the line number, key, value and
- * rule.
+ * A key is an error if ignoring it would make the server weaker than the file specifies (Kerberos, revocation checks, a
+ * UDP election). Unknown keys and other keys without effect produce a warning. Throws a ZabError with code BAD_OPTIONS
+ * whose message has one line per error, with the line number, key, value and rule.
  */
 export function parseZooCfg(text: string, { myid, dynamicText }: ZooCfgContext = {}): ZooCfg {
   const found = new Findings();
@@ -130,7 +125,7 @@ function refuse(rule: string): never {
   throw new RangeError(rule);
 }
 
-/** The settings of a file. If a key is repeated, its last line counts, as in Java. */
+/** The settings of a file. As in Java, the last occurrence of a repeated key wins. */
 function propertiesOf(text: string, file: string, found: Findings): Located[] {
   let all: Located[] = [];
   try {
@@ -158,7 +153,7 @@ function takeSetting(property: Located, draft: Draft, found: Findings): void {
     );
   }
   if (setting === undefined) {
-    // A line without a value may be the rest of a secret, and its key is not shown.
+    // A line without a value might be the continuation of a secret, so its key is not shown.
     const match = property.value === '' ? '' : `; the closest match is ${closestKey(property.key)}`;
     return found.warn(property, `is unknown and has no effect${match}`);
   }
@@ -166,7 +161,7 @@ function takeSetting(property: Located, draft: Draft, found: Findings): void {
 }
 
 function takeDynamic(text: string | undefined, members: MemberLines, found: Findings): void {
-  if (text === undefined) return void found.errors.push('dynamicConfigFile: there is no such file');
+  if (text === undefined) return void found.errors.push('dynamicConfigFile: no such file');
   for (const property of propertiesOf(text, 'dynamic file, ', found)) {
     if (MemberLines.has(property.key)) found.check(property, () => members.take(property.key, property.value));
     else
@@ -174,14 +169,14 @@ function takeDynamic(text: string | undefined, members: MemberLines, found: Find
   }
 }
 
-// ---- what follows from several lines
+// ---- settings that depend on several lines ----
 
 function finish(draft: Draft, members: MemberLines, myid: string | undefined, found: Findings): void {
   const { options } = draft;
   if (options.dataDir === undefined) found.errors.push('dataDir: must be set');
   if (options.minSessionTimeout !== undefined && options.maxSessionTimeout !== undefined) {
     if (options.minSessionTimeout > options.maxSessionTimeout)
-      found.errors.push('minSessionTimeout: must not be above maxSessionTimeout');
+      found.errors.push('minSessionTimeout: must not exceed maxSessionTimeout');
   }
   if (draft.purgeInterval === 0) {
     options.snapRetainCount = Number.POSITIVE_INFINITY;
@@ -197,7 +192,7 @@ function finish(draft: Draft, members: MemberLines, myid: string | undefined, fo
   takeClientPorts(draft, members, found);
   if (options.extendedTypes && (options.id ?? 0) > MAX_ID_WITH_TTLS) {
     found.warnings.push(
-      `extendedTypesEnabled: with it ZooKeeper starts no server with an id above ${MAX_ID_WITH_TTLS}`,
+      `extendedTypesEnabled: with this setting, ZooKeeper does not start a server with an id above ${MAX_ID_WITH_TTLS}`,
     );
   }
 }
@@ -211,7 +206,7 @@ function takeServers(draft: Draft, members: MemberLines, myid: string | undefine
   const own = ownId(myid, found);
   options.standalone = standaloneEnabled === true && servers.length <= 1;
   if (servers.length === 0) {
-    if (!standaloneEnabled) found.errors.push('standaloneEnabled=false: needs server lines');
+    if (!standaloneEnabled) found.errors.push('standaloneEnabled=false: requires server lines');
     options.id = own ?? 1;
     // A standalone server opens no quorum port, so this address is never used.
     options.servers = [{ id: options.id, host: 'localhost', quorumPort: 2888, electionPort: 3888 }];
@@ -219,13 +214,13 @@ function takeServers(draft: Draft, members: MemberLines, myid: string | undefine
   }
   if (voters === 0) found.errors.push('server lines: at least one server must be a participant');
   if (voters === 1 && servers.length > 1 && standaloneEnabled) {
-    found.errors.push('server lines: one participant with observers needs standaloneEnabled=false');
+    found.errors.push('server lines: one participant with observers requires standaloneEnabled=false');
   }
   options.servers = servers;
   options.id = own ?? (options.standalone ? servers[0].id : undefined);
   if (options.id === undefined) {
     if (myid === undefined)
-      found.errors.push('myid: the file does not exist in dataDir. It must hold the id of this server');
+      found.errors.push('myid: the file does not exist in dataDir. It must contain the id of this server');
     return;
   }
   // No other server connects to a standalone server, so the id in its only line does not matter.
@@ -252,12 +247,12 @@ function ownId(myid: string | undefined, found: Findings): number | undefined {
   const id = readServerId(myid);
   if (id !== undefined && id <= MAX_SERVER_ID) return id;
   found.errors.push(
-    `myid: must be a whole number from 0 to ${MAX_SERVER_ID}, not ${JSON.stringify(myid.split(/\r|\n/, 1)[0].slice(0, 80))}`,
+    `myid: must be an integer from 0 to ${MAX_SERVER_ID}, not ${JSON.stringify(myid.split(/\r|\n/, 1)[0].slice(0, 80))}`,
   );
   return undefined;
 }
 
-/** Applies the keys for client ports, and those ports that the own server line names. */
+/** Applies the client port keys, and the client ports in this server's own server line. */
 function takeClientPorts(draft: Draft, { servers }: MemberLines, found: Findings): void {
   const { options, clientPortAddress, secureClientPortAddress } = draft;
   const own = options.id === undefined ? undefined : servers.get(options.id);
@@ -280,7 +275,7 @@ function takeClientPort(
   line: ServerLine['client'] | undefined,
   found: Findings,
 ): void {
-  if (address !== undefined && options[port] === undefined) found.errors.push(`${port}Address: needs ${port}`);
+  if (address !== undefined && options[port] === undefined) found.errors.push(`${port}Address: requires ${port}`);
   if (address !== undefined) options[host] = listenAddress(address);
   if (line === undefined || line === null) return;
   const [givenPort, givenHost] = [options[port], options[host]];
@@ -292,7 +287,7 @@ function takeClientPort(
   options[host] = listenAddress(line.host);
 }
 
-/** In Java 0.0.0.0 stands for every address of both families, unless IPv6 is off. */
+/** In Java, 0.0.0.0 means all IPv4 and IPv6 addresses, unless IPv6 is disabled. */
 const listenAddress = (host: string): string => (ANY.test(host) ? '::' : host);
 
 const ANY = /^(?:0\.0\.0\.0|::)$/;

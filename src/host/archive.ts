@@ -18,11 +18,11 @@ import { nodeGunzip } from './disk/gunzip.ts';
 export interface ArchiveOptions extends Omit<PortableArchiveOptions, HostParts> {}
 
 /**
- * Reads a data directory as it was after the transaction `zxid`, or at `time`, which is before the
- * first transaction with a later time. A moment after the end of the log gives the latest tree. The
- * files are only read, so a server may be using them, Apache ZooKeeper's too.
+ * Reads a data directory at a point in time: after the transaction `zxid`, or at `time`, which means before the first
+ * transaction with a later timestamp. A moment after the end of the log returns the latest tree. The files are only
+ * read, so a running server can be using them, including Apache ZooKeeper.
  *
- * Rejects with BAD_ARGUMENTS if the files begin later, or are those of no server.
+ * Rejects with BAD_ARGUMENTS if the moment precedes the oldest files, or if `dataDir` is not a data directory.
  */
 export function openAt(dataDir: string, moment: Moment, options: ArchiveOptions = {}): Promise<PastTree> {
   return portableOpenAt(dataDir, moment, { ...options, ...hostParts() });
@@ -32,12 +32,11 @@ export function openAt(dataDir: string, moment: Moment, options: ArchiveOptions 
 export interface HistoryOptions extends Omit<PortableHistoryOptions, HostParts> {}
 
 /**
- * Every change of a znode since the oldest log in a data directory, in order. The files are only
- * read, one piece after the other, so a server may be using them, and the history may be longer than
- * the memory.
+ * Yields every change of a znode since the oldest log in a data directory, in order. The files are only read, so a
+ * running server can be using them. They are streamed, so the history can be larger than memory.
  *
- * Throws BAD_ARGUMENTS for a path that no znode can have and for files of no server. Where the log is
- * damaged it throws after the last change before that.
+ * Throws BAD_ARGUMENTS for an invalid path, or if `dataDir` is not a data directory. If the log is corrupt, it throws
+ * after yielding the changes before the corruption.
  */
 export function history(
   dataDir: string,
@@ -51,30 +50,34 @@ export function history(
 export interface BackupOptions extends Omit<PortableBackupOptions, HostParts> {}
 
 /**
- * Writes the state in a data directory to the folder `target`, as `snapshot.<zxid>`, and reads it
- * again. The data directory is only read, so a server may be using it, Apache ZooKeeper's too. It
- * takes as much memory as the tree of a server.
+ * Writes the state in a data directory to `snapshot.<zxid>` in the directory `target`, and verifies the file by reading
+ * it back. The data directory is only read, so a running server can be using it, including Apache ZooKeeper. The call
+ * needs as much memory as the server's tree.
  *
- * Rejects with BAD_ARGUMENTS for files of no server, and with a DataError if data is corrupt or missing.
+ * Rejects with BAD_ARGUMENTS if `dataDir` is not a data directory, and with a DataError if data is corrupt or missing.
  */
 export function backup(dataDir: string, target: string, options: BackupOptions = {}): Promise<Backup> {
   return portableBackup(dataDir, target, { ...options, ...hostParts() });
 }
 
 /**
- * Puts a backup into the empty data directory of a new server. `source` is a file of any name, a
- * directory whose newest backup is taken, or a data directory with its log. Every server of a new
- * ensemble needs it before any of them starts. Old sessions end, and zxids continue beyond those of
- * the lost ensemble. The result describes the backup, and its `file` is the new snapshot.
+ * Restores a backup into the empty data directory of a new server. `source` is a backup file with any name, a directory
+ * (its newest backup is used), or a data directory including its log. Restore it on every server of the new ensemble
+ * before starting any of them. Old sessions are closed, and zxids continue beyond those of the lost ensemble. The
+ * result describes the backup, with the new snapshot as its `file`.
  *
- * Rejects with BAD_ARGUMENTS if the directory is not empty or `source` is no backup, and with an
- * error that names the process if the directory is in use.
+ * Rejects with BAD_ARGUMENTS if `dataDir` is not empty or `source` is not a backup, and with DIRECTORY_LOCKED, naming
+ * the process, if the directory is in use.
  */
 export function restore(source: string, dataDir: string, options: ArchiveOptions = {}): Promise<Backup> {
   return portableRestore(source, dataDir, { ...options, ...hostParts() });
 }
 
-/** What the archive needs of the host. */
+/**
+ * Not part of the public API. The options of the archive functions that the Node.js host supplies.
+ *
+ * @internal
+ */
 type HostParts = 'fs' | 'gunzip' | 'clock';
 const hostParts = (): Pick<PortableArchiveOptions, HostParts> => ({
   fs: nodeFileSystem(),
@@ -82,7 +85,7 @@ const hostParts = (): Pick<PortableArchiveOptions, HostParts> => ({
   clock: systemClock(),
 });
 
-/** The past of a server, from its own files. */
+/** The admin page's access to the history in a server's own files. */
 export const pageArchive = (dataDir: string, dataLogDir: string | undefined): PageArchive => ({
   openAt: (moment) => portableOpenAt(dataDir, moment, { dataLogDir, ...hostParts() }),
   history: (path, { onFirstAcl, ...query }) =>

@@ -11,26 +11,24 @@ import { nodeSockets } from './net/sockets.ts';
 
 /** Options of {@link connect}. */
 export interface ConnectOptions extends Omit<PortableConnectOptions, 'sockets' | 'clock' | 'random'> {
-  /** Connects over TLS. `{}` trusts the public authorities that Node knows. @default no TLS */
+  /** Connects over TLS. `{}` trusts the public CAs bundled with Node.js. @default no TLS */
   readonly tls?: Renewable<TlsClientOptions>;
-  /** @default `nodeSockets({ connectTls: tls })` */
+  /** The sockets to connect with. @default `nodeSockets({ connectTls: tls })` */
   readonly sockets?: Sockets;
-  /** @default `systemClock()` */
+  /** The source of time and timers. @default `systemClock()` */
   readonly clock?: PortableConnectOptions['clock'];
-  /** @default `systemRandom()` */
+  /** The source of random numbers. @default `systemRandom()` */
   readonly random?: PortableConnectOptions['random'];
 }
 
 /**
- * Opens a session at any ZooKeeper ensemble over TCP, or resumes one. It is the same kind of {@link
- * Session} as `openSession` gives in process. `servers` is a list such as `host:2181,host2:2181`,
- * tried in random order. A path at its end (`/app`) must exist: all paths of the session are
- * relative to it.
+ * Opens or resumes a session on any ZooKeeper ensemble over TCP. The result is the same {@link Session} interface that
+ * `openSession` returns in process. `servers` is a connect string such as `host:2181,host2:2181`, whose servers are
+ * tried in random order. A chroot at its end (`/app`) must exist, and all paths of the session are relative to it.
  *
- * Rejects with CONNECTION_LOSS when no server has opened the session within `openTimeout`, with a
- * TlsError as soon as TLS has failed at every server, with SESSION_EXPIRED when
- * the session to resume does not exist, with AUTH_FAILED, with ABORTED when the signal aborts, and
- * with BAD_OPTIONS.
+ * Rejects with CONNECTION_LOSS if no server opens the session within `openTimeout`, with a TlsError as soon as TLS has
+ * failed on every server, with SESSION_EXPIRED if the session to resume does not exist, with ABORTED if the signal
+ * aborts, with AUTH_FAILED, and with BAD_OPTIONS.
  */
 export async function connect(servers: string, options: ConnectOptions = {}): Promise<Session> {
   checkOptions('connect', options);
@@ -48,7 +46,9 @@ export async function connect(servers: string, options: ConnectOptions = {}): Pr
   return uncheckedConnect(servers, { ...rest, sockets, clock, random });
 }
 
-/** {@link connect} with given sockets, clock and random numbers, for hosts other than Node and for tests. */
+/**
+ * Like {@link connect}, but the caller supplies sockets, clock and random numbers: for other runtimes, and for tests.
+ */
 export async function connectSession(servers: string, options: PortableConnectOptions): Promise<Session> {
   checkOptions('connect', options);
   return uncheckedConnect(

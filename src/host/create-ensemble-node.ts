@@ -14,25 +14,25 @@ import type { EnsembleNodeOptions } from './options.ts';
 import { startThread, threadStart } from './thread/replica-thread.ts';
 import { searchInThread } from './thread/search-thread.ts';
 
-/** Another name for {@link EnsembleNodeOptions}. */
+/** @deprecated Use {@link EnsembleNodeOptions}. */
 export type NodeOptions = EnsembleNodeOptions;
 
 /** Options of {@link createEnsembleNode} for a server that joins a running ensemble. */
 export interface JoinOptions extends Omit<EnsembleNodeOptions, LearntOptions>, JoinPlace {}
 
 /**
- * Creates a replica of an ensemble in this process. It does nothing before its `start()`. Throws a
- * ZabError with code BAD_OPTIONS if an option is not valid, and warns of one that is unknown.
+ * Creates a replica of an ensemble in this process. It does nothing until `start()` is called. Throws a ZabError with
+ * code BAD_OPTIONS for an invalid option, and emits a warning for an unknown one.
  */
 export function createEnsembleNode(options: EnsembleNodeOptions): EnsembleNode;
 /**
- * Starts a replica that joins a running ensemble, and resolves when it is a member. Called again
- * with the same options, it starts the member that it is. While no member answers it waits, and
- * never begins an ensemble of its own. Every server needs `reconfigEnabled`.
+ * Starts a replica that joins a running ensemble, and resolves once it is a member. Calling it again with the same
+ * options restarts that member. While no member responds it keeps waiting, and it never bootstraps an ensemble of its
+ * own. Every server needs `reconfigEnabled`.
  *
- * Rejects with BAD_OPTIONS, with ABORTED when the signal aborts, with RECONFIG_DISABLED, with
- * AUTH_FAILED or a {@link TlsError} if the login or TLS fails at every member that it asks, and with a
- * {@link DataError} if the data directory belongs to another ensemble.
+ * Rejects with BAD_OPTIONS, with RECONFIG_DISABLED, with ABORTED if the signal aborts, with AUTH_FAILED or a
+ * {@link TlsError} if SASL or TLS fails on every member that it contacts, and with a {@link DataError} if the data
+ * directory belongs to another ensemble.
  */
 export function createEnsembleNode(options: JoinOptions): Promise<EnsembleNode>;
 export function createEnsembleNode(options: JoinOptions | EnsembleNodeOptions): Promise<EnsembleNode> | EnsembleNode {
@@ -48,13 +48,13 @@ export function createEnsembleNode(options: JoinOptions | EnsembleNodeOptions): 
 const isJoining = (options: JoinOptions | EnsembleNodeOptions): options is JoinOptions =>
   (options as JoinOptions)?.join !== undefined;
 
-/** A node whose replica gets a thread of its own when it starts. */
+/** A node whose replica runs in a worker thread, which is created on start. */
 function threadedNode(options: EnsembleNodeOptions, warn: Warn): EnsembleNode {
   const start = threadStart(options);
   const { id, standalone, audit } = options;
   const local = start.module === null ? options : withoutModuleParts(options);
   const own = applicationOptions(resolveOptions(withDefaults(local, standalone === true)));
-  // Reports a wrong option of the HTTP ports now, and not at the start.
+  // Reports invalid options of the HTTP ports now instead of on start.
   servicesOf(options);
   const parts = {
     open: () => startThread(`replica ${id}`, start, warn),

@@ -19,8 +19,8 @@ import { nodeProcessMeter } from './process-meter.ts';
 import { QUORUM_TLS, uncheckedTransport } from './tcp-transport.ts';
 
 /**
- * A checked copy of the options of `createEnsembleNode`, with absolute paths. Throws BAD_OPTIONS for a
- * value of a wrong type, and warns of options that are unknown or have no effect.
+ * Returns a validated copy of the options of `createEnsembleNode`, with absolute paths. Throws BAD_OPTIONS for a value
+ * of the wrong type, and warns about options that are unknown or have no effect.
  */
 export function checkedNodeOptions<T extends Partial<EnsembleNodeOptions & JoinPlace>>(given: T, warn: Warn): T {
   const required = given?.join === undefined ? [] : (['self'] as const);
@@ -34,11 +34,11 @@ export function checkedNodeOptions<T extends Partial<EnsembleNodeOptions & JoinP
   if (options.leaderTimeout && options.election === 'basic' && !reconfigEnabled && join === undefined)
     warn("option leaderTimeout has no effect with election: 'basic'");
   if (join !== undefined && reconfigEnabled === false)
-    warn('option reconfigEnabled has no effect with join, which switches it on');
+    warn('option reconfigEnabled has no effect with join, which always enables it');
   return withAbsolutePaths(options, 'dataDir', 'dataLogDir') as T;
 }
 
-/** The ports for administrators and for Prometheus, as far as they are wanted. */
+/** The admin and Prometheus services that the options enable. */
 export function servicesOf(options: Partial<EnsembleNodeOptions>): Service[] {
   const { admin, prometheus, dataDir, dataLogDir } = options;
   const archive = dataDir === undefined ? undefined : pageArchive(dataDir, dataLogDir);
@@ -55,12 +55,12 @@ function needsCertificate({ clientPort, clientTls }: Partial<EnsembleNodeOptions
   try {
     return ((typeof clientTls === 'function' ? clientTls() : clientTls).clientAuth ?? 'need') === 'need';
   } catch {
-    // The certificates are being replaced.
+    // The certificates are being replaced, so assume the stricter setting.
     return true;
   }
 }
 
-/** Fills in the parts that Node has, for options that were checked. */
+/** Adds the Node.js implementations as defaults to validated options. */
 export function withDefaults<T extends Omit<EnsembleNodeOptions, LearntOptions>>(options: T, isStandalone: boolean) {
   const {
     dataDir,
@@ -99,8 +99,8 @@ export function withDefaults<T extends Omit<EnsembleNodeOptions, LearntOptions>>
 }
 
 /**
- * The options for the application's side of a node whose thread has a module. The module may export
- * what these options lack, so only the thread can tell whether it is missing. This side uses none of it.
+ * The options for the application's side of a node that has a `thread.module`. The module can export what these options
+ * lack, so only the thread can detect a missing option. The application's side uses none of them.
  */
 export function withoutModuleParts<T extends Partial<EnsembleNodeOptions>>(options: T): T {
   const { storage, dataDir, quorumTls, clientTls } = options;
@@ -112,25 +112,25 @@ export function withoutModuleParts<T extends Partial<EnsembleNodeOptions>>(optio
   };
 }
 
-/** A port must not be plainer than its options look. */
+/** Rejects options under which a port would be less secure than they suggest. */
 function checkClientTls(options: Partial<EnsembleNodeOptions>): void {
   const { clientTls, clientPort, secureClientPort, clientPortUnification, sockets } = options;
   const bad = (option: string, rule: string): ZabError => new ZabError('BAD_OPTIONS', `option ${option}: ${rule}`);
-  if (clientPortUnification && clientPort === undefined) throw bad('clientPortUnification', 'needs clientPort');
+  if (clientPortUnification && clientPort === undefined) throw bad('clientPortUnification', 'requires clientPort');
   if (clientTls === undefined) {
-    if (secureClientPort !== undefined) throw bad('secureClientPort', 'needs clientTls');
-    if (clientPortUnification) throw bad('clientPortUnification', 'needs clientTls');
+    if (secureClientPort !== undefined) throw bad('secureClientPort', 'requires clientTls');
+    if (clientPortUnification) throw bad('clientPortUnification', 'requires clientTls');
   } else if (secureClientPort === undefined && !clientPortUnification) {
-    throw bad('clientTls', 'needs secureClientPort or clientPortUnification');
+    throw bad('clientTls', 'requires secureClientPort or clientPortUnification');
   }
   if (clientPortUnification && sockets !== undefined)
-    throw bad('clientPortUnification', 'has no effect on your own sockets');
+    throw bad('clientPortUnification', 'has no effect with the option sockets');
 }
 
 function dataStorage(dataDir: string | undefined, dataLogDir = dataDir): PortableNodeOptions['storage'] {
   for (const [name, folder] of Object.entries({ dataDir, dataLogDir })) {
     if (typeof folder !== 'string' || folder === '') {
-      throw new ZabError('BAD_OPTIONS', `option ${name}: must be the path of a folder, unless storage is given`);
+      throw new ZabError('BAD_OPTIONS', `option ${name}: must be the path of a directory, unless storage is given`);
     }
   }
   return fileStorage({ dataDir: dataDir as string, dataLogDir });

@@ -10,9 +10,11 @@ export function hashOf(digestAlg: string | Hash | undefined): Hash | undefined {
   return (bytes) => createHash(algorithm.name).update(bytes).digest();
 }
 
-/** The id of `user:password` in an ACL of scheme `digest`, for servers with this `digestAlg`. */
+/** Returns the id of `user:password` for a `digest` ACL entry, for servers with the given `digestAlg`. */
 export function digestId(userPassword: string, digestAlg: string): string;
-/** The id of `user:password` in an ACL of scheme `digest`: `user:` and the base64 of the SHA-1 of the whole text. */
+/**
+ * Returns the id of `user:password` for a `digest` ACL entry: `user:` and the base64 SHA-1 hash of the whole string.
+ */
 export function digestId(userPassword: string): string;
 export function digestId(userPassword: string, digestAlg?: unknown): string {
   // `list.map(digestId)` passes an index.

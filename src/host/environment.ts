@@ -1,8 +1,8 @@
 import { freemem, homedir, hostname, release, totalmem, type, userInfo } from 'node:os';
 
 /**
- * Facts about the machine and the user for the four-letter word `envi`, under ZooKeeper's names
- * where the meaning is the same.
+ * Properties of the machine and the user for the four-letter word `envi`. They use ZooKeeper's names where the meaning
+ * is the same.
  */
 export function nodeEnvironment(): [name: string, value: string][] {
   const facts: [string, () => string][] = [
@@ -23,7 +23,7 @@ export function nodeEnvironment(): [name: string, value: string][] {
 
 const megabytes = (bytes: number): string => `${Math.floor(bytes / 0x100000)}MB`;
 
-/** `<NA>` as in ZooKeeper, if the user has no name or the folder is gone. */
+/** Returns `<NA>`, as ZooKeeper does, if the user has no name or the directory no longer exists. */
 function known(look: () => string): string {
   try {
     return look();

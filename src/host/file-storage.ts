@@ -15,14 +15,14 @@ export interface FileStorageOptions extends Omit<PortableFileOptions, 'fs' | 'gu
   /**
    * The file system to use.
    *
-   * @default nodeFileSystem()
+   * @default the file system of Node.js
    */
   readonly fs?: PortableFileOptions['fs'];
 }
 
 /**
- * Storage in a ZooKeeper data directory, which Apache ZooKeeper can open too. Only one server at a
- * time may have it open.
+ * Creates a storage backed by a ZooKeeper data directory, in a format that Apache ZooKeeper can open too. Only one
+ * server at a time can have the directory open.
  */
 export function fileStorage(options: FileStorageOptions): Storage {
   const { fs, ...rest } = checkedOptions(options, FILE_STORAGE_RULES, warnerOf(), ['dataDir']);
@@ -34,6 +34,6 @@ export function fileStorage(options: FileStorageOptions): Storage {
 const REPLICA_THREAD = 'zab-ensemble.replica-thread';
 
 /**
- * Gives I/O threads of its own to each {@link fileStorage} of this thread, also to one that `thread.module` exports.
+ * Gives dedicated I/O threads to each {@link fileStorage} of this thread, including one that `thread.module` exports.
  */
 export const markReplicaThread = (): void => setEnvironmentData(REPLICA_THREAD, true);

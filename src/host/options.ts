@@ -16,49 +16,52 @@ export interface EnsembleNodeOptions
     QuorumSecurity,
     ClientSecurity {
   /**
-   * Folder of the transaction log, the snapshots and the epochs: a ZooKeeper data directory.
-   * Required unless `storage` is given. A relative path is resolved when the node is created.
+   * The ZooKeeper data directory, which holds the transaction log, the snapshots and the epochs. Required unless
+   * `storage` is set. A relative path is resolved when the node is created.
    */
   readonly dataDir?: string;
   /**
-   * Another folder for the transaction log, best on a device of its own.
+   * A separate directory for the transaction log, ideally on a dedicated device.
    *
    * @default `dataDir`
    */
   readonly dataLogDir?: string;
   /**
-   * Address to listen on for other servers: `::` for all, `0.0.0.0` for all of IPv4.
+   * The address of the quorum and election ports: `::` for all addresses, `0.0.0.0` for all IPv4 addresses.
    *
    * @default the host of this server in `servers`
    */
   readonly listenHost?: string;
   /**
-   * With another one `listenHost` and the options for TLS and SASL between servers have no effect,
-   * and cause a warning.
+   * Connects this server to the other members. With a custom transport, `listenHost` and the options for TLS and SASL
+   * between servers have no effect and cause a warning.
    *
-   * @default `tcpTransport`; for a standalone server one that opens no port
+   * @default `tcpTransport`; for a standalone server, a transport that opens no port
    */
   readonly transport?: PortableNodeOptions['transport'];
-  /** @default `fileStorage({ dataDir, dataLogDir })` */
+  /** Stores the transaction log, the snapshots and the epochs. @default `fileStorage({ dataDir, dataLogDir })` */
   readonly storage?: PortableNodeOptions['storage'];
-  /** @default `systemClock()` */
+  /** The source of time and timers. @default `systemClock()` */
   readonly clock?: PortableNodeOptions['clock'];
-  /** @default `systemRandom()` */
+  /** The source of random numbers. @default `systemRandom()` */
   readonly random?: PortableNodeOptions['random'];
-  /** Network sockets for the client port. @default `nodeSockets()` */
+  /** The sockets for the client port. @default `nodeSockets()` */
   readonly sockets?: PortableNodeOptions['sockets'];
   /**
-   * Runs the replica in a thread of its own: its protocol, disk and ports go on while the application
-   * blocks its event loop. See docs/guides/threads.md. @default false
+   * Runs the replica in a worker thread, so that its protocol, disk and ports keep working while the application blocks
+   * its event loop. See docs/guides/threads.md.
+   *
+   * @default false
    */
   readonly thread?: boolean | ThreadOptions;
   /**
-   * The hash for ids of scheme `digest`, by its name in Java, such as `SHA-256`. Every server needs the same one.
+   * The hash for ids of the scheme `digest`, by its Java name, such as `SHA-256`. Must be the same on every server.
+   *
    * @default 'SHA1'
    */
   readonly digestAlg?: string | PortableNodeOptions['digestAlg'];
-  /** Opens a port for administrators. @default none */
+  /** Opens the admin HTTP port, with the admin page, health checks and ZooKeeper's admin commands. @default no port */
   readonly admin?: AdminOptions;
-  /** Opens a port for Prometheus. @default none */
+  /** Opens an HTTP port with metrics for Prometheus. @default no port */
   readonly prometheus?: PrometheusOptions;
 }

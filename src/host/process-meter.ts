@@ -5,11 +5,11 @@ import { counter, type Family, gauge, type Labels } from '../metrics/families.ts
 import type { ProcessMeter } from '../seams/process-meter.ts';
 import { clearTimeout, setTimeout } from '../util/host-timers.ts';
 
-/** How often the event loop is looked at by the platform, and its delays by us, ms. */
+/** How often Node.js samples the event loop delay, and how often the samples are read, in ms. */
 const RESOLUTION = 20;
 const PERIOD = 1000;
 
-/** Measures the process of Node. On systems without `/proc` some gauges are missing. */
+/** Measures the Node.js process. On systems without `/proc`, some gauges are missing. */
 export function nodeProcessMeter(): ProcessMeter {
   let histogram: IntervalHistogram | null = null;
   let timer: ReturnType<typeof setTimeout> | undefined;

@@ -20,7 +20,7 @@ export interface TcpTransportOptions
     Pick<NodeSocketsOptions, 'lookup'>,
     QuorumSecurity {
   /**
-   * Network sockets to use. `lookup` and the options for TLS have no effect then, and cause a warning.
+   * The sockets to use. If set, `lookup` and the TLS options have no effect and cause a warning.
    *
    * @default `nodeSockets({ lookup })`
    */
@@ -28,11 +28,11 @@ export interface TcpTransportOptions
 }
 
 /**
- * A transport over TCP in ZooKeeper's formats: it can talk to Apache ZooKeeper servers.
+ * Creates a TCP transport that uses ZooKeeper's wire formats, so it interoperates with Apache ZooKeeper servers.
  *
- * If another server's name can't be resolved, the attempt to connect fails. If this server's own
- * name can't be resolved yet, or a port is in use, it is tried again up to `electionPortBindRetry`
- * times.
+ * If the host name of another server does not resolve, that connection attempt fails. If this server's own name does
+ * not resolve yet, or a port is in use, it makes up to `electionPortBindRetry` attempts and then fails with
+ * PORT_UNAVAILABLE.
  */
 export function tcpTransport(options: TcpTransportOptions = {}): Transport {
   const warn = warnerOf();
@@ -51,9 +51,7 @@ export function uncheckedTransport(options: TcpTransportOptions): Transport {
   });
 }
 
-/**
- * TCP connections of Node, with TLS or without. Throws BAD_OPTIONS for options that cannot be used.
- */
+/** Creates sockets backed by Node.js TCP connections, with or without TLS. Throws BAD_OPTIONS for invalid options. */
 export function nodeSockets(options: NodeSocketsOptions = {}): Sockets {
   const warn = warnerOf();
   const checked = checkedOptions(options, NODE_SOCKETS_RULES, warn);

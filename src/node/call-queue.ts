@@ -9,15 +9,14 @@ import { ZnodeData } from '../tree/znode-data.ts';
 import { Fifo } from '../util/fifo.ts';
 
 /**
- * The calls of one session that are not answered yet, in the order made. They are answered in that
- * order.
+ * The pending calls of one session. They are settled in the order in which they were made.
  *
- * A session's writes go to the leader over one ordered channel. So when the transaction of a write
- * is applied, every call before it in the queue can be answered.
+ * A session's writes reach the leader over one ordered channel, so when a write's transaction is applied, every call
+ * before it in the queue can be settled.
  *
- * This includes a sync before the write. The write was committed after the sync was asked for, so
- * this replica has applied everything that was committed by then, and a quorum has confirmed the
- * leader since. The reads behind the sync run before the write shows in the tree.
+ * That includes an earlier sync. The write was committed after the sync was requested, so this replica has applied
+ * everything that was committed by then, and a quorum has confirmed the leader since. The reads after the sync run
+ * before the write is visible in the tree.
  */
 export class CallQueue {
   readonly #calls = new Fifo<Call>();
@@ -37,8 +36,8 @@ export class CallQueue {
   }
 
   /**
-   * The write with this number is about to be applied: answers the calls before it. Does nothing if
-   * that is not the first write in the queue, see {@link answerWrite}.
+   * Settles the calls before the write with this cxid, which is about to be applied. Does nothing if that is not the
+   * first write in the queue, see {@link answerWrite}.
    */
   answerBefore(cxid: number): void {
     const calls = this.#calls;
@@ -49,9 +48,8 @@ export class CallQueue {
   }
 
   /**
-   * Answers the first write, then the reads that waited for it, and returns the write. Returns null
-   * if it has another number. Then the call was given up when the replica lost its ensemble, or
-   * another handle of the session made the request.
+   * Settles the first write and the reads that waited for it, and returns the write. Returns null if the cxid does not
+   * match: the call was abandoned when the replica lost its quorum, or another handle of the session sent the request.
    */
   answerWrite({ header, body }: Txn, result: TxnResult): Call | null {
     const first = this.#calls.peek();
@@ -62,7 +60,7 @@ export class CallQueue {
     return call;
   }
 
-  /** Answers a sync that has come back, or marks it if earlier calls still wait. */
+  /** Settles a completed sync, or marks it as done if earlier calls are still pending. */
   answerSync(cxid: number): void {
     for (let index = 0; index < this.#calls.length; index++) {
       const call = this.#calls.at(index);
@@ -73,7 +71,7 @@ export class CallQueue {
     this.#runReady();
   }
 
-  /** Settles all calls of a kind that does not need its answer. */
+  /** Resolves all calls of a kind without waiting for their responses. */
   succeed(kind: CallKindCode): void {
     for (const call of this.#calls) if (call.kind === kind) call.succeed(undefined);
   }
@@ -103,14 +101,14 @@ export class CallQueue {
     return [...this.#calls].some((call) => call.isWrite && call.cxid === cxid);
   }
 
-  /** Empties the queue without ending its calls, and returns them. */
+  /** Empties the queue and returns its calls without settling them. */
   takeAll(): Call[] {
     const calls = [...this.#calls];
     this.#calls.clear();
     return calls;
   }
 
-  /** Answers the calls at the front that need not wait any more. */
+  /** Settles the calls at the front that no longer need to wait. */
   #runReady(): void {
     for (;;) {
       const call = this.#calls.peek();

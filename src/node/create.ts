@@ -8,14 +8,15 @@ import { NODE_RULES } from './option-tables.ts';
 import type { Service } from './service.ts';
 
 /**
- * Creates a replica from given parts, for hosts other than Node and for tests. It does nothing
- * before `start`. Throws a ZabError with code BAD_OPTIONS if an option is not valid.
+ * Creates a replica whose transport, storage, clock and random numbers the caller supplies: for runtimes other than
+ * Node.js, and for tests. It does nothing until `start()` is called. Throws a ZabError with code BAD_OPTIONS for an
+ * invalid option.
  */
 export function createNode(options: PortableNodeOptions): EnsembleNode {
   return createServedNode(checkedOptions(options, NODE_RULES, warnerOf(options)), []);
 }
 
-/** The same for options that were checked against their table, with services that run beside the replica. */
+/** Like {@link createNode} for validated options, with services that run alongside the replica. */
 export function createServedNode(options: PortableNodeOptions, services: readonly Service[]): EnsembleNode {
   const resolved = resolveOptions(options);
   return new LocalNode(resolved, (hooks) => new Replica(resolved, hooks), services);

@@ -34,15 +34,15 @@ import { changeMembers, leaveEnsemble } from './members.ts';
 import type { Service, ServiceHost } from './service.ts';
 import { Sessions } from './sessions.ts';
 
-/** An event loop that stands still for so long is logged, ms. */
+/** Event loop stalls of at least this length are logged, in ms. */
 const LONG_PAUSE = 1000;
 
-/** How long a stop waits for the release of ports and storage, ms, or two ticks if that is longer. */
+/** How long a stop waits for ports and storage to be released, in ms, or two ticks if that is longer. */
 const STOP_TIMEOUT = 5000;
-/** It is counted in so many timers, so that a blocked event loop does not use it up. */
+/** The stop timeout is split into this many timers, so that a blocked event loop does not use it up. */
 const STOP_STEPS = 10;
 
-/** The identity that passes every ACL. Servers take each other's word for it. */
+/** The identity that bypasses all ACLs. Servers trust each other to assert it. */
 const SUPER: Id = Object.freeze({ scheme: 'super', id: '' });
 
 /** The parts of a replica that a {@link LocalNode} uses. */
@@ -71,17 +71,17 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   readonly #watches: Watches;
   readonly #ownWatches: WatchOwner;
   readonly #sessions: Sessions;
-  /** Serves clients over the network, if that is wanted. */
+  /** Serves network clients, if a client port is configured. */
   readonly #port: ClientPort;
   readonly #servesClients: boolean;
   readonly #services: readonly Service[];
   readonly #serviceHost: ServiceHost;
   /** All parts of this process that have sessions. */
   readonly #holders: readonly SessionHolder[];
-  /** Stands for an application in another thread. */
+  /** Represents the sessions of an application in another thread. */
   readonly #guests: SessionHolder | null;
   readonly #tree: LocalTree;
-  /** Syncs of the node itself, by cxid. Each awaits the leader's answer and the end of the earlier calls. */
+  /** The node's own syncs, by cxid. Each waits for the leader's response and for all earlier calls to settle. */
   readonly #syncs = new Map<number, { readonly call: Call; awaited: number }>();
   readonly #answers = new Answers();
   readonly #ready = new ReadyCalls();
@@ -103,7 +103,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   #resolveStart: () => void = () => {};
   #rejectStart: (error: unknown) => void = () => {};
 
-  /** `guests` makes the holder that stands for an application in another thread. */
+  /** `guests` creates the holder for the sessions of an application in another thread. */
   constructor(
     options: ResolvedOptions,
     engine: (hooks: ReplicaHooks) => Engine,
@@ -184,11 +184,11 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     return { version: frozenLong(version), servers: copyOfServers(servers) };
   }
 
-  // ---- life ----
+  // ---- lifecycle ----
 
   start(): Promise<void> {
-    // A node that has served and was stopped can't start again. One that failed to start reports
-    // the same error every time.
+    // A node that has served and was stopped cannot restart. One that failed to start reports the same error every
+    // time.
     if (this.#ended !== null && (this.#starting === null || this.#hasServed)) {
       return Promise.reject(stoppedError('not-done', this.#ended.cause));
     }
@@ -210,12 +210,12 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     return this.#starting;
   }
 
-  /** The event loop has stood still, so the replica could not do anything. */
+  /** Records an event loop stall, during which the replica could not run. */
   #blocked(ms: number): void {
     const { metrics, logger } = this.#options;
     metrics.pauses.add(ms);
     if (ms < LONG_PAUSE) return;
-    logger('warn', `the event loop was blocked for ${Math.round(ms)} ms, in which this server did nothing`, {
+    logger('warn', `the event loop was blocked for ${Math.round(ms)} ms, which stalled this server`, {
       server: this.id,
     });
   }
@@ -240,8 +240,8 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   /**
-   * Takes no more calls and tells no more events, and ends when a quorum has everything that was
-   * proposed. The followers see the end at once, and elect the one with the longest log.
+   * Stops accepting calls and emitting watch events, and stops the node once a quorum has every proposal. The followers
+   * notice immediately and elect the one with the longest log.
    */
   #handOver(): void {
     if (this.#sessions.stopped !== null) return;
@@ -253,7 +253,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       clock.clearTimer(timer);
       this.#end(null);
     };
-    // Without a quorum there is nobody to hand over to.
+    // Without a quorum, there is no server to hand over to.
     const timer = clock.setTimer(tickTime, end);
     committed.then(end, end);
   }
@@ -268,7 +268,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.emit('fatal', error);
   }
 
-  /** Settles everything that waits, refuses further calls, then stops the replica. */
+  /** Settles all pending calls, rejects further ones, and then stops the replica. */
   #end(cause: Error | null): void {
     if (this.#ended !== null) return;
     this.#ended = { cause };
@@ -287,11 +287,11 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     };
     if (this.#starting === null) return released();
     this.#options.processMeter.stop();
-    // A replica's own thread must live until its lock is released. The application's node has the timeout.
+    // A replica thread must live until its lock is released, so only the application's node has the timeout.
     const done = this.#guests === null ? this.#withStopTimeout(released) : released;
     const stopEngine = () => this.#engine.stop(done);
     const closePort = () => this.#port.close(stopEngine);
-    // The application may have called this from a callback, in the middle of the replica's turn.
+    // The application might have called this from a callback, in the middle of the replica's turn.
     this.#options.clock.defer(() => {
       if (this.#services.length === 0) closePort();
       else Promise.all(this.#services.map((service) => service.close())).then(closePort);
@@ -299,8 +299,8 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   /**
-   * Calls `done` with the returned function or at the timeout, whichever is first. A write to a hung
-   * disk cannot be cancelled, so the storage keeps its lock until that has ended.
+   * Returns a function that calls `done`, which is also called at the timeout if that comes first. A write to a hung
+   * disk cannot be cancelled, so the storage holds its lock until the write returns.
    */
   #withStopTimeout(done: () => void): () => void {
     const { clock, logger, tickTime } = this.#options;
@@ -341,7 +341,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       const call = new Call(CallKind.sync, cxid, '/', null, resolve as (value: never) => void, reject, this.#answers);
       if (signal !== undefined) call.listen(signal);
       this.#syncs.set(cxid, { call, awaited: 2 });
-      // Under backpressure the request may overtake earlier writes of the sessions, which it must show.
+      // Under backpressure, the request can overtake earlier session writes that it must reflect.
       outstanding.afterAll(() => this.#synced(cxid));
       outstanding.add(call);
     });
@@ -433,7 +433,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     };
   }
 
-  // ---- what the replica tells ----
+  // ---- replica hooks ----
 
   #hooks(): ReplicaHooks {
     return {
@@ -445,7 +445,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       },
       applying: (header) => {
         this.#guests?.applying(header);
-        // The port first: a client there may be resuming a session of this process.
+        // The port goes first, because one of its clients might be resuming an in-process session.
         const isOwn = (this.#servesClients && this.#port.sessions.applying(header)) || this.#sessions.applying(header);
         return isOwn || this.#options.audit?.awaits(header) === true;
       },
@@ -501,12 +501,11 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     if (serving === this.#serving) return;
     this.#serving = serving;
     if (serving) {
-      // Attach only now: changes before the first time are recovery, which no watch can have
-      // missed.
+      // Attaches only now: changes before the node first serves are recovery, which no watch can have missed.
       this.#events.attach(this.#engine.tree);
       if (!this.#hasServed) this.#options.audit?.server('serverStart', 'success');
       this.#hasServed = true;
-      // What was under way and has been kept is applied by now.
+      // Any write that was in flight and survived has been applied by now.
       this.#options.audit?.clear();
       this.#ownWatches.release();
       this.#tree.advanced();
@@ -523,13 +522,13 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   /**
-   * Delivers the events first, then resolves the waits for the zxid, then answers the call. So no
-   * caller can see a change before its event.
+   * Delivers the watch events, then resolves the zxid waiters, then settles the call, so that no caller can observe a
+   * change before its event.
    */
   #applied(txn: Txn, result: TxnResult | null): void {
     this.#options.audit?.applied(txn, result);
     this.#watches.flush();
-    // While the replica catches up the events are held back, and the waits with them.
+    // While the replica catches up, events are buffered, and the zxid waiters wait too.
     if (this.#serving) this.#tree.advanced();
     if (result !== null) for (const holder of this.#holders) holder.applied(txn, result);
   }

@@ -2,11 +2,11 @@ import type Long from 'long';
 import { ZabError } from '../model/errors.ts';
 import { abortError, stoppedError } from '../session/calls.ts';
 
-/** The steps of an `openSession`. Each attempt may reject with CONNECTION_LOSS. */
+/** The steps of an `openSession`. Each attempt can reject with CONNECTION_LOSS. */
 export interface OpenSteps<S> {
   /** Why no attempt can be made now; null if one can. */
   refusal(): ZabError | null;
-  /** Waits until the replica serves. Rejects with any other refusal. */
+  /** Waits until the replica serves. Rejects if it never will. */
   ready(): Promise<void>;
   newId(): Long;
   create(id: Long): Promise<S>;
@@ -14,8 +14,8 @@ export interface OpenSteps<S> {
 }
 
 /**
- * Opens a session with `transparentFailover`, or resumes the one with the id `saved`. If the answer
- * to a creation is lost, an attempt to resume that session shows whether it exists.
+ * Opens a session with `transparentFailover`, or resumes the one with the id `saved`. If the response to a creation is
+ * lost, an attempt to resume that session shows whether it exists.
  */
 export async function openAcrossFailovers<S>(
   steps: OpenSteps<S>,

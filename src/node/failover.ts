@@ -9,10 +9,10 @@ import { Call, CallKind, type CallKindCode, lostError } from '../session/calls.t
 import type { ZnodeTree } from '../tree/tree.ts';
 import type { CallQueue } from './call-queue.ts';
 
-/** A request of a session that has no number yet. */
+/** A request of a session that has no cxid yet. */
 export type Draft = Omit<Request, 'sessionId' | 'cxid'>;
 
-/** What the caller has asked for: a read with `run`, or a request with `draft`. */
+/** What the caller requested: a read with `run`, or a request with `draft`. */
 export interface CallSpec {
   readonly kind: CallKindCode;
   readonly path: string;
@@ -29,8 +29,8 @@ const BARRIER: Draft = Object.freeze({ op: Op.sync, auth: [], record: { op: Op.s
 const SMALL_REQUEST_BYTES = 65_536;
 
 /**
- * How often a call may be sent and lost. A request can itself be the cause of the loss: a slow procedure
- * deposes each leader in turn, and a leader closes the link on a packet over its limit.
+ * How many times a call can be sent and lost. A request can itself cause the loss: a slow procedure deposes each leader
+ * in turn, and a leader closes the link on a packet above its limit.
  */
 function sendLimitOf({ kind, bytes }: CallSpec): number {
   if (kind === CallKind.procedure) return 3;
@@ -40,21 +40,23 @@ function sendLimitOf({ kind, bytes }: CallSpec): number {
 /** The parts of a session that its {@link Failover} uses. */
 export interface FailoverSession {
   readonly control: ReplicaControl;
-  /** The calls in flight, and the reads behind them. */
+  /** The calls in flight, and the reads queued after them. */
   readonly calls: CallQueue;
   readonly answers: Answers;
   /** Sends a request under the next cxid and returns that; 0 if the replica has not accepted it. */
   send(draft: Draft): number;
-  /** A call begins. */
+  /** Called when a call starts. */
   admit(call: Call): void;
   /** A call that is not in `calls` has ended. */
   release(call: Call): void;
 }
 
-/** A call that keeps its request, so that it can be sent later or again. Its `cxid` is 0 while it is not in flight. */
+/**
+ * A call that retains its request, so that it can be sent later or resent. Its `cxid` is 0 while it is not in flight.
+ */
 class RetainedCall extends Call {
   wasAborted = false;
-  /** How often it was sent and not done. */
+  /** How many times it was sent without being applied. */
   losses = 0;
 
   constructor(
@@ -95,29 +97,28 @@ class RetainedCall extends Call {
  * Carries the calls of a session with `transparentFailover` across the loss of the leader
  * (docs/internals/protocol/sessions.md#transparent-failover).
  *
- * Calls in flight stay in the session's queue, where the transactions of the new history answer
- * them as usual. New calls wait here. When the replica serves again, the session is revalidated and
- * a sync follows as a barrier. After the barrier no earlier request can take effect, so those that
- * are still unanswered were not done and are sent again.
+ * Calls in flight stay in the session's queue, where the transactions of the new history settle them as usual. New
+ * calls wait here. When the replica serves again, the session is revalidated and a sync follows as a barrier. After the
+ * barrier no earlier request can take effect, so those that are still pending were not applied and are resent.
  */
 export class Failover {
   /** The read that is running. */
   reading: RetainedCall | null = null;
-  /** The leader's answer to the last revalidation. */
+  /** The leader's verdict on the last revalidation. */
   isValid = false;
   readonly #session: FailoverSession;
   /** Calls that are not sent yet, in order. All of them come after those in the session's queue. */
   #waiting = new Set<RetainedCall>();
   /**
-   * Answers that were found during the suspension, in order; null while the session is connected.
-   * They are held back like the watch events, which must not come later than they do.
+   * Results found during the suspension, in order. Null while the session is connected. They are buffered like the
+   * watch events, which must not be delivered after them.
    */
   #held: (() => void)[] | null = null;
   /** The tree whose transactions the calls in flight have been compared with; null while the session is connected. */
   #tree: ZnodeTree | null = null;
   /** The cxid of the barrier in flight; 0 if there is none. */
   #barrier = 0;
-  /** Whether the replica has refused a request, and is about to report that it does not serve. */
+  /** Whether the replica has rejected a request and is about to report that it is not serving. */
   #isRefused = false;
   readonly #awaitingSuspension: (() => void)[] = [];
 
@@ -130,12 +131,12 @@ export class Failover {
     return this.#held !== null || this.#isRefused || this.#waiting.size !== 0;
   }
 
-  /** Calls that are not answered yet and are not in the session's queue. */
+  /** The number of pending calls that are not in the session's queue. */
   get length(): number {
     return this.#waiting.size + (this.#held?.length ?? 0);
   }
 
-  /** Sends a new call, or lets it wait. */
+  /** Sends a new call, or queues it. */
   add<T>(spec: CallSpec): Promise<T> {
     return new Promise<T>((resolve, reject) => {
       const call = new RetainedCall(this, spec, resolve as (value: never) => void, reject, this.#session.answers);
@@ -144,7 +145,7 @@ export class Failover {
     });
   }
 
-  /** Sends the calls that wait, as far as that is possible. */
+  /** Sends as many queued calls as possible. */
   flush(): void {
     if (this.#held !== null || this.#waiting.size === 0) return;
     for (const call of this.#waiting) {
@@ -168,8 +169,8 @@ export class Failover {
       this.#end(call).fail(lostRepeatedly(call));
       return true;
     }
-    // The leader accepts a close from any link. It could overtake earlier writes that it refuses
-    // because their link was replaced.
+    // The leader accepts a close from any link, so it could overtake earlier writes that the leader rejects because
+    // their link was replaced.
     if (call.kind === CallKind.close && calls.length !== 0) return false;
     call.cxid = this.#session.send(draft);
     if (call.cxid !== 0) calls.push(call);
@@ -184,7 +185,7 @@ export class Failover {
     return call;
   }
 
-  /** A call that waits is never sent after its signal has aborted. */
+  /** A queued call is never sent after its signal has aborted. */
   aborted(call: RetainedCall): void {
     if (this.#waiting.has(call)) this.#end(call);
   }
@@ -194,7 +195,7 @@ export class Failover {
     else this.#held.push(answer);
   }
 
-  /** The watch to set for the read that is running. A read may be aborted while its answer is held back. */
+  /** The watch to set for the running read. A read can be aborted while its result is buffered. */
   watchOfRead(watch: Watcher): Watcher {
     const call = this.reading;
     if (this.#held === null || call?.spec.signal === undefined) return watch;
@@ -203,7 +204,7 @@ export class Failover {
 
   // ---- the failover ----
 
-  /** The replica has lost its leader. That may happen again before the session is connected. */
+  /** The replica has lost its leader. That can happen again before the session is connected. */
   suspend(): void {
     this.#held ??= [];
     this.#tree ??= this.#session.control.tree;
@@ -218,8 +219,8 @@ export class Failover {
   }
 
   /**
-   * Gives up the writes in flight if a snapshot has replaced the tree, because their transactions
-   * may be in it. The calls between them go too: no tree shows their place in the order.
+   * Fails the writes in flight if a snapshot has replaced the tree, because it might contain their transactions. The
+   * calls between them fail too, because no tree reflects their position in the order.
    */
   checkTree(): void {
     const { calls, control } = this.#session;
@@ -227,20 +228,22 @@ export class Failover {
     if (before === null || before === control.tree) return;
     this.#tree = control.tree;
     if (zxidEquals(before.lastZxid, control.tree.lastZxid)) return;
-    calls.failWrites((call) => lostError(call, 'a snapshot replaced the log of the replica before the answer came'));
+    calls.failWrites((call) =>
+      lostError(call, 'a snapshot replaced the log of the replica before the response arrived'),
+    );
   }
 
   /**
-   * Whether a transaction answers no call, although it has the cxid of one: the leader has refused a
-   * request from a link that this replica has replaced since.
+   * Whether a transaction must be ignored although it has the cxid of a call: the leader rejected a request from a link
+   * that this replica has since replaced.
    */
   isStale(err: number): boolean {
     return this.#held !== null && err === Err.sessionMoved;
   }
 
   /**
-   * Whether a write was done although the leader has refused an earlier one, which only another
-   * handle of the session can cause. To send the earlier one again would reorder them.
+   * Whether a write was applied although the leader rejected an earlier one, which only another handle of the session
+   * can cause. Resending the earlier write would reorder them.
    */
   hasGapBefore(cxid: number): boolean {
     return this.#held !== null && this.#session.calls.hasWrite(cxid);
@@ -257,7 +260,7 @@ export class Failover {
     return cxid === this.#barrier;
   }
 
-  /** The barrier has come back: gives the answers that were held back, and sends the other calls again. */
+  /** The barrier has completed: releases the buffered results and resends the other calls. */
   resume(): void {
     this.#releaseAnswers();
     const unanswered = this.#session.calls.takeAll() as RetainedCall[];
@@ -280,8 +283,8 @@ export class Failover {
   }
 
   /**
-   * The session will not be connected again. Gives the answers that are known, and puts the calls
-   * that wait into the session's queue, to end with the others.
+   * The session will not reconnect. Releases the known results, and moves the queued calls to the session's queue so
+   * that they fail with the others.
    */
   end(): void {
     this.#releaseAnswers();
@@ -290,7 +293,7 @@ export class Failover {
   }
 }
 
-/** A replica that serves refuses a request only while a procedure runs. */
+/** A serving replica rejects a request only while a procedure runs. */
 const fromProcedure = (path: string): ZabError =>
   new ZabError(
     'CONNECTION_LOSS',
@@ -301,7 +304,9 @@ const fromProcedure = (path: string): ZabError =>
 
 function lostRepeatedly({ kind, path, losses }: RetainedCall): ZabError {
   const cause =
-    kind === CallKind.procedure ? 'the procedure may block the leader' : "it may exceed the leader's maxRequestBytes";
-  const message = `CONNECTION_LOSS ${path}: the leader was lost each of the ${losses} times that the call was sent, and it was not done; ${cause}`;
+    kind === CallKind.procedure
+      ? 'the procedure might be blocking the leader'
+      : "it might exceed the leader's maxRequestBytes";
+  const message = `CONNECTION_LOSS ${path}: the call was sent ${losses} times and the leader was lost each time, so it was not applied; ${cause}`;
   return new ZabError('CONNECTION_LOSS', message, 'not-done', path);
 }

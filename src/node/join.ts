@@ -12,28 +12,32 @@ import { badOption } from '../session/options.ts';
 import { SEARCH_IDS } from './member-query.ts';
 import type { FoundEnsemble, SearchTarget } from './member-search.ts';
 
-/** The first id that is drawn for a server. Smaller ones are left to people. */
+/** The lowest randomly chosen server id. Lower ids are left for manual assignment. */
 const FIRST_ID = 1000;
-/** Pause before the members are asked again to add a server, ms. */
+/** The delay before retrying the reconfiguration that adds this server, in ms. */
 const PAUSE = 200;
 
-/** What an earlier start has left beside the server's data. */
+/** The id and membership that an earlier run stored in the data directory. */
 export interface JoinMemory {
   read(): Promise<KeptMembership>;
-  /** Lets the server run under another id, which replaces the stored one only with `commitId`. */
+  /** Lets the server run under a new id, which replaces the stored one only on `commitId`. */
   proposeId(id: number): Promise<void>;
   commitId(id: number): Promise<void>;
 }
 
 export interface KeptMembership {
   readonly id?: number;
-  /** An id under which the server has asked to become a member, with an unknown outcome. */
+  /** An id under which the server has requested membership, with an unknown outcome. */
   readonly proposedId?: number;
-  /** Undefined if the server has never been told of a change of members. */
+  /** Undefined if the server has never seen a reconfiguration. */
   readonly members?: Members;
 }
 
-/** Options that a server learns from the ensemble which it joins. */
+/**
+ * Not part of the public API. The options that a joining server takes from the ensemble.
+ *
+ * @internal
+ */
 export type LearntOptions =
   | 'id'
   | 'servers'
@@ -43,27 +47,31 @@ export type LearntOptions =
   | 'standaloneEnabled'
   | 'election';
 
-/** Where a server joins an ensemble, and as what. */
+/**
+ * Not part of the public API: use `JoinOptions`, which includes these options.
+ *
+ * @internal
+ */
 export interface JoinPlace {
   /**
-   * The election port of one or more members: `host:3888,host2:3888`. Every address of a name is
+   * The election addresses of one or more members, such as `host:3888,host2:3888`. Every IP address of a host name is
    * tried.
    */
   readonly join: string;
   /**
-   * The addresses of this server, where all members must reach it, and its role. `client` follows
-   * from `clientPort` and `clientHost`.
+   * The role of this server, and the addresses at which all members must be able to reach it. `client` defaults to
+   * `clientHost` and `clientPort`.
    */
   readonly self: Omit<ServerSpec, 'id'>;
-  /** An id that no other server has had. @default one that is drawn at random and kept */
+  /** A server id that no other server has ever used. @default a random id, which is stored for later starts */
   readonly id?: number;
-  /** Gives up, and stops the server. */
+  /** Cancels the join and stops the server. */
   readonly signal?: AbortSignal;
 }
 
 export interface JoiningNodeOptions extends Omit<PortableNodeOptions, LearntOptions>, JoinPlace {}
 
-/** What joining needs of the host. */
+/** What joining needs from the host. */
 export interface JoinHost {
   readonly memory: JoinMemory | null;
   search(target: SearchTarget): Promise<FoundEnsemble>;
@@ -71,9 +79,8 @@ export interface JoinHost {
 }
 
 /**
- * Starts a server that joins an ensemble, and resolves when it is a member. Until then it follows
- * without a vote, so it never leads an ensemble of its own, and has the whole tree when it begins to
- * count.
+ * Starts a server that joins an ensemble, and resolves once it is a member. Until then it follows without voting, so it
+ * never leads an ensemble of its own, and it has the whole tree by the time it counts towards the quorum.
  */
 export async function joinEnsemble(
   options: JoiningNodeOptions,
@@ -84,7 +91,7 @@ export async function joinEnsemble(
   const { servers, chroot } = parseConnectString(join);
   if (chroot !== '') throw badOption('join', 'must be a list of host:electionPort', join);
   if ('standalone' in rest && rest.standalone === true) throw badOption('standalone', 'must be false with join', true);
-  // Reports a wrong option before the search.
+  // Reports invalid options before the search.
   const alone: ServerSpec = {
     ...resolveServer({ ...self, id: FIRST_ID }, 'self'),
     role: 'participant',
@@ -125,7 +132,7 @@ export async function joinEnsemble(
   }
 }
 
-/** A member that has moved needs another id, because the others look for the old one at the old address. */
+/** A member whose address has changed needs a new id, because the others expect the old id at the old address. */
 function chooseId({ id, self, random }: JoiningNodeOptions, kept: KeptMembership, members: Members): number {
   const stored = [kept.id, kept.proposedId];
   if (id === undefined) {
@@ -136,7 +143,10 @@ function chooseId({ id, self, random }: JoiningNodeOptions, kept: KeptMembership
   const member = memberOf(members, id);
   if (member === undefined) return id;
   if (!isAt(member, self))
-    throw badOption('id', `must be another one than that of the member at ${member.host}:${member.electionPort}`, id);
+    throw new ZabError(
+      'BAD_OPTIONS',
+      `option id: ${id} is already used by the member at ${member.host}:${member.electionPort}`,
+    );
   // It would vote with a history that lacks what this member has acknowledged.
   if (kept.id !== undefined && !stored.includes(id))
     throw badOption('id', `must be ${kept.id}, the server that dataDir belongs to`, id);
@@ -144,8 +154,8 @@ function chooseId({ id, self, random }: JoiningNodeOptions, kept: KeptMembership
 }
 
 /**
- * With these members a server starts. One that is not among them observes at first, and the version
- * is earlier than theirs, so it takes their configuration and follows without a vote.
+ * The initial membership of the server. If it is not a member yet, it starts as an observer with a version below the
+ * ensemble's, so it adopts the ensemble's configuration and follows without voting.
  */
 function startingMembers(
   { version, servers }: Members,
@@ -168,7 +178,7 @@ const isAt = (server: ServerSpec, { host, quorumPort, electionPort }: Omit<Serve
 const clientOf = ({ clientPort: port, clientHost = '::' }: Partial<PortableNodeOptions>): ServerSpec['client'] =>
   port === undefined ? undefined : { host: clientHost === '::' ? '0.0.0.0' : clientHost, port };
 
-/** Asks until enough of the new members are synchronised. */
+/** Retries the reconfiguration until enough of the new members are synchronised. */
 async function add(node: EnsembleNode, change: MembersChange, { clock, signal }: JoiningNodeOptions): Promise<void> {
   while (!isDone(node.members, change)) {
     try {

@@ -4,19 +4,21 @@ import { printable } from '../util/printable.ts';
 const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error'];
 const SHOWN: Readonly<Record<LogLevel, string>> = { debug: 'DEBUG', info: 'INFO ', warn: 'WARN ', error: 'ERROR' };
 
+/** Options of {@link lineLogger}. */
 export interface LineLoggerOptions {
-  /** The lowest level that is written. @default 'info' */
+  /** The minimum level to write. @default 'info' */
   readonly level?: LogLevel;
-  /** `text` to read, `json` with one object per line for programs. @default 'text' */
+  /** `text` for human-readable lines, `json` for one object per line. @default 'text' */
   readonly format?: 'text' | 'json';
   /**
-   * Takes each line, without a line end.
-   * @default `console.log`, and `console.error` from `warn` on
+   * Receives each line, without a line terminator.
+   *
+   * @default `console.log`, and `console.error` for `warn` and `error`
    */
   readonly write?: (line: string, level: LogLevel) => void;
 }
 
-/** A {@link Logger} that writes lines with time, level, message and fields. Control characters are escaped. */
+/** Creates a {@link Logger} that writes lines with time, level, message and fields. Control characters are escaped. */
 export function lineLogger({
   level: lowest = 'info',
   format = 'text',
@@ -47,7 +49,7 @@ const jsonLine: LineOf = (time, level, message, fields) => {
   return printable(JSON.stringify(line));
 };
 
-/** Values that JSON can't express become text, so that no field can make the logger throw. */
+/** Converts values that JSON cannot represent to strings, so that no field can make the logger throw. */
 function plain(value: unknown): string | number | boolean | null {
   if (value === null || typeof value === 'number' || typeof value === 'boolean') return value;
   return value instanceof Error ? value.message : String(value);

@@ -14,12 +14,12 @@ import { type ElectionMessage, type Notification, PeerState } from '../zab/messa
 import { NO_VOTE } from '../zab/vote.ts';
 
 /**
- * A query has an id above this one. A server connects back to servers with a smaller id than its
- * own, and nothing listens here.
+ * A query uses a server id above this one, because a server connects back to peers with a smaller id, and nothing
+ * listens here.
  */
 export const SEARCH_IDS = 0x80000000;
 
-/** Why a server has not answered. */
+/** Why a query failed. */
 export interface QueryFailure {
   readonly reason: string;
   /** Set if the server is running and has rejected the query: `login` if SASL is the certain cause. */
@@ -34,14 +34,14 @@ export interface QueryParts {
   readonly random: Random;
 }
 
-/** Asks one server for its configuration, as a server does that looks for a leader. */
+/** Requests the configuration from one server by posing as a server in an election. */
 export class MemberQuery implements SocketHandler {
   readonly #self: ServerSpec;
   readonly #dialer: Dialer;
   readonly #socket: ByteSocket;
   readonly #decoder = new ElectionDecoder({ header: false, algorithm: 'fast' });
   readonly #done: (result: Notification | QueryFailure) => void;
-  /** The login in progress. */
+  /** The SASL exchange in progress. */
   #login: QuorumLogin | null = null;
   #isOpen = false;
   #isOver = false;
@@ -64,7 +64,7 @@ export class MemberQuery implements SocketHandler {
   }
 
   timeOut(): void {
-    this.#finish({ reason: this.#login === null ? 'no answer' : NO_ANSWER });
+    this.#finish({ reason: this.#login === null ? 'no response' : NO_ANSWER });
   }
 
   opened(): void {
@@ -102,7 +102,7 @@ export class MemberQuery implements SocketHandler {
       this.#decoder.push(chunk, messages);
     } catch (error) {
       if (startsLogin(chunk))
-        return this.#finish({ reason: 'it requires a SASL login (option quorumSasl)', rejected: 'login' });
+        return this.#finish({ reason: 'it requires SASL authentication (option quorumSasl)', rejected: 'login' });
       return this.#finish({ reason: (error as Error).message });
     }
     for (const message of messages) {
@@ -119,15 +119,15 @@ export class MemberQuery implements SocketHandler {
     else this.#finish(this.#isOpen ? this.#rejection() : { reason });
   }
 
-  /** A server that closes the connection does not say why, so this lists the causes that are possible. */
+  /** A server that closes the connection gives no reason, so this lists the possible causes. */
   #rejection(): QueryFailure {
     const failure = this.#login?.failure ?? null;
     if (failure !== null) return { reason: failure, rejected: 'login' };
     const causes = [
       this.#socket.isSecure ? "does not accept this server's certificate" : 'requires TLS (option quorumTls)',
     ];
-    // Apache ZooKeeper does not say that it requires a login.
-    if (!this.#dialer.logins?.login) causes.push('requires a SASL login (option quorumSasl)');
+    // Apache ZooKeeper does not indicate that it requires authentication.
+    if (!this.#dialer.logins?.login) causes.push('requires SASL authentication (option quorumSasl)');
     causes.push(this.#login === null ? 'runs without reconfigEnabled' : 'runs without quorumSasl');
     return {
       reason: `it closed the connection: it ${causes.join(', or ')}; its log has the cause`,

@@ -18,14 +18,14 @@ import { serversIn, versionOf } from '../zab/ensemble-config.ts';
 import type { Notification } from '../zab/messages.ts';
 import { MemberQuery, type QueryFailure, type QueryParts } from './member-query.ts';
 
-/** How long a server may take to answer, ms. One that takes part in an election answers after it. */
+/** The timeout for one server, in ms. A server that is in an election responds after that election. */
 const PATIENCE = 2000;
-/** Pause between two rounds through the servers, ms. */
+/** The delay between passes over the server list, in ms. */
 const PAUSE = 500;
 
-/** Where to search, and for whom. */
+/** The servers to query, and the server that wants to join. */
 export interface SearchTarget {
-  /** The election ports to ask. */
+  /** The election addresses to query. */
   readonly servers: readonly ClientAddress[];
   /** The addresses of this server. */
   readonly self: Omit<ServerSpec, 'id'>;
@@ -33,9 +33,9 @@ export interface SearchTarget {
 
 /** The options of a node that the search uses. */
 export interface SearchParts {
-  /** The search connects as this transport does, with its TLS and its login. */
+  /** The search uses the TLS and SASL settings of this transport. */
   readonly transport: Transport;
-  /** Resolve names, and connect if the transport is not that of `tcpTransport`. */
+  /** Used to resolve names, and to connect if the transport is not a `tcpTransport`. */
   readonly sockets: Sockets;
   readonly clock: Clock;
   readonly random: Random;
@@ -49,8 +49,8 @@ export interface FoundEnsemble extends Members {
 }
 
 /**
- * Asks the servers in turn who the members of their ensemble are, until one answers or the signal
- * aborts. Rejects with AUTH_FAILED or a TlsError if the login or TLS fails at every server.
+ * Queries the servers in turn for the membership of their ensemble, until one responds or the signal aborts. Rejects
+ * with AUTH_FAILED or a TlsError if SASL or TLS fails on every server.
  */
 export class MemberSearch implements Abortable {
   readonly found: Promise<FoundEnsemble>;
@@ -59,7 +59,7 @@ export class MemberSearch implements Abortable {
   readonly #servers: ServerList;
   readonly #timer: Timer;
   readonly #lines = new LogThrottle();
-  /** Those of the current round. */
+  /** The failures of the current pass. */
   #failures: QueryFailure[] = [];
   #query: MemberQuery | null = null;
   #resolve!: (found: FoundEnsemble) => void;
@@ -136,13 +136,13 @@ export class MemberSearch implements Abortable {
     if (failures.length > 0 && failures.every(({ rejected }) => rejected === 'login')) {
       return this.#fail(new ZabError('AUTH_FAILED', `AUTH_FAILED: cannot join the ensemble: ${trouble}`));
     }
-    // Before the report, because a logger may abort the search.
+    // Before the report, because a logger might abort the search.
     this.#timer.set(PAUSE, () => this.#ask());
     const isRejected = failures.some(({ rejected }) => rejected !== undefined);
-    this.#report(`no member of the ensemble has answered: ${trouble}`, isRejected);
+    this.#report(`no member of the ensemble responded: ${trouble}`, isRejected);
   }
 
-  /** A rejection needs an operator, so neither an earlier line nor the lack of a logger hides it. */
+  /** A rejection needs an operator's attention, so neither an earlier log line nor a missing logger suppresses it. */
   #report(text: string, isRejected: boolean): void {
     const { clock, logger } = this.#parts;
     if (!this.#lines.admits(isRejected ? 'rejected' : 'unreachable', clock.now())) return;

@@ -7,21 +7,21 @@ import { ZabError } from '../model/errors.ts';
 import { zxidEquals } from '../model/zxid.ts';
 import { isDone } from '../session/members.ts';
 
-/** The parts of a node that a change of members uses. */
+/** The parts of a node that a reconfiguration uses. */
 export interface MembersHost extends Pick<EnsembleNode, 'ready'> {
-  /** Opens a session whose requests are the server's own. */
+  /** Opens a session with the server's own rights. */
   openOwnSession(options: CallOptions | undefined): Promise<Session>;
 }
 
-/** A request whose answer was lost, and the version of the configuration that it was to change. */
+/** A request whose response was lost, and the configuration version that it was conditional on. */
 interface Unanswered {
   readonly version: Long;
   readonly error: ZabError;
 }
 
 /**
- * See {@link EnsembleNode.reconfigure}. Each request is for one version of the configuration, so it
- * is done once at most, and a request without an answer was not done if the version is still there.
+ * See {@link EnsembleNode.reconfigure}. Each request is conditional on one configuration version, so it is applied at
+ * most once, and a request without a response was not applied if that version is still current.
  */
 export async function changeMembers(
   host: MembersHost,
@@ -35,7 +35,7 @@ export async function changeMembers(
     let session: Session | null = null;
     try {
       session = await host.openOwnSession(options);
-      // It also waits for a change that is under way.
+      // This also waits for a reconfiguration in progress.
       await session.sync('/', options);
       const before = await session.getConfig(options);
       if (unanswered !== null && !zxidEquals(before.version, unanswered.version)) {
@@ -48,7 +48,7 @@ export async function changeMembers(
       if (error === unanswered?.error || !(error instanceof ZabError && mayRepeat(error, options))) throw error;
       if (error.outcome === 'unknown' && sentFor !== null) unanswered = { version: sentFor, error };
     } finally {
-      // This process keeps a session alive that it cannot close. Left alone, it expires.
+      // This process would keep a session alive that it cannot close. Once detached, it expires.
       const own = session;
       own?.close().catch(() => own.detach().catch(() => {}));
     }
@@ -75,13 +75,13 @@ export async function leaveEnsemble(node: EnsembleNode, options?: CallOptions): 
     await node.reconfigure({ remove: [node.id] }, options);
   } catch (error) {
     if (!(error instanceof ZabError && error.code === 'BAD_ARGUMENTS')) throw error;
-    const text = `server ${node.id} can't leave, because too few participants would be left: add another one first, or stop() this one`;
+    const text = `server ${node.id} cannot leave because too few participants would remain: add another one first, or stop() this one`;
     throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS (${error.number}): ${text}`, 'not-done', undefined, {
       cause: error,
     });
   }
-  // A leader that has left follows the next one. Stopped earlier, it could take along the message
-  // that names it.
+  // A leader that was removed follows its successor. If it stopped earlier, the message that names the successor could
+  // be lost.
   await syncAcrossElections(node, options);
   await node.stop();
 }

@@ -33,7 +33,7 @@ import {
 
 const isPem = (value: unknown): boolean => typeof value === 'string' || ArrayBuffer.isView(value);
 const isPems = (value: unknown): boolean => (Array.isArray(value) ? value.every(isPem) : isPem(value));
-/** Node also takes lists of keys, each with its passphrase. */
+/** Node.js also accepts lists of keys, each with its passphrase. */
 const keyMaterial: Rule = orNull(typed('a string or bytes', (value) => isPem(value) || Array.isArray(value)));
 
 const TLS = {
@@ -41,7 +41,7 @@ const TLS = {
   key: keyMaterial,
   pfx: keyMaterial,
   passphrase: orNull(typed('a string or bytes', isPem)),
-  // For null or an empty string Node would trust the public authorities.
+  // For null or an empty string, Node.js would trust the public CAs.
   ca: typed('certificates as a string, bytes or a list of these', (value) => value !== '' && isPems(value)),
   crl: orNull(typed('a string, bytes or a list of these', isPems)),
   ciphers: orNull(string),
@@ -49,7 +49,7 @@ const TLS = {
   maxVersion: orNull(string),
 } satisfies Rules<TlsOptions>;
 
-/** Options of Node's `tls` that are passed on to it. */
+/** Options that are passed through to the `tls` module. */
 const NODE_TLS = {
   allowPartialTrustChain: boolean,
   dhparam: checkedOnUse,
@@ -108,14 +108,14 @@ const SERVER = {
 const passwords: Rule = (value, name, warn) => {
   for (const [user, password] of Object.entries(record(value, name, warn) as object)) {
     if (password === '')
-      warn(`option ${name}: the password of ${JSON.stringify(user)} is empty, so anybody can log in as this user`);
+      warn(`option ${name}: the password of ${JSON.stringify(user)} is empty, so anyone can authenticate as this user`);
   }
   return value;
 };
 
 const sockets: Rule = withMethods('connect', 'listen', 'lookup');
 
-/** Of `createNode`. */
+/** The options of `createNode`. */
 export const NODE_RULES = {
   id: checkedOnUse,
   servers: listOf(fields<ServerSpec>({ id: checkedOnUse, ...SERVER })),
@@ -195,7 +195,7 @@ const isHostName = (value: unknown): boolean =>
 const threadFields: Rule = fields({ module: checkedOnUse, hangTimeout: checkedOnUse });
 const { secureSockets: _, ...HOSTED_NODE } = NODE_RULES;
 
-/** Of `createEnsembleNode`, with `join` or without. */
+/** The options of `createEnsembleNode`, with or without `join`. */
 export const ENSEMBLE_NODE_RULES = {
   ...HOSTED_NODE,
   ...QUORUM_SECURITY,
@@ -222,7 +222,7 @@ export const ENSEMBLE_NODE_RULES = {
 
 // ---- sessions ----
 
-/** Of `openSession`. Their errors have the code BAD_ARGUMENTS, as those of a session's calls. */
+/** The options of `openSession`. Their errors have the code BAD_ARGUMENTS, like those of session calls. */
 export const SESSION_RULES = {
   timeout: checkedOnUse,
   resume: checkedOnUse,
@@ -231,7 +231,7 @@ export const SESSION_RULES = {
   signal: checkedOnUse,
 } satisfies Rules<SessionOptions>;
 
-/** Of `connectSession`. */
+/** The options of `connectSession`. */
 export const CONNECT_SESSION_RULES = {
   ...SESSION_RULES,
   sockets: withMethods('connect'),
@@ -250,7 +250,7 @@ export const CONNECT_SESSION_RULES = {
   maxOutstanding: checkedOnUse,
 } satisfies Rules<ConnectOptions>;
 
-/** Of `connect`. */
+/** The options of `connect`. */
 export const CONNECT_RULES = {
   ...CONNECT_SESSION_RULES,
   clock: orNull(CONNECT_SESSION_RULES.clock),

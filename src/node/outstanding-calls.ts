@@ -6,9 +6,8 @@ import { Fifo } from '../util/fifo.ts';
 type Limits = Pick<ResolvedOptions, 'maxOutstanding' | 'maxOutstandingBytes' | 'maxRequestBytes'>;
 
 /**
- * Counts the calls of this process that are in flight or waiting, and their bytes. A session
- * without such a call may exceed the limits up to twice their value, so that one busy session does
- * not starve the others.
+ * Backpressure for in-process calls: counts those that are in flight or queued, and their bytes. A session without such
+ * a call can exceed the limits up to twice their value, so that one busy session does not starve the others.
  */
 export class OutstandingCalls {
   count = 0;
@@ -29,9 +28,9 @@ export class OutstandingCalls {
     const { maxOutstanding, maxOutstandingBytes, maxRequestBytes } = this.#limits;
     if (this.count >= (isIdle ? 2 * maxOutstanding : maxOutstanding)) return overloaded(path);
     if (bytes === 0 || this.#bytes === 0 || this.#bytes + bytes <= maxOutstandingBytes) return null;
-    // A single request may be larger than the limit, and must not use up the reserve.
+    // A single request can be larger than the limit, and must not use up the reserve.
     if (isIdle && this.#bytes + bytes <= 2 * Math.max(maxOutstandingBytes, maxRequestBytes)) return null;
-    const why = `the writes of this process that are in flight would exceed ${maxOutstandingBytes} bytes (maxOutstandingBytes)`;
+    const why = `the in-flight writes of this process would exceed ${maxOutstandingBytes} bytes (maxOutstandingBytes)`;
     return new ZabError('OVERLOADED', `OVERLOADED: ${why}; nothing was sent`, 'not-done', path);
   }
 
@@ -49,14 +48,14 @@ export class OutstandingCalls {
     if (--this.#batches.at(call.batch - this.#first).left === 0) this.#advance();
   }
 
-  /** Calls `done` when all calls that were added so far are removed; at once if there is none. */
+  /** Calls `done` once all calls added so far have been removed, immediately if there are none. */
   afterAll(done: () => void): void {
     this.#batches.at(this.#batches.length - 1).done = done;
     this.#batches.push({ left: 0 });
     this.#advance();
   }
 
-  /** `done` may remove a call. That must not recurse, because thousands of batches can end in a row. */
+  /** `done` can remove a call. That must not recurse, because thousands of batches can complete in a row. */
   #advance(): void {
     if (this.#isAdvancing) return;
     this.#isAdvancing = true;

@@ -10,29 +10,29 @@ import type { Access } from '../session/access.ts';
 import type { Audit } from '../session/audit.ts';
 import type { Authentication } from '../session/authentication.ts';
 
-/** What a {@link Service} may use of the node beside which it runs. */
+/** The parts of a node that a {@link Service} can use. */
 export interface ServiceHost {
   readonly node: EnsembleNode;
   readonly report: PortView;
   readonly access: Access;
   readonly authentication: Authentication;
-  /** The allow-list of the client port. */
+  /** The four-letter words that are enabled on the client port. */
   readonly fourLetterWords: ReadonlySet<string>;
-  /** Null: there is no audit log. */
+  /** Null if the audit log is disabled. */
   readonly audit: Audit | null;
   readonly logger: Logger;
   /** Opens a session of this process whose requests have the rights of `ids`. */
   openSession(ids: readonly Id[], options?: CallOptions): Promise<Session>;
   /**
-   * Replaces the state of the whole ensemble, if this server leads it. Resolves to the zxid of the
-   * change when a quorum has it. Rejects with a ZabError that tells what became of it.
+   * Replaces the state of the whole ensemble, if this server is its leader. Resolves with the zxid of the change once a
+   * quorum has it. Rejects with a ZabError that has the outcome.
    */
   restore(state: SavedState): Promise<Long>;
 }
 
-/** Runs beside a replica from its start to its stop, such as the port for administrators. */
+/** Runs alongside a replica from start to stop, such as the admin port. */
 export interface Service {
-  /** Must not throw: a server serves its clients without this too. */
+  /** Must not throw: a server serves its clients even if a service fails. */
   open(host: ServiceHost): void;
   /** Never rejects. */
   close(): Promise<void>;

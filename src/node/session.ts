@@ -43,7 +43,7 @@ export interface SessionHost {
   readonly control: ReplicaControl;
   readonly clock: Clock;
   readonly watches: Watches;
-  /** Takes errors of listeners if the session has no `listenerError` listener. */
+  /** Receives listener errors if the session has no `listenerError` listener. */
   readonly listenerFailed: ListenerErrors;
   readonly maxRequestBytes: number;
   readonly access: Access;
@@ -57,14 +57,14 @@ export interface SessionHost {
   stateChanged(session: LocalSession, state: SessionState): void;
 }
 
-/** The checked options that a session keeps. */
+/** The validated options of a session. */
 export interface SessionSettings {
   readonly timeout: number;
   readonly defaultAcl: readonly Acl[];
   readonly transparentFailover: boolean;
 }
 
-/** The identity of every session in this process: the loopback address. */
+/** The initial identity of every in-process session: the loopback address. */
 const IN_PROCESS: Id = Object.freeze({ scheme: 'ip', id: '127.0.0.1' });
 
 /** An in-process session. It submits requests to the local replica and settles calls in order with a {@link CallQueue}. */
@@ -81,7 +81,7 @@ export class LocalSession extends BaseSession {
   #auth: readonly Id[] = [IN_PROCESS];
   #lastCxid: number;
 
-  /** `lastCxid` is the number before that of the first request. */
+  /** The first request gets the cxid after `lastCxid`. */
   constructor(
     host: SessionHost,
     id: Long,
@@ -150,7 +150,7 @@ export class LocalSession extends BaseSession {
       return this.settler.now(undefined);
     }
     const answered = this.#queueRead('', () => undefined, undefined);
-    // The calls have also ended if the replica has lost its ensemble.
+    // The earlier calls have also settled if the replica lost its quorum.
     const leave = (): void => this.#leave();
     this.ending = answered.then(leave, leave);
     return this.ending;
@@ -348,10 +348,7 @@ export class LocalSession extends BaseSession {
     if (!allowed) throw ZabError.fromNumber(Err.noAuth, path);
   }
 
-  /**
-   * Runs a read at once, or after the calls that are under way. The path is checked only if the
-   * read finds no znode there.
-   */
+  /** Runs a read immediately, or after the calls in flight. The path is validated only if the lookup misses. */
   protected runLocally<T>(name: CallName, path: string, options: CallOptions | undefined, run: () => T): Promise<T> {
     const signal = signalOf(options);
     try {
@@ -383,22 +380,22 @@ export class LocalSession extends BaseSession {
     if (this.isFinal) return Promise.reject(this.endError('not-done', ''));
     if (!(typeof credential === 'string' || credential instanceof Uint8Array)) {
       return Promise.reject(
-        new ZabError('AUTH_FAILED', `AUTH_FAILED (${Err.authFailed}): the credential must be text or bytes`),
+        new ZabError('AUTH_FAILED', `AUTH_FAILED (${Err.authFailed}): the credential must be a string or bytes`),
       );
     }
     const octets = typeof credential === 'string' ? octetsFromText(credential) : octetsFromBytes(credential);
-    // Over the network an address may be "added" without effect, as with ZooKeeper.
+    // Only network clients can add the scheme `ip`, where it has no effect, as in ZooKeeper.
     const proven =
       scheme === 'ip' ? null : this.#host.authentication.prove(scheme, octets, this.#auth, { address: IN_PROCESS.id });
     if (proven === null) {
-      const why = `scheme ${String(scheme)} is unknown or refuses the credential, or the session has too many identities`;
+      const why = `scheme ${String(scheme)} is unknown or rejected the credential, or the session has too many identities`;
       return Promise.reject(new ZabError('AUTH_FAILED', `AUTH_FAILED (${Err.authFailed}): ${why}`));
     }
     this.#auth = proven;
     return Promise.resolve();
   }
 
-  /** Its requests are made by somebody else, with these identities. */
+  /** Replaces the identities of the session, so that it acts on behalf of another caller. */
   actAs(ids: readonly Id[]): void {
     this.#auth = ids;
   }
@@ -407,7 +404,7 @@ export class LocalSession extends BaseSession {
     return this.runLocally('whoAmI', '', undefined, () => namesOf(this.#auth).map((id) => ({ ...id })));
   }
 
-  // ---- what the replica tells (called by Sessions) ----
+  // ---- replica events, forwarded by Sessions ----
 
   /** A transaction of this session is about to be applied. */
   applying(cxid: number): void {
@@ -430,7 +427,7 @@ export class LocalSession extends BaseSession {
     else this.#failover?.flush();
   }
 
-  /** A sync of this session has come back. */
+  /** A sync of this session has completed. */
   synced(cxid: number): void {
     if (this.#failover?.isBarrier(cxid)) return this.#passedBarrier(this.#failover.isValid);
     this.#calls.answerSync(cxid);
@@ -445,8 +442,8 @@ export class LocalSession extends BaseSession {
   }
 
   /**
-   * The replica has lost its ensemble. Calls in flight are lost, unless the session has
-   * `transparentFailover`. It may live on or expire.
+   * The replica has lost its quorum. Calls in flight fail, unless the session has `transparentFailover`. The session
+   * might recover or expire.
    */
   suspend(): void {
     this.#failover?.suspend();
@@ -455,7 +452,7 @@ export class LocalSession extends BaseSession {
     this.#become('suspended', this.#failover === null ? lostError : null);
   }
 
-  /** The replica serves again. The session stays suspended until the leader has answered. */
+  /** The replica serves again. The session stays suspended until the leader has revalidated it. */
   revalidate(): void {
     this.#host.control.revalidate(this.id, this.timeout);
     this.#failover?.sendBarrier();
@@ -467,35 +464,32 @@ export class LocalSession extends BaseSession {
     else this.#expired();
   }
 
-  /**
-   * The leader has confirmed that the session lives. It has missed nothing, and the events that
-   * were held back follow.
-   */
+  /** The leader has confirmed that the session is alive. It has missed nothing: the buffered events follow. */
   #resume(): void {
     if (this.currentState !== 'suspended') return;
     this.currentState = 'connected';
     this.#failover?.resume();
-    // Otherwise the node would keep a session alive for ever whose `close()` was lost.
+    // Otherwise the node would keep a session alive forever if its `close()` was lost.
     if (this.closeCalled.signal.aborted) this.close().catch(() => {});
     this.watchOwner.release();
     this.#host.stateChanged(this, 'connected');
     this.readyCalls.succeed();
   }
 
-  /** The session does not exist any more. */
+  /** The session no longer exists. */
   #expired(): void {
     if (this.isFinal) return;
     this.endReason = null;
     this.watchOwner.lose(this.#host.control.tree.lastZxid);
-    // The leader received all earlier requests before it decided to close the session, and it
-    // refuses later ones. So calls that still wait are not done.
+    // The leader received all earlier requests before it decided to close the session, and it rejects later ones. So
+    // the calls that are still pending were not applied.
     this.#become('expired', (call) => this.endError('not-done', call.path));
     this.watchOwner.release();
   }
 
   /**
-   * Another handle, here or elsewhere, has taken the session over. This one can't be used any more,
-   * and must not close the session.
+   * Another handle, in this process or elsewhere, has taken over the session. This handle is no longer usable and must
+   * not close the session.
    */
   moved(): void {
     if (this.isFinal) return;
@@ -506,9 +500,9 @@ export class LocalSession extends BaseSession {
   }
 
   /**
-   * The session's closeSession transaction was applied. It answers the `close` of this handle
-   * (`isAnswer`), or the leader has expired the session, or another handle has closed it. A `close`
-   * under way succeeds in any case.
+   * The session's closeSession transaction was applied. Either it is the response to this handle's `close`
+   * (`isAnswer`), or the leader has expired the session, or another handle has closed it. A `close` in flight succeeds
+   * in any case.
    */
   #wasClosed(isAnswer: boolean): void {
     if (this.isFinal) return;
@@ -519,10 +513,7 @@ export class LocalSession extends BaseSession {
     this.#become('closed', (call) => this.endError('not-done', call.path));
   }
 
-  /**
-   * The node has stopped. The session is not closed: it lives on until it expires or another handle
-   * resumes it.
-   */
+  /** The node has stopped. The session is not closed: it stays open until it expires or another handle resumes it. */
   stop(cause: Error | null): void {
     if (this.isFinal) return;
     this.watchOwner.end();
@@ -530,7 +521,7 @@ export class LocalSession extends BaseSession {
     this.#become('suspended', (call) => stoppedError(call.outcome, cause, call.path));
   }
 
-  /** Changes the state and fails all calls that wait. With null they continue to wait. */
+  /** Changes the state and fails all pending calls, or leaves them pending if `errorOf` is null. */
   #become(state: SessionState, errorOf: ((call: Call) => Error) | null): void {
     const before = this.currentState;
     if (before === 'connected') this.suspendedAt = this.#host.clock.now();

@@ -29,12 +29,12 @@ import { OutstandingCalls } from './outstanding-calls.ts';
 import { LocalSession, type SessionHost, type SessionSettings } from './session.ts';
 
 /**
- * An `openSession` under way. It waits for its createSession transaction, or for the leader's
- * answer about a session to resume.
+ * An `openSession` in progress. It waits for its createSession transaction, or for the leader's verdict on a session to
+ * resume.
  */
 class Opening implements Abortable {
   wasAborted = false;
-  /** The leader's answer about a session to resume. */
+  /** The leader's verdict on a session to resume. */
   valid = false;
 
   constructor(
@@ -85,7 +85,7 @@ export class Sessions implements SessionHost, SessionHolder {
   readonly #sessions = new LongMap<LocalSession>();
   readonly #creating = new LongMap<Opening>();
   readonly #resuming = new LongMap<Opening[]>();
-  /** Refused calls that wait until the replica has reported why. */
+  /** Rejected calls that wait until the replica has reported that it is not serving. */
   readonly #refused = new ReadyCalls();
   /** Calls of `openSession` that wait until the replica serves. */
   readonly #ready = new ReadyCalls();
@@ -119,14 +119,14 @@ export class Sessions implements SessionHost, SessionHolder {
     return this.#sessions.size;
   }
 
-  /** Calls that are not answered yet. */
+  /** The number of pending calls. */
   get underWay(): number {
     return this.outstanding.count;
   }
 
   /**
-   * Rejects a call that the replica has not accepted, but not before the node shows that it does not
-   * serve. Until then `ready()` resolves at once, so a retry loop would never yield to the event loop.
+   * Rejects a call that the replica did not accept, but only once the node reports that it is not serving. Until then
+   * `ready()` resolves immediately, so a retry loop would never yield to the event loop.
    */
   async refuse(path: string | undefined, signal: AbortSignal | undefined): Promise<never> {
     if (this.control.isWithdrawing) await this.#refused.ask({ signal }, () => notServing(path));
@@ -190,8 +190,8 @@ export class Sessions implements SessionHost, SessionHolder {
   }
 
   #resume(id: Long, settings: SessionSettings, signal: AbortSignal | undefined): Promise<LocalSession> {
-    // A deposed leader knows neither whether the session lives nor what it has seen elsewhere. So a
-    // sync follows the question: it is answered only when a quorum has confirmed the leader.
+    // A deposed leader knows neither whether the session is alive nor what it has seen elsewhere. So a sync follows the
+    // revalidation: it completes only once a quorum has confirmed the leader.
     const sync: Request = {
       sessionId: id,
       cxid: OPENING_CXID,
@@ -226,7 +226,7 @@ export class Sessions implements SessionHost, SessionHolder {
     this.control.submit({ sessionId: opening.id, cxid: 1, op: Op.closeSession, auth: [], record, body: null });
   }
 
-  // ---- what the replica tells ----
+  // ---- replica events ----
 
   isLocal(sessionId: Long): boolean {
     return this.#sessions.has(sessionId) || this.#creating.has(sessionId);
@@ -253,15 +253,15 @@ export class Sessions implements SessionHost, SessionHolder {
     return true;
   }
 
-  /** A client of the client port has taken the session over. */
+  /** A client of the client port has taken over the session. */
   taken(sessionId: Long): void {
     this.#sessions.get(sessionId)?.moved();
   }
 
-  /** The replica has lost its ensemble, and with it all that was under way. */
+  /** The replica has lost its quorum, and with it all requests in flight. */
   suspend(): void {
     for (const session of [...this.#sessions.values()]) session.suspend();
-    const message = 'the replica lost its ensemble before the session was open; if it was created it will expire';
+    const message = 'the replica lost its quorum before the session was open; if it was created, it will expire';
     this.#failOpenings(new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: ${message}`, 'unknown'));
     this.#refused.succeed();
   }
@@ -273,10 +273,7 @@ export class Sessions implements SessionHost, SessionHolder {
     for (const opening of openings) opening.fail(error);
   }
 
-  /**
-   * The replica serves again: asks the leader about every session. A session stays suspended until
-   * the leader has answered.
-   */
+  /** The replica serves again: revalidates every session. A session stays suspended until the leader responds. */
   resume(): void {
     for (const session of [...this.#sessions.values()]) session.revalidate();
     this.#ready.succeed();
@@ -288,8 +285,8 @@ export class Sessions implements SessionHost, SessionHolder {
   }
 
   /**
-   * The sync behind the question has come back, so the leader's answer counts and this replica is
-   * up to date. The first call that asked gets the session.
+   * The sync after the revalidation has completed, so the leader's verdict is valid and this replica is up to date. The
+   * earliest pending call gets the session.
    */
   #confirmed(sessionId: Long): void {
     const openings = this.#resuming.get(sessionId);
@@ -301,26 +298,25 @@ export class Sessions implements SessionHost, SessionHolder {
       return opening.fail(unknownSession('the session has expired or was closed'));
     this.#sessions.get(sessionId)?.moved();
     this.#host.taken(sessionId, this);
-    // Requests of an earlier handle may still be answered. A random start keeps their numbers apart
-    // from ours.
+    // Requests of an earlier handle might still complete. A random starting cxid avoids collisions with them.
     this.#add(opening, this.#options.random.below(0x40000000));
   }
 
   /**
-   * Adds the connected and suspended sessions, which the leader must keep alive. Sessions in
-   * process never expire by the clock of this process, because only the leader knows.
+   * Adds the connected and suspended sessions, which the leader must keep alive. In-process sessions never expire by
+   * the local clock: only the leader decides that.
    */
   live(touches: SessionTouch[]): void {
     for (const session of this.#sessions.values()) touches.push({ sessionId: session.id, timeout: session.timeout });
   }
 
-  /** The node is about to stop: answers the calls under way, and nothing else. */
+  /** The node is about to stop: lets the calls in flight complete, and accepts no others. */
   finish(): void {
     this.stopped = { cause: null };
     for (const session of this.#sessions.values()) session.endWatches();
   }
 
-  /** The node has stopped: fails everything that waits. */
+  /** The node has stopped: fails all pending calls. */
   stop(cause: Error | null): void {
     this.stopped = { cause };
     for (const session of [...this.#sessions.values()]) session.stop(cause);
@@ -329,7 +325,7 @@ export class Sessions implements SessionHost, SessionHolder {
   }
 }
 
-/** The id of a session to resume. Throws unless the password is right. */
+/** The id of a session to resume. Throws if the password is wrong. */
 function checkedId(saved: SavedSession): Long {
   const { id, password } = checkedSession(saved);
   if (!isSessionPassword(id, password)) throw unknownSession('wrong password, or no such session');

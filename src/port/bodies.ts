@@ -26,9 +26,9 @@ export function checkedWrite(op: number, r: JuteReader): CheckedWrite | null {
 }
 
 /**
- * Rewrites a multi with unusual parts, so that every leader refuses the same part with the same
- * error: null texts of ACL entries become empty, and TTL flags become a TTL of 0. The call of a
- * procedure is marked, because this server passes its answer on.
+ * Normalises a multi with unusual operations, so that every leader rejects the same operation with the same error: null
+ * strings in ACL entries become empty, and TTL flags become a TTL of 0. A procedure call is marked, because this server
+ * passes on its result.
  */
 export function plainMulti(body: Uint8Array): Uint8Array {
   const record = decodeRequestBody(Op.multi, body);

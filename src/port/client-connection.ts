@@ -23,8 +23,8 @@ import { type RequestingClient, RequestQueue } from './request-queue.ts';
 import { ConnectionStats } from './stats.ts';
 
 /**
- * A request above `maxFrame` and up to this length is skipped and answered with an error. A longer
- * frame ends the connection, bytes.
+ * A request larger than `maxFrame` but within this many bytes is skipped and gets an error reply. A larger frame closes
+ * the connection.
  */
 const MAX_SKIPPED = 64 << 20;
 /** The state in every event of a server (docs/internals/protocol/encoding.md#events-and-states). */
@@ -48,17 +48,15 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   readonly #reader = new JuteReader(NO_PASSWORD);
   #state: ClientState = 'new';
   #oldClient = false;
-  /**
-   * Reading stops while the port is full, the client does not read, or its session is being opened.
-   */
+  /** Reading pauses while the port is at capacity, the client is not reading, or its session is being opened. */
   #paused = false;
-  /** Whether the client has shown a sign of life since the last {@link takeHeard}. */
+  /** Whether the client has sent anything since the last {@link takeHeard}. */
   #heard = false;
   wanted: ConnectRequest | null = null;
   sessionId = Long.UZERO;
   timeout = 0;
   since = 0;
-  /** How long nothing has come from the client, as the port counts it, ms. */
+  /** How long the client has been silent, as counted by the port's sweeps, in ms. */
   silent = 0;
 
   constructor(host: ConnectionHost, socket: ByteSocket, address: string) {
@@ -82,7 +80,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     return this.#requests.auth;
   }
 
-  /** Requests that are not answered yet. */
+  /** The number of pending requests. */
   get queued(): number {
     return this.#requests.length;
   }
@@ -133,14 +131,14 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
 
   // ---- frames ----
 
-  /** Takes all complete frames that may be taken now. Their replies leave together. */
+  /** Processes all complete frames that can be processed now. Their replies are sent together. */
   #advance(): void {
     const corked = this.#out.cork();
     this.since = this.#host.clock.now();
     try {
       while (this.#mayRead() && this.#next() && this.#hasTime());
     } catch (error) {
-      // This client's bytes caused the error, so it ends this connection and not the process.
+      // This client's input caused the error, so it closes this connection instead of crashing the process.
       this.close(`bad input: ${(error as Error).message}`);
     }
     if (this.#state === 'closed') return;
@@ -148,14 +146,14 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     this.#out.uncork(corked);
   }
 
-  /** Whether the next frame may be taken. Stops reading if not. */
+  /** Whether the next frame can be processed. Pauses reading if not. */
   #mayRead(): boolean {
     const state = this.#state;
     if (state === 'closed' || state === 'ending') return false;
     return state === 'new' || (state === 'open' && this.#out.hasRoom) || this.#pause();
   }
 
-  /** Whether this client's requests may take more of the turn. If not, they go on in the next one. */
+  /** Whether this client's requests can use more of the current turn. If not, they continue in the next one. */
   #hasTime(): boolean {
     const { clock } = this.#host;
     if (this.#input.length === 0 || clock.now() - this.since < THRESHOLDS.portTurnMs) return true;
@@ -177,8 +175,8 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   }
 
   /**
-   * Whether a request must wait until others are answered. Pings and reads that can be answered at
-   * once never wait, so the writes of other clients do not delay them.
+   * Whether a request must wait until others complete. Pings and reads that can be served immediately never wait, so
+   * the writes of other clients do not delay them.
    */
   #waitsForRoom(op: number): boolean {
     const { room } = this.#host;
@@ -188,7 +186,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     return !this.#pause();
   }
 
-  /** Takes the next frame. Returns false if there is nothing to take now. */
+  /** Processes the next frame. Returns false if there is none to process now. */
   #next(): boolean {
     const input = this.#input;
     if (input.length < 4) return false;
@@ -199,7 +197,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     if (this.#state === 'open' && this.#waitsForRoom(input.peekInt(8))) return false;
     const start = input.pos + 4;
     input.pos = start + length;
-    // The frame may have waited here for long. That time must not count as silence.
+    // The frame might have been queued for a long time, which must not count as silence.
     this.#lives();
     this.#reader.buf = input.buf;
     this.#reader.pos = start;
@@ -222,8 +220,8 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   }
 
   /**
-   * Answers a request above the limit with an error, where Apache ZooKeeper closes the connection.
-   * A length that no request has ends the connection.
+   * Replies with an error to a request above the limit, where Apache ZooKeeper closes the connection. An implausible
+   * length closes the connection.
    */
   #oversized(length: number): boolean {
     const input = this.#input;
@@ -233,7 +231,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
       );
       return false;
     }
-    // Like a ping, the request is answered at once.
+    // Like a ping, the request needs no leader.
     if (input.length < 12 || this.#waitsForRoom(Op.ping)) return false;
     input.pos += 4;
     this.#reader.buf = input.buf;
@@ -245,7 +243,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     return true;
   }
 
-  // ---- the first frame ----
+  // ---- the handshake ----
 
   #connect(): void {
     const request = decodeConnectRequest(this.#reader);
@@ -269,8 +267,8 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   }
 
   /**
-   * The reply also says whether this server is read-only. Such a server does not know the sessions
-   * that were opened since it lost its quorum, so the client asks another server.
+   * The reply also says whether this server is read-only. Such a server does not know the sessions that were opened
+   * since it lost its quorum, so the client tries another server.
    */
   refuse(reason: string): void {
     if (this.#state !== 'opening') return;
@@ -319,7 +317,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     this.finish();
   }
 
-  // ---- the end ----
+  // ---- closing ----
 
   drained(): void {
     if (this.#state === 'ending') this.#socket.end();
@@ -327,7 +325,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   }
 
   overflowed(): void {
-    this.close('the client does not read its replies and events');
+    this.close('the client is not reading its replies and events');
   }
 
   finish(): void {

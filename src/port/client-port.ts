@@ -19,14 +19,14 @@ import { RequestRoom } from './request-room.ts';
 import { PortStats } from './stats.ts';
 import { Turn } from './turn.ts';
 
-/** How long a connection without an open session may be silent, ms. */
+/** How long a connection without an open session can be silent, in ms. */
 const HANDSHAKE_TIME = 10_000;
 /** How often all connections are checked for silence, ms. */
 const SWEEP_TIME = 1000;
 
 /**
- * Serves ZooKeeper's clients: accepts their connections within the limits and ends silent ones. The
- * work for a connection is divided among {@link ClientSessions} and {@link ClientReads}.
+ * Serves ZooKeeper clients: accepts their connections within the limits and closes idle ones. {@link ClientSessions}
+ * and {@link ClientReads} handle their requests.
  */
 export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
   readonly clock: Clock;
@@ -39,7 +39,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
   readonly reads: ClientReads;
   readonly clients = new Set<ClientConnection>();
   readonly maxFrame: number;
-  /** The server is about to stop, so a client that comes now finds a lasting one at once. */
+  /** The server is about to stop, so new clients are refused and move to another server immediately. */
   isLeaving = false;
   readonly #options: ResolvedOptions;
   readonly #port: ResolvedPort;
@@ -50,10 +50,10 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
   readonly #counts = new Map<string, number>();
   readonly #refusals = new LogThrottle();
   #refused = 0;
-  /** Null if clients come over TLS only. */
+  /** Null if only TLS clients are served. */
   readonly #plain: ListeningPort | null;
   readonly #secure: ListeningPort | null;
-  /** Where the ensemble's configuration says that clients connect to this server. */
+  /** This server's client address according to the ensemble's configuration. */
   #told: ServerSpec['client'];
   #sweeper: TimerHandle | null = null;
   #isClosed = false;
@@ -84,7 +84,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     return [this.#plain, this.#secure].filter((port) => port !== null);
   }
 
-  /** Whether there are clients to serve. */
+  /** Whether any client port is configured. */
   get isWanted(): boolean {
     return this.#ports.length > 0;
   }
@@ -97,12 +97,12 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     for (const port of this.#ports) port.open(failed);
   }
 
-  /** The configuration says that clients connect to this server there, without TLS. */
+  /** Moves the plaintext port to the client address in the configuration. */
   follow(client: ServerSpec['client']): void {
     const before = this.#told;
     if (client === undefined || (client.host === before?.host && client.port === before.port)) return;
     this.#told = client;
-    // What is told first may name this address in another way.
+    // The first configured address might only be another spelling of the current one.
     if (before === undefined && client.port === this.clientPort) return;
     this.#plain?.move(client.host === '0.0.0.0' ? '::' : client.host, client.port);
   }
@@ -115,13 +115,13 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     return this.#secure?.port;
   }
 
-  /** Ends every connection and frees the ports. */
+  /** Closes every connection and releases the ports. */
   close(done: () => void): void {
     this.#isClosed = true;
     if (this.#sweeper !== null) this.clock.clearTimer(this.#sweeper);
     this.#sweeper = null;
     this.sessions.end();
-    for (const client of [...this.clients]) client.close('the server stops');
+    for (const client of [...this.clients]) client.close('the server is stopping');
     const ports = this.#ports;
     let open = ports.length;
     if (open === 0) return done();
@@ -137,7 +137,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     if (this.#isClosed || this.isLeaving || count >= maxClientCnxns || this.clients.size >= maxCnxns) {
       this.#refused++;
       this.stats.rejected++;
-      // ZooKeeper's words, for operators that search for them.
+      // ZooKeeper's wording, for operators who search for it.
       const text =
         count >= maxClientCnxns
           ? `Too many connections from ${address} - max is ${maxClientCnxns} (maxClientCnxns)`
@@ -183,11 +183,11 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
    */
   #sweep(): void {
     for (const client of [...this.clients]) {
-      // Nothing is read from a connection that waits for room, so its silence does not count.
+      // Nothing is read from a connection under backpressure, so its silence does not count.
       if (!this.room.isWaiting(client)) client.silent += SWEEP_TIME;
       if (client.silent <= this.longestSilence(client)) continue;
       this.#options.metrics.silentConnections.add();
-      client.close(`nothing has come for ${client.silent} ms`);
+      client.close(`no data received for ${client.silent} ms`);
     }
     this.sessions.waited(SWEEP_TIME, this.#port.readOnlyMode);
   }
@@ -200,8 +200,8 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     this.log(
       'info',
       readOnly
-        ? 'the client port serves only reads: there is no quorum'
-        : 'the client port serves writes again: there is a quorum',
+        ? 'the client port is read-only: there is no quorum'
+        : 'the client port accepts writes again: the quorum is restored',
     );
     if (readOnly) this.#events.attach(this.#replica.control.tree);
   }

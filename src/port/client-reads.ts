@@ -44,25 +44,23 @@ export class ClientReads implements ReadService, TreeWatcher {
 
   restoreWatches(client: Client, { since, lists }: SetWatchesRequest): void {
     this.watches.catchUp(this.#control.tree, since, lists, client, (_, type, path) => {
-      // Undefined for a deleted znode. It has no ACL any more, so every client may learn of its
-      // deletion.
+      // Undefined for a deleted znode. It no longer has an ACL, so every client can learn of its deletion.
       if (this.#access.permits(path, Perms.READ, client.auth) !== false) this.#deliver(client, type, path, null);
     });
     this.#listen();
   }
 
   /**
-   * Whether there were watches at the last {@link update}. The value of this moment would switch
-   * the tree's events off and on when a watch fires and is set again within the turn.
+   * Whether there were watches at the last {@link update}. The live value would toggle the tree's events whenever a
+   * watch fires and is set again within the turn.
    */
   get isWatching(): boolean {
     return this.#wasWatching;
   }
 
   /**
-   * A client gets no event of a znode that it may not read, not even through a watch on a parent:
-   * the name alone can be a secret (ZOOKEEPER-4799). The event uses up a one-shot watch all the
-   * same.
+   * A client gets no event for a znode that it cannot read, not even through a watch on a parent, because the name
+   * alone can be a secret (ZOOKEEPER-4799). The event still consumes a one-shot watch.
    */
   readonly onEvent: TreeWatcher['onEvent'] = (type, path, zxid, acl) => {
     let fired = 0;
@@ -81,8 +79,8 @@ export class ClientReads implements ReadService, TreeWatcher {
   }
 
   /**
-   * Tells the tree whether events are wanted. Must not be called while a watch fires, because the
-   * tree is in the middle of a change then.
+   * Enables or disables the tree's events. Must not be called while a watch fires, because the tree is then in the
+   * middle of a change.
    */
   update(): void {
     if (this.watches.hasAny !== this.#wasWatching) this.#listen();

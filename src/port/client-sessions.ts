@@ -18,38 +18,35 @@ import type { RequestRoom } from './request-room.ts';
 import type { PortStats } from './stats.ts';
 import type { Turn } from './turn.ts';
 
-/** The shortest time without a quorum after which a server serves reads, as with ZooKeeper, ms. */
+/** The minimum time without a quorum before a server enters read-only mode, in ms, as in ZooKeeper. */
 const READ_ONLY_DELAY = 2000;
 const NO_BYTES = new Uint8Array(0);
 const NOT_SERVING = 'ZooKeeperServer not running: there is no leader';
 
-/**
- * A client that wants to continue a session, until the leader has said whether the session lives.
- */
+/** A client that is resuming a session and waits for the leader to revalidate it. */
 interface Resuming {
   readonly client: Client;
   readonly timeout: number;
 }
 
-/** What the sessions need of the port. */
+/** What the sessions need from the port. */
 export interface SessionsHost {
   readonly turn: Turn;
   readonly stats: PortStats;
   readonly room: RequestRoom;
   readonly clients: ReadonlySet<Client>;
-  /** The port begins or ends to serve reads without a quorum. */
+  /** The port enters or leaves read-only mode. */
   readOnlyChanged(readOnly: boolean): void;
 }
 
 /**
- * The sessions of the port's clients (docs/internals/protocol/sessions.md): opens and continues them, hands
- * their requests to the leader, and passes the replica's answers to their connections. When the
- * replica loses its ensemble all connections are closed, as with ZooKeeper, and the clients look
- * for another server.
+ * The sessions of the port's clients (docs/internals/protocol/sessions.md). It opens and resumes them, forwards their
+ * requests to the leader, and passes the replica's results to their connections. When the replica loses its quorum, all
+ * connections are closed, as in ZooKeeper, and the clients look for another server.
  */
 export class ClientSessions implements SessionHolder, SessionService {
   readOnly = false;
-  /** When the server began to serve in its present role, monotonic ms. */
+  /** When the server started serving in its current role, in monotonic ms. */
   servingSince = 0;
   readonly #options: ResolvedOptions;
   readonly #port: SessionsHost;
@@ -79,7 +76,7 @@ export class ClientSessions implements SessionHolder, SessionService {
     return this.#replica.control.tree.lastZxid;
   }
 
-  /** Clients may connect from now on. */
+  /** Clients can connect from now on. */
   begin(): void {
     this.#held.begin();
   }
@@ -89,8 +86,8 @@ export class ClientSessions implements SessionHolder, SessionService {
   }
 
   /**
-   * Counts the time without a quorum. After {@link READ_ONLY_DELAY} the server serves reads, if it
-   * may.
+   * Counts the time without a quorum. After {@link READ_ONLY_DELAY}, the server enters read-only mode if that is
+   * enabled.
    */
   waited(ms: number, mayServeReads: boolean): void {
     const { control } = this.#replica;
@@ -107,7 +104,7 @@ export class ClientSessions implements SessionHolder, SessionService {
     this.#port.readOnlyChanged(readOnly);
   }
 
-  // ---- the first frame (docs/internals/protocol/client-port.md#handshake) ----
+  // ---- the handshake (docs/internals/protocol/client-port.md#handshake) ----
 
   connect(client: Client, request: ConnectRequest): void {
     this.#port.stats.handshakes++;
@@ -148,7 +145,7 @@ export class ClientSessions implements SessionHolder, SessionService {
     const id = header.clientId;
     this.#creating.delete(id);
     if (client.state !== 'opening') {
-      // The client has left. If this request does not reach the leader the session expires.
+      // The client has disconnected. If this request does not reach the leader, the session expires.
       const record = { op: Op.closeSession } as const;
       this.#replica.control.submit({ sessionId: id, cxid: 1, op: Op.closeSession, auth: [], record, body: null });
     } else if (body.type === Op.createSession) {
@@ -163,10 +160,10 @@ export class ClientSessions implements SessionHolder, SessionService {
     const { control } = this.#replica;
     if (this.readOnly) {
       if (control.tree.sessions.has(id)) client.open(id, timeout, sessionPassword(id));
-      else client.refuse('it does not exist here, and there is no quorum to ask');
+      else client.refuse('it is unknown to this server, which has no quorum to validate it');
       return;
     }
-    this.#sessions.get(id)?.close('its client has connected again');
+    this.#sessions.get(id)?.close('its client has reconnected');
     if (!control.revalidate(id, timeout)) return client.close(NOT_SERVING);
     const waiting = this.#resuming.get(id) ?? [];
     waiting.push({ client, timeout });
@@ -181,13 +178,13 @@ export class ClientSessions implements SessionHolder, SessionService {
     const { client, timeout } = resuming;
     if (client.state !== 'opening') return;
     if (valid) {
-      this.#sessions.get(id)?.close('its client has connected again');
+      this.#sessions.get(id)?.close('its client has reconnected');
       this.#sessions.set(id, client);
       this.#replica.taken(id, this);
       return client.open(id, timeout, sessionPassword(id));
     }
-    // A deposed leader may call a live session expired. So ask for a sync first: it is answered
-    // only when a quorum has confirmed this leader.
+    // A deposed leader might report a live session as expired. So a sync comes first: it completes only once a quorum
+    // has confirmed this leader.
     const record = { op: Op.sync, path: '/' } as const;
     if (this.#ask(client, { sessionId: id, cxid: 0, op: Op.sync, auth: [], record, body: null }) === null)
       client.close(NOT_SERVING);
@@ -227,7 +224,7 @@ export class ClientSessions implements SessionHolder, SessionService {
   }
 
   applying({ clientId, cxid, type }: TxnHeader): boolean {
-    // A follower may commit before the leader, whose answer would then confirm a closed session.
+    // A follower can commit before the leader, whose response would then confirm a closed session.
     if (type === Op.closeSession)
       for (const { client } of this.#resuming.get(clientId) ?? []) client.refuse('it has expired or was closed');
     const client = this.#sessions.get(clientId);
@@ -256,12 +253,12 @@ export class ClientSessions implements SessionHolder, SessionService {
   }
 
   taken(sessionId: Long): void {
-    this.#sessions.get(sessionId)?.close('the session continues in the process of this server');
+    this.#sessions.get(sessionId)?.close('the session was resumed in process on this server');
   }
 
   live(touches: SessionTouch[]): void {
     for (const client of this.#sessions.values()) {
-      // Nothing is read from a client whose requests wait for room, so it counts as alive.
+      // Nothing is read from a client under backpressure, so it counts as alive.
       if (client.takeHeard() || this.#port.room.isWaiting(client))
         touches.push({ sessionId: client.sessionId, timeout: client.timeout });
     }
@@ -271,7 +268,7 @@ export class ClientSessions implements SessionHolder, SessionService {
     this.#alone = 0;
     this.servingSince = this.#options.clock.now();
     if (this.readOnly) {
-      for (const client of [...this.#port.clients]) client.close('there is a quorum again');
+      for (const client of [...this.#port.clients]) client.close('the quorum is restored');
       this.#setReadOnly(false);
     }
     for (const client of this.#held.takeAll()) this.connect(client, client.wanted!);
@@ -282,7 +279,7 @@ export class ClientSessions implements SessionHolder, SessionService {
     for (const client of [...this.#port.clients]) {
       // A client without a session has nothing to lose, so it waits for the next leader.
       const isNew = client.state === 'new' || (client.state === 'opening' && this.#held.hold(client));
-      if (!isNew) client.close('the server has lost its ensemble');
+      if (!isNew) client.close('the server has lost its quorum');
     }
     this.#creating.clear();
     this.#resuming.clear();

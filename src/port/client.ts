@@ -16,9 +16,7 @@ import type { Turn } from './turn.ts';
  * frames and the order of its replies; the port's sessions, reads and watches know the replica.
  */
 
-/**
- * `opening`: the leader has been asked for the session. `ending`: the last bytes have not left yet.
- */
+/** `opening`: the session has been requested from the leader. `ending`: the last bytes have not been sent yet. */
 export type ClientState = 'new' | 'opening' | 'open' | 'ending' | 'closed';
 
 /** One client's connection, as the port's sessions, reads and watches see it. */
@@ -30,20 +28,20 @@ export interface Client {
   readonly sessionId: Long;
   /** The session's timeout, as granted, ms. */
   readonly timeout: number;
-  /** The identities that the client's next requests have. */
+  /** The identities that apply to the client's next requests. */
   readonly auth: readonly Id[];
-  /** When the bytes that are being read have arrived, monotonic ms. */
+  /** When the bytes that are being read arrived, in monotonic ms. */
   readonly since: number;
-  /** The first frame, until it is answered. */
+  /** The connect request, until it has a response. */
   readonly wanted: ConnectRequest | null;
   readonly stats: ConnectionStats;
   /** Whether the client has sent anything since the last call. */
   takeHeard(): boolean;
-  /** Answers the first frame: the session belongs to this connection. */
+  /** Completes the handshake: the session belongs to this connection. */
   open(sessionId: Long, timeout: number, password: Uint8Array): void;
-  /** Answers the first frame: the session does not exist. `reason` is for the log. */
+  /** Rejects the handshake because the session does not exist. `reason` is for the log. */
   refuse(reason: string): void;
-  /** Continues to read after {@link RequestRoom.wait}. */
+  /** Resumes reading after backpressure. */
   resume(): void;
   /** The session's write with this number is about to be applied. */
   applying(cxid: number): void;
@@ -56,28 +54,22 @@ export interface Client {
   synced(request: Request): void;
   /** Sends an event. `zxid` is that of the change, and null if the watch missed it. */
   event(type: number, path: string, zxid: Long | null): void;
-  /** Sends the text that answers a four-letter word, and ends the connection. */
+  /** Sends the response to a four-letter word, and closes the connection. */
   answerText(bytes: Uint8Array): void;
-  /**
-   * Closes the connection at once. `reason` is for the log, and empty if the client has left by
-   * itself.
-   */
+  /** Closes the connection immediately. `reason` is for the log, and is empty if the client disconnected. */
   close(reason: string): void;
 }
 
-/** Opens sessions and hands requests to the leader. */
+/** Opens sessions and forwards requests to the leader. */
 export interface SessionService {
   /** True while there is no quorum. Only reads are served then. */
   readonly readOnly: boolean;
   /** The last zxid that has been applied. */
   readonly lastZxid: Long;
-  /**
-   * Takes the first frame. It ends in the client's `open` or `refuse`, or in a closed connection.
-   */
+  /** Handles the connect request. It results in the client's `open` or `refuse`, or in a closed connection. */
   connect(client: Client, request: ConnectRequest): void;
   /**
-   * Hands a checked write to the leader. Null if the server does not serve. `body` is valid only
-   * during the call.
+   * Forwards a validated write to the leader. Null if the server is not serving. `body` is valid only during the call.
    */
   write(client: Client, xid: number, op: number, body: JuteReader): Request | null;
   sync(client: Client, xid: number, path: string): Request | null;
@@ -102,10 +94,10 @@ export interface ConnectionHost {
   readonly reads: ReadService;
   /** The longest frame that is accepted (jute.maxbuffer), bytes. */
   readonly maxFrame: number;
-  /** Answers a four-letter word. Ends in the client's `answerText`. */
+  /** Handles a four-letter word, and passes the response to the client. */
   answerWord(client: Client, word: string): void;
   readonly authentication: Authentication;
-  /** Whether a client that could not log in by SASL may go on. */
+  /** Whether a client can continue after its SASL authentication has failed. */
   readonly allowsFailedLogins: boolean;
   log(level: 'info' | 'warn', text: string): void;
   /** Called once, when the connection has ended. */

@@ -5,25 +5,21 @@ import type { DiskUsage } from '../seams/storage.ts';
 import type { ConnectionView, PortView, SettingsView } from './port-view.ts';
 
 /**
- * Four-letter words (docs/internals/protocol/configuration.md#four-letter-words): what monitoring asks a
- * server on its client port, without a session. The texts are those of ZooKeeper 3.8.0, because
- * programs parse them.
+ * Four-letter words (docs/internals/protocol/configuration.md#four-letter-words): monitoring commands on the client
+ * port that need no session. The output is that of ZooKeeper 3.8.0, because programs parse it.
  */
 
-/**
- * The ZooKeeper release whose client protocol this server speaks. Programs read it to learn what a
- * server supports.
- */
+/** The ZooKeeper release whose client protocol this server implements. Programs read it to detect features. */
 const SPOKEN_RELEASE = '3.8.0';
 
 const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests';
 
-/** An answer from memory, or one that needs the disk usage. */
+/** A response computed from memory, or one that needs the disk usage. */
 type Answer =
   | ((view: PortView) => string)
   | { readonly withUsage: (view: PortView, usage: DiskUsage | null) => string };
 
-/** Words that are also answered while the server does not serve. */
+/** Words that also work while the server is not serving. */
 const ALWAYS: Readonly<Record<string, (view: PortView) => string>> = {
   ruok: () => 'imok',
   envi: (view) => `Environment:\nzookeeper.version=${fullVersion(view)}\n${pairs(view.environment(), '=')}`,
@@ -83,20 +79,19 @@ export function isAllowed(word: string, whiteList: ReadonlySet<string>, readOnly
 export const refusedText = (word: string): string => `${word} is not executed because it is not in the whitelist.\n`;
 
 /**
- * Passes the answer to an allowed word to `tell`, once: before this returns, unless it needs the
- * disk usage.
+ * Passes the response to an allowed word to the callback, exactly once: synchronously, unless it needs the disk usage.
  */
 export function answerWord(word: string, view: PortView, tell: (text: string) => void): void {
   const always = ALWAYS[word];
   if (always !== undefined) return tell(always(view));
-  // ZooKeeper's refusal of `hash` has no end of line.
+  // In ZooKeeper, this message has no trailing newline for `hash`.
   if (view.mode === null) return tell(word === 'hash' ? NOT_SERVING : `${NOT_SERVING}\n`);
   const answer = WHILE_SERVING[word];
   if (typeof answer === 'function') return tell(answer(view));
   view.usage((usage) => tell(view.mode === null ? `${NOT_SERVING}\n` : answer.withUsage(view, usage)));
 }
 
-/** The release that is spoken, and this server's own. */
+/** The implemented ZooKeeper release, followed by this server's own version. */
 export const fullVersion = ({ version }: PortView): string => `${SPOKEN_RELEASE}-${version}`;
 
 // ---- srvr, stat, cons ----
@@ -210,7 +205,7 @@ function* measures(view: PortView): Generator<[string, string | number]> {
   yield ['server_state', mode ?? ''];
   const activity = PEER_STATES[mode ?? ''];
   if (activity !== undefined) yield ['peer_state', `${activity} - broadcast`];
-  // Agents take whole numbers only where ZooKeeper has them.
+  // Monitoring agents expect integers wherever ZooKeeper reports them.
   for (const [name, value] of monitored(view.families()))
     yield [name, FRACTIONS.test(name) ? decimal(value) : Math.round(value)];
 }
@@ -279,11 +274,11 @@ function watchesBySession(view: PortView): (readonly [string, readonly string[]]
   return [...bySession];
 }
 
-// ---- forms ----
+// ---- formatting ----
 
 const pairs = (entries: Iterable<readonly [string, string | number]>, between: string, before = ''): string =>
   [...entries].map(([name, value]) => `${before}${name}${between}${value}\n`).join('');
 
-/** Heads, each with its members below it. */
+/** Headings, each followed by its indented items. */
 const listed = (lists: readonly (readonly [head: string, members: readonly string[]])[]): string =>
   lists.map(([head, members]) => `${head}\n${members.map((member) => `\t${member}\n`).join('')}`).join('');

@@ -5,15 +5,15 @@ import { THRESHOLDS } from '../util/thresholds.ts';
 export const HOLD_TIME = 1000;
 
 /**
- * Clients that connect while there is no leader for a moment. They wait, because an election takes
- * less than {@link HOLD_TIME}, and some clients pause for ten seconds after a refusal. A server
- * that stays without a quorum refuses them at once.
+ * Holds clients that connect during a brief leader outage. They wait, because an election takes less than
+ * {@link HOLD_TIME}, and some clients back off for ten seconds after a refusal. A server that stays without a quorum
+ * refuses them immediately.
  */
 export class HeldHandshakes<C> {
   readonly #clock: Clock;
   readonly #refuse: (client: C) => void;
   readonly #held = new Set<C>();
-  /** No client waits longer than to this time, monotonic ms. */
+  /** The deadline for all waiting clients, in monotonic ms. */
   #until = Number.NEGATIVE_INFINITY;
   #timer: TimerHandle | null = null;
 
@@ -41,7 +41,7 @@ export class HeldHandshakes<C> {
     this.#held.delete(client);
   }
 
-  /** Removes all waiting clients, and returns them in the order in which they came. */
+  /** Removes all waiting clients, and returns them in arrival order. */
   takeAll(): C[] {
     const held = [...this.#held];
     this.#held.clear();
@@ -53,7 +53,7 @@ export class HeldHandshakes<C> {
   readonly #expire = (): void => {
     this.#timer = null;
     const left = this.#until - this.#clock.now();
-    // Since the timer was set, another leader has come and gone.
+    // Another leader was elected and lost since the timer was set.
     if (left > 0) this.#timer = this.#clock.setTimer(left, this.#expire);
     else for (const client of this.takeAll()) this.#refuse(client);
   };

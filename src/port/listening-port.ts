@@ -2,7 +2,7 @@ import type { PortAddress, ResolvedOptions } from '../replica/options.ts';
 import type { ByteSocket, Listener, SocketHandler } from '../seams/sockets.ts';
 import { openPort } from '../transport/open-port.ts';
 
-/** A port that is listened on, and whose address may change meanwhile. */
+/** A listening port whose address can change at runtime. */
 export class ListeningPort {
   readonly #options: ResolvedOptions;
   /** The option that makes the server listen on all addresses. */
@@ -12,7 +12,7 @@ export class ListeningPort {
   /** Null before {@link open}. */
   #failed: ((error: Error) => void) | null = null;
   #listener: Listener | null = null;
-  /** Gives up opening a port; null when that is over. */
+  /** Cancels opening the port. Null if no attempt is in progress. */
   #giveUp: (() => void) | null = null;
   #closed: (() => void) | null = null;
 
@@ -38,7 +38,7 @@ export class ListeningPort {
     this.#listen();
   }
 
-  /** Opens the new port and then closes the old one. Connections stay. */
+  /** Opens the new port and then closes the old one. Existing connections are unaffected. */
   move(host: string, port: number): void {
     this.#address = { ...this.#address, host, port };
     if (this.#failed === null || this.#closed !== null) return;
@@ -66,10 +66,10 @@ export class ListeningPort {
       ...address,
       clock,
       logger,
-      // Clients come to the new address only, so it is tried for ever.
+      // Clients use only the new address, so it is retried indefinitely.
       bindRetry: isFirst ? electionPortBindRetry : 0,
       lookupTime: Math.min(initTime, 5000),
-      // If another process has the port the start fails, as with ZooKeeper.
+      // If another process has the port, the start fails, as in ZooKeeper.
       waitsForPort: !isFirst,
       settingForAll: `a server without ${this.#setting}`,
       accept: this.#accept,
@@ -77,7 +77,7 @@ export class ListeningPort {
     this.#giveUp = openPort(settings, opened);
   }
 
-  /** Takes no more connections. `done` is called when the port is free. */
+  /** Stops accepting connections. `done` is called when the port is released. */
   close(done: () => void): void {
     this.#closed = done;
     if (this.#giveUp === null) this.#closeListener(done);

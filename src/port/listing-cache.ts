@@ -5,20 +5,20 @@ import { writeNames } from '../wire/client-replies.ts';
 import type { JuteWriter } from '../wire/jute.ts';
 
 interface Listing {
-  /** Of the znode when it was listed. */
+  /** The Stat of the znode when it was listed. */
   readonly stat: Stat;
   readonly bytes: Uint8Array;
 }
 
-/** What an entry costs besides its names, bytes. */
+/** The memory cost of an entry apart from its names, in bytes. */
 const ENTRY_OVERHEAD = 512;
 
 const hasSameChildren = (a: Stat, b: Stat): boolean =>
   a.pzxid.equals(b.pzxid) && a.czxid.equals(b.czxid) && a.numChildren === b.numChildren;
 
 /**
- * Encoded lists of children of one tree, because all watchers of a znode ask for the same list after
- * each change. The least recently used ones are evicted.
+ * An LRU cache of the encoded child lists of one tree, because all watchers of a znode request the same list after each
+ * change.
  */
 export class ListingCache {
   /** By slot, the most recently used last. */

@@ -14,7 +14,7 @@ const OUT_BYTES = 4 * 1024;
 export class OutputPool {
   readonly #idle: JuteWriter[] = [];
   #idleBytes = 0;
-  /** Bytes of all connections that the network has not taken. */
+  /** The unsent bytes of all connections. */
   waiting = 0;
 
   get isCrowded(): boolean {
@@ -38,15 +38,15 @@ export class OutputPool {
 
 /** The connection that an output belongs to. */
 export interface OutputOwner {
-  /** The network has taken everything. */
+  /** All output has been sent. */
   drained(): void;
-  /** The client reads too little of what it is sent. */
+  /** The client is not reading fast enough. */
   overflowed(): void;
 }
 
 /**
- * The output of one connection. Frames are written into a buffer, which leaves in one write at the
- * end of the turn. Until the network has taken it, the next buffer fills up.
+ * The output of one connection. Frames are written into a buffer, which is sent in one write at the end of the turn.
+ * While that write is in flight, the next buffer fills up.
  */
 export class Output implements Flushable {
   readonly #pool: OutputPool;
@@ -72,12 +72,12 @@ export class Output implements Flushable {
     this.#owner = owner;
   }
 
-  /** Bytes that the network has not taken. */
+  /** The number of unsent bytes. */
   get buffered(): number {
     return this.#waiting;
   }
 
-  /** Whether more requests may be taken from the client. */
+  /** Whether more requests can be read from the client. */
   get hasRoom(): boolean {
     return this.#pool.isCrowded ? this.isEmpty : this.buffered < THRESHOLDS.portHighWater;
   }
@@ -91,7 +91,7 @@ export class Output implements Flushable {
     return this.#writer === null && this.#inFlight === null;
   }
 
-  /** Begins a frame. Its content is what is written into the result until {@link end}. */
+  /** Starts a frame. Its content is whatever is written to the returned writer until {@link end}. */
   begin(): JuteWriter {
     this.#writer ??= this.#pool.take();
     this.#frame = this.#writer.pos;
@@ -114,12 +114,12 @@ export class Output implements Flushable {
     return length;
   }
 
-  /** Discards the frame that {@link begin} began. */
+  /** Discards the frame that {@link begin} started. */
   cancel(): void {
     this.#writer!.pos = this.#frame;
   }
 
-  /** Adds bytes that are no frame. */
+  /** Adds unframed bytes. */
   raw(bytes: Uint8Array): void {
     this.#writer ??= this.#pool.take();
     this.#writer.raw(bytes);
@@ -132,7 +132,7 @@ export class Output implements Flushable {
     this.#pool.waiting += bytes;
   }
 
-  /** Keeps frames back until {@link uncork}, which needs the result. */
+  /** Buffers frames until {@link uncork}, which takes the return value. */
   cork(): boolean {
     const wasPlanned = this.#flushPlanned;
     this.#flushPlanned = true;
@@ -140,8 +140,8 @@ export class Output implements Flushable {
   }
 
   uncork(wasPlanned: boolean): void {
-    // TLS gives each record by itself. Replies that left by themselves too would make the client's next
-    // requests just as small, and so on for ever.
+    // TLS delivers each record separately. Sending each reply separately too would keep the client's next batches just
+    // as small, indefinitely.
     if (this.#socket.isSecure && !wasPlanned && this.#writer !== null) return this.#turn.flushLater(this);
     this.#send();
     this.#flushPlanned = wasPlanned;
@@ -171,14 +171,14 @@ export class Output implements Flushable {
     if (this.isEmpty) this.#owner.drained();
   };
 
-  /** Discards what has not left. */
+  /** Discards all unsent output. */
   close(): void {
     if (this.#closed) return;
     this.#waits(-this.#waiting);
     this.#closed = true;
     if (this.#writer !== null) this.#pool.give(this.#writer);
     this.#writer = null;
-    // The network may still read from this buffer, so it must not be used again.
+    // The socket might still read from this buffer, so it must not be reused.
     this.#inFlight = null;
   }
 }

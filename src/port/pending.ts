@@ -9,13 +9,13 @@ export const PendingKind = { write: 0, sync: 1, read: 2, fixed: 3 } as const;
 
 const NO_PARTS: readonly number[] = [];
 
-/** A client's request that is not answered yet. */
+/** A client request that has no reply yet. */
 export class Pending {
-  /** The leader has confirmed the sync, and earlier requests are not answered yet. */
+  /** The leader has confirmed the sync, but earlier requests are still pending. */
   done = false;
   /** The operations of a multi's parts, if the reply depends on them. */
   parts: readonly number[] = NO_PARTS;
-  /** When the request came, monotonic ms. */
+  /** When the request arrived, in monotonic ms. */
   since = 0;
 
   constructor(
@@ -23,7 +23,7 @@ export class Pending {
     readonly xid: number,
     /** The operation; for `fixed` the error. */
     readonly op: number,
-    /** About what the request takes in memory. */
+    /** The approximate memory size of the request. */
     readonly bytes: number,
     readonly record: ReadRequest | null,
     /** The identities that the client had when it sent the request. */

@@ -5,7 +5,7 @@ import type { LearnerReport, WrittenSnapshot } from '../replica/hooks.ts';
 import type { Sizes } from '../replica/size-range.ts';
 import type { DiskUsage } from '../seams/storage.ts';
 
-/** The server's mode, in the words of `srvr` and `stat`. */
+/** The server's mode, as `srvr` and `stat` name it. */
 export type ServerMode = 'standalone' | 'leader' | 'follower' | 'observer' | 'read-only';
 
 /** All 0 if nothing was measured. */
@@ -23,20 +23,20 @@ export interface ConnectionView {
   readonly isSecure: boolean;
   /** The socket as bits: 1 while it is read from, 4 while bytes wait to be sent. */
   readonly interest: number;
-  /** Requests that are not answered yet. */
+  /** The number of pending requests. */
   readonly queued: number;
   readonly received: number;
   readonly sent: number;
-  /** When the connection is closed if nothing comes, by the wall clock. */
+  /** The wall-clock time at which the connection is closed if it stays silent. */
   readonly expires: number;
-  /** Zero without a session. The fields below mean nothing then. */
+  /** Zero without a session. The fields below are then meaningless. */
   readonly sessionId: Long;
   readonly timeout: number;
   /** When the connection was accepted, by the wall clock. */
   readonly established: number;
-  /** The operation in ZooKeeper's letters, or NA. */
+  /** ZooKeeper's abbreviation of the last operation, or NA. */
   readonly lastOp: string;
-  /** Of the last ordinary request; -1 before there was one. */
+  /** The xid of the last regular request, or -1 if there was none. */
   readonly lastXid: number;
   readonly lastZxid: Long;
   /** When the last reply was sent, by the monotonic clock. */
@@ -53,7 +53,7 @@ export type SessionsView =
 /** The settings that `conf` shows; times in ms, limits in ticks. */
 export interface SettingsView {
   readonly id: number;
-  /** -1 without such a port. */
+  /** -1 if the port is not configured. */
   readonly clientPort: number;
   readonly secureClientPort: number;
   readonly tickTime: number;
@@ -67,7 +67,7 @@ export interface SettingsView {
   readonly electionPort: number;
   readonly quorumPort: number;
   readonly role: 'participant' | 'observer';
-  /** The servers in ZooKeeper's text (docs/internals/protocol/configuration.md#dynamic-configuration). */
+  /** The membership in ZooKeeper's format (docs/internals/protocol/configuration.md#dynamic-configuration). */
   readonly membership: string;
 }
 
@@ -77,15 +77,15 @@ export interface SettingsView {
 export interface PortView {
   /** Null while the server does not serve. */
   readonly mode: ServerMode | null;
-  /** The release and its date, shown behind `3.8.0-`. */
+  /** The release and its date, shown after `3.8.0-`. */
   readonly version: string;
   /** Facts about the host under ZooKeeper's names, such as `os.name`. */
   environment(): Iterable<readonly [name: string, value: string]>;
   readonly lastZxid: Long;
   readonly nodeCount: number;
-  /** Requests of all connections that are not answered yet. */
+  /** The pending requests of all connections. */
   readonly outstanding: number;
-  /** Since the start, or since `srst`: packets, and the time from request to answer, ms. */
+  /** Since the start or the last `srst`: packet counts, and request latency in ms. */
   readonly received: number;
   readonly sent: number;
   readonly latency: Spread;
@@ -95,7 +95,7 @@ export interface PortView {
   readonly learners: readonly LearnerReport[];
   readonly lastSnapshot: WrittenSnapshot | null;
   readonly settings: SettingsView;
-  /** Includes the connection that asks. */
+  /** Includes the requesting connection. */
   readonly connectionCount: number;
   connections(): readonly ConnectionView[];
   sessions(): SessionsView;
@@ -104,13 +104,13 @@ export interface PortView {
   ephemerals(): readonly (readonly [owner: Long, paths: readonly string[]])[];
   /** Each path with data watches (docs/internals/protocol/watches.md), with the sessions that watch it. */
   watches(): readonly (readonly [path: string, sessions: readonly Long[]])[];
-  /** All metrics, under ZooKeeper's names. They must be read at once. */
+  /** All metrics, under ZooKeeper's names. They must be consumed synchronously. */
   families(): Iterable<Family>;
   /** Memory, processor time and open files of the process. */
   processFamilies(): Iterable<Family>;
   /** The tree as it is, for a snapshot. It must be closed. */
   openSnapshot(): SnapshotSource;
-  /** The digest of the tree; null if none is kept. */
+  /** The digest of the tree, or null if digests are disabled. */
   digest(): { readonly zxid: Long; readonly value: Long } | null;
   /**
    * Looks up the disk usage. Calls `done` once, never before this returns. The usage is null if the

@@ -20,13 +20,10 @@ import { WatchMode } from '../wire/client-requests.ts';
 import type { JuteWriter } from '../wire/jute.ts';
 import { ListingCache } from './listing-cache.ts';
 
-/**
- * The most data in the reply to a multiRead, bytes. A small request can name a large znode many
- * thousand times.
- */
+/** The maximum size of a multiRead reply, in bytes. A small request can name a large znode thousands of times. */
 const MAX_MULTI_READ = 16 << 20;
 
-/** About the size of a result in a reply, bytes. */
+/** The approximate size of a result in a reply, in bytes. */
 function sizeOf(result: MultiReadResult): number {
   if (result.type === Op.getData) return 80 + (result.data?.length ?? 0);
   let size = 13;
@@ -99,10 +96,9 @@ export class Reads<W extends Reader> {
     const tree = this.#tree();
     const slot = tree.table.find(inner(path));
     if (op === Op.exists) {
-      // The only path that a read refuses.
+      // The only path that a read rejects.
       if (path.includes('\0')) return Err.badArguments;
-      // As ZooKeeper since 3.8.4 (ZOOKEEPER-2590): that a znode exists, and its Stat, can be
-      // secrets too.
+      // As in ZooKeeper since 3.8.4 (ZOOKEEPER-2590): the existence and Stat of a znode can be secrets too.
       if (slot !== 0 && !this.#access.permitsSlot(slot, Perms.READ, auth)) return Err.noAuth;
       // A watch on a missing znode waits for its creation.
       if (watch) this.#watches.addData(path, reader);

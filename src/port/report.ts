@@ -20,7 +20,7 @@ import type { ConnectionView, PortView, ServerMode, SessionsView, SettingsView, 
 import type { PortStats } from './stats.ts';
 import { VERSION, VERSION_DATE } from './version.ts';
 
-/** What the report needs of the port. */
+/** What the report needs from the port. */
 export interface ReportedPort {
   readonly clientPort: number | undefined;
   readonly secureClientPort: number | undefined;
@@ -29,19 +29,15 @@ export interface ReportedPort {
   readonly reads: { readonly watches: WatchTable<Client> };
   readonly room: { readonly requests: number };
   readonly stats: PortStats;
-  /** How long the connection may be silent, ms. */
+  /** How long the connection can be silent, in ms. */
   longestSilence(client: Client): number;
 }
 
-/**
- * The port checks its connections this often, so the time at which one is closed is rounded up to
- * it, ms.
- */
+/** The interval of the port's idle check, in ms. Expiry times are rounded up to it. */
 const GRAIN = 1000;
 
 /**
- * What the four-letter words show of the client port, the replica and its tree. Everything is
- * looked up when it is asked for.
+ * The view of the client port, the replica and its tree for the four-letter words. Everything is computed on demand.
  */
 export class PortReport implements PortView {
   readonly #options: ResolvedOptions;
@@ -56,7 +52,7 @@ export class PortReport implements PortView {
     this.#port = port;
   }
 
-  /** Answers a four-letter word, and ends the connection. */
+  /** Responds to a four-letter word, and closes the connection. */
   answer(client: Client, word: string): void {
     const tell = (text: string): void => client.answerText(octetsToBytes(octetsFromText(text)));
     if (isAllowed(word, this.#settings.fourLetterWords, this.#settings.readOnlyMode)) answerWord(word, this, tell);

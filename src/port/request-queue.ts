@@ -36,25 +36,25 @@ const isListing = ({ kind, op }: Pending): boolean =>
 
 /** A connection with requests. */
 export interface RequestingClient extends Client {
-  /** Takes no more requests, and closes the connection when everything has been sent. */
+  /** Stops accepting requests, and closes the connection once all output has been sent. */
   finish(): void;
 }
 
 /**
- * The requests of one connection. They are answered in the order in which they came
+ * The requests of one connection. Replies are sent in request order
  * (docs/internals/protocol/client-port.md#requests-and-replies).
  */
 export class RequestQueue {
-  /** The identities that the client's next requests have. */
+  /** The identities that apply to the client's next requests. */
   auth: readonly Id[];
-  /** How many of the unanswered requests are listings. */
+  /** How many of the pending requests are listings. */
   listings = 0;
   readonly #client: RequestingClient;
   readonly #host: ConnectionHost;
   readonly #out: Output;
   readonly #facts: ConnectedClient;
   readonly #queue = new Fifo<Pending>();
-  /** Null before the client's first message of a login by SASL. */
+  /** Null until the client's first SASL message. */
   #login: SaslServer | null = null;
 
   constructor(client: RequestingClient, host: ConnectionHost, out: Output, facts: ConnectedClient) {
@@ -65,19 +65,19 @@ export class RequestQueue {
     this.auth = host.authentication.identitiesOf(facts);
   }
 
-  /** Requests that are not answered yet. */
+  /** The number of pending requests. */
   get length(): number {
     return this.#queue.length;
   }
 
-  /** Drops all requests without an answer. */
+  /** Drops all requests without replying. */
   clear(): void {
     while (this.#queue.length > 0) this.#shift();
   }
 
   // ---- requests ----
 
-  /** Takes the request from the position of `r` to `end`. */
+  /** Handles the request between the position of `r` and `end`. */
   take(r: JuteReader, end: number): void {
     this.#host.stats.requests++;
     const xid = r.int();
@@ -160,24 +160,24 @@ export class RequestQueue {
     else this.auth = proven;
   }
 
-  /** The client must prove who it is before it makes this request. */
+  /** Rejects a request from a client that must authenticate first. */
   #turnAway(xid: number): void {
     const client = shownAddress(this.#client.remote);
     this.#host.log(
       'warn',
-      `client ${client} has not proven who it is, as enforceAuthSchemes demands, so its connection ends`,
+      `client ${client} has not authenticated as enforceAuthSchemes requires; closing the connection`,
     );
     this.#header(xid, Long.UZERO, Err.sessionClosedRequireSaslAuth);
     this.#client.finish();
   }
 
-  /** Answers one message of a login by SASL (docs/internals/protocol/client-port.md#sasl). */
+  /** Handles one message of a SASL exchange (docs/internals/protocol/client-port.md#sasl). */
   #logIn(xid: number, r: JuteReader): void {
     const { token } = decodeReadRequest(Op.sasl, r) as SaslRequest;
     this.#login ??= this.#host.authentication.login();
     if (this.#login === null) return this.#withoutSasl(xid);
-    if (token === null) throw new SaslError('a login by SASL without a message');
-    // A client that may go on must not try again: kazoo would do so without end.
+    if (token === null) throw new SaslError('a SASL request without a token');
+    // Only the first failure is tolerated, because kazoo would retry forever.
     const mayGoOn = this.#host.allowsFailedLogins && !this.#login.isOver;
     try {
       const answer = this.#login.answer(token);
@@ -198,7 +198,7 @@ export class RequestQueue {
 
   #loginFailed(xid: number, reason: string, mayGoOn: boolean): void {
     const refusal = this.#host.authentication.needs('sasl') ? Err.sessionClosedRequireSaslAuth : Err.authFailed;
-    this.#host.log('warn', `client ${shownAddress(this.#client.remote)} could not log in by SASL: ${reason}`);
+    this.#host.log('warn', `SASL authentication failed for client ${shownAddress(this.#client.remote)}: ${reason}`);
     this.#token(xid, mayGoOn ? Err.ok : refusal, null);
     if (!mayGoOn) this.#client.finish();
   }
@@ -215,7 +215,7 @@ export class RequestQueue {
     const client = shownAddress(this.#client.remote);
     this.#host.log(
       'warn',
-      `client ${client} wants to authenticate by SASL, which this server does not offer: its session continues without`,
+      `client ${client} requested SASL, which is not configured on this server: its session continues without it`,
     );
     this.#token(xid, Err.ok, null);
   }
@@ -278,8 +278,8 @@ export class RequestQueue {
   }
 
   /**
-   * Takes the write at the front if the transaction is its own, otherwise returns null. The leader
-   * closes expired sessions under the number 0, which a client's write can have too.
+   * Removes and returns the write at the front if the transaction belongs to it, otherwise returns null. The leader
+   * closes expired sessions with cxid 0, which a client's write can have too.
    */
   #firstWrite(cxid: number, ends: boolean): Pending | null {
     const first = this.#queue.peek();
@@ -331,7 +331,7 @@ export class RequestQueue {
     const { sessions, reads } = this.#host;
     const zxid = sessions.lastZxid;
     if (record.op === Op.ping) return this.#header(Xid.ping, zxid, Err.ok);
-    // Events that the watches have missed leave before the reply (docs/internals/protocol/watches.md).
+    // Events that the watches missed are sent before the reply (docs/internals/protocol/watches.md).
     if (record.op === Op.setWatches || record.op === Op.setWatches2) {
       reads.restoreWatches(this.#client, record);
       return this.#header(xid, zxid, Err.ok);

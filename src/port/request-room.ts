@@ -1,17 +1,17 @@
 import type { Clock } from '../seams/clock.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 
-/** A connection that has stopped reading until there is room. */
+/** A connection that has paused reading until there is capacity. */
 export interface RoomWaiter {
   resume(): void;
 }
 
 /**
- * Limits the unanswered requests of all connections together. Beyond the limit connections stop
- * reading. They continue in the order in which they stopped.
+ * Backpressure: limits the pending requests of all connections together. At the limit, connections pause reading. They
+ * resume in the order in which they paused.
  */
 export class RequestRoom {
-  /** Requests that are not answered yet. */
+  /** The number of pending requests. */
   requests = 0;
   #bytes = 0;
   readonly #maxRequests: number;
@@ -41,7 +41,7 @@ export class RequestRoom {
     this.#clock.defer(this.#wake);
   }
 
-  /** Calls the connection's `resume` when there is room again. */
+  /** Calls the connection's `resume` when there is capacity again. */
   wait(connection: RoomWaiter): void {
     this.#waiting.add(connection);
   }
@@ -55,8 +55,8 @@ export class RequestRoom {
   }
 
   /**
-   * The connection that has waited longest comes first. If it finds the room full again it waits
-   * behind all others, so a client that never stops asking does not starve them.
+   * The connection that has waited longest goes first. If it reaches the limit again, it moves to the back of the
+   * queue, so a client that never stops sending does not starve the others.
    */
   readonly #wake = (): void => {
     this.#wakePlanned = false;

@@ -4,7 +4,7 @@ import type { OpResult, TxnResult } from '../tree/tree.ts';
 import { writeDataAndStat, writeMultiResults, writePathAndStat, writeStat } from '../wire/client-replies.ts';
 import type { JuteWriter } from '../wire/jute.ts';
 
-/** The writes that a client may request. */
+/** The writes that a client can request. */
 const WRITES: ReadonlySet<number> = new Set([
   Op.create,
   Op.create2,
@@ -53,8 +53,8 @@ export function writeResult(
 }
 
 /**
- * A create2 in a multi is logged as a create, because servers of 3.8.0 can read nothing else there.
- * It is answered with its Stat all the same (ZOOKEEPER-4026).
+ * A create2 in a multi is logged as a create, because 3.8.0 servers cannot read anything else there. Its result still
+ * includes the Stat (ZOOKEEPER-4026).
  */
 const asAsked = (result: OpResult, op: number): OpResult =>
   op === Op.create2 && result.type === Op.create ? { ...result, type: op } : result;

@@ -5,9 +5,9 @@ import { SizeRange } from '../replica/size-range.ts';
 import type { Spread } from './port-view.ts';
 import { isWriteOp } from './results.ts';
 
-/* Counters on the way of every request: plain fields, no objects made. */
+/* Counters on the hot path of every request: plain fields, no allocation. */
 
-/** How long requests took, in whole ms. */
+/** Request latencies, rounded to ms. */
 export class Latencies {
   #min = Number.POSITIVE_INFINITY;
   #max = 0;
@@ -48,7 +48,7 @@ export class PortStats {
   rejected = 0;
   /** Connections that have ended. */
   dropped = 0;
-  /** Handshakes, for new and for continued sessions. */
+  /** Handshakes, for new and resumed sessions. */
   handshakes = 0;
   /** Requests since the start. `srst` does not reset this counter. */
   requests = 0;
@@ -102,7 +102,7 @@ export class ConnectionStats {
     port.answers.add(bytes);
   }
 
-  /** A request that came at `since` is answered at `now`. */
+  /** Records a request that arrived at `since` and completed at `now`. */
   answered(op: number, xid: number, zxid: Long, since: number, now: number): void {
     const ms = Math.max(0, Math.round(now - since));
     // Pings and other special requests have negative xids.

@@ -1,14 +1,11 @@
 import type { Clock } from '../seams/clock.ts';
 
-/** Output that leaves at the end of a turn. */
+/** Output that is flushed at the end of a turn. */
 export interface Flushable {
   flush(): void;
 }
 
-/**
- * One turn of the event loop. All replies of a turn leave together, in one write for each
- * connection.
- */
+/** One turn of the event loop. All replies of a turn are sent together, in one write per connection. */
 export class Turn {
   readonly #clock: Clock;
   readonly #ended: () => void;
@@ -41,7 +38,7 @@ export class Turn {
     this.plan();
   }
 
-  /** Makes sure that this turn has an end, at which `ended` is called. */
+  /** Schedules the end of this turn, at which `ended` is called. */
   plan(): void {
     if (this.#planned) return;
     this.#planned = true;

@@ -1,4 +1,4 @@
-/** A pending call or wait that ends when its caller's signal aborts. */
+/** A pending call or wait that is cancelled when its caller's signal aborts. */
 export interface Abortable {
   /** Called when the signal aborts. */
   aborted(): void;
@@ -16,8 +16,8 @@ class SignalWatch {
 const watches = new WeakMap<AbortSignal, SignalWatch>();
 
 /**
- * Calls `one.aborted()` when `signal` aborts; does nothing without a signal. All calls with the
- * same signal share one listener, because Node warns of a leak at eleven.
+ * Calls `one.aborted()` when `signal` aborts. Does nothing without a signal. All calls with the same signal share one
+ * listener, because Node.js warns about a leak above ten.
  */
 export function listenToAbort(signal: AbortSignal | null | undefined, one: Abortable): void {
   if (!signal) return;
@@ -30,7 +30,7 @@ export function listenToAbort(signal: AbortSignal | null | undefined, one: Abort
   watch.waiting.add(one);
 }
 
-/** Ends {@link listenToAbort}. */
+/** Undoes {@link listenToAbort}. */
 export function forgetAbort(signal: AbortSignal | null | undefined, one: Abortable): void {
   if (!signal) return;
   const watch = watches.get(signal);

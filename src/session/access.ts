@@ -30,7 +30,7 @@ export class Access {
     return slot === 0 ? undefined : this.permitsSlot(slot, perm, ids);
   }
 
-  /** The same for a row of the tree. */
+  /** Like {@link permits}, for a row of the znode table. */
   permitsSlot(slot: number, perm: number, ids: readonly Id[]): boolean {
     const tree = this.#tree();
     // Permissions of world:anyone need no check of identities.
@@ -38,15 +38,12 @@ export class Access {
     return checkAcl(tree.aclOf(slot), perm, ids, this.#rules);
   }
 
-  /** The same for an ACL. */
+  /** Like {@link permits}, for a given ACL. */
   permitsBy(acl: readonly Acl[], perm: number, ids: readonly Id[]): boolean {
     return this.#skipAcl || checkAcl(acl, perm, ids, this.#rules);
   }
 
-  /**
-   * Whether the ACL of every znode passes `test`. The built-in ACL of /zookeeper/config, which lets nobody write, is
-   * left out.
-   */
+  /** Whether the ACL of every znode passes `test`, ignoring the built-in read-only ACL of /zookeeper/config. */
   everyAcl(test: (acl: readonly Acl[]) => boolean): boolean {
     const { acls, table } = this.#tree();
     const configKey = table.get(table.find(CONFIG_PATH), ACL_KEY);
@@ -56,8 +53,8 @@ export class Access {
   }
 
   /**
-   * The ACL of a row as `ids` may see it: without ADMIN permission the hashes of digest ids are
-   * hidden (docs/internals/protocol/znodes.md#checks-of-a-request).
+   * The ACL of a row as shown to `ids`: without ADMIN permission, digest hashes are hidden
+   * (docs/internals/protocol/znodes.md#checks-of-a-request).
    */
   shownAcl(slot: number, ids: readonly Id[]): readonly Acl[] {
     const acl = this.#tree().aclOf(slot);

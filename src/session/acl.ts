@@ -2,8 +2,9 @@ import { Perms } from '../model/codes.ts';
 import type { Acl } from '../model/records.ts';
 
 /**
- * Grants all permissions to every digest identity of the session that creates the znode, and none
- * to other sessions.
+ * An ACL that grants all permissions to the authenticated identities of the session that sets it, and none to anyone
+ * else. The server replaces its scheme `auth` with those identities, and rejects it with INVALID_ACL if the session has
+ * not authenticated.
  */
 export const CREATOR_ALL_ACL: readonly Acl[] = Object.freeze([
   Object.freeze({ perms: Perms.ALL, scheme: 'auth', id: '' }),

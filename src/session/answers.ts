@@ -7,8 +7,8 @@ import type { OpResult } from '../tree/tree.ts';
 import { brand } from '../util/brand.ts';
 
 /**
- * The error of a multi: the code and path of the operation at fault, and the error of each
- * operation. Nothing of the multi was applied.
+ * The error of a failed multi. `code` and `path` are those of the operation that failed, and `results` has the error of
+ * each operation. None of the operations was applied.
  */
 export class MultiError extends ZabError implements MultiErrorResults {
   constructor(
@@ -45,8 +45,8 @@ export function multiResults(results: readonly OpResult[]): MultiResult[] {
 }
 
 /**
- * The error of a call that a server has refused. `NO_NODE` of a create is about the parent, so the
- * message names the parent.
+ * The error for a call that a server rejected. `NO_NODE` on a create refers to the parent, so the message names the
+ * parent.
  */
 export function refusal(err: number, path: string | undefined, isCreate: boolean, chroot = ''): ZabError {
   const isOfParent = isCreate && err === Err.noNode && path !== undefined;

@@ -8,13 +8,12 @@ import { pathProblem } from '../tree/paths.ts';
 import { detached } from '../util/bytes.ts';
 
 /*
- * Checks of the arguments of the public calls. They throw BAD_ARGUMENTS before anything is sent,
- * for values that can't be encoded, for invalid paths, and for options that would be ignored. Other
- * clients take a version, a watcher or a mode where these calls take options, so the error shows
- * the right form.
+ * Argument validation for the public calls. It throws BAD_ARGUMENTS, before anything is sent, for values that cannot be
+ * encoded, for invalid paths and for options that would be ignored. Other ZooKeeper clients take a version, a watcher
+ * or a mode where these calls take options, so the error shows the correct usage.
  */
 
-/** The right form of each call, for errors. */
+/** The correct usage of each call, for error messages. */
 const FORMS = {
   create: "create(path, data, { mode: 'ephemeral' })",
   delete: 'delete(path, { version: 3 })',
@@ -48,16 +47,13 @@ export function badArgument(what: string, path?: string): ZabError {
   return new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS (${Err.badArguments})${about}: ${what}`, 'not-done', path);
 }
 
-/**
- * The error for a path that no znode can have; null for any other path. The empty path means the
- * root in reads and watches.
- */
+/** The error for an invalid path, or null for a valid one. In reads and watches, the empty path means the root. */
 export function pathError(path: string): ZabError | null {
   const problem = checkedText(path) === '' ? null : pathProblem(path);
-  return problem === null ? null : badArgument(`no znode can have this path: ${problem}`, path);
+  return problem === null ? null : badArgument(`invalid path: ${problem}`, path);
 }
 
-/** Checks the path of a read or a watch, and returns a copy that may be retained. */
+/** Validates the path of a read or a watch, and returns a copy that is safe to retain. */
 export function checkedPath(path: string): string {
   const error = pathError(path);
   if (error !== null) throw error;
@@ -67,14 +63,14 @@ export function checkedPath(path: string): string {
 /** Checks the path of a znode to write, and returns it. `suffix` is what the server will append. */
 export function checkedTarget(path: string, suffix = ''): string {
   const problem = pathProblem(checkedText(path) + suffix);
-  if (problem !== null) throw badArgument(`no znode can have this path: ${problem}`, path);
+  if (problem !== null) throw badArgument(`invalid path: ${problem}`, path);
   return path;
 }
 
 /** Checks a prefix of paths, and returns it; blank or "/" means all paths. */
 export function checkedPrefix(prefix: string): string {
   const problem = checkedText(prefix).trim() === '' ? null : pathProblem(`${prefix}x`);
-  if (problem !== null) throw badArgument(`no znode's path can begin with this: ${problem}`, prefix);
+  if (problem !== null) throw badArgument(`invalid path prefix: ${problem}`, prefix);
   return prefix;
 }
 
@@ -88,14 +84,14 @@ export function checkedText(path: string): string {
 export function checkedLong(what: string, value: LongInput): Long {
   const long = longOf(value);
   if (long === undefined)
-    throw badArgument(`${what} must be a Long, a bigint, decimal text, or the JSON form of a Long`);
+    throw badArgument(`${what} must be a Long, a bigint, a decimal string, or the JSON form of a Long`);
   return long;
 }
 
-/** Checks the timeout that is requested for a session, ms, and returns it. */
+/** Validates a requested session timeout in ms, and returns it. */
 export function checkedTimeout(timeout: number, max = Number.POSITIVE_INFINITY): number {
   if (Number.isInteger(timeout) && timeout >= 0 && timeout <= max) return timeout;
-  throw badArgument(`a session's timeout must be a whole number of ms, not ${show(timeout)}`);
+  throw badArgument(`the session timeout must be an integer number of ms, not ${show(timeout)}`);
 }
 
 /** Checks a list of operations, and returns it. */
@@ -110,8 +106,8 @@ export function checkedList<T extends object>(call: 'multi' | 'multiRead', opera
 }
 
 /**
- * Checks the options of a call. Null counts as not given, for the options as a whole and for each
- * option: `{ signal: wanted && signal }` is common.
+ * Validates the options of a call. Null counts as absent, both for the object and for each option, because `{ signal:
+ * wanted && signal }` is common.
  */
 export function checkOptions(call: CallName, options: object | undefined, path?: string): void {
   if (options === undefined || options === null) return;
@@ -130,15 +126,15 @@ function checkWatch(call: CallName, options: ReadOptions, path: string | undefin
   }
 }
 
-/** The signal in options that were checked. */
+/** The signal of validated options. */
 export const signalOf = (options: CallOptions | undefined): AbortSignal | undefined => options?.signal || undefined;
 
 export const isSignal = (value: object): boolean => typeof (value as Partial<AbortSignal>).aborted === 'boolean';
 
 /**
- * Refuses an option by which another client sets what `own` sets here. This only applies if `own`
- * is missing and the other option asks for something. Options may have fields for other libraries,
- * but an effect that the caller expects must not be dropped silently.
+ * Rejects an option that another client library uses for what `own` sets here, if `own` is missing and that option
+ * requests something. Options can carry fields for other libraries, but an effect that the caller expects must not be
+ * dropped silently.
  */
 export function refuseForeign(
   call: CallName,
@@ -152,7 +148,7 @@ export function refuseForeign(
   for (const name of names) {
     const value = given[name];
     if (value === true || typeof value === 'function' || (typeof value === 'number' && value !== 0)) {
-      throw badArgument(`${name} is not an option here, but ${own} is: ${FORMS[call]}`, path);
+      throw badArgument(`${name} is not a valid option, use ${own}: ${FORMS[call]}`, path);
     }
   }
 }
@@ -161,13 +157,13 @@ const WATCH_KINDS: readonly WatchKind[] = ['children', 'data', 'any'];
 
 export function checkedKind(kind: WatchKind, path: string): WatchKind {
   if (!WATCH_KINDS.includes(kind))
-    throw badArgument(`the kind of a watch must be one of ${WATCH_KINDS.join(', ')}, not ${show(kind)}`, path);
+    throw badArgument(`the watch kind must be one of ${WATCH_KINDS.join(', ')}, not ${show(kind)}`, path);
   return kind;
 }
 
-/** A value as errors show it: short, and without the contents of objects. */
+/** Describes a value for an error message: briefly, and without the contents of objects. */
 export function show(value: unknown): string {
-  if (typeof value === 'string') return value.length > 40 ? 'a long text' : JSON.stringify(value);
+  if (typeof value === 'string') return value.length > 40 ? 'a long string' : JSON.stringify(value);
   if (typeof value === 'function') return 'a function';
   if (typeof value !== 'object' || value === null) return String(value);
   if (Array.isArray(value)) return 'a list';

@@ -10,23 +10,23 @@ import { JuteError } from '../wire/jute.ts';
 import { decodeRequestBody } from '../wire/requests.ts';
 import { aclText, auditLine, usersIn, znodeType } from './audit-entry.ts';
 
-/** What a line says of the operation itself. */
+/** The fields of an audit entry that describe the operation. */
 type Deed = Pick<AuditEntry, 'operation' | 'znode' | 'znode_type' | 'acl'>;
 
 /**
- * Tells who has changed what (docs/operations/security.md#audit-log): the sessions of this server and its
- * clients, when their changes are applied here.
+ * Writes the audit log (docs/operations/security.md#audit-log). It records the changes of this server's sessions and
+ * clients when they are applied here.
  */
 export class Audit {
   readonly #write: AuditLog;
   /** The user of this process. */
   readonly #server: string;
-  /** Writes under way, by session. */
+  /** Writes in flight, by session. */
   readonly #requests = new LongMap<Fifo<Request>>();
-  /** The sessions of the application among them. */
+  /** Those of these sessions that are in process. */
   readonly #inProcess = new LongMap<Long>();
   /**
-   * Their writes from before the loss of the leader. If the replica has returned to the same leader, they may still be
+   * Their writes from before the leader was lost. If the replica reconnects to the same leader, these can still be
    * committed.
    */
   readonly #inDoubt = new LongMap<Fifo<Request>>();
@@ -36,12 +36,12 @@ export class Audit {
     this.#server = server;
   }
 
-  /** The server itself has done something. */
+  /** Records an action of the server itself. */
   server(operation: 'serverStart' | 'serverStop', result: AuditEntry['result']): void {
     this.#add({ user: this.#server, operation, result });
   }
 
-  /** Somebody has asked the admin port for a snapshot or a restore. */
+  /** Records a snapshot or restore request on the admin port. */
   command(command: NonNullable<AuditEntry['command']>, ids: readonly Id[], result: AuditEntry['result']): void {
     this.#add({ user: usersIn(ids), ip: ids.find(isAddress)?.id, operation: 'multiOperation', command, result });
   }
@@ -56,7 +56,7 @@ export class Audit {
     queue.push(request);
   }
 
-  /** The replica serves again, so no answer is expected for the writes that were in flight. */
+  /** The replica serves again, so no result is expected for the writes that were in flight. */
   clear(): void {
     for (const sessionId of this.#inProcess.values()) {
       const queue = this.#requests.get(sessionId);
@@ -66,7 +66,7 @@ export class Audit {
     this.#requests.clear();
   }
 
-  /** A sync of the session has come back, so its earlier writes are applied or lost. */
+  /** A sync of the session has completed, so its earlier writes are either applied or lost. */
   synced(sessionId: Long): void {
     this.#inDoubt.delete(sessionId);
   }
@@ -119,7 +119,7 @@ export class Audit {
 
 const isAddress = ({ scheme }: { readonly scheme: string }): boolean => scheme === 'ip';
 
-/** Null if the body of the request can't be read, which is why the leader has refused it. */
+/** Null if the request body is malformed, in which case the leader has rejected it. */
 function recordOf({ record, op, body }: Request): LeaderRequest | SyncRequest | null {
   if (record !== null || body === null) return record;
   try {
@@ -130,7 +130,7 @@ function recordOf({ record, op, body }: Request): LeaderRequest | SyncRequest | 
   }
 }
 
-/** `path` is that of the result, with the number of a sequential znode; null if the request has failed. */
+/** `path` comes from the result and includes any sequence number. It is null if the request failed. */
 function deedOf(record: LeaderRequest | SyncRequest | null, path: string | null): Deed[] {
   switch (record?.op) {
     case Op.create:
@@ -153,7 +153,7 @@ function deedOf(record: LeaderRequest | SyncRequest | null, path: string | null)
   }
 }
 
-/** One line for each change of a multi, or of a procedure, whose changes are not in its request. */
+/** One entry for each change of a multi or of a procedure. A procedure's changes are not in its request. */
 function partsOf(record: LeaderRequest | SyncRequest | null, results: readonly OpResult[]): Deed[] {
   const ops = record?.op === Op.multi && record.ops.length === results.length ? record.ops : [];
   return results.flatMap(({ type, path }, i): Deed[] => {

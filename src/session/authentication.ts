@@ -9,25 +9,25 @@ import { type Octets, octetsToText } from '../util/bytes.ts';
 import { isSameSecret } from '../util/same-secret.ts';
 import type { OwnScheme } from './own-scheme.ts';
 
-/** Limits on the identities of one requester: their number, and their length in all. */
+/** Limits on the identities of one client: their number and their total length. */
 const MAX_IDENTITIES = 100;
 const MAX_IDENTITY_CHARS = 10_000;
 
-/** By what requesters prove who they are. */
+/** The ways in which clients can authenticate. */
 export interface AuthenticationOptions {
-  /** Empty: the server offers no SASL. */
+  /** If empty, SASL is disabled. */
   readonly saslUsers: SaslUsers;
-  /** Of the scheme `digest`; undefined for SHA-1. */
+  /** The hash of the scheme `digest`. Undefined means SHA-1. */
   readonly digestHash?: Hash;
-  /** Identities that pass every ACL. */
+  /** Identities that bypass all ACLs. */
   readonly superUsers: readonly Id[];
-  /** Schemes of the application. */
+  /** Custom schemes, by name. */
   readonly schemes: ReadonlyMap<string, OwnScheme>;
-  /** A client needs an identity of one of these schemes. Empty: it needs none. */
+  /** A client needs an identity of one of these schemes. If empty, authentication is optional. */
   readonly enforceAuthSchemes: readonly string[];
 }
 
-/** Finds out who a requester is (docs/internals/protocol/access.md). */
+/** Authenticates clients (docs/internals/protocol/access.md). */
 export class Authentication {
   readonly #options: AuthenticationOptions;
   readonly #random: Random;
@@ -37,34 +37,32 @@ export class Authentication {
     this.#random = random;
   }
 
-  /** The identities that a client has without a request: its address, and its certificate's subject. */
+  /** The identities that a client has implicitly: its IP address and the subject of its certificate. */
   identitiesOf({ address, peerCertificate }: ConnectedClient): readonly Id[] {
     const ip = [{ scheme: 'ip', id: address }];
     if (peerCertificate === undefined) return ip;
     try {
       return this.with(ip, { scheme: 'x509', id: subjectOf(peerCertificate) }) ?? ip;
     } catch {
-      // A subject that can't be read proves nothing.
+      // An unreadable subject is not an identity.
       return ip;
     }
   }
 
-  /** A login by SASL; null if the server offers none. */
+  /** Starts a SASL exchange. Null if SASL is disabled. */
   login(): SaslServer | null {
     const { saslUsers } = this.#options;
     return saslUsers.size === 0 ? null : new SaslServer(CLIENT_SERVICE, saslUsers, this.#random);
   }
 
-  /**
-   * `known` and the identity that a credential proves, or null if it proves none. See {@link with}.
-   */
+  /** Returns `known` plus the identity that a credential proves, or null if it is rejected. See {@link with}. */
   prove(
     scheme: string,
     credential: Octets | null,
     known: readonly Id[],
     client: ConnectedClient,
   ): readonly Id[] | null {
-    // A requester has the identity of its address from the start.
+    // A client already has the identity of its address.
     if (scheme === 'ip') return known;
     if (credential === null) return null;
     const { digestHash, schemes } = this.#options;
@@ -76,38 +74,38 @@ export class Authentication {
   }
 
   /**
-   * The same for `user:password` of a user in `saslUsers`, for HTTP, which has no SASL exchange. The
-   * user's name ends at the first colon.
+   * Like {@link prove}, for the `user:password` of a user in `saslUsers`. It serves HTTP, which has no SASL exchange.
+   * The user name ends at the first colon.
    */
   proveSaslPassword(credential: Octets, known: readonly Id[]): readonly Id[] | null {
     const [, user = '', password = ''] = /^([^:]*):(.*)$/s.exec(octetsToText(credential)) ?? [];
     const expected = this.#options.saslUsers.get(user);
-    // An unknown user costs the same time as a wrong password.
+    // An unknown user takes as long as a wrong password.
     return isSameSecret(password, expected ?? '') && expected !== undefined
       ? this.with(known, { scheme: 'sasl', id: user })
       : null;
   }
 
   /**
-   * `known` and `id`; the same list if it has the identity. Null beyond the limits: the identities
-   * travel to the leader with every write, and every check goes through them all.
+   * Returns `known` plus `id`, or `known` itself if it has that identity. Null if that exceeds the limits, which exist
+   * because the identities are sent to the leader with every write and every ACL check iterates over them.
    */
   with(known: readonly Id[], id: Id): readonly Id[] | null {
     const proven = hasId(this.#options.superUsers, id) ? [{ scheme: 'super', id: '' }, id] : [id];
     const fresh = proven.filter((one) => !hasId(known, one));
-    // A new list, because requests under way keep the old one.
+    // A new list, because requests in flight still refer to the old one.
     const all = fresh.length === 0 ? known : [...known, ...fresh];
     let chars = 0;
     for (const one of all) chars += one.id.length;
     return all.length > MAX_IDENTITIES || chars > MAX_IDENTITY_CHARS ? null : all;
   }
 
-  /** Whether an identity of this scheme is among those that a client needs. */
+  /** Whether this scheme is among `enforceAuthSchemes`. */
   needs(scheme: string): boolean {
     return this.#options.enforceAuthSchemes.includes(scheme);
   }
 
-  /** Whether a client with these identities may make requests. */
+  /** Whether a client with these identities can make requests. */
   admits(ids: readonly Id[]): boolean {
     const { enforceAuthSchemes } = this.#options;
     return enforceAuthSchemes.length === 0 || ids.some(({ scheme }) => enforceAuthSchemes.includes(scheme));

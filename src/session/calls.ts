@@ -4,8 +4,8 @@ import { type Abortable, forgetAbort, listenToAbort } from './abort.ts';
 import type { Answers } from './call-settler.ts';
 
 /**
- * The request number after `cxid`. After the highest comes 1, because 0 and negative numbers have
- * other meanings (docs/internals/protocol/encoding.md#events-and-states, docs/internals/protocol/transactions.md).
+ * The request number after `cxid`. It wraps to 1, because 0 and negative numbers are reserved
+ * (docs/internals/protocol/encoding.md#events-and-states, docs/internals/protocol/transactions.md).
  */
 export const nextCxid = (cxid: number): number => (cxid === 0x7fffffff ? 1 : cxid + 1);
 
@@ -25,21 +25,18 @@ export const CallKind = {
 export type CallKindCode = (typeof CallKind)[keyof typeof CallKind];
 
 /**
- * A call of a session that is not answered yet: a write or sync under way, or a read that waits for
- * earlier calls. It also listens to the caller's AbortSignal. It is settled once, and later
- * attempts have no effect.
+ * A pending call of a session: a write or sync in flight, or a read that waits for earlier calls. It also listens to
+ * the caller's AbortSignal. Only the first attempt to settle it has an effect.
  */
 export class Call implements Abortable {
-  /**
-   * The answer to a sync has come before that to an earlier write. The sync is settled in its turn.
-   */
+  /** Set for a sync whose response arrived before that of an earlier write. It is settled after that write. */
   done = false;
   settled = false;
-  /** The operations of a multi, whose paths its error names. */
+  /** The operations of a multi, for the paths in its error. */
   ops: readonly MultiOp[] | null = null;
-  /** What it counts towards `maxOutstandingBytes`. */
+  /** Its size, as counted towards `maxOutstandingBytes`. */
   bytes = 0;
-  /** Its place among the calls of its node, see `OutstandingCalls`. */
+  /** Its batch number in `OutstandingCalls`. */
   batch = 0;
   #signal: AbortSignal | null = null;
 
@@ -58,12 +55,12 @@ export class Call implements Abortable {
     readonly answers: Answers | null,
   ) {}
 
-  /** Whether its answer is a transaction. */
+  /** Whether its response is a transaction. */
   get isWrite(): boolean {
     return this.kind < CallKind.sync;
   }
 
-  /** What is known of it if it ends without an answer. */
+  /** Its outcome if it ends without a response. */
   get outcome(): 'not-done' | 'unknown' {
     return this.kind === CallKind.read || this.cxid === 0 ? 'not-done' : 'unknown';
   }
@@ -117,18 +114,18 @@ export class Call implements Abortable {
 export function abortError(signal: AbortSignal, path: string | undefined, outcome: 'not-done' | 'unknown'): ZabError {
   const what =
     outcome === 'unknown'
-      ? 'aborted by its signal after it was sent: it may still happen'
+      ? 'aborted by its signal after it was sent: it might still be applied'
       : 'aborted by its signal before anything was sent';
   return new ZabError('ABORTED', `ABORTED${path === undefined ? '' : ` ${path}`}: ${what}`, outcome, path, {
     cause: signal.reason,
   });
 }
 
-/** The error of a call that is refused because the replica has no ensemble at the moment. */
+/** The error for a call that is rejected because the replica currently has no quorum. */
 export const notServing = (path?: string): ZabError =>
   new ZabError(
     'CONNECTION_LOSS',
-    'CONNECTION_LOSS: the replica is not serving; nothing was sent, try again once it serves',
+    'CONNECTION_LOSS: the replica is not serving; nothing was sent, retry when it is ready',
     'not-done',
     path,
   );
@@ -136,34 +133,31 @@ export const notServing = (path?: string): ZabError =>
 export const overloaded = (path?: string): ZabError =>
   new ZabError(
     'OVERLOADED',
-    'OVERLOADED: too many calls of this process are under way (maxOutstanding); nothing was sent',
+    'OVERLOADED: too many calls of this process are in flight (maxOutstanding); nothing was sent',
     'not-done',
     path,
   );
 
 const ADVICE: Readonly<Record<CallKindCode, string>> = {
   [CallKind.create]:
-    "the znode may or may not have been created; once connected again look for it (for a sequential one among the parent's children) before creating it again",
-  [CallKind.delete]:
-    'the znode may or may not have been deleted; deleting it again then either works or ends with NO_NODE',
+    "the znode may or may not have been created; after reconnecting, check whether it exists (if it is sequential, among the parent's children) before retrying",
+  [CallKind.delete]: 'the znode may or may not have been deleted; a retry either succeeds or fails with NO_NODE',
   [CallKind.setData]:
-    'the data may or may not have been set; once connected again compare data and version before setting it again',
-  [CallKind.setAcl]: 'the ACL may or may not have been set; once connected again compare it before setting it again',
-  [CallKind.multi]: 'either all or none of it was applied; once connected again check which before repeating it',
-  [CallKind.procedure]:
-    'either all or none of it was applied; once connected again check which before calling it again',
-  [CallKind.reconfig]:
-    'the members may or may not have changed; once connected again compare them before changing them again',
-  [CallKind.close]: 'the session may be closed, or live until it expires',
-  [CallKind.sync]: 'ask again once connected again',
-  [CallKind.read]: 'it has changed nothing; ask again once connected again',
+    'the data may or may not have been set; after reconnecting, compare data and version before retrying',
+  [CallKind.setAcl]: 'the ACL may or may not have been set; after reconnecting, compare it before retrying',
+  [CallKind.multi]: 'either all or none of it was applied; after reconnecting, check which before retrying',
+  [CallKind.procedure]: 'either all or none of it was applied; after reconnecting, check which before retrying',
+  [CallKind.reconfig]: 'the membership may or may not have changed; after reconnecting, compare it before retrying',
+  [CallKind.close]: 'the session is either closed or stays open until it expires',
+  [CallKind.sync]: 'retry after reconnecting',
+  [CallKind.read]: 'nothing was changed; retry after reconnecting',
 };
 
 /**
- * The error of a call that was waiting when the replica lost its ensemble, or when `what` happened.
- * It tells the caller how to continue.
+ * The error for a call that was pending when the replica lost its quorum, or when `what` happened. It advises the
+ * caller how to recover.
  */
-export function lostError(call: Call, what = 'the replica lost its ensemble before the answer came'): ZabError {
+export function lostError(call: Call, what = 'the replica lost its quorum before the response arrived'): ZabError {
   return new ZabError(
     'CONNECTION_LOSS',
     `CONNECTION_LOSS ${call.path}: ${what}: ${ADVICE[call.kind]}`,
@@ -173,12 +167,12 @@ export function lostError(call: Call, what = 'the replica lost its ensemble befo
 }
 
 /**
- * The error of calls that were under way when the node stopped, and of calls made after that.
- * `cause` is the error that stopped the node, or null.
+ * The error for calls that were in flight when the node stopped, and for later calls. `cause` is the error that stopped
+ * the node, or null.
  */
 export function stoppedError(outcome: 'not-done' | 'unknown', cause: Error | null, path?: string): ZabError {
   const why = cause === null ? 'the node was stopped' : `the node stopped because of an error: ${cause.message}`;
-  const fate = outcome === 'unknown' ? '; whether the call still happens is unknown' : '';
+  const fate = outcome === 'unknown' ? '; the outcome of the call is unknown' : '';
   return new ZabError(
     'NODE_STOPPED',
     `NODE_STOPPED: ${why}${fate}`,
@@ -188,7 +182,7 @@ export function stoppedError(outcome: 'not-done' | 'unknown', cause: Error | nul
   );
 }
 
-/** Waits for the end of a session. The signal ends only the wait, and the session still ends. */
+/** Waits for a session to end. The signal cancels only the wait, not the ending. */
 export function untilAborted(ending: Promise<void>, signal: AbortSignal | undefined): Promise<void> {
   if (signal === undefined) return ending;
   return new Promise((resolve, reject) => {

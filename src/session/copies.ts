@@ -35,7 +35,7 @@ export function copyOfOperation(operation: MultiOperation): MultiOperation {
   return copy as MultiOperation;
 }
 
-/** The fields of all kinds of operations. They are read by name, because they may be inherited. */
+/** The fields of all operation types. They are read by name, because they might be inherited. */
 interface AnyOperation extends CreateOptions {
   readonly data?: DataInput;
   readonly version?: number;

@@ -6,9 +6,8 @@ import { badArgument, show } from './arguments.ts';
 import { checkedAcl } from './operations.ts';
 
 /**
- * A checked copy of the session option `defaultAcl`. Throws BAD_ARGUMENTS for a list with which
- * every create would fail. `rules` is null over the network, where only the servers know the
- * schemes of the application.
+ * Returns a validated copy of the session option `defaultAcl`. Throws BAD_ARGUMENTS for an ACL with which every create
+ * would fail. `rules` is null over the network, where only the servers know the custom schemes.
  */
 export function checkedDefaultAcl(given: readonly Acl[] | undefined, rules: AclRules | null): readonly Acl[] {
   if (given === undefined) return OPEN_ACL;
@@ -21,7 +20,7 @@ export function checkedDefaultAcl(given: readonly Acl[] | undefined, rules: AclR
   return isOpenList(acl) ? OPEN_ACL : acl;
 }
 
-/** It does not repeat the id, which may be a password in place of its digest. */
+/** The message omits the id, which might be a password passed in place of its digest. */
 function problemOf({ perms, scheme, id }: Acl, rules: AclRules | null): string | null {
   if ((perms & ~Perms.ALL) !== 0) return `perms must be from 0 to ${Perms.ALL}, not ${perms}`;
   if (scheme === 'auth') return null;

@@ -1,6 +1,6 @@
 import type { Clock } from '../seams/clock.ts';
 
-/** The key under which sessions offer the recipes what is not part of the public `Session`. */
+/** The key under which a session exposes its non-public state to the recipes. */
 export const INTERNALS: unique symbol = Symbol.for('zab-ensemble.session-internals');
 
 export interface SessionInternals {
@@ -15,6 +15,6 @@ export interface SessionInternals {
   trouble(): unknown;
 }
 
-/** Empty for a session that this library has not made. */
+/** Empty for a session that this library did not create. */
 export const internalsOf = (session: object): Partial<SessionInternals> =>
   (session as { readonly [INTERNALS]?: Partial<SessionInternals> })[INTERNALS] ?? {};

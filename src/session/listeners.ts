@@ -3,12 +3,14 @@ import type { Logger } from '../seams/logger.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
 
 /**
- * Takes the errors of the application's listeners. `listener` names the listener, such as `event
- * state` or `watch /config`.
+ * Not part of the public API. Receives the errors of application listeners. `listener` identifies the listener, for
+ * example `event state` or `watch /config`.
+ *
+ * @internal
  */
 export type ListenerErrors = (error: unknown, listener: string) => void;
 
-/** The logger of an application that has set none. It writes nothing. */
+/** The default logger, which discards everything. */
 export const silent: Logger = () => {};
 
 /** The log line for a listener's error that the application does not handle. */
@@ -24,10 +26,7 @@ export function logListenerErrors(logger: Logger): ListenerErrors {
   return (error, listener) => logger('error', LISTENER_FAILED, { listener, error });
 }
 
-/**
- * Calls a listener of the application. If it throws, or its promise rejects, only `failed` gets the
- * error.
- */
+/** Calls an application listener. If it throws or its promise rejects, the error goes only to `failed`. */
 export function callListener(call: () => unknown, failed: (error: unknown) => void): void {
   try {
     const result = call();
@@ -39,22 +38,38 @@ export function callListener(call: () => unknown, failed: (error: unknown) => vo
   }
 }
 
-/** The event by which a {@link GuardedEmitter} reports errors of its other listeners. */
+/**
+ * Not part of the public API. The event with which a {@link GuardedEmitter} reports listener errors.
+ *
+ * @internal
+ */
 interface GuardedEvents {
   listenerError: [error: unknown, listener: string];
 }
 
+/**
+ * Not part of the public API.
+ *
+ * @internal
+ */
 type Name<Events extends object> = EventEmitter.EventNames<Events>;
+/**
+ * Not part of the public API.
+ *
+ * @internal
+ */
 type Listener<Events extends object, Event extends Name<Events>> = EventEmitter.EventListener<Events, Event>;
 
 /**
- * An emitter that is safe from errors of its listeners. If one throws, or its promise rejects, the
- * error goes to the listeners of `listenerError`, or to `unheard` if there are none. The other
- * listeners are still called.
+ * Not part of the public API. An emitter that isolates listener errors. If a listener throws or its promise rejects,
+ * the error goes to the `listenerError` listeners, or to the fallback handler if there are none. The other listeners
+ * are still called.
+ *
+ * @internal
  */
 export class GuardedEmitter<Events extends GuardedEvents> extends EventEmitter<Events> {
   readonly #unheard: ListenerErrors;
-  /** By event and listener, the guard that was added to the emitter in its place. */
+  /** The wrapper that is registered in place of each listener, by event and listener. */
   readonly #guards = new Map<unknown, WeakMap<object, unknown>>();
   /** The listener of each guard. */
   readonly #guarded = new WeakMap<object, unknown>();
@@ -64,7 +79,11 @@ export class GuardedEmitter<Events extends GuardedEvents> extends EventEmitter<E
     this.#unheard = unheard;
   }
 
-  /** Reports the error of a listener to the application. */
+  /**
+   * Not part of the public API. Reports a listener error to the application.
+   *
+   * @internal
+   */
   readonly listenerFailed: ListenerErrors = (error, listener) => {
     const isHeard = (this as unknown as EventEmitter<GuardedEvents>).emit('listenerError', error, listener);
     if (!isHeard) this.#unheard(error, listener);

@@ -36,12 +36,16 @@ class Reached implements ZxidWaiter, Abortable {
   }
 }
 
-/** Throws BAD_ARGUMENTS if no znode can have this path. */
+/** Throws BAD_ARGUMENTS if the path is invalid. */
 function nothingAt(path: string): undefined {
   checkedPath(path);
 }
 
-/** The application's reads of a tree, which may be replaced as a whole. */
+/**
+ * Not part of the public API. Read access to a tree that can be replaced as a whole.
+ *
+ * @internal
+ */
 export class TreeView implements Omit<TreeReader, 'reached'> {
   readonly #source: { readonly tree: ZnodeTree };
 
@@ -57,7 +61,7 @@ export class TreeView implements Omit<TreeReader, 'reached'> {
     return this.#source.tree.nodeCount;
   }
 
-  // A path is checked only if no znode is found there: it may be one that no znode can have.
+  // A path is validated only if the lookup misses, because an existing znode always has a valid path.
 
   getData(path: string): ZnodeData | undefined {
     return this.#source.tree.getData(path) ?? nothingAt(path);
@@ -89,7 +93,7 @@ export class TreeView implements Omit<TreeReader, 'reached'> {
 /** The application's access to the replica's current tree. */
 export class LocalTree extends TreeView implements TreeReader {
   readonly #waiters = new ZxidWaiters();
-  /** Makes the error of waits after the node has stopped; null before. */
+  /** Creates the error for waits after the node has stopped. Null while it runs. */
   #stopped: (() => Error) | null = null;
 
   reached(wanted: LongInput, options?: { signal?: AbortSignal }): Promise<void> {
@@ -103,12 +107,12 @@ export class LocalTree extends TreeView implements TreeReader {
     });
   }
 
-  /** The tree has applied transactions: resolves the waits for them. */
+  /** Resolves the waits for transactions that the tree has now applied. */
   advanced(): void {
     if (this.#waiters.size !== 0) this.#waiters.advance(this.lastZxid);
   }
 
-  /** The node has stopped: fails all waits, also later ones. */
+  /** Fails all current and future waits, because the node has stopped. */
   stop(errorOf: () => Error): void {
     this.#stopped = errorOf;
     for (const waiter of this.#waiters.drain()) (waiter as Reached).fail(errorOf());

@@ -9,22 +9,22 @@ import { configText, serversIn, versionOf } from '../zab/ensemble-config.ts';
 import { badArgument, checkedLong, checkOptions } from './arguments.ts';
 import { copyOfServers } from './copies.ts';
 
-/** The members that the text of /zookeeper/config names. */
+/** Parses the membership from the data of /zookeeper/config. */
 export function membersIn(data: ZnodeData): Members {
   const text = data.text();
   return { version: versionOf(text) ?? data.stat.mzxid, servers: serversIn(text) ?? [] };
 }
 
-/** These mean every address of a server's machine. */
+/** Wildcard addresses. */
 const ALL_ADDRESSES = /^(?:0\.0\.0\.0|::|0:0:0:0:0:0:0:0)$/;
 
-/** Where clients reach the members that serve them. */
+/** The client addresses of the members that have one. */
 export const clientAddresses = ({ servers }: Members): { readonly host: string; readonly port: number }[] =>
   servers.flatMap(({ host, client }) =>
     client === undefined ? [] : [{ host: ALL_ADDRESSES.test(client.host) ? host : client.host, port: client.port }],
   );
 
-/** The members that a change makes of these. */
+/** The membership that results from applying a change to `before`. */
 export function membersAfter(
   before: readonly ServerSpec[],
   { add = [], remove = [], servers = before }: MembersChange,
@@ -35,18 +35,18 @@ export function membersAfter(
   return [...next.values()].sort((a, b) => a.id - b.id);
 }
 
-/** Whether the members already are as the change wants them. */
+/** Whether the membership already reflects the change. */
 export const isDone = ({ servers }: Members, change: MembersChange): boolean =>
   configText(membersAfter(servers, change)) === configText(membersAfter(servers, {}));
 
-/** A checked copy, because a change takes several requests. */
+/** Returns a validated copy, because a reconfiguration spans several requests. */
 export function copyOfChange({ add, remove, servers }: MembersChange): MembersChange {
   if (![add ?? [], remove ?? [], servers ?? []].every(Array.isArray))
-    throw badArgument('the members to add and remove must be lists');
+    throw badArgument('add, remove and servers must be lists');
   return { add: add && copyOfServers(add), remove: remove && [...remove], servers: servers && copyOfServers(servers) };
 }
 
-/** The same for its options. The copy has no `version` field unless one is given. */
+/** Returns a validated copy of the options. It has a `version` field only if one is set. */
 export function copyOfOptions(options: ReconfigureOptions | undefined): ReconfigureOptions {
   checkOptions('reconfigure', options);
   const { signal, version } = options ?? {};
@@ -54,9 +54,8 @@ export function copyOfOptions(options: ReconfigureOptions | undefined): Reconfig
 }
 
 /**
- * See {@link Session.reconfigure}. Sends the list of all members, because the lists of servers that
- * join and leave know neither groups nor servers without a client port. The version makes sure that
- * no other change is undone.
+ * See {@link Session.reconfigure}. Sends the complete membership, because the incremental form supports neither groups
+ * nor servers without a client port. The version ensures that no concurrent reconfiguration is undone.
  */
 export async function reconfigure(
   session: Session,
@@ -74,7 +73,7 @@ export async function reconfigure(
       return membersIn(await send({ op: Op.reconfig, joining: null, leaving: null, newMembers, version }, options));
     } catch (error) {
       if (options.version !== undefined || !(error instanceof ZabError && error.code === 'BAD_VERSION')) throw error;
-      // Another change came first, and this server may not have it yet.
+      // A concurrent reconfiguration won, and this server might not have applied it yet.
       await session.sync('/', options);
     }
   }

@@ -32,9 +32,9 @@ import {
 } from './arguments.ts';
 
 /*
- * Turns the arguments of the public API into requests. Values that no server would accept are
- * refused here with BAD_ARGUMENTS. The leader checks ZooKeeper's other rules, so that every client
- * gets the same errors. Strings are detached, because the tree and the committed-log cache retain them.
+ * Converts the arguments of the public API to requests. Values that no server would accept are rejected here with
+ * BAD_ARGUMENTS. The leader checks ZooKeeper's other rules, so that every client gets the same errors. Strings are
+ * detached, because the tree and the committed-log cache retain them.
  */
 
 const MAX_TTL = 2 ** 40 - 1;
@@ -53,14 +53,13 @@ const FLAGS: Readonly<Record<CreateMode, number>> = {
 function warnOfMisspeltAcl(options: object): void {
   const { ACL, Acl, acls, ACLs } = options as Readonly<Record<string, unknown>>;
   if ((ACL ?? Acl ?? acls ?? ACLs) !== undefined)
-    emitHostWarning('a create has a misspelt option acl, so the znode gets the default ACL');
+    emitHostWarning('the option acl of a create is misspelt, so the znode gets the default ACL');
 }
 
 function checkedVersion(options: VersionOptions | undefined, path: string): number {
   const version = options?.version;
   if (version === undefined) return -1;
-  if ((version | 0) !== version)
-    throw badArgument(`the version must be a whole number of 32 bits, not ${show(version)}`, path);
+  if ((version | 0) !== version) throw badArgument(`the version must be a 32-bit integer, not ${show(version)}`, path);
   return version;
 }
 
@@ -71,7 +70,7 @@ function checkedData(data: DataInput | undefined, path: string): Octets | null {
   throw badArgument(`data must be a Uint8Array, a string or null, not ${typeof data}`, path);
 }
 
-/** A checked copy, so that later changes by the caller have no effect. `about` begins an error's text. */
+/** Returns a validated copy, so that later changes by the caller have no effect. `about` prefixes error messages. */
 export function checkedAcl(acl: readonly Acl[], path: string | undefined, about = ''): readonly Acl[] {
   if (acl === OPEN_ACL) return acl;
   if (!Array.isArray(acl)) throw badArgument(`${about}the ACL must be a list`, path);
@@ -80,7 +79,7 @@ export function checkedAcl(acl: readonly Acl[], path: string | undefined, about 
     if (typeof entry !== 'object' || entry === null) throw badArgument(`${about}an ACL entry must be an object`, path);
     const { perms, scheme, id } = entry;
     if ((perms | 0) !== perms || typeof scheme !== 'string' || typeof id !== 'string') {
-      throw badArgument(`${about}an ACL entry must have a number perms and strings scheme and id`, path);
+      throw badArgument(`${about}an ACL entry must have an integer perms, a string scheme and a string id`, path);
     }
     return { perms, scheme: detached(scheme), id: detached(id) };
   });
@@ -112,9 +111,9 @@ export function createRequest(
   const isTtl = flags === CreateFlag.persistentTtl || flags === CreateFlag.persistentSequentialTtl;
   const ttl = options?.ttl;
   if (isTtl && !(ttl !== undefined && Number.isInteger(ttl) && ttl >= 1 && ttl <= MAX_TTL)) {
-    throw badArgument(`mode ${mode} needs a ttl of 1 to ${MAX_TTL} ms, not ${ttl}`, path);
+    throw badArgument(`mode ${mode} requires a ttl of 1 to ${MAX_TTL} ms, not ${ttl}`, path);
   }
-  if (!isTtl && ttl !== undefined) throw badArgument(`a ttl is only for a TTL mode, not for ${mode}`, path);
+  if (!isTtl && ttl !== undefined) throw badArgument(`a ttl is only valid with a TTL mode, not with ${mode}`, path);
   return {
     op: isTtl ? Op.createTtl : flags === CreateFlag.container ? Op.createContainer : plainOp,
     path: detached(path),
@@ -181,8 +180,8 @@ export function syncRequest(path: string, options: CallOptions | undefined): Syn
 }
 
 /**
- * The most that a request takes besides path, data and ACL, bytes: its header, or that of an
- * operation in a multi, and length fields.
+ * An upper bound on the size of a request apart from path, data and ACL, in bytes: its header (or that of an operation
+ * in a multi) and length fields.
  */
 const OVERHEAD = 64;
 
@@ -215,12 +214,12 @@ function aclBound(acl: readonly Acl[] | null): number {
 }
 
 /**
- * Refuses a request over jute.maxbuffer, because it would break every connection that carries it.
- * The exact size is only computed if an upper bound exceeds the limit.
+ * Rejects a request larger than jute.maxbuffer, because it would break every connection that carries it. The exact size
+ * is computed only if the upper bound exceeds the limit.
  */
 export function checkSize(record: LeaderRequest, path: string, maxBytes: number): void {
   if (sizeBound(record) <= maxBytes) return;
   const { length } = requestBody(record);
   if (length > maxBytes)
-    throw badArgument(`a request of ${length} bytes is over the limit of ${maxBytes} (maxRequestBytes)`, path);
+    throw badArgument(`a request of ${length} bytes exceeds the limit of ${maxBytes} (maxRequestBytes)`, path);
 }

@@ -4,8 +4,8 @@ import { closest } from '../util/closest.ts';
 import { emitHostWarning } from '../util/host-warning.ts';
 
 /*
- * Checks an object of options against a table of rules. An error names the type of a wrong value and
- * never the value, which may be a secret in the wrong place.
+ * Validates an options object against a table of rules. An error names the type of an invalid value but never the
+ * value, which might be a misplaced secret.
  */
 
 /** Reports an option that is unknown or has no effect. */
@@ -17,7 +17,7 @@ export type Rule = (value: unknown, name: string, warn: Warn) => unknown;
 /** A rule for every option of `Options`: the compiler rejects a table that lacks one. */
 export type Rules<Options> = Readonly<Record<keyof Options, Rule>>;
 
-/** Emits each distinct warning once, to the host and to the logger among `options`. */
+/** Emits each distinct warning once, as a process warning and to the logger in `options`. */
 export function warnerOf(options?: { readonly logger?: Logger }): Warn {
   const logger = options?.logger;
   const seen = new Set<string>();
@@ -41,7 +41,7 @@ export function checkedOptions<Options extends object>(
 
 interface FieldsSettings<Options> {
   readonly required?: readonly (keyof Options)[];
-  /** Unknown fields stay in the copy, for another library that may know them. */
+  /** Keeps unknown fields in the copy, for another library that might support them. */
   readonly keepsUnknown?: boolean;
 }
 
@@ -69,7 +69,7 @@ export function fields<Options>(
   };
 }
 
-/** A value that `accepts` takes. `expected` completes "must be". */
+/** A value for which `accepts` returns true. `expected` completes the phrase "must be". */
 export function typed(expected: string, accepts: (value: unknown) => boolean): Rule {
   return (value, name) => {
     if (accepts(value)) return value;
@@ -118,7 +118,7 @@ export function orNull(rule: Rule): Rule {
   return (value, name, warn) => (value === null ? undefined : rule(value, name, warn));
 }
 
-/** A value, or a function whose results are checked. While it returns the same object, so does the checked one. */
+/** A value, or a function whose results are validated. As long as it returns the same object, so does the wrapper. */
 export function renewable(rule: Rule): Rule {
   return (source, name, warn) => {
     if (typeof source !== 'function') return rule(source, name, warn);
@@ -131,7 +131,7 @@ export function renewable(rule: Rule): Rule {
   };
 }
 
-/** Warns of each option that is switched on, although `reason` leaves it without effect. */
+/** Warns about each of the named options that is set although it has no effect because of `reason`. */
 export function warnIneffective<Options>(
   options: Options,
   names: readonly (keyof Options & string)[],

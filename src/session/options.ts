@@ -1,11 +1,11 @@
 import { ZabError } from '../model/errors.ts';
 import { show } from './arguments.ts';
 
-/* Checks of the options of nodes and of sessions over the network. They throw BAD_OPTIONS. */
+/* Validation of node and connection options. It throws BAD_OPTIONS. */
 
 /**
- * The longest time that the timers of every host support, ms. It also keeps session timeouts within
- * their 32 bits in the protocol.
+ * The longest delay that the timers of every runtime support, in ms. It also keeps session timeouts within their 32
+ * bits in the protocol.
  */
 export const MAX_INT = 0x7fffffff;
 
@@ -13,10 +13,10 @@ export function badOption(option: string, rule: string, value: unknown): ZabErro
   return new ZabError('BAD_OPTIONS', `option ${option}: ${rule}, not ${show(value)}`);
 }
 
-/** Checks a whole number, and returns it. */
+/** Validates an integer option, and returns it. */
 export function wholeOption(option: string, value: unknown, min: number, max = MAX_INT): number {
   if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return value;
-  throw badOption(option, `must be a whole number from ${min} to ${max}`, value);
+  throw badOption(option, `must be an integer from ${min} to ${max}`, value);
 }
 
 export function flag(option: string, value: unknown): boolean {

@@ -3,10 +3,7 @@ import type { Logger } from '../seams/logger.ts';
 import type { AclScheme } from '../tree/acl-schemes.ts';
 import { type Octets, octetsFromBytes, octetsToBytes } from '../util/bytes.ts';
 
-/**
- * A scheme of the application. A provider that throws, or returns what it should not, has proven
- * and permitted nothing.
- */
+/** Wraps a custom `AuthProvider`. If the provider throws or returns an invalid value, access is denied. */
 export class OwnScheme implements AclScheme {
   readonly #name: string;
   readonly #provider: AuthProvider;
@@ -38,10 +35,10 @@ export class OwnScheme implements AclScheme {
     try {
       return call();
     } catch (error) {
-      // The message of the error may repeat the credential.
+      // The error message might contain the credential.
       this.#logger(
         'error',
-        `authProviders.${this.#name}.${method} has thrown: ${error instanceof Error ? error.name : typeof error}`,
+        `authProviders.${this.#name}.${method} threw ${error instanceof Error ? error.name : typeof error}`,
       );
       return undefined;
     }

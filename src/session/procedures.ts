@@ -10,15 +10,16 @@ import { octetsFromText } from '../util/bytes.ts';
 import { MultiError, multiResults, refusal } from './answers.ts';
 import { badArgument, checkOptions, show } from './arguments.ts';
 
-/* Calls of procedures: from the arguments of the public API to a request, and from its results. */
+/* Encodes procedure calls as requests, and decodes their results. */
 
 /**
- * A call of a procedure has changed nothing. With the code UNIMPLEMENTED the leader does not have
- * the procedure. With SYSTEM_ERROR the procedure threw, took too long or returned nonsense.
+ * The error of a failed procedure call, which changed nothing. The code is UNIMPLEMENTED if the leader does not have
+ * the procedure, and SYSTEM_ERROR if the procedure threw, took too long or returned an invalid value.
  */
 export class ProcedureError extends ZabError {
   constructor(
     code: 'UNIMPLEMENTED' | 'SYSTEM_ERROR',
+    /** The name of the procedure. */
     readonly procedure: string,
     problem: string,
   ) {
@@ -26,11 +27,11 @@ export class ProcedureError extends ZabError {
   }
 }
 
-/** Whether a procedure can have this name. */
+/** Whether `name` is a valid procedure name. */
 export const isProcedureName = (name: unknown): name is string =>
   typeof name === 'string' && /^[\w.-]{1,100}$/.test(name);
 
-/** `isShown`: the server that the session is connected to shows the procedure's own result. */
+/** `isShown`: the session's server is known to pass on the procedure's own result. */
 export function procedureRequest(
   name: string,
   args: unknown,
@@ -39,7 +40,7 @@ export function procedureRequest(
   defaultAcl: readonly Acl[] = OPEN_ACL,
 ): MultiRequest {
   if (!isProcedureName(name))
-    throw badArgument(`a procedure's name has 1 to 100 letters, digits, _, - or ., not ${show(name)}`);
+    throw badArgument(`a procedure name must have 1 to 100 letters, digits, _, - or ., not ${show(name)}`);
   checkOptions('call', options);
   return callRequest(
     { name, args: args === undefined ? null : octetsFromText(jsonOf(name, args)), defaultAcl },
@@ -52,10 +53,10 @@ function jsonOf(name: string, args: unknown): string {
   try {
     json = JSON.stringify(args);
   } catch (error) {
-    throw badArgument(`the arguments of procedure ${name} can't be written as JSON: ${(error as Error).message}`);
+    throw badArgument(`the arguments of procedure ${name} cannot be serialised as JSON: ${(error as Error).message}`);
   }
   if (json === undefined)
-    throw badArgument(`the arguments of procedure ${name} can't be written as JSON: they are ${show(args)}`);
+    throw badArgument(`the arguments of procedure ${name} cannot be serialised as JSON: they are ${show(args)}`);
   return json;
 }
 
@@ -67,7 +68,7 @@ export function procedureResult(name: string, results: readonly OpResult[]): Pro
   if (answer === null)
     return new ZabError(
       'MARSHALLING_ERROR',
-      `MARSHALLING_ERROR: the answer of procedure ${name} can't be read`,
+      `MARSHALLING_ERROR: the result of procedure ${name} cannot be decoded`,
       'unknown',
     );
   const parts = results.slice(1);
@@ -78,7 +79,12 @@ export function procedureResult(name: string, results: readonly OpResult[]): Pro
     return new ProcedureError(parts[at].err === Err.unimplemented ? 'UNIMPLEMENTED' : 'SYSTEM_ERROR', name, problem);
   }
   if (refused?.isRead)
-    return ZabError.fromNumber(parts[at].err, refused.path, '', `the caller of procedure ${name} may not read it`);
+    return ZabError.fromNumber(
+      parts[at].err,
+      refused.path,
+      '',
+      `the caller of procedure ${name} has no permission to read it`,
+    );
   const errors = parts.map(({ err }, part) => {
     if (err === Err.ok) return null;
     return part === at ? refusal(err, refused?.path, refused?.isCreate === true) : refusal(err, undefined, false);
@@ -86,10 +92,10 @@ export function procedureResult(name: string, results: readonly OpResult[]): Pro
   return new MultiError(errors[at]!, at, errors, `procedure ${name}`);
 }
 
-/** The leader has taken the request for a multi, and refused it. */
+/** The error for a leader that treated the request as an ordinary multi and rejected it. */
 function notRun(name: string, err: number): ZabError {
   if (err !== Err.badArguments) return refusal(err, undefined, false);
   const why =
-    "the leader, or the server of the session, is Apache ZooKeeper's or a replica without procedures, or the leader is too old for a defaultAcl";
-  return new ProcedureError('UNIMPLEMENTED', name, `can't be called: ${why}`);
+    "the leader or the session's server is Apache ZooKeeper or a replica without procedures, or the leader is too old to support defaultAcl";
+  return new ProcedureError('UNIMPLEMENTED', name, `cannot be called: ${why}`);
 }

@@ -4,7 +4,7 @@ import { checkOptions, signalOf } from './arguments.ts';
 import { Answers } from './call-settler.ts';
 import { abortError, Call, CallKind } from './calls.ts';
 
-/** The calls of `ready` that wait until a session or a node serves. */
+/** Pending `ready` calls, which wait until a session or a node serves. */
 export class ReadyCalls {
   readonly #answers = new Answers();
   #waiting: Call[] = [];
@@ -12,8 +12,8 @@ export class ReadyCalls {
   #pruneAt = 0;
 
   /**
-   * Waits until calls are accepted. It settles at once if they are, or if they never will be again:
-   * `refusalOf` gives the error that another call would get.
+   * Waits until calls are accepted. Settles immediately if they are, or if they never will be again. `refusalOf`
+   * returns the error that any other call would get.
    */
   async ask(
     options: CallOptions | undefined,

@@ -16,8 +16,8 @@ const INCREMENT = 11;
 const TWO_24 = 0x1000000;
 
 /**
- * The 16 bytes that give the right to a session. Every server derives them from the id, so a client
- * may move between servers (docs/internals/protocol/client-port.md#handshake).
+ * The 16-byte session password. Every server derives it from the id, so a client can move between servers
+ * (docs/internals/protocol/client-port.md#handshake).
  */
 export function sessionPassword(sessionId: Long): Uint8Array {
   const seedLow = (sessionId.low ^ PASSWORD_SALT) >>> 0;
@@ -38,10 +38,7 @@ export function sessionPassword(sessionId: Long): Uint8Array {
   return out;
 }
 
-/**
- * Whether `password` opens the session. It always compares all bytes, so that the time taken
- * reveals nothing.
- */
+/** Whether `password` is that of the session. The comparison takes constant time. */
 export function isSessionPassword(sessionId: Long, password: Uint8Array): boolean {
   const right = sessionPassword(sessionId);
   if (password.length !== right.length) return false;
@@ -62,19 +59,19 @@ const CONTAINER_OWNER_HIGH = 0x80000000 | 0;
  */
 export const MAX_SERVER_ID = 0xffffffff;
 
-/** Which of a server's ids are made here. */
+/** Which share of a server's session ids a generator produces. */
 export type SessionIdShare = 'all' | 'even' | 'odd';
 
 /**
- * Makes session ids as ZooKeeper does: the low byte of the server's id in the top 8 bits, 40 bits
- * of milliseconds, then a counter that may run into them (docs/internals/protocol/client-port.md#handshake).
- * The milliseconds come from the wall clock and the counter begins at random. So a restarted server
- * does not repeat ids, even if its clock was set back.
+ * Generates session ids as ZooKeeper does: the low byte of the server id in the top 8 bits, 40 bits of milliseconds,
+ * then a counter that can carry into them (docs/internals/protocol/client-port.md#handshake). The milliseconds come
+ * from the wall clock and the counter starts at a random value, so a restarted server does not repeat ids even if its
+ * clock was set back.
  *
- * The rest of a server id above 255 shifts the milliseconds, so the ids of servers 1 and 257 that
- * start together are years apart. ZooKeeper's own servers would make the same ids.
+ * The upper bits of a server id above 255 offset the milliseconds, so the ids of servers 1 and 257 that start together
+ * are years apart. Apache ZooKeeper would generate the same ids for both.
  *
- * If two threads make the ids of one server, each makes every second one.
+ * If two threads generate the ids of one server, one uses the even ids and the other the odd ones.
  */
 export class SessionIds {
   readonly #serverId: number;
@@ -87,7 +84,7 @@ export class SessionIds {
     this.#stride = which === 'all' ? 1 : 2;
     const ms = clock.wall() % 2 ** 40;
     this.#high = Math.floor(ms / 0x10000) ^ reversed24(serverId >>> 8);
-    // An owner that begins with 0xff0000 means a TTL.
+    // An owner that starts with 0xff0000 denotes a TTL.
     if ((serverId & 0xff) === 0xff && this.#high <= 0xff) this.#high |= 0x800000;
     this.#low = ((ms & 0xffff) << 16) | random.below(0x10000) | 0;
     if (which === 'even') this.#low &= ~1;

@@ -1,15 +1,14 @@
 import { ZabError } from '../model/errors.ts';
 
 /*
- * Settles the promise of a call such that the stack of a rejection has the line that made the call.
+ * Rejects the promise of a call so that the error's stack includes the line that made the call.
  *
- * No code of the caller is on the stack when the answer comes. V8 knows which functions await a
- * promise, but it names them only to a reaction that leads to this promise. So the error of a
- * failed call gets its stack in such a reaction, one microtask later. A call that succeeds has no
- * extra cost.
+ * No caller code is on the stack when the response arrives. V8 knows which functions await a promise, but it adds them
+ * to a stack trace only inside a reaction that leads to that promise. So the error of a failed call captures its stack
+ * in such a reaction, one microtask later. Successful calls have no extra cost.
  */
 
-/** Captures the stack of an error again. Only V8 is sure to have it. */
+/** Recaptures the stack of an error. Only V8 is guaranteed to provide it. */
 const { captureStackTrace } = Error as { captureStackTrace?: (error: Error, below: unknown) => void };
 
 /**

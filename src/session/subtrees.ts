@@ -6,17 +6,17 @@ import { badArgument, checkedTarget, checkOptions } from './arguments.ts';
 import { copyOfOperation } from './copies.ts';
 
 /*
- * Calls of a session that take several requests. They use the session's other calls, so they work
- * with every server. If other clients change the same znodes meanwhile, they look again.
+ * Session calls that need several requests. They are built on the session's other calls, so they work with every
+ * server, and they retry if other clients change the same znodes concurrently.
  */
 
 /**
- * The most znodes that {@link deleteTree} deletes in one transaction. A larger one would hold up
- * the servers.
+ * The maximum number of znodes that {@link deleteTree} deletes in one transaction. A larger one would stall the
+ * servers.
  */
 const BATCH = 1000;
 
-/** Requests for children that are under way at once. */
+/** The maximum number of `getChildren` requests in flight. */
 const LISTINGS = 100;
 
 const codeOf = (error: unknown): string => (error instanceof ZabError ? error.code : '');
@@ -62,7 +62,7 @@ async function missingParents(session: Session, path: string, signal: AbortSigna
   return parents.filter((_, index) => !found[index + 1]);
 }
 
-/** Whether a znode exists. One that the session may not read does. */
+/** Whether a znode exists. NO_AUTH implies that it does. */
 async function exists(session: Session, path: string, signal: AbortSignal | undefined): Promise<boolean> {
   try {
     return (await session.exists(path, { signal })) !== null;
@@ -101,7 +101,7 @@ export async function deleteTree(
     }
   } catch (error) {
     if (deleted === 0 || !(error instanceof ZabError)) throw error;
-    const message = `${error.message}; ${deleted} znodes below ${path} are deleted already`;
+    const message = `${error.message}; ${deleted} znodes below ${path} were already deleted`;
     throw new ZabError(error.code, message, 'unknown', error.path, { cause: error });
   }
 }
@@ -137,7 +137,7 @@ async function childrenOf(session: Session, path: string, signal: AbortSignal | 
  */
 function takeBatch(paths: string[], maxBytes: number): MultiOperation[] {
   const batch: MultiOperation[] = [];
-  // Half of the size is kept for a chroot before each path.
+  // Reserves half of the size for a chroot prefix on each path.
   for (let room = maxBytes / 2; paths.length > 0 && batch.length < BATCH; ) {
     const path = paths[paths.length - 1];
     room -= 3 * path.length + 32;

@@ -11,8 +11,7 @@ export interface TreeWatcher {
 }
 
 /**
- * Passes the events of the current tree to its watchers. The tree only makes events while a watcher
- * needs them.
+ * Forwards the events of the current tree to its watchers. The tree generates events only while a watcher needs them.
  */
 export class TreeEvents {
   readonly #watchers: TreeWatcher[] = [];
@@ -22,7 +21,7 @@ export class TreeEvents {
     this.#watchers.push(watcher);
   }
 
-  /** Passes on the events of `tree` instead of those of the last one. */
+  /** Forwards the events of `tree` instead of those of the previous tree. */
   attach(tree: ZnodeTree): void {
     if (this.#tree !== null) this.#tree.onEvent = null;
     this.#tree = tree;

@@ -58,7 +58,7 @@ export class WatchOwner {
   stream(path: string, options: WatchOptions | undefined): WatchStream {
     const capacity = options?.capacity ?? DEFAULT_CAPACITY;
     if (!Number.isInteger(capacity) || capacity < 1) {
-      throw badArgument(`the capacity of a watch must be a whole number from 1, not ${show(capacity)}`, path);
+      throw badArgument(`the capacity of a watch must be a positive integer, not ${show(capacity)}`, path);
     }
     const signal = options?.signal;
     const abort: Abortable = { aborted: () => void stream.return() };
@@ -110,7 +110,7 @@ export class WatchOwner {
     return found;
   }
 
-  /** Holds events back until {@link release}. */
+  /** Buffers events until {@link release}. */
   hold(): void {
     this.#gate.shut();
   }
@@ -120,16 +120,15 @@ export class WatchOwner {
   }
 
   /**
-   * Ends all watches because the session was lost. One-shot watches can't see their change any
-   * more, so {@link release} calls them with `overflow`. Otherwise the application could wait for
-   * ever.
+   * Ends all watches because the session was lost. One-shot watches can no longer fire, so {@link release} calls them
+   * with `overflow`. Otherwise the application could wait forever.
    */
   lose(zxid: Long): void {
     for (const end of [...this.#persistent.values()]) end();
     const deliveries: Delivery[] = [];
     const add = (sink: EventSink, path: string): void =>
       void deliveries.push({ sink, event: { type: 'overflow', path, zxid } });
-    // Watches whose events are held back have fired, so they are not in `#shots` any more.
+    // Watches with buffered events have already fired, so they are no longer in `#shots`.
     for (const { sink, event } of this.#gate.open()) add(sink, event.path);
     this.#shots.each(add);
     this.#watches.removeOneShots(this.#shots);
@@ -138,8 +137,8 @@ export class WatchOwner {
   }
 
   /**
-   * Ends all watches, and those that a read under way would still set. Iterators end after their
-   * remaining events, and callbacks are not called again.
+   * Ends all watches, including those that reads in flight would still set. Iterators end after their remaining events,
+   * and callbacks are not called again.
    */
   end(): void {
     this.#hasEnded = true;

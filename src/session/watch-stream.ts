@@ -2,21 +2,21 @@ import type { WatchEvent } from '../api/watches.ts';
 import { copyOfEvent } from './copies.ts';
 import type { EventSink } from './watches.ts';
 
-/** How many events an iterator keeps for a slow consumer by default. */
+/** How many events an iterator buffers for a slow consumer by default. */
 export const DEFAULT_CAPACITY = 10_000;
 
 /**
- * The waiting events' paths may have so many characters for each event of the capacity, or of the default one if that
- * is more.
+ * The budget for the paths of buffered events, in characters per event of capacity. A capacity below the default gets
+ * the budget of the default.
  */
 const CHARACTERS_PER_EVENT = 1024;
 
 type Next = IteratorResult<WatchEvent, undefined>;
 
 /**
- * A watch as an async iterator. If a consumer falls behind by more than `capacity` events, or by
- * fewer with very long paths, all of them are dropped and one `overflow` event takes their place. State
- * that the consumer reads after it is newer than the dropped events, and later events are complete.
+ * A watch as an async iterator. If the consumer lags by more than `capacity` events, or by fewer with very long paths,
+ * all buffered events are replaced by one `overflow` event. State that the consumer reads after it is newer than the
+ * dropped events, and later events are complete.
  */
 export class WatchStream implements AsyncIterableIterator<WatchEvent, undefined>, EventSink {
   readonly #path: string;

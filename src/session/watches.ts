@@ -24,10 +24,7 @@ export interface Delivery {
   readonly event: WatchEvent;
 }
 
-/**
- * Holds back the events of a session, or of the node itself, while it is not connected and must not
- * show new state.
- */
+/** Buffers the events of a session, or of the node itself, while it is disconnected and must not expose new state. */
 export class Gate {
   #open = true;
   #held: Delivery[] = [];
@@ -44,7 +41,7 @@ export class Gate {
     this.#held.push(delivery);
   }
 
-  /** Opens the gate and returns the events that it held back. */
+  /** Opens the gate and returns the buffered events. */
   open(): readonly Delivery[] {
     const held = this.#held;
     this.#held = [];
@@ -52,7 +49,7 @@ export class Gate {
     return held;
   }
 
-  /** Drops the events that are held back, because the owner has ended. */
+  /** Drops the buffered events, because the owner has ended. */
   clear(): void {
     this.#held = [];
   }
@@ -77,7 +74,7 @@ export interface WatchRegistry {
   /** Returns whether there was one. */
   removeOneShot(shots: OneShotWatches, table: 'data' | 'child', path: string): boolean;
   removeOneShots(shots: OneShotWatches): void;
-  /** Opens a gate and delivers the events that it held back. */
+  /** Opens a gate and delivers its buffered events. */
   open(gate: Gate): void;
 }
 
@@ -118,8 +115,8 @@ export class ListenerSink implements EventSink {
 }
 
 /**
- * The one-shot watches of one session. As in ZooKeeper's client, an event removes all callbacks
- * that its path has for it, and calls each of them once, however often it was registered.
+ * The one-shot watches of one session. As in ZooKeeper's client, an event removes all matching callbacks of its path
+ * and calls each once, however often it was registered.
  */
 export class OneShotWatches extends Watching {
   readonly data = new Map<string, Watcher[]>();
@@ -306,7 +303,7 @@ export class Watches implements TreeWatcher, WatchRegistry {
     this.#events.changed();
   }
 
-  /** Opens a gate and delivers the events that it held back. */
+  /** Opens a gate and delivers its buffered events. */
   open(gate: Gate): void {
     for (const delivery of gate.open()) this.#deliver(delivery);
   }

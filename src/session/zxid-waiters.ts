@@ -7,13 +7,10 @@ export interface ZxidWaiter {
   reached(): void;
 }
 
-/**
- * Waits in a binary heap with the lowest zxid at the front. An applied transaction only costs a
- * look at the front.
- */
+/** A binary min-heap of waiters, ordered by zxid. Applying a transaction costs only a look at the top. */
 export class ZxidWaiters {
   readonly #waiting = new Set<ZxidWaiter>();
-  /** Also has removed waiters, at most as many as others at the time of a removal. */
+  /** Can contain removed waiters. A removal rebuilds it once those outnumber the others. */
   readonly #heap: ZxidWaiter[] = [];
 
   get size(): number {
@@ -49,7 +46,7 @@ export class ZxidWaiters {
     return waiters;
   }
 
-  /** Takes constant time on average, because one signal may end all waits at once. */
+  /** Takes amortised constant time, because one signal can cancel all waits at the same time. */
   remove(waiter: ZxidWaiter): void {
     this.#waiting.delete(waiter);
     if (this.#heap.length > 2 * this.#waiting.size) for (const other of this.drain()) this.add(other);

@@ -1,8 +1,8 @@
 import type { ResolvedOptions } from '../replica/options.ts';
 
 /**
- * The options for the node of an application whose replica is in another thread. Ports, reports and
- * measurements are those of the node there, which gets the options as they are.
+ * The options for the application's node when its replica is in another thread. Ports, reports and measurements belong
+ * to the node in that thread, which gets the original options.
  */
 export function applicationOptions(options: ResolvedOptions): ResolvedOptions {
   const { port, processMeter } = options;
@@ -10,7 +10,7 @@ export function applicationOptions(options: ResolvedOptions): ResolvedOptions {
     ...options,
     port: { ...port, plain: null, secure: null },
     audit: null,
-    // A blocked application holds up no replica, so nobody need be told.
+    // A blocked application does not stall the replica, so there is nothing to report.
     processMeter: { ...processMeter, start: () => {}, stop: () => {} },
     sessionIds: 'even',
   };

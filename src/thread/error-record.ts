@@ -1,13 +1,13 @@
 import { DataError, type ErrorCode, type Outcome, ZabError } from '../model/errors.ts';
 import { asError, InvariantError } from '../util/assert.ts';
 
-/** An error on its way between threads, which keep only the classes that the language has. */
+/** A serialised error. Structured cloning between threads preserves only the built-in error classes. */
 export interface ErrorRecord {
   readonly type: 'DataError' | 'ZabError' | 'InvariantError' | 'Error';
   readonly name: string;
   readonly message: string;
   readonly stack: string | undefined;
-  /** Its own fields, such as the `code` of an error of the system. */
+  /** Its own primitive properties, such as the `code` of a system error. */
   readonly fields: Readonly<Record<string, string | number | boolean>>;
   readonly cause: ErrorRecord | null;
 }
@@ -35,7 +35,7 @@ export function errorRecord(error: Error): ErrorRecord {
   };
 }
 
-/** The error again: of this library's classes those that may end a node. */
+/** Recreates an error, with its class if that is one that can stop a node. */
 export function errorOf(record: ErrorRecord): Error {
   const { name, message, stack, fields, cause } = record;
   const options = cause === null ? undefined : { cause: errorOf(cause) };
@@ -56,7 +56,7 @@ interface SentError {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** The fields of a log line in a form that can be sent. */
+/** Serialises the fields of a log line. */
 export const sentFields = (fields: Fields): Fields =>
   Object.fromEntries(
     Object.entries(fields).map(([name, value]) => {
@@ -65,7 +65,7 @@ export const sentFields = (fields: Fields): Fields =>
     }),
   );
 
-/** The fields again, with their errors. */
+/** Deserialises the fields of a log line, including their errors. */
 export const shownFields = (fields: Fields): Fields =>
   Object.fromEntries(
     Object.entries(fields).map(([name, value]) => [name, isPlain(value) ? value : errorOf((value as SentError).error)]),

@@ -8,25 +8,25 @@ import { Packet, type SessionTouch } from '../zab/messages.ts';
 import type { StateFeed } from './state-feed.ts';
 
 /**
- * Stands for the sessions of an application in another thread. It keeps them alive, also while that
- * thread is blocked, unless it {@link isHung}.
+ * Represents the sessions of an application in another thread. It keeps them alive even while that thread is blocked,
+ * unless it {@link isHung}.
  */
 export class GuestSessions implements SessionHolder {
-  /** The application has not responded for longer than it may. */
+  /** The application has been unresponsive for longer than `hangTimeout`. */
   isHung = false;
   readonly #host: HolderHost;
   readonly #feed: StateFeed;
   readonly #held = new LongMap<SessionTouch>();
   /**
-   * Sessions that the application will have when it has read of them. `createdAt` is the place of
-   * that among the bytes for the application.
+   * Sessions that the application will hold once it has read their creation. `createdAt` is the offset of that in the
+   * stream to the application.
    */
   readonly #opening = new LongMap<SessionTouch & { createdAt: number | null }>();
-  /** Sessions that the application asks for, and whether the leader has said that they are open. */
+  /** Sessions that the application is resuming, and whether the leader has confirmed that they are open. */
   readonly #resuming = new LongMap<SessionTouch & { isOpen: boolean }>();
-  /** Syncs under way, with their generation. Each is answered by the same object. */
+  /** Syncs in flight, with their generation. The replica reports completion with the same request object. */
   readonly #syncs = new Map<Request, number>();
-  /** The generation in which a request was not sent. Those after it must not be done either. */
+  /** The generation in which a request could not be sent. Later requests of that generation must be dropped too. */
   #brokenGeneration = 0;
 
   constructor(host: HolderHost, feed: StateFeed) {
@@ -38,7 +38,7 @@ export class GuestSessions implements SessionHolder {
     const { generation } = this.#feed;
     if (this.#brokenGeneration === generation) return;
     if (!this.#host.control.submit(request)) {
-      // The replica is about to tell that it does not serve any more.
+      // The replica is about to report that it is no longer serving.
       this.#brokenGeneration = generation;
       return;
     }
@@ -53,13 +53,13 @@ export class GuestSessions implements SessionHolder {
     }
   }
 
-  /** The application asks for a session, or whether the leader still knows one that it holds. */
+  /** The application resumes a session, or checks that the leader still knows one that it holds. */
   revalidate(sessionId: Long, timeout: number): void {
     if (!this.#held.has(sessionId)) this.#resuming.set(sessionId, { sessionId, timeout, isOpen: false });
     this.#host.control.revalidate(sessionId, timeout);
   }
 
-  /** The application says that it holds a session, or that it does no more (null). */
+  /** The application reports that it holds a session, or with null that it no longer does. */
   holds(sessionId: Long, timeout: number | null): void {
     this.#opening.delete(sessionId);
     if (timeout === null) {
@@ -70,7 +70,7 @@ export class GuestSessions implements SessionHolder {
     this.#host.taken(sessionId, this);
   }
 
-  /** The application has read more, and so has said which sessions it holds of those that it read of. */
+  /** The application has read further, and has therefore reported which of the sessions up to there it holds. */
   hasRead(): void {
     const { readBytes } = this.#feed;
     for (const { sessionId, createdAt } of [...this.#opening.values()]) {
@@ -87,7 +87,7 @@ export class GuestSessions implements SessionHolder {
   applying({ clientId, type }: TxnHeader): boolean {
     const opening = this.#opening.get(clientId);
     if (opening !== undefined && type === Op.createSession) opening.createdAt = this.#feed.allBytes;
-    // The application finds out the result from its own tree.
+    // The application computes the result from its own tree.
     return false;
   }
 
@@ -98,17 +98,17 @@ export class GuestSessions implements SessionHolder {
     if (generation === undefined) return false;
     this.#syncs.delete(request);
     this.#host.audit?.synced(request.sessionId);
-    // The application has given up those of an earlier generation, and would take this for the next.
+    // The application has abandoned the syncs of earlier generations, and would mistake this for a later one.
     if (generation !== this.#feed.generation) return true;
     this.#resumed(request.sessionId);
-    // Sessions may overtake each other, so the answer names its session in place of a zxid.
+    // Sessions can overtake each other, so the response carries the session id in place of a zxid.
     this.#feed.answer({ type: Packet.SYNC, zxid: request.sessionId });
     return true;
   }
 
   /**
-   * The sync behind the question for a session has come back, so the application has the session as
-   * soon as it reads on. Nobody else may use it from now on.
+   * The sync after a revalidation has completed, so the application holds the session as soon as it reads further. No
+   * other handle can use it from now on.
    */
   #resumed(sessionId: Long): void {
     const resuming = this.#resuming.get(sessionId);

@@ -7,20 +7,19 @@ import type { ConfigServer } from '../zab/ensemble-config.ts';
 import type { ErrorRecord } from './error-record.ts';
 
 /**
- * One end of the way between an application and the thread of its replica. Messages arrive
- * complete and in order, never inside a call. A {@link Long} may arrive as a plain object with its
- * fields.
+ * One end of the channel between an application and its replica thread. Messages arrive intact, in order and
+ * asynchronously. A {@link Long} can arrive as a plain object with its fields.
  */
 export interface ThreadLink<Out, In> {
-  /** The message, and the bytes in it, belong to the other side from now on. */
+  /** Transfers ownership of the message and its bytes to the other side. */
   post(message: Out): void;
-  /** Is called once, at the beginning. */
+  /** Called once, before any message is posted. */
   listen(received: (message: In) => void): void;
 }
 
 /**
- * Packets of the quorum port, as between a leader and its observer, but in pieces that end with a
- * packet. `generation` is that of {@link ServingMessage}.
+ * Quorum protocol packets, as between a leader and an observer, in chunks that end on a packet boundary. `generation`
+ * is that of {@link ServingMessage}.
  */
 export interface PacketsMessage {
   readonly kind: 'packets';
@@ -28,27 +27,30 @@ export interface PacketsMessage {
   readonly generation: number;
 }
 
-/** The replica begins to serve the application. 0: it ends, and all requests under way are lost. */
+/**
+ * The replica starts serving the application in a new generation. 0 means it stops, and all requests in flight are
+ * lost.
+ */
 export interface ServingMessage {
   readonly kind: 'serving';
   readonly generation: number;
 }
 
-/** What the replica tells the application. */
+/** Messages from the replica to the application. */
 export type ToApplication =
   | PacketsMessage
   | ServingMessage
   | { readonly kind: 'role'; readonly role: Role; readonly leaderId: number | undefined; readonly epoch: number }
-  /** A snapshot follows, and whatever there was of an earlier one is void. */
+  /** A snapshot follows. Any partial earlier snapshot must be discarded. */
   | { readonly kind: 'treeBegins' }
   /** The tree of the snapshot is complete. */
   | { readonly kind: 'treeIsComplete' }
-  /** What the replica has written into the znode of the configuration, without a transaction. */
+  /** The replica has written the configuration znode without a transaction. */
   | { readonly kind: 'configZnode'; readonly data: Octets; readonly version: Long; readonly time: number }
   | { readonly kind: 'config'; readonly version: Long; readonly servers: readonly ConfigServer[] }
   | { readonly kind: 'identified'; readonly ensembleId: string }
   | { readonly kind: 'dataError'; readonly error: ErrorRecord }
-  /** A client of the replica's port has taken the session over. */
+  /** A client of the replica's port has taken over the session. */
   | { readonly kind: 'taken'; readonly sessionId: Long }
   | { readonly kind: 'metrics'; readonly metrics: Readonly<Record<string, number>> }
   | {
@@ -58,26 +60,26 @@ export type ToApplication =
       readonly fields: Readonly<Record<string, unknown>>;
     }
   | { readonly kind: 'audit'; readonly line: string; readonly entry: AuditEntry }
-  /** The node of the replica has ended and released everything. */
+  /** The replica's node has stopped and released all resources. */
   | { readonly kind: 'ended'; readonly error: ErrorRecord | null };
 
-/** What the application tells the replica. */
+/** Messages from the application to the replica. */
 export type ToReplica =
   | PacketsMessage
   | { readonly kind: 'start' }
   | { readonly kind: 'stop' }
-  /** So many bytes of packets have been read. */
+  /** Acknowledges this many bytes of packets. */
   | { readonly kind: 'read'; readonly bytes: number }
-  /** A line of the log or the audit log has been read. */
+  /** Acknowledges a log or audit line. */
   | { readonly kind: 'lineRead' }
-  /** The metrics have been read, so the event loop of the application runs. */
+  /** Acknowledges the metrics, which shows that the application's event loop is running. */
   | { readonly kind: 'metricsRead' }
-  /** The application holds the session and wants it kept alive; with null it does no more. */
+  /** The application holds the session and wants it kept alive. With null, it no longer does. */
   | { readonly kind: 'holds'; readonly sessionId: Long; readonly timeout: number | null };
 
 /** The application's end. */
 export interface ReplicaLink extends ThreadLink<ToReplica, ToApplication> {
-  /** `died` is called if the thread ends by itself. */
+  /** `died` is called if the thread exits unexpectedly. */
   listen(received: (message: ToApplication) => void, died?: (error: Error) => void): void;
   /** Ends the thread. Nothing arrives after this call. */
   close(done: () => void): void;

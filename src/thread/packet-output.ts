@@ -3,7 +3,7 @@ import { JuteWriter } from '../wire/jute.ts';
 import { encodeQuorumMessage } from '../wire/quorum.ts';
 import type { QuorumMessage } from '../zab/messages.ts';
 
-/** For the decoders: the bytes come from this process, so no limit protects from them. */
+/** The size limit for the decoders. The bytes come from this process, so they are trusted. */
 export const ANY_LENGTH = 0x1fffffff;
 
 /** Collects the packets of a turn, because each message between threads costs microseconds. */
@@ -31,7 +31,7 @@ export class PacketOutput {
     });
   }
 
-  /** Must be called before any other message, so that the order is kept. */
+  /** Must be called before posting any other message, to preserve the order. */
   flush(): void {
     const writer = this.#writer;
     if (writer.pos === 0) return;
@@ -41,7 +41,7 @@ export class PacketOutput {
     this.#send(bytes);
   }
 
-  /** Forgets what waits. */
+  /** Discards the buffered packets. */
   clear(): void {
     this.#writer.reset();
   }

@@ -4,9 +4,9 @@ import { Fifo } from '../util/fifo.ts';
 import { sentFields } from './error-record.ts';
 import type { ToApplication } from './link.ts';
 
-/** Lines that an application may leave unread. Further ones are lost, and counted. */
+/** The maximum number of lines that the application has not read yet. Further lines are dropped and counted. */
 const MAX_UNREAD = 10_000;
-/** The same for their characters, because a path may be a megabyte long. */
+/** The limit on their total length, because a path can be a megabyte long. */
 const MAX_UNREAD_CHARS = 16 << 20;
 
 /** Sends the lines of the log and of the audit log to the application. */
@@ -32,7 +32,7 @@ export class PostedLines {
     if (this.#lost === 0 || this.#unread.length > 0) return;
     const lost = this.#lost;
     this.#lost = 0;
-    this.logger('warn', `${lost} lines of the log and the audit log are lost, because the application was blocked`);
+    this.logger('warn', `${lost} log and audit lines were dropped because the application was blocked`);
   }
 
   #send(message: ToApplication, length: number): void {

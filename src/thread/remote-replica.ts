@@ -27,7 +27,7 @@ import { errorOf, shownFields } from './error-record.ts';
 import type { PacketsMessage, ReplicaLink, ToApplication } from './link.ts';
 import { ANY_LENGTH, PacketOutput } from './packet-output.ts';
 
-/** What still counts after `stop`. */
+/** The messages that are still handled after `stop`. */
 const LAST_KINDS: ReadonlySet<ToApplication['kind']> = new Set(['ended', 'log', 'audit']);
 
 /** The parts of a {@link RemoteReplica}. */
@@ -38,8 +38,8 @@ export interface RemoteReplicaParts {
 }
 
 /**
- * Stands in the application's thread for a replica in another one. It has a tree of its own, which
- * follows the replica's as that of an observer would.
+ * The proxy, in the application's thread, for a replica in another thread. It has its own tree, which follows the
+ * replica's tree as an observer's would.
  */
 export class RemoteReplica implements Engine {
   role: Role = 'stopped';
@@ -57,9 +57,9 @@ export class RemoteReplica implements Engine {
   #generation = 0;
   #decoder = new QuorumDecoder('learner', ANY_LENGTH);
   #loader = new TreeLoader();
-  /** The tree that replaces the shown one when it is complete. */
+  /** The tree that replaces the visible one when it is complete. */
   #incoming: ZnodeTree | null = null;
-  /** What the last SNAP has said. */
+  /** From the last SNAP packet. */
   #announced = { zxid: Long.UZERO, znodes: 0 };
   /** Syncs in flight. Those of one session are answered in order. */
   readonly #syncs = new LongMap<Fifo<Request>>();
@@ -85,8 +85,8 @@ export class RemoteReplica implements Engine {
     this.#link = this.#parts.open();
     const inbox = new Inbox(this.#options.clock);
     this.#link.listen(
-      // Packets outside a time of serving bring a tree, or what the replica had missed. Node would
-      // deliver a thousand of them in one turn.
+      // Packets outside a generation carry a snapshot or the replica's catch-up. Node.js would deliver a thousand of
+      // them in one turn.
       (message) => inbox.add(() => this.#guarded(message), message.kind === 'packets' && message.generation === 0),
       (error) => inbox.add(() => this.#ended(error), false),
     );
@@ -131,16 +131,16 @@ export class RemoteReplica implements Engine {
     return { expiries: null, proposals: new SizeRange(), learners: [], pendingSyncs: 0, lastSnapshot: null };
   }
 
-  /** The services that restore a state run beside the replica. */
+  /** The services that restore a state run in the replica thread. */
   restore(_state: SavedState, done: RestoreDone): void {
-    done(new ZabError('UNIMPLEMENTED', 'UNIMPLEMENTED: a restore begins in the thread of the replica'));
+    done(new ZabError('UNIMPLEMENTED', 'UNIMPLEMENTED: a restore must be started in the replica thread'));
   }
 
-  // ---- what the replica tells ----
+  // ---- messages from the replica ----
 
-  /** An exception ends this node, never the process. */
+  /** An exception stops this node, never the process. */
   #guarded(message: ToApplication): void {
-    // After the stop only the end counts, and what is said on the way there.
+    // After `stop`, only the final message and the log lines before it matter.
     if (this.#stopped !== null && !LAST_KINDS.has(message.kind)) return;
     try {
       this.#received(message);
@@ -251,7 +251,7 @@ export class RemoteReplica implements Engine {
   }
 
   #serves(generation: number): void {
-    // What waits belongs to the generation before.
+    // Buffered packets belong to the previous generation.
     this.#packets.flush();
     this.#generation = generation;
     this.serving = generation !== 0;

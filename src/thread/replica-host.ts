@@ -13,7 +13,7 @@ import type { ApplicationLink, PacketsMessage, ToReplica } from './link.ts';
 import { ANY_LENGTH } from './packet-output.ts';
 import { StateFeed } from './state-feed.ts';
 
-/** The most that an application may leave unread before it misses transactions, bytes. */
+/** The maximum backlog of unread bytes before the application misses transactions. */
 const MAX_UNREAD = 64 << 20;
 /** How often the application gets the counters of the replica, ms. */
 const METRICS_PERIOD = 500;
@@ -24,13 +24,13 @@ export interface ReplicaHostParts {
   readonly engine: (hooks: ReplicaHooks) => Engine;
   readonly services?: readonly Service[];
   readonly maxUnread?: number;
-  /** How long the sessions of an application that does not respond are kept alive, ms. @default for ever */
+  /** How long the sessions of an unresponsive application are kept alive, in ms. @default no limit */
   readonly hangTimeout?: number;
-  /** Is told which lines have been read. */
+  /** Notified of each line that the application has read. */
   readonly lines?: { read(): void };
 }
 
-/** A whole node in the thread of the replica, which also serves the application in its own thread. */
+/** A complete node in the replica thread, which also serves the application in the other thread. */
 export class ReplicaHost {
   readonly #link: ApplicationLink;
   readonly #lines: ReplicaHostParts['lines'];
@@ -44,8 +44,8 @@ export class ReplicaHost {
   #metricsTimer: TimerHandle = null;
   #areMetricsUnread = false;
   /**
-   * How long the application has owed an answer, ms. Counted in periods, so that a pause of the whole process does not
-   * count.
+   * How long the application has not responded, in ms. It is counted in periods, so that a pause of the whole process
+   * does not count.
    */
   #silence = 0;
 
@@ -108,12 +108,12 @@ export class ReplicaHost {
       () => ended(null),
       (error: unknown) => ended(asError(error)),
     );
-    // `closed` tells of a failed start too.
+    // `closed` also reports a failed start.
     this.#node.start().catch(() => {});
     this.#tellMetrics();
   }
 
-  /** Requests of an earlier generation are lost, as the application has been told. */
+  /** Drops requests of an earlier generation. The application has already been notified that they are lost. */
   #packets({ bytes, generation }: PacketsMessage): void {
     if (generation !== this.#feed.generation) return;
     const messages: QuorumMessage[] = [];
@@ -124,7 +124,7 @@ export class ReplicaHost {
     }
   }
 
-  /** A blocked application gets none, so that they do not pile up. */
+  /** A blocked application gets no metrics, so that they do not pile up. */
   #tellMetrics(): void {
     this.#checkForHang();
     if (this.#feed.isRead && !this.#areMetricsUnread) {

@@ -1,21 +1,23 @@
 import { ZabError } from '../model/errors.ts';
 import { type Warn, warnIneffective } from '../session/option-rules.ts';
 
-/** Options of a replica in a thread of its own. */
+/** Options for running the replica in a worker thread. */
 export interface ThreadOptions {
   /**
-   * A module that the thread loads, as a URL or an absolute path. What it exports is used there
-   * under the names of the options: `procedures`, `authProviders` and whatever else has functions.
+   * A module for the thread to load, as a URL or an absolute path. Its named exports become options of the replica. Use
+   * it for `procedures`, `authProviders` and any other option that contains functions.
    */
   readonly module?: string | { readonly href: string };
   /**
-   * When the application's event loop has been blocked for this many ms, the replica stops keeping its
-   * sessions alive. Each then expires after its own timeout, which frees its locks. @default no limit
+   * If the application's event loop is blocked for this many ms, the replica stops keeping its sessions alive. Each
+   * session then expires after its own timeout, which releases its locks.
+   *
+   * @default no limit
    */
   readonly hangTimeout?: number;
 }
 
-/** Objects with methods, which a copy would not have. */
+/** Objects with methods, which a structured clone would lose. */
 const WITH_METHODS: ReadonlySet<string> = new Set([
   'authProviders',
   'clock',
@@ -27,7 +29,7 @@ const WITH_METHODS: ReadonlySet<string> = new Set([
   'storage',
   'transport',
 ]);
-/** What the application's side of the node does. */
+/** Options that the application's side of the node handles. */
 const STAYING: ReadonlySet<string> = new Set(['audit', 'join', 'logger', 'self', 'signal', 'thread']);
 
 export interface SendableOptions {
@@ -37,8 +39,8 @@ export interface SendableOptions {
 }
 
 /**
- * Divides the options of a node into those that can be sent to a thread and those that its module
- * must have. Throws BAD_OPTIONS if there is no module for them.
+ * Splits the options of a node into those that can be sent to a thread and those that its module must export. Throws
+ * BAD_OPTIONS if some must be exported and there is no module.
  */
 export function sendableOptions(options: object, hasModule: boolean): SendableOptions {
   const sent: Record<string, unknown> = {};
@@ -52,7 +54,7 @@ export function sendableOptions(options: object, hasModule: boolean): SendableOp
   return { options: sent, exported };
 }
 
-/** What Node and compilers add to the exports of a CommonJS module. */
+/** What Node.js and compilers add to the exports of a CommonJS module. */
 const INTEROP_EXPORTS: ReadonlySet<string> = new Set(['default', 'module.exports', '__esModule']);
 
 /** The options among the exports of a thread's module. */
@@ -72,10 +74,10 @@ export function exportedOptions(exports: object, warn: Warn): Record<string, unk
 }
 
 function notSendable(name: string): ZabError {
-  const way = `export it as ${name} from a module, and name that with thread: { module: new URL('./module.js', import.meta.url) }`;
+  const way = `export it as ${name} from a module, and pass that module as thread: { module: new URL('./module.js', import.meta.url) }`;
   return new ZabError(
     'BAD_OPTIONS',
-    `option ${name}: has functions, which can't be sent to the thread of the replica; ${way}`,
+    `option ${name}: contains functions, which cannot be sent to the replica thread; ${way}`,
   );
 }
 

@@ -22,12 +22,12 @@ interface Shown {
 }
 
 /**
- * Shows the application's thread what the replica shows: first a snapshot in slices, then every
- * transaction. If the application leaves more than `maxUnread` bytes unread, it misses what
- * follows, as if the replica had lost its ensemble. When it has read them it gets a new snapshot.
+ * Replicates the replica's state to the application's thread: first a snapshot in slices, then every transaction. If
+ * the application leaves more than `maxUnread` bytes unread, the feed stops, as if the replica had lost its quorum.
+ * Once the application has caught up, it gets a new snapshot.
  */
 export class StateFeed {
-  /** Counts the times in which the replica has served the application; 0 while it does not. */
+  /** Numbers the periods in which the replica serves the application. 0 while it does not. */
   generation = 0;
   readonly #post: (message: ToApplication) => void;
   readonly #clock: Clock;
@@ -43,10 +43,10 @@ export class StateFeed {
   #snapshotEnd = 0;
   #tree: 'missing' | 'streaming' | 'shown' = 'missing';
   #snapshot: SnapshotSource | null = null;
-  /** The packets of the transactions since the snapshot has begun. */
+  /** The packets of the transactions since the snapshot started. */
   #later: JuteWriter[] = [];
   #laterBytes = 0;
-  /** Goes on with the snapshot when the application has read more. */
+  /** Whether the snapshot is paused until the application has read more. */
   #isHeldUp = false;
   #actual: Shown = { role: 'stopped', leaderId: undefined, epoch: 0 };
   #told: Shown = this.#actual;
@@ -66,7 +66,7 @@ export class StateFeed {
     this.#post({ kind: 'packets', bytes, generation: this.generation });
   }
 
-  /** Bytes for the application since the beginning, with those that are not sent yet. */
+  /** The total bytes for the application, including those not sent yet. */
   get allBytes(): number {
     return this.#sentBytes + this.#packets.waiting;
   }
@@ -76,7 +76,7 @@ export class StateFeed {
     return this.allBytes === this.readBytes;
   }
 
-  /** The hooks of the replica's node, which also tell the application. */
+  /** Wraps the hooks of the replica's node so that they also notify the application. */
   hooks(inner: ReplicaHooks): ReplicaHooks {
     return {
       ...inner,
@@ -115,18 +115,18 @@ export class StateFeed {
     };
   }
 
-  /** Sends a message behind all packets. */
+  /** Sends a message after all buffered packets. */
   tell(message: ToApplication): void {
     this.#packets.flush();
     this.#post(message);
   }
 
-  /** An answer to the application, which gets it behind the transactions before it. */
+  /** Sends a response to the application, ordered after the preceding transactions. */
   answer(message: QuorumMessage): void {
     if (this.generation !== 0) this.#packets.add(message);
   }
 
-  /** The application has read so many bytes more. */
+  /** The application has read `bytes` more bytes. */
   read(bytes: number): void {
     this.readBytes += bytes;
     if (this.#isHeldUp && this.#sentBytes - this.readBytes <= THRESHOLDS.feedHighWater) this.#continue();
@@ -145,7 +145,7 @@ export class StateFeed {
     const isShown = this.#tree === 'shown';
     const serves = this.#serving && isShown;
     if (!serves && this.generation !== 0) this.#tellServing(0);
-    // Without its tree the application sees a server that still synchronises.
+    // Until its tree is complete, the application sees a server that is still synchronising.
     const shown: Shown =
       isShown || this.#actual.role === 'stopped'
         ? this.#actual
@@ -177,7 +177,7 @@ export class StateFeed {
       encodeQuorumMessage(this.#laterPiece(), inform);
       this.#laterBytes += writer.pos;
     }
-    // A snapshot waits by itself for an application that is slow.
+    // A snapshot has its own backpressure, so its bytes do not count.
     const waiting =
       this.#tree === 'shown' ? this.allBytes - Math.max(this.readBytes, this.#snapshotEnd) : this.#laterBytes;
     if (waiting <= this.#maxUnread) return;
@@ -193,7 +193,7 @@ export class StateFeed {
     return piece;
   }
 
-  /** The application's tree is not that of the replica any more. */
+  /** The application's tree no longer matches the replica's. */
   #dropTree(): void {
     this.#snapshot?.close();
     this.#snapshot = null;

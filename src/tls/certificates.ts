@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import { derAt, readDer } from '../util/der.ts';
 
-/* What a single certificate may be used for. */
+/* Checks on a single certificate. */
 
 export type Purpose = 'serverAuth' | 'clientAuth';
 
@@ -59,7 +59,7 @@ export function isValidAt(certificate: X509Certificate, now: number): boolean {
   return from <= now && now < until;
 }
 
-/** Node calls the extended key usage `keyUsage`. A certificate without one serves every purpose. */
+/** Node.js calls the extended key usage `keyUsage`. A certificate without one is valid for every purpose. */
 export const allows = (certificate: X509Certificate, purpose: Purpose): boolean =>
   (certificate.keyUsage as readonly string[] | undefined)?.includes(PURPOSES[purpose]) ?? true;
 

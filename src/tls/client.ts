@@ -17,7 +17,7 @@ interface Current {
   readonly secureContext: SecureContext;
 }
 
-/** TLS of the connections that are opened. */
+/** TLS for outgoing connections. */
 export class TlsClient {
   readonly #current: Renewed<TlsClientOptions, Current>;
 
@@ -39,23 +39,23 @@ export class TlsClient {
       ...target,
       secureContext,
       rejectUnauthorized: verifiesHere ? false : rejectUnauthorized,
-      // An address cannot be asked for by name, but a certificate may be for it.
+      // SNI cannot carry an IP address, but a certificate can be issued for one.
       servername: isIP(servername) === 0 ? servername : '',
       checkServerIdentity: (_host, certificate) =>
         verifiesHere ? undefined : checkServerIdentity(servername, certificate),
     });
     if (verifiesHere) {
-      // Node emits this where it would refuse the server itself: before it sends what has been written.
+      // Node.js emits this at the point where it would reject the server itself, before it sends any buffered data.
       socket.once('secureConnect', () => {
         const error = untrusted(socket, trust) ?? checkServerIdentity(servername, socket.getPeerCertificate(true));
         if (error) socket.destroy(error);
       });
     }
-    // Node leaves these out of the options of a TLS socket.
+    // Node.js ignores these in the options of a TLS socket.
     return socket.setNoDelay(target.noDelay).setKeepAlive(target.keepAlive, target.keepAliveInitialDelay);
   }
 
-  /** What an error of a connection means. */
+  /** Translates a connection error into a fault. */
   readonly explain = (error: NodeError, isOpen: boolean): Fault => {
     const { cert, pfx } = this.#current.get().options;
     return clientFault(error, isOpen, (cert ?? pfx) !== undefined);

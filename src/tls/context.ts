@@ -7,42 +7,42 @@ import { readPkcs12Key } from './pkcs12.ts';
 import { Trust } from './trust.ts';
 
 /**
- * Handshakes in which OpenSSL 3.0 offers its other groups as well, those of finite fields, cost both
- * sides four times as much. Later versions have better defaults.
+ * If OpenSSL 3.0 also offers its finite-field groups, a handshake costs both sides four times as much. Later versions
+ * have better defaults.
  */
 const GROUPS =
   /^3\.0\./.test(process.versions.openssl) && getFips() === 0 ? 'X25519:prime256v1:secp384r1:secp521r1' : 'auto';
 
-/** The options as Node takes them, with the defaults filled in. Throws if `pfx` or `ca` cannot be used. */
+/** The options for Node.js, with defaults applied. Throws if `pfx` or `ca` is invalid. */
 export const contextOptions = (options: TlsOptions, trust: Trust = new Trust(options)): SecureContextOptions =>
   ({
     ecdhCurve: GROUPS,
     ...options,
     ...ownKey(options),
-    // Node would trust the CAs in it.
+    // Node.js would trust the CAs in it.
     pfx: undefined,
     ca: trust.ca,
     crl: options.crl && [options.crl].flat().flatMap(revocationLists),
     minVersion: options.minVersion ?? 'TLSv1.2',
-    // No client of ZooKeeper renegotiates, and it could show another certificate then.
+    // No ZooKeeper client renegotiates, and renegotiation would let a peer present a different certificate.
     secureOptions: constants.SSL_OP_NO_RENEGOTIATION,
   }) as SecureContextOptions;
 
 function ownKey({ key, cert, pfx, passphrase }: TlsOptions): Pick<TlsOptions, 'key' | 'cert' | 'passphrase'> {
   if (pfx === undefined || pfx === null) return { key: normalized(key), cert: normalized(cert) };
   try {
-    // Node takes the passphrase of a `pfx` as a Buffer too.
+    // Node.js also accepts the passphrase of a `pfx` as a Buffer.
     return { ...readPkcs12Key(pfx, String(passphrase ?? '')), passphrase: undefined };
   } catch (error) {
     throw new ZabError('BAD_OPTIONS', `TLS options: pfx cannot be used: ${(error as Error).message}`);
   }
 }
 
-/** Node judges values of other types. */
+/** Values of other types are left for Node.js to validate. */
 const normalized = (pem: TlsOptions['key']): TlsOptions['key'] =>
   typeof pem === 'string' || pem instanceof Uint8Array ? normalizePem(pem) : pem;
 
-/** Node reads only the first list of a text. It also reports a text that has none. */
+/** Node.js reads only the first CRL in a string. A string without any is passed on, so that Node.js reports it. */
 function revocationLists(pem: string | Uint8Array): (string | Uint8Array)[] {
   const lists = pemBlocks(pem, /^X509 CRL$/);
   return lists.length > 0 ? lists : [pem];
@@ -55,9 +55,8 @@ interface InForce<Options, Made> {
 }
 
 /**
- * What is made from TLS options, made again when they have changed. Options that cannot be used
- * throw BAD_OPTIONS at first. Later ones leave the earlier ones in force, because a file may be
- * half written.
+ * A value derived from TLS options, which is rebuilt when they change. Invalid initial options throw BAD_OPTIONS.
+ * Invalid later options leave the previous ones in effect, because a file might be partly written.
  */
 export class Renewed<Options extends TlsOptions, Made> {
   readonly #source: Renewable<Options>;
@@ -82,7 +81,7 @@ export class Renewed<Options extends TlsOptions, Made> {
       this.#options = options;
       this.#current = this.#makeFrom(options);
     } catch (error) {
-      failed?.(`the new certificates cannot be used, so the earlier ones stay: ${(error as Error).message}`);
+      failed?.(`the new certificates cannot be used, so the previous ones remain in use: ${(error as Error).message}`);
     }
     return this.#current.made;
   }
@@ -103,7 +102,7 @@ export class Renewed<Options extends TlsOptions, Made> {
   }
 }
 
-/** OpenSSL does not tell which option it means, so each is tried by itself. */
+/** OpenSSL does not say which option is invalid, so each is tried separately. */
 function whatIsWrong(options: TlsOptions, error: Error): string {
   const { passphrase } = options;
   for (const [name, value] of Object.entries(options)) {

@@ -8,21 +8,21 @@ import { contextOptions, Renewed } from './context.ts';
 import { certificateFault, type NodeError } from './faults.ts';
 import type { Trust } from './trust.ts';
 
-/** How long a handshake may take, ms. */
+/** The handshake timeout, in ms. */
 const PATIENCE = 10_000;
-/** Handshakes that may be under way. One more ends the oldest, the least likely to finish. */
+/** The maximum number of concurrent handshakes. Exceeding it aborts the oldest, which is the least likely to finish. */
 const MOST = 1000;
 /** The first byte of every TLS connection. No request and no four-letter word begins with it. */
 const TLS_HANDSHAKE = 0x16;
 
-const LEFT = 'it left during the TLS handshake';
-const NO_CERTIFICATE = 'it shows no certificate';
+const LEFT = 'it disconnected during the TLS handshake';
+const NO_CERTIFICATE = 'it presented no certificate';
 
-/** The port that a connection has come to. */
+/** The listening port that accepted a connection. */
 export interface Door {
-  /** Takes a connection that is ready: encrypted and checked, or plain. */
+  /** Receives a connection that is ready: either encrypted and verified, or plaintext. */
   accept(socket: Socket): void;
-  /** Gets the reason for the log. */
+  /** Receives the reason for a rejection, for the log. */
   refused(reason: string): void;
 }
 
@@ -32,20 +32,20 @@ interface Handshake {
   readonly timer: ReturnType<typeof setTimeout>;
 }
 
-/** Accepted connections until their TLS handshake is done. */
+/** Manages accepted connections until their TLS handshake completes. */
 export class Handshakes {
-  /** Node's TLS server, which does not listen but is given connections. */
+  /** A Node.js TLS server that does not listen, but is handed connections. */
   readonly #server: Renewed<TlsServerOptions, Server>;
   readonly #takesPlain: boolean;
   /** The oldest first. */
   readonly #underWay = new Map<Socket, Handshake>();
-  /** Those that have sent the first bytes of TLS and have no answer yet. */
+  /** Connections that have sent their first TLS bytes and wait for the server's response. */
   readonly #begun = new Fifo<{ readonly socket: Socket; readonly door: Door }>();
   refused = 0;
 
   /** Throws BAD_OPTIONS. */
   constructor(source: Renewable<TlsServerOptions>, takesPlain: boolean) {
-    // A new server knows no sessions that an earlier one could resume.
+    // A new server cannot resume the TLS sessions of its predecessor.
     this.#server = new Renewed(source, (options, trust) => this.#makeServer(options, trust));
     this.#takesPlain = takesPlain;
   }
@@ -56,7 +56,7 @@ export class Handshakes {
     const server = createServer({
       ...contextOptions(options, trust),
       requestCert: clientAuth !== 'none',
-      // Node then tells a client without a certificate by an alert that it needs one.
+      // Node.js then sends an alert to a client that presents no certificate.
       rejectUnauthorized: clientAuth === 'need',
     });
     if (clientAuth === 'need' && trust.overridesOpenssl) keepUnauthorized(server);
@@ -81,26 +81,26 @@ export class Handshakes {
     this.#underWay.set(socket, { door, address: addressOf(socket), timer });
     if (this.#underWay.size > MOST) {
       const [oldest] = this.#underWay.keys();
-      this.#refuse(oldest, `there are more than ${MOST} TLS handshakes, and this one is the oldest`);
+      this.#refuse(oldest, `more than ${MOST} TLS handshakes are in progress, and this one is the oldest`);
     }
-    // Load balancers test a port by connecting to it, so one that leaves without a word is no trouble.
+    // Load balancers probe a port by connecting to it, so disconnecting without sending data is not an error.
     const left = (): void => void socket.destroy();
     socket.on('error', left).on('end', left);
-    // Node tells a moment later why it has refused a certificate.
+    // Node.js reports why it rejected a certificate slightly later.
     socket.on('close', () => setImmediate(() => this.#take(socket)));
-    // A connection costs little until its first byte has come.
+    // A connection costs little until its first byte arrives.
     socket.once('data', (chunk: Uint8Array) => {
       socket.off('end', left);
       socket.pause();
       socket.unshift(chunk);
       if (chunk[0] === TLS_HANDSHAKE) this.#beginTls(socket, door);
       else if (this.#takesPlain) this.#accept(socket, socket);
-      else this.#refuse(socket, 'it does not speak TLS');
+      else this.#refuse(socket, 'it does not use TLS');
     });
   }
 
   #beginTls(socket: Socket, door: Door): void {
-    // Who has ended its side can't finish the handshake. The TLS socket takes this over.
+    // A peer that has half-closed cannot finish the handshake. The TLS socket inherits this setting.
     socket.allowHalfOpen = false;
     socket.on('end', () => this.#refuse(socket, LEFT));
     destroyNextTurn(socket);
@@ -109,8 +109,8 @@ export class Handshakes {
   }
 
   /**
-   * One in each turn of the event loop, because each takes milliseconds: after a failover all clients
-   * come at once, and the replica must hear its peers meanwhile.
+   * Starts one handshake per turn of the event loop, because each takes milliseconds. After a failover all clients
+   * connect at the same time, and the replica must keep hearing from its peers.
    */
   readonly #answerNext = (): void => {
     const { socket, door } = this.#begun.shift()!;
@@ -118,17 +118,17 @@ export class Handshakes {
     if (this.#begun.length > 0) setImmediate(this.#answerNext);
   };
 
-  /** Ends all that have come to a port which is closed. */
+  /** Aborts all handshakes of a port that is closing. */
   end(door: Door): void {
     for (const [socket, handshake] of this.#underWay) {
       if (handshake.door !== door) continue;
-      // First, or the end that follows is reported as one that the client has made.
+      // First, or the close that follows would be reported as the client's.
       this.#take(socket);
       socket.destroy();
     }
   }
 
-  /** Node has done the handshake. */
+  /** Node.js has completed the handshake. */
   #done(socket: TLSSocket, { clientAuth = 'need', checkClientIdentity }: TlsServerOptions, trust: Trust): void {
     const raw = rawSocketOf(socket);
     socket.allowHalfOpen = true;
@@ -138,12 +138,12 @@ export class Handshakes {
       const fault = trust.verify(socket, 'clientAuth');
       if (fault !== undefined) return this.#refuse(raw, badCertificate(fault));
       const error = checkClientIdentity?.(addressOf(socket), socket.getPeerCertificate());
-      if (error !== undefined) return this.#refuse(raw, `its certificate is refused: ${error.message}`);
+      if (error !== undefined) return this.#refuse(raw, `its certificate was rejected: ${error.message}`);
     }
     this.#accept(raw, socket);
   }
 
-  /** Ends the handshake's part here. Undefined if that was done before. */
+  /** Stops tracking a handshake. Returns undefined if it was no longer tracked. */
   #take(raw: Socket): Handshake | undefined {
     const handshake = this.#underWay.get(raw);
     if (handshake !== undefined) clearTimeout(handshake.timer);
@@ -160,14 +160,14 @@ export class Handshakes {
     const handshake = this.#take(raw);
     if (handshake !== undefined) this.refused++;
     handshake?.door.refused(`${handshake.address}: ${reason}`);
-    // The alert that says why may still be on its way.
+    // The alert with the reason might not have been sent yet.
     setImmediate(() => raw.destroySoon());
   }
 }
 
 /**
- * Node destroys a connection as soon as it refuses the handshake. But it holds the alert that says why
- * until it counts its last write as done, which is in the next turn of the event loop.
+ * Node.js destroys a connection as soon as it rejects the handshake, but it holds back the alert with the reason until
+ * its last write completes, which is in the next turn of the event loop.
  */
 function destroyNextTurn(socket: Socket): void {
   socket.destroy = (error) => {
@@ -183,9 +183,9 @@ function destroyAtOnce(socket: Partial<Socket>): void {
 }
 
 /**
- * Node's `rejectUnauthorized` both sends the alert to a client without a certificate and closes the
- * connection of one that OpenSSL refuses. This turns off only the latter. No other event gives the
- * socket before its handshake ends; the key material is ignored.
+ * In Node.js, `rejectUnauthorized` both sends the alert to a client without a certificate and closes the connection of
+ * a client that OpenSSL rejects. This disables only the latter. No other event exposes the socket before its handshake
+ * ends. The key material is ignored.
  */
 function keepUnauthorized(server: Server): void {
   server.on('keylog', (_line, socket) => Object.assign(socket, { _rejectUnauthorized: false }));
@@ -196,16 +196,16 @@ function checkServerOptions({ ca, key, pfx }: TlsServerOptions, clientAuth: stri
   if (!['need', 'want', 'none'].includes(clientAuth)) throw bad("clientAuth must be 'need', 'want' or 'none'");
   if (key === undefined && pfx === undefined) throw bad('a server must have cert and key, or pfx');
   if (clientAuth === 'none') return;
-  // Without it, a certificate of any public authority would do.
-  if (trust.ca === undefined) throw bad("ca must be given to check clients, or clientAuth must be 'none'");
-  // An empty list trusts nobody on purpose.
-  if (trust.ca.length === 0 && [ca].flat().length > 0) throw bad('ca has no certificate in PEM');
+  // Without it, a certificate from any public CA would be accepted.
+  if (trust.ca === undefined) throw bad("ca is required to verify clients, unless clientAuth is 'none'");
+  // An empty list deliberately trusts no client.
+  if (trust.ca.length === 0 && [ca].flat().length > 0) throw bad('ca contains no PEM certificate');
 }
 
-/** An address of IPv4 has a prefix on a port of both families, which no certificate has. */
+/** On a dual-stack port, IPv4 addresses have a prefix that no certificate contains. */
 const addressOf = (socket: Socket): string => socket.remoteAddress?.replace(/^::ffff:(?=[\d.]+$)/, '') ?? 'unknown';
 
-/** Node keeps the connection under a TLS socket in this field, and has no other way to it. */
+/** Node.js exposes the connection under a TLS socket only through this field. */
 const rawSocketOf = (socket: TLSSocket): Socket => (socket as unknown as { readonly _parent: Socket })._parent;
 
 const badCertificate = (code: unknown): string => `its certificate ${certificateFault(String(code))}`;

@@ -3,7 +3,7 @@ import { derAt } from '../util/der.ts';
 
 /** What a Java key store holds. Everything in DER. */
 export interface JavaKeyStore {
-  /** Private keys in PKCS#8, each with its certificate first and then those of its authorities. */
+  /** Private keys in PKCS#8, each with its certificate followed by those of its CAs. */
   readonly keys: readonly { readonly key: Uint8Array; readonly chain: readonly Uint8Array[] }[];
   /** The entries of the kind "trusted certificate". */
   readonly trusted: readonly Uint8Array[];
@@ -15,16 +15,16 @@ const SHA1_BYTES = 20;
 export const isJavaKeyStore = (bytes: Buffer): boolean => bytes.length >= 4 && bytes.readUInt32BE() === MAGIC;
 
 /**
- * Reads a key store in Java's own format, JKS. Throws an error if it is damaged, or if the password
- * is not that of the store and its keys.
+ * Reads a key store in Java's JKS format. Throws if it is corrupt, or if the password does not match the store and its
+ * keys.
  */
 export function readJavaKeyStore(bytes: Buffer, password: string): JavaKeyStore {
-  // Java hashes the password in UTF-16, the upper byte first.
+  // Java hashes the password as big-endian UTF-16.
   const secret = Buffer.from(password, 'utf16le').swap16();
   const end = bytes.length - SHA1_BYTES;
   const digest = sha1(secret, Buffer.from('Mighty Aphrodite'), bytes.subarray(0, Math.max(end, 0)));
   if (!digest.equals(bytes.subarray(Math.max(end, 0))))
-    throw new Error('the password is wrong, or the file is damaged');
+    throw new Error('the password is wrong, or the file is corrupt');
   const input = new Input(bytes.subarray(0, end));
   input.uint32();
   const version = input.uint32();
@@ -32,7 +32,7 @@ export function readJavaKeyStore(bytes: Buffer, password: string): JavaKeyStore 
   const trusted: Uint8Array[] = [];
   for (let left = input.uint32(); left > 0; left--) {
     const isKey = input.uint32() === 1;
-    // The alias, and the time when the entry was made.
+    // The alias and the creation time of the entry.
     input.take(input.uint16());
     input.take(8);
     if (isKey)
@@ -45,15 +45,15 @@ export function readJavaKeyStore(bytes: Buffer, password: string): JavaKeyStore 
   return { keys, trusted };
 }
 
-/** Since version 2 its type stands before it, which is always X.509. */
+/** Since version 2, a certificate is preceded by its type, which is always X.509. */
 function certificate(input: Input, version: number): Uint8Array {
   if (version > 1) input.take(input.uint16());
   return input.take(input.uint32());
 }
 
 /**
- * Java's own protection of a key: a salt, the key combined with a chain of hashes that begins with
- * the salt, and a hash of the key.
+ * Removes Java's proprietary key protection: a salt, the key XORed with a hash chain seeded by the salt, and a hash of
+ * the key.
  */
 function unprotect(info: Buffer, secret: Buffer): Uint8Array {
   const bytes = Buffer.from(derAt(info, 0, 1).content);
@@ -64,7 +64,7 @@ function unprotect(info: Buffer, secret: Buffer): Uint8Array {
     key[at] ^= hash[at % SHA1_BYTES];
   }
   if (!sha1(secret, key).equals(bytes.subarray(-SHA1_BYTES)))
-    throw new Error('the key has another password than the store');
+    throw new Error('the key password differs from the store password');
   return key;
 }
 

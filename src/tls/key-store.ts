@@ -6,16 +6,16 @@ import { isJavaKeyStore, readJavaKeyStore } from './jks.ts';
 import { readPkcs12Key, readPkcs12Trusted } from './pkcs12.ts';
 
 /*
- * Key and trust stores in the formats of ZooKeeper's servers: PEM, PKCS12 and JKS. The content tells
- * which it is, so a file may have any name.
+ * Key stores and trust stores in the formats that ZooKeeper supports: PEM, PKCS12 and JKS. The format is detected from
+ * the content, so a file can have any name.
  */
 
-/** The own private key with its certificates. */
+/** A private key with its certificate chain. */
 type OwnKey = Pick<TlsOptions, 'key' | 'cert' | 'passphrase'>;
 
 /**
- * The private key of a store, with its certificates, as `tls` takes them. Throws an error with the
- * reason if there is none, or if the password does not open it.
+ * Returns the private key and certificates of a store as TLS options. Throws if there is no key, or if the password is
+ * wrong.
  */
 export function readKeyStore(bytes: Buffer, password: string): OwnKey {
   const options = keyOptions(bytes, password);
@@ -43,10 +43,7 @@ function keyOptions(bytes: Buffer, password: string): OwnKey {
   return { key: key.export({ type: 'pkcs8', format: 'pem' }) as string, cert: entry.chain.map(pemOf).join('') };
 }
 
-/**
- * The certificates in PEM that a store trusts. Throws an error with the reason if there is none, or
- * if the password does not open it.
- */
+/** Returns the trusted certificates of a store in PEM. Throws if there are none, or if the password is wrong. */
 export function readTrustStore(bytes: Buffer, password: string): string[] {
   const trusted = trustedIn(bytes, password);
   if (trusted.length === 0) throw new Error('it has no trusted certificate; keytool -importcert adds one');
@@ -70,7 +67,7 @@ function checked(block: string): string {
   return block;
 }
 
-/** What OpenSSL says to a store that it cannot open. */
+/** Translates OpenSSL's error for a store that it cannot open. */
 function reasonOf({ message }: Error): string {
   if (/bad decrypt|interrupted or cancelled/.test(message)) return 'the password is wrong';
   return `it cannot be read: ${message}`;

@@ -4,8 +4,8 @@ import { isIssuedBy } from './certificates.ts';
 import { loadForge } from './load-forge.cjs';
 
 /*
- * PKCS12 stores, read by node-forge. Node's own reader would trust the CAs of a key store, and reads neither RC2 nor
- * trust stores.
+ * Reads PKCS12 stores with node-forge. The reader of Node.js would trust the CAs of a key store, and supports neither
+ * RC2 nor trust stores.
  */
 
 type Forge = ReturnType<typeof loadForge>;

@@ -31,7 +31,7 @@ const ENCODED_PURPOSES: readonly (readonly [Purpose, string])[] = [
  * build: a pinned certificate, and one issued by a root that shares its subject with another.
  */
 export class Trust {
-  /** The option `ca` for Node. Undefined means the public CAs. */
+  /** The `ca` option for Node.js. Undefined means the public CAs. */
   readonly ca: string[] | undefined;
   /**
    * When this must be built again, in ms: OpenSSL does not check the validity period of an intermediate CA that is the
@@ -75,7 +75,7 @@ export class Trust {
     this.#ambiguous = hasCrl ? [] : sameSubject.filter((certificate) => certificate.ca && isRoot(certificate));
   }
 
-  /** Whether `verify` may accept what OpenSSL has refused. Node must then leave such a connection open. */
+  /** Whether `verify` might accept what OpenSSL has rejected. Node.js must then leave such a connection open. */
   get overridesOpenssl(): boolean {
     return this.#pinned.length > 0;
   }

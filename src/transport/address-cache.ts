@@ -18,13 +18,13 @@ interface Lookup {
   readonly waiters: ((failure: string | null) => void)[];
 }
 
-/** The last successful answer for each name. It outlives a transport that is reopened. */
+/** The last successful lookup result for each name. It outlives a transport that is reopened. */
 export type KnownAddresses = Map<string, string[]>;
 
 /**
- * Sockets that keep the servers of an ensemble connected while DNS fails or hangs. Every connection
- * asks DNS first and falls back on the last known addresses. Names are also resolved in advance,
- * because a follower first dials another follower's quorum port in a failover.
+ * Sockets that keep the servers of an ensemble connected while DNS fails or hangs. Every connection queries DNS first
+ * and falls back to the last known addresses. Names are also resolved in advance, because a follower first connects to
+ * another follower's quorum port during a failover.
  */
 export class AddressCache implements Sockets {
   readonly #sockets: Sockets;
@@ -89,7 +89,7 @@ export class AddressCache implements Sockets {
     }
     const lookup = this.#resolve(host);
     const wait = lookup.startedAt + LOOKUP_WAIT - this.#clock.now();
-    const timer = this.#clock.setTimer(wait, () => dial('no answer in time'));
+    const timer = this.#clock.setTimer(wait, () => dial('DNS lookup timed out'));
     const socket = new DeferredSocket(`${host}:${port}`, () => {
       this.#clock.clearTimer(timer);
       this.#clock.defer(() => handler.closed(''));
@@ -104,7 +104,7 @@ export class AddressCache implements Sockets {
     return socket;
   }
 
-  /** Among several addresses the sockets choose, because they can try them concurrently. */
+  /** With several addresses the choice is left to the sockets, which can try them concurrently. */
   #resolved(name: string): string {
     if (this.#throttle.forget(name)) this.#logger('info', `${name} can be resolved again`);
     const addresses = this.#known.get(name);

@@ -10,9 +10,9 @@ export interface Fabric {
   readonly clock: Clock;
   /** How long a message takes from one server to another, ms. */
   delay(from: number, to: number): number;
-  /** Whether a cut holds up everything that one server sends to the other. */
+  /** Whether a partition blocks everything that one server sends to the other. */
   blocked(from: number, to: number): boolean;
-  /** Pipes to wake when a cut ends. */
+  /** Pipes to wake when a partition heals. */
   readonly pipes: Set<Pipe>;
   /** Links that are open or connecting. */
   readonly links: Set<MemoryLink>;
@@ -33,10 +33,7 @@ export interface PipeSink<T> {
   end(): void;
 }
 
-/**
- * One direction of a link. Items arrive in order, each after its delay, and none while the
- * direction is cut.
- */
+/** One direction of a link. Items arrive in order, each after its delay, and none while the direction is blocked. */
 export class Pipe<T = unknown> {
   readonly #fabric: Fabric;
   readonly #from: number;
@@ -111,7 +108,7 @@ export class Pipe<T = unknown> {
   /** The earliest arrival of an item that is sent at this time. The queue keeps items in order. */
   #arrival(): number {
     const delay = this.#fabric.delay(this.#from, this.#to);
-    // Without a delay it has arrived whenever the pipe runs next, and to ask the clock takes time.
+    // Without a delay, the item is due whenever the pipe runs next, which saves reading the clock.
     return delay === 0 ? Number.NEGATIVE_INFINITY : this.#fabric.clock.now() + delay;
   }
 
@@ -237,7 +234,7 @@ export class MemoryLink implements QuorumLink {
   }
 }
 
-/** Bytes that a packet has besides its data. */
+/** The size of a packet without its data, in bytes. */
 const PACKET_HEAD = 20;
 
 /** The approximate size of a message on the wire, bytes. */

@@ -13,22 +13,19 @@ import { getOrAdd } from '../util/get-or-add.ts';
 import type { ElectionMessage } from '../zab/messages.ts';
 import { type Fabric, MemoryLink, type MemoryLinkOwner, Pipe } from './memory-link.ts';
 
-/**
- * How long a message from one server to another takes, in ms. Messages on a link stay in order in
- * any case.
- */
+/** Returns the latency of a message from one server to another, in ms. Messages on a link always stay in order. */
 export type DelayRule = (from: number, to: number) => number;
 
-/** What a cut does. */
+/** How a simulated network partition behaves. */
 export interface CutOptions {
   /**
-   * Holds up only what the first server sends to the second. Implies `stall`, because a network
-   * that loses one direction closes no connection.
+   * Blocks only the messages from the first server to the second. Implies `stall`, because a network that loses one
+   * direction does not close connections.
    */
   readonly oneWay?: boolean;
   /**
-   * Links stay open, and messages wait for {@link MemoryNetwork.heal}, as in a real partition.
-   * Otherwise links break at once on both sides.
+   * Keeps links open and delays their messages until {@link MemoryNetwork.heal}, as in a real partition. Otherwise
+   * links break immediately on both sides.
    */
   readonly stall?: boolean;
 }
@@ -36,9 +33,9 @@ export interface CutOptions {
 type Block = 'break' | 'stall';
 
 /**
- * A network inside one process, for tests and for several replicas in one program. It passes
- * messages by reference and in order, and never delivers one during the call that sends it. Time
- * passes only on the given clock, so with a virtual clock a whole ensemble runs deterministically.
+ * An in-process network, for tests and for running several replicas in one program. It passes messages by reference, in
+ * order and always asynchronously. It uses only the given clock, so with a virtual clock a whole ensemble runs
+ * deterministically.
  */
 export class MemoryNetwork {
   readonly #hub: Hub;
@@ -47,7 +44,7 @@ export class MemoryNetwork {
     this.#hub = new Hub(clock);
   }
 
-  /** A transport that joins this network with the id of the server that opens it. */
+  /** Creates a transport for one server, which joins this network under its server id when it starts. */
   transport(): Transport {
     const hub = this.#hub;
     return {
@@ -65,12 +62,12 @@ export class MemoryNetwork {
     };
   }
 
-  /** Sets the delay of all later messages: one number for all, or a rule. */
+  /** Sets the latency of all later messages, in ms: either a constant or a function of sender and receiver. */
   setDelay(delay: number | DelayRule): void {
     this.#hub.rule = typeof delay === 'number' ? () => delay : delay;
   }
 
-  /** Cuts the connection between the servers `a` and `b`. */
+  /** Partitions the servers `a` and `b` from each other. */
   cut(a: number, b: number, options: CutOptions = {}): void {
     const block: Block = options.stall || options.oneWay ? 'stall' : 'break';
     const { blocks, links, pairs } = this.#hub;
@@ -81,17 +78,17 @@ export class MemoryNetwork {
     pairs.get(pairKey(a, b))?.down();
   }
 
-  /** Cuts every server of one group off from every server of the other group. */
+  /** Partitions every server of one group from every server of the other. */
   partition(groupA: readonly number[], groupB: readonly number[], options: CutOptions = {}): void {
     for (const a of groupA) for (const b of groupB) this.cut(a, b, options);
   }
 
-  /** Cuts a server off from all others that are on the network at the time of the call. */
+  /** Partitions a server from all others that are on the network at the time of the call. */
   isolate(id: number, options: CutOptions = {}): void {
     for (const other of this.#hub.nodes.keys()) if (other !== id) this.cut(id, other, options);
   }
 
-  /** Ends every cut. Messages that were held up continue. */
+  /** Removes all partitions. Stalled messages are then delivered. */
   heal(): void {
     this.#hub.blocks.clear();
     for (const pipe of this.#hub.pipes) pipe.schedule();
@@ -112,7 +109,7 @@ function later(clock: Clock, ms: number, fn: () => void): void {
 class Hub implements Fabric {
   rule: DelayRule = () => 0;
   readonly nodes = new Map<number, MemoryNode>();
-  /** Directions that are cut, by {@link directionKey}. */
+  /** Blocked directions, by {@link directionKey}. */
   readonly blocks = new Map<string, Block>();
   readonly pairs = new Map<string, ElectionPair>();
   readonly pipes = new Set<Pipe>();
@@ -161,7 +158,7 @@ class Hub implements Fabric {
 class ElectionPair {
   #up = false;
   #connecting = false;
-  /** The servers on the network that have asked for the connection. */
+  /** The servers on the network that have requested the connection. */
   readonly #wantedBy = new Set<number>();
   #pipes: Pipe<ElectionMessage>[] = [];
 
@@ -179,7 +176,7 @@ class ElectionPair {
     this.#pipes[from === this.a ? 0 : 1].push(message, 0);
   }
 
-  /** Starts to connect for `from`, unless that is already under way. */
+  /** Starts connecting for `from`, unless an attempt is in progress. */
   connect(from: number): void {
     const node = this.network.node(from);
     if (node === undefined) return;
@@ -194,7 +191,7 @@ class ElectionPair {
       if (this.#up) return;
       const there = this.network.node(to);
       if (this.network.node(from) !== node) {
-        // The server that asked has left, but the other side may still want the connection.
+        // The server that requested it has left, but the other side might still want the connection.
         this.retry();
       } else if (there === undefined || this.network.barrier(from, to) !== undefined) {
         node.handler.electionLink(to, false);
@@ -210,7 +207,7 @@ class ElectionPair {
     for (const id of this.#wantedBy) return this.connect(id);
   }
 
-  /** Forgets what a server that has left had asked for. */
+  /** Discards the connection request of a server that has left. */
   leave(id: number): void {
     this.#wantedBy.delete(id);
     this.down();
@@ -237,7 +234,7 @@ class ElectionPair {
     ]) {
       const node = this.network.node(self);
       node?.handler.electionLink(peer, true);
-      // The node may have closed in that call.
+      // The server might have closed its transport in that call.
       if (!this.#up) return;
       const message = node?.lastElection(peer);
       if (message !== undefined) this.send(self, message);

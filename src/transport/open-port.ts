@@ -9,7 +9,7 @@ import { LogThrottle } from '../util/log-throttle.ts';
 const RETRY_FIRST = 50;
 const RETRY_LAST = 1000;
 
-/** A lookup without an answer is repeated after this time, which is longer than a resolver's own timeouts, ms. */
+/** A lookup without a result is repeated after this many ms, which is longer than a resolver's own timeouts. */
 const LOOKUP_TIMEOUT = 30_000;
 
 export interface PortOptions {
@@ -21,9 +21,9 @@ export interface PortOptions {
   /** The address of `host`, if it is already known. */
   readonly address?: string;
   readonly port: number;
-  /** Number of attempts, a second apart, as ZooKeeper's electionPortBindRetry. 0 means for ever. */
+  /** The number of attempts, one second apart, like ZooKeeper's electionPortBindRetry. 0 means no limit. */
   readonly bindRetry: number;
-  /** How long an unknown name is looked up again at least, ms. */
+  /** The minimum time to keep retrying a name that does not resolve, in ms. */
   readonly lookupTime: number;
   /** Whether to try again while the port is in use. */
   readonly waitsForPort: boolean;
@@ -36,10 +36,9 @@ export interface PortOptions {
 type PortDone = (error: Error | null, listener?: Listener, address?: string) => void;
 
 /**
- * Listens on a port of this machine. Each attempt looks the name up again, because the name of a
- * starting container may be unknown at first, or may still lead to the previous container. `done`
- * is called once, never before this returns. The returned function gives up, and then `done` is
- * called soon.
+ * Listens on a local port. Each attempt resolves the name again, because the name of a starting container can be
+ * unknown at first, or can still point to the previous container. `done` is called once, asynchronously. The returned
+ * function cancels the attempts, and `done` is then called soon.
  */
 export function openPort(options: PortOptions, done: PortDone): () => void {
   const opening = new Opening(options, done);
@@ -78,7 +77,7 @@ class Opening {
     const { sockets, clock, host, address: known, lookupTime } = this.#options;
     if (known !== undefined || isIpAddress(host)) return this.#listen(known ?? host);
     const timer = clock.setTimer(LOOKUP_TIMEOUT, () =>
-      answered(new Error(`no answer from DNS within ${LOOKUP_TIMEOUT} ms`), undefined, true),
+      answered(new Error(`no response from DNS within ${LOOKUP_TIMEOUT} ms`), undefined, true),
     );
     const answered = (error: Error | null, address?: string, isLate = false): void => {
       if (this.#timer !== timer) return;
@@ -104,7 +103,8 @@ class Opening {
         logger('warn', `could not accept a connection on ${this.#name}`, { reason });
     };
     const listening = (error: Error | null, listener?: Listener): void => {
-      if (listener === undefined) return this.#refused(error ?? new Error('the sockets gave no result'));
+      if (listener === undefined)
+        return this.#refused(error ?? new Error('listen returned neither a listener nor an error'));
       if (this.#throttle.forget(this.#name)) logger('info', `listening on ${this.#name}`);
       this.#done(null, listener, address);
     };
@@ -118,7 +118,7 @@ class Opening {
       const hint = `this machine does not have this address; ${settingForAll} listens on all addresses`;
       return this.#failed(error, this.#bindTime, ` (${hint})`);
     }
-    // The application has used up the file descriptors, which must not end the replica.
+    // The application has exhausted the file descriptors, which must not stop the replica.
     if (code === 'EMFILE' || code === 'ENFILE') return this.#failed(error, Number.POSITIVE_INFINITY);
     this.#failed(error, code === 'EADDRINUSE' && waitsForPort ? this.#bindTime : 0);
   }

@@ -14,24 +14,28 @@ const MAX_TOKEN = 4096;
 
 const NOTHING = new Uint8Array(0);
 
-/** Why a server that dials is refused. */
-export const NO_LOGIN = 'it does not log in, and serverRequireSasl is on';
-export const UNEXPECTED_LOGIN = 'it logs in by SASL, which is off at this server';
-/** Why a login did not succeed. */
-export const NO_ANSWER = 'no answer to the login; is SASL on at the other server?';
+/** Reasons for rejecting a connecting server. */
+export const NO_LOGIN = 'it did not authenticate, and serverRequireSasl is enabled';
+export const UNEXPECTED_LOGIN = 'it attempted SASL authentication, which is disabled on this server';
+/** The reason for an authentication timeout. */
+export const NO_ANSWER = 'no response to the authentication request; is SASL enabled on the other server?';
 
-/** How servers prove to each other that they belong to the ensemble. */
+/**
+ * Not part of the public API. The SASL settings with which servers authenticate to each other.
+ *
+ * @internal
+ */
 export interface QuorumLogins {
-  /** As whom this server logs in when it dials; null if it does not. */
+  /** The credentials for outgoing connections. Null if this server does not authenticate. */
   readonly login: SaslLogin | null;
-  /** Who may dial it. */
+  /** The users that can connect to this server. */
   readonly users: SaslUsers;
-  /** Whether it refuses a server that does not log in. */
+  /** Whether incoming connections must authenticate. */
   readonly isRequired: boolean;
   readonly random: Random;
 }
 
-/** Throws BAD_OPTIONS. No error repeats a value, because it may be a secret. */
+/** Throws BAD_OPTIONS. Errors omit the values, which might be secrets. */
 export function quorumLogins(options: QuorumSaslOptions, random: Random): QuorumLogins {
   const {
     username,
@@ -43,9 +47,9 @@ export function quorumLogins(options: QuorumSaslOptions, random: Random): Quorum
   const bad = (name: string, rule: string): ZabError =>
     new ZabError('BAD_OPTIONS', `option quorumSasl.${name}: ${rule}`);
   for (const [name, value] of Object.entries({ username, password })) {
-    if (typeof value !== 'string' || value === '') throw bad(name, 'must be a text that is not empty');
+    if (typeof value !== 'string' || value === '') throw bad(name, 'must be a non-empty string');
   }
-  if (serverRequireSasl && !learnerRequireSasl) throw bad('serverRequireSasl', 'needs learnerRequireSasl');
+  if (serverRequireSasl && !learnerRequireSasl) throw bad('serverRequireSasl', 'requires learnerRequireSasl');
   const passwords = new Map(Object.entries(users));
   if (![...passwords.values()].every((text) => typeof text === 'string'))
     throw bad('users', 'must be an object of passwords by user name');
@@ -57,12 +61,10 @@ export function quorumLogins(options: QuorumSaslOptions, random: Random): Quorum
   };
 }
 
-/**
- * Called once when a login has ended: with what came behind it, or with the reason why it failed.
- */
+/** Called once when the exchange ends, with the reason for a failure or with the bytes that followed the exchange. */
 type Done = (error: string | null, rest: Uint8Array) => void;
 
-/** A login under way. Until it is done it gets what comes on its connection. */
+/** A SASL exchange between two servers. It consumes the connection's input until it completes. */
 export class QuorumLogin {
   readonly #input = new Input();
   readonly #socket: ByteSocket;
@@ -70,21 +72,23 @@ export class QuorumLogin {
   readonly #done: Done;
   #failure: string | null = null;
 
-  /** `take` returns whether the login is done with this packet, and throws if it has failed. */
+  /** `take` returns whether this packet completes the exchange, and throws if authentication has failed. */
   private constructor(socket: ByteSocket, take: (packet: AuthPacket | null) => boolean, done: Done) {
     this.#socket = socket;
     this.#take = take;
     this.#done = done;
   }
 
-  /** Logs in at a server that this one has dialled. */
+  /** Authenticates on an outgoing connection. */
   static dial(socket: ByteSocket, login: SaslLogin, random: Random, done: Done): QuorumLogin {
     const client = new SaslClient(QUORUM_SERVICE, login, random);
     socket.write(encodeAuthPacket(AuthStatus.inProgress, SaslClient.first));
     const take = (packet: AuthPacket | null): boolean => {
-      if (packet === null) throw new Error('the other server takes no logins');
+      if (packet === null) throw new Error('the other server does not accept SASL authentication');
       if (packet.status === AuthStatus.error)
-        throw new Error('the other server refuses the login: the user, the password, or all logins');
+        throw new Error(
+          'the other server rejected the authentication: wrong user or password, or SASL is disabled there',
+        );
       const answer = client.answer(packet.token);
       if (answer !== null) socket.write(encodeAuthPacket(AuthStatus.inProgress, answer));
       return answer === null;
@@ -92,7 +96,7 @@ export class QuorumLogin {
     return new QuorumLogin(socket, take, done);
   }
 
-  /** Checks a server that has dialled this one. With null as `logins` it must not log in. */
+  /** Authenticates the peer of an incoming connection. If `logins` is null, the peer must not attempt SASL. */
   static accept(socket: ByteSocket, logins: QuorumLogins | null, done: Done): QuorumLogin {
     const server = logins && new SaslServer(QUORUM_SERVICE, logins.users, logins.random);
     const take = (packet: AuthPacket | null): boolean => {
@@ -106,7 +110,7 @@ export class QuorumLogin {
     return new QuorumLogin(socket, take, done);
   }
 
-  /** Why it has failed. The connection may end before `done` reports that. */
+  /** The reason for the failure. The connection can close before `done` reports it. */
   get failure(): string | null {
     return this.#failure;
   }
@@ -121,7 +125,7 @@ export class QuorumLogin {
     } catch (error) {
       if (error instanceof JuteUnderflow) return input.keep();
       this.#failure = (error as Error).message;
-      // The other server is to learn the reason before the connection ends.
+      // Lets the peer learn of the failure before the connection closes.
       return this.#socket.write(encodeAuthPacket(AuthStatus.error), () => this.#done(this.#failure, NOTHING));
     }
     this.#done(null, input.buf.subarray(r.pos, input.end));

@@ -23,14 +23,14 @@ const RETRY_FIRST = 10;
 const RETRY_LAST = 1000;
 /** How long to wait for a server with a larger id to connect back before the next knock, ms. */
 const KNOCK_PATIENCE = 200;
-/** How many connections may be without a header. Beyond that the oldest is closed. */
+/** The maximum number of connections that have not sent a header. Beyond it, the oldest is closed. */
 const MAX_ANONYMOUS = 128;
-/** How many servers outside the ensemble may be connected. Beyond that the oldest is forgotten. */
+/** The maximum number of connected non-members. Beyond it, the oldest is dropped. */
 const MAX_OTHERS = 32;
-/** How long a server that need not log in may be silent before it counts as one that does not, ms. */
+/** If SASL is optional, a server that is silent for this many ms is treated as not authenticating. */
 const LOGIN_PATIENCE = 1000;
 const NOTHING = new Uint8Array(0);
-/** How long a server with a larger id may fail to connect back before a warning is logged, ms. */
+/** How long a server with a larger id can fail to connect back before a warning is logged, in ms. */
 const CONNECT_BACK_TIME = 5000;
 
 export interface ElectionManagerOptions {
@@ -49,7 +49,7 @@ export interface ElectionManagerOptions {
   readonly gone: (socket: ByteSocket) => void;
 }
 
-/** Where a server is dialled. */
+/** The address at which to connect to a server. */
 interface Place extends ServerAddress {
   /** The name that its certificate must have, if `host` is the address that it has connected from. */
   readonly name?: string;
@@ -59,8 +59,8 @@ interface Place extends ServerAddress {
 interface Peer {
   address: Place;
   /**
-   * Where its last knock says that it is, until that is tried. It may have moved by a change of
-   * members that this server has missed.
+   * The address in its last knock, until that has been tried. It might have moved in a reconfiguration that this server
+   * missed.
    */
   knockedFrom: Place | null;
   /**
@@ -81,7 +81,7 @@ interface Peer {
   waiting: ElectionMessage | null;
   /** The newest message, sent or not. A new link sends it first. */
   last: ElectionMessage | null;
-  /** Whether a link was asked for. If so, it is made again after it breaks. */
+  /** Whether a link was requested. If so, it is re-established after it breaks. */
   wanted: boolean;
   retryAfter: number;
   retryTimer: TimerHandle | null;
@@ -89,7 +89,7 @@ interface Peer {
    * Since when the server can be reached but does not connect back; null if that is not the case.
    */
   reachedSince: number | null;
-  /** Whether the log says that there is no connection. */
+  /** Whether the missing connection has been logged. */
   isMissed: boolean;
 }
 
@@ -221,7 +221,7 @@ export class ElectionManager {
     return (this.#peers.get(id)?.link ?? null) !== null;
   }
 
-  /** Connects at once to every server without a link, without waiting for the next attempt. */
+  /** Connects to every server without a link immediately, skipping the backoff. */
   reconnect(): void {
     if (this.#closed) return;
     for (const peer of this.#peers.values()) {
@@ -267,7 +267,7 @@ export class ElectionManager {
     };
     connection.phase = {
       opened: () => {
-        // A message waits while the header is on its way.
+        // Messages wait until the header has been sent.
         connection.socket.write(this.#header, () => this.#write(peer, connection));
         if (logins === null || logins.login === null) return ready(NOTHING);
         const done = (error: string | null, rest: Uint8Array): void => (error === null ? ready(rest) : giveUp(error));
@@ -309,7 +309,7 @@ export class ElectionManager {
     const now = this.#options.clock.now();
     peer.reachedSince ??= now;
     if (now - peer.reachedSince >= CONNECT_BACK_TIME)
-      this.#missed(peer, 'it can be reached, but does not connect back to this server');
+      this.#missed(peer, 'it is reachable but does not connect back to this server');
     peer.retryAfter = Math.max(peer.retryAfter, KNOCK_PATIENCE);
     this.#retryLater(peer);
   }
@@ -326,10 +326,7 @@ export class ElectionManager {
     this.#handler.electionLink(peer.address.id, false);
   }
 
-  /**
-   * Logs that there is no connection to `peer`, in ZooKeeper's words, because operators search for
-   * them.
-   */
+  /** Logs that there is no connection to `peer`, in ZooKeeper's wording, because operators search for it. */
   #missed(peer: Peer, reason: string): void {
     const { clock, logger } = this.#options;
     const isDue = this.#peerLines.admits(`none ${peer.address.id}`, clock.now());
@@ -353,7 +350,7 @@ export class ElectionManager {
 
   // ---- accepting ----
 
-  /** Takes a connection to the election port. It must send its header in time. */
+  /** Accepts a connection on the election port. It must send its header in time. */
   accept(socket: ByteSocket): SocketHandler {
     const { clock, connectTimeout, gone, logins } = this.#options;
     const connection = new ElectionConnection(gone);
@@ -362,15 +359,14 @@ export class ElectionManager {
       socket.destroy();
       return connection;
     }
-    // Servers of the ensemble send their header at once, so close the connection that has been
-    // silent longest.
+    // Members send their header immediately, so close the connection that has been silent longest.
     if (this.#anonymous.size >= MAX_ANONYMOUS)
       for (const oldest of this.#anonymous) {
         this.#reject(oldest, 'too many connections without a header');
         break;
       }
     this.#anonymous.add(connection);
-    const timer = clock.setTimer(connectTimeout, () => this.#reject(connection, 'no header in time'));
+    const timer = clock.setTimer(connectTimeout, () => this.#reject(connection, 'timed out waiting for the header'));
     const leave = (): void => {
       clock.clearTimer(timer);
       this.#anonymous.delete(connection);
@@ -401,8 +397,8 @@ export class ElectionManager {
   }
 
   /**
-   * The login follows the header. A server that only knocks, without one, sends nothing more, and
-   * one that has nothing to say yet waits for what this one says.
+   * The SASL exchange follows the header. A server that does not authenticate sends nothing more if it only knocks, and
+   * waits for this server's first message if it has none to send yet.
    */
   #checkLogin(
     connection: ElectionConnection,
@@ -455,8 +451,7 @@ export class ElectionManager {
       peer.knockedFrom = this.#placeOf(header, connection.socket.remote);
       peer.wanted = true;
       if (peer.link !== null) {
-        // But if our link is new, the knock may be older than the link. Dropping the link then
-        // could repeat for ever.
+        // But if our link is new, the knock might be older than the link. Dropping the link could then repeat forever.
         if (this.#options.clock.now() - peer.linkSince < KNOCK_PATIENCE) return;
         this.#drop(peer, 'the other server has lost its connection');
       }
@@ -467,8 +462,8 @@ export class ElectionManager {
   }
 
   /**
-   * Where a server is that has connected, if members may change: at the machine that it comes from
-   * and the port that it names, so it cannot make this server connect to a third one.
+   * The address of a connecting server, if reconfiguration is enabled: its source address and the port in its header,
+   * so that it cannot make this server connect to a third machine.
    */
   #placeOf({ sid, addresses }: ElectionHeader, remote: string): Place | null {
     const [, host, digits] = /^\[?(.*?)\]?:(\d{1,5})$/.exec(addresses[0] ?? '') ?? [];
@@ -501,9 +496,9 @@ export class ElectionManager {
     });
   }
 
-  // ---- a link that stands ----
+  // ---- established links ----
 
-  /** Makes `connection` the link to `peer` and closes the old one. `rest` has come on it already. */
+  /** Makes `connection` the link to `peer` and closes the old one. `rest` is the input that it has already received. */
   #adopt(peer: Peer, connection: ElectionConnection, rest: Uint8Array): void {
     this.#stopRetry(peer);
     const old = peer.link;

@@ -21,9 +21,9 @@ export interface TcpQuorumLinkOptions {
   readonly side: 'leader' | 'learner';
   readonly remote: string;
   readonly maxPacket: number;
-  /** How servers log in at each other; null if they do not. */
+  /** The SASL settings between servers, or null if SASL is disabled. */
   readonly logins: QuorumLogins | null;
-  /** How long an attempt to connect may take, ms. */
+  /** The connect timeout, in ms. */
   readonly connectTimeout: number;
   /**
    * Called with the reason when the attempt to connect has failed, and with null when it has
@@ -37,15 +37,15 @@ export interface TcpQuorumLinkOptions {
 }
 
 /**
- * A quorum link over a socket. Messages are encoded at once into one of two buffers, and the buffer
- * is written at the end of the turn, or with an urgent message. While the network takes that write,
- * messages go into the other buffer. So there is one write at a time, and no write allocates memory.
+ * A quorum link over a socket, with double buffering. Messages are encoded immediately into one buffer, which is
+ * written at the end of the turn or with an urgent message. While that write is in flight, messages go into the other
+ * buffer. So there is one write at a time, and no write allocates memory.
  */
 export class TcpQuorumLink implements QuorumLink, SocketHandler {
   readonly remote: string;
   readonly #clock: Clock;
   readonly #logins: QuorumLogins | null;
-  /** Under way; null before and after. */
+  /** The SASL exchange in progress, or null. */
   #login: QuorumLogin | null = null;
   readonly #dialled: TcpQuorumLinkOptions['dialled'];
   readonly #released: TcpQuorumLinkOptions['released'];
@@ -60,7 +60,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   #inFlight = 0;
   #connected: boolean;
   #flushDue = false;
-  /** What has come in this turn in full chunks, bytes. */
+  /** The bytes received in full chunks during this turn. */
   #turnBytes = 0;
   /** The pieces of a chunk while a learner synchronises; null afterwards, and at the leader. */
   #pieces: Inbox | null;
@@ -139,7 +139,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
 
   readonly #loggedIn = (error: string | null, rest: Uint8Array): void => {
     this.#login = null;
-    if (error !== null) return this.fail(`the login failed: ${error}`);
+    if (error !== null) return this.fail(`authentication failed: ${error}`);
     if (!this.#connected) this.#ready();
     if (rest.length > 0) this.data(rest);
   };
@@ -217,7 +217,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
     try {
       this.#decoder.push(chunk, batch);
     } catch (error) {
-      // These bytes caused the error, whatever it is. So it ends this link, not the process.
+      // This input caused the error, whatever it is, so it closes this link instead of crashing the process.
       bad = error as Error;
     }
     if (batch.length > 0) {
@@ -228,7 +228,9 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
     if (bad !== null) this.fail(`bad input: ${bad.message}`);
   }
 
-  /** It ends with the first transaction after UPTODATE. Before that come the COMMITs that were held back. */
+  /**
+   * Synchronisation ends with the first transaction after UPTODATE. The COMMITs that were held back come before that.
+   */
   #followSynchronisation(batch: readonly QuorumMessage[]): void {
     for (const message of batch) {
       if (message.type === Packet.NEWLEADER) this.#pieceBytes = THRESHOLDS.linkLatePieceBytes;

@@ -23,17 +23,23 @@ import { TcpQuorumLink } from './tcp-quorum.ts';
  */
 const LARGEST_TRANSACTION = 0x10000000;
 
+/**
+ * Not part of the public API. The options of the runtime-independent TCP transport.
+ *
+ * @internal
+ */
 export interface TcpTransportOptions {
   /**
-   * The address on which both ports listen: `::` for all, `0.0.0.0` for all of IPv4.
-   * @default the host of the server itself
+   * The address of the quorum and election ports: `::` for all addresses, `0.0.0.0` for all IPv4 addresses.
+   *
+   * @default the host of this server in `servers`
    */
   readonly listenHost?: string;
   /** The implementation of TCP connections. */
   readonly sockets: Sockets;
-  /** How servers log in at each other. Without it they do not. */
+  /** SASL authentication between servers. Disabled if omitted. */
   readonly logins?: QuorumLogins | null;
-  /** Is told of all servers of the ensemble when the transport opens, and when they change. */
+  /** Called with the membership when the transport opens, and after each change. */
   readonly setMembers?: (members: readonly ServerAddress[]) => void;
 }
 
@@ -50,10 +56,10 @@ interface DialingTransport extends Transport {
   readonly [DIALER]?: () => Dialer;
 }
 
-/** Undefined for a transport that {@link tcpTransport} has not made. */
+/** Undefined for a transport that {@link tcpTransport} did not create. */
 export const dialerOf = (transport: DialingTransport): Dialer | undefined => transport[DIALER]?.();
 
-/** The transport over TCP (see `tcpTransport` in `index`), over any implementation of sockets. */
+/** The TCP transport on top of any implementation of sockets. host/tcp-transport.ts supplies those of Node.js. */
 export function tcpTransport(options: TcpTransportOptions): DialingTransport {
   const { sockets, logins = null } = options;
   const known: KnownAddresses = new Map();
@@ -87,7 +93,7 @@ class TcpTransport implements OpenTransport {
   #openPorts = 0;
   /** The address on which the first port listens. */
   #ownAddress: string | undefined;
-  /** Gives up the attempts to open ports of a changed configuration. */
+  /** Cancels the attempts to open the ports of a changed configuration. */
   #moving = new AbortController();
   /** Whether both ports are open. */
   #isOpen = false;
@@ -157,7 +163,7 @@ class TcpTransport implements OpenTransport {
     this.#moving.abort();
     this.#moving = new AbortController();
     const { signal } = this.#moving;
-    // The others know only the new port, so it is tried for ever.
+    // The other members know only the new port, so it is retried indefinitely.
     for (const name of PORTS)
       if (this.#listeners.get(name)?.port !== self[name]) this.#listenOn(name, 0, signal, () => {});
   }
@@ -193,7 +199,7 @@ class TcpTransport implements OpenTransport {
           this.#portClosed();
           return done(error);
         }
-        // The port was to be replaced, and meanwhile that has changed.
+        // The configuration changed again while this port was opening.
         if (this.#isOpen && signal?.aborted) return this.#closePort(listener);
         this.#ownAddress = address;
         const old = this.#listeners.get(name);

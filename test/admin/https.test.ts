@@ -81,7 +81,7 @@ it('requires a certificate where every client port does', async () => {
 
 it('refuses options that cannot work', async () => {
   await expect(startServer({ admin: { portUnification: true } })).rejects.toThrow(
-    'option admin.portUnification: needs admin.tls',
+    'option admin.portUnification: requires admin.tls',
   );
   await expect(startServer({ admin: { tls: { cert: server.cert } } })).rejects.toThrow(/option admin.tls: .*key/);
 });
@@ -150,7 +150,7 @@ describe('in zoo.cfg', () => {
 
   it('says what is missing', async () => {
     await expect(read('admin.forceHttps=true')).rejects.toThrow(
-      'admin.forceHttps=true: needs ssl.quorum.keyStore.location',
+      'admin.forceHttps=true: requires ssl.quorum.keyStore.location',
     );
     const { warnings } = await read('admin.portUnification=true', 'admin.needClientAuth=true');
     expect(warnings.filter((line) => line.startsWith('admin.'))).toHaveLength(2);

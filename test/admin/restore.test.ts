@@ -237,7 +237,7 @@ it('gets one exact state from the snapshot command, whatever changes during the 
 it('is off unless it is switched on', async () => {
   const one = await ensemble(1, {});
   const { status, body } = await restoreAt(one, 1, saved);
-  expect([status, body.error]).toEqual([503, expect.stringContaining('switched off')]);
+  expect([status, body.error]).toEqual([503, expect.stringContaining('is disabled')]);
 });
 
 it('takes only POST, from those who have every right', async () => {

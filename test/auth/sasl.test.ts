@@ -92,8 +92,8 @@ describe('a login', () => {
 
   test('needs the password of this very user', () => {
     logIn('alice', 'secret');
-    expect(() => logIn('mallory', 'secret')).toThrow('there is no user "mallory"');
-    expect(() => logIn('mallory', '')).toThrow('there is no user "mallory"');
+    expect(() => logIn('mallory', 'secret')).toThrow('unknown user "mallory"');
+    expect(() => logIn('mallory', '')).toThrow('unknown user "mallory"');
     expect(() => logIn('alice', 'Secret')).toThrow('wrong password for user "alice"');
   });
 
@@ -122,7 +122,7 @@ describe('a login', () => {
     const client = new SaslClient(CLIENT_SERVICE, { username: 'alice', password: 'secret' }, random);
     const response = client.answer(server.answer(SaslClient.first))!;
     server.answer(response);
-    expect(() => server.answer(response)).toThrow('the login is over');
+    expect(() => server.answer(response)).toThrow('the SASL exchange has already ended');
   });
 });
 

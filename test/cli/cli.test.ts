@@ -257,13 +257,13 @@ describe('a configuration in error is told in plain words and ends with 2', () =
     expect([code, stdout]).toEqual([2, '']);
     expect(stderr).toBe(
       `zab-ensemble: ${file}: line 1: tickTime=x: must be a whole number from 1 to 3600000\n` +
-        `${file}: line 3: secureClientPort=y: must be a whole number from 0 to 65535\n${file}: dataDir: must be set\n`,
+        `${file}: line 3: secureClientPort=y: must be an integer from 0 to 65535\n${file}: dataDir: must be set\n`,
     );
   });
 
   test.each<[string, string | undefined, string]>([
-    ['missing', undefined, 'myid: the file does not exist in dataDir. It must hold the id of this server'],
-    ['no number', 'one\n', 'myid: must be a whole number from 0 to 4294967295, not "one"'],
+    ['missing', undefined, 'myid: the file does not exist in dataDir. It must contain the id of this server'],
+    ['no number', 'one\n', 'myid: must be an integer from 0 to 4294967295, not "one"'],
     ['of another ensemble', '4\n', 'myid: there is no line server.4'],
   ])('myid is %s', async (_, myid, message) => {
     if (myid !== undefined) await writeFile(join(folder, 'myid'), myid);
@@ -328,7 +328,7 @@ describe('the command line', () => {
       0,
       `${file} is in order: server 1, standalone, data in ${dataDir}, clients on *:${clientPort}\n`,
     ]);
-    expect(stderr).toMatch(/WARN {2}\S+: line 4: maxResponseCacheSize=10 has no effect: answers are not cached\n/);
+    expect(stderr).toMatch(/WARN {2}\S+: line 4: maxResponseCacheSize=10 has no effect: responses are not cached\n/);
     expect(await readdir(folder)).toEqual([`${clientPort}.cfg`]);
   });
 
@@ -360,7 +360,7 @@ describe('the command line', () => {
     expect(stderr.slice(stderr.indexOf('zab-ensemble: '))).toBe(
       `zab-ensemble: ${file}: ${dataDir}: cannot be written by this user (EACCES)\n` +
         `${file}: ${log}: cannot be written by this user (EACCES)\n` +
-        `${file}: ${folder}/file: is not a folder\n`,
+        `${file}: ${folder}/file: is not a directory\n`,
     );
     expect(await readdir(dataDir)).toEqual(['version-2']);
   });

@@ -62,7 +62,7 @@ describe('history', () => {
     writeFileSync(file, 'clientPort=2181\n');
     expect(await run('history', file, '/app')).toMatchObject({
       code: 2,
-      stderr: expect.stringContaining('it has no dataDir'),
+      stderr: expect.stringContaining('dataDir is not set'),
     });
   });
 
@@ -79,13 +79,13 @@ describe('history', () => {
     expect(lines.length).toBeGreaterThan(10);
     expect(lines.length).toBeLessThan(whole.length);
     expect(lines).toEqual(whole.slice(0, lines.length));
-    expect([code, stderr]).toEqual([1, expect.stringContaining(`damaged at offset ${records[2].offset}`)]);
+    expect([code, stderr]).toEqual([1, expect.stringContaining(`corrupt at offset ${records[2].offset}`)]);
   });
 
   it('says what is wrong with the command line and the files', async () => {
     expect(await run('history', dataDir)).toMatchObject({
       code: 2,
-      stderr: expect.stringContaining('2 arguments are needed, not 1\n\nUsage:'),
+      stderr: expect.stringContaining('expected 2 arguments, got 1\n\nUsage:'),
     });
     expect(await run('history', '--from', 'noon', dataDir, '/')).toMatchObject({
       code: 2,
@@ -129,7 +129,7 @@ describe('show', () => {
     expect(linesOf(stdout)).toHaveLength(at);
     expect([code, stderr]).toEqual([
       1,
-      expect.stringContaining(`damaged at offset ${records[at].offset}: a wrong checksum`),
+      expect.stringContaining(`corrupt at offset ${records[at].offset}: a wrong checksum`),
     ]);
     const cut = await run('show', '--json', damaged(name, records[at].offset + 20, 'cut'));
     expect(linesOf(cut.stdout)).toHaveLength(at);

@@ -74,10 +74,10 @@ test('two of five begin again alone, with what they have', { timeout: LIMIT }, a
     /^Server 1 is stopped\. Its last transaction is 0x1[0-9a-f]{8}, and its members are:\n( {2}server.*\n){5}/,
   );
   expect(plan.stdout).toMatch(
-    /With --force it begins again with these members alone:\n {2}server\.1=.*\n {2}server\.4=.*\n {2}version=.*\n/,
+    /With --force it restarts with only these members:\n {2}server\.1=.*\n {2}server\.4=.*\n {2}version=.*\n/,
   );
   expect(plan.stdout).toContain('Acknowledged writes that only servers 2, 3, 5 had are lost.\n');
-  expect(plan.stdout).toMatch(/Run the same command at server 4 before any of them starts\.\nNothing has changed\.\n$/);
+  expect(plan.stdout).toMatch(/Run the same command on server 4 before any of them starts\.\nNothing has changed\.\n$/);
   await expect(readFile(join(dataDirOf(1), 'zab-ensemble.config'))).rejects.toThrow('ENOENT');
 
   // A first attempt with a wrong list is corrected.
@@ -178,7 +178,7 @@ test('what it refuses changes nothing', { timeout: LIMIT }, async () => {
   await writeFile(fileOf(2), (await readFile(fileOf(1), 'utf8')).replace(dataDirOf(1), dataDirOf(2)));
   const cases: readonly (readonly [args: readonly string[], message: string])[] = [
     [[fileOf(1), '1,2', '--force'], 'server 2 is not a member: the members are 1'],
-    [[fileOf(1), '--force'], '--force needs the ids of the members that are left'],
+    [[fileOf(1), '--force'], '--force requires the ids of the surviving members'],
     [[fileOf(1), 'one', '--force'], 'must be a list such as 1,4, not one'],
   ];
   const ended = await Promise.all(cases.map(([args]) => run('members', ...args)));

@@ -30,9 +30,7 @@ describe('a line', () => {
     expect(() => new Arguments('x', form, ['/a', '-v'])).toThrow('Missing argument for option: v');
     expect(() => new Arguments('x', form, [])).toThrow('x [-s] [-v version] path');
     expect(() => new Arguments('x', form, ['/a', '/b'])).toThrow('x [-s] [-v version] path');
-    expect(() => new Arguments('x', form, ['/a', '-v', 'one']).number('v')).toThrow(
-      '-v must be a whole number, not one',
-    );
+    expect(() => new Arguments('x', form, ['/a', '-v', 'one']).number('v')).toThrow('-v must be an integer, not one');
   });
 });
 

@@ -114,6 +114,6 @@ test('an error says what happened and what to do', async () => {
   await eventually('it is suspended', () => session.state === 'suspended');
   const refused = (await session.getData('/a').catch((e) => e)) as ZabError;
   expect(refused.message).toBe(
-    'CONNECTION_LOSS /a: the session has no connection to a server; nothing was sent, try again once connected',
+    'CONNECTION_LOSS /a: the session has no connection to a server; nothing was sent, retry after reconnecting',
   );
 });

@@ -96,7 +96,7 @@ test('names that are never found: the error says so, and that nothing was done',
   const opening = failure(lab.connect('zk:7,slow:7', { openTimeout: 30_000 }));
   await lab.clock.advance(30_000);
   expect(await opening).toMatchObject({ code: 'CONNECTION_LOSS', outcome: 'not-done' });
-  expect((await opening).message).toContain('zk: getaddrinfo ENOTFOUND zk; slow: its address is still being looked up');
+  expect((await opening).message).toContain('zk: getaddrinfo ENOTFOUND zk; slow: DNS lookup still in progress');
   expect([lab.clock.timers.size, dialled(lab)]).toEqual([0, []]);
 });
 

@@ -56,7 +56,7 @@ test.each([
   ['a:1/app,b:2', /the chroot must follow the last server/],
   ['a:1/app,b:2/other', /the chroot must follow the last server/],
   ['a:1,b:2/app,[::1]:3/app', /the chroot must follow the last server/],
-  ['a:1/app?timeout=5000', /there is a query/],
+  ['a:1/app?timeout=5000', /unexpected query/],
 ])('a connect string that means something else elsewhere: %s', (text, message) => {
   expect(() => parseConnectString(text)).toThrow(
     expect.objectContaining({ code: 'BAD_OPTIONS', message: expect.stringMatching(message) }),

@@ -452,7 +452,7 @@ test('a server without persistent watches: they end, and the session goes on', a
   expect(await stream.next()).toEqual({ done: true, value: undefined });
   const next = await lab.reconnect();
   expect(next.requests).toEqual([]);
-  expect(lab.log.some((line) => line.includes('refused a persistent watch'))).toBe(true);
+  expect(lab.log.some((line) => line.includes('rejected a persistent watch'))).toBe(true);
 });
 
 test('iterators: end with the session, and are bounded', async () => {

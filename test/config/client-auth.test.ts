@@ -63,7 +63,7 @@ test('a JAAS file without the section is warned of, as nobody can log in', async
   const { options, warnings } = await read([], `Client { ${MODULE} username="a" password="b"; };`);
   expect(options.saslUsers).toBeUndefined();
   expect(warnings).toEqual([
-    'java.security.auth.login.config: there is no section Server in the file, so clients cannot log in',
+    'java.security.auth.login.config: section Server is missing, so clients cannot authenticate with SASL',
   ]);
 });
 
@@ -84,18 +84,18 @@ test.each<[what: string, lines: readonly string[], jaas: string | undefined, mes
     'Kerberos is not supported',
   ],
   ['required Kerberos', ['requireKerberosConfig=true'], undefined, 'Kerberos is not supported'],
-  ['no schemes', ['enforce.auth.enabled=true'], undefined, 'enforce.auth.enabled=true: needs enforce.auth.schemes'],
+  ['no schemes', ['enforce.auth.enabled=true'], undefined, 'enforce.auth.enabled=true: requires enforce.auth.schemes'],
   [
     'required logins without users',
     ['sessionRequireClientSASLAuth=true'],
     undefined,
-    'needs java.security.auth.login.config=FILE',
+    'requires java.security.auth.login.config=FILE',
   ],
   [
     'required logins without a section',
     ['sessionRequireClientSASLAuth=true'],
     'Other { };',
-    'there is no section Server',
+    'section Server is missing',
   ],
   ['a module that is not there', ['authProvider.token=/none.js'], undefined, 'authProvider.token=/none.js: '],
 ])('%s is refused', async (_, lines, jaas, message) => {

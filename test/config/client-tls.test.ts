@@ -75,7 +75,7 @@ test('stores are opened only for a port that needs them', async () => {
 
 test('an address without a port is an error', async () => {
   await expect(read({ clientPort: '2181', secureClientPortAddress: '::1' })).rejects.toThrow(
-    'secureClientPortAddress: needs secureClientPort',
+    'secureClientPortAddress: requires secureClientPort',
   );
 });
 

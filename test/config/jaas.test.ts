@@ -43,18 +43,18 @@ test.each<[what: string, text: string, message: string]>([
   [
     'a comment as in zoo.cfg',
     '# users\nServer { };',
-    'line 1: a value with other characters than letters, digits and . - _ needs double quotes',
+    'line 1: a value with characters other than letters, digits and . - _ must be in double quotes',
   ],
-  ['single quotes', `Server {\n${MODULE}\nuser_a='x'; };`, 'line 3: a value with other'],
-  ['an end of line in quotes', `Server { ${MODULE} user_a="x\ny"; };`, 'line 1: a value with other'],
-  ['a sign in a bare value', `Server { ${MODULE} user_a=secret@x; };`, 'line 1: a value with other'],
+  ['single quotes', `Server {\n${MODULE}\nuser_a='x'; };`, 'line 3: a value with characters other'],
+  ['an end of line in quotes', `Server { ${MODULE} user_a="x\ny"; };`, 'line 1: a value with characters other'],
+  ['a sign in a bare value', `Server { ${MODULE} user_a=secret@x; };`, 'line 1: a value with characters other'],
   ['no flag', 'Server { Module user_a=x; };', 'line 1: required, requisite, sufficient or optional must follow'],
   [
     'a blank in a bare value',
     `Server { ${MODULE} user_a=my secret; };`,
     'line 1: = is missing after the name of an option',
   ],
-  ['a section twice', `Server { };\nServer { };`, 'line 2: this section has been there before'],
+  ['a section twice', `Server { };\nServer { };`, 'line 2: duplicate section'],
 ])('a file with %s is refused', (_, text, message) => {
   const read = (): JaasFile => new JaasFile(text);
   expect(read).toThrow(RangeError);
@@ -70,7 +70,7 @@ test('a section that is no login by password is refused when it is used', () => 
     Property { ${MODULE} user_a="\${user.home}"; };`);
   expect(() => file.users('Kerberos')).toThrow('section Kerberos: Kerberos is not supported; use org.apache');
   expect(() => file.login('Other')).toThrow('section Other: only org.apache');
-  expect(() => file.users('NoUser')).toThrow('section NoUser: has no user; a line user_NAME="password" adds one');
-  expect(() => file.login('NoUser')).toThrow('section NoUser: needs username and password');
+  expect(() => file.users('NoUser')).toThrow('section NoUser: has no user; add a line user_NAME="password"');
+  expect(() => file.login('NoUser')).toThrow('section NoUser: requires username and password');
   expect(() => file.users('Property')).toThrow('section Property: user_a has a Java property');
 });

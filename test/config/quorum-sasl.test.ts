@@ -71,7 +71,7 @@ test.each<[what: string, keys: Record<string, string>, jaas: string | undefined,
     'no section QuorumLearner',
     {},
     SECTIONS.replace('QuorumLearner', 'Learner'),
-    /jaas.conf: there is no section QuorumLearner, as whom this server/,
+    /jaas.conf: section QuorumLearner is missing: it defines the credentials/,
   ],
   [
     'no section at all',
@@ -110,5 +110,5 @@ test('enableSasl needs the name of the file', async () => {
     join(folder, 'zoo.cfg'),
     `dataDir=${folder}\nserver.1=a:1:2\nserver.2=b:1:2\nquorum.auth.enableSasl=true\n`,
   );
-  await expect(configFromZooCfg(join(folder, 'zoo.cfg'))).rejects.toThrow('needs java.security.auth.login.config=FILE');
+  await expect(configFromZooCfg(join(folder, 'zoo.cfg'))).rejects.toThrow('requires java.security.auth.login.config=FILE');
 });

@@ -111,7 +111,7 @@ test('errors name the key, the file and the reason, all at once', async () => {
   await expect(
     optionsOf({ ...STORES, 'ssl.quorum.keyStore.password': 'wrong', 'ssl.quorum.trustStore.location': '/none' }),
   ).rejects.toThrow(
-    `${cfg}: ssl.quorum.keyStore.location=${store('server.jks')}: the password is wrong, or the file is damaged\n` +
+    `${cfg}: ssl.quorum.keyStore.location=${store('server.jks')}: the password is wrong, or the file is corrupt\n` +
       `${cfg}: ssl.quorum.trustStore.location=/none: there is no such file`,
   );
   await expect(optionsOf({ ...STORES, 'ssl.quorum.trustStore.passwordPath': '/none' })).rejects.toThrow(

@@ -49,12 +49,12 @@ test('names the file in each line of an error', async () => {
     code: 'BAD_OPTIONS',
     message:
       `${path}: line 2: tickTime=x: must be a whole number from 1 to 3600000\n` +
-      `${path}: myid: the file does not exist in dataDir. It must hold the id of this server`,
+      `${path}: myid: the file does not exist in dataDir. It must contain the id of this server`,
   });
 });
 
 test.each([
-  ['no such file', 'none.cfg', /none\.cfg: there is no such file$/],
+  ['no such file', 'none.cfg', /none\.cfg: no such file$/],
   ['a folder', '.', /: EISDIR/],
 ])('%s', async (_, name, message) => {
   await expect(configFromZooCfg(join(folder, name))).rejects.toMatchObject({
@@ -65,13 +65,13 @@ test.each([
 
 test('a dynamic file that is not there', async () => {
   const path = await file('zoo.cfg', `dataDir=${folder}\ndynamicConfigFile=${folder}/none\n`);
-  await expect(configFromZooCfg(path)).rejects.toThrow(`${path}: dynamicConfigFile: there is no such file`);
+  await expect(configFromZooCfg(path)).rejects.toThrow(`${path}: dynamicConfigFile: no such file`);
 });
 
 test('datadir.autocreate=false wants both folders', async () => {
   const text = `dataDir=${folder}/data\ndataLogDir=${folder}/log\ndatadir.autocreate=false\n`;
   const path = await file('zoo.cfg', text);
-  const refusal = (name: string) => `${path}: ${folder}/${name}: there is no such folder, and datadir.autocreate=false`;
+  const refusal = (name: string) => `${path}: ${folder}/${name}: no such directory, and datadir.autocreate=false`;
   await expect(configFromZooCfg(path)).rejects.toThrow(refusal('data'));
   await mkdir(join(folder, 'data'));
   await expect(configFromZooCfg(path)).rejects.toThrow(refusal('log'));

@@ -120,16 +120,16 @@ describe('server lines', () => {
   });
 
   test.each([
-    ['server.4294967296=a:1:2', 'line 4: server.4294967296=a:1:2: must be a whole number from 0 to 4294967295'],
+    ['server.4294967296=a:1:2', 'line 4: server.4294967296=a:1:2: must be an integer from 0 to 4294967295'],
     ['server.-1=a:1:2', 'line 4: server.-1=a:1:2: the key must be server. and a number'],
     ['server.x=a:1:2', 'line 4: server.x=a:1:2: the key must be server. and a number'],
     ['server.1=a:1:2:observer', 'server lines: at least one server must be a participant'],
     [
       'server.1=a:1:2\nserver.2=b:1:2:observer',
-      'server lines: one participant with observers needs standaloneEnabled=false',
+      'server lines: one participant with observers requires standaloneEnabled=false',
     ],
-    [THREE, 'myid: the file does not exist in dataDir. It must hold the id of this server'],
-    ['standaloneEnabled=false', 'standaloneEnabled=false: needs server lines'],
+    [THREE, 'myid: the file does not exist in dataDir. It must contain the id of this server'],
+    ['standaloneEnabled=false', 'standaloneEnabled=false: requires server lines'],
   ])('%j is refused', (lines, message) => {
     expect(errorsOf(BASE + lines)).toContain(message);
   });
@@ -141,14 +141,11 @@ describe('myid', () => {
   });
 
   test.each([
-    ['x', 'myid: must be a whole number from 0 to 4294967295, not "x"'],
-    ['', 'myid: must be a whole number from 0 to 4294967295, not ""'],
-    ['-1', 'myid: must be a whole number from 0 to 4294967295, not "-1"'],
-    ['4294967296', 'myid: must be a whole number from 0 to 4294967295, not "4294967296"'],
-    [
-      'replace this text with ...',
-      'myid: must be a whole number from 0 to 4294967295, not "replace this text with ..."',
-    ],
+    ['x', 'myid: must be an integer from 0 to 4294967295, not "x"'],
+    ['', 'myid: must be an integer from 0 to 4294967295, not ""'],
+    ['-1', 'myid: must be an integer from 0 to 4294967295, not "-1"'],
+    ['4294967296', 'myid: must be an integer from 0 to 4294967295, not "4294967296"'],
+    ['replace this text with ...', 'myid: must be an integer from 0 to 4294967295, not "replace this text with ..."'],
     ['4', 'myid: there is no line server.4'],
   ])('%j is refused', (myid, message) => {
     expect(errorsOf(BASE + THREE, { myid })).toEqual([message]);
@@ -174,8 +171,8 @@ describe('groups and weights', () => {
     [`${GROUPS}group.3=9`, 'group lines: there is no line server.9'],
     [`${GROUPS}weight.9=1`, 'weight lines: there is no line server.9'],
     [`${THREE}weight.1=1`, 'weight lines: need group lines'],
-    [`${GROUPS}weight.1=x`, 'line 9: weight.1=x: must be a whole number from 0 to 2147483647'],
-    [`${THREE}group.1=1:x`, 'line 7: group.1=1:x: must be a whole number from 0 to 4294967295'],
+    [`${GROUPS}weight.1=x`, 'line 9: weight.1=x: must be an integer from 0 to 2147483647'],
+    [`${THREE}group.1=1:x`, 'line 7: group.1=1:x: must be an integer from 0 to 4294967295'],
   ])('%j is refused', (lines, message) => {
     expect(errorsOf(BASE + lines, { myid: '1' })).toContain(message);
   });
@@ -205,7 +202,7 @@ describe('the client port', () => {
   });
 
   test.each([
-    ['clientPortAddress=h', 'clientPortAddress: needs clientPort'],
+    ['clientPortAddress=h', 'clientPortAddress: requires clientPort'],
     [`clientPort=1001\n${own};1000`, 'clientPort: differs from the line server.1'],
     [`clientPort=1000\nclientPortAddress=i\n${own};h:1000`, 'clientPort: differs from the line server.1'],
   ])('%j is refused', (lines, message) => {
@@ -231,7 +228,7 @@ describe('the dynamic file', () => {
 
   test.each<[string, ZooCfgContext, string]>([
     ['server.1=a:1:2', context, 'line 5: server.1=a:1:2: must be in the file that dynamicConfigFile names'],
-    ['', { myid: '1' }, 'dynamicConfigFile: there is no such file'],
+    ['', { myid: '1' }, 'dynamicConfigFile: no such file'],
     [
       '',
       { dynamicText: 'server.1=a\n' },
@@ -326,16 +323,19 @@ describe('values out of rule', () => {
     ['tickTime=0', 'must be a whole number from 1 to 3600000'],
     ['tickTime=2s', 'must be a whole number from 1 to 3600000'],
     ['tickTime=', 'must be a whole number from 1 to 3600000'],
-    ['tickTime=2000 # ms', 'must be a whole number from 1 to 3600000. A comment needs a line of its own'],
-    ['tickTime="2000"', 'must be a whole number from 1 to 3600000. Quotation marks belong to the value'],
+    ['tickTime=2000 # ms', 'must be a whole number from 1 to 3600000. A comment must be on its own line'],
+    ['tickTime="2000"', 'must be a whole number from 1 to 3600000. Quotation marks are part of the value'],
     ['initLimit=-1', 'must be a whole number from 1 to 2147483647'],
-    ['clientPort=65536', 'must be a whole number from 0 to 65535'],
+    ['clientPort=65536', 'must be an integer from 0 to 65535'],
     ['dataLogDir=', 'must not be empty'],
-    ['electionAlg=1', 'must be 3, the fast election. The elections over UDP are not supported'],
-    ['electionAlg=4', 'must be a whole number from 0 to 3'],
+    ['electionAlg=1', 'must be 3, the fast election. UDP elections are not supported'],
+    ['electionAlg=4', 'must be an integer from 0 to 3'],
     ['peerType=leader', 'the role must be participant or observer'],
     ['standaloneEnabled=yes', 'must be true or false'],
-    ['autopurge.purgeInterval=daily', 'must be a whole number of hours, or one with the unit ms, s, m, h or d'],
+    [
+      'autopurge.purgeInterval=daily',
+      'must be an integer number of hours, or an integer with the unit ms, s, m, h or d',
+    ],
     [
       'DigestAuthenticationProvider.digestAlg=CRC32',
       'must be SHA1, SHA-224, SHA-256, SHA-384, SHA-512, SHA-512/224, SHA-512/256, SHA3-224 to SHA3-512, or MD5',
@@ -346,7 +346,7 @@ describe('values out of rule', () => {
 
   test.each([
     ['clientPort=2181', 'dataDir: must be set'],
-    [`${BASE}minSessionTimeout=2000\nmaxSessionTimeout=1000`, 'minSessionTimeout: must not be above maxSessionTimeout'],
+    [`${BASE}minSessionTimeout=2000\nmaxSessionTimeout=1000`, 'minSessionTimeout: must not exceed maxSessionTimeout'],
     [`${BASE}a=\\u00`, 'line 4: \\u must be followed by four hexadecimal digits'],
   ])('%j', (text, message) => {
     expect(errorsOf(text)).toContain(message);
@@ -372,32 +372,29 @@ describe('warnings', () => {
     ['toString=1', 'line 4: toString is unknown and has no effect; the closest match is electionAlg'],
     [
       'dataLogDir="/log"',
-      'line 4: dataLogDir="/log" is the whole path: quotation marks and comments after a value belong to it',
+      'line 4: dataLogDir="/log" is used verbatim: quotation marks and trailing comments are part of the path',
     ],
     [
       'dataLogDir=/log # fast disk',
-      'line 4: dataLogDir=/log # fast disk is the whole path: quotation marks and comments after a value belong to it',
+      'line 4: dataLogDir=/log # fast disk is used verbatim: quotation marks and trailing comments are part of the path',
     ],
     [
       'extendedTypesEnabled=true\nserver.1001=a:1:2',
-      'extendedTypesEnabled: with it ZooKeeper starts no server with an id above 254',
+      'extendedTypesEnabled: with this setting, ZooKeeper does not start a server with an id above 254',
     ],
     ['dataLogDir=log', 'line 4: dataLogDir=log is relative to the working directory. Prepend ./ if that is intended'],
-    [
-      'electionAlg=0',
-      'line 4: electionAlg=0 is the basic election, in which no ZooKeeper server since 3.6 can take part',
-    ],
-    ['electionPortBindRetry=-1', 'line 4: electionPortBindRetry=-1 counts as 3, the default'],
-    ['autopurge.snapRetainCount=1', 'line 4: autopurge.snapRetainCount=1 counts as 3, the minimum'],
+    ['electionAlg=0', 'line 4: electionAlg=0 is the basic election, which ZooKeeper 3.6 and later do not support'],
+    ['electionPortBindRetry=-1', 'line 4: electionPortBindRetry=-1 is treated as 3, the default'],
+    ['autopurge.snapRetainCount=1', 'line 4: autopurge.snapRetainCount=1 is treated as 3, the minimum'],
     [
       '4lw.commands.whitelist=stat,gtmk,blah',
-      'line 4: 4lw.commands.whitelist=stat,gtmk,blah names four-letter words that are not supported: gtmk, blah',
+      'line 4: 4lw.commands.whitelist=stat,gtmk,blah lists unsupported four-letter words: gtmk, blah',
     ],
     ['autopurge.purgeInterval=0', 'autopurge.purgeInterval is 0: old snapshots and logs are never deleted'],
     ['forceSync=no', 'line 4: forceSync=no has no effect: a change is always on disk before it is acknowledged'],
     [
       'version=100',
-      'line 4: version=100 has no effect: the version of a configuration is at the end of the name of its dynamic file',
+      'line 4: version=100 has no effect: the configuration version is the suffix of the dynamic file name',
     ],
   ])('%s', (line, warning) => {
     expect(read(line).warnings).toContain(warning);

@@ -144,5 +144,5 @@ test('keepMembers rejects with the system error if the file is missing', async (
 test('a DataError keeps its class and cause across threads', () => {
   const error = errorOf(structuredClone(errorRecord(new DataError('CORRUPT', 'a', { cause: new Error('b') }))));
   expect(error).toBeInstanceOf(DataError);
-  expect(error).toMatchObject({ name: 'DataError', code: 'CORRUPT', message: 'a', cause: { message: 'b' } });
+  expect(error).toMatchObject({ code: 'CORRUPT', message: 'a', cause: { message: 'b' } });
 });

@@ -120,15 +120,15 @@ test('certificates need no IP address, even if a member with a larger id has to 
 });
 
 test.each<[string, member: Security, joiner: Security, error: object, cause: RegExp]>([
-  ['a wrong password', { quorumSasl }, { quorumSasl: wrongSasl }, { code: 'AUTH_FAILED' }, /refuses the login/],
+  ['a wrong password', { quorumSasl }, { quorumSasl: wrongSasl }, { code: 'AUTH_FAILED' }, /rejected the authentication/],
   [
     'a wrong password over TLS',
     { quorumTls, quorumSasl },
     { quorumTls, quorumSasl: wrongSasl },
     { code: 'AUTH_FAILED' },
-    /refuses the login/,
+    /rejected the authentication/,
   ],
-  ['no login', { quorumSasl }, {}, { code: 'AUTH_FAILED' }, /requires a SASL login \(option quorumSasl\)/],
+  ['no login', { quorumSasl }, {}, { code: 'AUTH_FAILED' }, /requires SASL authentication \(option quorumSasl\)/],
   [
     'another authority',
     { quorumTls },
@@ -141,7 +141,7 @@ test.each<[string, member: Security, joiner: Security, error: object, cause: Reg
     { quorumTls: identity({ names: 'DNS:other' }) },
     { quorumTls },
     { fault: 'TLS_WRONG_NAME' },
-    /another name/,
+    /does not match the host name/,
   ],
 ])('it fails with %s', async (_, member, joiner, expected, cause) => {
   const error = await within('it fails', createEnsembleNode({ ...(await found(member)), ...joiner })).catch(
@@ -166,7 +166,7 @@ test('a search in a thread fails with the same class of error, and obeys the sig
 });
 
 test.each<[string, member: Security, joiner: Security, cause: RegExp]>([
-  ['no TLS', { quorumTls }, {}, /requires TLS \(option quorumTls\), or requires a SASL login/],
+  ['no TLS', { quorumTls }, {}, /requires TLS \(option quorumTls\), or requires SASL authentication/],
   ['TLS that the member lacks', {}, { quorumTls }, /without TLS/],
   ['a login that the member lacks', {}, { quorumSasl }, /runs without quorumSasl/],
   [

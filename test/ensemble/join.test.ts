@@ -246,7 +246,7 @@ test('without an answer it waits, and its signal ends that', async () => {
     code: 'ABORTED',
     outcome: 'not-done',
   });
-  expect(lines[0]).toMatch(/^no member of the ensemble has answered: 127\.0\.0\.1:\d+: .*ECONNREFUSED/);
+  expect(lines[0]).toMatch(/^no member of the ensemble responded: 127\.0\.0\.1:\d+: .*ECONNREFUSED/);
 });
 
 test('an ensemble that does not change its members refuses it', async () => {

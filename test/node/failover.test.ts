@@ -115,7 +115,7 @@ test('a write is not sent again behind a later one that was done', async () => {
 });
 
 test.each([
-  ['a procedure call', 3, 'may block the leader', (session: Session) => session.call('slow', null)],
+  ['a procedure call', 3, 'might be blocking the leader', (session: Session) => session.call('slow', null)],
   ['a large write', 10, 'maxRequestBytes', (session: Session) => session.setData('/a', new Uint8Array(70_000))],
 ])('%s that is lost %i times is given up, in its place among the other calls', async (_what, limit, cause, call) => {
   const { node, session, replica } = await open();

@@ -150,5 +150,5 @@ it('a client that wants SASL is told that there is none, and goes on if it likes
   // A null token and no zxid: what Apache ZooKeeper 3.8.0 says without a JAAS file.
   expect(answer).toMatchObject({ err: 0, zxid: Long.UZERO, body: Uint8Array.of(255, 255, 255, 255) });
   ok(await client.ping());
-  expect(rig.log.some((line) => line.includes('wants to authenticate by SASL'))).toBe(true);
+  expect(rig.log.some((line) => line.includes('requested SASL'))).toBe(true);
 });

@@ -47,7 +47,7 @@ test.each([
     const refused = at(servers, { sasl: { username, password } });
     await expect(refused).rejects.toMatchObject({
       code: 'AUTH_FAILED',
-      message: expect.stringContaining(`user "${username}" could not log in`),
+      message: expect.stringContaining(`SASL authentication failed for user "${username}"`),
     });
   }
 });
@@ -55,7 +55,7 @@ test.each([
 test('a server without users offers no SASL', async () => {
   const open = await PortRig.start({ voters: 1 });
   await expect(at(open, { sasl: { username: 'alice', password: 'secret' } })).rejects.toThrow(
-    'the server offers no SASL',
+    'the server does not support SASL',
   );
   await open.end();
 });
@@ -75,7 +75,7 @@ test('a refused client gets an error with an empty body, and its connection ends
   const client = await rig.client();
   expect(await logIn(client, 'wrong')).toMatchObject({ err: -115, body: NULL });
   await client.closed;
-  expect(rig.log.join('\n')).toMatch(/could not log in by SASL: wrong password for user "alice"/);
+  expect(rig.log.join('\n')).toMatch(/SASL authentication failed for client \S+: wrong password for user "alice"/);
 });
 
 test('a refused client may go on with allowSaslFailedClients, but not try again', async () => {

@@ -92,7 +92,7 @@ test('a thread that dies ends the node, and its calls are told that nobody knows
   )) as ZabError;
   expect(error).toMatchObject({
     code: 'NODE_STOPPED',
-    message: 'NODE_STOPPED: the thread of the replica has ended: exit code 7',
+    message: 'NODE_STOPPED: the replica thread exited: exit code 7',
   });
   expect(node.role).toBe('stopped');
 });
@@ -104,8 +104,8 @@ test.each([
   ['clientTls', { secureClientPort: 1, clientTls: () => ({}) }, /^option clientTls: has functions/],
   ['thread', { thread: 'yes' as never }, /^option thread: must be true, false or an object, not "yes"/],
   ['module', { thread: { module: './parts.js' } }, /^option thread.module: must be a URL or an absolute path/],
-  ['hangTimeout', { thread: { hangTimeout: 0 } }, /^option thread.hangTimeout: must be a number of ms above 0/],
-  ['tickTime', { tickTime: -1 }, /^option tickTime: must be a whole number/],
+  ['hangTimeout', { thread: { hangTimeout: 0 } }, /^option thread.hangTimeout: must be a positive number of ms/],
+  ['tickTime', { tickTime: -1 }, /^option tickTime: must be an integer/],
 ])('an option that can’t be right is refused at once: %s', (_, options, message) => {
   const servers = [{ id: 1, host: '127.0.0.1', quorumPort: 1, electionPort: 2 }];
   const create = () => createEnsembleNode({ id: 1, servers, dataDir: folder, thread: true, ...options });

@@ -78,14 +78,14 @@ test.each<[what: string, one: keyof typeof steps, two: keyof typeof steps, here:
     'a server that logs in at one without SASL',
     'without SASL',
     'requiring',
-    /logs in by SASL, which is off at this server/,
-    /is SASL on at the other/,
+    /attempted SASL authentication, which is disabled on this server/,
+    /is SASL enabled on the other/,
   ],
   [
     'a server without SASL at one that requires it',
     'requiring',
     'without SASL',
-    /does not log in, and serverRequireSasl is on/,
+    /did not authenticate, and serverRequireSasl is enabled/,
     /./,
   ],
 ])('%s: the log says what is wrong', async (_, a, b, here, there) => {
@@ -122,17 +122,17 @@ test('logins go through TLS', async () => {
 
 test.each<[what: string, dialler: Partial<QuorumSaslOptions>, reason: RegExp]>([
   ['password', { password: 'wrong', users: { peer: 'between' } }, /wrong password for user ..peer/],
-  ['user', { username: 'other', users: { peer: 'between' } }, /there is no user ..other/],
+  ['user', { username: 'other', users: { peer: 'between' } }, /unknown user ..other/],
 ])('a wrong %s is refused on both ports, and both sides say why', async (_, options, reason) => {
   const { one, two, log } = await pair(sasl(), sasl(options));
   const link = two.dial(1);
   await until(() => link.ends.length > 0, 'the end');
   expect(link.ends).toEqual([
-    'the login failed: the other server refuses the login: the user, the password, or all logins',
+    'authentication failed: the other server rejected the authentication: wrong user or password, or SASL is disabled there',
   ]);
   two.sendElection(1, vote(2));
   await until(
-    () => log.some((line) => /^Cannot open channel to 1 .*refuses the login/.test(line)),
+    () => log.some((line) => /^Cannot open channel to 1 .*rejected the authentication/.test(line)),
     'a line at the dialler',
   );
   await until(
@@ -147,7 +147,7 @@ test('a server that does not know the password itself is not trusted', async () 
   const { two } = await pair(sasl({ users: { peer: 'guessed' } }), sasl());
   const link = two.dial(1);
   await until(() => link.ends.length > 0, 'the end');
-  expect(link.ends[0]).toMatch(/^the login failed: /);
+  expect(link.ends[0]).toMatch(/^authentication failed: /);
 });
 
 test('a login that stalls ends, and holds up nobody', async () => {
@@ -166,12 +166,12 @@ test('a login that stalls ends, and holds up nobody', async () => {
   two.sendElection(1, vote(2));
   await until(() => one.from(2).length > 0, 'a vote');
   if (!voter.closed) await once(voter, 'close');
-  expect(log.some((line) => line.includes('no header in time'))).toBe(true);
+  expect(log.some((line) => line.includes('timed out waiting for the header'))).toBe(true);
 });
 
 test.each<[what: string, options: object, message: string]>([
-  ['no password', { password: undefined }, 'quorumSasl.password: must be a text that is not empty'],
-  ['an empty name', { username: '' }, 'quorumSasl.username: must be a text that is not empty'],
+  ['no password', { password: undefined }, 'quorumSasl.password: must be a non-empty string'],
+  ['an empty name', { username: '' }, 'quorumSasl.username: must be a non-empty string'],
   [
     'a user without a password',
     { users: { peer: 1 } },
@@ -180,7 +180,7 @@ test.each<[what: string, options: object, message: string]>([
   [
     'only the server’s side',
     { learnerRequireSasl: false, serverRequireSasl: true },
-    'quorumSasl.serverRequireSasl: needs learnerRequireSasl',
+    'quorumSasl.serverRequireSasl: requires learnerRequireSasl',
   ],
   ['a text for a flag', { learnerRequireSasl: 'yes' }, 'quorumSasl.learnerRequireSasl: must be true or false'],
 ])('options with %s are refused', (_, options, message) => {

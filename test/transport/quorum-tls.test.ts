@@ -82,14 +82,10 @@ const bad: [what: string, certificate: QuorumTlsOptions, reason: RegExp][] = [
   [
     'for another name',
     identity({ names: 'DNS:other.example' }),
-    /certificate is (refused: it is neither for 127.0.0.1|for another name)/,
+    /certificate (was rejected: it matches neither 127.0.0.1|does not match the host name)/,
   ],
-  ['that is out of date', identity({ days: [-2, -1] }), /certificate is out of date/],
-  [
-    'of an unknown authority',
-    { ...stranger.sign(), ca: authority.cert },
-    /certificate is not from an authority that is trusted/,
-  ],
+  ['that is out of date', identity({ days: [-2, -1] }), /certificate is expired or not yet valid/],
+  ['of an unknown authority', { ...stranger.sign(), ca: authority.cert }, /certificate is not issued by a trusted CA/],
 ];
 
 test('a CA in the key store admits no server, in either direction', async () => {

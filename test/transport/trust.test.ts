@@ -101,9 +101,9 @@ const twinTrust = { ca: [twins[0].cert, twins[1].cert] };
 const twinCaTrust = { ca: [twinCas[0].cert, twinCas[1].cert, constrainedTwin.cert] };
 const revocation = { ca: [root.cert, issuing.cert, leaf.cert], crl: root.revoke(caAsLeaf) + issuing.revoke(leaf) };
 
-const UNKNOWN = /not from an authority that is trusted/;
+const UNKNOWN = /not issued by a trusted CA/;
 const UNUSABLE = /cannot be used/;
-const OUT_OF_DATE = /is out of date/;
+const OUT_OF_DATE = /is expired or not yet valid/;
 const ANY = /certificate/;
 
 const CASES: [what: string, trust: TlsOptions, peer: Identity, refusal?: RegExp][] = [
@@ -233,10 +233,10 @@ test('an intermediate CA that expires while the server runs is no longer trusted
 });
 
 test.each<[what: string, options: TlsOptions, reason: string]>([
-  ['no ca', keyStore, 'ca must be given'],
+  ['no ca', keyStore, 'ca is required'],
   ['an empty ca, which Node takes for the public CAs', { ca: '' }, 'listenTls.ca: must be certificates'],
   ['a ca of null', { ca: null as never }, 'listenTls.ca: must be certificates'],
-  ['a file name as ca', { ca: '/etc/ca.pem' }, 'ca has no certificate'],
+  ['a file name as ca', { ca: '/etc/ca.pem' }, 'ca contains no PEM certificate'],
   ['a corrupt ca', { ca: root.cert.replace('MII', 'AAA') }, 'ca has a corrupt certificate'],
   ['crl without a root', { ca: issuing.cert, crl: revocation.crl }, 'crl needs the root CA'],
   [

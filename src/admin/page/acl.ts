@@ -16,10 +16,10 @@ export function aclTable(acl: readonly AclEntry[]): HTMLElement {
   const permitted = (perms: number): string =>
     PERMISSIONS.flatMap(([bit, name]) => ((perms & bit) === 0 ? [] : [name])).join(', ');
   const rows = acl.map(({ scheme, id, perms }) => [`${scheme}:${id}`, permitted(perms)]);
-  return h('div', { class: 'acl' }, table(['who', 'may'], rows));
+  return h('div', { class: 'acl' }, table(['identity', 'permissions'], rows));
 }
 
-/** Lets one write an ACL, an entry a line. */
+/** An editor for an ACL, with one row per entry. */
 export class AclField {
   readonly #rows = h('div');
   readonly element = h(
@@ -31,7 +31,7 @@ export class AclField {
       { type: 'button', onclick: () => this.#add({ scheme: 'auth', id: '', perms: 31 }).focus() },
       'Add an entry',
     ),
-    h('p', { class: 'soft' }, 'auth is whoever has the credentials that are in use on this page.'),
+    h('p', { class: 'soft' }, 'The scheme auth stands for the credentials in use on this page.'),
   );
   readonly #entries = new Map<HTMLElement, () => AclEntry>();
 
@@ -40,7 +40,7 @@ export class AclField {
   }
 
   acl(): AclEntry[] {
-    if (this.#entries.size === 0) throw new Error('An ACL needs an entry.');
+    if (this.#entries.size === 0) throw new Error('An ACL needs at least one entry.');
     return [...this.#entries.values()].map((read) => read());
   }
 

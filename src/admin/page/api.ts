@@ -1,4 +1,4 @@
-/* What the server answers at api/ (src/admin/page-server.ts, src/admin/page-tree.ts). */
+/* The types and the client of the server's api/ routes (src/admin/page-server.ts, src/admin/page-tree.ts). */
 
 export interface Member {
   readonly id: number;
@@ -6,7 +6,7 @@ export interface Member {
   readonly role: string;
   /** Whether the configuration names its client port. */
   readonly isAsked: boolean;
-  /** What the member itself answers; null if it does not. */
+  /** The state that the member reports. Null if it does not respond. */
   readonly state: {
     readonly mode: string;
     readonly zxid: string;
@@ -32,11 +32,11 @@ export interface Overview {
     readonly zxid: string;
     readonly waiting: number;
   }[];
-  /** Null if these credentials may not monitor the server. */
+  /** Null if these credentials cannot monitor the server. */
   readonly metrics: Readonly<Record<string, number>> | null;
 }
 
-/** Only the name of a child that these credentials may not read. */
+/** For a child that these credentials cannot read, only the name is included. */
 export type ChildView =
   | { readonly name: string; readonly isHidden: true }
   | {
@@ -62,11 +62,11 @@ export interface Znode {
   /** In base64. */
   readonly data?: string | null;
   readonly children?: readonly ChildView[];
-  /** What these credentials may change; missing where the page only reads. */
+  /** The changes that these credentials permit. Absent if the page is read-only. */
   readonly may?: Readonly<Record<PageChange['kind'], boolean>>;
 }
 
-/** What the server takes at api/change (src/admin/page-changes.ts). */
+/** The request body of api/change (src/admin/page-changes.ts). */
 export type PageChange =
   | {
       readonly kind: 'create';
@@ -79,7 +79,10 @@ export type PageChange =
   | { readonly kind: 'delete'; readonly path: string; readonly version: number }
   | { readonly kind: 'setAcl'; readonly path: string; readonly acl: readonly AclEntry[]; readonly version: number };
 
-/** The path that was changed; or the znode as it is, if somebody else was faster: then nothing was changed. */
+/**
+ * The path that was changed or, after a version conflict, the current state of the znode. In that case nothing was
+ * changed.
+ */
 export type Changed = { readonly path: string; readonly znode?: undefined } | { readonly znode: Znode };
 
 export interface Change {
@@ -108,7 +111,7 @@ export interface SessionView {
   };
 }
 
-/** `digest user:password` or `sasl user:password`. Gone with the tab. */
+/** The storage key for `digest user:password` or `sasl user:password`. The value is discarded with the tab. */
 const CREDENTIALS = 'authorization';
 
 export const credentials = {
@@ -123,7 +126,7 @@ const proof = (): Record<string, string> => {
   return text === '' ? {} : { Authorization: String.fromCharCode(...new TextEncoder().encode(text)) };
 };
 
-/** The server wants credentials, or other ones. */
+/** The server requires credentials, or different ones. */
 export class Denied extends Error {}
 
 async function answerOf<T>(asking: Promise<Response>): Promise<T> {

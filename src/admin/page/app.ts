@@ -5,7 +5,7 @@ import { credentialsForm, logoutButton } from './login.ts';
 import { showOverview } from './overview.ts';
 import { showTree } from './tree.ts';
 
-/* The page of a server's admin port. The address behind the # says what is shown. */
+/* The admin page. The URL fragment selects the view. */
 
 const PAGES = [
   ['', 'Ensemble'],
@@ -18,7 +18,7 @@ const main = document.querySelector('main') as HTMLElement;
 const nav = document.querySelector('nav') as HTMLElement;
 const server = document.querySelector('#server') as HTMLElement;
 
-/** Ends what the page shown before still does. */
+/** Cancels the requests of the previous view. */
 const leaving = { controller: new AbortController() };
 
 async function show(): Promise<void> {
@@ -50,7 +50,7 @@ async function show(): Promise<void> {
   }
 }
 
-/** Tells at the top, on every page, whether the server serves. */
+/** Shows in the header, on every view, whether the server is serving. */
 async function showServer(): Promise<void> {
   try {
     const { id, mode, epoch } = await ask<Overview>('overview', {}, new AbortController().signal);
@@ -60,7 +60,7 @@ async function showServer(): Promise<void> {
       `server ${id}, ${mode ?? 'no quorum'}, epoch ${epoch}`,
     );
   } catch (error) {
-    const [state, text] = error instanceof Denied ? ['warn', 'access denied'] : ['bad', 'the server does not answer'];
+    const [state, text] = error instanceof Denied ? ['warn', 'access denied'] : ['bad', 'the server is not responding'];
     fill(server, h('span', { class: state }, '● '), text);
   }
 }

@@ -5,22 +5,22 @@ import { fill, h } from './dom.ts';
 import { bestForm, bytesOf, shown } from './format.ts';
 import { linkTo } from './links.ts';
 
-/** A change that somebody makes in a dialog. */
+/** The definition of an edit dialog. */
 interface Editing {
   readonly title: string;
-  /** What the button says. */
+  /** The label of the submit button. */
   readonly action: string;
   readonly fields: readonly HTMLElement[];
-  /** The change that the fields describe, for this version. Throws an error that tells what is wrong. */
+  /** The change that the fields describe, conditional on this version. Throws if a field is invalid. */
   change(version: number): PageChange;
   readonly version?: number;
-  /** What somebody else has made of it meanwhile, and the version of that. */
+  /** After a version conflict: a view of the current state, and its version. */
   conflict?(now: Znode): readonly [HTMLElement, version: number];
-  /** Where the page goes on, from the path that was changed. */
+  /** The path to navigate to after the change. */
   next?(path: string): string;
 }
 
-/** Buttons for what these credentials may do to a znode. */
+/** Buttons for the changes that these credentials permit on a znode. */
 export function changeButtons(znode: Znode, signal: AbortSignal): HTMLElement[] {
   const { may, stat = {}, isHidden } = znode;
   if (may === undefined) return [];
@@ -51,12 +51,7 @@ function creating({ path }: Znode): Editing {
   return {
     title: `New child of ${path}`,
     action: 'Create',
-    fields: [
-      h('label', {}, 'Name', name),
-      h('label', {}, isNumbered, 'with the next number at its end'),
-      data.element,
-      more,
-    ],
+    fields: [h('label', {}, 'Name', name), h('label', {}, isNumbered, 'append a sequence number'), data.element, more],
     change: () => ({
       kind: 'create',
       path: `${path === '/' ? '' : path}/${name.value}`,
@@ -72,7 +67,7 @@ const dataOf = ({ data }: Znode): Uint8Array => (data == null ? new Uint8Array()
 function dataNow(znode: Znode): readonly [HTMLElement, number] {
   const data = dataOf(znode);
   const text = znode.isHidden ? '(hidden by its ACL)' : shown(data, bestForm(data));
-  return [h('pre', { tabindex: 0, 'aria-label': 'Data now' }, text), Number(znode.stat?.version ?? -1)];
+  return [h('pre', { tabindex: 0, 'aria-label': 'Current data' }, text), Number(znode.stat?.version ?? -1)];
 }
 
 function writing(znode: Znode): Editing {
@@ -105,7 +100,7 @@ function deleting({ path, stat }: Znode): Editing {
     title: `Delete ${path}?`,
     action: 'Delete',
     fields: [],
-    // Without READ the version is not known, and any is deleted.
+    // Without READ permission the version is unknown, so any version is deleted.
     version: Number(stat?.version ?? -1),
     change: (version) => ({ kind: 'delete', path, version }),
     conflict: dataNow,
@@ -113,7 +108,7 @@ function deleting({ path, stat }: Znode): Editing {
   };
 }
 
-/** Asks in a dialog until the change is made or given up. */
+/** Shows a dialog until the change is applied or cancelled. */
 function open(
   { title, action, fields, change, conflict, next = (path) => path, ...from }: Editing,
   signal: AbortSignal,
@@ -132,11 +127,11 @@ function open(
         return goTo(next(changed.path));
       }
       const { znode } = changed;
-      if (!znode.exists || conflict === undefined) throw new Error('Somebody else has deleted it meanwhile.');
+      if (!znode.exists || conflict === undefined) throw new Error('Another client has deleted the znode.');
       const [now, itsVersion] = conflict(znode);
       version = itsVersion;
-      fill(message, h('p', { class: 'warn' }, `Somebody else has changed it meanwhile. Version ${version} is:`), now);
-      fill(button, `${action} all the same`);
+      fill(message, h('p', { class: 'warn' }, `Another client has changed the znode. Version ${version} is:`), now);
+      fill(button, `${action} anyway`);
     } catch (error) {
       if (!leaving.signal.aborted) fill(message, h('p', { class: 'bad' }, (error as Error).message));
     } finally {
@@ -162,7 +157,7 @@ function open(
   dialog.showModal();
 }
 
-/** Shows a znode as it is now, also if it is the one that is shown. */
+/** Navigates to the current state of a znode, and reloads it if it is already shown. */
 function goTo(path: string): void {
   const hash = linkTo(path, undefined);
   if (location.hash === hash) dispatchEvent(new HashChangeEvent('hashchange'));

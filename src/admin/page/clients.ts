@@ -5,7 +5,7 @@ import { count, duration } from './format.ts';
 const linkTo = (path: string): HTMLElement =>
   h('a', { href: `#/tree${path.split('/').map(encodeURIComponent).join('/')}` }, path);
 
-/** More than a few are shown when they are asked for. */
+/** Collapses a list of more than three items. */
 function lines(items: readonly HTMLElement[]): HTMLElement {
   const list = items.map((item) => h('div', {}, item));
   return items.length <= 3 ? h('div', {}, ...list) : h('details', {}, h('summary', {}, count(items.length)), ...list);
@@ -23,7 +23,7 @@ export async function showSessions(main: HTMLElement, signal: AbortSignal): Prom
     client === undefined
       ? h('span', { class: 'soft' }, 'elsewhere')
       : `${client.remote}${client.isSecure ? ' (TLS)' : ''}`,
-    client === undefined ? '' : `${count(client.latency.average)} ms, at most ${count(client.latency.max)}`,
+    client === undefined ? '' : `${count(client.latency.average)} ms, max ${count(client.latency.max)}`,
     lines(ephemerals.map(linkTo)),
   ]);
   const heads = ['session', 'timeout', `client at server ${server}`, 'latency', 'ephemeral znodes'];

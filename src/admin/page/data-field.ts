@@ -1,14 +1,14 @@
 import { fill, h } from './dom.ts';
 import { bestForm, type Form, isText } from './format.ts';
 
-/** Lets one write data as text, as JSON or as hexadecimal bytes. */
+/** An editor for data as text, JSON or hexadecimal bytes. */
 export class DataField {
   readonly element = h('div');
   readonly #area = h('textarea', { rows: 10, spellcheck: 'false', 'aria-label': 'Data' });
   readonly #problem = h('p', { class: 'bad', role: 'alert' });
   readonly #buttons: readonly (readonly [Form, HTMLButtonElement])[];
   #form: Form = 'text';
-  /** The JSON is stored without blanks, and has them only here. */
+  /** The JSON is stored without whitespace, and is indented only for editing. */
   #isCompact = false;
 
   constructor(data: Uint8Array) {
@@ -26,7 +26,7 @@ export class DataField {
     this.#show(data, isEditable(data) ? bestForm(data) : 'hex');
   }
 
-  /** What is to be stored. Throws an error that tells what is wrong in the field. */
+  /** The data to store. Throws if the content of the field is invalid. */
   data(): Uint8Array {
     const { value } = this.#area;
     if (this.#form === 'hex') return bytesOfHex(value);
@@ -39,7 +39,7 @@ export class DataField {
     try {
       const data = this.data();
       if (form !== 'hex' && !isEditable(data))
-        throw new Error('These bytes are no text that a field could keep as it is.');
+        throw new Error('These bytes cannot be edited as text without changing them.');
       this.#show(data, form);
     } catch (error) {
       fill(this.#problem, (error as Error).message);
@@ -48,7 +48,7 @@ export class DataField {
 
   #show(data: Uint8Array, form: Form): void {
     const text = form === 'hex' ? hexOf(data) : decode(data);
-    // Only where nothing gets lost: parsing rounds large numbers and drops a name that comes twice.
+    // Only if it is lossless: parsing rounds large numbers and drops duplicate keys.
     this.#isCompact = form === 'json' && isPlainJson(text);
     this.#area.value = this.#isCompact ? JSON.stringify(JSON.parse(text), null, 2) : text;
     this.#form = form;
@@ -58,7 +58,7 @@ export class DataField {
 
 const decode = (data: Uint8Array): string => new TextDecoder('utf-8', { ignoreBOM: true }).decode(data);
 
-/** A text field makes a line feed of every end of a line. */
+/** A textarea normalises every line ending to a line feed. */
 const isEditable = (data: Uint8Array): boolean => isText(data) && !data.includes(0x0d);
 
 function isPlainJson(text: string): boolean {

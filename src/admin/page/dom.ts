@@ -1,6 +1,6 @@
 type Child = Node | string | number | null | undefined | false;
 
-/** Makes an element. Names that begin with `on` are listeners, others attributes; false leaves one out. */
+/** Creates an element. Keys that start with `on` are listeners, and the others are attributes. `false` omits one. */
 export function h<K extends keyof HTMLElementTagNameMap>(
   tag: K,
   attributes: Readonly<Record<string, string | number | boolean | ((event: Event) => void) | undefined>> = {},

@@ -69,7 +69,7 @@ export function shown(data: Uint8Array, form: Form): string {
   }
 }
 
-/** Sixteen bytes a line, with their letters beside them. */
+/** A hex dump with 16 bytes per line, followed by their ASCII characters. */
 function hexLines(data: Uint8Array): string {
   const lines: string[] = [];
   for (let at = 0; at < data.length; at += 16) {

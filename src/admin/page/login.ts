@@ -3,7 +3,7 @@ import { h } from './dom.ts';
 
 const reload = (): void => void dispatchEvent(new HashChangeEvent('hashchange'));
 
-/** Asks for credentials. A SASL password never travels unencrypted at the client port, so it does not here. */
+/** The credentials form. The client port never transmits a SASL password in clear text, so the page does not either. */
 export function credentialsForm(): HTMLElement {
   const scheme = h(
     'select',

@@ -3,16 +3,16 @@ import { Chart } from './charts.ts';
 import { card, fill, h, table } from './dom.ts';
 import { bytes, count, duration } from './format.ts';
 
-/** How often the server is asked, ms. */
+/** The polling interval, in ms. */
 const PERIOD = 2000;
 
-/** The ensemble at a glance. Ends with the signal. */
+/** Shows the ensemble overview until the signal aborts. */
 export async function showOverview(main: HTMLElement, signal: AbortSignal): Promise<void> {
   const members = h('div');
   const facts = h('dl', { class: 'facts' });
-  const rates = new Chart('Requests of clients per second', ['writes', 'reads']);
-  const latency = new Chart('Latency of writes, ms', ['median', 'p99']);
-  const disk = new Chart('Durable write to the log, average in ms', ['fsync']);
+  const rates = new Chart('Client requests per second', ['writes', 'reads']);
+  const latency = new Chart('Write latency, ms', ['median', 'p99']);
+  const disk = new Chart('Average log fsync time, ms', ['fsync']);
   const charts = h('div', { class: 'grid' }, rates.element, latency.element, disk.element);
   fill(
     main,
@@ -27,7 +27,7 @@ export async function showOverview(main: HTMLElement, signal: AbortSignal): Prom
     fill(facts, ...factsOf(now));
     const { time, metrics } = now;
     if (metrics === null)
-      charts.replaceWith(h('p', { class: 'soft' }, 'The metrics of this server are for super users.'));
+      charts.replaceWith(h('p', { class: 'soft' }, 'Only super users can see the metrics of this server.'));
     else {
       const seconds = before === undefined ? 0 : (time - before.time) / 1000;
       const rate = (name: string): number | null =>
@@ -41,7 +41,7 @@ export async function showOverview(main: HTMLElement, signal: AbortSignal): Prom
   }
 }
 
-/** Waits, longer while nobody looks. */
+/** Waits for `ms`, and then for as long as the tab is hidden. */
 async function pause(ms: number, signal: AbortSignal): Promise<void> {
   await new Promise((resolve) => setTimeout(resolve, ms));
   while (document.hidden && !signal.aborted) await new Promise((resolve) => setTimeout(resolve, 500));
@@ -55,7 +55,7 @@ function memberTable(now: Overview): HTMLElement {
     lagOf(member, now),
     member.state === null ? '' : count(member.state.connections),
   ]);
-  return table(['id', 'host', 'role', 'behind by', 'clients'], rows);
+  return table(['id', 'host', 'role', 'lag', 'clients'], rows);
 }
 
 function roleOf({ id, role, isAsked, state }: Member, now: Overview): HTMLElement {
@@ -64,12 +64,12 @@ function roleOf({ id, role, isAsked, state }: Member, now: Overview): HTMLElemen
   if (state !== null) return h('span', { class: 'good' }, state.mode);
   if (id === now.leader && !isAsked) return h('span', { class: 'good' }, 'leader');
   if (learner !== undefined)
-    return h('span', { class: learner.isActive ? 'good' : 'warn' }, learner.isActive ? 'in step' : 'synchronises');
-  if (isAsked || (now.role === 'leading' && now.metrics !== null)) return h('span', { class: 'bad' }, 'no answer');
+    return h('span', { class: learner.isActive ? 'good' : 'warn' }, learner.isActive ? 'in sync' : 'synchronising');
+  if (isAsked || (now.role === 'leading' && now.metrics !== null)) return h('span', { class: 'bad' }, 'no response');
   return h('span', { class: 'soft' }, role);
 }
 
-/** How many transactions a member lacks, as far as it is known. */
+/** How many transactions a member lags behind, if that is known. */
 function lagOf({ id, state }: Member, now: Overview): string {
   const zxid = id === now.id ? now.zxid : (state?.zxid ?? now.learners.find((one) => one.id === id)?.zxid);
   if (zxid === undefined) return '';
@@ -93,10 +93,10 @@ function factsOf({ id, epoch, zxid, version, metrics }: Overview): HTMLElement[]
 }
 
 const measuredFacts = (metrics: NonNullable<Overview['metrics']>): [string, string][] => [
-  ['serves for', duration(metrics.uptime)],
+  ['uptime', duration(metrics.uptime)],
   ['znodes', count(metrics.znode_count)],
-  ['paths and data', bytes(metrics.approximate_data_size)],
+  ['data size', bytes(metrics.approximate_data_size)],
   ['sessions', count(metrics.global_sessions)],
-  ['clients here', count(metrics.num_alive_connections)],
-  ['watches here', count(metrics.watch_count)],
+  ['local clients', count(metrics.num_alive_connections)],
+  ['local watches', count(metrics.watch_count)],
 ];

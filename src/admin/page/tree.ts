@@ -6,7 +6,7 @@ import { bestForm, bytes, bytesOf, count, type Form, shown, time } from './forma
 import { linkTo } from './links.ts';
 import { credentialsForm } from './login.ts';
 
-/** A znode with its children, its data and its past. */
+/** Shows a znode with its children, its data and its history. */
 export async function showTree(
   main: HTMLElement,
   signal: AbortSignal,
@@ -35,9 +35,9 @@ function crumbs(path: string, at: number | undefined): (HTMLElement | string)[] 
   ];
 }
 
-// ---- the past ----
+// ---- history ----
 
-/** Lets one choose a time between the first that the files show and now. */
+/** A slider that selects a time between the oldest files and now. */
 async function fillSlider(row: HTMLElement, path: string, at: number | undefined, signal: AbortSignal): Promise<void> {
   const { time: beginning } = await ask<{ time: number | null }>('beginning', {}, signal).catch(() => ({ time: null }));
   if (beginning === null) return;
@@ -59,7 +59,7 @@ async function fillSlider(row: HTMLElement, path: string, at: number | undefined
   });
   fill(
     row,
-    h('label', { for: 'time' }, 'The tree as it was'),
+    h('label', { for: 'time' }, 'Point in time'),
     input,
     label,
     at !== undefined && h('button', { type: 'button', onclick: () => go(undefined) }, 'Back to now'),
@@ -182,7 +182,7 @@ function dataCard(data: string | null): HTMLElement {
   return card(`Data, ${bytes(raw.length)}`, h('div', { class: 'row' }, ...buttons), text);
 }
 
-/** What may be changed here, and by whom. */
+/** The edit buttons for a znode, and the form to switch credentials. */
 function changesOf(znode: Znode, signal: AbortSignal): HTMLElement[] {
   if (znode.may === undefined) return [];
   const buttons = changeButtons(znode, signal);
@@ -196,7 +196,7 @@ function changesOf(znode: Znode, signal: AbortSignal): HTMLElement[] {
   return [h('div', { class: 'row', role: 'group', 'aria-label': 'Changes' }, ...buttons, none, !znode.isHidden && who)];
 }
 
-/** Asks for what proves that one may read it. */
+/** Prompts for credentials that can read the znode. */
 function hiddenCard(): HTMLElement {
-  return card('Data', h('p', {}, 'The ACL does not let everybody read this znode.'), credentialsForm());
+  return card('Data', h('p', {}, 'The ACL restricts who can read this znode.'), credentialsForm());
 }

@@ -3,27 +3,27 @@ import { type Backup, backup, formatZxid, restore } from '../../index.ts';
 import { jsonText } from '../shell/text.ts';
 import { EXIT, type FileCommand, findHomes, type Output } from './command.ts';
 
-const EXITS = 'Exit codes: 0 done, 1 failed or refused for the reason that is named, 2 a wrong command line or file.\n';
+const EXITS = 'Exit codes: 0 success, 1 failure (the reason is printed), 2 invalid command line or file.\n';
 
-const BACKUP_USAGE = `Usage: zab-ensemble backup [options] <dataDir | zoo.cfg> <folder>
+const BACKUP_USAGE = `Usage: zab-ensemble backup [options] <dataDir | zoo.cfg> <directory>
 
-Writes the state of a server to a file snapshot.<zxid> in the folder, and reads it again. The server
-may be running, and may be one of Apache ZooKeeper. Checksums and digests are compared on the way.
-Prints the file, the last transaction in it, and the digest of its znodes.
+Writes the state of a server to snapshot.<zxid> in the directory, and verifies it by reading it back.
+The server can be running, and can be Apache ZooKeeper. Checksums and digests are verified too.
+Prints the file name, its last transaction and the digest of its znodes.
 
-  --to MOMENT  the state after an earlier transaction, such as 0x500000123, or at a time, such as
+  --to MOMENT  point-in-time backup: after a transaction, such as 0x500000123, or at a time, such as
                2026-12-19T08:00Z
-  --json       prints JSON
+  --json       print JSON
 
 ${EXITS}`;
 
 const RESTORE_USAGE = `Usage: zab-ensemble restore [options] <backup> <dataDir | zoo.cfg>
 
-Puts a backup into the empty data directory of a new server, and checks what was written. The backup
-is a file of any name, a folder whose newest backup is taken, or a copy of a data directory.
-Do this for every server of the new ensemble before one starts.
+Restores a backup into the empty data directory of a new server, and verifies what was written. The
+backup is a file with any name, a directory (its newest backup is used) or a copy of a data directory.
+Run this for every server of the new ensemble before starting any of them.
 
-  --json  prints JSON
+  --json  print JSON
 
 ${EXITS}`;
 

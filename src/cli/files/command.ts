@@ -7,7 +7,7 @@ import { printable, printableLines } from '../../util/printable.ts';
 import { readTextFile } from '../../util/text-file.ts';
 import { jsonText } from '../shell/text.ts';
 
-/* What the commands on files have in common. */
+/* Shared code of the commands that work on files. */
 
 export const EXIT = { ok: 0, failed: 1, misused: 2, unfinished: 3 } as const;
 
@@ -21,7 +21,7 @@ const OPTIONS = {
 
 type OptionName = keyof typeof OPTIONS;
 
-/** What stands on the command line. */
+/** The parsed command line. */
 export interface Given {
   readonly words: readonly string[];
   readonly isRecursive: boolean;
@@ -33,14 +33,14 @@ export interface Given {
 export interface FileCommand {
   readonly usage: string;
   readonly options: readonly OptionName[];
-  /** How many words it takes. */
+  /** The number of positional arguments. */
   readonly words: number;
   run(given: Given, output: Output): Promise<number>;
 }
 
 class UsageError extends Error {}
 
-/** Runs a command with the words behind its name. Resolves to the exit code. */
+/** Runs a command with the arguments after its name. Resolves with the exit code. */
 export async function runFileCommand(
   command: FileCommand,
   args: readonly string[],
@@ -67,11 +67,12 @@ export async function runFileCommand(
   }
 }
 
-/** Undefined if the usage was asked for. */
+/** Returns undefined for `--help`. */
 function readGiven({ options, words }: FileCommand, args: readonly string[]): Given | undefined {
   const { values, positionals } = parsed([...options, 'help'], args);
   if (values.help) return undefined;
-  if (positionals.length !== words) throw new UsageError(`${words} arguments are needed, not ${positionals.length}`);
+  if (positionals.length !== words)
+    throw new UsageError(`expected ${words} ${words === 1 ? 'argument' : 'arguments'}, got ${positionals.length}`);
   return {
     words: positionals,
     isRecursive: values.recursive === true,
@@ -103,8 +104,8 @@ function readMoment(option: string, text: string | undefined): Moment | undefine
 }
 
 /**
- * The folders of a server: given as its data directory or as its configuration file. Only two keys of
- * the file count, so it may be one that this server would refuse.
+ * Resolves the directories of a server from its data directory or its configuration file. Only two keys of the file are
+ * read, so it can be a file that this server would reject.
  */
 export async function findHomes(path: string): Promise<{ readonly dataDir: string; readonly dataLogDir?: string }> {
   const found = await stat(path).catch(() => undefined);
@@ -112,7 +113,7 @@ export async function findHomes(path: string): Promise<{ readonly dataDir: strin
   const { text } = readTextFile(await readFile(path));
   const values = new Map(readProperties(text).map(({ key, value }) => [key, value]));
   const [dataDir, dataLogDir] = [values.get('dataDir'), values.get('dataLogDir')];
-  if (!dataDir) throw new UsageError(`${path}: it has no dataDir`);
+  if (!dataDir) throw new UsageError(`${path}: dataDir is not set`);
   return { dataDir: resolve(dataDir), dataLogDir: dataLogDir ? resolve(dataLogDir) : undefined };
 }
 
@@ -122,7 +123,7 @@ export interface Streams {
   readonly stderr: NodeJS.WritableStream;
 }
 
-/** The output of a command: any number of lines, for a reader that may be slower. */
+/** The buffered output of a command, with backpressure for a slow reader. */
 export class Output {
   readonly #stdout: NodeJS.WritableStream;
   readonly #stderr: NodeJS.WritableStream;
@@ -135,19 +136,19 @@ export class Output {
     this.isJson = isJson;
   }
 
-  /** Tells on the standard error what went wrong. */
+  /** Reports an error on standard error. */
   report(code: string, message: string): void {
     this.#stderr.write(
       this.isJson ? `${jsonText({ error: code, message })}\n` : `zab-ensemble: ${printableLines(message)}\n`,
     );
   }
 
-  /** Adds one line, whatever characters the text has. */
+  /** Adds one line, with control characters escaped. */
   line(text: string): void {
     this.#text += `${printable(text)}\n`;
   }
 
-  /** Resolves to false when nobody reads any more. */
+  /** Resolves with false if the reader has closed the pipe. */
   flush(): Promise<boolean> {
     const text = this.#text;
     this.#text = '';
@@ -155,7 +156,7 @@ export class Output {
     return new Promise((done) => this.#stdout.write(text, (error) => done(!error)));
   }
 
-  /** Writes when much has come together. */
+  /** Flushes only if the buffer is large. */
   flushLater(): Promise<boolean> {
     return this.#text.length < 0x10000 ? Promise.resolve(true) : this.flush();
   }

@@ -5,15 +5,15 @@ import { aclText, dataText, timeText } from './text.ts';
 
 const USAGE = `Usage: zab-ensemble history [options] <dataDir | zoo.cfg> <path>
 
-Prints every change of a znode that the files of a server know: time, zxid, session, what happened,
-and the data. The server may be running.
+Prints every change of a znode that is recorded in the files of a server: time, zxid, session, type
+of change and data. The server can be running.
 
-  --from MOMENT    leaves out what was before: a zxid such as 0x500000123, or a time such as
-  --to MOMENT      2026-12-19T08:00Z; --to leaves out what came after
-  -r, --recursive  all znodes below the path too
-  --json           one JSON object a line
+  --from MOMENT    omit earlier changes: a zxid such as 0x500000123, or a time such as 2026-12-19T08:00Z
+  --to MOMENT      omit later changes
+  -r, --recursive  include all znodes below the path
+  --json           one JSON object per line
 
-Exit codes: 0 done, 1 the files are damaged or those of no server, 2 a wrong command line.
+Exit codes: 0 success, 1 corrupt files or not a data directory, 2 invalid command line.
 `;
 
 export const historyCommand: FileCommand = {
@@ -27,7 +27,7 @@ export const historyCommand: FileCommand = {
       for await (const change of history(dataDir, path, { dataLogDir, recursive: isRecursive })) {
         if (from !== undefined && isBefore(change, from)) continue;
         if (to !== undefined && isAfter(change, to)) {
-          // The state at the beginning of the log is in no order.
+          // The znodes found at the start of the log are not in zxid order.
           if (change.type === 'found') continue;
           break;
         }
@@ -38,7 +38,7 @@ export const historyCommand: FileCommand = {
     } finally {
       await output.flush();
     }
-    if (isEmpty && !output.isJson) output.report('', `${path}: no change in the files of ${dataDir}`);
+    if (isEmpty && !output.isJson) output.report('', `${path}: no changes recorded in ${dataDir}`);
     return EXIT.ok;
   },
 };

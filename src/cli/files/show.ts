@@ -15,22 +15,22 @@ import { timeText, valueText } from './text.ts';
 
 const USAGE = `Usage: zab-ensemble show [--json] <file>
 
-Prints a transaction log or a snapshot, of this server or of Apache ZooKeeper, a line for each
-record. The server may be running. A damaged file is printed up to the damage, which is then named.
+Prints a transaction log or a snapshot of this server or of Apache ZooKeeper, one line per record.
+The server can be running. A corrupt file is printed up to the corruption, which is then reported.
 
-  --json  one JSON object a line
+  --json  one JSON object per line
 
-Exit codes: 0 the file is whole, 1 it is damaged or neither a log nor a snapshot, 2 a wrong command
-line, 3 it ends in an unfinished write: the next start cuts that off the newest log.
+Exit codes: 0 the file is intact, 1 it is corrupt or neither a log nor a snapshot, 2 invalid command
+line, 3 it ends in an incomplete write, which the next start truncates from the newest log.
 `;
 
-/** Why a file ends before its end. */
+/** Why a file could not be read to its end. */
 interface Fault {
   readonly message: string;
   readonly isUnfinished: boolean;
 }
 
-/** Takes a file in pieces and writes lines. Throws where it cannot go on. */
+/** Consumes a file in chunks and prints lines. Throws where it cannot continue. */
 interface Reader {
   push(chunk: Uint8Array): void;
   end(): void;
@@ -61,7 +61,7 @@ export const showCommand: FileCommand = {
   },
 };
 
-/** Tells by its first bytes what a file is, and by its name if these are damaged. */
+/** Detects the type of a file from its first bytes, or from its name if those are corrupt. */
 async function kindOf(path: string): Promise<'log' | 'snapshot' | 'gzip'> {
   const file = await open(path);
   try {
@@ -105,7 +105,7 @@ async function read(path: string, isPacked: boolean, reader: Reader, output: Out
 
 type Line = Readonly<Record<string, unknown>> & { readonly type: string };
 
-/** The type and the path first, then what has a name, then the data. */
+/** The type and the path first, then the named fields, then the data. */
 function lineText({ time, zxid, session, cxid, type, path, data, txns, ...named }: Line): string {
   const words = [time, zxid, session, cxid, type, path].filter((value) => value !== undefined).map(valueText);
   for (const [name, value] of Object.entries(named)) words.push(`${name}=${valueText(value)}`);
@@ -132,8 +132,8 @@ class LogPrinter implements Reader {
 
   end(): void {
     const { kind, offset, reason } = this.#log.end();
-    if (kind === 'corrupt') throw new FaultError(`damaged at offset ${offset}: ${reason}`, false);
-    if (kind === 'torn') throw new FaultError(`an unfinished write at offset ${offset}: ${reason}`, true);
+    if (kind === 'corrupt') throw new FaultError(`corrupt at offset ${offset}: ${reason}`, false);
+    if (kind === 'torn') throw new FaultError(`incomplete write at offset ${offset}: ${reason}`, true);
   }
 }
 
@@ -141,7 +141,10 @@ function decoded(payload: Uint8Array, offset: number): Txn {
   try {
     return decodeTxn(payload);
   } catch (error) {
-    throw new FaultError(`the record at offset ${offset} is no transaction: ${(error as Error).message}`, false);
+    throw new FaultError(
+      `the record at offset ${offset} is not a valid transaction: ${(error as Error).message}`,
+      false,
+    );
   }
 }
 
@@ -178,7 +181,7 @@ class SnapshotPrinter implements Reader {
         if (digest !== null) print({ type: 'digest', zxid: digest.zxid, value: digest.value });
       },
     };
-    // The zxid stands only in the name of the file.
+    // The zxid is only in the file name.
     this.#file = new SnapshotFileReader(ZXID_NONE, sink);
   }
 

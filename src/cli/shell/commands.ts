@@ -15,11 +15,11 @@ import { deleteQuota, type Limits, limitsText, quotaOf, setQuota } from './quota
 import { aclLines, dataText, listText, readAcl, statLines } from './text.ts';
 import { type Arguments, type Form, UsageError } from './words.ts';
 
-/** What a command has found out. */
+/** The result of a command. */
 export interface Answer {
   /** The lines for the standard output. */
   readonly lines?: readonly string[];
-  /** A message beside the result, for the standard error. */
+  /** An additional message for standard error. */
   readonly note?: string;
   /** The result for `--json`. */
   readonly value: unknown;
@@ -30,7 +30,7 @@ export interface Place {
   readonly session: Session;
   /** Prints an event of a watch. */
   readonly watcher: (event: WatchEvent) => void;
-  /** What ends the persistent watches, by path. */
+  /** The functions that remove the persistent watches, by path. */
   readonly watches: Map<string, () => void>;
 }
 
@@ -94,7 +94,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
       const [path] = args.words;
       const mode = args.text('m')?.toUpperCase() ?? 'PERSISTENT_RECURSIVE';
       if (mode !== 'PERSISTENT' && mode !== 'PERSISTENT_RECURSIVE')
-        throw new UsageError(`${mode} is not a mode of a watch`);
+        throw new UsageError(`${mode} is not a valid watch mode`);
       watches.get(path)?.();
       watches.set(path, session.watch(path, watcher, { recursive: mode === 'PERSISTENT_RECURSIVE' }));
       return DONE;
@@ -152,7 +152,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
     values: 'b',
     words: [1, 1],
     run: async ({ session }, { words: [path] }) => {
-      // A tree that is not there is no error for the session.
+      // `deleteTree` succeeds for a missing znode, but the command must fail.
       await session.getChildren(path);
       await session.deleteTree(path);
       return DONE;
@@ -247,8 +247,8 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
           ? listOf(args.all('members'))
           : (await readFile(file, 'utf8')).split('\n').filter((line) => line.startsWith('server.'));
       if (all.length > 0 && add.length + remove.length > 0)
-        throw new UsageError('all members are given at once, or some to add and remove');
-      if (all.length + add.length + remove.length === 0) throw new UsageError('no change is given');
+        throw new UsageError('-file and -members cannot be combined with -add or -remove');
+      if (all.length + add.length + remove.length === 0) throw new UsageError('no change specified');
       const version = parseZxidHex(args.text('v') ?? '');
       const change: MembersChange = all.length > 0 ? { servers: all.map(serverOf) } : { add, remove };
       const members = await session.reconfigure(change, { version });
@@ -267,7 +267,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
       watches.delete(path);
       const kind = args.has('c') ? 'children' : args.has('d') ? 'data' : 'any';
       await session.removeWatches(path, kind).catch((error: unknown) => {
-        // It was the only one.
+        // The persistent watch was the only one.
         if (end === undefined) throw error;
       });
       return DONE;

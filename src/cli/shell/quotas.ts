@@ -2,8 +2,8 @@ import type { Session } from '../../index.ts';
 import { UsageError } from './words.ts';
 
 /*
- * Quotas are znodes below /zookeeper/quota (docs/internals/protocol/configuration.md#quotas): clients write the limits,
- * and the servers count what is there.
+ * Quotas are znodes under /zookeeper/quota (docs/internals/protocol/configuration.md#quotas): clients write the limits,
+ * and the servers track the usage.
  */
 
 const ROOT = '/zookeeper/quota';
@@ -21,7 +21,7 @@ export interface Limits {
 
 const NONE: Limits = { count: -1, bytes: -1, countHardLimit: -1, byteHardLimit: -1 };
 
-/** As ZooKeeper writes them. The sign behind the bytes is for its versions before 3.7. */
+/** ZooKeeper's format. The `=` after the bytes is for versions before 3.7. */
 export const limitsText = ({ count, bytes, countHardLimit, byteHardLimit }: Limits): string =>
   `count=${count},bytes=${bytes}=;byteHardLimit=${byteHardLimit};countHardLimit=${countHardLimit}`;
 
@@ -40,7 +40,7 @@ export async function quotaOf(
   return { limits: readLimits(limits.text()), used: used.text() };
 }
 
-/** Sets limits. Resolves to warnings, as zkCli words them, about those that are exceeded already. */
+/** Sets limits. Resolves with warnings, in zkCli's wording, for those that are already exceeded. */
 export async function setQuota(session: Session, path: string, change: Partial<Limits>): Promise<string[]> {
   await writeLimits(session, path, change);
   const quota = await quotaOf(session, path);
@@ -86,7 +86,7 @@ async function refuseOverlap(session: Session, path: string): Promise<void> {
   if (other !== undefined) throw new UsageError(`${path} has a child ${other.slice(ROOT.length)} which has a quota`);
 }
 
-/** Takes limits away, or the whole quota. Resolves to false if there is none. */
+/** Removes some limits, or the whole quota. Resolves with false if there is no quota. */
 export async function deleteQuota(session: Session, path: string, limits: readonly (keyof Limits)[]): Promise<boolean> {
   const old = await quotaOf(session, path);
   if (old === undefined) return false;

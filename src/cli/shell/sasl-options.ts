@@ -3,7 +3,7 @@ import { JaasFile } from '../../config/jaas.ts';
 import type { ConnectOptions, Credential, SaslLogin } from '../../index.ts';
 import { readTextFile } from '../../util/text-file.ts';
 
-/** The identities that `--auth` and `--jaas` ask for. Errors repeat no password. */
+/** The credentials from `--auth` and `--jaas`. Errors never include a password. */
 export function loginOf(given: readonly string[], jaasFile: string | undefined): Pick<ConnectOptions, 'auth' | 'sasl'> {
   const auth: Credential[] = [];
   const logins: SaslLogin[] = jaasFile === undefined ? [] : [loginIn(jaasFile)];
@@ -16,7 +16,7 @@ export function loginOf(given: readonly string[], jaasFile: string | undefined):
     }
   }
   if (logins.length > 1)
-    throw new Error('a session logs in by SASL once: give --jaas or one --auth sasl:user:password');
+    throw new Error('a session can have only one SASL user: pass --jaas or one --auth sasl:user:password');
   return { auth, sasl: logins[0] };
 }
 
@@ -29,7 +29,7 @@ function split(text: string, form: string): [string, string] {
 function loginIn(path: string): SaslLogin {
   try {
     const login = new JaasFile(readTextFile(readFileSync(path)).text).login('Client');
-    if (login === undefined) throw new Error('there is no section Client');
+    if (login === undefined) throw new Error('section Client is missing');
     return login;
   } catch (error) {
     throw new Error(`--jaas ${path}: ${(error as Error).message}`, { cause: error });

@@ -10,32 +10,32 @@ import { Arguments, UsageError, wordsOf } from './words.ts';
 
 const USAGE = `Usage: zab-ensemble shell [host:port,...[/chroot]] [options] [command ...]
 
-Talks to ZooKeeper servers like zkCli.sh. With a command it runs that one and exits; otherwise it
-reads one command a line. Without an address it connects to localhost:2181. "help" lists the commands.
+A ZooKeeper client like zkCli.sh. Given a command, it runs it and exits; otherwise it reads one
+command per line. Without an address it connects to localhost:2181. "help" lists the commands.
 
   --json              print results and errors as JSON, one line each
-  --timeout MS        the session's timeout (default 30000)
+  --timeout MS        the session timeout (default 30000)
   --read-only         accept a server without a quorum
-  --auth SCHEME:DATA  an identity, such as digest:user:password or sasl:user:password; may be
+  --auth SCHEME:DATA  an identity, such as digest:user:password or sasl:user:password; can be
                       given more than once
-  --jaas FILE         log in by SASL as the section Client of this JAAS file says
+  --jaas FILE         authenticate with SASL, using the section Client of this JAAS file
 
-For a port with TLS (files are PEM, PKCS12 or JKS):
-  --tls               connect over TLS; the other options below mean it too
-  --ca FILE           the authorities that may vouch for a server (default: the public ones)
-  --cert FILE         a certificate to show to the server
-  --key FILE          its key, if the same file does not have it
+TLS options (files are PEM, PKCS12 or JKS):
+  --tls               connect over TLS; implied by the options below
+  --ca FILE           the CAs to trust (default: the public CAs)
+  --cert FILE         a client certificate, for mutual TLS
+  --key FILE          its private key, if that is in a separate file
   --passphrase-file FILE
-                      has the password of these files
-  --servername NAME   the name in the server's certificate, if it is not that of the address
-  --insecure          accept any certificate, which protects from nobody on the way
+                      a file with the password of these files
+  --servername NAME   the name to expect in the server certificate (default: the host name)
+  --insecure          accept any certificate, which allows man-in-the-middle attacks
 
-Exit codes: 0 done, 1 the last command has failed, 2 a wrong command line, 127 an unknown command.
+Exit codes: 0 success, 1 the last command failed, 2 invalid command line, 127 unknown command.
 `;
 
 const EXIT = { ok: 0, failed: 1, misused: 2, unknown: 127 } as const;
 
-/** The names of commands that the shell itself carries out. */
+/** The commands that the shell handles itself, with their usage. */
 const OWN: Readonly<Record<string, string>> = {
   close: '',
   connect: 'host:port',
@@ -99,7 +99,7 @@ const isCommand = (word: string): boolean => Object.hasOwn(COMMANDS, word) || Ob
 const takesValue = (word: string): boolean =>
   Object.entries(OPTIONS).some(([name, { type }]) => word === `--${name}` && type === 'string');
 
-/** Options and the address stand before the command, which has options of its own. */
+/** Options and the address precede the command, which has its own options. */
 function readBeginning(given: readonly string[]): Beginning {
   let at = 0;
   let hasAddress = false;
@@ -113,7 +113,7 @@ function readBeginning(given: readonly string[]): Beginning {
   const { values, positionals } = parseArgs({ args: given.slice(0, at), allowPositionals: true, options: OPTIONS });
   const timeout = Number(values.timeout);
   if (!Number.isSafeInteger(timeout) || timeout <= 0)
-    throw new Error(`--timeout must be a number of ms, not ${values.timeout}`);
+    throw new Error(`--timeout must be a positive integer (ms), not ${values.timeout}`);
   return {
     servers: positionals[0] ?? 'localhost:2181',
     options: {
@@ -148,7 +148,7 @@ class Shell {
   /** Runs one command. Resolves to the exit code. */
   async run([name, ...words]: readonly string[]): Promise<number> {
     if (!isCommand(name)) {
-      this.#fail(new UsageError(`Command not found ${name}; "help" lists all`));
+      this.#fail(new UsageError(`Command not found ${name}; "help" lists all commands`));
       return EXIT.unknown;
     }
     try {
@@ -169,7 +169,7 @@ class Shell {
   async #connected(): Promise<Place> {
     if (this.#place !== undefined) return this.#place;
     const session = await connect(this.#servers, this.#begin.options);
-    // The end of a session shows in the next call.
+    // If the session ends, the next call reports it.
     this.#place = { session, watcher: this.#watcher, watches: new Map() };
     return this.#place;
   }
@@ -210,7 +210,7 @@ class Shell {
     }
   }
 
-  /** Reads a command a line, until the input ends or one is "quit". Resolves to the exit code of the last. */
+  /** Reads one command per line until the input ends or "quit". Resolves with the exit code of the last command. */
   async readLines(): Promise<number> {
     const isTerminal = process.stdin.isTTY && process.stdout.isTTY;
     const input = createInterface({
@@ -283,7 +283,7 @@ class Shell {
   }
 }
 
-/** A terminal would take control characters for commands. A pipe gets the data as it is. */
+/** Escapes control characters for a terminal, which would interpret them. A pipe gets the data unchanged. */
 function write(stream: NodeJS.WriteStream, text: string): void {
   stream.write(`${stream.isTTY ? printableLines(text) : text}\n`);
 }

@@ -2,7 +2,7 @@ import { type Acl, formatZxid, Long, type Stat, ZabError, type ZnodeData } from 
 import { printable } from '../../util/printable.ts';
 import { UsageError } from './words.ts';
 
-/* How zkCli prints things and reads them. */
+/* The input and output formats of zkCli. */
 
 /** A Stat, a line for each field. */
 export function statLines(stat: Stat): string[] {
@@ -64,7 +64,7 @@ export function readAcl(text: string): Acl[] {
   });
 }
 
-/** What zkCli says instead of an error's name. */
+/** zkCli's messages for error codes. */
 const SAYINGS: Readonly<Record<string, string>> = {
   NO_NODE: 'Node does not exist: ',
   NODE_EXISTS: 'Node already exists: ',
@@ -86,7 +86,7 @@ export function errorText(error: unknown): string {
 /** A value for `--json`: zxids and ids as hex, data as text where it is text. */
 export function jsonText(value: unknown): string {
   const json = JSON.stringify(value, function (this: Record<string, unknown>, key, converted: unknown) {
-    // A Buffer has already been converted by itself.
+    // `toJSON` of a Buffer has already run, so the original value is needed.
     const original = this[key];
     if (Long.isLong(original)) return formatZxid(original);
     return original instanceof Uint8Array ? jsonData(original) : converted;

@@ -25,13 +25,13 @@ export interface TlsValues {
 }
 
 /**
- * What the options ask for; undefined for a connection without TLS. Files may be PEM or key stores
- * of Java. Throws an error that names the option and the file if one cannot be used.
+ * The TLS options from the command line, or undefined for a plaintext connection. Files can be PEM or Java key stores.
+ * If one is unusable, the error names the option and the file.
  */
 export function tlsOf(values: TlsValues): TlsClientOptions | undefined {
   const { tls, ca, cert, key, 'passphrase-file': secret, servername, insecure } = values;
   if (!tls && [ca, cert, key, secret, servername].every((value) => value === undefined) && !insecure) return undefined;
-  if (key !== undefined && cert === undefined) throw new Error('--key needs --cert');
+  if (key !== undefined && cert === undefined) throw new Error('--key requires --cert');
   const passphrase =
     secret === undefined ? '' : readAt('passphrase-file', secret, (bytes) => bytes.toString().replace(/\r?\n$/, ''));
   // One file may have both.

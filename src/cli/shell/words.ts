@@ -1,14 +1,14 @@
-/** A command that cannot be understood. The message tells why, or how it should look. */
+/** An invalid command. The message gives the reason or the correct usage. */
 export class UsageError extends Error {}
 
-/** The words of a line, as zkCli reads them: blanks separate them, and quotes of either kind hold a word together. */
+/** Splits a line into words as zkCli does: on whitespace, with single or double quotes for grouping. */
 export function wordsOf(line: string): string[] {
   return [...line.matchAll(/'([^']*)'|"([^"]*)"|([^\s"']+)/g)].map(
     ([, single, double, bare]) => single ?? double ?? bare,
   );
 }
 
-/** What a command takes. */
+/** The syntax of a command. */
 export interface Form {
   /** As `help` shows it. */
   readonly usage: string;
@@ -16,7 +16,7 @@ export interface Form {
   readonly flags?: string;
   /** Options with a value, likewise. */
   readonly values?: string;
-  /** The fewest and the most words besides the options. @default none */
+  /** The minimum and maximum number of positional arguments. @default none */
   readonly words?: readonly [least: number, most: number];
 }
 
@@ -24,7 +24,7 @@ export class Arguments {
   readonly words: readonly string[];
   readonly #options = new Map<string, string[]>();
 
-  /** Throws a {@link UsageError} for what the form does not allow. */
+  /** Throws a {@link UsageError} if the arguments do not match the syntax. */
   constructor(
     name: string,
     { usage, flags = '', values = '', words: [least, most] = [0, 0] }: Form,
@@ -59,7 +59,7 @@ export class Arguments {
   number(option: string): number | undefined {
     const text = this.text(option);
     if (text === undefined) return undefined;
-    if (!/^-?\d+$/.test(text)) throw new UsageError(`-${option} must be a whole number, not ${text}`);
+    if (!/^-?\d+$/.test(text)) throw new UsageError(`-${option} must be an integer, not ${text}`);
     return Number(text);
   }
 }

@@ -3,10 +3,9 @@ import type { AdminOptions } from '../../seams/http.ts';
 import { tlsFromFiles } from './tls-files.ts';
 
 /**
- * The options for HTTPS on the admin port. As in ZooKeeper its certificate is that of the quorum
- * ports; without such a key store it is that of the client port. A caller's certificate is an
- * identity, so the client port's trust store checks it wherever the client port checks certificates.
- * Throws BAD_OPTIONS.
+ * The HTTPS options of the admin port. As in ZooKeeper, it uses the key store of the quorum ports, and falls back to
+ * that of the client port. A client certificate is an identity, so if the client port verifies certificates, its trust
+ * store is used here too. Throws BAD_OPTIONS.
  */
 export function adminTlsFromFiles(
   admin: AdminSettings,
@@ -17,9 +16,9 @@ export function adminTlsFromFiles(
   const portUnification = !admin.forceHttps;
   const reload = tls.quorum.reload || tls.client.reload;
   const prefix = tls.quorum.keyStore.location === undefined ? 'ssl' : 'ssl.quorum';
-  // The rules for the names of peers do not concern this port.
+  // Host name verification of peers does not apply to this port.
   const own = prefix === 'ssl' ? { ...tls.client, reload } : { ...tls.quorum, reload, hostnameVerification: true };
-  // Read first in any case, so that an error names the right key.
+  // Always read first, so that an error names the right key.
   const anonymous = tlsFromFiles({ ...own, trustStore: {}, clientAuth: 'none' }, prefix);
   if (hasClientTls && tls.client.clientAuth !== 'none') {
     const clientAuth = admin.needClientAuth ? 'need' : 'want';

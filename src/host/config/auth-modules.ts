@@ -5,7 +5,7 @@ import { ZabError } from '../../model/errors.ts';
 
 type ProviderModule = { readonly default: AuthProvider };
 
-/** The package for CommonJS loads by `require`, which knows no URL and has an error code of its own. */
+/** The CommonJS build loads modules with `require`, which does not accept URLs and has a different error code. */
 function load(path: string): Promise<ProviderModule> {
   return import(pathToFileURL(path).href).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'MODULE_NOT_FOUND') return import(path);
@@ -13,7 +13,7 @@ function load(path: string): Promise<ProviderModule> {
   });
 }
 
-/** Loads the schemes of the application: the default export of a module for each. */
+/** Loads the custom authentication schemes. Each is the default export of a module. */
 export async function loadAuthProviders(paths: ReadonlyMap<string, string>): Promise<Record<string, AuthProvider>> {
   const providers: Record<string, AuthProvider> = {};
   for (const [scheme, path] of paths) {

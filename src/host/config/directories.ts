@@ -2,13 +2,12 @@ import { access, constants, readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
 const { R_OK, W_OK, X_OK } = constants;
-/** The files that a start reads. It also writes to the end of the newest log. */
+/** The files that a server reads on start. It also appends to the newest log. */
 const READ = /^(?:snapshot|log)\.[\da-f]+$|^(?:accepted|current)Epoch$/;
 
 /**
- * Why the user of this process cannot use a data directory, one line for each reason. Only checks
- * permissions and writes nothing. For a folder that does not exist yet, its nearest existing parent
- * is checked.
+ * Returns the reasons why the user of this process cannot use the data directories. It only checks permissions and
+ * writes nothing. For a directory that does not exist yet, it checks the nearest existing parent.
  */
 export async function findFolderTroubles(folders: readonly string[]): Promise<string[]> {
   const troubles: string[] = [];
@@ -18,11 +17,11 @@ export async function findFolderTroubles(folders: readonly string[]): Promise<st
     return reason === null;
   };
   for (const folder of new Set(folders)) {
-    // A set, because both may be the same folder.
+    // A set, because both can be the same directory.
     const existing = new Set([await nearest(folder), await nearest(join(folder, 'version-2'))]);
     for (const path of existing) {
       const found = await stat(path).catch(() => null);
-      if (found !== null && !found.isDirectory()) troubles.push(`${path}: is not a folder`);
+      if (found !== null && !found.isDirectory()) troubles.push(`${path}: is not a directory`);
       else if ((await check(path, R_OK | W_OK | X_OK)) && path.endsWith('version-2')) {
         const names = (await readdir(path)).filter((name) => READ.test(name));
         const newest = names.filter((name) => name.startsWith('log.')).reduce(later, '');
@@ -33,7 +32,7 @@ export async function findFolderTroubles(folders: readonly string[]): Promise<st
   return [...new Set(troubles)];
 }
 
-/** The same for a file that is appended to, or created. */
+/** The same check for a file that is created or appended to. */
 export async function findFileTroubles(file: string): Promise<string[]> {
   const reason = await refusal((await nearest(file)) === file ? file : dirname(file), W_OK);
   return reason === null ? [] : [`${file}: ${reason}`];
@@ -62,6 +61,6 @@ async function refusal(path: string, mode: number): Promise<string | null> {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     const wanted = (mode & W_OK) === 0 ? 'read' : 'written';
-    return code === 'EROFS' ? 'is on a file system that is read-only' : `cannot be ${wanted} by this user (${code})`;
+    return code === 'EROFS' ? 'is on a read-only file system' : `cannot be ${wanted} by this user (${code})`;
   }
 }

@@ -2,7 +2,7 @@ import { closeSync, existsSync, openSync, readdirSync, readSync, realpathSync, s
 import { basename, dirname, join, resolve } from 'node:path';
 import type { FileDone, FileSystem, OpenFile, OpenMode } from '../../seams/file-system.ts';
 
-/** A file as the dry run sees it: the first `kept` bytes of the real file `origin`, and what was written over them. */
+/** A file in the overlay: the first `kept` bytes of the real file `origin`, plus the writes made on top of them. */
 interface Draft {
   readonly origin?: string;
   kept: number;
@@ -11,8 +11,8 @@ interface Draft {
 }
 
 /**
- * A file system that reads the real one and keeps all changes in memory. A store that opens on it goes
- * through every check and repair of a start, and leaves the disk as it is. It takes no locks.
+ * A copy-on-write file system that reads the real one and holds all changes in memory. A storage that is opened on it
+ * runs every check and repair of a real start without modifying the disk. It takes no locks.
  */
 export class DryRunFileSystem implements FileSystem {
   /** By real path. Null stands for a deleted file. */

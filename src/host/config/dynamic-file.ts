@@ -12,15 +12,20 @@ import { readTextFile } from '../../util/text-file.ts';
 import { configText } from '../../zab/ensemble-config.ts';
 
 /**
- * Saves the members of an ensemble after a reconfiguration, so that the next start finds them. As
- * in ZooKeeper they go into a new file whose name ends with the version, and the line
- * `dynamicConfigFile` of the configuration file then names that file. It takes the place of the
- * server, group and weight lines if the file has those. Each file is replaced atomically, with the mode
- * and owner of the configuration file. Resolves to the name of the new file. Server lines stay until a
- * reconfiguration has changed the members; the result is undefined then.
+ * Saves the membership after a reconfiguration, so that the next start finds it. As in ZooKeeper, it is written to a
+ * new file whose name ends with the version, and `dynamicConfigFile` in the configuration file is set to that file.
+ * This line replaces any server, group and weight lines. Each file is replaced atomically, with the mode and owner of
+ * the configuration file.
  *
- * @param id this server. If its line has a client port, `clientPort` leaves the configuration file,
- *   because the two must not differ
+ * Resolves with the name of the new file. Server lines are left alone until a reconfiguration has changed the
+ * membership, and the result is then undefined. Rejects with BAD_OPTIONS if the file has a syntax error, and with the
+ * system error (such as ENOENT) if a file cannot be read or written.
+ *
+ * @param path The configuration file.
+ * @param version The configuration version, from the `config` event.
+ * @param servers The members, from the `config` event.
+ * @param id The id of this server. If its entry has a client port, `clientPort` is removed from the configuration file,
+ * because the two must not differ.
  */
 export async function keepMembers(
   path: string,
@@ -34,10 +39,10 @@ export async function keepMembers(
   const listed = properties.filter(({ key }) => MemberLines.has(key));
   const line = dynamic ?? listed.shift();
   const zxid = checkedLong('the version', version);
-  // A leader gives members that come from files the start of its epoch as their version.
+  // For a membership that comes from configuration files, the leader uses the start of its epoch as the version.
   if (line === undefined || (dynamic === undefined && counterOf(zxid) === 0)) return undefined;
   const implied = dynamic === undefined ? impliedSettings(properties, servers, id) : [];
-  // After `process.chdir` a relative name leads to a directory that the next start does not read.
+  // After `process.chdir`, a relative name points to a directory that the next start does not read.
   const isReachable = dynamic !== undefined && (isAbsolute(dynamic.value) || existsSync(dynamic.value));
   const stem = isReachable ? dynamic.value.replace(VERSION_SUFFIX, '') : `${resolve(path)}.dynamic`;
   const file = `${stem}.${zxidHex(zxid)}`;
@@ -53,7 +58,7 @@ export async function keepMembers(
     const replacement = first === line.line ? [...implied, `dynamicConfigFile=${file.replaceAll('\\', '\\\\')}`] : [];
     lines.splice(first - 1, end - first + 1, ...replacement);
   }
-  // A symbolic link stays one.
+  // Preserves a symbolic link.
   await replace(await realpath(path), lines.join('\n'), access);
   return file;
 }
@@ -66,7 +71,7 @@ function propertiesOf(path: string, text: string): Property[] {
   }
 }
 
-/** What followed from the server lines of a file, and would change with their move to a dynamic file. */
+/** The settings that the server lines imply, and that would change when those lines move to a dynamic file. */
 function impliedSettings(
   properties: readonly Property[],
   servers: readonly ServerSpec[],
@@ -86,17 +91,17 @@ function impliedSettings(
 }
 
 /**
- * Replaces a file durably, together with its name, because the file that is replaced next may name
- * this one. Writes ASCII with `\u` escapes, which ZooKeeper can read.
+ * Replaces a file durably, including its directory entry, because the next file to be replaced can refer to it. Writes
+ * ASCII with `\u` escapes, which ZooKeeper can read.
  */
 async function replace(path: string, text: string, { mode, uid, gid }: Stats): Promise<void> {
   const draft = `${path}.tmp`;
   const octets = text.replaceAll(/[^\0-\xff]/g, (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`);
   await rm(draft, { force: true });
   try {
-    // The file may hold passwords, so nobody else can open it before it has its mode.
+    // The file can contain passwords, so it is private until its final mode is set.
     await using file = await open(draft, 'wx', 0o600);
-    // Only root can give a file away. Others can keep the group if they belong to it.
+    // Only root can change the owner. Other users can keep the group if they belong to it.
     const hasGroup = await file
       .chown(uid, gid)
       .catch(() => file.chown(-1, gid))
@@ -104,7 +109,7 @@ async function replace(path: string, text: string, { mode, uid, gid }: Stats): P
         () => true,
         () => false,
       );
-    // Another group gets no more than everybody had.
+    // If the group changes, the new group gets only the permissions that all other users had.
     await file.chmod(hasGroup ? mode & 0o7777 : mode & (0o707 | ((mode & 0o7) << 3)));
     await file.writeFile(octets, 'latin1');
     await file.sync();

@@ -4,7 +4,7 @@ import type { JoinMemory } from '../../node/join.ts';
 import { CONFIG_FILE, PROPOSED_ID_FILE, readServerId } from '../../storage/layout.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
 
-/** What an earlier start has left in a data directory. The server's id is in `myid`, as ZooKeeper's. */
+/** The id and membership that an earlier run stored in a data directory. As in ZooKeeper, the id is in `myid`. */
 export function keptMembers(dataDir: string): JoinMemory {
   const myid = join(dataDir, 'myid');
   const proposed = join(dataDir, PROPOSED_ID_FILE);

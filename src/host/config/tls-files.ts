@@ -7,12 +7,12 @@ import type { Renewable } from '../../seams/tls.ts';
 import { readKeyStore, readTrustStore } from '../../tls/key-store.ts';
 import { withAbsolutePaths } from '../disk/absolute-path.ts';
 
-/** The beginning of the keys: for clients, or for TLS between servers. */
+/** The key prefix: for clients, or for TLS between servers. */
 type Prefix = 'ssl' | 'ssl.quorum';
 
 /**
- * How long unchanged stores that could not be used are not read again, in ms. Deriving their keys is too slow for every
- * connection.
+ * How long to wait before rereading unusable stores that have not changed, in ms. Key derivation is too slow to repeat
+ * for every connection.
  */
 const RETRY_DELAY = 10_000;
 
@@ -28,8 +28,8 @@ function readTlsFiles(settings: TlsSettings, prefix: Prefix): QuorumTlsOptions {
     }
   };
   const own = open('keyStore', keyStore, readKeyStore);
-  // Without a trust store a server dials with the public CAs, and only the check of names keeps out everybody with such
-  // a certificate.
+  // Without a trust store, outgoing connections trust the public CAs, and only host name verification excludes
+  // arbitrary holders of such a certificate.
   const dialsAnyName = prefix === 'ssl.quorum' && settings.hostnameVerification === false;
   const needsTrust = trustStore.location !== undefined || clientAuth !== 'none' || dialsAnyName;
   const ca = needsTrust ? open('trustStore', trustStore, readTrustStore) : undefined;
@@ -38,7 +38,7 @@ function readTlsFiles(settings: TlsSettings, prefix: Prefix): QuorumTlsOptions {
   return { ...own, ca, ciphers, ...versions, clientAuth, ...nameChecks(settings, prefix) };
 }
 
-/** Between servers names are checked unless that is turned off, those of clients only on request. */
+/** Host names of servers are verified unless disabled. Those of clients are verified only if enabled. */
 function nameChecks(
   { hostnameVerification = true, clientHostnameVerification }: TlsSettings,
   prefix: Prefix,
@@ -60,29 +60,28 @@ function nameChecks(
 function openStore<T>(key: string, store: StoreSettings, read: (bytes: Buffer, password: string) => T): T {
   const { location, passwordPath, password = '' } = store;
   if (location === undefined) throw new Error(`${key}.location: must be set`);
-  // As ZooKeeper reads it: without one line break at the end.
+  // Like ZooKeeper, strips one trailing line break.
   const passwordIn = (bytes: Buffer): string => bytes.toString().replace(/\r?\n$/, '');
   const secret = passwordPath === undefined ? password : readAt(`${key}.passwordPath`, passwordPath, passwordIn);
   return readAt(`${key}.location`, location, (bytes) => read(bytes, secret));
 }
 
-/** Errors begin with the key and the file. */
+/** Prefixes errors with the key and the file name. */
 function readAt<T>(key: string, path: string, read: (bytes: Buffer) => T): T {
   try {
     return read(readFileSync(path));
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    throw new Error(`${key}=${path}: ${code === 'ENOENT' ? 'there is no such file' : message}`, { cause: error });
+    throw new Error(`${key}=${path}: ${code === 'ENOENT' ? 'no such file' : message}`, { cause: error });
   }
 }
 
 /**
- * The options that the keys of a configuration file ask for, with the content of both stores. With
- * `reload` they are read again when a file has changed. The certificates of a Kubernetes secret
- * change by a link above them, so what the path leads to is compared.
+ * Builds TLS options from the keys of a configuration file and the contents of both stores. With `reload`, the stores
+ * are reread when a file changes. Kubernetes updates a secret by swapping a link to a parent directory, so the
+ * comparison follows links.
  *
- * Throws a ZabError with code BAD_OPTIONS that has a line for each store that cannot be used, with
- * its key and the reason.
+ * Throws a ZabError with code BAD_OPTIONS, with one line for each unusable store, giving its key and the reason.
  */
 export function tlsFromFiles(settings: TlsSettings, prefix: Prefix): Renewable<QuorumTlsOptions> {
   const [keyStore, trustStore] = [settings.keyStore, settings.trustStore].map((store) =>
@@ -90,7 +89,7 @@ export function tlsFromFiles(settings: TlsSettings, prefix: Prefix): Renewable<Q
   );
   const files = [keyStore, trustStore].flatMap(({ location, passwordPath }) => [location, passwordPath]);
   const state = (): string => files.map((file) => (file === undefined ? '' : stampOf(file))).join();
-  // Before the files are read: one that changes meanwhile is read again.
+  // Taken before reading, so that a file that changes in between is read again.
   let last = settings.reload ? initialState(state) : '';
   let options = readTlsFiles(settings, prefix);
   if (!settings.reload) return options;

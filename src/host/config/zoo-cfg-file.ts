@@ -15,21 +15,23 @@ type Logins = Pick<ZooCfgOptions, 'saslUsers' | 'quorumSasl'>;
 
 /** The result of `configFromZooCfg`. */
 export interface ZooCfgFile {
-  /** For `createEnsembleNode`. */
+  /** The options to pass to `createEnsembleNode`. */
   readonly options: ZooCfgOptions;
-  /** Where the server behaves differently than the file says, one line each. */
+  /** One line for each setting where this server behaves differently from what the file specifies. */
   readonly warnings: string[];
 }
 
 /**
- * Reads a ZooKeeper configuration file, `myid` in its data directory, and the dynamic file if the
- * configuration names one. Rejects with a ZabError with code BAD_OPTIONS if a file cannot be read
- * or has errors. Its message names the file and every error. {@link parseZooCfg} describes which
- * settings are applied, cause a warning or are errors.
+ * Reads a ZooKeeper configuration file, the `myid` file in its data directory, and the dynamic configuration file if
+ * there is one. Unknown keys and keys without effect produce warnings. A key is an error if ignoring it would make the
+ * server weaker than the file specifies.
+ *
+ * Rejects with a ZabError with code BAD_OPTIONS if a file cannot be read or has errors. The message names the file and
+ * lists every error.
  */
 export async function configFromZooCfg(path: string): Promise<ZooCfgFile> {
   const file = await contentOf(path);
-  if (file === undefined) throw new ZabError('BAD_OPTIONS', `${path}: there is no such file`);
+  if (file === undefined) throw new ZabError('BAD_OPTIONS', `${path}: no such file`);
   const { text } = file;
   const dataDir = settingIn(text, 'dataDir');
   const dynamicFile = settingIn(text, 'dynamicConfigFile');
@@ -52,7 +54,7 @@ export async function configFromZooCfg(path: string): Promise<ZooCfgFile> {
     const logins = sasl.jaasFile === undefined ? {} : await loginsFrom(sasl.jaasFile, sasl, auth, options);
     if (sasl.jaasFile !== undefined && logins.saslUsers === undefined && !sasl.quorum.enableSasl) {
       warnings.push(
-        `java.security.auth.login.config: there is no section ${auth.section} in the file, so clients cannot log in`,
+        `java.security.auth.login.config: section ${auth.section} is missing, so clients cannot authenticate with SASL`,
       );
     }
     const authProviders = await loadAuthProviders(auth.providers);
@@ -67,7 +69,7 @@ export async function configFromZooCfg(path: string): Promise<ZooCfgFile> {
   }
 }
 
-/** Who may log in, as the JAAS file says. */
+/** Reads the SASL users from the JAAS file. */
 function loginsFrom(
   path: string,
   { quorum }: SaslSettings,
@@ -78,7 +80,7 @@ function loginsFrom(
     const saslUsers = clientUsersFrom(jaas, auth);
     if (saslUsers === undefined && options.enforceAuthSchemes?.join() === 'sasl') {
       throw new RangeError(
-        `there is no section ${auth.section}, with the users that may log in, and clients must log in`,
+        `section ${auth.section} is missing: it defines the users, and SASL authentication is mandatory`,
       );
     }
     const usesQuorum = !options.standalone && quorum.enableSasl;
@@ -118,6 +120,6 @@ async function mustExist({ dataDir, dataLogDir = dataDir }: ZooCfgOptions): Prom
   for (const folder of new Set([dataDir, dataLogDir])) {
     const found = await stat(folder).catch(() => undefined);
     if (!found?.isDirectory())
-      throw new ZabError('BAD_OPTIONS', `${folder}: there is no such folder, and datadir.autocreate=false`);
+      throw new ZabError('BAD_OPTIONS', `${folder}: no such directory, and datadir.autocreate=false`);
   }
 }

@@ -2,7 +2,7 @@ import { type Json, jsonText } from '../../admin/json.ts';
 import type { Refusal } from '../../admin/policy.ts';
 import type { HttpAnswer } from './server.ts';
 
-/** The answer to a command, in the layout of ZooKeeper's admin server. */
+/** The response to a command, in the format of ZooKeeper's admin server. */
 export const commandAnswer = (fields: Readonly<Record<string, Json>>, status = 200): HttpAnswer => ({
   status,
   type: 'application/json',

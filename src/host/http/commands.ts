@@ -34,7 +34,7 @@ export function commandRoutes(options: AdminOptions): Route[] {
   ];
 }
 
-/** As in ZooKeeper, a wrong name has the status 200. Undefined for a path outside of the commands. */
+/** As in ZooKeeper, an unknown command returns status 200. Undefined for a path outside the command URL. */
 export function unknownCommand(path: string, options: AdminOptions): HttpAnswer | undefined {
   const prefix = `${baseOf(options)}/`;
   if (!path.startsWith(prefix)) return undefined;
@@ -49,8 +49,7 @@ const reportRoute = (command: Command): Route => ({
   answer: async ({ host, caller }) => commandAnswer(await answerCommand(command, host, caller)),
 });
 
-const SNAPSHOT_OFF =
-  'The command snapshot is switched off: admin.snapshot.enabled (option admin.snapshot) switches it on';
+const SNAPSHOT_OFF = 'The snapshot command is disabled: enable it with admin.snapshot.enabled (option admin.snapshot)';
 
 const snapshotRoute = ({ snapshot = true }: AdminOptions, turns: Turns): Route => ({
   paths: ['snapshot', 'snap'],

@@ -1,21 +1,21 @@
 import { connect } from 'node:net';
 import type { ServerSpec } from '../../api/members.ts';
 
-/** What a member says of itself. */
+/** The state that a member reports about itself. */
 export interface MemberState {
   readonly mode: string;
   readonly zxid: string;
   readonly connections: number;
-  /** Average of its requests, ms. */
+  /** The average request latency, in ms. */
   readonly latency: number;
 }
 
-/** How long a member may take to answer, ms. */
+/** The timeout for a member's response, in ms. */
 const PATIENCE = 1000;
 
 /**
- * Asks a member at its client port by the word `srvr`, which every server answers. Null if the
- * configuration does not name the port, and without an answer.
+ * Queries a member's client port with `srvr`, which is always enabled. Resolves with null if the configuration has no
+ * client port for the member, or if it does not respond.
  */
 export function askMember({ host, client }: ServerSpec): Promise<MemberState | null> {
   if (client === undefined) return Promise.resolve(null);

@@ -18,25 +18,24 @@ const FILES: readonly (readonly [path: string, name: string, type: string])[] = 
   ['/style.css', 'style.css', 'text/css; charset=utf-8'],
 ];
 
-/** Where the build puts them, seen from there and from the source. */
+/** The location of these files, relative to the built library or to the source. */
 const FOLDER = new URL(import.meta.url.endsWith('.ts') ? '../../../dist/page/' : './page/', import.meta.url);
 
-/** Nothing from elsewhere is loaded, and no other page may show this one. */
+/** The page loads nothing from other origins and cannot be framed. */
 const CONTENT_POLICY =
   "default-src 'self'; img-src 'self' data:; style-src 'self' 'unsafe-inline'; frame-ancestors 'none'";
 
-/** The longest request for a change, bytes: the largest data that the page shows, in base64, and an ACL. */
+/** The maximum size of a change request, in bytes: the largest data that the page shows, in base64, plus an ACL. */
 const MAX_CHANGE = 2 << 20;
 
-const READ_ONLY = 'This page only reads: admin.page.changes.enabled (option admin.pageChanges) lets it write.';
+const READ_ONLY = 'This page is read-only: enable changes with admin.page.changes.enabled (option admin.pageChanges).';
 
-/** The page for a browser, and what it asks for. */
+/** The routes of the admin page and of its API. */
 export function pageRoutes(archive: PageArchive | undefined, takesChanges: boolean): Route[] {
   const tree = new PageTree(archive, takesChanges);
   const queue = new LongRequests();
   const queued = (exchange: Exchange, work: () => Promise<unknown>): Promise<unknown> => {
-    if (queue.isFull)
-      throw new PageError(429, 'Too many requests for the past and searches are waiting. Try again later.');
+    if (queue.isFull) throw new PageError(429, 'Too many history and search requests are queued. Try again later.');
     return queue
       .run(work, exchange.signal)
       .catch((error: unknown) => Promise.reject(withoutFileNames(error, exchange)));
@@ -62,10 +61,10 @@ export function pageRoutes(archive: PageArchive | undefined, takesChanges: boole
   ];
 }
 
-/** Errors of the archive name the data directory, which is a part of the configuration. */
+/** Archive errors contain the path of the data directory, which only callers with access to `conf` can see. */
 function withoutFileNames(error: unknown, { caller, host }: Exchange): unknown {
   if (!(error instanceof ZabError) || operators('conf')(caller, host) === undefined) return error;
-  return new PageError(400, `The files of this server cannot show this path or time (${error.code}).`);
+  return new PageError(400, `This path or time cannot be read from the files of this server (${error.code}).`);
 }
 
 const fileRoute = ([path, name, type]: (typeof FILES)[number]): Route => ({
@@ -99,20 +98,20 @@ const json = (status: number, value: unknown): HttpAnswer => ({
   body: JSON.stringify(value ?? null),
 });
 
-/** A form of another site cannot send this type, and a script of one would have to ask first. */
+/** A cross-site form cannot send this content type, and a cross-site script would need a CORS preflight. */
 async function readJson(request: IncomingMessage): Promise<unknown> {
   if (!/^application\/json\s*(?:;|$)/i.test(request.headers['content-type'] ?? ''))
-    throw new PageError(415, 'The type must be application/json.');
+    throw new PageError(415, 'The content type must be application/json.');
   const pieces: Uint8Array[] = [];
   let size = 0;
   for await (const piece of bodyOf(request)) {
     size += piece.length;
-    if (size > MAX_CHANGE) throw new PageError(413, `A change may have ${MAX_CHANGE} bytes.`);
+    if (size > MAX_CHANGE) throw new PageError(413, `A change is limited to ${MAX_CHANGE} bytes.`);
     pieces.push(piece);
   }
   try {
     return JSON.parse(Buffer.concat(pieces).toString());
   } catch {
-    throw new PageError(400, 'This is no JSON.');
+    throw new PageError(400, 'The body is not valid JSON.');
   }
 }

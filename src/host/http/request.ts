@@ -8,7 +8,7 @@ import type { Refusal } from '../../admin/policy.ts';
 import type { ServiceHost } from '../../node/service.ts';
 import { type Octets, octetsFromText } from '../../util/bytes.ts';
 
-/* What an HTTP request says about who sent it, and from which site. */
+/* Extracts the sender's credentials and origin from an HTTP request. */
 
 export function evidenceOf({ socket, headersDistinct }: IncomingMessage): Evidence {
   const isSecure = socket instanceof TLSSocket;
@@ -20,7 +20,7 @@ export function evidenceOf({ socket, headersDistinct }: IncomingMessage): Eviden
   return { client, credentials: (headersDistinct.authorization ?? []).map(credentialIn) };
 }
 
-/** Node decodes a header as Latin-1. curl and the page send UTF-8, and `fetch` sends Latin-1. */
+/** Node.js decodes headers as Latin-1. curl and the admin page send UTF-8, and `fetch` sends Latin-1. */
 function credentialIn(header: string): Credential {
   const [, scheme = '', text] = /^(\S+)(?: (.*))?$/s.exec(header) ?? [];
   if (text === undefined) return { scheme, secret: null };
@@ -28,9 +28,9 @@ function credentialIn(header: string): Credential {
 }
 
 /**
- * Refuses what a page of another site can make a browser send. Such a site can also resolve its own
- * name to this server (DNS rebinding), so the name must be one of this server's. Over TLS the browser
- * has checked the name against the certificate.
+ * Rejects cross-site requests from browsers. Another site can also resolve its own name to this server (DNS rebinding),
+ * so the Host header must be one of this server's names. Over TLS, the browser has already verified the name against
+ * the certificate.
  */
 export function crossSiteRefusal(
   request: IncomingMessage,
@@ -45,11 +45,11 @@ export function crossSiteRefusal(
     isIP(name) === 0 &&
     !own.some((one) => one.toLowerCase() === name.toLowerCase())
   ) {
-    const error = `The Host ${JSON.stringify(name)} is not a name of this server: add it to admin.allowedHosts, or use an address.`;
+    const error = `The Host ${JSON.stringify(name)} is not a name of this server: add it to admin.allowedHosts, or use an IP address.`;
     return { status: 403, error };
   }
   const isOwnOrigin = origin === undefined || (URL.canParse(origin) && new URL(origin).host === host.toLowerCase());
   // A browser sends no Origin for an image or a link.
   if (isOwnOrigin && (site === 'none' || site === 'same-origin')) return undefined;
-  return { status: 403, error: 'Requests from pages of other sites are refused.' };
+  return { status: 403, error: 'Cross-site requests are rejected.' };
 }

@@ -13,7 +13,7 @@ import { commandAnswer } from './command-answer.ts';
 import type { Exchange, Route } from './router.ts';
 import { bodyOf, type HttpAnswer } from './server.ts';
 
-const OFF = 'The command restore is switched off: admin.restore.enabled (option admin.restore) switches it on';
+const OFF = 'The restore command is disabled: enable it with admin.restore.enabled (option admin.restore)';
 
 /** Throws BAD_OPTIONS. */
 export function restoreRoute({ restore = false, restoreInterval = 300_000 }: AdminOptions): Route {
@@ -32,8 +32,8 @@ const audit = ({ host, caller }: Exchange, result: AuditEntry['result']): void =
   host.audit?.command('restore', caller.ids, result);
 
 /**
- * The command that replaces the state of the ensemble by the snapshot in the request. Its statuses
- * are those of ZooKeeper 3.9. Nothing changes before the whole snapshot was read and is sound.
+ * The command that replaces the state of the ensemble with the snapshot in the request body. Its status codes are those
+ * of ZooKeeper 3.9. Nothing changes until the whole snapshot has been read and validated.
  */
 class RestoreCommand {
   readonly #interval: number;
@@ -63,13 +63,13 @@ class RestoreCommand {
     if (node.role !== 'leading') {
       return failed(
         409,
-        `Server ${node.leaderId} leads. Send the snapshot there, once: it replaces the state of every server`,
+        `Server ${node.leaderId} is the leader. Send the snapshot there, once: it replaces the state of every server`,
       );
     }
-    if (this.#isBusy) return failed(429, 'Another restore is under way');
+    if (this.#isBusy) return failed(429, 'Another restore is in progress');
     const wait = Math.ceil((this.#nextAt - monotonicNow()) / 1000);
     if (wait <= 0) return undefined;
-    const error = `The last restore was made less than ${this.#interval} ms ago (admin.rateLimiterIntervalInMS)`;
+    const error = `The last restore was less than ${this.#interval} ms ago (admin.rateLimiterIntervalInMS)`;
     return { ...failed(429, error), headers: { 'Retry-After': `${wait}` } };
   }
 
@@ -80,30 +80,30 @@ class RestoreCommand {
     try {
       const limit = roomFor();
       if (Number(request.headers['content-length'] ?? 0) > limit)
-        throw new TooLarge(`there is memory for ${limit} bytes`);
+        throw new TooLarge(`it exceeds the ${limit} bytes of available memory`);
       const state = await readSnapshot(bodyOf(request), report.digest() !== null, limit);
-      // The ACLs may have changed during the upload.
+      // The ACLs might have changed during the upload.
       const denied = ownersOfAll(caller, host);
       if (denied !== undefined) {
         audit(exchange, 'failure');
         return failed(denied.status, denied.error);
       }
-      // From here on the connection is silent until the ensemble has the state.
+      // From here on, the connection is idle until the ensemble has committed the state.
       request.socket.setTimeout(0);
       if (state.isExact === false)
         logger(
           'warn',
-          'restore: the snapshot was made while its tree changed, and may have parts of some changes',
+          'restore: the snapshot is fuzzy (its tree changed while it was written) and might contain partial transactions',
           fields,
         );
-      // Written first, so that a restore whose outcome stays unknown has a line too.
+      // Written first, so that a restore with an unknown outcome is audited too.
       audit(exchange, 'invoked');
       const zxid = await host.restore(state);
       audit(exchange, 'success');
       this.#nextAt = monotonicNow() + this.#interval;
       logger(
         'warn',
-        `restore: a snapshot with ${state.tree.nodeCount} znodes is the state of the ensemble, as ${formatZxid(zxid)}`,
+        `restore: a snapshot with ${state.tree.nodeCount} znodes replaced the state of the ensemble at ${formatZxid(zxid)}`,
         fields,
       );
       return commandAnswer({ last_zxid: zxid, command: 'restore', error: null });
@@ -120,7 +120,7 @@ class RestoreCommand {
   }
 }
 
-/** How large a snapshot may be, bytes. Paths and data take as much of the heap as of the file. */
+/** The maximum snapshot size, in bytes. Paths and data take as much heap space as file space. */
 function roomFor(): number {
   const { heap_size_limit: most, used_heap_size: used } = getHeapStatistics();
   return Math.max(0, most - used);

@@ -24,27 +24,27 @@ export interface Route {
   /** @default GET and HEAD */
   readonly method?: 'POST';
   readonly policy: Policy;
-  /** Skips the check of Host and Origin, for probes and monitoring, which use any name. @default false */
+  /** Skips the Host and Origin checks, for probes and monitoring, which can use any host name. @default false */
   readonly isCrossSite?: boolean;
-  /** Set if the options switch the route off: the answer to everybody. */
+  /** Set if the options disable the route: the response to every request. */
   readonly disabled?: Refusal;
-  /** Gets each refusal, for the audit log. */
+  /** Called for each rejected request, for the audit log. */
   refused?(exchange: Exchange): void;
-  /** The answer to a refused request. @default JSON with the field `error` */
+  /** Formats the response to a rejected request. @default JSON with the field `error` */
   format?(refusal: Refusal): HttpAnswer;
   answer(exchange: Exchange): Promise<HttpAnswer> | HttpAnswer;
 }
 
 export interface RouterOptions {
-  /** Names of this server besides those of the members. */
+  /** Host names of this server in addition to those of the members. */
   readonly hosts: readonly string[];
-  /** Whether no client port accepts a connection without a client certificate. */
+  /** Whether every client port requires a client certificate. */
   needsCertificate(): boolean;
-  /** The answer at a path without a route. It has no access to the server. */
+  /** The response for a path without a route. It has no access to the server. */
   missing?(path: string): HttpAnswer | undefined;
 }
 
-/** The only way to a route: checks the method, the site, the identity and the route's policy. */
+/** The only entry point to the routes. Checks the method, the origin, the credentials and the route's policy. */
 export function router(routes: readonly Route[], options: RouterOptions): HttpHandler {
   const byPath = new Map(routes.flatMap((route) => route.paths.map((path) => [path, route] as const)));
   const failedLogins = new LogThrottle();
@@ -55,10 +55,9 @@ export function router(routes: readonly Route[], options: RouterOptions): HttpHa
     const route = byPath.get(path);
     const methods = route?.method === undefined ? ['GET', 'HEAD'] : [route.method];
     if (!methods.includes(request.method ?? '')) return notAllowed(methods);
-    if (route === undefined)
-      return options.missing?.(path) ?? { status: 404, body: `There is nothing at ${url.pathname}.\n` };
+    if (route === undefined) return options.missing?.(path) ?? { status: 404, body: `Not found: ${url.pathname}.\n` };
 
-    // Probes do not wait behind other requests.
+    // Health probes do not queue with other requests.
     if (route.policy !== everybody) await turns.take();
     if (request.socket.destroyed) return { status: 503, body: '' };
     const caller = new Caller(evidenceOf(request), host, options.needsCertificate());
@@ -71,7 +70,7 @@ export function router(routes: readonly Route[], options: RouterOptions): HttpHa
     if (refusal !== undefined) {
       const { address } = caller;
       if (caller.isRejected && failedLogins.admits(address, monotonicNow()))
-        host.logger('warn', `the credentials of an HTTP request from ${address} were refused`, {
+        host.logger('warn', `the credentials of an HTTP request from ${address} were rejected`, {
           server: host.node.id,
         });
       route.refused?.(exchange);
@@ -104,5 +103,5 @@ const jsonRefusal = ({ status, error }: Refusal): HttpAnswer => ({
 const notAllowed = (methods: readonly string[]): HttpAnswer => ({
   status: 405,
   headers: { Allow: methods.join(', ') },
-  body: `The methods are ${methods.join(', ')}.\n`,
+  body: `Allowed methods: ${methods.join(', ')}.\n`,
 });

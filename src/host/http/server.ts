@@ -11,7 +11,7 @@ import { portUnavailable } from '../../transport/open-port.ts';
 import { monotonicNow, setImmediate } from '../../util/host-timers.ts';
 import { LogThrottle } from '../../util/log-throttle.ts';
 
-/** What a request is answered with. A string is text of the type given. */
+/** An HTTP response. `type` is the content type of `body`. */
 export interface HttpAnswer {
   readonly status?: number;
   readonly type?: string;
@@ -21,17 +21,17 @@ export interface HttpAnswer {
 
 export type HttpHandler = (url: URL, request: IncomingMessage, host: ServiceHost) => Promise<HttpAnswer>;
 
-/** Completes the path of a request to a URL. */
+/** The base for parsing a request path as a URL. */
 const BASE = 'http://localhost';
 const IDLE_TIMEOUT = 30_000;
-/** The longest address and the longest headers, bytes, as with ZooKeeper. */
+/** The maximum size of the URL and headers, in bytes, as in ZooKeeper. */
 const MAX_HEADERS = 8192;
-/** Requests of one connection that may wait for an earlier response. One more closes the connection. */
+/** The maximum number of pipelined requests waiting on one connection. Exceeding it closes the connection. */
 const MAX_PIPELINED = 100;
-/** Further connections are closed at once, so that this port cannot use up the file descriptors of the replica. */
+/** Further connections are closed immediately, so that this port cannot exhaust the replica's file descriptors. */
 const MAX_CONNECTIONS = 1000;
 
-/** Serves HTTP or HTTPS beside a replica. A port that cannot be opened is logged, and the replica goes on. */
+/** Serves HTTP or HTTPS alongside a replica. If the port cannot be opened, that is logged and the replica continues. */
 export class HttpService implements Service {
   readonly #name: string;
   readonly #address: HttpAddress;
@@ -42,7 +42,7 @@ export class HttpService implements Service {
   #server: Server | null = null;
   #endHandshakes = (): void => {};
 
-  /** `option` is where the address was given. Throws BAD_OPTIONS. */
+  /** `option` is the name of the option that `address` came from. Throws BAD_OPTIONS. */
   constructor(option: string, name: string, address: HttpAddress, handler: HttpHandler) {
     checkAddress(option, address);
     this.#name = name;
@@ -55,7 +55,7 @@ export class HttpService implements Service {
     const { port, host: listenHost = '127.0.0.1', idleTimeout = IDLE_TIMEOUT } = this.#address;
     const fields = { server: host.node.id };
     const server = createServer(
-      // A long body may take its time, as long as it comes.
+      // A large body can take any time, as long as data keeps arriving.
       { maxHeaderSize: MAX_HEADERS, requestTimeout: 0, headersTimeout: idleTimeout },
       (request, response) => this.#enqueue(request, response, host),
     );
@@ -73,7 +73,7 @@ export class HttpService implements Service {
     this.#server = server;
   }
 
-  /** Puts the TLS handshake of the client port, with its limits and its trust, before the HTTP parser. */
+  /** Runs the client port's TLS handshake, with its limits and trust rules, before the HTTP parser. */
   #secure(server: Server, handshakes: Handshakes, { logger, node }: ServiceHost): void {
     const [parse] = server.listeners('connection');
     const refusals = new LogThrottle();
@@ -92,10 +92,10 @@ export class HttpService implements Service {
     this.#endHandshakes = () => handshakes.end(door);
   }
 
-  /** Answers the requests of a connection one by one, so a client that reads no responses causes no work. */
+  /** Handles the requests of a connection one at a time, so a client that reads no responses causes no work. */
   #enqueue(request: IncomingMessage, response: ServerResponse, host: ServiceHost): void {
     const { socket } = request;
-    // Node gives the response its socket when the earlier responses have been written.
+    // Node.js assigns the socket to a response once the earlier responses have been written.
     if (response.socket !== null) return void this.#answer(request, response, host);
     if (this.#countPipelined(socket, 1) > MAX_PIPELINED) return void socket.destroy();
     response.once('socket', () => {
@@ -112,12 +112,12 @@ export class HttpService implements Service {
 
   async #answer(request: IncomingMessage, response: ServerResponse, host: ServiceHost): Promise<void> {
     const { method, url = '/' } = request;
-    if (!URL.canParse(url, BASE)) return send(response, { status: 400, body: 'The address cannot be read.\n' });
-    // A client that waits for the response is not idle. One that sends a body may be.
+    if (!URL.canParse(url, BASE)) return send(response, { status: 400, body: 'The URL is not valid.\n' });
+    // A client that waits for the response is not idle, but one that is sending a body can be.
     if (method !== 'POST') request.socket.setTimeout(0);
     const answer = await this.#handler(new URL(url, BASE), request, host).catch((error: Error): HttpAnswer => {
       host.logger('error', `${this.#name}: ${method} ${url} failed: ${error?.message}`, { server: host.node.id });
-      return { status: 500, body: 'The request has failed; the log says why.\n' };
+      return { status: 500, body: 'The request failed; see the server log for the cause.\n' };
     });
     request.socket.setTimeout(this.#address.idleTimeout ?? IDLE_TIMEOUT);
     send(response, answer);
@@ -136,8 +136,8 @@ export class HttpService implements Service {
 }
 
 /**
- * The body of a request. If it is refused before its end, the rest is read and dropped: a connection
- * that is closed meanwhile would take the answer with it.
+ * The body of a request. If the request is rejected midway, the rest is read and discarded, because closing the
+ * connection could lose the response.
  */
 export async function* bodyOf(request: IncomingMessage): AsyncGenerator<Uint8Array, void, undefined> {
   try {
@@ -151,12 +151,12 @@ function checkAddress(option: string, { port, host = '127.0.0.1', idleTimeout = 
   wholeOption(`${option}.port`, port, 1, 65535);
   wholeOption(`${option}.idleTimeout`, idleTimeout, 1);
   if (typeof host !== 'string' || host === '')
-    throw badOption(`${option}.host`, 'must be a name or an IP address', host);
+    throw badOption(`${option}.host`, 'must be a host name or an IP address', host);
 }
 
 function handshakesOf(option: string, { tls, portUnification = false }: HttpAddress): Handshakes | null {
   if (tls === undefined) {
-    if (portUnification) throw new ZabError('BAD_OPTIONS', `option ${option}.portUnification: needs ${option}.tls`);
+    if (portUnification) throw new ZabError('BAD_OPTIONS', `option ${option}.portUnification: requires ${option}.tls`);
     return null;
   }
   try {
@@ -168,7 +168,7 @@ function handshakesOf(option: string, { tls, portUnification = false }: HttpAddr
   }
 }
 
-/** Browsers rarely have a certificate, so none is asked for without `ca`. */
+/** Browsers rarely have a client certificate, so none is requested unless `ca` is set. */
 function withDefaultClientAuth(tls: Renewable<TlsServerOptions>): Renewable<TlsServerOptions> {
   let given: TlsServerOptions | undefined;
   let filled: TlsServerOptions;
@@ -194,6 +194,6 @@ function send(
     ...headers,
   });
   if ('length' in bytes) response.end(bytes);
-  // If the client leaves, the rest is not made.
+  // If the client disconnects, the rest of the body is not generated.
   else pipeline(Readable.from(bytes), response, () => {});
 }

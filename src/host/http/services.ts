@@ -8,17 +8,15 @@ import { pageRoutes } from './page.ts';
 import { type Route, router } from './router.ts';
 import { type HttpAnswer, HttpService } from './server.ts';
 
-/** What the HTTP ports must know of the options of the server. */
+/** What the HTTP ports need to know about the server's options. */
 export interface Surroundings {
-  /** Reads the past of this server, if it has files. */
+  /** Reads the history of this server, if it has a data directory. */
   readonly archive: PageArchive | undefined;
-  /** Whether no client port accepts a connection without a client certificate. */
+  /** Whether every client port requires a client certificate. */
   needsCertificate(): boolean;
 }
 
-/**
- * Everything that the admin port serves. Of two routes with one path, which `commandUrl` can cause, the later counts.
- */
+/** All routes of the admin port. If `commandUrl` makes two routes share a path, the later one wins. */
 export const adminRoutes = (options: AdminOptions, archive: PageArchive | undefined): Route[] => [
   { paths: ['/livez'], policy: everybody, isCrossSite: true, answer: ({ host }) => health(false, host) },
   { paths: ['/readyz'], policy: everybody, isCrossSite: true, answer: ({ host }) => health(true, host) },
@@ -48,14 +46,16 @@ export function adminService(options: AdminOptions, { archive, needsCertificate 
 
 const LOOPBACK = /^(?:localhost|127\.[\d.]+|::1)$/;
 
-/** An orchestrator restarts a server that does not live, and sends no clients to one that is not ready. */
+/**
+ * Liveness and readiness: an orchestrator restarts a server that is not live, and routes no clients to an unready one.
+ */
 function health(wantsReady: boolean, { node, report }: ServiceHost): HttpAnswer {
   const isReady = report.mode !== null;
   const body = `${isReady ? 'serving' : 'not serving'}: server ${node.id}, ${node.role}\n`;
   return { status: isReady || !wantsReady ? 200 : 503, body };
 }
 
-/** Everything that the port for Prometheus serves. */
+/** All routes of the Prometheus port. */
 export const prometheusRoutes = ({ processMetrics = true }: PrometheusOptions): Route[] => [
   {
     paths: ['/metrics'],

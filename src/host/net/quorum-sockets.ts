@@ -8,25 +8,22 @@ import { emitHostWarning } from '../../util/host-warning.ts';
 import { type NodeSocketsOptions, nodeSockets } from './sockets.ts';
 
 /**
- * The sockets for connections between servers. `setMembers` is to be told who belongs to the
- * ensemble: a server that dials must have a certificate for the host of a member, or for the address
- * that it comes from. Throws BAD_OPTIONS for TLS options that cannot be used.
+ * The sockets for connections between servers. Call `setMembers` with the current membership: a connecting server must
+ * have a certificate for the host of a member, or for its source address. Throws BAD_OPTIONS for invalid TLS options.
  */
 export function quorumSockets(
   { quorumTls, sslQuorum = quorumTls !== undefined, portUnification = false }: QuorumSecurity,
   options: NodeSocketsOptions,
 ): { readonly sockets: Sockets; setMembers(members: readonly ServerAddress[]): void } {
   for (const [name, value] of Object.entries({ sslQuorum, portUnification })) {
-    if (value && quorumTls === undefined) throw new ZabError('BAD_OPTIONS', `option ${name}: needs quorumTls`);
+    if (value && quorumTls === undefined) throw new ZabError('BAD_OPTIONS', `option ${name}: requires quorumTls`);
   }
   let hosts: readonly string[] = [];
   const checkClientIdentity = (address: string, certificate: ShownCertificate): Error | undefined => {
     const fits = (name: string): boolean => checkServerIdentity(name, certificate as PeerCertificate) === undefined;
-    // An address of IPv4 has this prefix on a port of both families.
+    // On a dual-stack port, IPv4 addresses have this prefix.
     const names = [address.replace(/^::ffff:/, ''), ...hosts];
-    return names.some(fits)
-      ? undefined
-      : new Error(`it is neither for ${names[0]} nor for the host of a server of the ensemble`);
+    return names.some(fits) ? undefined : new Error(`it matches neither ${names[0]} nor the host of any member`);
   };
   return {
     sockets: nodeSockets({
@@ -42,7 +39,7 @@ export function quorumSockets(
 }
 
 /**
- * Warns once about options that accept servers of every public CA. Only those with `clientAuth: 'none'` may lack `ca`.
+ * Warns once about options that trust servers from every public CA. `ca` is optional only with `clientAuth: 'none'`.
  */
 function withWarning(source: Renewable<QuorumTlsOptions>): () => QuorumTlsOptions {
   let hasWarned = false;
@@ -51,14 +48,14 @@ function withWarning(source: Renewable<QuorumTlsOptions>): () => QuorumTlsOption
     if (!hasWarned && !options.ca && options.clientAuth === 'none') {
       hasWarned = true;
       emitHostWarning(
-        "quorumTls has no ca (ssl.quorum.trustStore.location), so the other servers are verified against Node's public CAs",
+        'quorumTls has no ca (ssl.quorum.trustStore.location), so the other servers are verified against the public CAs of Node.js',
       );
     }
     return options;
   };
 }
 
-/** Adds a check to options that have none. The same options give the same object. */
+/** Adds `checkClientIdentity` to options that lack it. Returns the same object while the source does. */
 function withCheck(
   source: Renewable<QuorumTlsOptions>,
   checkClientIdentity: NonNullable<TlsServerOptions['checkClientIdentity']>,

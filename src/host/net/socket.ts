@@ -5,29 +5,27 @@ import { type Fault, type NodeError, textOf } from '../../tls/faults.ts';
 import { Fifo } from '../../util/fifo.ts';
 import { setImmediate } from '../../util/host-timers.ts';
 
-/** One connection of Node, with TLS or without. */
+/** A Node.js connection, with or without TLS. */
 export class NodeSocket implements ByteSocket {
   readonly remote: string;
   readonly isSecure: boolean;
   readonly #socket: Socket;
   readonly #explain: (error: NodeError, isOpen: boolean) => Fault;
-  /** Functions to call when the network has taken the written bytes, in the order of the writes. */
+  /** Callbacks to run when the network has accepted each write, in write order. */
   readonly #takers = new Fifo<() => void>();
   /** Whether `end` was called, after which nothing more is sent. */
   #ended = false;
-  /** Whether only `closed` may still be reported. */
+  /** Whether `closed` is the only event left to report. */
   #destroyed = false;
   #fault: Fault | null = null;
   #isOpen = false;
   #isPaused = false;
-  /**
-   * Events that Node emits even while the socket is paused: the other side's end, and the close.
-   */
+  /** Events that Node.js emits even while the socket is paused: the peer's end of stream, and the close. */
   #heldEnd = false;
   #heldClose = false;
   #handler!: SocketHandler;
 
-  /** `explain` tells what an error of the connection means. */
+  /** `explain` translates a connection error into a fault. */
   constructor(socket: Socket, remote: string, explain: (error: NodeError, isOpen: boolean) => Fault = plainFault) {
     this.#socket = socket;
     this.remote = remote;
@@ -45,7 +43,7 @@ export class NodeSocket implements ByteSocket {
     const socket = this.#socket;
     this.#handler = handler;
     socket.on(this.isSecure ? 'secureConnect' : 'connect', () => {
-      // An earlier listener has refused the server's certificate.
+      // An earlier listener has rejected the server's certificate.
       if (socket.destroyed) return;
       this.#isOpen = true;
       if (!this.#destroyed) handler.opened();
@@ -55,7 +53,7 @@ export class NodeSocket implements ByteSocket {
     });
     socket.on('end', () => {
       this.#heldEnd = true;
-      // The alert that says why TLS was refused is reported behind the end.
+      // The TLS alert with the reason for a rejection is reported after the end of the stream.
       if (this.isSecure) setImmediate(this.#tellEnd);
       else this.#tellEnd();
     });
@@ -65,16 +63,16 @@ export class NodeSocket implements ByteSocket {
       socket.destroy();
     });
     socket.on('close', () => {
-      // Without an error both sides have ended the connection. If the socket is paused, the handler
-      // must get the other side's end first.
+      // Without an error, both sides have ended the connection. If the socket is paused, the handler must receive the
+      // peer's end first.
       this.#heldClose = true;
       this.#tellEnd();
     });
-    // A socket whose first bytes were looked at is paused.
+    // A socket whose first bytes were inspected is paused.
     if (!this.#isPaused) socket.resume();
   }
 
-  /** Reports the held events, as far as that is allowed. */
+  /** Reports the deferred events that are now due. */
   readonly #tellEnd = (): void => {
     if (this.#heldEnd && !this.#isPaused && !this.#destroyed) {
       this.#heldEnd = false;
@@ -124,10 +122,7 @@ export class NodeSocket implements ByteSocket {
     if (this.#heldClose) setImmediate(this.#tellEnd);
   }
 
-  /**
-   * One function for all writes, because Node calls back in their order. After an error, 'close'
-   * follows.
-   */
+  /** One callback for all writes, because Node.js completes them in order. After an error, 'close' follows. */
   readonly #taken = (error?: Error | null): void => {
     if (!error && !this.#destroyed) this.#takers.shift()?.();
   };

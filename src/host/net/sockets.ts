@@ -9,8 +9,10 @@ import { setImmediate } from '../../util/host-timers.ts';
 import { NodeSocket } from './socket.ts';
 
 /**
- * `dns.lookup`, or a function with its signature. Declared here so that the published types do not
- * need Node's.
+ * Not part of the public API. The signature of `dns.lookup`, declared here so that the published types do not depend on
+ * those of Node.js.
+ *
+ * @internal
  */
 export type LookupFunction = (
   hostname: string,
@@ -25,35 +27,30 @@ export type LookupFunction = (
 ) => void;
 
 /**
- * The most connections that wait to be accepted. The clients of a failed server all come to the next
- * one at once, and the system makes those for which there is no room wait for a second.
+ * The listen backlog. When a server fails, all its clients connect to the next one at the same time, and the operating
+ * system delays those that do not fit by a second.
  */
 const BACKLOG = 4096;
 
+/** Options of `nodeSockets`. */
 export interface NodeSocketsOptions {
-  /**
-   * Resolves names, with the signature of `dns.lookup`.
-   * @default dns.lookup
-   */
+  /** Resolves host names. It has the signature of `dns.lookup`. @default dns.lookup */
   readonly lookup?: LookupFunction;
-  /** Connections are opened over TLS. */
+  /** Uses TLS with these options for outgoing connections. @default no TLS */
   readonly connectTls?: Renewable<TlsClientOptions>;
-  /** Ports take connections over TLS. */
+  /** Uses TLS with these options for incoming connections. @default no TLS */
   readonly listenTls?: Renewable<TlsServerOptions>;
-  /** Whether ports with `listenTls` take connections without TLS too. @default false */
+  /** Whether ports with `listenTls` also accept plaintext connections. @default false */
   readonly portUnification?: boolean;
 }
 
 /**
- * `noDelay`: small messages leave at once. `keepAlive`: a dead host is noticed eventually.
- * `allowHalfOpen`: answers can still be sent after the other side has ended.
+ * `noDelay`: small messages are sent immediately. `keepAlive`: a dead host is eventually detected. `allowHalfOpen`:
+ * responses can still be sent after the peer has ended its side.
  */
 const SOCKET_OPTIONS = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 10_000 };
 
-/**
- * TCP connections of Node, with TLS or without. Throws BAD_OPTIONS for TLS options that cannot be
- * used.
- */
+/** Node.js TCP connections, with or without TLS. Throws BAD_OPTIONS for invalid TLS options. */
 export function nodeSockets(options: NodeSocketsOptions = {}): Sockets {
   const { lookup: resolve = defaultLookup, connectTls, listenTls, portUnification = false } = options;
   const tls = connectTls === undefined ? null : new TlsClient(connectTls);
@@ -73,14 +70,14 @@ export function nodeSockets(options: NodeSocketsOptions = {}): Sockets {
 
 function dial(host: string, port: number, lookup: LookupFunction, tls: TlsClient | null, name: string): Socket {
   try {
-    // Node would take an empty host for this machine.
+    // Node.js would treat an empty host as localhost.
     if (host === '') throw new Error('no host to connect to');
     const target = { ...SOCKET_OPTIONS, host, port, lookup };
     if (tls !== null) return tls.connect(target, name);
-    // Node's types are incomplete here: a socket takes the same options as a server.
+    // The types of Node.js are incomplete here: a socket accepts the same options as a server.
     return new Socket(SOCKET_OPTIONS as SocketConstructorOpts).connect(target);
   } catch (error) {
-    // Node throws at once for an invalid port.
+    // Node.js throws synchronously for an invalid port.
     const none = new Socket();
     setImmediate(() => none.destroy(error as Error));
     return none;
@@ -108,10 +105,9 @@ function listen(
   });
   server.once('error', done);
   try {
-    // Node would take an empty host for all addresses.
+    // Node.js would treat an empty host as all addresses.
     if (host === '') throw new Error('no address to listen on');
-    // Without a host Node listens on all addresses of both families, or on those of IPv4 if IPv6 is
-    // off.
+    // Without a host, Node.js listens on all IPv4 and IPv6 addresses, or only on IPv4 if IPv6 is disabled.
     server.listen({ port, backlog: BACKLOG, ...(host === '::' ? {} : { host }) }, () => {
       server.off('error', done);
       server.on('error', (error) => trouble(textOf(error)));
@@ -126,7 +122,7 @@ function listen(
       });
     });
   } catch (error) {
-    // Node throws at once for an invalid port.
+    // Node.js throws synchronously for an invalid port.
     server.off('error', done);
     setImmediate(() => done(error as Error));
   }
@@ -138,7 +134,7 @@ function lookup(
   done: (error: Error | null, address?: string, all?: readonly string[]) => void,
 ): void {
   let answered = false;
-  // A function of the application may answer at once, or twice.
+  // A custom lookup function might call back synchronously, or twice.
   const answer = (error: Error | null, all: readonly string[] = []): void => {
     if (answered) return;
     answered = true;
@@ -148,7 +144,7 @@ function lookup(
     });
   };
   if (isIP(host) !== 0) return answer(null, [host]);
-  if (host === '') return answer(new Error('no name to look up'));
+  if (host === '') return answer(new Error('no host name to resolve'));
   try {
     resolve(host, { all: true }, (error, found) => {
       if (error) answer(error);

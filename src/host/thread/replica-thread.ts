@@ -9,27 +9,27 @@ import type { ReplicaLink, ToApplication, ToReplica } from '../../thread/link.ts
 import { type SendableOptions, sendableOptions, type ThreadOptions } from '../../thread/sendable-options.ts';
 import { transferred } from '../../thread/transferred.ts';
 
-/** The program of the thread, beside the built library. */
+/** The worker script, next to the built library. */
 const FILE = new URL('./worker.js', import.meta.url);
-/** The same among the sources, which need a loader: for the tests of this library. */
+/** The worker script when running from source, as this library's tests do. It needs a loader. */
 const SOURCE = import.meta.url.endsWith('.ts')
   ? `import('tsx/esm/api').then(({ register }) => (register(), import('${new URL('../../worker.ts', import.meta.url).href}')))`
   : null;
 
-/** What the thread of a replica begins with. */
+/** The `workerData` of a replica thread. */
 export interface ThreadStart extends SendableOptions {
-  /** The URL of the module with the options that can't be sent. */
+  /** The URL of the module that exports the options that cannot be cloned. */
   readonly module: string | null;
   readonly hangTimeout: number | undefined;
-  /** Whether the application wants log lines. */
+  /** Whether the application has a logger. */
   readonly logs: boolean;
-  /** Where entries of the audit log go. */
+  /** The destination of audit entries. */
   readonly audit: 'nowhere' | 'log' | 'application';
   /** If set, the thread runs no replica: it searches for the members of an ensemble, and reports them as `config`. */
   readonly search?: SearchTarget;
 }
 
-/** A warning about the options as the thread has them, with the exports of the module. */
+/** A warning about the thread's options, which include the exports of the module. */
 export interface OptionWarning {
   readonly kind: 'optionWarning';
   readonly text: string;
@@ -41,7 +41,7 @@ interface ThreadedOptions {
   readonly audit?: unknown;
 }
 
-/** Throws BAD_OPTIONS for options that can't reach the thread. */
+/** Throws BAD_OPTIONS for options that cannot be passed to the thread. */
 export function threadStart(options: ThreadedOptions): ThreadStart {
   const { thread, logger, audit = false } = options;
   const module = moduleOf(thread);
@@ -57,7 +57,7 @@ export function threadStart(options: ThreadedOptions): ThreadStart {
 function hangTimeoutOf(thread: ThreadedOptions['thread']): number | undefined {
   const ms = typeof thread === 'object' ? thread.hangTimeout : undefined;
   if (ms === undefined || (typeof ms === 'number' && ms > 0)) return ms;
-  throw badOption('thread.hangTimeout', 'must be a number of ms above 0', ms);
+  throw badOption('thread.hangTimeout', 'must be a positive number of ms', ms);
 }
 
 function moduleOf(thread: unknown): string | null {
@@ -109,11 +109,7 @@ class WorkerLink implements ReplicaLink {
 }
 
 function endOf(why: string, cause?: Error): ZabError {
-  return new ZabError(
-    'NODE_STOPPED',
-    `NODE_STOPPED: the thread of the replica has ended: ${why}`,
-    'unknown',
-    undefined,
-    { cause },
-  );
+  return new ZabError('NODE_STOPPED', `NODE_STOPPED: the replica thread exited: ${why}`, 'unknown', undefined, {
+    cause,
+  });
 }

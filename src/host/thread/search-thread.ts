@@ -8,8 +8,8 @@ import { type ErrorRecord, errorOf, shownFields } from '../../thread/error-recor
 import { startThread, type ThreadStart } from './replica-thread.ts';
 
 /**
- * Searches for the members in a thread that ends with the search. The module of a replica may export
- * the transport or its credentials, and must not be loaded into the thread of the application.
+ * Discovers the members in a temporary thread. `thread.module` can export the transport or its credentials, and must
+ * not be loaded in the application's thread.
  */
 export function searchInThread(
   start: ThreadStart,
