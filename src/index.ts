@@ -1,3 +1,5 @@
+/* The main entry of the package, sorted by module. It only exports: the Node.js wiring is in host/. */
+
 export { default as Long } from 'long';
 export type { AuditEntry, AuditLog } from './api/audit.ts';
 export type { AuthProvider, ConnectedClient } from './api/auth-provider.ts';
@@ -39,11 +41,11 @@ export {
 export { keepMembers } from './host/config/dynamic-file.ts';
 export { configFromZooCfg, type ZooCfgFile } from './host/config/zoo-cfg-file.ts';
 export { type ConnectOptions, connect, connectSession } from './host/connect.ts';
-export { createEnsembleNode, type JoinOptions, type NodeOptions } from './host/create-ensemble-node.ts';
+export { createEnsembleNode, type JoinOptions } from './host/create-ensemble-node.ts';
 export { digestId } from './host/digest.ts';
 export { type FileStorageOptions, fileStorage } from './host/file-storage.ts';
 export type { NodeSocketsOptions } from './host/net/sockets.ts';
-export type { EnsembleNodeOptions } from './host/options.ts';
+export type { EnsembleNodeOptions, NodeOptions } from './host/options.ts';
 export { nodeSockets, type TcpTransportOptions, tcpTransport } from './host/tcp-transport.ts';
 export { DataError, type ErrorCode, type Outcome, TlsError, type TlsFault, ZabError } from './model/errors.ts';
 export type {

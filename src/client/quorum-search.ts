@@ -11,7 +11,7 @@ const PATIENCE = 2000;
 /** The maximum delay between two probes, in ms. */
 const MAX_PAUSE = 10_000;
 
-/** Asks one server whether it has a quorum. */
+/** Checks whether one server has a quorum. */
 class Question implements SocketHandler {
   readonly #socket: ByteSocket;
   readonly #answered: (answer: string) => void;

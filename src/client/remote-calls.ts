@@ -95,10 +95,7 @@ export class RemoteCalls {
   }
 }
 
-/**
- * The result of a call according to its reply, or a {@link ZabError}. Throws JuteError for a body
- * that can't be decoded.
- */
+/** The result of a call according to its reply, or a {@link ZabError}. Throws JuteError for a malformed body. */
 export function resultOf(call: RemoteCall, header: ReplyHeader, body: JuteReader, chroot: string): unknown {
   const { err } = header;
   if (call.settled) return undefined;

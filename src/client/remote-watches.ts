@@ -76,14 +76,14 @@ export class RemoteWatches implements WatchRegistry {
   #ending: string | null = null;
   /** The znode whose child event was derived from the last event. */
   #told: string | null = null;
-  /** The zxid up to which no event was missed; null while the connection can't have missed any. */
+  /** The zxid up to which no event was missed. Null while the connection cannot have missed any. */
   #since: Long | null = null;
   /**
    * The persistent watches that are being restored, by path; null if all are. Events until then report
    * what one-shot watches have missed, derived from the current state of the znodes.
    */
   #restoring: ReadonlyMap<string, PersistentMode> | null = null;
-  /** Persistent watches that may have missed events: servers do not replay events to them. */
+  /** Persistent watches that might have missed events, which servers do not replay to them. */
   readonly #missed = new Set<PersistentWatch>();
 
   constructor(host: WatchHost) {
@@ -92,7 +92,7 @@ export class RemoteWatches implements WatchRegistry {
 
   // ---- reads that set a one-shot watch ----
 
-  /** Whether the path is registered, so that a read must not ask for a one-shot watch. */
+  /** Whether the path is registered, in which case a read must not request a one-shot watch. */
   isRegistered(path: string): boolean {
     return this.#registered.has(path);
   }
@@ -303,14 +303,14 @@ export class RemoteWatches implements WatchRegistry {
     const out = (sink: EventSink): void => void sinks.push(sink);
     this.#shots?.fired(event, out);
     for (const watch of this.#staying(event)) {
-      // An event during the restoration may describe a change that never happened in that form, or
-      // one of several. So persistent watches get an `overflow` event instead.
+      // An event during the restoration might describe a change that never happened in that form, or one of several. So
+      // persistent watches get an `overflow` event instead.
       if (this.#restoring === null) watch.fired(event, out);
       else if (this.#isRestored(watch)) this.#missed.add(watch);
     }
     for (const sink of sinks) this.#deliver(sink, event);
     if (event.type !== 'childrenChanged') this.#absent.delete(event.path);
-    // The registration may have served only the one-shot watches that have just fired.
+    // The registration might have served only the one-shot watches that just fired.
     this.#adjust(event.path);
   }
 

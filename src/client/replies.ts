@@ -44,7 +44,7 @@ export const created =
     return { path: chroot.shown(path), stat };
   };
 
-/** A prefix may match paths outside the session's root; these are left out. */
+/** A prefix can match paths outside the chroot, which are omitted. */
 export const ephemerals =
   (chroot: Chroot): ReadReply =>
   (body) =>

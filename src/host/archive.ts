@@ -14,6 +14,8 @@ import { systemClock } from '../seams/system-clock.ts';
 import { nodeFileSystem } from './disk/file-system.ts';
 import { nodeGunzip } from './disk/gunzip.ts';
 
+/* The functions of archive/, bound to the file system, gzip and clock of Node.js. */
+
 /** Options of {@link openAt}. */
 export interface ArchiveOptions extends Omit<PortableArchiveOptions, HostParts> {}
 

@@ -14,9 +14,6 @@ import type { EnsembleNodeOptions } from './options.ts';
 import { startThread, threadStart } from './thread/replica-thread.ts';
 import { searchInThread } from './thread/search-thread.ts';
 
-/** @deprecated Use {@link EnsembleNodeOptions}. */
-export type NodeOptions = EnsembleNodeOptions;
-
 /** Options of {@link createEnsembleNode} for a server that joins a running ensemble. */
 export interface JoinOptions extends Omit<EnsembleNodeOptions, LearntOptions>, JoinPlace {}
 

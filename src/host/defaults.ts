@@ -18,6 +18,8 @@ import type { EnsembleNodeOptions } from './options.ts';
 import { nodeProcessMeter } from './process-meter.ts';
 import { QUORUM_TLS, uncheckedTransport } from './tcp-transport.ts';
 
+/* Turns the options of `createEnsembleNode` into those of the portable node, with Node.js implementations. */
+
 /**
  * Returns a validated copy of the options of `createEnsembleNode`, with absolute paths. Throws BAD_OPTIONS for a value
  * of the wrong type, and warns about options that are unknown or have no effect.

@@ -65,3 +65,6 @@ export interface EnsembleNodeOptions
   /** Opens an HTTP port with metrics for Prometheus. @default no port */
   readonly prometheus?: PrometheusOptions;
 }
+
+/** @deprecated Use {@link EnsembleNodeOptions}. */
+export type NodeOptions = EnsembleNodeOptions;

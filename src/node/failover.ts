@@ -249,7 +249,7 @@ export class Failover {
     return this.#held !== null && this.#session.calls.hasWrite(cxid);
   }
 
-  /** The replica serves again, and the session has asked the leader to revalidate it. */
+  /** The replica serves again, and the session has requested revalidation from the leader. */
   sendBarrier(): void {
     this.checkTree();
     this.isValid = false;

@@ -13,8 +13,7 @@ import type { Client, ReadService } from './client.ts';
 import { Reads } from './reads.ts';
 
 /**
- * Answers the reads of clients from the local tree, and sends them the events of their watches
- * (docs/internals/protocol/watches.md).
+ * Serves client reads from the local tree, and sends clients their watch events (docs/internals/protocol/watches.md).
  */
 export class ClientReads implements ReadService, TreeWatcher {
   readonly watches = new WatchTable<Client>();

@@ -75,7 +75,7 @@ export interface SessionService {
   sync(client: Client, xid: number, path: string): Request | null;
 }
 
-/** Answers reads and keeps watches. */
+/** Serves reads and manages watches. */
 export interface ReadService {
   /** Writes the body of the reply. If it returns an error the caller discards what was written. */
   answer(client: Client, record: ReadRequest, auth: readonly Id[], w: JuteWriter): number;

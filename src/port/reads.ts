@@ -37,9 +37,8 @@ export interface Reader {
 }
 
 /**
- * Answers reads from the local tree, with the checks of
- * docs/internals/protocol/znodes.md#checks-of-a-request. Paths are not validated, because no znode has an
- * invalid one.
+ * Serves reads from the local tree, with the checks of docs/internals/protocol/znodes.md#checks-of-a-request. Paths are
+ * not validated, because no znode has an invalid one.
  */
 export class Reads<W extends Reader> {
   readonly #tree: () => ZnodeTree;

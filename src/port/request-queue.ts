@@ -220,7 +220,7 @@ export class RequestQueue {
     this.#token(xid, Err.ok, null);
   }
 
-  /** Replies with the error `err` as soon as the requests before this one are answered. */
+  /** Replies with the error `err` once all earlier requests have their replies. */
   fixed(xid: number, err: number): void {
     if (this.#queue.length === 0) return this.#header(xid, this.#host.sessions.lastZxid, err);
     this.#push(new Pending(PendingKind.fixed, xid, err, 0, null, this.auth, null));
@@ -243,9 +243,8 @@ export class RequestQueue {
   // ---- replies ----
 
   /**
-   * Answers the reads and syncs before a write that is about to be applied. The reads must not see
-   * the write. The syncs need no other confirmation, because the leader has committed the write
-   * after them.
+   * Replies to the reads and syncs before a write that is about to be applied. The reads must not see the write. The
+   * syncs need no other confirmation, because the leader committed the write after them.
    */
   applying(cxid: number): void {
     const queue = this.#queue;
@@ -255,7 +254,7 @@ export class RequestQueue {
     for (; index > 0 && queue.length > 0; index--) this.#answerFirst();
   }
 
-  /** Answers the write of a transaction that was applied. Returns whether it ends the session. */
+  /** Replies to the write whose transaction was applied. Returns whether it ends the session. */
   applied(txn: Txn, result: TxnResult): boolean {
     const { cxid, type } = txn.header;
     const ends = type === Op.closeSession;
@@ -306,7 +305,7 @@ export class RequestQueue {
     this.#answerReady();
   }
 
-  /** Answers requests from the front up to the first that still waits for the leader. */
+  /** Replies to the requests at the front, up to the first that still waits for the leader. */
   #answerReady(): void {
     for (let first = this.#queue.peek(); first !== undefined; first = this.#queue.peek()) {
       if (!first.done && (first.kind === PendingKind.write || first.kind === PendingKind.sync)) return;

@@ -71,12 +71,12 @@ export class ConnectionStats {
   received = 0;
   sent = 0;
   readonly latency = new Latencies();
-  /** The operation of the last answered request; 0 before there was one. */
+  /** The operation of the last completed request, or 0 if there was none. */
   lastOp = 0;
   /** The xid of the last ordinary request; -1 before there was one. */
   lastXid = -1;
   lastZxid = MINUS_ONE;
-  /** When the last request was answered, monotonic ms. */
+  /** When the last request completed, in monotonic ms. */
   lastResponse = 0;
   lastLatency = 0;
   readonly #port: PortStats;

@@ -27,7 +27,7 @@ export class Answers {
     fail(resolve, inTurn, error);
   }
 
-  /** A promise for a result that is known at once. */
+  /** A promise for a result that is already known. */
   now<T>(value: T): Promise<T> {
     return this.#delayed === 0 ? Promise.resolve(value) : new Promise((resolve) => this.succeed(resolve, value));
   }

@@ -2,10 +2,7 @@ import type { TreeListener, ZnodeTree } from '../tree/tree.ts';
 
 /** A receiver of the tree's events. */
 export interface TreeWatcher {
-  /**
-   * Whether it needs events at the moment. {@link TreeEvents.changed} must be called when this may
-   * have changed.
-   */
+  /** Whether it currently needs events. {@link TreeEvents.changed} must be called whenever this might have changed. */
   readonly isWatching: boolean;
   readonly onEvent: TreeListener;
 }

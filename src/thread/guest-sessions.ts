@@ -125,7 +125,7 @@ export class GuestSessions implements SessionHolder {
   }
 
   taken(sessionId: Long): void {
-    // Kept alive by its new holder only, even if the application reads this late.
+    // Only its new holder keeps it alive, even if the application reads this message late.
     const wasHeld = this.#held.delete(sessionId);
     if (this.#opening.delete(sessionId) || wasHeld) this.#feed.tell({ kind: 'taken', sessionId });
   }

@@ -61,7 +61,7 @@ export class RemoteReplica implements Engine {
   #incoming: ZnodeTree | null = null;
   /** From the last SNAP packet. */
   #announced = { zxid: Long.UZERO, znodes: 0 };
-  /** Syncs in flight. Those of one session are answered in order. */
+  /** Syncs in flight. Those of one session complete in order. */
   readonly #syncs = new LongMap<Fifo<Request>>();
   readonly #window = new RequestWindow((message) => this.#packets.add(message));
   #metrics: Readonly<Record<string, number>> = {};

@@ -26,7 +26,7 @@ const ENCODED_PURPOSES: readonly (readonly [Purpose, string])[] = [
  * each certificate in `ca` is a trust anchor, and nothing else is.
  *
  * OpenSSL verifies the chains, but by default it accepts only a root as the anchor, and tries only
- * one root per subject. Node's `allowPartialTrustChain` is missing before 20.18. So an intermediate
+ * one root per subject. `allowPartialTrustChain` is missing before Node.js 20.18. So an intermediate
  * CA gets OpenSSL's explicit trust settings, and `verify` handles the chains that OpenSSL cannot
  * build: a pinned certificate, and one issued by a root that shares its subject with another.
  */
@@ -38,9 +38,9 @@ export class Trust {
    * anchor.
    */
   readonly staleAt: number;
-  /** Certificates that are trusted as they are, and that OpenSSL may not find. */
+  /** Certificates that are trusted as they are, and that OpenSSL might not find. */
   readonly #pinned: readonly X509Certificate[];
-  /** Root CAs among which OpenSSL may choose the wrong one, if a certificate has no authority key identifier. */
+  /** Root CAs among which OpenSSL might choose the wrong one, if a certificate has no authority key identifier. */
   readonly #ambiguous: readonly X509Certificate[];
 
   /** Throws if `ca` cannot be used. */

@@ -59,7 +59,7 @@ export class AddressCache implements Sockets {
     this.#timer = null;
   }
 
-  /** The host may have a new address, for example because it has just connected. */
+  /** Resolves a host that might have a new address, for example because it has just connected. */
   refresh(host: string): void {
     if (this.#names.has(host)) this.#resolve(host);
   }

@@ -142,7 +142,7 @@ class Hub implements Fabric {
     return getOrAdd(this.pairs, key, () => new ElectionPair(this, a, b));
   }
 
-  /** Breaks the links of a node that has closed. */
+  /** Breaks the links of a server that has closed its transport. */
   leave(node: MemoryNode): void {
     this.nodes.delete(node.id);
     for (const link of [...this.links]) if (link.owner === node) link.close('the transport closed');

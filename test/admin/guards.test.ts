@@ -135,7 +135,7 @@ describe('credentials', () => {
     for (const wrong of ['sasl', 'sasl :', 'sasl joé', 'sasl joé:WRONG', 'x509', 'super'])
       expect(await read([utf8, wrong])).toEqual({ error: 'Not authenticated' });
     expect(log.filter((line) => line.includes('credentials'))).toEqual([
-      'warn the credentials of an HTTP request from 127.0.0.1 were refused',
+      'warn the credentials of an HTTP request from 127.0.0.1 were rejected',
     ]);
   });
 });

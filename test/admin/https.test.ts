@@ -24,7 +24,7 @@ afterAll(() => rmSync(directory, { recursive: true, force: true }));
 const refused = (asking: Promise<unknown>) =>
   expect(asking).rejects.toThrow(/socket hang up|ECONNRESET|EPIPE|EPROTO|alert/);
 
-it('serves HTTPS only, under any name that the certificate has', async () => {
+it('serves HTTPS only, under any name in the certificate', async () => {
   const [metrics] = await freePorts(1);
   const { port, log } = await startServer({ admin: { tls: server }, prometheus: { port: metrics, tls: server } });
   const named = { tls: { ca, servername: 'localhost' }, headers: { host: 'zk.example' } };
@@ -42,7 +42,7 @@ it('serves both with portUnification, and stops while a handshake is pending', a
   await Promise.all([node.stop(), new Promise((closed) => silent.on('close', closed))]);
 });
 
-it('takes new certificates without a restart', async () => {
+it('reloads certificates without a restart', async () => {
   let tls = server;
   const { port } = await startServer({ admin: { tls: () => tls } });
   await ask(port, '/readyz', { tls: { ca } });
@@ -79,7 +79,7 @@ it('requires a certificate where every client port does', async () => {
   }
 });
 
-it('refuses options that cannot work', async () => {
+it('rejects invalid options', async () => {
   await expect(startServer({ admin: { portUnification: true } })).rejects.toThrow(
     'option admin.portUnification: requires admin.tls',
   );
@@ -108,7 +108,7 @@ describe('in zoo.cfg', () => {
     return (await startServer({ admin, enforceAuthSchemes: ['x509'] })).port;
   }
 
-  it('admin.forceHttps shows the certificate of the quorum ports, and trusts those whom the client port trusts', async () => {
+  it('admin.forceHttps presents the quorum certificate and uses the trust store of the client port', async () => {
     const port = await serve('admin.forceHttps=true', 'admin.portUnification=true', ...QUORUM, ...CLIENT);
     expect(await ask(port, '/api/znode', { tls: { ca: other.cert } })).toMatchObject({ status: 401 });
     expect(await ask(port, '/api/znode', { tls: { ...alice, ca: other.cert } })).toMatchObject({ status: 200 });
@@ -116,7 +116,7 @@ describe('in zoo.cfg', () => {
     await refused(ask(port, '/readyz'));
   });
 
-  it('admin.needClientAuth admits those whom the client port trusts, and else those whom the servers trust', async () => {
+  it('admin.needClientAuth uses the client trust store, and falls back to the quorum trust store', async () => {
     for (const [more, trusted, untrusted] of [
       [CLIENT, alice, stranger],
       [[], stranger, alice],
@@ -143,12 +143,12 @@ describe('in zoo.cfg', () => {
     await refused(ask(port, '/readyz', { tls: { ...alice, ca: other.cert } }));
   });
 
-  it('admin.portUnification serves both, with the stores for clients if there are no others', async () => {
+  it('admin.portUnification serves both, and falls back to the client stores', async () => {
     const port = await serve('admin.portUnification=true', ...CLIENT);
     for (const tls of [undefined, { ca }]) expect(await ask(port, '/readyz', { tls })).toMatchObject({ status: 200 });
   });
 
-  it('says what is missing', async () => {
+  it('reports what is missing', async () => {
     await expect(read('admin.forceHttps=true')).rejects.toThrow(
       'admin.forceHttps=true: requires ssl.quorum.keyStore.location',
     );
@@ -156,7 +156,7 @@ describe('in zoo.cfg', () => {
     expect(warnings.filter((line) => line.startsWith('admin.'))).toHaveLength(2);
   });
 
-  it('takes the other keys', async () => {
+  it('applies the other keys', async () => {
     const { options } = await read('admin.snapshot.enabled=false', 'admin.allowedHosts=a.example, b.example');
     expect(options.admin).toEqual({ port: 8080, snapshot: false, allowedHosts: ['a.example', 'b.example'] });
   });

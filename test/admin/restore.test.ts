@@ -116,7 +116,7 @@ afterAll(async () => {
   for (const { folder } of places) rmSync(folder, { recursive: true, force: true });
 });
 
-it('refuses a body that is damaged, cut off or no snapshot, and changes nothing', async () => {
+it('rejects a corrupt, truncated or invalid body, and changes nothing', async () => {
   const leader = three.nodes[0].leaderId!;
   const { epoch } = three.nodes[0];
   const damaged = saved.slice();
@@ -139,7 +139,7 @@ it('refuses a body that is damaged, cut off or no snapshot, and changes nothing'
   expect(textAt(three.nodes[leader - 1], '/kept')).toBe('changed');
 });
 
-it('replaces the state of every server by one restore at the leader, and ends every session', async () => {
+it('one restore on the leader replaces the state of every server and closes every session', async () => {
   const leader = three.nodes[0].leaderId!;
   const follower = three.nodes.find(({ role }) => role === 'following')!;
   const near = await follower.openSession();
@@ -163,7 +163,7 @@ it('replaces the state of every server by one restore at the leader, and ends ev
   }
 });
 
-it('is on every disk: a restart has the restored state and what came after it', async () => {
+it('is durable on every server: a restart has the restored state and the later writes', async () => {
   await Promise.all(three.nodes.map((node) => node.stop()));
   const past = await openAt(join(three.folder, '2'), { time: Date.now() });
   expect(past.getChildren('/')?.sort()).toEqual(['after', 'kept', 'zookeeper']);
@@ -172,13 +172,13 @@ it('is on every disk: a restart has the restored state and what came after it', 
     expect([namesAt(node), textAt(node, '/kept')]).toEqual([['after', 'kept'], 'as it was']);
 });
 
-it('a follower refuses it and names the leader', async () => {
+it('a follower rejects it and names the leader', async () => {
   const leader = three.nodes[0].leaderId!;
   const { status, body } = await restoreAt(three, leader === 1 ? 2 : 1, saved);
-  expect([status, body.error]).toEqual([409, expect.stringContaining(`Server ${leader} leads.`)]);
+  expect([status, body.error]).toEqual([409, expect.stringContaining(`Server ${leader} is the leader.`)]);
 });
 
-it('gives a new ensemble an old state, takes the snapshot command’s answer, and waits between restores', async () => {
+it('restores the output of the snapshot command into a new ensemble, and rate-limits restores', async () => {
   const one = await ensemble(1, { restore: true });
   // The snapshot is of a later epoch than the new ensemble has ever had.
   const leader = three.nodes[0].leaderId!;
@@ -199,7 +199,7 @@ it('gives a new ensemble an old state, takes the snapshot command’s answer, an
 const snapshotOf = (one: Place): Promise<Response> =>
   fetch(`http://127.0.0.1:${one.adminPorts[0]}/commands/snapshot`, { headers: SUPER });
 
-it('fires watches although the other ensemble had the same zxids, and passes all that it has issued since', async () => {
+it('fires watches although the other ensemble had the same zxids, and continues above all zxids issued since', async () => {
   const [lost, fresh] = [await ensemble(1, {}), await ensemble(1, { restore: true })];
   for (const [name, { nodes }] of Object.entries({ lost, fresh })) {
     const session = await nodes[0].openSession();
@@ -220,7 +220,7 @@ it('fires watches although the other ensemble had the same zxids, and passes all
   expect(fresh.nodes[0].epoch).toBeGreaterThan(lost.nodes[0].epoch);
 });
 
-it('gets one exact state from the snapshot command, whatever changes during the download', async () => {
+it('the snapshot command returns a consistent state despite writes during the download', async () => {
   const one = await ensemble(1, { restore: true });
   const session = await one.nodes[0].openSession();
   const acl = [{ perms: 19, scheme: 'world', id: 'anyone' }];
@@ -234,13 +234,13 @@ it('gets one exact state from the snapshot command, whatever changes during the 
   expect([textAt(one.nodes[0], '/app'), one.nodes[0].tree.getAcl('/app')?.acl]).toEqual(['before', acl]);
 });
 
-it('is off unless it is switched on', async () => {
+it('is disabled by default', async () => {
   const one = await ensemble(1, {});
   const { status, body } = await restoreAt(one, 1, saved);
   expect([status, body.error]).toEqual([503, expect.stringContaining('is disabled')]);
 });
 
-it('takes only POST, from those who have every right', async () => {
+it('accepts only POST, from callers with all permissions', async () => {
   const leader = three.nodes[0].leaderId!;
   expect((await fetch(`http://127.0.0.1:${three.adminPorts[leader - 1]}/commands/restore`)).status).toBe(405);
   expect(await restoreAt(three, leader, saved, {})).toEqual({
@@ -270,7 +270,7 @@ function fileOf(tree: ZnodeTree, meanwhile = (): void => {}): Uint8Array {
   return Buffer.concat(file);
 }
 
-it('refuses a state whose zxids the ensemble cannot pass', async () => {
+it('rejects a state whose zxids the ensemble cannot exceed', async () => {
   const one = await ensemble(1, { restore: true });
   const tree = new ZnodeTree();
   write(tree, '/far', makeZxid(0x7ffffff0, 1), 1);
@@ -279,7 +279,7 @@ it('refuses a state whose zxids the ensemble cannot pass', async () => {
   expect([one.nodes[0].serving, one.nodes[0].tree.exists('/far')]).toEqual([true, undefined]);
 });
 
-it('says that the outcome is unknown if this server comes back with another state', () => {
+it('reports an unknown outcome if this server rejoins with a different state', () => {
   const ends: unknown[] = [];
   const state = { tree: new ZnodeTree(), highest: ZXID_NONE };
   const restore = new Restore(state, (error, zxid) => ends.push(error?.outcome ?? zxid));
@@ -289,18 +289,18 @@ it('says that the outcome is unknown if this server comes back with another stat
   expect(ends).toEqual(['unknown', makeZxid(1, 1)]);
 });
 
-describe('a snapshot file that comes in pieces', () => {
+describe('a snapshot file that arrives in chunks', () => {
   const pieces = async function* (file: Uint8Array, size: number) {
     for (let at = 0; at < file.length; at += size) yield file.subarray(at, at + size);
   };
 
-  it('may be cut anywhere, and has a size limit', async () => {
+  it('can be split anywhere, and has a size limit', async () => {
     const { tree, highest, isExact } = await readSnapshot(pieces(saved, 7), true, saved.length);
     expect([tree.getChildren('/')?.includes('kept'), isExact, epochOf(highest)]).toEqual([true, true, 1]);
     await expect(readSnapshot(pieces(saved, 7), true, saved.length - 1)).rejects.toThrow(TooLarge);
   });
 
-  it('is refused if it lacks an ACL', async () => {
+  it('is rejected if it lacks an ACL', async () => {
     const tree = new ZnodeTree();
     for (let n = 1; n < 100; n++) write(tree, `/z${n}`, makeZxid(1, n), 1);
     const header = { clientId: ZXID_NONE, cxid: 0, zxid: makeZxid(1, 100), time: 0, type: 7 };
@@ -309,7 +309,7 @@ describe('a snapshot file that comes in pieces', () => {
     await expect(readSnapshot(pieces(file, 1000), false, 1e6)).rejects.toThrow('it lacks the ACL of /z1');
   });
 
-  it('is known to mix two states if its tree changed meanwhile', async () => {
+  it('is detected as fuzzy if its tree changed while it was written', async () => {
     const tree = new ZnodeTree({ digest: true });
     for (let n = 1; n < 100; n++) write(tree, `/z${n}`, makeZxid(1, n), 1);
     const file = fileOf(tree, () => {

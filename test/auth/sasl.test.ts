@@ -40,7 +40,7 @@ describe.each<[string, SaslService, string, string]>([
   ['client-kazoo', CLIENT_SERVICE, 'alice', 'secret'],
   ['peers-good-election', QUORUM_SERVICE, 'peer', 'between'],
   ['peers-good-quorum', QUORUM_SERVICE, 'peer', 'between'],
-])('the captured login %s', (file, service, username, password) => {
+])('the captured exchange %s', (file, service, username, password) => {
   const [challenge, response, proof] = captured(file);
 
   test('gets the same bytes from our server', () => {
@@ -51,7 +51,7 @@ describe.each<[string, SaslService, string, string]>([
     expect(server.user).toBe(username);
   });
 
-  test('is what our client says', () => {
+  test('matches what our client sends', () => {
     const client = new SaslClient(service, { username, password }, behind(response, 'cnonce'));
     const said = text(client.answer(bytes(challenge)))!;
     // Kazoo leaves out what a server does not need.
@@ -61,7 +61,7 @@ describe.each<[string, SaslService, string, string]>([
   });
 });
 
-test('a captured login with a wrong password is refused', () => {
+test('a captured exchange with a wrong password is rejected', () => {
   const [challenge, response] = captured('client-bad-password');
   const server = new SaslServer(CLIENT_SERVICE, new Map([['alice', 'secret']]), behind(challenge, 'nonce'));
   server.answer(bytes(''));
@@ -69,7 +69,7 @@ test('a captured login with a wrong password is refused', () => {
   expect(server.user).toBeNull();
 });
 
-describe('a login', () => {
+describe('authentication', () => {
   const users = new Map([
     ['alice', 'secret'],
     ['quo"te\\d, a=b', 'pass'],
@@ -90,7 +90,7 @@ describe('a login', () => {
     expect(logIn(username, password)).toBe(username);
   });
 
-  test('needs the password of this very user', () => {
+  test('requires the password of that user', () => {
     logIn('alice', 'secret');
     expect(() => logIn('mallory', 'secret')).toThrow('unknown user "mallory"');
     expect(() => logIn('mallory', '')).toThrow('unknown user "mallory"');
@@ -107,17 +107,17 @@ describe('a login', () => {
     ['no proof', /response=[^,]*,/, ''],
     ['an unreadable message', /username/, '"username'],
     ['too long a message', /$/, `,more="${'x'.repeat(5000)}"`],
-  ])('is refused with %s', (_, part, replacement) => {
+  ])('is rejected with %s', (_, part, replacement) => {
     expect(() => logIn('alice', 'secret', (message) => message.replace(part, replacement))).toThrow(/directive/);
   });
 
-  test('may have spaces, unknown directives and another order', () => {
+  test('accepts spaces, unknown directives and any order', () => {
     const change = (message: string): string =>
       `more="a,b", ${message.split(',').reverse().join(' , ').replace('qop=auth', 'qop="auth"')}`;
     expect(logIn('alice', 'secret', change)).toBe('alice');
   });
 
-  test('can’t be tried twice on one connection', () => {
+  test('cannot be attempted twice on one connection', () => {
     const server = new SaslServer(CLIENT_SERVICE, users, random);
     const client = new SaslClient(CLIENT_SERVICE, { username: 'alice', password: 'secret' }, random);
     const response = client.answer(server.answer(SaslClient.first))!;
@@ -126,7 +126,7 @@ describe('a login', () => {
   });
 });
 
-test('the client refuses a server that does not know the password', () => {
+test('the client rejects a server that does not know the password', () => {
   const server = new SaslServer(CLIENT_SERVICE, new Map([['alice', 'secret']]), random);
   const client = new SaslClient(CLIENT_SERVICE, { username: 'alice', password: 'secret' }, random);
   client.answer(server.answer(SaslClient.first));

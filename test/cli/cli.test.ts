@@ -59,13 +59,13 @@ const write = (client: RawClient, path: string) =>
 /** What a process says that has failed or was refused: words, and no stack. */
 const PLAIN = /^(?!.*\n +at )/s;
 
-describe('an ensemble of three files', () => {
+describe('an ensemble from three configuration files', () => {
   const running = new Map<number, ServerProcess>();
   afterAll(async () => {
     for (const server of running.values()) await server[Symbol.asyncDispose]();
   });
 
-  test('forms, serves clients, goes on without its leader and ends by signals', async () => {
+  test('forms, serves clients, survives the loss of its leader and stops on signals', async () => {
     const addresses = await loopbackServers(5);
     const ports = new Map(
       [1, 2, 3].map((id) => [
@@ -141,7 +141,7 @@ describe('a server without a quorum', () => {
     for (const server of running.values()) await server[Symbol.asyncDispose]();
   });
 
-  test('a server that waits for the others ends by a signal', async () => {
+  test('a server that waits for its peers stops on a signal', async () => {
     const [one, two] = await loopbackServers(2);
     const lines = Object.fromEntries(
       [one, two].map((s) => [`server.${s.id}`, `${s.host}:${s.quorumPort}:${s.electionPort}`]),
@@ -164,7 +164,7 @@ describe('a server without a quorum', () => {
 });
 
 describe('standalone servers', () => {
-  test('two on one machine know nothing of each other; data stay over a restart', async () => {
+  test('two on one machine are independent, and data survives a restart', async () => {
     const [a, b] = [await standalone(), await standalone({ dataLogDir: join(folder, 'log') })];
     await using first = new ServerProcess(a.file);
     await using second = new ServerProcess(b.file);
@@ -190,11 +190,11 @@ describe('standalone servers', () => {
     for (const line of `${stdout}${stderr}`.trimEnd().split('\n'))
       expect(line).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z (?:INFO |WARN |ERROR) \S/);
     expect(stdout.split('\n')[0]).toMatch(
-      /zab-ensemble \d+\.\d+\.\d+ on Node v\S+, process \d+: server 1, standalone, data in \S+, clients on \*:\d+$/,
+      /zab-ensemble \d+\.\d+\.\d+ on Node\.js v\S+, process \d+: server 1, standalone, data in \S+, clients on \*:\d+$/,
     );
   });
 
-  test('a log that nobody reads any more ends nothing', async () => {
+  test('a closed log pipe does not stop the server', async () => {
     const { file, clientPort } = await standalone();
     await using server = new ServerProcess(file);
     await server.says(/serving/);
@@ -207,7 +207,7 @@ describe('standalone servers', () => {
   });
 });
 
-describe('a server that cannot go on says why and ends with 1', () => {
+describe('a server that fails logs the cause and exits with 1', () => {
   test('a port in use', async () => {
     const { file, clientPort } = await standalone();
     const taken = createServer().listen(clientPort, '0.0.0.0');
@@ -248,16 +248,16 @@ describe('a server that cannot go on says why and ends with 1', () => {
   });
 });
 
-describe('a configuration in error is told in plain words and ends with 2', () => {
+describe('an invalid configuration is reported without a stack, with exit code 2', () => {
   const SERVERS = { 'server.1': 'a:1:2', 'server.2': 'b:1:2', 'server.3': 'c:1:2' };
 
-  test('several errors, each with its place', async () => {
+  test('several errors, each with its line', async () => {
     const file = await config('bad.cfg', { tickTime: 'x', clientPort: 1, secureClientPort: 'y' });
     const { code, stdout, stderr } = await run(file);
     expect([code, stdout]).toEqual([2, '']);
     expect(stderr).toBe(
       `zab-ensemble: ${file}: line 1: tickTime=x: must be a whole number from 1 to 3600000\n` +
-        `${file}: line 3: secureClientPort=y: must be an integer from 0 to 65535\n${file}: dataDir: must be set\n`,
+        `${file}: line 3: secureClientPort=y: must be a whole number from 0 to 65535\n${file}: dataDir: must be set\n`,
     );
   });
 
@@ -277,7 +277,7 @@ describe('a configuration in error is told in plain words and ends with 2', () =
     expect(await readdir(folder)).not.toContain('version-2');
   });
 
-  test('what only the options’ own rules forbid', async () => {
+  test('an error that only option validation detects', async () => {
     await writeFile(join(folder, 'myid'), '1');
     const file = await config('zoo.cfg', { dataDir: folder, clientPort: 1, ...SERVERS, 'server.2': 'a:1:3' });
     const { code, stderr } = await run(file);
@@ -290,18 +290,18 @@ describe('a configuration in error is told in plain words and ends with 2', () =
   test('no such file', async () => {
     expect(await run(join(folder, 'none.cfg'))).toMatchObject({
       code: 2,
-      stderr: `zab-ensemble: ${folder}/none.cfg: there is no such file\n`,
+      stderr: `zab-ensemble: ${folder}/none.cfg: no such file\n`,
     });
   });
 
-  test('a folder in place of the file', async () => {
+  test('a directory instead of the file', async () => {
     const { code, stderr } = await run(folder);
     expect([code, stderr]).toEqual([2, expect.stringMatching(/^zab-ensemble: \S+: EISDIR/)]);
     expect(stderr).toMatch(PLAIN);
   });
 });
 
-test('--audit-log FILE tells who changes what', async () => {
+test('--audit-log FILE records who changes what', async () => {
   const { file, clientPort } = await standalone();
   const path = join(folder, 'audit.log');
   await using server = new ServerProcess('--audit-log', path, file);
@@ -332,7 +332,7 @@ describe('the command line', () => {
     expect(await readdir(folder)).toEqual([`${clientPort}.cfg`]);
   });
 
-  test('--strict refuses a file with a misspelt key', async () => {
+  test('--strict rejects a file with a misspelt key', async () => {
     const { file } = await standalone({ sessionRequireClientSaslAuth: true });
     const { code, stdout, stderr } = await run('--strict', file);
     expect([code, stdout, stderr]).toEqual([
@@ -342,7 +342,7 @@ describe('the command line', () => {
     ]);
   });
 
-  test('--check finds folders that this user cannot write, and leaves nothing', async () => {
+  test('--check reports directories that this user cannot write, and creates nothing', async () => {
     const { file, dataDir } = await standalone({ dataLogDir: join(folder, 'file', 'log') });
     const [files, log] = [join(dataDir, 'version-2'), join(dataDir, 'version-2', 'log.1')];
     await mkdir(files, { recursive: true });
@@ -365,7 +365,7 @@ describe('the command line', () => {
     expect(await readdir(dataDir)).toEqual(['version-2']);
   });
 
-  test('--log-format json and --log-level form the log', async () => {
+  test('--log-format json and --log-level configure the log', async () => {
     const { file } = await standalone();
     await using server = new ServerProcess('--log-format', 'json', '--log-level=WARN', file);
     const [line] = await server.says(/^.*autopurge.*\n/, 'stderr');
@@ -386,7 +386,7 @@ describe('the command line', () => {
 });
 
 describe('usage', () => {
-  test.each([['--help'], ['-h']])('%s tells how it is used', async (option) => {
+  test.each([['--help'], ['-h']])('%s prints the usage', async (option) => {
     expect(await run(option)).toMatchObject({
       code: 0,
       stdout: expect.stringMatching(/^Usage: zab-ensemble .*<zoo\.cfg>/),

@@ -31,7 +31,7 @@ function damaged(name: string, at: number, how: 'flip' | 'cut'): string {
 }
 
 describe('history', () => {
-  it('tells what happened to a znode, and when', async () => {
+  it('prints what happened to a znode, and when', async () => {
     const { code, stdout } = await run('history', dataDir, '/app');
     expect(code).toBe(0);
     const lines = linesOf(stdout);
@@ -39,7 +39,7 @@ describe('history', () => {
     expect(lines.at(-1)).toMatch(/ dataChanged "version 4"$/);
   });
 
-  it('gives a part of it to programs', async () => {
+  it('prints a range as JSON', async () => {
     const { code, stdout } = await run('history', '--json', '-r', '--from', '0x3', '--to', '0xb', dataDir, '/app');
     expect(code).toBe(0);
     const changes = objectsOf(stdout);
@@ -53,7 +53,7 @@ describe('history', () => {
     expect(new Set(later.map((change) => change.time))).toEqual(new Set([time]));
   });
 
-  it('takes the file of a server that nobody else could run, with its log elsewhere', async () => {
+  it('accepts an otherwise invalid configuration file with a separate log directory', async () => {
     const [home, log] = [join(folder, 'home'), join(folder, 'log')];
     for (const [path, bytes] of unpack(NAME)) writeFiles(path.includes('/log.') ? log : home, new Map([[path, bytes]]));
     const file = join(folder, 'zoo.cfg');
@@ -66,7 +66,7 @@ describe('history', () => {
     });
   });
 
-  it('tells all that stands before a damage', async () => {
+  it('prints all changes before a corruption', async () => {
     const broken = join(folder, 'broken');
     writeFiles(broken, unpack(NAME));
     const [name, { records }] = decodedLogs(NAME).at(-1)!;
@@ -79,10 +79,10 @@ describe('history', () => {
     expect(lines.length).toBeGreaterThan(10);
     expect(lines.length).toBeLessThan(whole.length);
     expect(lines).toEqual(whole.slice(0, lines.length));
-    expect([code, stderr]).toEqual([1, expect.stringContaining(`corrupt at offset ${records[2].offset}`)]);
+    expect([code, stderr]).toEqual([1, expect.stringContaining(`damaged at offset ${records[2].offset}`)]);
   });
 
-  it('says what is wrong with the command line and the files', async () => {
+  it('reports errors in the command line and the files', async () => {
     expect(await run('history', dataDir)).toMatchObject({
       code: 2,
       stderr: expect.stringContaining('expected 2 arguments, got 1\n\nUsage:'),
@@ -122,7 +122,7 @@ describe('show', () => {
     }
   });
 
-  it('shows a damaged log up to the damage, and names it', async () => {
+  it('prints a corrupt log up to the corruption, and reports it', async () => {
     const [name, { records }] = decodedLogs(NAME)[0];
     const at = records.length >> 1;
     const { code, stdout, stderr } = await run('show', damaged(name, records[at].offset + 20, 'flip'));
@@ -139,7 +139,7 @@ describe('show', () => {
     ]);
   });
 
-  it('shows a damaged snapshot up to the damage, and names it', async () => {
+  it('prints a corrupt snapshot up to the corruption, and reports it', async () => {
     const [name, { nodes }] = decodedSnapshots(NAME).at(-1)!;
     const bytes = readFileSync(fileOf(name));
     // The first byte of a length.
@@ -153,7 +153,7 @@ describe('show', () => {
     });
   });
 
-  it('ends in a process of its own as its exit code says', async () => {
+  it('sets the exit code of the process', async () => {
     const [name, { records }] = decodedLogs(NAME)[0];
     expect(await runProcess('show', damaged(name, records[3].offset + 20, 'flip'))).toMatchObject({
       code: 1,
@@ -165,7 +165,7 @@ describe('show', () => {
     });
   });
 
-  it('refuses other files', async () => {
+  it('rejects other files', async () => {
     const { code, stderr } = await run('show', join(dataDir, 'version-2', '..', '..', 'no'));
     expect([code, stderr]).toEqual([1, expect.stringContaining('no such file')]);
     writeFileSync(join(folder, 'text'), 'hello');

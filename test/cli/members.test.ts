@@ -55,7 +55,7 @@ async function ensemble(count: number): Promise<readonly ServerSpec[]> {
   return servers;
 }
 
-test('two of five begin again alone, with what they have', { timeout: LIMIT }, async () => {
+test('two survivors of five restart with the data that they have', { timeout: LIMIT }, async () => {
   const servers = await ensemble(5);
   const busy = await run('members', fileOf(1), '1,4', '--force');
   expect(busy).toMatchObject({ code: 2, stdout: '' });
@@ -148,7 +148,7 @@ test.each(['emptied', 'quarantined'])(
   },
 );
 
-test('a list that has missed a survivor is corrected', { timeout: LIMIT }, async () => {
+test('a list that omitted a survivor can be corrected', { timeout: LIMIT }, async () => {
   const servers = await ensemble(3);
   await Promise.all(running.map((node) => node.stop()));
   await force(1, '1');
@@ -157,7 +157,7 @@ test('a list that has missed a survivor is corrected', { timeout: LIMIT }, async
   await expectOneEnsemble([1, 2]);
 });
 
-test('stored members count, also if the file names no other server', { timeout: LIMIT }, async () => {
+test('the stored membership applies even if the file names no other server', { timeout: LIMIT }, async () => {
   const servers = await ensemble(3);
   await Promise.all(running.map((node) => node.stop()));
   await force(1, '1,2');
@@ -171,7 +171,7 @@ test('stored members count, also if the file names no other server', { timeout: 
   await expectOneEnsemble([1]);
 });
 
-test('what it refuses changes nothing', { timeout: LIMIT }, async () => {
+test('a rejected command changes nothing', { timeout: LIMIT }, async () => {
   await ensemble(1);
   await Promise.all(running.map((node) => node.stop()));
   await writeFile(fileOf(1), `standaloneEnabled=false\n${await readFile(fileOf(1), 'utf8')}`);

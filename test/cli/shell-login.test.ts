@@ -18,7 +18,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-test('the shell logs in by SASL', async () => {
+test('the shell authenticates with SASL', async () => {
   const { clients } = await startServer({ saslUsers: { alice: 'se:cret' }, enforceAuthSchemes: ['sasl'] });
   const [byFile, wrong] = await Promise.all([
     run('shell', clients, '--jaas', jaas, '--auth', 'digest:ann:pass', 'whoami'),
@@ -29,9 +29,9 @@ test('the shell logs in by SASL', async () => {
   expect(wrong.stderr).not.toContain('WRONG');
 }, 60_000);
 
-test('a login is read from the command line or refused with the reason', () => {
+test('credentials are read from the command line, or rejected with the reason', () => {
   expect(loginOf(['sasl:alice:se:cret'], undefined)).toEqual(loginOf([], jaas));
   expect(() => loginOf(['sasl:alice'], undefined)).toThrow('sasl:user:password');
-  expect(() => loginOf(['sasl:alice:x'], jaas)).toThrow('once');
+  expect(() => loginOf(['sasl:alice:x'], jaas)).toThrow('only one SASL user');
   expect(() => loginOf([], join(directory, 'none'))).toThrow(/--jaas .*ENOENT/);
 });

@@ -34,7 +34,7 @@ describe('a line', () => {
   });
 });
 
-describe('at a server', () => {
+describe('against a server', () => {
   let node: EnsembleNode;
   let session: Session;
   let host: string;
@@ -60,7 +60,7 @@ describe('at a server', () => {
     await node?.stop();
   });
 
-  it('runs one command, for people and for programs', async () => {
+  it('runs one command, with text or JSON output', async () => {
     expect(await run('shell', host, 'get', '/a')).toMatchObject({ code: 0, stdout: 'one\n', stderr: '' });
     const { stdout } = await run('shell', host, '--json', 'get', '/a');
     expect(JSON.parse(stdout)).toMatchObject({
@@ -72,7 +72,7 @@ describe('at a server', () => {
     expect(JSON.parse(binary.stdout).data).toEqual({ base64: '/wA=' });
   });
 
-  it('tells by its exit code what has happened', async () => {
+  it('reports the result in its exit code', async () => {
     expect(await run('shell', host, 'get', '/none')).toMatchObject({
       code: 1,
       stdout: '',

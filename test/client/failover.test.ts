@@ -26,7 +26,7 @@ const homeOf = (session: Session): number | undefined =>
   [...rig.nodes.values()].find((node) => (node.metrics().clientConnections ?? 0) > 0 && session.state === 'connected')
     ?.id;
 
-test('servers are killed in turn: the session and all that it was told of stay', async () => {
+test('servers are killed in turn: the session and all acknowledged writes survive', async () => {
   rig = await PortRig.start({ voters: 3 });
   const session = await open({ timeout: 20_000 });
   await session.create('/mine', null, { mode: 'ephemeral' });
@@ -51,7 +51,7 @@ test('servers are killed in turn: the session and all that it was told of stay',
   expect(states.filter((state) => state !== 'suspended' && state !== 'connected')).toEqual([]);
 });
 
-test('no quorum: the session reads on at the server that is left, and goes on when there is a quorum again', async () => {
+test('no quorum: the session reads from the remaining server, and resumes when the quorum returns', async () => {
   rig = await PortRig.start({ voters: 3, tickTime: 200, syncLimit: 5, readOnlyMode: true });
   const session = await open({ timeout: 20_000, readOnly: true });
   const { id } = session;
@@ -69,7 +69,7 @@ test('no quorum: the session reads on at the server that is left, and goes on wh
   await within('a write', session.create('/new'));
 });
 
-test('ten thousand calls at once leave together and are answered in order', async () => {
+test('ten thousand pipelined calls are batched and settle in order', async () => {
   rig = await PortRig.start({ voters: 1 });
   const session = await open({ timeout: 60_000 });
   await session.create('/a', '0');
@@ -85,7 +85,7 @@ test('ten thousand calls at once leave together and are answered in order', asyn
   expect(versions.filter((_, i) => i % 2 === 1)).toEqual(Array.from({ length: 5000 }, (_, i) => 2 * i));
 });
 
-test('a process ends by itself when its session is closed, has expired, or was never opened', async () => {
+test('a process exits when its session is closed, has expired, or was never opened', async () => {
   rig = await PortRig.start({ voters: 1 });
   const script = fileURLToPath(new URL('leaves.ts', import.meta.url));
   const child = spawn(process.execPath, ['--import', 'tsx', script, String(rig.port(1))], {

@@ -22,7 +22,7 @@ async function refuse(lab: Lab, times: number): Promise<void> {
   }
 }
 
-test('every address of a name is a server of its own', async () => {
+test('every address of a name counts as a server', async () => {
   const lab = named();
   const opening = lab.connect('zk:7');
   await lab.clock.turn();
@@ -34,7 +34,7 @@ test('every address of a name is a server of its own', async () => {
   expect((await opening).state).toBe('connected');
 });
 
-test('a name is looked up again in each round: new addresses are tried, and those that have gone are not', async () => {
+test('a name is resolved again in each round: new addresses are tried, removed ones are not', async () => {
   const lab = named(['10.0.0.1', '10.0.0.2']);
   void failure(lab.connect('zk:7'));
   await lab.clock.turn();
@@ -44,7 +44,7 @@ test('a name is looked up again in each round: new addresses are tried, and thos
   expect(dialled(lab)).toEqual(['10.0.0.1 7', '10.0.0.2 7', '10.0.0.2 7', '10.0.0.9 7', '10.0.0.2 7', '10.0.0.9 7']);
 });
 
-test('a session that has lost its server finds the one that has taken its place', async () => {
+test('a session that has lost its server finds the replacement', async () => {
   const lab = named();
   const { server, states } = await lab.session({}, 'zk:7');
   // All have been replaced since: none of the addresses known before is worth a try.
@@ -59,7 +59,7 @@ test('a session that has lost its server finds the one that has taken its place'
 test.each([
   ['fails', new Error('getaddrinfo EAI_AGAIN zk')],
   ['gets no answer', null],
-])('a look-up that %s while the session lives: the addresses known before are used', async (_how, found) => {
+])('a lookup that %s during a session: the previous addresses are used', async (_how, found) => {
   const lab = named();
   const { server, states } = await lab.session({}, 'zk:7');
   lab.sockets.names.set('zk', found);
@@ -73,7 +73,7 @@ test.each([
   expect(lab.clock.timers.size).toBe(1);
 });
 
-test('a name without an answer holds up nobody else, and is asked for again', async () => {
+test('a lookup that hangs does not delay other servers, and is repeated', async () => {
   const lab = named(null);
   const opening = lab.connect('zk:7,10.0.0.9:8', { openTimeout: 60_000 });
   await lab.clock.advance(600);
@@ -90,7 +90,7 @@ test('a name without an answer holds up nobody else, and is asked for again', as
   await opening;
 });
 
-test('names that are never found: the error says so, and that nothing was done', async () => {
+test('names that never resolve: the error says so, with outcome not-done', async () => {
   const lab = named(new Error('getaddrinfo ENOTFOUND zk'));
   lab.sockets.names.set('slow', null);
   const opening = failure(lab.connect('zk:7,slow:7', { openTimeout: 30_000 }));
@@ -100,7 +100,7 @@ test('names that are never found: the error says so, and that nothing was done',
   expect([lab.clock.timers.size, dialled(lab)]).toEqual([0, []]);
 });
 
-test('two names of one server are one, and an IPv6 address stands beside an IPv4 one', async () => {
+test('two names of one server count once, and IPv6 and IPv4 addresses can be mixed', async () => {
   const lab = named(['10.0.0.1', '::1']);
   void failure(lab.connect('zk:7,10.0.0.1:7,[::1]:7,[::1]:8'));
   await lab.clock.turn();
@@ -108,7 +108,7 @@ test('two names of one server are one, and an IPv6 address stands beside an IPv4
   expect(dialled(lab)).toEqual(['10.0.0.1 7', '::1 7', '::1 8', '10.0.0.1 7']);
 });
 
-test('a session without a quorum asks every address of the name for one', async () => {
+test('a read-only session probes every address of the name for a quorum', async () => {
   const lab = named();
   const opening = lab.connect('zk:7', { readOnly: true });
   await lab.clock.turn();
@@ -132,7 +132,7 @@ test('a session without a quorum asks every address of the name for one', async 
   expect([session.state, session.readOnly]).toEqual(['connected', false]);
 });
 
-test('in a whole ensemble behind one name: the session moves from a server that has lost its quorum', async () => {
+test('with one name for the whole ensemble, the session leaves a server that has lost its quorum', async () => {
   using simulation = createSimulation({ seed: 14, ensemble: { tickTime: 500 } });
   await simulation.start();
   const session = await simulation.connect({ servers: 'ensemble', timeout: 6000 });

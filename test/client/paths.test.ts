@@ -57,7 +57,7 @@ test.each([
   ['a:1/app,b:2/other', /the chroot must follow the last server/],
   ['a:1,b:2/app,[::1]:3/app', /the chroot must follow the last server/],
   ['a:1/app?timeout=5000', /unexpected query/],
-])('a connect string that means something else elsewhere: %s', (text, message) => {
+])('a connect string that other clients interpret differently: %s', (text, message) => {
   expect(() => parseConnectString(text)).toThrow(
     expect.objectContaining({ code: 'BAD_OPTIONS', message: expect.stringMatching(message) }),
   );
@@ -70,7 +70,7 @@ test.each(['', ',', '/app', 'a:0', 'a:65536', 'a:x', 'a b:1:2', '::1', '[::1', '
   },
 );
 
-test('paths below a root: go out and come back', () => {
+test('a chroot is added to paths and removed again', () => {
   const chroot = new Chroot('/app');
   expect(['/', '', '/a', '/a/b'].map((path) => chroot.toServer(path))).toEqual(['/app', '/app', '/app/a', '/app/a/b']);
   expect(['/app', '/app/a', '/apple', '/', '/x'].map((path) => chroot.toClient(path))).toEqual([
@@ -85,7 +85,7 @@ test('paths below a root: go out and come back', () => {
   expect(['/', '', 'a'].map((path) => none.toServer(path))).toEqual(['/', '', 'a']);
 });
 
-test('requests below a root', () => {
+test('requests under a chroot', () => {
   const chroot = new Chroot('/app');
   const create = { op: Op.create2, path: '/', data: null, acl: [], flags: CreateFlag.persistent, ttl: 0 } as const;
   expect(chroot.request(create).path).toBe('/app');
@@ -102,7 +102,7 @@ test('requests below a root', () => {
   expect(chroot.request({ op: Op.closeSession })).toEqual({ op: Op.closeSession });
 });
 
-test('a root that does not exist is named by every error that it causes', async () => {
+test('every error that a missing chroot causes names it', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session({}, 'a:1/missing');
   const calls = [
@@ -124,7 +124,7 @@ test('a root that does not exist is named by every error that it causes', async 
   }
 });
 
-test('a prefix below a root finds nothing beside it', async () => {
+test('a prefix under a chroot matches nothing outside it', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session({}, 'a:1/app');
   const found = session.getEphemerals();

@@ -50,7 +50,7 @@ const registrations = (server: FakeConnection) =>
       op === Op.addWatch ? `add ${record.path} ${record.mode}` : `remove ${record.path} ${record.kind}`,
     );
 
-test('one-shot watches: entered when their read is answered, called once with the next change, before the answer that shows it', async () => {
+test('one-shot watches: are set when their read completes, and fire once, before a read can observe the change', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session();
   const answer = answerer(server);
@@ -88,7 +88,7 @@ test('one-shot watches: entered when their read is answered, called once with th
   ]);
 });
 
-test('events: the zxid if the server tells it, and what no client knows is dropped', async () => {
+test('events: have the zxid if the server sends it, and unknown types are dropped', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session();
   const zxids: string[] = [];
@@ -131,7 +131,7 @@ test('persistent watches: one registration for many, until the last one ends', a
   expect([a.seen, b.seen]).toEqual([['childrenChanged /a'], ['childrenChanged /a', 'dataChanged /a']]);
 });
 
-test('persistent watches: a recursive one beside one that is not leaves nobody out, whichever mode the server keeps', async () => {
+test('persistent watches: a recursive and a plain one on one path both fire, whichever mode the server keeps', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session();
   const [plain, recursive] = [notes(), notes()];
@@ -165,7 +165,7 @@ test('persistent watches: a recursive one beside one that is not leaves nobody o
   expect(recursive.seen).toHaveLength(5);
 });
 
-test('persistent watches: a mode holds until the server has taken another one', async () => {
+test('persistent watches: a mode applies until the server has confirmed another', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session();
   const [plain, child] = [notes(), notes()];
@@ -188,7 +188,7 @@ test('persistent watches: a mode holds until the server has taken another one', 
   expect(plain.seen).toEqual(['childrenChanged /a', 'childrenChanged /a']);
 });
 
-test('persistent watches: a change of children is told twice only if it happened twice', async () => {
+test('persistent watches: a child event is reported twice only if it happened twice', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session();
   const plain = notes();
@@ -206,7 +206,7 @@ test('persistent watches: a change of children is told twice only if it happened
   expect(plain.seen).toEqual(['childrenChanged /a', 'childrenChanged /a']);
 });
 
-test('persistent and one-shot watches: a read does not take the mode away, and lives on the registration', async () => {
+test('persistent and one-shot watches: a read does not replace the mode, and uses the registration', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session();
   const answer = answerer(server);
@@ -234,7 +234,7 @@ test('persistent and one-shot watches: a read does not take the mode away, and l
   expect([data.seen, registrations(server)]).toEqual([['dataChanged /a'], [...narrowed, 'remove /a 3']]);
 });
 
-test('removeWatches: in its turn, and with the server’s registration if nobody is left', async () => {
+test('removeWatches: runs in order, and removes the registration with the last watch', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session();
   const answer = answerer(server);
@@ -255,7 +255,7 @@ test('removeWatches: in its turn, and with the server’s registration if nobody
   expect(data.seen).toEqual([]);
 });
 
-test('removeWatches: the server forgets a watch for a znode that is not there', async () => {
+test('removeWatches: the server drops a watch on a missing znode', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session();
   const answer = answerer(server);
@@ -298,7 +298,7 @@ const ALL = {
   persistentRecursive: ['/recursive'],
 };
 
-test('a new connection: asks for all watches from where the old one ended, before anything else', async () => {
+test('a new connection: first restores all watches from the last zxid of the old one', async () => {
   const { lab, session, seen } = await withWatches();
   const next = await lab.reconnect();
   expect(next.requests).toHaveLength(1);
@@ -317,7 +317,7 @@ test('a new connection: asks for all watches from where the old one ended, befor
   void session;
 });
 
-test('a new connection: who waits for a znode waits on, whatever other reads have found nothing there', async () => {
+test('a new connection: a watch on a missing znode survives other failed reads of that path', async () => {
   const { lab, session, seen } = await withWatches();
   const second = await lab.reconnect();
   second.reply(second.requests[0].xid, 10);
@@ -331,7 +331,7 @@ test('a new connection: who waits for a znode waits on, whatever other reads hav
   expect(seen.absent.seen).toEqual([]);
 });
 
-test('a new connection: what one-shot watches have missed is no event for those that stay', async () => {
+test('a new connection: events that one-shot watches missed are not delivered to persistent ones', async () => {
   const { lab, session, seen } = await withWatches();
   const [there, fresh] = [notes(), notes()];
   session.watch('/data', there);
@@ -349,14 +349,14 @@ test('a new connection: what one-shot watches have missed is no event for those 
   ]);
 });
 
-test('a new connection: those that stay hear nothing if nothing has happened', async () => {
+test('a new connection: persistent watches get no event if nothing changed', async () => {
   const { lab, seen } = await withWatches();
   const next = await lab.reconnect();
   next.reply(next.requests[0].xid, 10);
   expect([seen.plain.seen, seen.recursive.seen]).toEqual([[], []]);
 });
 
-test('a new connection that ends before the watches stand: the next one begins at the same point', async () => {
+test('a new connection that closes before the watches are restored: the next one starts from the same zxid', async () => {
   const { lab, session, seen } = await withWatches();
   const second = await lab.reconnect();
   await lab.clock.advance(3001);
@@ -370,7 +370,7 @@ test('a new connection that ends before the watches stand: the next one begins a
   expect(seen.plain.seen).toEqual(['overflow /plain']);
 });
 
-test('a new connection: only setWatches without persistent watches, nothing without any, and one that was made meanwhile missed nothing', async () => {
+test('a new connection: uses setWatches without persistent watches, sends nothing without any, and a new watch gets no overflow', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session();
   const answer = answerer(server);
@@ -395,7 +395,7 @@ test('a new connection: only setWatches without persistent watches, nothing with
   void answer;
 });
 
-test('a new connection: what a watch that ended meanwhile had registered is not there any more', async () => {
+test('a new connection: does not restore a watch that ended in the meantime', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session();
   const end = session.watch('/a', () => {});
@@ -408,7 +408,7 @@ test('a new connection: what a watch that ended meanwhile had registered is not 
   expect(next.requests.map(({ op, record }) => [op, record.watch])).toEqual([[Op.exists, true]]);
 });
 
-test('a new connection: many watches are asked for in several requests of bounded size, those that stay last', async () => {
+test('a new connection: restores many watches in several bounded requests, persistent ones last', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session();
   const path = (i: number) => `/${'x'.repeat(1000)}-${i}`;
@@ -433,7 +433,7 @@ test('a new connection: many watches are asked for in several requests of bounde
   for (const end of ends) end();
 });
 
-test('a server without persistent watches: they end, and the session goes on', async () => {
+test('a server without persistent watches: they end, and the session continues', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session();
   const seen = notes();
@@ -472,7 +472,7 @@ test('iterators: end with the session, and are bounded', async () => {
   expect(() => session.watch('/a')).toThrow(/SESSION_EXPIRED/);
 });
 
-test('a session with a root: paths go out below it and come back without it', async () => {
+test('a session with a chroot: watch paths get the prefix, and events lose it', async () => {
   const lab = new Lab();
   const { session, server } = await lab.session({}, 'a:1/app/one');
   const [root, below] = [notes(), notes()];

@@ -19,7 +19,7 @@ function read(lines: readonly string[], jaas?: string): Promise<ZooCfgFile> {
   return configFromZooCfg(file);
 }
 
-test('users, super users and whom the server keeps out', async () => {
+test('users, super users and mandatory authentication', async () => {
   const { options, warnings } = await read(
     [
       `authProvider.1=${PROVIDER}.SASLAuthenticationProvider`,
@@ -48,7 +48,7 @@ test('users, super users and whom the server keeps out', async () => {
   createEnsembleNode(options);
 });
 
-test('sessionRequireClientSASLAuth counts before enforce.auth.*, and sasl.serverconfig names the section', async () => {
+test('sessionRequireClientSASLAuth takes precedence over enforce.auth.*, and sasl.serverconfig names the section', async () => {
   const lines = [
     'sessionRequireClientSASLAuth=true',
     'enforce.auth.enabled=true',
@@ -59,7 +59,7 @@ test('sessionRequireClientSASLAuth counts before enforce.auth.*, and sasl.server
   expect(options).toMatchObject({ saslUsers: { alice: 'secret' }, enforceAuthSchemes: ['sasl'] });
 });
 
-test('a JAAS file without the section is warned of, as nobody can log in', async () => {
+test('a JAAS file without the section causes a warning, because no client can authenticate', async () => {
   const { options, warnings } = await read([], `Client { ${MODULE} username="a" password="b"; };`);
   expect(options.saslUsers).toBeUndefined();
   expect(warnings).toEqual([
@@ -67,7 +67,7 @@ test('a JAAS file without the section is warned of, as nobody can log in', async
   ]);
 });
 
-test('a scheme of the application is a module', async () => {
+test('a custom scheme is a module', async () => {
   writeFileSync(join(dir, 'token.mjs'), 'export default { authenticate: (credential) => String(credential) };');
   const { options } = await read([`authProvider.token=${join(dir, 'token.mjs')}`]);
   expect(options.authProviders?.token.authenticate(new Uint8Array([97]), { address: '' })).toBe('97');
@@ -98,14 +98,14 @@ test.each<[what: string, lines: readonly string[], jaas: string | undefined, mes
     'section Server is missing',
   ],
   ['a module that is not there', ['authProvider.token=/none.js'], undefined, 'authProvider.token=/none.js: '],
-])('%s is refused', async (_, lines, jaas, message) => {
+])('%s is rejected', async (_, lines, jaas, message) => {
   await expect(read(lines, jaas)).rejects.toMatchObject({
     code: 'BAD_OPTIONS',
     message: expect.stringContaining(message),
   });
 });
 
-test('a scheme that the server does not know can’t be demanded', async () => {
+test('an unknown scheme cannot be enforced', async () => {
   const { options } = await read(['enforce.auth.enabled=true', 'enforce.auth.schemes=kerberos']);
   expect(() => createEnsembleNode(options)).toThrow('enforceAuthSchemes');
 });

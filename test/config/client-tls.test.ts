@@ -30,7 +30,7 @@ const STORES = {
   'ssl.trustStore.password': 'secret',
 };
 
-test('a port of its own', async () => {
+test('a separate secure port', async () => {
   const { options, warnings } = await read({
     ...STORES,
     secureClientPort: '2281',
@@ -48,7 +48,7 @@ test('a port of its own', async () => {
   expect(warnings).toEqual([]);
 });
 
-test('one port for both kinds', async () => {
+test('one port for TLS and plaintext', async () => {
   const keys = {
     'client.portUnification': 'true',
     'ssl.clientAuth': 'none',
@@ -69,7 +69,7 @@ test('stores are opened only for a port that needs them', async () => {
   const keys = { ...STORES, 'ssl.keyStore.location': '/none', clientPort: '2181' };
   expect((await read(keys)).options.clientTls).toBeUndefined();
   await expect(read({ ...keys, secureClientPort: '2281' })).rejects.toThrow(
-    'ssl.keyStore.location=/none: there is no such file',
+    'ssl.keyStore.location=/none: no such file',
   );
 });
 

@@ -55,14 +55,14 @@ test.each<[what: string, text: string, message: string]>([
     'line 1: = is missing after the name of an option',
   ],
   ['a section twice', `Server { };\nServer { };`, 'line 2: duplicate section'],
-])('a file with %s is refused', (_, text, message) => {
+])('a file with %s is rejected', (_, text, message) => {
   const read = (): JaasFile => new JaasFile(text);
   expect(read).toThrow(RangeError);
   expect(read).toThrow(message);
   expect(read).not.toThrow(/secret/);
 });
 
-test('a section that is no login by password is refused when it is used', () => {
+test('a section that is not for password authentication is rejected on use', () => {
   const file = new JaasFile(`
     Kerberos { com.sun.security.auth.module.Krb5LoginModule required keyTab="/etc/zk.keytab" useKeyTab=true; };
     Other { com.example.Module required; };

@@ -40,11 +40,11 @@ test.each<[keys: Record<string, string>, learnerRequireSasl: boolean, serverRequ
   [{}, false, false],
   [learner, true, false],
   [{ ...learner, ...server }, true, true],
-])('each step of a change to SASL: %j', async (keys, learnerRequireSasl, serverRequireSasl) => {
+])('each step of a rolling upgrade to SASL: %j', async (keys, learnerRequireSasl, serverRequireSasl) => {
   expect((await optionsOf(keys)).quorumSasl).toEqual({ ...peer, learnerRequireSasl, serverRequireSasl });
 });
 
-test('sections of other names', async () => {
+test('sections with custom names', async () => {
   const { quorumSasl } = await optionsOf({
     'quorum.auth.learner.saslLoginContext': 'Other',
     'quorum.auth.server.saslLoginContext': 'Other',
@@ -77,7 +77,7 @@ test.each<[what: string, keys: Record<string, string>, jaas: string | undefined,
     'no section at all',
     {},
     '',
-    /no section QuorumLearner.*\n.*jaas.conf: there is no section QuorumServer, with the users/,
+    /section QuorumLearner is missing.*\n.*jaas.conf: section QuorumServer is missing: it defines the users/,
   ],
   [
     'Kerberos',
@@ -89,17 +89,17 @@ test.each<[what: string, keys: Record<string, string>, jaas: string | undefined,
     'a file that is not there',
     { 'java.security.auth.login.config': '/none/jaas' },
     SECTIONS,
-    /config=\/none\/jaas: there is no such file/,
+    /config=\/none\/jaas: no such file/,
   ],
   ['a file that cannot be read', {}, 'QuorumServer {', /jaas.conf: line 1: /],
-  ['only the server’s side', server, SECTIONS, /serverRequireSasl=true: needs quorum.auth.learnerRequireSasl=true/],
+  ['only the server’s side', server, SECTIONS, /serverRequireSasl=true: requires quorum.auth.learnerRequireSasl=true/],
   [
     'no enableSasl',
     { ...learner, 'quorum.auth.enableSasl': 'false' },
     SECTIONS,
-    /learnerRequireSasl=true: needs quorum.auth.enableSasl=true/,
+    /learnerRequireSasl=true: requires quorum.auth.enableSasl=true/,
   ],
-])('a configuration with %s is refused', async (_, keys, jaas, message) => {
+])('a configuration with %s is rejected', async (_, keys, jaas, message) => {
   const error = await optionsOf(keys, jaas).catch((reason: Error) => reason);
   expect(error).toMatchObject({ code: 'BAD_OPTIONS', message: expect.stringMatching(message) });
   expect((error as Error).message).not.toContain('between');
@@ -110,5 +110,7 @@ test('enableSasl needs the name of the file', async () => {
     join(folder, 'zoo.cfg'),
     `dataDir=${folder}\nserver.1=a:1:2\nserver.2=b:1:2\nquorum.auth.enableSasl=true\n`,
   );
-  await expect(configFromZooCfg(join(folder, 'zoo.cfg'))).rejects.toThrow('requires java.security.auth.login.config=FILE');
+  await expect(configFromZooCfg(join(folder, 'zoo.cfg'))).rejects.toThrow(
+    'requires java.security.auth.login.config=FILE',
+  );
 });

@@ -82,7 +82,7 @@ test.each([
   ]);
 });
 
-test('the short name of the super digest is this server’s own', () => {
+test('the short key for the super digest is specific to this server', () => {
   const { options, warnings } = read(`superDigest=${digestId('super:x')}`);
   expect(options.superDigest).toBe(digestId('super:x'));
   expect(warnings).toEqual([

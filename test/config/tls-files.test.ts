@@ -71,7 +71,7 @@ test.each([
   });
 });
 
-test('servers that check no names need a trust store, even if they ask for no certificates', async () => {
+test('servers without host name verification need a trust store, even if they request no certificates', async () => {
   const keys = { 'ssl.quorum.keyStore.location': store('server.pem'), 'ssl.quorum.clientAuth': 'none' };
   await expect(optionsOf(keys)).resolves.toHaveProperty('quorumTls');
   await expect(optionsOf({ ...keys, 'ssl.quorum.hostnameVerification': 'false' })).rejects.toThrow(
@@ -79,7 +79,7 @@ test('servers that check no names need a trust store, even if they ask for no ce
   );
 });
 
-test('a password in a file counts before the other, without the line break at its end', async () => {
+test('a password file takes precedence, without its trailing line break', async () => {
   const passwordPath = join(folder, 'password');
   await writeFile(passwordPath, 'secret\n');
   const keys = { ...STORES, 'ssl.quorum.keyStore.password': 'wrong', 'ssl.quorum.keyStore.passwordPath': passwordPath };
@@ -102,7 +102,7 @@ test('stores that nothing uses are not opened', async () => {
   await expect(optionsOf(keys)).resolves.toMatchObject({ sslQuorum: false, quorumTls: undefined });
 });
 
-test('errors name the key, the file and the reason, all at once', async () => {
+test('one error lists every problem with its key, file and reason', async () => {
   const cfg = join(folder, 'zoo.cfg');
   await expect(optionsOf({})).rejects.toMatchObject({
     code: 'BAD_OPTIONS',
@@ -112,14 +112,14 @@ test('errors name the key, the file and the reason, all at once', async () => {
     optionsOf({ ...STORES, 'ssl.quorum.keyStore.password': 'wrong', 'ssl.quorum.trustStore.location': '/none' }),
   ).rejects.toThrow(
     `${cfg}: ssl.quorum.keyStore.location=${store('server.jks')}: the password is wrong, or the file is corrupt\n` +
-      `${cfg}: ssl.quorum.trustStore.location=/none: there is no such file`,
+      `${cfg}: ssl.quorum.trustStore.location=/none: no such file`,
   );
   await expect(optionsOf({ ...STORES, 'ssl.quorum.trustStore.passwordPath': '/none' })).rejects.toThrow(
-    `${cfg}: ssl.quorum.trustStore.passwordPath=/none: there is no such file`,
+    `${cfg}: ssl.quorum.trustStore.passwordPath=/none: no such file`,
   );
 });
 
-test('with sslQuorumReloadCertFiles a changed file is read again, once it is whole', async () => {
+test('with sslQuorumReloadCertFiles a changed file is reloaded once it is complete', async () => {
   const location = join(folder, 'server.pem');
   const put = async (name: string, time: number): Promise<void> => {
     await copyFile(store(name), location);

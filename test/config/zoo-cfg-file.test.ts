@@ -63,12 +63,12 @@ test.each([
   });
 });
 
-test('a dynamic file that is not there', async () => {
+test('a missing dynamic file', async () => {
   const path = await file('zoo.cfg', `dataDir=${folder}\ndynamicConfigFile=${folder}/none\n`);
   await expect(configFromZooCfg(path)).rejects.toThrow(`${path}: dynamicConfigFile: no such file`);
 });
 
-test('datadir.autocreate=false wants both folders', async () => {
+test('datadir.autocreate=false requires both directories', async () => {
   const text = `dataDir=${folder}/data\ndataLogDir=${folder}/log\ndatadir.autocreate=false\n`;
   const path = await file('zoo.cfg', text);
   const refusal = (name: string) => `${path}: ${folder}/${name}: no such directory, and datadir.autocreate=false`;

@@ -47,11 +47,11 @@ describe('a file without server lines', () => {
     expect(createEnsembleNode(options satisfies EnsembleNodeOptions).id).toBe(1);
   });
 
-  test('has the id that its data directory has', () => {
+  test('takes its id from the data directory', () => {
     expect(read('', { myid: '3\n' }).options).toMatchObject({ id: 3, standalone: true, servers: [{ id: 3 }] });
   });
 
-  test('one server line is no more than none', () => {
+  test('is equivalent to a file with one server line', () => {
     const { options } = read('server.7=a:2888:3888');
     expect(options).toMatchObject({ id: 7, standalone: true, servers: [server(7, 'a')] });
   });
@@ -65,7 +65,7 @@ test('an ensemble', () => {
   expect(createEnsembleNode(options).id).toBe(2);
 });
 
-test('a lone server that is to be an ensemble is one', () => {
+test('a single server can be configured as an ensemble', () => {
   expect(read('standaloneEnabled=false\nserver.1=a:1:2\nserver.2=b:1:2:observer', { myid: '2' }).options).toMatchObject(
     {
       id: 2,
@@ -115,12 +115,12 @@ describe('server lines', () => {
       'h:2888:3888|i:2888:3888',
       'must name one address: several addresses for one server, separated by |, are not supported',
     ],
-  ])('%s is refused', (line, rule) => {
+  ])('%s is rejected', (line, rule) => {
     expect(errorsOf(`${BASE}server.1=${line}`)).toContain(`line 4: server.1=${line}: ${rule}`);
   });
 
   test.each([
-    ['server.4294967296=a:1:2', 'line 4: server.4294967296=a:1:2: must be an integer from 0 to 4294967295'],
+    ['server.4294967296=a:1:2', 'line 4: server.4294967296=a:1:2: must be a whole number from 0 to 4294967295'],
     ['server.-1=a:1:2', 'line 4: server.-1=a:1:2: the key must be server. and a number'],
     ['server.x=a:1:2', 'line 4: server.x=a:1:2: the key must be server. and a number'],
     ['server.1=a:1:2:observer', 'server lines: at least one server must be a participant'],
@@ -130,7 +130,7 @@ describe('server lines', () => {
     ],
     [THREE, 'myid: the file does not exist in dataDir. It must contain the id of this server'],
     ['standaloneEnabled=false', 'standaloneEnabled=false: requires server lines'],
-  ])('%j is refused', (lines, message) => {
+  ])('%j is rejected', (lines, message) => {
     expect(errorsOf(BASE + lines)).toContain(message);
   });
 });
@@ -147,7 +147,7 @@ describe('myid', () => {
     ['4294967296', 'myid: must be an integer from 0 to 4294967295, not "4294967296"'],
     ['replace this text with ...', 'myid: must be an integer from 0 to 4294967295, not "replace this text with ..."'],
     ['4', 'myid: there is no line server.4'],
-  ])('%j is refused', (myid, message) => {
+  ])('%j is rejected', (myid, message) => {
     expect(errorsOf(BASE + THREE, { myid })).toEqual([message]);
   });
 });
@@ -171,9 +171,9 @@ describe('groups and weights', () => {
     [`${GROUPS}group.3=9`, 'group lines: there is no line server.9'],
     [`${GROUPS}weight.9=1`, 'weight lines: there is no line server.9'],
     [`${THREE}weight.1=1`, 'weight lines: need group lines'],
-    [`${GROUPS}weight.1=x`, 'line 9: weight.1=x: must be an integer from 0 to 2147483647'],
-    [`${THREE}group.1=1:x`, 'line 7: group.1=1:x: must be an integer from 0 to 4294967295'],
-  ])('%j is refused', (lines, message) => {
+    [`${GROUPS}weight.1=x`, 'line 9: weight.1=x: must be a whole number from 0 to 2147483647'],
+    [`${THREE}group.1=1:x`, 'line 7: group.1=1:x: must be a whole number from 0 to 4294967295'],
+  ])('%j is rejected', (lines, message) => {
     expect(errorsOf(BASE + lines, { myid: '1' })).toContain(message);
   });
 });
@@ -205,7 +205,7 @@ describe('the client port', () => {
     ['clientPortAddress=h', 'clientPortAddress: requires clientPort'],
     [`clientPort=1001\n${own};1000`, 'clientPort: differs from the line server.1'],
     [`clientPort=1000\nclientPortAddress=i\n${own};h:1000`, 'clientPort: differs from the line server.1'],
-  ])('%j is refused', (lines, message) => {
+  ])('%j is rejected', (lines, message) => {
     expect(errorsOf(`dataDir=/d\n${lines}`)).toEqual([message]);
   });
 });
@@ -244,18 +244,18 @@ describe('the dynamic file', () => {
       { dynamicText: 'version=0\n' },
       'dynamic file, line 1: version=0: is not allowed in a dynamic file: only server, group and weight lines are',
     ],
-  ])('%j with %j is refused', (lines, more, message) => {
+  ])('%j with %j is rejected', (lines, more, message) => {
     expect(errorsOf(`${BASE}dynamicConfigFile=/x\n${lines}`, more)).toContain(message);
   });
 });
 
-test('a server whose own line names all addresses listens on those of both families, and its line stays as it is', () => {
+test('a wildcard address in the server’s own line listens on IPv4 and IPv6, and the line is unchanged', () => {
   const { options } = parseZooCfg(`dataDir=/d\nserver.1=0.0.0.0:1:2;3\nserver.2=b:1:2`, { myid: '1' });
   expect(options.listenHost).toBe('::');
   expect(options.servers[0]).toMatchObject({ host: '0.0.0.0', client: { host: '0.0.0.0', port: 3 } });
 });
 
-describe('settings that are taken', () => {
+describe('supported settings', () => {
   test.each<[string, object]>([
     ['dataLogDir=/log', { dataLogDir: '/log' }],
     ['maxClientCnxns=0', { maxClientCnxns: 0 }],
@@ -302,7 +302,7 @@ describe('settings that are taken', () => {
     expect([options.minSessionTimeout, options.maxSessionTimeout]).toEqual([undefined, undefined]);
   });
 
-  test('the last of two lines counts, and that is said', () => {
+  test('the last of two lines wins, with a warning', () => {
     const { options, warnings } = read(
       'tickTime=1000\ntickTime=2000\nDigestAuthenticationProvider.superDigest=a\nDigestAuthenticationProvider.superDigest=b:AAAAAAAAAAAAAAAAAAAAAAAAAAA=',
     );
@@ -313,12 +313,12 @@ describe('settings that are taken', () => {
     ]);
   });
 
-  test('datadir.autocreate is handed on', () => {
+  test('datadir.autocreate is passed on', () => {
     expect(read('datadir.autocreate=false').autocreate).toBe(false);
   });
 });
 
-describe('values out of rule', () => {
+describe('invalid values', () => {
   test.each([
     ['tickTime=0', 'must be a whole number from 1 to 3600000'],
     ['tickTime=2s', 'must be a whole number from 1 to 3600000'],
@@ -326,10 +326,10 @@ describe('values out of rule', () => {
     ['tickTime=2000 # ms', 'must be a whole number from 1 to 3600000. A comment must be on its own line'],
     ['tickTime="2000"', 'must be a whole number from 1 to 3600000. Quotation marks are part of the value'],
     ['initLimit=-1', 'must be a whole number from 1 to 2147483647'],
-    ['clientPort=65536', 'must be an integer from 0 to 65535'],
+    ['clientPort=65536', 'must be a whole number from 0 to 65535'],
     ['dataLogDir=', 'must not be empty'],
     ['electionAlg=1', 'must be 3, the fast election. UDP elections are not supported'],
-    ['electionAlg=4', 'must be an integer from 0 to 3'],
+    ['electionAlg=4', 'must be a whole number from 0 to 3'],
     ['peerType=leader', 'the role must be participant or observer'],
     ['standaloneEnabled=yes', 'must be true or false'],
     [
@@ -352,7 +352,7 @@ describe('values out of rule', () => {
     expect(errorsOf(text)).toContain(message);
   });
 
-  test('all of them are named at once', () => {
+  test('all of them are reported together', () => {
     expect(errorsOf('tickTime=x\nsslQuorum=yes\nserver.1=a')).toEqual([
       'line 1: tickTime=x: must be a whole number from 1 to 3600000',
       'line 2: sslQuorum=yes: must be true or false',

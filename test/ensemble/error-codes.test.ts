@@ -8,6 +8,7 @@ import { loopbackServers } from '../../examples/support/ports.ts';
 import {
   configFromZooCfg,
   createEnsembleNode,
+  createNode,
   DataError,
   type EnsembleNode,
   type EnsembleNodeOptions,
@@ -18,6 +19,7 @@ import {
   nodeSockets,
   type ServerSpec,
   systemClock,
+  systemRandom,
   tcpTransport,
   ZabError,
 } from '../../src/index.ts';
@@ -98,6 +100,22 @@ describe.each([false, true])('a busy port is PORT_UNAVAILABLE (thread: %s)', (th
     await node.start();
     expectBusyPort(await logged);
   });
+});
+
+test('a busy secure client port is PORT_UNAVAILABLE', async () => {
+  const node = createNode({
+    id: 1,
+    servers: [server],
+    transport: tcpTransport(),
+    storage: memoryStorage(),
+    clock: systemClock(),
+    random: systemRandom(),
+    secureClientPort: port,
+    secureClientHost: '127.0.0.1',
+    secureSockets: nodeSockets(),
+  });
+  nodes.push(node);
+  expectBusyPort(await rejectionOf(() => node.start()));
 });
 
 test('an id that is taken on a MemoryNetwork is PORT_UNAVAILABLE', async () => {

@@ -120,7 +120,13 @@ test('certificates need no IP address, even if a member with a larger id has to 
 });
 
 test.each<[string, member: Security, joiner: Security, error: object, cause: RegExp]>([
-  ['a wrong password', { quorumSasl }, { quorumSasl: wrongSasl }, { code: 'AUTH_FAILED' }, /rejected the authentication/],
+  [
+    'a wrong password',
+    { quorumSasl },
+    { quorumSasl: wrongSasl },
+    { code: 'AUTH_FAILED' },
+    /rejected the authentication/,
+  ],
   [
     'a wrong password over TLS',
     { quorumTls, quorumSasl },

@@ -65,7 +65,7 @@ const options = (member: Place, self: Place): JoinOptions => ({
 const joined = async (...args: Parameters<typeof options>): Promise<EnsembleNode> =>
   kept(await within('it joins', createEnsembleNode(options(...args))));
 
-test('two join at once, and all start again with the same options', async () => {
+test('two join concurrently, and all restart with the same options', async () => {
   const places = await Promise.all([place(), place(), place()]);
   const founder = first(places[0]);
   // They may begin before there is an ensemble.
@@ -136,7 +136,7 @@ test('a member that was away while all others were replaced finds them again', a
   expect(ids(again)).toEqual([...running].map(({ id }) => id).sort((a, b) => a - b));
 });
 
-test('a client follows the members to servers that it was never told of', async () => {
+test('a client follows the membership to servers that are not in its connect string', async () => {
   const [home, ...later] = await Promise.all([place(), place(), place()]);
   const [port, ...ports] = await freePorts(3);
   const client = { host: '0.0.0.0', port };
@@ -168,7 +168,7 @@ test('a client follows the members to servers that it was never told of', async 
   await session.close();
 });
 
-test('a server that has lost its disk takes its own place with another id', async () => {
+test('a server that has lost its disk replaces itself under a new id', async () => {
   const places = await Promise.all([place(), place(), place()]);
   const founder = first(places[0]);
   await founder.start();
@@ -219,7 +219,7 @@ test("a member's id is refused with the directory of another member", async () =
   );
 });
 
-test('a server that has founded an ensemble cannot join another one with its data', async () => {
+test('a server that has bootstrapped an ensemble cannot join another one with its data', async () => {
   const [home, self] = await Promise.all([place(), place()]);
   const [founder, stray] = [first(home), first(self)];
   await Promise.all([founder.start(), stray.start()]);
@@ -234,7 +234,7 @@ test('a server that has founded an ensemble cannot join another one with its dat
   expect([ids(founder), again.tree.exists('/stray') !== undefined]).toEqual([[1], true]);
 });
 
-test('without an answer it waits, and its signal ends that', async () => {
+test('without a response it waits until its signal aborts', async () => {
   const [nobody, self] = await Promise.all([place(), place()]);
   const ending = new AbortController();
   const lines: string[] = [];
@@ -249,7 +249,7 @@ test('without an answer it waits, and its signal ends that', async () => {
   expect(lines[0]).toMatch(/^no member of the ensemble responded: 127\.0\.0\.1:\d+: .*ECONNREFUSED/);
 });
 
-test('an ensemble that does not change its members refuses it', async () => {
+test('an ensemble without reconfiguration rejects it', async () => {
   const self = await place();
   const founder = kept(
     createEnsembleNode({ ...TIMES, id: 1, servers: [{ ...self, id: 1 }], dataDir: join(folder, '1') }),
@@ -266,7 +266,7 @@ test('an ensemble that does not change its members refuses it', async () => {
   });
 });
 
-test('wrong options are refused before the search', async () => {
+test('invalid options are rejected before the search', async () => {
   const self = await place();
   for (const wrong of [
     { join: 'host:1/path' },

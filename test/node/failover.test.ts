@@ -48,7 +48,7 @@ function installSnapshot(replica: FakeReplica, write: () => void): void {
   replica.replaceTree(next);
 }
 
-test('calls in flight are answered from the history or sent again, behind their events and in order', async () => {
+test('calls in flight are settled from the history or resent, after their events and in order', async () => {
   const { node, session, replica } = await open();
   const seen: unknown[] = [];
   session.watch('/a', ({ type }) => seen.push(type));
@@ -78,7 +78,7 @@ test('calls in flight are answered from the history or sent again, behind their 
   expect(node.metrics().callsUnderWay).toBe(0);
 });
 
-test('the same leader may commit or refuse old requests after the revalidation; each write is done and audited once', async () => {
+test('the same leader can commit or reject old requests after the revalidation; each write is applied and audited once', async () => {
   const audited: string[] = [];
   const { session, replica } = await open({
     audit: (_line, { operation, result }) => audited.push(`${operation} ${result}`),
@@ -102,7 +102,7 @@ test('the same leader may commit or refuse old requests after the revalidation; 
   expect([session.state, audited]).toEqual(['closed', ['setData success', 'setData failure', 'setData success']]);
 });
 
-test('a write is not sent again behind a later one that was done', async () => {
+test('a write is not resent after a later one that was applied', async () => {
   const { session, replica } = await open();
   const first = session.setData('/a', '1');
   session.setData('/a', '2').catch(() => {});
@@ -117,7 +117,7 @@ test('a write is not sent again behind a later one that was done', async () => {
 test.each([
   ['a procedure call', 3, 'might be blocking the leader', (session: Session) => session.call('slow', null)],
   ['a large write', 10, 'maxRequestBytes', (session: Session) => session.setData('/a', new Uint8Array(70_000))],
-])('%s that is lost %i times is given up, in its place among the other calls', async (_what, limit, cause, call) => {
+])('%s that is lost %i times is abandoned, in order with the other calls', async (_what, limit, cause, call) => {
   const { node, session, replica } = await open();
   const ended: string[] = [];
   const calls = [session.create('/b'), call(session).catch((error) => error), session.create('/c')];
@@ -187,7 +187,7 @@ test('a call that is aborted before it is sent is never sent, and frees its plac
   ]);
 });
 
-test('a stop gives the answers that are known, and tells sent calls from waiting ones', async () => {
+test('a stop delivers the known results, and distinguishes sent calls from queued ones', async () => {
   const { node, session, replica } = await open();
   const [done, sent] = [session.create('/b'), session.create('/c')];
   replica.serve(false);

@@ -160,7 +160,7 @@ describe('a scheme of the application', () => {
     await expect(cook.create('/bad', 'x', only('token', 'No 1'))).rejects.toMatchObject({ code: 'INVALID_ACL' });
     await expect(as('cook:bad')).rejects.toMatchObject({ code: 'AUTH_FAILED' });
     await expect(as('cook:throw')).rejects.toMatchObject({ code: 'AUTH_FAILED' });
-    expect(rig.log.join('\n')).toContain('authProviders.token.authenticate has thrown: Error');
+    expect(rig.log.join('\n')).toContain('authProviders.token.authenticate threw Error');
     expect(rig.log.join('\n')).not.toContain('secret');
   });
 

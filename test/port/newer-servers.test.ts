@@ -29,7 +29,7 @@ afterAll(() => rig.end());
 
 const events = (client: RawClient): RawEvent[] => client.frames.filter((frame) => frame.kind === 'event');
 
-it('exists says nothing of a znode that the client may not read (ZOOKEEPER-2590)', async () => {
+it('exists reveals nothing about a znode that the client cannot read (ZOOKEEPER-2590)', async () => {
   const [stranger, friend] = [await rig.client(follower), await rig.client(follower)];
   ok(await friend.call(alice));
   ok(await friend.call(create('/hers', ALICES)));
@@ -41,7 +41,7 @@ it('exists says nothing of a znode that the client may not read (ZOOKEEPER-2590)
   expect((await stranger.call(exists('/not-there'))).err).toBe(-101);
 });
 
-it('the session of a process is told no more than a client', async () => {
+it('an in-process session sees no more than a client', async () => {
   const friend = await rig.client(follower);
   ok(await friend.call(alice));
   ok(await friend.call(create('/secret', ALICES)));
@@ -53,7 +53,7 @@ it('the session of a process is told no more than a client', async () => {
   await session.close();
 });
 
-it('an event has the zxid of its change, and none when it tells what was missed', async () => {
+it('an event has the zxid of its change, and none if it reports a missed change', async () => {
   const client = await rig.client(follower);
   const since = (await client.call(exists('/e', true))).zxid;
   const made = ok(await client.call(create('/e')));
@@ -66,7 +66,7 @@ it('an event has the zxid of its change, and none when it tells what was missed'
   expect(events(client)).toMatchObject([{ type: 1, path: '/e', zxid: Long.MAX_UNSIGNED_VALUE }]);
 });
 
-it('what was missed at a znode that the client may not read is not told', async () => {
+it('missed changes of a znode that the client cannot read are not reported', async () => {
   const [stranger, friend] = [await rig.client(follower), await rig.client(follower)];
   ok(await friend.call(alice));
   ok(await friend.call(create('/kept', ALICES)));
@@ -111,7 +111,7 @@ it.each(['leader', 'follower'])(
   },
 );
 
-it.each(['leader', 'follower'])('at a %s: a write that can’t be read reaches no leader', async (role) => {
+it.each(['leader', 'follower'])('on a %s: a malformed write does not reach the leader', async (role) => {
   const client = await rig.client(role === 'leader' ? leader : follower);
   const before = ok(await client.call(create(`/before-${role}`))).zxid;
   const cut = bodyOf(create('/cut')).subarray(0, 5);
@@ -129,7 +129,7 @@ it.each(['leader', 'follower'])('at a %s: a write that can’t be read reaches n
   expect(after.sub(before).toNumber()).toBe(1);
 });
 
-it('the end of a session is taken from a server that it has moved away from', async () => {
+it('a close is accepted from a server that the session has moved away from', async () => {
   const first = await rig.client(leader);
   ok(await first.call(create('/moved', OPEN, 1)));
   const second = await rig.client(follower, { sessionId: first.sessionId, password: first.password });
@@ -141,7 +141,7 @@ it('the end of a session is taken from a server that it has moved away from', as
   expect(rig.node(follower).tree.exists('/moved')).toBeUndefined();
 });
 
-it('a client that wants SASL is told that there is none, and goes on if it likes', async () => {
+it('a client that requests SASL learns that it is unavailable, and can continue', async () => {
   const client = await rig.client(follower);
   const answer = await client.send(
     102,

@@ -18,12 +18,12 @@ afterAll(() => Promise.all([rig.end(), lenient.end()]));
 
 const at = (servers: PortRig, options: ConnectOptions) => connect(`127.0.0.1:${servers.port(1)}`, options);
 
-test.each(Object.entries(users))('user %s logs in', async (username, password) => {
+test.each(Object.entries(users))('user %s authenticates', async (username, password) => {
   await using session = await at(rig, { sasl: { username, password } });
   expect(await session.whoAmI()).toContainEqual({ scheme: 'sasl', id: username });
 });
 
-test('a session logs in again on each connection', async () => {
+test('a session authenticates again on each connection', async () => {
   await using session = await at(rig, {
     sasl: { username: 'alice', password: 'secret' },
     auth: [{ scheme: 'digest', credential: 'a:b' }],
@@ -71,14 +71,14 @@ async function logIn(client: RawClient, password: string): Promise<RawReply> {
 
 const NULL = Uint8Array.of(255, 255, 255, 255);
 
-test('a refused client gets an error with an empty body, and its connection ends', async () => {
+test('a rejected client gets an error with an empty body, and its connection is closed', async () => {
   const client = await rig.client();
   expect(await logIn(client, 'wrong')).toMatchObject({ err: -115, body: NULL });
   await client.closed;
   expect(rig.log.join('\n')).toMatch(/SASL authentication failed for client \S+: wrong password for user "alice"/);
 });
 
-test('a refused client may go on with allowSaslFailedClients, but not try again', async () => {
+test('a rejected client can continue with allowSaslFailedClients, but cannot retry', async () => {
   const client = await lenient.client();
   expect(await logIn(client, 'wrong')).toMatchObject({ err: 0, body: NULL });
   expect(await client.ping()).toMatchObject({ err: 0 });
@@ -86,7 +86,7 @@ test('a refused client may go on with allowSaslFailedClients, but not try again'
   await client.closed;
 });
 
-test('a message that is missing ends the connection', async () => {
+test('a missing token closes the connection', async () => {
   const client = await rig.client();
   await expect(say(client, null)).rejects.toThrow();
   await client.closed;

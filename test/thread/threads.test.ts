@@ -57,7 +57,7 @@ test('an application that blocks for longer than all limits loses neither leader
   expect(roles).toEqual([]);
 });
 
-test('an application that hangs for longer than its bound loses its sessions, and its replica goes on', async () => {
+test('an application that hangs for longer than hangTimeout loses its sessions, and its replica continues', async () => {
   const lines: string[] = [];
   const [node] = await start({ thread: { hangTimeout: 400 }, logger: (_level, text) => void lines.push(text) });
   const session = await node.openSession({ timeout: 200 });
@@ -70,7 +70,7 @@ test('an application that hangs for longer than its bound loses its sessions, an
   expect(lines).toContainEqual(expect.stringContaining('thread.hangTimeout'));
 });
 
-test('what has functions comes from a module', async () => {
+test('options with functions come from a module', async () => {
   const [node] = await start({ thread: { module: PARTS }, procedures, authProviders });
   const session = await node.openSession();
   expect(await session.call('double', 21)).toMatchObject({ result: 42 });
@@ -81,7 +81,7 @@ test('what has functions comes from a module', async () => {
   await session.setData('/own', 'x');
 });
 
-test('a thread that dies ends the node, and its calls are told that nobody knows', async () => {
+test('a thread that dies stops the node, and pending calls reject with outcome unknown', async () => {
   const [node] = await start({ thread: { module: PARTS } });
   const session = await node.openSession();
   const calls = [session.call('exit'), session.create('/late')].map(failureOf);
@@ -98,21 +98,25 @@ test('a thread that dies ends the node, and its calls are told that nobody knows
 });
 
 test.each([
-  ['storage', { storage: memoryStorage() }, /^option storage: has functions, .* export it as storage from a module/],
-  ['clock', { clock: systemClock() }, /^option clock: has functions/],
-  ['procedures', { procedures }, /^option procedures: has functions/],
-  ['clientTls', { secureClientPort: 1, clientTls: () => ({}) }, /^option clientTls: has functions/],
+  [
+    'storage',
+    { storage: memoryStorage() },
+    /^option storage: contains functions, .* export it as storage from a module/,
+  ],
+  ['clock', { clock: systemClock() }, /^option clock: contains functions/],
+  ['procedures', { procedures }, /^option procedures: contains functions/],
+  ['clientTls', { secureClientPort: 1, clientTls: () => ({}) }, /^option clientTls: contains functions/],
   ['thread', { thread: 'yes' as never }, /^option thread: must be true, false or an object, not "yes"/],
   ['module', { thread: { module: './parts.js' } }, /^option thread.module: must be a URL or an absolute path/],
   ['hangTimeout', { thread: { hangTimeout: 0 } }, /^option thread.hangTimeout: must be a positive number of ms/],
   ['tickTime', { tickTime: -1 }, /^option tickTime: must be an integer/],
-])('an option that can’t be right is refused at once: %s', (_, options, message) => {
+])('an invalid option is rejected immediately: %s', (_, options, message) => {
   const servers = [{ id: 1, host: '127.0.0.1', quorumPort: 1, electionPort: 2 }];
   const create = () => createEnsembleNode({ id: 1, servers, dataDir: folder, thread: true, ...options });
   expect(create).toThrow(expect.objectContaining({ code: 'BAD_OPTIONS', message: expect.stringMatching(message) }));
 });
 
-test('a start that fails says why', async () => {
+test('a failed start reports the cause', async () => {
   const lacking = start({ thread: { module: PARTS }, environment: () => [] });
   await expect(lacking).rejects.toMatchObject({
     code: 'BAD_OPTIONS',

@@ -94,13 +94,13 @@ test.each<[what: string, one: keyof typeof steps, two: keyof typeof steps, here:
   await until(() => log.some((line) => here.test(line)) && log.some((line) => there.test(line)), 'both lines');
 });
 
-test('a server with a smaller id logs in before it is called back', async () => {
+test('a server with a smaller id authenticates before it is called back', async () => {
   const { one, two } = await pair(steps.requiring, steps.requiring);
   one.sendElection(2, vote(1));
   await until(() => two.from(1).length > 0, 'a vote');
 });
 
-test('a server that need not log in and has nothing to say yet is listened to', async () => {
+test('a silent server is accepted if authentication is optional', async () => {
   const { one } = await pair(steps.enabled, steps.enabled);
   const [header] = frames('sasl/peers-good-election.jsonl').map(({ frame }) => Buffer.from(frame, 'hex'));
   const socket = connect(one.self.electionPort, '127.0.0.1');
@@ -111,7 +111,7 @@ test('a server that need not log in and has nothing to say yet is listened to', 
   await once(socket, 'data');
 });
 
-test('logins go through TLS', async () => {
+test('SASL works over TLS', async () => {
   const authority = new Authority('authority');
   const both = { quorumTls: { ...authority.sign(), ca: authority.cert }, ...sasl() };
   const { one, two } = await pair(both, both);
@@ -123,7 +123,7 @@ test('logins go through TLS', async () => {
 test.each<[what: string, dialler: Partial<QuorumSaslOptions>, reason: RegExp]>([
   ['password', { password: 'wrong', users: { peer: 'between' } }, /wrong password for user ..peer/],
   ['user', { username: 'other', users: { peer: 'between' } }, /unknown user ..other/],
-])('a wrong %s is refused on both ports, and both sides say why', async (_, options, reason) => {
+])('a wrong %s is rejected on both ports, and both sides log the reason', async (_, options, reason) => {
   const { one, two, log } = await pair(sasl(), sasl(options));
   const link = two.dial(1);
   await until(() => link.ends.length > 0, 'the end');
@@ -150,7 +150,7 @@ test('a server that does not know the password itself is not trusted', async () 
   expect(link.ends[0]).toMatch(/^authentication failed: /);
 });
 
-test('a login that stalls ends, and holds up nobody', async () => {
+test('a stalled SASL exchange times out without delaying other servers', async () => {
   const { one, two, log } = await pair(sasl(), sasl(), 1000);
   const [header, first] = frames('sasl/peers-good-election.jsonl').map(({ frame }) => Buffer.from(frame, 'hex'));
   const stalled = async (port: number, bytes: Buffer): Promise<Socket> => {
@@ -183,7 +183,7 @@ test.each<[what: string, options: object, message: string]>([
     'quorumSasl.serverRequireSasl: requires learnerRequireSasl',
   ],
   ['a text for a flag', { learnerRequireSasl: 'yes' }, 'quorumSasl.learnerRequireSasl: must be true or false'],
-])('options with %s are refused', (_, options, message) => {
+])('options with %s are rejected', (_, options, message) => {
   const open = () => tcpTransport(sasl(options));
   expect(open).toThrow(expect.objectContaining({ code: 'BAD_OPTIONS' }));
   expect(open).toThrow(message);

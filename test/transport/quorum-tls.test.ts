@@ -102,7 +102,7 @@ test('a CA in the key store admits no server, in either direction', async () => 
   expect(await reaches(await pair({ quorumTls }, sibling))).toBe(false);
 });
 
-test('servers may trust an intermediate CA or single certificates, and names are still checked', async () => {
+test('servers can trust an intermediate CA or single certificates, and names are still verified', async () => {
   const issuing = stranger.intermediate('issuing');
   const misnamed = stranger.sign({ names: 'DNS:other.example' });
   const identities = [issuing.sign(), stranger.sign(), misnamed];
@@ -120,7 +120,7 @@ test('a server that would dial with the public CAs warns', () => {
   warn.mockRestore();
 });
 
-test('a server may dial with a certificate for the host of any member', async () => {
+test('a server can connect with a certificate for the host of any member', async () => {
   expect(await reaches(await pair({ quorumTls: identity({ names: 'IP:127.0.0.1' }) }, secure))).toBe(true);
 });
 
@@ -147,7 +147,7 @@ test.each(bad)(
 test.each<[string, QuorumSecurity]>([
   ['TLS', secure],
   ['both', changing],
-])('handshakes that stall hold up nobody at ports with %s', async (_, dialled) => {
+])('stalled handshakes do not delay other connections on ports with %s', async (_, dialled) => {
   const servers = await pair(secure, dialled);
   const { quorumPort, electionPort } = servers.to.self;
   // Nothing, and the beginning of a ClientHello.
@@ -165,7 +165,7 @@ test.each<[string, QuorumSecurity]>([
   expect(sockets.map((socket) => socket.closed)).toEqual([false, false, false, false]);
 });
 
-test('names are not checked if the options say so', async () => {
+test('host name verification can be disabled', async () => {
   const unchecked = {
     ...identity({ names: 'DNS:other.example' }),
     checkServerIdentity: () => undefined,
@@ -174,7 +174,7 @@ test('names are not checked if the options say so', async () => {
   expect(await reaches(await pair({ quorumTls: unchecked }, { quorumTls: unchecked }))).toBe(true);
 });
 
-test('new certificates are for new connections', async () => {
+test('new certificates apply to new connections', async () => {
   let current = good;
   const servers = await pair({ quorumTls: () => current }, secure);
   expect(await reaches(servers)).toBe(true);
@@ -190,6 +190,6 @@ test.each([
   { portUnification: true },
   { quorumTls: {} },
   { quorumTls: good, sslQuorum: 'yes' as never },
-])('refused options: %j', (options) => {
+])('rejected options: %j', (options) => {
   expect(() => tcpTransport(options)).toThrow(expect.objectContaining({ code: 'BAD_OPTIONS' }));
 });

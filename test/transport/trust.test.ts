@@ -203,7 +203,7 @@ test('a pinned server must have the right name', async () => {
   expect(server.heard).toEqual([]);
 });
 
-test('a server with pinned clients tells one without a certificate that it needs one', async () => {
+test('a server with pinned clients alerts a client without a certificate that it needs one', async () => {
   const server = await serve({ ...own, ca: leaf.cert });
   expect(await dial(server, { ca: company.cert })).toMatchObject({ code: 'TLS_CERTIFICATE_REQUIRED' });
 });
@@ -214,7 +214,7 @@ test("with 'want' a pinned client has an identity, and an unknown one is refused
   expect(server.heard).toEqual([true, false]);
 });
 
-test('an intermediate CA that is for servers vouches for no client', async () => {
+test('an intermediate CA that is restricted to servers is not trusted for clients', async () => {
   const forServers = root.intermediate('servers', { use: 'serverAuth' });
   const identity = { ...forServers.sign(), ca: forServers.cert };
   const server = await serve({ ...identity, clientAuth: 'want' });
@@ -244,7 +244,7 @@ test.each<[what: string, options: TlsOptions, reason: string]>([
     { ...keyStore, passphrase: 'wrong', ca: root.cert },
     'pfx cannot be used: the password is wrong',
   ],
-])('a server with %s is refused', (_, options, reason) => {
+])('a server with %s is rejected', (_, options, reason) => {
   expect(() => nodeSockets({ listenTls: { ...own, ...options } })).toThrow(
     expect.objectContaining({ code: 'BAD_OPTIONS', message: expect.stringContaining(reason) }),
   );
