@@ -45,7 +45,10 @@ import type { ServerConnection } from './server-connection.ts';
 
 const CLOSED: EndReason = { code: 'SESSION_EXPIRED', why: 'the session is closed' };
 
-/** A session over the network. It sends calls to the server that the {@link SessionKeeper} found and settles them in order. */
+/**
+ * A session over the network. It sends calls to the server that the {@link SessionKeeper} found and settles them in
+ * order.
+ */
 export class RemoteSession extends BaseSession implements KeeperHost, WatchHost {
   readonly chroot: Chroot;
   readonly logger: Logger;

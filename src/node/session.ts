@@ -67,7 +67,9 @@ export interface SessionSettings {
 /** The initial identity of every in-process session: the loopback address. */
 const IN_PROCESS: Id = Object.freeze({ scheme: 'ip', id: '127.0.0.1' });
 
-/** An in-process session. It submits requests to the local replica and settles calls in order with a {@link CallQueue}. */
+/**
+ * An in-process session. It submits requests to the local replica and settles calls in order with a {@link CallQueue}.
+ */
 export class LocalSession extends BaseSession {
   readonly id: Long;
   readonly timeout: number;

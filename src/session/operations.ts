@@ -18,6 +18,7 @@ import type {
   SyncRequest,
 } from '../model/records.ts';
 import { OPEN_ACL } from '../tree/acl.ts';
+import { MAX_TTL } from '../tree/store/row.ts';
 import { detached, type Octets, octetsFromBytes, octetsFromText } from '../util/bytes.ts';
 import { emitHostWarning } from '../util/host-warning.ts';
 import { requestBody } from '../wire/requests.ts';
@@ -36,8 +37,6 @@ import {
  * BAD_ARGUMENTS. The leader checks ZooKeeper's other rules, so that every client gets the same errors. Strings are
  * detached, because the tree and the committed-log cache retain them.
  */
-
-const MAX_TTL = 2 ** 40 - 1;
 
 const FLAGS: Readonly<Record<CreateMode, number>> = {
   persistent: CreateFlag.persistent,

@@ -173,7 +173,7 @@ test('a search in a thread fails with the same class of error, and obeys the sig
 
 test.each<[string, member: Security, joiner: Security, cause: RegExp]>([
   ['no TLS', { quorumTls }, {}, /requires TLS \(option quorumTls\), or requires SASL authentication/],
-  ['TLS that the member lacks', {}, { quorumTls }, /without TLS/],
+  ['TLS that the member lacks', {}, { quorumTls }, /might not use TLS/],
   ['a login that the member lacks', {}, { quorumSasl }, /runs without quorumSasl/],
   [
     'a certificate for another host',
