@@ -19,7 +19,7 @@ import { CONFIG_PATH } from '../tree/paths.ts';
 import { Preparer } from '../tree/prepare.ts';
 import { type TreeOptions, type TxnResult, ZnodeTree } from '../tree/tree.ts';
 import { TreeLoader } from '../tree/tree-loader.ts';
-import { assert, InvariantError } from '../util/assert.ts';
+import { asError, assert, InvariantError } from '../util/assert.ts';
 import { octetsFromText, octetsToText } from '../util/bytes.ts';
 import { ByteBlocks } from '../wire/byte-blocks.ts';
 import { JuteWriter } from '../wire/jute.ts';
@@ -70,6 +70,7 @@ export class ReplicaState implements StateMachine {
   /** A snapshot that was received completely and does not replace the tree yet. */
   #received: ZnodeTree | null = null;
   /** What the last SNAP has said. */
+  snapshotFault = '';
   #announced = { zxid: ZXID_NONE, znodes: 0 };
   #preparer: Preparer | null = null;
   #tracker: SessionTracker | null = null;
@@ -192,6 +193,7 @@ export class ReplicaState implements StateMachine {
     this.#loader = this.newLoader();
     this.#received = null;
     this.#announced = { zxid, znodes };
+    this.snapshotFault = '';
   }
 
   snapshotHead(head: SnapshotHead): boolean {
@@ -246,6 +248,7 @@ export class ReplicaState implements StateMachine {
       return true;
     } catch (error) {
       if (error instanceof InvariantError) throw error;
+      this.snapshotFault = asError(error).message;
       this.#loader = null;
       return false;
     }

@@ -43,6 +43,8 @@ export interface StateMachine {
   snapshotHead(head: SnapshotHead): boolean;
   snapshotNodes(nodes: readonly ZnodeRecord[]): boolean;
   endSnapshot(): boolean;
+  /** Learner: why one of these steps returned false. */
+  readonly snapshotFault: string;
   /** Learner: applies a committed entry to the snapshot that is kept aside. */
   advanceSnapshot(entry: LogEntry): void;
 }

@@ -9,19 +9,20 @@ import {
   makeZxid,
   maxZxid,
   nextZxid,
-  parseZxidHex,
   ZXID_NONE,
   zxidEquals,
 } from '../model/zxid.ts';
+import { assert } from '../util/assert.ts';
 import { Fifo } from '../util/fifo.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import { Admission, introductionFault, isEmptyVoter } from './admission.ts';
 import type { ZabContext } from './context.ts';
 import { configText, isSameVoter, serversIn } from './ensemble-config.ts';
-import { fingerprintOf, type LogEntry, type LogRange } from './entry.ts';
+import type { LogEntry, LogRange } from './entry.ts';
 import type { Extension } from './extension.ts';
 import { LeadershipConfirmation } from './leadership-confirmation.ts';
 import { type CommitMessage, LearnerHandle } from './learner-handle.ts';
+import { LearnerSync } from './learner-sync.ts';
 import type {
   AckEpochMessage,
   LearnerInfoMessage,
@@ -37,6 +38,10 @@ import { QuorumRules, type VoterSet } from './quorum.ts';
 /** Connections that have not sent FOLLOWERINFO or OBSERVERINFO. */
 const MAX_STRANGERS = 256;
 
+/** In their only legal order. */
+const PHASES = ['discovery', 'epochAck', 'synchronisation', 'broadcast', 'over'] as const;
+type Phase = (typeof PHASES)[number];
+
 /** A proposed transaction and the voters that have it on disk. */
 interface Proposal {
   readonly entry: LogEntry;
@@ -49,17 +54,6 @@ interface Proposal {
 interface PendingConfig {
   readonly zxid: Long;
   readonly text: string;
-}
-
-/** How a synchronisation sends the committed entries after a zxid. */
-function* asCommitted(after: Long, ...parts: Iterable<LogEntry>[]): Generator<QuorumMessage, void> {
-  for (const entries of parts) {
-    for (const entry of entries) {
-      if (compareZxid(entry.zxid, after) <= 0) continue;
-      yield { type: Packet.PROPOSAL, entry };
-      yield { type: Packet.COMMIT, zxid: entry.zxid };
-    }
-  }
 }
 
 /**
@@ -90,7 +84,8 @@ export class Leader {
   readonly #leaderAcked = new Map<number, Long>();
   readonly #confirmation: LeadershipConfirmation;
   readonly #admission: Admission;
-  #phase: 'discovery' | 'epochAck' | 'synchronisation' | 'broadcast' | 'over' = 'discovery';
+  readonly #sync: LearnerSync;
+  #phase: Phase = 'discovery';
   #epoch = 0;
   /**
    * Voters that have promised to follow no earlier epoch and whose history is not longer than ours.
@@ -127,6 +122,11 @@ export class Leader {
       synchronise: (handle) => this.#startSync(handle),
       refuse: (handle, diverged) => this.#refuse(handle, diverged),
     });
+    this.#sync = new LearnerSync(ctx, this, {
+      outstanding: this.#outstanding,
+      extend: (handle, fields) => this.#extend(handle, fields),
+      configText: () => this.#configText(),
+    });
   }
 
   get serving(): boolean {
@@ -157,6 +157,11 @@ export class Leader {
   stop(): void {
     for (const handle of this.#handles.values()) this.#ctx.out.closeLink(handle.link, 'no longer leading');
     this.#handles.clear();
+  }
+
+  #enter(phase: Phase): void {
+    assert(PHASES.indexOf(phase) === PHASES.indexOf(this.#phase) + 1, 'leader skipped or repeated a phase');
+    this.#phase = phase;
   }
 
   // ---- inputs ----
@@ -220,6 +225,7 @@ export class Leader {
 
   /** Everything up to write number `seq` is on our disk. */
   persisted(seq: number): void {
+    assert(seq <= this.#ctx.out.seq, 'a write was reported durable before it was issued');
     this.#durableSeq = seq;
     if (this.#phase === 'epochAck') this.#checkEpochAcks();
     if (this.#phase === 'synchronisation') this.#checkNewLeaderAcks();
@@ -258,9 +264,7 @@ export class Leader {
    */
   snapshotStreamed(link: LinkToken): void {
     const handle = this.#handles.get(link);
-    if (handle === undefined) return;
-    handle.release();
-    this.#sendSlice(handle);
+    if (handle !== undefined) this.#sync.snapshotStreamed(handle);
   }
 
   /** The link has room for the next slice of what waits for it. */
@@ -268,7 +272,7 @@ export class Leader {
     const handle = this.#handles.get(link);
     if (handle === undefined) return;
     this.streamProgress(link);
-    this.#sendSlice(handle);
+    this.#sync.sendSlice(handle);
   }
 
   /** All connected learners, in any phase. */
@@ -293,18 +297,7 @@ export class Leader {
    */
   logRead(link: LinkToken, entries: LogRange | null): void {
     const handle = this.#handles.get(link);
-    if (handle === undefined || handle.logSync === null) return;
-    const { upTo, memoryFrom, memory } = handle.logSync;
-    handle.logSync = null;
-    if (entries === null || !zxidEquals(entries.last, memoryFrom)) return this.#snap(handle);
-    let fingerprint: string | undefined;
-    if (handle.extension?.previous !== undefined) {
-      const [first] = entries;
-      if (first === undefined || !zxidEquals(first.zxid, handle.lastZxid)) return this.#snap(handle);
-      fingerprint = fingerprintOf(first);
-    }
-    this.#diff(handle, upTo, fingerprint, entries, memory);
-    this.#sendSlice(handle);
+    if (handle !== undefined) this.#sync.logRead(handle, entries);
   }
 
   /**
@@ -452,7 +445,7 @@ export class Leader {
     if (!config.quorum.isQuorum(this.#known())) return;
     let highest = Math.max(history.promisedEpoch, history.heardEpoch);
     for (const h of this.#handles.values()) highest = Math.max(highest, h.acceptedEpoch);
-    this.#phase = 'epochAck';
+    this.#enter('epochAck');
     this.#epoch = highest + 1;
     history.promise(this.#epoch);
     out.setAcceptedEpoch(this.#epoch);
@@ -510,7 +503,7 @@ export class Leader {
     }
     if (!config.quorum.isQuorum(this.#promised)) return;
     if (!config.quorum.intersectsEveryQuorum(this.#vouching)) return;
-    this.#phase = 'synchronisation';
+    this.#enter('synchronisation');
     identity.beginEpoch(config.ensemble.isAlone);
     identity.propose([...this.#identities.values()], this.#epoch);
     this.#newLeaderSeq = out.setCurrentEpoch(this.#epoch);
@@ -557,7 +550,7 @@ export class Leader {
    * synchronisation.
    */
   #startSync(handle: LearnerHandle): void {
-    const { history, out } = this.#ctx;
+    const { history } = this.#ctx;
     const kept = this.#committedBy(handle);
     // The learner may now truncate what it acknowledged over an earlier link. If the old ACKs still
     // counted, a transaction could be committed that too few disks have. So it receives and
@@ -568,32 +561,7 @@ export class Leader {
     }
     if (this.#phase === 'broadcast') this.#commitReady();
     const upTo = this.#phase === 'broadcast' ? maxZxid(history.lastCommitted, kept) : history.lastLogged;
-    const plan = this.#admission.plan(handle, upTo);
-    out.log(
-      'info',
-      `server ${handle.serverId} at ${formatZxid(handle.lastZxid)} gets ${plan.kind.toUpperCase()} to ${formatZxid(upTo)}`,
-    );
-    handle.phase = 'syncing';
-    if (plan.kind === 'snap') return this.#snap(handle);
-    if (plan.kind === 'disk') {
-      handle.logSync = { upTo, memoryFrom: plan.memoryFrom, memory: history.entriesAfter(plan.memoryFrom, upTo) };
-      const after = parseZxidHex(handle.extension?.previous ?? '') ?? handle.lastZxid;
-      out.act({ kind: 'readLog', link: handle.link, after, upTo: plan.memoryFrom });
-      handle.hold();
-      this.#forwardOutstanding(handle);
-      return;
-    }
-    if (plan.kind === 'trunc') {
-      out.act({ kind: 'sentDiff' });
-      out.send(handle.link, {
-        type: Packet.TRUNC,
-        zxid: upTo,
-        ...this.#extend(handle, { fingerprint: history.fingerprintAt(upTo) }),
-      });
-    } else
-      this.#diff(handle, upTo, history.fingerprintAt(handle.lastZxid), history.entriesAfter(handle.lastZxid, upTo));
-    this.#forwardOutstanding(handle);
-    this.#sendSlice(handle);
+    this.#sync.start(handle, this.#admission.plan(handle, upTo));
   }
 
   /**
@@ -604,53 +572,6 @@ export class Leader {
     const acked = this.#leaderAcked.get(serverId as number);
     if (acked === undefined || epochOf(lastZxid) !== this.#epoch) return ZXID_NONE;
     return compareZxid(lastZxid, acked) < 0 ? lastZxid : acked;
-  }
-
-  #diff(handle: LearnerHandle, upTo: Long, fingerprint: string | undefined, ...parts: Iterable<LogEntry>[]): void {
-    const { out } = this.#ctx;
-    out.act({ kind: 'sentDiff' });
-    out.send(handle.link, { type: Packet.DIFF, zxid: upTo, ...this.#extend(handle, { fingerprint }) });
-    handle.release(asCommitted(handle.lastZxid, ...parts));
-  }
-
-  /** Sends a slice of what waits for a learner. NEWLEADER follows the last one of a synchronisation. */
-  #sendSlice(handle: LearnerHandle): void {
-    const { config, out } = this.#ctx;
-    if (!handle.sendSlice(config.sliceBytes)) out.act({ kind: 'nextSlice', link: handle.link });
-    else if (handle.phase === 'syncing') this.#newLeader(handle);
-  }
-
-  /**
-   * The snapshot is the committed tree. Logged entries beyond it follow the stream. Before the
-   * leader is established they belong to its history and are committed with it. Later they are
-   * outstanding proposals.
-   */
-  #snap(handle: LearnerHandle): void {
-    const { history, out, app } = this.#ctx;
-    const fingerprint = history.fingerprintAt(history.lastCommitted);
-    const snap = { type: Packet.SNAP, zxid: history.lastCommitted, ...this.#extend(handle, { fingerprint }) };
-    out.send(handle.link, app.znodes > THRESHOLDS.largeTree ? { ...snap, znodes: app.znodes } : snap);
-    out.act({ kind: 'streamSnapshot', link: handle.link });
-    handle.hold();
-    if (this.#phase === 'broadcast') return this.#forwardOutstanding(handle);
-    for (const message of asCommitted(history.lastCommitted, history.tail)) handle.forward(message);
-  }
-
-  #forwardOutstanding(handle: LearnerHandle): void {
-    if (!handle.isParticipant) return;
-    for (const { entry } of this.#outstanding) handle.forward({ type: Packet.PROPOSAL, entry });
-  }
-
-  #newLeader(handle: LearnerHandle): void {
-    const { out, config, now } = this.#ctx;
-    handle.phase = 'newLeaderSent';
-    handle.deadline = now + config.initTime;
-    out.send(handle.link, {
-      type: Packet.NEWLEADER,
-      zxid: makeZxid(this.#epoch, 0),
-      config: this.#configText(),
-      ...this.#extend(handle),
-    });
   }
 
   /**
@@ -672,23 +593,13 @@ export class Leader {
     if (!config.quorum.isQuorum(this.#synchronised())) return this.#admitWaiting();
     this.#settleIdentity();
     const text = this.#configText();
-    this.#phase = 'broadcast';
+    this.#enter('broadcast');
     this.#lastProposed = makeZxid(this.#epoch, 0);
     while (history.tail.length > 0) out.commit(history.commitNext());
     out.log('info', `leading epoch ${this.#epoch} from ${formatZxid(history.lastCommitted)}`);
-    for (const h of this.#handles.values()) if (h.phase === 'newLeaderAcked') this.#upToDate(h);
+    for (const h of this.#handles.values()) if (h.phase === 'newLeaderAcked') this.#sync.upToDate(h);
     if (text !== config.ensemble.text) this.#activate(text, this.#nextLeader(text, makeZxid(this.#epoch, 0)));
     this.#admitWaiting();
-  }
-
-  #upToDate(handle: LearnerHandle): void {
-    this.#ctx.out.send(handle.link, {
-      type: Packet.UPTODATE,
-      zxid: makeZxid(0xffffffff, 0xffffffff),
-      ...this.#extend(handle),
-    });
-    handle.activate();
-    this.#sendSlice(handle);
   }
 
   // ---- broadcast ----
@@ -697,6 +608,8 @@ export class Leader {
     const { app, history, out } = this.#ctx;
     const zxid = nextZxid(this.#lastProposed);
     const entry = app.prepare(request, zxid, from);
+    assert(epochOf(zxid) === this.#epoch, 'leader proposed a zxid of another epoch');
+    assert(zxidEquals(entry.zxid, zxid), 'the prepared transaction does not have the next zxid');
     this.#lastProposed = zxid;
     history.append(entry);
     this.#outstanding.push({ entry, seq: out.append(entry), acks: 0 });
@@ -725,7 +638,7 @@ export class Leader {
         this.#ctx.identity.learn({ ensemble: handle.extension?.ensemble });
         this.#settleIdentity();
         if (this.#phase === 'synchronisation') this.#checkNewLeaderAcks();
-        else this.#upToDate(handle);
+        else this.#sync.upToDate(handle);
         if (this.#phase === 'broadcast') this.#acknowledged(handle);
       }
       return;
@@ -753,6 +666,7 @@ export class Leader {
     if (first !== undefined) {
       const base = counterOf(first.entry.zxid);
       const end = counterOf(handle.acked) - base;
+      assert(end < this.#outstanding.length, 'leader counted an ACK beyond its last proposal');
       for (let i = Math.max(0, handle.counted + 1 - base); i <= end; i++) this.#outstanding.at(i).acks |= handle.bit;
     }
     handle.counted = counterOf(handle.acked);
@@ -781,6 +695,7 @@ export class Leader {
       const designatedLeader = change === null ? null : this.#nextLeader(change.text, change.zxid);
       // No server could take over. One that has the change will acknowledge it again.
       if (change !== null && designatedLeader === null) break;
+      assert(history.tail.peek() === entry, 'leader committed out of log order');
       this.#outstanding.shift();
       if (this.#ownAcked > 0) this.#ownAcked--;
       out.commit(history.commitNext());
@@ -833,7 +748,7 @@ export class Leader {
     this.#config = null;
     this.#ctx.activate(text, designatedLeader);
     if (designatedLeader === this.#ctx.config.id) return this.#countAnew();
-    this.#phase = 'over';
+    this.#enter('over');
     // There will be no next slice, and the learners must hear who leads.
     for (const h of this.#handles.values()) if (h.phase === 'active') h.sendSlice(Number.POSITIVE_INFINITY);
   }

@@ -13,18 +13,23 @@ import {
   zxidEquals,
   zxidHex,
 } from '../model/zxid.ts';
+import { assert } from '../util/assert.ts';
 import { Fifo } from '../util/fifo.ts';
 import { sizeOfEntry } from './backlog.ts';
 import type { ZabContext } from './context.ts';
 import { fingerprintOf, type LogEntry } from './entry.ts';
 import type { Extension } from './extension.ts';
-import { LAST_EPOCH, Packet, PROTOCOL_VERSION, type QuorumMessage } from './messages.ts';
+import { LAST_EPOCH, type LearnerInfoMessage, Packet, PROTOCOL_VERSION, type QuorumMessage } from './messages.ts';
 import type { LinkToken } from './outbox.ts';
 
 /** Pause between two attempts to reach a leader that may not have opened its port, in ms. */
 const DIAL_PAUSE = 20;
 /** How long a living leader may refuse us before we look for another, in ms. */
 const DIAL_PATIENCE = 1000;
+
+/** In their only legal order. */
+const PHASES = ['connecting', 'discovery', 'synchronisation', 'newLeader', 'active'] as const;
+type Phase = (typeof PHASES)[number];
 
 /**
  * A snapshot that has been advanced to `zxid`, the proposals after that, and the zxid of the last of
@@ -70,7 +75,7 @@ function describeHistory({ history, identity }: ZabContext): Extension {
 export abstract class Learner {
   abstract readonly kind: 'following' | 'observing';
   protected readonly ctx: ZabContext;
-  #phase: 'connecting' | 'discovery' | 'synchronisation' | 'newLeader' | 'active' = 'connecting';
+  #phase: Phase = 'connecting';
   protected link: LinkToken | null = null;
   #epoch = 0;
   /** A DIFF, TRUNC or SNAP has arrived. */
@@ -114,7 +119,9 @@ export abstract class Learner {
   }
 
   /** FOLLOWERINFO or OBSERVERINFO. */
-  protected abstract readonly introduction: 11 | 16;
+  protected abstract readonly introduction: LearnerInfoMessage['type'];
+  /** Whether it asks the leader for ACKs, which let it commit before COMMIT arrives. */
+  protected abstract readonly takesLeaderAcks: boolean;
   /** An entry was logged and is not committed. */
   protected abstract logged(entry: LogEntry): void;
   /** The leader has everything up to `zxid` on its disk. */
@@ -172,7 +179,7 @@ export abstract class Learner {
       serverId: config.id,
       protocolVersion: PROTOCOL_VERSION,
       configVersion: config.ensemble.version,
-      takesLeaderAcks: config.earlyCommit && this.introduction === Packet.FOLLOWERINFO,
+      takesLeaderAcks: this.takesLeaderAcks,
       extension: describeHistory(this.ctx),
     });
   }
@@ -276,6 +283,12 @@ export abstract class Learner {
 
   // ---- discovery and synchronisation ----
 
+  /** Callers reject out-of-order packets first, so a leader cannot trigger the assertion. */
+  #enter(phase: Phase): void {
+    assert(PHASES.indexOf(phase) === PHASES.indexOf(this.#phase) + 1, 'learner skipped or repeated a phase');
+    this.#phase = phase;
+  }
+
   #handshake(m: QuorumMessage): void {
     const { app } = this.ctx;
     if ('extension' in m && m.extension !== undefined && !this.#accepts(m.extension)) return;
@@ -294,10 +307,10 @@ export abstract class Learner {
         app.beginSnapshot(m.zxid, m.znodes);
         return;
       case Packet.SNAPSHOT_HEAD:
-        if (this.#inSnapshot && !app.snapshotHead(m.head)) this.fail('a snapshot that is none');
+        if (this.#inSnapshot && !app.snapshotHead(m.head)) this.#rejectSnapshot();
         return;
       case Packet.SNAPSHOT_NODES:
-        if (this.#inSnapshot && !app.snapshotNodes(m.nodes)) this.fail('a snapshot that is none');
+        if (this.#inSnapshot && !app.snapshotNodes(m.nodes)) this.#rejectSnapshot();
         return;
       case Packet.SNAPSHOT_END:
         return this.#snapshotEnd();
@@ -361,7 +374,7 @@ export abstract class Learner {
       history.promise(epoch);
       out.setAcceptedEpoch(epoch);
     }
-    this.#phase = 'discovery';
+    this.#enter('discovery');
     this.#epoch = epoch;
     // With the start of an epoch as last zxid the leader finds no common point and sends a
     // snapshot.
@@ -380,7 +393,7 @@ export abstract class Learner {
       this.fail('synchronisation out of turn');
       return false;
     }
-    this.#phase = 'synchronisation';
+    this.#enter('synchronisation');
     this.#planned = true;
     this.#commitLine = upTo;
     return true;
@@ -429,10 +442,14 @@ export abstract class Learner {
     this.fail(reason);
   }
 
+  #rejectSnapshot(): void {
+    this.fail(`invalid snapshot: ${this.ctx.app.snapshotFault}`);
+  }
+
   #snapshotEnd(): void {
     if (!this.#inSnapshot) return this.fail('a snapshot that was not announced');
     this.#inSnapshot = false;
-    if (!this.ctx.app.endSnapshot()) return this.fail('a snapshot that is none');
+    if (!this.ctx.app.endSnapshot()) return this.#rejectSnapshot();
     this.#received = { zxid: this.#commitLine, last: this.#commitLine, entries: new Fifo() };
   }
 
@@ -442,7 +459,7 @@ export abstract class Learner {
    * history to be committed. Its snapshot ends there, and our own entries beyond it may be the only
    * copies that an acknowledged write rests on.
    */
-  #adopt({ zxid, base, entries }: Received): void {
+  #adopt({ zxid, base, last, entries }: Received): void {
     const { history, out } = this.ctx;
     out.installSnapshot();
     history.reset(zxid, base === undefined ? this.#snapshotFingerprint : fingerprintOf(base));
@@ -450,6 +467,7 @@ export abstract class Learner {
       history.append(entry);
       out.append(entry);
     }
+    assert(zxidEquals(history.lastLogged, last), 'learner lost entries that followed the snapshot');
   }
 
   /**
@@ -463,7 +481,7 @@ export abstract class Learner {
       return this.fail('NEWLEADER out of turn');
     if (!zxidEquals(zxid, makeZxid(this.#epoch, 0)))
       return this.fail(`NEWLEADER ${formatZxid(zxid)} in epoch ${this.#epoch}`);
-    this.#phase = 'newLeader';
+    this.#enter('newLeader');
     if (this.#received !== null) this.#adopt(this.#received);
     this.#received = null;
     out.setCurrentEpoch(this.#epoch);
@@ -478,7 +496,7 @@ export abstract class Learner {
     const { out } = this.ctx;
     if (this.#phase !== 'newLeader' || this.link === null) return this.fail('UPTODATE out of turn');
     if (this.#config !== null) this.ctx.activate(this.#config, null);
-    this.#phase = 'active';
+    this.#enter('active');
     out.sendDurable(this.link, { type: Packet.ACK, zxid: makeZxid(this.#epoch, 0) });
     this.nextSlice(this.link);
   }
@@ -554,6 +572,7 @@ export abstract class Learner {
    */
   #apply(bytes: number, designatedLeader: number | null = null): boolean {
     const { history, out, app } = this.ctx;
+    assert(this.#phase === 'active', 'learner applied entries before UPTODATE');
     let applied = 0;
     for (let next = history.tail.peek(); next !== undefined; next = history.tail.peek()) {
       if (compareZxid(next.zxid, this.#commitLine) > 0) break;
@@ -577,66 +596,4 @@ export abstract class Learner {
     this.link = null;
     this.ctx.lookAgain(`bad leader: ${reason}`);
   }
-}
-
-/**
- * A learner with a vote. It acknowledges each proposal when it is durable and applies it at COMMIT,
- * or with `earlyCommit` when both this server and the leader have it on disk and the leader has said
- * that this is a quorum. That saves a write of this server's clients the way to the leader and back.
- */
-export class Follower extends Learner {
-  override readonly kind = 'following';
-  protected override readonly introduction = Packet.FOLLOWERINFO;
-
-  /** Number of the last write to disk that an entry needs. */
-  #loggedSeq = 0;
-  #durableSeq = 0;
-  /** The last zxid that the leader has acknowledged and this server has not committed. */
-  #leaderAcked: Long | null = null;
-
-  protected override logged(entry: LogEntry): void {
-    const { out } = this.ctx;
-    this.#loggedSeq = out.seq;
-    if (this.link !== null) out.sendDurable(this.link, { type: Packet.ACK, zxid: entry.zxid });
-  }
-
-  protected override leaderAcked(zxid: Long): void {
-    if (!this.isActive || epochOf(zxid) !== this.epoch) return this.fail('ACK out of turn');
-    this.#leaderAcked = zxid;
-    this.#commitDurable(zxid);
-  }
-
-  override persisted(seq: number): void {
-    this.#durableSeq = seq;
-    if (this.#leaderAcked !== null) this.#commitDurable(this.#leaderAcked);
-  }
-
-  /** Commits up to `zxid`, as far as this server has it on disk. */
-  #commitDurable(zxid: Long): void {
-    const { lastLogged } = this.ctx.history;
-    if (epochOf(lastLogged) !== this.epoch) return;
-    // Each write after the durable ones holds one entry at most.
-    const durable = counterOf(lastLogged) - Math.max(0, this.#loggedSeq - this.#durableSeq);
-    if (counterOf(zxid) <= durable) {
-      this.#leaderAcked = null;
-      this.commit(zxid);
-    } else if (durable > 0) this.commit(makeZxid(this.epoch, durable));
-  }
-}
-
-/**
- * A learner without a vote. It gets INFORM, which is proposal and commit in one message, and
- * acknowledges only NEWLEADER and UPTODATE.
- */
-export class Observer extends Learner {
-  override readonly kind = 'observing';
-  protected override readonly introduction = Packet.OBSERVERINFO;
-
-  protected override logged(): void {}
-
-  protected override leaderAcked(): void {
-    this.fail('ACK to an observer');
-  }
-
-  override persisted(): void {}
 }

@@ -10,10 +10,11 @@ import type { LogRange } from './entry.ts';
 import type { Extension } from './extension.ts';
 import { FailureDetector } from './failure-detector.ts';
 import { FastElection, notification } from './fast-election.ts';
+import { Follower } from './follower.ts';
 import type { History } from './history.ts';
 import type { Identity } from './identity.ts';
 import { Leader } from './leader.ts';
-import { Follower, type Learner, Observer } from './learner.ts';
+import type { Learner } from './learner.ts';
 import type { LearnerHandle } from './learner-handle.ts';
 import {
   type ElectionMessage,
@@ -23,6 +24,7 @@ import {
   type RequestMessage,
   type RevalidateMessage,
 } from './messages.ts';
+import { Observer } from './observer.ts';
 import type { LinkToken, Outbox } from './outbox.ts';
 import { compareVotes, NO_VOTE, type Vote, voteOf } from './vote.ts';
 import { VoteScreen } from './vote-screen.ts';

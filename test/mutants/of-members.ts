@@ -56,7 +56,7 @@ const faults: readonly Mutant[] = [
     name: 'members: a leader that has named another one goes on',
     why: 'the next leader knows nothing of what this one commits after the change',
     file: leader,
-    find: "this.#phase = 'over';",
+    find: "this.#enter('over');",
     replace: '',
     seeds: 10,
     plan: 'hand-overs',
@@ -183,9 +183,9 @@ const faults: readonly Mutant[] = [
   {
     name: 'members: a learner is not told of a change in the log of a new leader',
     why: 'a learner that has the change in its tree would wait for a quorum of both for ever',
-    file: leader,
-    find: 'makeZxid(this.#epoch, 0), config: this.#configText(),',
-    replace: 'makeZxid(this.#epoch, 0), config: this.#ctx.config.ensemble.text,',
+    file: 'src/zab/learner-sync.ts',
+    find: 'config: this.#host.configText(),',
+    replace: 'config: this.#ctx.config.ensemble.text,',
     seeds: 60,
   },
   {

@@ -18,7 +18,7 @@ export const protocolMutants: readonly Mutant[] = [
   {
     name: 'acknowledge before fsync: a proposal',
     why: 'a follower may acknowledge a proposal only when it is durable (ZOOKEEPER-3023)',
-    file: learner,
+    file: 'src/zab/follower.ts',
     find: 'out.sendDurable(this.link, { type: Packet.ACK, zxid: entry.zxid })',
     replace: 'out.send(this.link, { type: Packet.ACK, zxid: entry.zxid })',
     seeds: 10,
@@ -81,7 +81,7 @@ export const protocolMutants: readonly Mutant[] = [
   {
     name: 'a follower commits at the leader’s ACK before its own disk has it',
     why: 'what is committed is on the disks of a quorum',
-    file: learner,
+    file: 'src/zab/follower.ts',
     find: 'Math.max(0, this.#loggedSeq - this.#durableSeq)',
     replace: '0',
     seeds: 10,

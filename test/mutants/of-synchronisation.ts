@@ -80,8 +80,8 @@ export const synchronisationMutants: readonly Mutant[] = [
   {
     name: 'a late learner misses the waiting proposals',
     why: 'what is outstanding when a learner joins is sent to it as well',
-    file: leader,
-    find: '    for (const { entry } of this.#outstanding) handle.forward({ type: Packet.PROPOSAL, entry });\n',
+    file: 'src/zab/learner-sync.ts',
+    find: '    for (const { entry } of this.#host.outstanding) handle.forward({ type: Packet.PROPOSAL, entry });\n',
     replace: '',
     seeds: 20,
     plan: 'truncations',
@@ -89,7 +89,7 @@ export const synchronisationMutants: readonly Mutant[] = [
   {
     name: 'SNAP without the tail of a new leader',
     why: 'the snapshot ends at the commit line, the new leader’s history does not',
-    file: leader,
+    file: 'src/zab/learner-sync.ts',
     find: '    for (const message of asCommitted(history.lastCommitted, history.tail)) handle.forward(message);\n',
     replace: '',
     seeds: 10,
@@ -98,7 +98,7 @@ export const synchronisationMutants: readonly Mutant[] = [
   {
     name: 'NEWLEADER before what waited for the snapshot',
     why: 'what comes before NEWLEADER is acknowledged with it (ZOOKEEPER-3104)',
-    file: leader,
+    file: 'src/zab/learner-sync.ts',
     find: '    handle.release();\n',
     replace: '    this.#newLeader(handle);\n    handle.release();\n',
     seeds: 10,
@@ -107,7 +107,7 @@ export const synchronisationMutants: readonly Mutant[] = [
   {
     name: 'proposals in the middle of a snapshot',
     why: 'what comes while a snapshot is streamed waits for its end',
-    file: leader,
+    file: 'src/zab/learner-sync.ts',
     find: `    out.act({ kind: 'streamSnapshot', link: handle.link });
     handle.hold();`,
     replace: "    out.act({ kind: 'streamSnapshot', link: handle.link });",
@@ -126,7 +126,7 @@ export const synchronisationMutants: readonly Mutant[] = [
   {
     name: 'a snapshot is sent under a later zxid',
     why: 'the snapshot is the tree at the commit line',
-    file: leader,
+    file: 'src/zab/learner-sync.ts',
     find: '{ type: Packet.SNAP, zxid: history.lastCommitted,',
     replace: '{ type: Packet.SNAP, zxid: history.lastLogged,',
     seeds: 10,
@@ -143,7 +143,7 @@ export const synchronisationMutants: readonly Mutant[] = [
   {
     name: 'NEWLEADER after the first slice of a DIFF',
     why: 'the ACK of NEWLEADER stands for the whole history',
-    file: leader,
+    file: 'src/zab/learner-sync.ts',
     find: "else if (handle.phase === 'syncing') this.#newLeader(handle);",
     replace: "if (handle.phase === 'syncing') this.#newLeader(handle);",
     seeds: 30,

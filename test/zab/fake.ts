@@ -62,6 +62,7 @@ export class FakeState implements StateMachine {
   readonly calls: string[] = [];
   readableEntries = true;
   goodSnapshot = true;
+  readonly snapshotFault = 'it has no root';
   znodes = 0;
   longestStall = () => 0;
   prepare(r: Request, zxid: Long): LogEntry {

@@ -2,8 +2,10 @@ import type Long from 'long';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { ZXID_NONE } from '../../src/model/zxid.ts';
 import type { LogEntry } from '../../src/zab/entry.ts';
-import { Follower, type Learner, Observer } from '../../src/zab/learner.ts';
+import { Follower } from '../../src/zab/follower.ts';
+import type { Learner } from '../../src/zab/learner.ts';
 import { LAST_EPOCH, Packet, PROTOCOL_VERSION, type QuorumMessage } from '../../src/zab/messages.ts';
+import { Observer } from '../../src/zab/observer.ts';
 import { entry, FakeContext, FakeLink, request, type Shape, z } from './fake.ts';
 
 const SYNC = 9;

@@ -299,6 +299,7 @@ export class Server implements StateMachine {
     this.loader = new Sequence();
     this.loader.zxid = zxid;
   }
+  readonly snapshotFault = 'rejected by the model';
   snapshotHead(): boolean {
     return this.loader !== null;
   }

@@ -1,0 +1,58 @@
+import type Long from 'long';
+import { compareZxid, counterOf, epochOf, makeZxid } from '../model/zxid.ts';
+import { assert } from '../util/assert.ts';
+import type { LogEntry } from './entry.ts';
+import { Learner } from './learner.ts';
+import { Packet } from './messages.ts';
+
+/**
+ * A learner with a vote. It acknowledges each proposal when it is durable and applies it at COMMIT,
+ * or with `earlyCommit` when both this server and the leader have it on disk and the leader has said
+ * that this is a quorum. That saves a write of this server's clients the way to the leader and back.
+ */
+export class Follower extends Learner {
+  override readonly kind = 'following';
+  protected override readonly introduction = Packet.FOLLOWERINFO;
+
+  /** Number of the last write to disk that an entry needs. */
+  #loggedSeq = 0;
+  #durableSeq = 0;
+  /** The last zxid that the leader has acknowledged and this server has not committed. */
+  #leaderAcked: Long | null = null;
+
+  protected override get takesLeaderAcks(): boolean {
+    return this.ctx.config.earlyCommit;
+  }
+
+  protected override logged(entry: LogEntry): void {
+    const { history, out } = this.ctx;
+    assert(this.acknowledging, 'follower acknowledged a proposal before NEWLEADER');
+    assert(compareZxid(entry.zxid, history.lastLogged) <= 0, 'follower acknowledged an entry that is not logged');
+    this.#loggedSeq = out.seq;
+    if (this.link !== null) out.sendDurable(this.link, { type: Packet.ACK, zxid: entry.zxid });
+  }
+
+  protected override leaderAcked(zxid: Long): void {
+    if (!this.isActive || epochOf(zxid) !== this.epoch) return this.fail('ACK out of turn');
+    this.#leaderAcked = zxid;
+    this.#commitDurable(zxid);
+  }
+
+  override persisted(seq: number): void {
+    assert(seq <= this.ctx.out.seq, 'a write was reported durable before it was issued');
+    this.#durableSeq = seq;
+    if (this.#leaderAcked !== null) this.#commitDurable(this.#leaderAcked);
+  }
+
+  /** Commits up to `zxid`, as far as this server has it on disk. */
+  #commitDurable(zxid: Long): void {
+    const { lastLogged } = this.ctx.history;
+    if (epochOf(lastLogged) !== this.epoch) return;
+    // Each write after the durable ones holds one entry at most.
+    const durable = counterOf(lastLogged) - Math.max(0, this.#loggedSeq - this.#durableSeq);
+    if (counterOf(zxid) <= durable) {
+      this.#leaderAcked = null;
+      this.commit(zxid);
+    } else if (durable > 0) this.commit(makeZxid(this.epoch, durable));
+  }
+}
