@@ -1,5 +1,6 @@
 import type Long from 'long';
 import type { Octets } from '../util/bytes.ts';
+import type { Op } from './codes.ts';
 import type { EncodedZnode } from './encoded-znode.ts';
 
 /** An identity: an authentication scheme and the id under it. */
@@ -47,7 +48,7 @@ export interface Stat {
  * with 21.
  */
 export interface CreateRequest {
-  readonly op: 1 | 15 | 19 | 21;
+  readonly op: typeof Op.create | typeof Op.create2 | typeof Op.createContainer | typeof Op.createTtl;
   readonly path: string;
   readonly data: Octets | null;
   readonly acl: readonly Acl[] | null;
@@ -55,24 +56,24 @@ export interface CreateRequest {
   readonly ttl: number;
 }
 export interface DeleteRequest {
-  readonly op: 2;
+  readonly op: typeof Op.delete;
   readonly path: string;
   readonly version: number;
 }
 export interface SetDataRequest {
-  readonly op: 5;
+  readonly op: typeof Op.setData;
   readonly path: string;
   readonly data: Octets | null;
   readonly version: number;
 }
 export interface SetAclRequest {
-  readonly op: 7;
+  readonly op: typeof Op.setAcl;
   readonly path: string;
   readonly acl: readonly Acl[] | null;
   readonly version: number;
 }
 export interface CheckRequest {
-  readonly op: 13;
+  readonly op: typeof Op.check;
   readonly path: string;
   readonly version: number;
 }
@@ -81,12 +82,12 @@ export interface CheckRequest {
  * allow there (-5).
  */
 export interface MultiRequest {
-  readonly op: 14;
+  readonly op: typeof Op.multi;
   readonly ops: readonly MultiOp[];
 }
 /** Sent by the leader to itself: remove an empty container or an expired TTL znode. */
 export interface DeleteContainerRequest {
-  readonly op: 20;
+  readonly op: typeof Op.deleteContainer;
   readonly path: string;
 }
 /**
@@ -94,26 +95,26 @@ export interface DeleteContainerRequest {
  * join and leave, or the list of all. `version` is that of the configuration to change, -1 for any.
  */
 export interface ReconfigRequest {
-  readonly op: 16;
+  readonly op: typeof Op.reconfig;
   readonly joining: string | null;
   readonly leaving: string | null;
   readonly newMembers: string | null;
   readonly version: Long;
 }
 export interface CreateSessionRequest {
-  readonly op: -10;
+  readonly op: typeof Op.createSession;
   /** ms */
   readonly timeout: number;
 }
 export interface CloseSessionRequest {
-  readonly op: -11;
+  readonly op: typeof Op.closeSession;
 }
 /**
  * A write whose body could not be read, or that this server does not offer. It becomes a
  * transaction with the error `err`.
  */
 export interface InvalidRequest {
-  readonly op: -1;
+  readonly op: typeof Op.error;
   readonly err: number;
 }
 
@@ -135,7 +136,7 @@ export type LeaderRequest = WriteRequest | ReconfigRequest;
 
 /** `path` is echoed and need not exist. */
 export interface SyncRequest {
-  readonly op: 9;
+  readonly op: typeof Op.sync;
   readonly path: string;
 }
 
@@ -168,7 +169,7 @@ export interface TxnHeader {
 }
 
 export interface CreateTxn {
-  readonly type: 1 | 15 | 19 | 21;
+  readonly type: typeof Op.create | typeof Op.create2 | typeof Op.createContainer | typeof Op.createTtl;
   readonly path: string;
   readonly data: Octets | null;
   readonly acl: readonly Acl[];
@@ -179,43 +180,43 @@ export interface CreateTxn {
   readonly ttl: number;
 }
 export interface DeleteTxn {
-  readonly type: 2 | 20;
+  readonly type: typeof Op.delete | typeof Op.deleteContainer;
   readonly path: string;
 }
 /** Type 16 is a reconfig: the new text of /zookeeper/config. */
 export interface SetDataTxn {
-  readonly type: 5 | 16;
+  readonly type: typeof Op.setData | typeof Op.reconfig;
   readonly path: string;
   readonly data: Octets | null;
   /** The new version. */
   readonly version: number;
 }
 export interface SetAclTxn {
-  readonly type: 7;
+  readonly type: typeof Op.setAcl;
   readonly path: string;
   readonly acl: readonly Acl[];
   readonly version: number;
 }
 export interface CheckTxn {
-  readonly type: 13;
+  readonly type: typeof Op.check;
   readonly path: string;
   readonly version: number;
 }
 export interface MultiTxn {
-  readonly type: 14;
+  readonly type: typeof Op.multi;
   readonly txns: readonly TxnBody[];
 }
 export interface CreateSessionTxn {
-  readonly type: -10;
+  readonly type: typeof Op.createSession;
   readonly timeout: number;
 }
 /** `paths` are the ephemerals to delete, null in old logs. */
 export interface CloseSessionTxn {
-  readonly type: -11;
+  readonly type: typeof Op.closeSession;
   readonly paths: readonly string[] | null;
 }
 export interface ErrorTxn {
-  readonly type: -1;
+  readonly type: typeof Op.error;
   readonly err: number;
 }
 

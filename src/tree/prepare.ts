@@ -248,7 +248,10 @@ export class Preparer {
         if (change === null || !this.#versionOk(change.words[VERSION], record.version)) return null;
         return { type: Op.check, path: record.path, version: (change.words[VERSION] + 1) | 0 };
       }
-      default:
+      case Op.create:
+      case Op.create2:
+      case Op.createContainer:
+      case Op.createTtl:
         return this.#create(record, record.op);
     }
   }

@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { Err, EventType, type EventTypeCode } from '../model/codes.ts';
+import { Err, EventType, type EventTypeCode, Op } from '../model/codes.ts';
 import type {
   Acl,
   CloseSessionTxn,
@@ -280,7 +280,7 @@ export class ZnodeTree {
     const { header, body } = txn;
     let results: OpResult[] | null = null;
     let err: number;
-    if (body.type === 14) {
+    if (body.type === Op.multi) {
       if (wantResult) results = [];
       err = this.#applyMulti(header, body, results);
     } else {
@@ -298,55 +298,65 @@ export class ZnodeTree {
 
   #applyMulti(header: TxnHeader, body: MultiTxn, results: OpResult[] | null): number {
     let failed = false;
-    for (const part of body.txns) if (part.type === -1) failed = true;
+    for (const part of body.txns) if (part.type === Op.error) failed = true;
     let first = 0;
     for (const part of body.txns) {
       let err: number;
-      if (part.type === -1) err = part.err;
+      if (part.type === Op.error) err = part.err;
       else err = failed ? 0 : this.#applyPart(header, part);
       if (first === 0) first = err;
       if (results === null) continue;
       // What a procedure answers must reach its caller, whatever became of the rest.
       if (failed)
-        results.push({ type: -1, err, path: part.type === 13 && isAnswer(part.path) ? part.path : null, stat: null });
+        results.push({
+          type: Op.error,
+          err,
+          path: part.type === Op.check && isAnswer(part.path) ? part.path : null,
+          stat: null,
+        });
       else results.push(this.#partResult(part, err));
     }
     return first;
   }
 
   #partResult(part: TxnBody, err: number): OpResult {
-    if (err !== 0) return { type: -1, err, path: null, stat: null };
+    if (err !== 0) return { type: Op.error, err, path: null, stat: null };
     const path = 'path' in part ? part.path : null;
-    const type = part.type === 19 || part.type === 21 ? 15 : part.type;
-    const withStat = type === 1 || type === 15 || type === 5;
+    const type = part.type === Op.createContainer || part.type === Op.createTtl ? Op.create2 : part.type;
+    const withStat = type === Op.create || type === Op.create2 || type === Op.setData;
     return { type, err, path, stat: withStat && this.#touched !== 0 ? this.stat(this.#touched) : null };
   }
 
   #applyPart(header: TxnHeader, body: TxnBody): number {
     this.#touched = 0;
     switch (body.type) {
-      case 5:
-      case 16:
+      case Op.setData:
+      case Op.reconfig:
         return this.#setData(header, body);
-      case 1:
-      case 15:
-      case 19:
-      case 21:
+      case Op.create:
+      case Op.create2:
+      case Op.createContainer:
+      case Op.createTtl:
         return this.#create(header, body);
-      case 2:
-      case 20:
+      case Op.delete:
+      case Op.deleteContainer:
         return this.#delete(inner(body.path), header.zxid);
-      case 7:
+      case Op.setAcl:
         return this.#setAcl(body);
-      case -10:
+      case Op.createSession:
         this.sessions.set(header.clientId, { id: header.clientId, timeout: body.timeout });
         return Err.ok;
-      case -11:
+      case Op.closeSession:
         this.#closeSession(header, body);
         return Err.ok;
-      case -1:
+      case Op.error:
         return body.err;
+      case Op.check:
+      case Op.multi:
+        // The leader has evaluated a check, and a multi cannot be nested.
+        return Err.ok;
       default:
+        body satisfies never;
         return Err.ok;
     }
   }
@@ -389,8 +399,8 @@ export class ZnodeTree {
     if (!zxidEquals(czxid, header.zxid)) return;
     // If the closeSession of an earlier ephemeral at this path did not list it, the replay has
     // applied that znode's changes to this one, and no deletion has undone them.
-    if (aversion !== 0) this.#setAcl({ type: 7, path, acl, version: 0 });
-    if (compareZxid(mzxid, czxid) < 0) this.#setData(header, { type: 5, path, data, version: 0 });
+    if (aversion !== 0) this.#setAcl({ type: Op.setAcl, path, acl, version: 0 });
+    if (compareZxid(mzxid, czxid) < 0) this.#setData(header, { type: Op.setData, path, data, version: 0 });
     this.#touched = 0;
   }
 

@@ -18,28 +18,28 @@ export const WatchMode = { persistent: 0, persistentRecursive: 1 } as const;
 
 /** exists, getData, getChildren and getChildren2. */
 export interface WatchingReadRequest {
-  readonly op: 3 | 4 | 8 | 12;
+  readonly op: typeof Op.exists | typeof Op.getData | typeof Op.getChildren | typeof Op.getChildren2;
   readonly path: string;
   readonly watch: boolean;
 }
 /** getACL and getAllChildrenNumber. */
 export interface PathRequest {
-  readonly op: 6 | 104;
+  readonly op: typeof Op.getAcl | typeof Op.getAllChildrenNumber;
   readonly path: string;
 }
 /** A null prefix is as good as an empty one. */
 export interface GetEphemeralsRequest {
-  readonly op: 103;
+  readonly op: typeof Op.getEphemerals;
   readonly prefix: string | null;
 }
 /** checkWatches and removeWatches. */
 export interface WatchKindRequest {
-  readonly op: 17 | 18;
+  readonly op: typeof Op.checkWatches | typeof Op.removeWatches;
   readonly path: string;
   readonly kind: WatchKindCode;
 }
 export interface AddWatchRequest {
-  readonly op: 106;
+  readonly op: typeof Op.addWatch;
   readonly path: string;
   readonly mode: 0 | 1;
 }
@@ -48,20 +48,20 @@ export interface AddWatchRequest {
  * zxid that the client has seen.
  */
 export interface SetWatchesRequest {
-  readonly op: 101 | 105;
+  readonly op: typeof Op.setWatches | typeof Op.setWatches2;
   readonly since: Long;
   readonly lists: WatchLists;
 }
 export interface MultiReadRequest {
-  readonly op: 22;
-  readonly ops: readonly { readonly op: 4 | 8; readonly path: string }[];
+  readonly op: typeof Op.multiRead;
+  readonly ops: readonly { readonly op: typeof Op.getData | typeof Op.getChildren; readonly path: string }[];
 }
 /** Requests without a body. */
 export interface BareRequest {
-  readonly op: 11 | 107;
+  readonly op: typeof Op.ping | typeof Op.whoAmI;
 }
 export interface AuthRequest {
-  readonly op: 100;
+  readonly op: typeof Op.auth;
   /** Always 0. */
   readonly type: number;
   readonly scheme: string;
@@ -69,7 +69,7 @@ export interface AuthRequest {
 }
 /** One message of a login by SASL. Requests before its end are made without the identity. */
 export interface SaslRequest {
-  readonly op: 102;
+  readonly op: typeof Op.sasl;
   readonly token: Uint8Array | null;
 }
 
@@ -231,7 +231,7 @@ function readMode(r: JuteReader): 0 | 1 {
   return mode;
 }
 
-function decodeSetWatches(op: 101 | 105, r: JuteReader): SetWatchesRequest {
+function decodeSetWatches(op: typeof Op.setWatches | typeof Op.setWatches2, r: JuteReader): SetWatchesRequest {
   const since = r.long();
   const data = readPaths(r);
   const exist = readPaths(r);
@@ -250,7 +250,7 @@ function readPaths(r: JuteReader): readonly string[] {
 }
 
 function readParts(r: JuteReader): MultiReadRequest['ops'] {
-  const parts: { op: 4 | 8; path: string }[] = [];
+  const parts: { op: typeof Op.getData | typeof Op.getChildren; path: string }[] = [];
   for (;;) {
     const at = r.pos;
     const op = r.int();

@@ -74,7 +74,19 @@ export function encodeQuorumMessage(w: JuteWriter, m: QuorumMessage): void {
   }
 }
 
-type RareMessage = Extract<QuorumMessage, { type: 9 | 10 | 11 | 16 | 17 | 18 | 19 }>;
+type RareMessage = Extract<
+  QuorumMessage,
+  {
+    type:
+      | typeof Packet.COMMITANDACTIVATE
+      | typeof Packet.NEWLEADER
+      | typeof Packet.FOLLOWERINFO
+      | typeof Packet.OBSERVERINFO
+      | typeof Packet.LEADERINFO
+      | typeof Packet.ACKEPOCH
+      | typeof Packet.INFORMANDACTIVATE;
+  }
+>;
 
 function encodeRare(w: JuteWriter, m: RareMessage): void {
   switch (m.type) {

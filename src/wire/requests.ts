@@ -48,6 +48,8 @@ export function encodeRequestBody(w: JuteWriter, record: LeaderRequest | SyncReq
       return w.string(record.path);
     case Op.error:
       return w.int(record.err);
+    default:
+      record satisfies never;
   }
 }
 
@@ -68,6 +70,7 @@ function encodeOp(w: JuteWriter, record: MultiOp): void {
       w.octets(record.data);
       return w.int(record.version);
     default:
+      record satisfies CreateRequest;
       w.octets(record.data);
       writeAcls(w, record.acl);
       w.int(record.flags);
@@ -107,7 +110,8 @@ export function decodeRequestBody(op: number, body: Uint8Array): LeaderRequest |
 }
 
 /** The same for what `r` has left. */
-export function readRequestBody(op: number, r: JuteReader): LeaderRequest | SyncRequest {
+export function readRequestBody(code: number, r: JuteReader): LeaderRequest | SyncRequest {
+  const op = code as (LeaderRequest | SyncRequest)['op'];
   switch (op) {
     case Op.create:
     case Op.create2:
@@ -142,7 +146,7 @@ export function readRequestBody(op: number, r: JuteReader): LeaderRequest | Sync
     case Op.error:
       return { op, err: r.int() };
     default:
-      throw new JuteError(`operation ${op} is no write`, 0);
+      throw new JuteError(`operation ${op satisfies never} is not a write`, 0);
   }
 }
 
@@ -182,7 +186,8 @@ function readMulti(r: JuteReader): MultiRequest | InvalidRequest {
 }
 
 /** Operations that ZooKeeper allows in a multi (docs/internals/protocol/client-port.md#multi). */
-function isMultiOp(op: number): op is MultiOp['op'] {
+function isMultiOp(code: number): code is MultiOp['op'] {
+  const op = code as MultiOp['op'];
   switch (op) {
     case Op.create:
     case Op.delete:
@@ -193,6 +198,7 @@ function isMultiOp(op: number): op is MultiOp['op'] {
     case Op.createTtl:
       return true;
     default:
+      op satisfies never;
       return false;
   }
 }

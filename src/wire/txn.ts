@@ -69,6 +69,8 @@ export function encodeTxnBody(w: JuteWriter, body: TxnBody): void {
       return;
     case Op.error:
       return w.int(body.err);
+    default:
+      body satisfies never;
   }
 }
 
@@ -125,7 +127,8 @@ function readDigest(r: JuteReader): TxnDigest | null {
  * Reads a record of `type`. The reader must end where the transaction ends, because old forms are
  * known by running out of bytes.
  */
-export function decodeTxnBody(r: JuteReader, type: number): TxnBody {
+export function decodeTxnBody(r: JuteReader, code: number): TxnBody {
+  const type = code as TxnBody['type'];
   switch (type) {
     case Op.setData:
     case Op.reconfig: {
@@ -161,7 +164,7 @@ export function decodeTxnBody(r: JuteReader, type: number): TxnBody {
     case Op.error:
       return { type, err: r.int() };
     default:
-      throw new JuteError(`unknown txn type ${type}`, r.pos);
+      throw new JuteError(`unknown txn type ${type satisfies never}`, r.pos);
   }
 }
 

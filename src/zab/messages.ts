@@ -59,51 +59,58 @@ interface Extensible {
 
 /** Packets that are about a zxid. */
 export interface ZxidMessage extends Extensible {
-  readonly type: 3 | 4 | 7 | 12 | 13 | 14 | 15;
+  readonly type:
+    | typeof Packet.ACK
+    | typeof Packet.COMMIT
+    | typeof Packet.SYNC
+    | typeof Packet.UPTODATE
+    | typeof Packet.DIFF
+    | typeof Packet.TRUNC
+    | typeof Packet.SNAP;
   readonly zxid: Long;
   /** With the SNAP of a large tree: about how many znodes follow. A transport may leave it out. */
   readonly znodes?: number;
 }
 export interface RequestMessage {
-  readonly type: 1;
+  readonly type: typeof Packet.REQUEST;
   readonly request: Request;
 }
 export interface EntryMessage {
-  readonly type: 2 | 8;
+  readonly type: typeof Packet.PROPOSAL | typeof Packet.INFORM;
   readonly entry: LogEntry;
 }
 /** `touches` is null from the leader, and a list (perhaps empty) from a learner. */
 export interface PingMessage extends Extensible {
-  readonly type: 5;
+  readonly type: typeof Packet.PING;
   readonly zxid: Long;
   readonly touches: readonly SessionTouch[] | null;
 }
 /** A learner's question has a `timeout` (ms), the leader's answer has `valid`. */
 export interface RevalidateMessage {
-  readonly type: 6;
+  readonly type: typeof Packet.REVALIDATE;
   readonly sessionId: Long;
   readonly timeout?: number;
   readonly valid?: boolean;
 }
 export interface CommitAndActivateMessage {
-  readonly type: 9;
+  readonly type: typeof Packet.COMMITANDACTIVATE;
   readonly zxid: Long;
   readonly designatedLeader: number;
 }
 export interface InformAndActivateMessage {
-  readonly type: 19;
+  readonly type: typeof Packet.INFORMANDACTIVATE;
   readonly designatedLeader: number;
   readonly entry: LogEntry;
 }
 /** `config` is the ensemble's configuration text, or null to and from old servers. */
 export interface NewLeaderMessage extends Extensible {
-  readonly type: 10;
+  readonly type: typeof Packet.NEWLEADER;
   readonly zxid: Long;
   readonly config: string | null;
 }
 /** FOLLOWERINFO or OBSERVERINFO; `zxid` is acceptedEpoch with counter 0. */
 export interface LearnerInfoMessage extends Extensible {
-  readonly type: 11 | 16;
+  readonly type: typeof Packet.FOLLOWERINFO | typeof Packet.OBSERVERINFO;
   readonly zxid: Long;
   readonly serverId: number;
   readonly protocolVersion: number;
@@ -113,7 +120,7 @@ export interface LearnerInfoMessage extends Extensible {
 }
 /** `zxid` is the new epoch with counter 0. */
 export interface LeaderInfoMessage extends Extensible {
-  readonly type: 17;
+  readonly type: typeof Packet.LEADERINFO;
   readonly zxid: Long;
   readonly protocolVersion: number;
 }
@@ -122,20 +129,20 @@ export interface LeaderInfoMessage extends Extensible {
  * before.
  */
 export interface AckEpochMessage {
-  readonly type: 18;
+  readonly type: typeof Packet.ACKEPOCH;
   readonly zxid: Long;
   readonly currentEpoch: number;
 }
 export interface SnapshotHeadMessage {
-  readonly type: -1;
+  readonly type: typeof Packet.SNAPSHOT_HEAD;
   readonly head: SnapshotHead;
 }
 export interface SnapshotNodesMessage {
-  readonly type: -2;
+  readonly type: typeof Packet.SNAPSHOT_NODES;
   readonly nodes: readonly ZnodeRecord[];
 }
 export interface SnapshotEndMessage {
-  readonly type: -3;
+  readonly type: typeof Packet.SNAPSHOT_END;
 }
 
 export type QuorumMessage =

@@ -43,8 +43,8 @@ export const treeMutants: readonly Mutant[] = [
     name: 'a multi answers setData without a Stat',
     why: 'the result of each part (docs/internals/protocol/client-port.md#multi)',
     file: tree,
-    find: 'const withStat = type === 1 || type === 15 || type === 5;',
-    replace: 'const withStat = type === 1 || type === 15;',
+    find: 'const withStat = type === Op.create || type === Op.create2 || type === Op.setData;',
+    replace: 'const withStat = type === Op.create || type === Op.create2;',
     seeds: 10,
   },
   {

@@ -1,4 +1,5 @@
 import Long from 'long';
+import { Op } from '../../model/codes.ts';
 import type { Stat, StoredStat } from '../../model/records.ts';
 import { ZXID_NONE } from '../../model/zxid.ts';
 
@@ -147,15 +148,15 @@ export function isDisposable(words: Int32Array, now: number): boolean {
 
 /** Upper half of the stored owner of a znode that a create transaction makes. */
 export function ownerHigh(type: number, ephemeral: boolean, session: Long, ttl: number): number {
-  if (type === 19) return CONTAINER_HIGH;
-  if (type === 21) return TTL_HIGH | (Math.floor(ttl / TWO_32) & 0xff);
+  if (type === Op.createContainer) return CONTAINER_HIGH;
+  if (type === Op.createTtl) return TTL_HIGH | (Math.floor(ttl / TWO_32) & 0xff);
   return ephemeral ? session.high : 0;
 }
 
 /** Lower half of the same. */
 export function ownerLow(type: number, ephemeral: boolean, session: Long, ttl: number): number {
-  if (type === 19) return 0;
-  if (type === 21) return ttl | 0;
+  if (type === Op.createContainer) return 0;
+  if (type === Op.createTtl) return ttl | 0;
   return ephemeral ? session.low : 0;
 }
 

@@ -7,8 +7,8 @@ import { STAT_WORDS } from './row.ts';
  * many znodes in the whole subtree, and as two words how much data they have. The last two do not
  * count the znode itself.
  */
-export const NEWEST = STAT_WORDS;
-export const COUNT = STAT_WORDS + 1;
+export const FIRST_CHILD = STAT_WORDS;
+export const CHILDREN = STAT_WORDS + 1;
 export const BELOW = STAT_WORDS + 2;
 export const BYTES_BELOW = STAT_WORDS + 3;
 const ROW_WORDS = STAT_WORDS + 5;

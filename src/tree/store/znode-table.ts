@@ -19,7 +19,7 @@ import {
   STAT_WORDS,
   statOf,
 } from './row.ts';
-import { BELOW, BYTES_BELOW, COUNT, NEWEST, StatTable } from './stat-table.ts';
+import { BELOW, BYTES_BELOW, CHILDREN, FIRST_CHILD, StatTable } from './stat-table.ts';
 import { ZnodeTexts } from './znode-texts.ts';
 
 /*
@@ -27,12 +27,11 @@ import { ZnodeTexts } from './znode-texts.ts';
  * children of a znode form a doubly linked list, newest first, so a walk never meets a child that is
  * newer than the walk, and it ends.
  */
-export const ACL_KEY = STAT_WORDS;
-export const PARENT = STAT_WORDS + 1;
-export const FIRST_CHILD = STAT_WORDS + 2;
-export const NEXT = STAT_WORDS + 3;
-export const PREVIOUS = STAT_WORDS + 4;
-export const CHILDREN = STAT_WORDS + 5;
+export { CHILDREN, FIRST_CHILD };
+export const ACL_KEY = STAT_WORDS + 2;
+export const PARENT = STAT_WORDS + 3;
+export const NEXT = STAT_WORDS + 4;
+export const PREVIOUS = STAT_WORDS + 5;
 /** The node digest, 0 when digests are off or the znode does not count. */
 export const CRC = STAT_WORDS + 6;
 const WORDS = STAT_WORDS + 7;
@@ -55,6 +54,9 @@ PLACES[PARENT] = 7;
 PLACES[NEXT] = 8;
 PLACES[PREVIOUS] = 9;
 PLACES[CRC] = 10;
+
+/** The offset of a slot's row within its page. */
+const rowOffset = (slot: number): number => (slot & (PAGE_ROWS - 1)) * ROW_WORDS;
 
 /**
  * The znodes: an index from path to slot, the paths and data, and rows of eleven int32 words in pages
@@ -133,7 +135,7 @@ export class ZnodeTable {
   /** Copies the stat words of a znode into `words` and returns how many children it has. */
   copyStat(slot: number, words: Int32Array): number {
     const page = this.#pages[slot >>> PAGE_BITS];
-    const at = (slot & (PAGE_ROWS - 1)) * ROW_WORDS;
+    const at = rowOffset(slot);
     const row = page[at + STAT];
     if (row === 0) {
       created(words, page, at + CREATED);
@@ -142,36 +144,37 @@ export class ZnodeTable {
     const stats = this.stats.page(row);
     const from = this.stats.at(row);
     for (let i = 0; i < STAT_WORDS; i++) words[i] = stats[from + i];
-    return stats[from + COUNT];
+    return stats[from + CHILDREN];
   }
 
   /** What a client reads of a znode. */
   read(slot: number): ZnodeData {
     const data = this.data(slot);
     const page = this.#pages[slot >>> PAGE_BITS];
-    const at = (slot & (PAGE_ROWS - 1)) * ROW_WORDS;
+    const at = rowOffset(slot);
     const row = page[at + STAT];
     if (row === 0) return new ZnodeData(data, page, at + CREATED, AS_CREATED);
     const stats = this.stats.page(row);
     const from = this.stats.at(row);
-    return new ZnodeData(data, stats, from, stats[from + COUNT]);
+    return new ZnodeData(data, stats, from, stats[from + CHILDREN]);
   }
 
   /** The Stat that a client sees. */
   stat(slot: number): Stat {
     const dataLength = this.dataLength(slot);
     const page = this.#pages[slot >>> PAGE_BITS];
-    const at = (slot & (PAGE_ROWS - 1)) * ROW_WORDS;
+    const at = rowOffset(slot);
     const row = page[at + STAT];
     if (row === 0) return createdStat(longAt(page, at + CREATED), numberAt(page, at + CREATED + 2), dataLength);
     const stats = this.stats.page(row);
     const from = this.stats.at(row);
-    return statOf(stats, from, dataLength, stats[from + COUNT]);
+    return statOf(stats, from, dataLength, stats[from + CHILDREN]);
   }
 
   /** All words of a znode, from {@link at} on: for programs that were written for an earlier release. */
   page(slot: number): Int32Array {
-    return Int32Array.from({ length: WORDS }, (_, word) => this.get(slot, word));
+    const rest = [ACL_KEY, PARENT, FIRST_CHILD, NEXT, PREVIOUS, CHILDREN, CRC].map((word) => this.get(slot, word));
+    return Int32Array.of(...this.words(slot).subarray(0, STAT_WORDS), ...rest);
   }
 
   at(_slot: number): number {
@@ -181,7 +184,7 @@ export class ZnodeTable {
   /** The row in {@link stats} where the stat words of the znode can be changed. */
   change(slot: number): number {
     const page = this.#pages[slot >>> PAGE_BITS];
-    const at = (slot & (PAGE_ROWS - 1)) * ROW_WORDS + STAT;
+    const at = rowOffset(slot) + STAT;
     if (page[at] === 0) page[at] = this.stats.add(this.words(slot));
     return page[at];
   }
@@ -194,7 +197,7 @@ export class ZnodeTable {
       return;
     }
     const page = this.#pages[slot >>> PAGE_BITS];
-    const at = (slot & (PAGE_ROWS - 1)) * ROW_WORDS + CREATED;
+    const at = rowOffset(slot) + CREATED;
     putLong(page, at, zxid);
     putNumber(page, at + 2, time);
   }
@@ -217,35 +220,34 @@ export class ZnodeTable {
   /** One word of a znode: a stat word, or one such as {@link PARENT}. */
   get(slot: number, word: number): number {
     const place = PLACES[word];
-    if (place !== 0) return this.#pages[slot >>> PAGE_BITS][(slot & (PAGE_ROWS - 1)) * ROW_WORDS + place];
+    if (place !== 0) return this.#pages[slot >>> PAGE_BITS][rowOffset(slot) + place];
     return word === FIRST_CHILD ? this.#firstChild(slot) : this.words(slot)[word];
   }
 
   set(slot: number, word: number, value: number): void {
     const place = PLACES[word];
     if (place !== 0) {
-      this.#pages[slot >>> PAGE_BITS][(slot & (PAGE_ROWS - 1)) * ROW_WORDS + place] = value;
+      this.#pages[slot >>> PAGE_BITS][rowOffset(slot) + place] = value;
       return;
     }
     const row = this.change(slot);
-    const at = word === FIRST_CHILD ? NEWEST : word === CHILDREN ? COUNT : word;
-    this.stats.page(row)[this.stats.at(row) + at] = value;
+    this.stats.page(row)[this.stats.at(row) + word] = value;
   }
 
   #firstChild(slot: number): number {
     const row = this.#statRow(slot);
-    return row === 0 ? 0 : this.stats.page(row)[this.stats.at(row) + NEWEST];
+    return row === 0 ? 0 : this.stats.page(row)[this.stats.at(row) + FIRST_CHILD];
   }
 
   /** The row of the znode's Stat; 0 while it is as it was created. */
   #statRow(slot: number): number {
-    return this.#pages[slot >>> PAGE_BITS][(slot & (PAGE_ROWS - 1)) * ROW_WORDS + STAT];
+    return this.#pages[slot >>> PAGE_BITS][rowOffset(slot) + STAT];
   }
 
   #textsOf(slot: number): number {
     // Without a look at the row, so that the processor can read both at the same time.
     if (slot < this.#texts.strings) return -slot;
-    return this.#pages[slot >>> PAGE_BITS][(slot & (PAGE_ROWS - 1)) * ROW_WORDS + TEXTS];
+    return this.#pages[slot >>> PAGE_BITS][rowOffset(slot) + TEXTS];
   }
 
   path(slot: number): string {
@@ -271,11 +273,7 @@ export class ZnodeTable {
     const more = (data === null ? 0 : data.length) - this.#texts.dataLength(texts);
     this.#bytes += more;
     if (more !== 0) this.#countAbove(slot, 0, more);
-    this.#pages[slot >>> PAGE_BITS][(slot & (PAGE_ROWS - 1)) * ROW_WORDS + TEXTS] = this.#texts.setData(
-      slot,
-      texts,
-      data,
-    );
+    this.#pages[slot >>> PAGE_BITS][rowOffset(slot) + TEXTS] = this.#texts.setData(slot, texts, data);
   }
 
   /**
@@ -285,7 +283,7 @@ export class ZnodeTable {
   insert(path: string, parent: number, data: Octets | null): number {
     const slot = this.#free === 0 ? this.#end : this.#free;
     if (!this.#index.add(path, slot)) return 0;
-    const at = (slot & (PAGE_ROWS - 1)) * ROW_WORDS;
+    const at = rowOffset(slot);
     if (slot === this.#free) {
       this.#free = this.get(slot, NEXT);
       this.#pages[slot >>> PAGE_BITS].fill(0, at, at + ROW_WORDS);
@@ -312,7 +310,7 @@ export class ZnodeTable {
     }
     this.#grow();
     const page = this.#pages[slot >>> PAGE_BITS];
-    const at = (slot & (PAGE_ROWS - 1)) * ROW_WORDS;
+    const at = rowOffset(slot);
     page[at + TEXTS] = texts;
     znode.putCreation(page, at + CREATED);
     this.#bytes += znode.pathLength + Math.max(0, znode.dataLength);
@@ -330,12 +328,12 @@ export class ZnodeTable {
     const row = this.change(parent);
     const page = this.stats.page(row);
     const at = this.stats.at(row);
-    const first = page[at + NEWEST];
+    const first = page[at + FIRST_CHILD];
     this.set(slot, PARENT, parent);
     this.set(slot, NEXT, first);
     if (first !== 0) this.set(first, PREVIOUS, slot);
-    page[at + NEWEST] = slot;
-    if (++page[at + COUNT] === MANY_CHILDREN) this.#largeParents.add(parent);
+    page[at + FIRST_CHILD] = slot;
+    if (++page[at + CHILDREN] === MANY_CHILDREN) this.#largeParents.add(parent);
     this.#countAbove(slot, 1, this.dataLength(slot));
   }
 
@@ -380,8 +378,8 @@ export class ZnodeTable {
     const row = this.change(parent);
     const page = this.stats.page(row);
     const at = this.stats.at(row);
-    if (previous === 0) page[at + NEWEST] = next;
-    if (page[at + COUNT]-- === MANY_CHILDREN) this.#largeParents.delete(parent);
+    if (previous === 0) page[at + FIRST_CHILD] = next;
+    if (page[at + CHILDREN]-- === MANY_CHILDREN) this.#largeParents.delete(parent);
   }
 
   /** Removes a znode that has no children. Walks that stand on it move on. */
@@ -391,7 +389,7 @@ export class ZnodeTable {
     const row = this.#statRow(slot);
     if (row !== 0) this.stats.remove(row);
     // Nobody owns it any more.
-    this.#pages[slot >>> PAGE_BITS][(slot & (PAGE_ROWS - 1)) * ROW_WORDS + STAT] = 0;
+    this.#pages[slot >>> PAGE_BITS][rowOffset(slot) + STAT] = 0;
     const path = this.path(slot);
     this.#index.remove(path, slot);
     this.#bytes -= path.length + this.dataLength(slot);
