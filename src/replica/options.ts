@@ -15,9 +15,10 @@ import type { Storage } from '../seams/storage.ts';
 import type { Transport } from '../seams/transport.ts';
 import { Audit } from '../session/audit.ts';
 import { silent } from '../session/listeners.ts';
-import { badOption, flag, MAX_INT, wholeOption } from '../session/options.ts';
+import { badOption, flag, wholeOption } from '../session/options.ts';
 import { isProcedureName } from '../session/procedures.ts';
 import { MAX_SERVER_ID, type SessionIdShare } from '../session/session-id.ts';
+import { MAX_INT } from '../util/whole.ts';
 import { isEnsembleId } from '../zab/identity.ts';
 import { type ResolvedAuth, resolveAuth } from './auth-options.ts';
 

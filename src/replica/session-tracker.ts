@@ -55,15 +55,6 @@ export class SessionTracker {
     return true;
   }
 
-  /**
-   * Extends a session's deadline by its last timeout. Returns false if it is not tracked or has
-   * expired.
-   */
-  renew(id: Long, now: number): boolean {
-    const session = this.#sessions.get(id);
-    return session !== undefined && this.touch(id, session.timeout, now);
-  }
-
   #leaveBucket(session: Tracked): void {
     const bucket = this.#buckets.get(session.deadline);
     if (bucket?.delete(session) && bucket.size === 0) this.#buckets.delete(session.deadline);
@@ -97,13 +88,6 @@ export class SessionTracker {
   /** The sets of sessions that expire together, and when. */
   *buckets(): Generator<{ readonly deadline: number; readonly ids: readonly Long[] }> {
     for (const [deadline, sessions] of this.#buckets) yield { deadline, ids: [...sessions].map(({ id }) => id) };
-  }
-
-  /** When {@link expired} may next return a session; undefined if none is tracked. */
-  nextDeadline(): number | undefined {
-    let next: number | undefined;
-    for (const deadline of this.#buckets.keys()) if (next === undefined || deadline < next) next = deadline;
-    return next;
   }
 
   /**

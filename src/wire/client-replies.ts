@@ -12,9 +12,6 @@ import { JuteError, type JuteReader, type JuteWriter } from './jute.ts';
  * replies that are more than one primitive (docs/internals/protocol/client-port.md#requests-and-replies).
  */
 
-/** Bytes of a ReplyHeader. */
-export const REPLY_HEADER_BYTES = 16;
-
 /**
  * Stands before every reply and event. A reply with an `err` ends after it
  * (docs/internals/protocol/client-port.md#requests-and-replies).
@@ -224,9 +221,9 @@ export function readMultiResults(r: JuteReader): OpResult[] {
 
 /** One result of a multiRead, which never fails as a whole. */
 export type MultiReadResult =
-  | { readonly type: 4; readonly data: Octets | null; readonly stat: Stat }
-  | { readonly type: 8; readonly children: readonly string[] }
-  | { readonly type: -1; readonly err: number };
+  | { readonly type: typeof Op.getData; readonly data: Octets | null; readonly stat: Stat }
+  | { readonly type: typeof Op.getChildren; readonly children: readonly string[] }
+  | { readonly type: typeof Op.error; readonly err: number };
 
 export function writeMultiReadResults(w: JuteWriter, results: readonly MultiReadResult[]): void {
   for (const result of results) {

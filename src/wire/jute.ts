@@ -1,14 +1,5 @@
 import Long from 'long';
-import {
-  allocBytes,
-  asBytes,
-  type Octets,
-  octetsFromBytes,
-  readOctets,
-  readUtf8,
-  writeOctets,
-  writeUtf8,
-} from '../util/bytes.ts';
+import { allocBytes, asBytes, type Octets, readOctets, readUtf8, writeOctets, writeUtf8 } from '../util/bytes.ts';
 import { setErrorName } from '../util/error-name.ts';
 
 /** The bytes do not follow the format. `offset` is where in the buffer it was seen. */
@@ -296,11 +287,4 @@ export class JuteReader {
     for (let i = 0; i < n; i++) out.push(read(this));
     return out;
   }
-}
-
-/** The bytes that `write` produces, as {@link Octets}: for records nested inside a buffer field. */
-export function nestedOctets(write: (w: JuteWriter) => void): Octets {
-  const w = new JuteWriter(128);
-  write(w);
-  return octetsFromBytes(w.view());
 }

@@ -3,23 +3,23 @@ import { SessionTracker } from '../../src/replica/session-tracker.ts';
 import { session } from '../tree/support.ts';
 
 const expired = (tracker: SessionTracker, now: number) => tracker.expired(now).map(({ id }) => id);
+const deadlines = (tracker: SessionTracker) => [...tracker.buckets()].map(({ deadline }) => deadline);
 
 describe('SessionTracker', () => {
   it('rounds a deadline up to the next tick, strictly', () => {
     const tracker = new SessionTracker(2000);
     tracker.touch(session(1), 4000, 0);
-    expect(tracker.nextDeadline()).toBe(6000);
+    expect(deadlines(tracker)).toEqual([6000]);
     expect(expired(tracker, 5999)).toEqual([]);
     expect(expired(tracker, 6000)).toEqual([session(1)]);
-    expect(tracker.nextDeadline()).toBeUndefined();
+    expect(deadlines(tracker)).toEqual([]);
   });
 
   it('puts a touched session off, and reports each once, the earliest first', () => {
     const tracker = new SessionTracker(10);
     for (const n of [1, 2, 3]) tracker.touch(session(n), 100, 0);
     expect(tracker.touch(session(1), 100, 95)).toBe(true);
-    expect(tracker.renew(session(2), 50)).toBe(true);
-    expect(tracker.renew(session(9), 50)).toBe(false);
+    expect(tracker.touch(session(2), 100, 50)).toBe(true);
     expect(expired(tracker, 110)).toEqual([session(3)]);
     expect(expired(tracker, 1000)).toEqual([session(2), session(1)]);
     expect(expired(tracker, 2000)).toEqual([]);
@@ -44,7 +44,7 @@ describe('SessionTracker', () => {
     tracker.remove(session(1));
     tracker.remove(session(1));
     tracker.touch(session(2), 100, 5);
-    expect(tracker.nextDeadline()).toBe(110);
+    expect(deadlines(tracker)).toEqual([110]);
     expect(expired(tracker, 1000)).toEqual([session(2)]);
     expect(tracker.size).toBe(1);
   });
