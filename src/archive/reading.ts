@@ -1,6 +1,8 @@
 import type { Clock } from '../seams/clock.ts';
 import { abortError } from '../session/calls.ts';
 import { Cancelled, run, type Step, type Steps } from '../storage/steps.ts';
+import { storageError } from '../storage/storage-error.ts';
+import { asError } from '../util/assert.ts';
 
 /** A running server may delete or truncate files while they are read. Then they are read again. */
 export const READ_ATTEMPTS = 3;
@@ -13,7 +15,7 @@ export function finished<T>(clock: Clock, steps: Steps<T>, signal: AbortSignal |
     const running = run(clock, steps, (error, value) => {
       signal?.removeEventListener('abort', abort);
       if (error === null) resolve(value as T);
-      else reject(error instanceof Cancelled ? abortError(signal!, undefined, 'not-done') : error);
+      else reject(error instanceof Cancelled ? abortError(signal!, undefined, 'not-done') : storageError(error));
     });
     signal?.addEventListener('abort', abort);
   });
@@ -44,7 +46,7 @@ export async function* streamed<T>(
     }
   } catch (error) {
     yield* found.splice(0);
-    throw error;
+    throw storageError(asError(error));
   } finally {
     while (next !== null) await proceed(next.always ? next : GIVEN_UP).catch(() => {});
   }

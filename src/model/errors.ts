@@ -59,7 +59,9 @@ export type TlsFault =
  * - `BAD_OPTIONS`: an option is invalid.
  * - `PORT_UNAVAILABLE`: a port could not be opened. `cause` is the system error.
  * - `DIRECTORY_LOCKED`: another server has the data directory open.
- * - `STORAGE_FAILED`: a disk operation failed. `cause` is the system error.
+ * - `STORAGE_FAILED`: the storage failed; `cause` is the underlying error. A failed system call is instead reported
+ *   with the system's `code`, such as `ENOSPC`.
+ * - `CORRUPT`, `DIVERGED`, `FOREIGN`: see {@link DataError}.
  */
 export type ErrorCode =
   | keyof typeof NUMBER_OF_CODE
@@ -69,7 +71,10 @@ export type ErrorCode =
   | 'BAD_OPTIONS'
   | 'PORT_UNAVAILABLE'
   | 'DIRECTORY_LOCKED'
-  | 'STORAGE_FAILED';
+  | 'STORAGE_FAILED'
+  | 'CORRUPT'
+  | 'DIVERGED'
+  | 'FOREIGN';
 
 const CODE_OF_NUMBER = new Map<number, ErrorCode>(
   Object.entries(NUMBER_OF_CODE).map(([code, n]) => [n, code as ErrorCode]),
@@ -122,22 +127,23 @@ export class TlsError extends ZabError {
 }
 
 /**
- * A server cannot use its stored data. `CORRUPT`: a file is corrupt, missing or inconsistent with the
- * others. `DIVERGED`: its history is not the ensemble's. `FOREIGN`: it belongs to another ensemble.
+ * A server cannot use its stored data.
+ *
+ * - `CORRUPT`: a file is corrupt, missing or inconsistent with the others.
+ * - `DIVERGED`: the server's history differs from the ensemble's.
+ * - `FOREIGN`: the data belongs to another ensemble or server.
  */
-export class DataError extends Error {
-  /** Its own, so that `JSON.stringify` shows it. */
-  override readonly name = 'DataError';
+export class DataError extends ZabError {
+  declare readonly code: 'CORRUPT' | 'DIVERGED' | 'FOREIGN';
 
-  constructor(
-    readonly code: 'CORRUPT' | 'DIVERGED' | 'FOREIGN',
-    message: string,
-    options?: ErrorOptions,
-  ) {
-    super(message, options);
+  constructor(code: DataError['code'], message: string, options?: ErrorOptions) {
+    super(code, message, 'not-done', undefined, options);
   }
 }
-setErrorName(DataError, 'DataError');
+
+/** Whether an error concerns the server's own storage, as opposed to a request. Its message can name files. */
+export const isStorageError = ({ code }: ZabError): boolean =>
+  ['CORRUPT', 'DIVERGED', 'FOREIGN', 'DIRECTORY_LOCKED', 'STORAGE_FAILED'].includes(code);
 
 /** Outside of the class: esbuild renames a class that names itself, and `console.log` shows it. */
 function errorOfNumber(err: number, path: string | undefined, chroot: string, why: string): ZabError {

@@ -3,6 +3,7 @@ import type { Done } from '../seams/storage.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import type { LogEntry } from '../zab/entry.ts';
 import { Cancelled, type Running, run, type Steps, step } from './steps.ts';
+import { storageError } from './storage-error.ts';
 
 /** Writes the transaction log: takes the entries of `append` calls. */
 export interface Log {
@@ -180,7 +181,7 @@ export class Calls {
       }
       if (error !== null && this.#ended === null && this.#failsStore(error)) this.end(error);
       call.release?.();
-      call.done(error === null ? null : (this.#ended ?? error), value);
+      call.done(error === null ? null : (this.#ended ?? storageError(error)), value);
       if (this.#ended === null) this.pump();
       else this.#settle();
     });
@@ -204,7 +205,7 @@ export class Calls {
     const job = run(this.#clock, call.steps(), (error, value) => {
       this.#jobs.delete(job);
       call.release?.();
-      call.done(error instanceof Cancelled ? (this.#ended ?? error) : error, value);
+      call.done(error instanceof Cancelled ? (this.#ended ?? error) : error && storageError(error), value);
       if (this.#jobs.size > 0) return;
       const ended = this.#jobsEnded;
       this.#jobsEnded = null;
@@ -233,7 +234,7 @@ export class Calls {
   }
 
   #fail(done: Done, error: Error): void {
-    this.#clock.defer(() => done(error));
+    this.#clock.defer(() => done(storageError(error)));
   }
 
   #refuse(call: Pick<StepsCall<unknown>, 'release' | 'done'>, error: Error): void {
@@ -244,10 +245,10 @@ export class Calls {
   /** Ends all calls for `reason`. Only the first call counts. */
   end(reason: Error): void {
     if (this.#ended !== null) return;
-    this.#ended = reason;
+    this.#ended = storageError(reason);
     for (const running of [this.#running, this.#beside, ...this.#jobs.keys()])
       running?.cancel(new Cancelled(reason.message));
-    this.log.stop(reason, () => {
+    this.log.stop(this.#ended, () => {
       this.#logStopped = true;
       this.#settle();
     });

@@ -1,4 +1,5 @@
 import type Long from 'long';
+import { DataError } from '../model/errors.ts';
 import type { SnapshotSource } from '../model/records.ts';
 import { compareZxid, formatZxid, minZxid, ZXID_NONE } from '../model/zxid.ts';
 import type { FileSystem, LockNotes } from '../seams/file-system.ts';
@@ -189,7 +190,10 @@ export class DataDirectory implements Store {
       if (stored.trim() === '') throw new Error(`${folder}/myid is empty: it must hold the id of this server`);
       const proposed = yield* this.#disk.readText(`${folder}/${PROPOSED_ID_FILE}`);
       if (readServerId(proposed ?? '') !== own)
-        throw new Error(`${folder}/myid: the directory belongs to server ${stored.trim()}, not to ${own}`);
+        throw new DataError(
+          'FOREIGN',
+          `${folder}/myid: the directory belongs to server ${stored.trim()}, not to ${own}`,
+        );
     }
     if (stored === undefined && folder === this.#settings.dataDir) {
       yield* this.#disk.replace(folder, 'myid', bytesOf(String(own)));
@@ -306,7 +310,7 @@ export class DataDirectory implements Store {
       steps: () => this.#watermark.store({}),
       done: (error) => {
         if (error === null) this.#syncedConfig = config;
-        else this.#fatal(error);
+        else this.#fatal(error.cause instanceof DiskError ? error.cause : error);
       },
     });
   }

@@ -1,3 +1,4 @@
+import { ZabError } from '../model/errors.ts';
 import type { FileSystem } from '../seams/file-system.ts';
 import type { NewGunzip } from '../seams/gunzip.ts';
 import type { DiskUsage, Storage } from '../seams/storage.ts';
@@ -59,9 +60,10 @@ export function fileStorage(options: FileStorageOptions): Storage {
   } = options;
   for (const [name, value] of Object.entries({ preAllocSize, logSizeLimit })) {
     if (!Number.isSafeInteger(value) || value < 0)
-      throw new RangeError(`fileStorage: ${name} must be a whole number of bytes, not ${value}`);
+      throw new ZabError('BAD_OPTIONS', `fileStorage: ${name} must be a whole number of bytes, not ${value}`);
   }
-  if (dataDir === '' || dataLogDir === '') throw new RangeError('fileStorage: the name of a data directory is empty');
+  if (dataDir === '' || dataLogDir === '')
+    throw new ZabError('BAD_OPTIONS', 'fileStorage: the name of a data directory is empty');
   const settings = { dataDir, dataLogDir, preAllocSize, logSizeLimit, fsync, fs, gunzip };
   return new FileStorage(dataDir, (opened) => new DataDirectory(settings, opened));
 }

@@ -10,6 +10,7 @@ import type { Log } from './calls.ts';
 import { type Disk, DiskError, type DiskFile } from './disk.ts';
 import { type Folders, logPath } from './layout.ts';
 import { Cancelled, type Running, run, type Steps } from './steps.ts';
+import { storageError } from './storage-error.ts';
 
 /**
  * ZooKeeper extends a file when less than this is left in it
@@ -327,7 +328,7 @@ export class LogWriter implements Log {
   #complete(error: Error | null): void {
     const finished = this.#finishing;
     const failedNow = error !== null && this.#stopped === null;
-    if (failedNow) this.#stopped = error;
+    if (failedNow) this.#stopped = storageError(error);
     if (error === null) {
       if (this.#flight.pos > 0) this.#host.flushed?.(this.#clock.now() - this.#writeAt);
       this.#position += this.#flight.pos;

@@ -1,4 +1,5 @@
 import type Long from 'long';
+import { DataError } from '../model/errors.ts';
 import type { SnapshotDigest, SnapshotHead, SnapshotSource, ZnodeRecord } from '../model/records.ts';
 import { compareZxid, epochOf, followsInHistory, formatZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import type { Clock } from '../seams/clock.ts';
@@ -66,7 +67,7 @@ class MemoryStore implements Store {
     this.#kept.serverId ??= this.#serverId;
     const { serverId } = this.#kept;
     if (serverId !== this.#serverId)
-      throw new Error(`memory storage: it belongs to server ${serverId}, not to ${this.#serverId}`);
+      throw new DataError('FOREIGN', `memory storage: it belongs to server ${serverId}, not to ${this.#serverId}`);
     return this.#kept.config;
   }
 

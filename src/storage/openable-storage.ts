@@ -1,4 +1,5 @@
 import type Long from 'long';
+import { ZabError } from '../model/errors.ts';
 import type { SnapshotSource } from '../model/records.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Done, Recovered, RecoverySink, Storage, StorageOptions } from '../seams/storage.ts';
@@ -6,6 +7,7 @@ import type { LogEntry } from '../zab/entry.ts';
 import type { Calls } from './calls.ts';
 import type { EpochName } from './epochs.ts';
 import type { Steps } from './steps.ts';
+import { storageError } from './storage-error.ts';
 
 /**
  * What a {@link Storage} does between `open` and `close`. A method runs only when it may: all but
@@ -56,7 +58,7 @@ export class OpenableStorage<S extends Store> implements Storage {
 
   open(options: StorageOptions, done: (error: Error | null, config?: string) => void): void {
     if (this.#store !== null) {
-      options.clock.defer(() => done(new Error(`${this.#name}: the store is already open`)));
+      options.clock.defer(() => done(new ZabError('DIRECTORY_LOCKED', `${this.#name}: the store is already open`)));
       return;
     }
     const store = this.#newStore(options);
@@ -212,7 +214,7 @@ export class OpenableStorage<S extends Store> implements Storage {
   }
 
   #refuse(done: Done, problem: string): void {
-    this.#later(() => done(new Error(`${this.#name}: ${problem}`)));
+    this.#later(() => done(storageError(new Error(`${this.#name}: ${problem}`))));
   }
 
   /** Before the first `open` there is no clock, so a promise of the host defers the call. */

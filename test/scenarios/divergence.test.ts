@@ -36,7 +36,7 @@ test.each(FORKS)('a diverged server %s stops, and keeps its files', async (_wher
   const { sim, odd } = await forked(own, copied, options);
   odd.start();
   await sim.until(() => odd.fatal !== undefined || odd.node.serving);
-  expect(odd.fatal).toMatchObject({ name: 'DataError', code: 'DIVERGED' });
+  expect(odd.fatal).toMatchObject({ name: 'ZabError', code: 'DIVERGED' });
   expect([odd.errors, odd.node.metrics().divergences]).toEqual([[`DIVERGED: ${odd.fatal.message}`], 1]);
   expect(odd.lines).toContain(odd.fatal.message);
   expect(textOf(odd, '')).toContain('/copy-2');

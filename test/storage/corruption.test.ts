@@ -46,7 +46,7 @@ describe.each(['stop', 'kill', 'power loss'])('after a %s', (ending) => {
     DAMAGES[name](disk);
     const content = contentOf(disk);
     const calls = await opened(disk);
-    await expect(calls.recover()).rejects.toMatchObject({ name: 'DataError', code: 'CORRUPT' });
+    await expect(calls.recover()).rejects.toMatchObject({ name: 'ZabError', code: 'CORRUPT' });
     expect(contentOf(disk)).toEqual(content);
     await calls.quarantine('corrupt');
     await calls.close();
@@ -145,7 +145,7 @@ it('an unsupported format and an I/O error are not corruption', async () => {
   disk.remove(`${V2}/snapshot.100000002`);
   disk.put(`${V2}/snapshot.100000002.snappy`, Buffer.from('packed'));
   await expect((await opened(disk)).recover()).rejects.toMatchObject({
-    name: 'Error',
+    code: 'STORAGE_FAILED',
     message: expect.stringContaining('snappy'),
   });
 });

@@ -4,6 +4,7 @@ import { existsSync, readFileSync, readlinkSync } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { basename, dirname } from 'node:path';
+import { ZabError } from '../../model/errors.ts';
 import type { FileDone, LockNotes } from '../../seams/file-system.ts';
 import { lacksDescriptor } from '../../storage/descriptor-wait.ts';
 import { clearTimeout, monotonicNow, setTimeout } from '../../util/host-timers.ts';
@@ -105,7 +106,11 @@ class ProcessLock {
       await fs.writeFile(own.file, this.#mark(), { flag: 'wx' });
       this.#planBeat();
       const other = await this.#findHolder(own);
-      if (other !== null) throw new Error(`${this.#path}: the data directory is in use by ${describe(other, own)}`);
+      if (other !== null)
+        throw new ZabError(
+          'DIRECTORY_LOCKED',
+          `${this.#path}: the data directory is in use by ${describe(other, own)}`,
+        );
     } catch (error) {
       this.#givenUp.abort();
       await this.release().catch(() => {});
@@ -216,7 +221,7 @@ class ProcessLock {
     );
     while (monotonicNow() < end) {
       await new Promise((resolve) => setTimeout(resolve, beat / 2));
-      if (signal.aborted) throw new Error(`${this.#path}: gave up waiting for the lock`);
+      if (signal.aborted) throw new ZabError('DIRECTORY_LOCKED', `${this.#path}: gave up waiting for the lock`);
       const now = await look(file);
       if (now === null) return false;
       if (now !== first) return true;
