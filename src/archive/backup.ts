@@ -15,33 +15,35 @@ import { finished, READ_ATTEMPTS } from './reading.ts';
 import { StateSink } from './state-sink.ts';
 
 /*
- * A backup is a snapshot file of ZooKeeper's that holds exactly one state. The snapshots of a running
- * server are fuzzy: they need the log. The last block of a snapshot has the zxid and the digest of the
- * tree at its end, so a backup is known by znodes that have this digest.
+ * A backup is a ZooKeeper snapshot file that holds exactly one state. A running server's snapshots are fuzzy: they need
+ * the log. The last block of a snapshot has the zxid and the digest of the tree at its end, so a backup is recognised
+ * by znodes that match this digest.
  */
 
-/** A backup, after it was read again and checked. */
+/** A backup that has been read back and verified. */
 export interface Backup {
   readonly file: string;
   /** The last transaction in it. */
   readonly zxid: Long;
-  /** ZooKeeper's digest of all znodes: equal for equal trees. */
+  /** ZooKeeper's digest of all znodes: equal trees have equal digests. */
   readonly digest: Long;
   readonly znodes: number;
   readonly sessions: number;
 }
 
 export interface BackupOptions extends ArchiveOptions {
-  /** The state to keep. @default the latest */
+  /**
+   * The point in time to back up.
+   * @default the latest
+   */
   readonly moment?: Moment;
 }
 
 /**
- * Writes the state in a data directory to the folder `target`, as `snapshot.<zxid>`. The files are
- * only read, so a server may be using them. Digests in the log are compared on the way, and the
- * backup is read again at the end.
+ * Writes the state in a data directory to the directory `target`, as `snapshot.<zxid>`. The files are only read, so a
+ * server can be using them. Digests in the log are verified during the replay, and the backup is read back at the end.
  *
- * Rejects with BAD_ARGUMENTS for files of no server, and with an error that names what is damaged.
+ * Rejects with BAD_ARGUMENTS if `dataDir` is not a data directory, and with a DataError that names any corrupt file.
  */
 export async function backup(dataDir: string, target: string, options: BackupOptions): Promise<Backup> {
   const moment = options.moment && copyOfMoment(options.moment);
@@ -57,7 +59,7 @@ export const isOfServer = (folder: string, names: readonly string[]): boolean =>
 function* save(dataDir: string, target: string, options: BackupOptions): Steps<Backup> {
   const disk = new Disk(options.fs, true, options.gunzip);
   yield* disk.mkdir(target);
-  if (isOfServer(target, yield* disk.readdir(target))) throw badArgument(`${target} is the folder of a server`);
+  if (isOfServer(target, yield* disk.readdir(target))) throw badArgument(`${target} is a server's data directory`);
   return yield* store(
     disk,
     target,
@@ -65,13 +67,13 @@ function* save(dataDir: string, target: string, options: BackupOptions): Steps<B
   );
 }
 
-/** Writes a state to a folder and reads it again. The file gets its name when it is in order. */
+/** Writes a state to a directory and reads it back. The file gets its final name once it is verified. */
 export function* store(disk: Disk, folder: string, reading: Steps<ZnodeTree>): Steps<Backup> {
   const { temporary, zxid, digest } = yield* write(disk, folder, reading);
   try {
     const written = yield* check(disk, { path: temporary, zxid, compression: 'none' });
     if (!written.digest.equals(digest))
-      throw new Error(`${temporary}: its digest is not that of the state that was written`);
+      throw new Error(`${temporary}: its digest does not match the state that was written`);
     const file = snapshotPath({ snapshots: folder, logs: folder }, zxid);
     yield* refuseOther(disk, { path: file, zxid, compression: 'none' }, digest);
     yield* disk.rename(temporary, file);
@@ -83,14 +85,14 @@ export function* store(disk: Disk, folder: string, reading: Steps<ZnodeTree>): S
   }
 }
 
-/** The tree is out of use when this has ended, and its memory is free. */
+/** The tree is no longer referenced when this returns, so its memory can be reclaimed. */
 function* write(
   disk: Disk,
   folder: string,
   reading: Steps<ZnodeTree>,
 ): Steps<{ temporary: string; zxid: Long; digest: Long }> {
   const tree = yield* reading;
-  // The members are those of the old ensemble. A new one would take them for its own.
+  // The membership is the old ensemble's. A new ensemble would adopt it as its own.
   tree.setConfig(octetsFromText(''), ZXID_NONE, 0);
   const source = tree.openSnapshot();
   const temporary = temporaryPath({ snapshots: folder, logs: folder }, source.zxid);
@@ -105,7 +107,7 @@ function* write(
   return { temporary, zxid: tree.lastZxid, digest: tree.digest() };
 }
 
-/** Reads the whole state with its digests, until no running server has come in between. */
+/** Reads the entire state and verifies its digests, retrying if a running server changes the files. */
 export function* readSteady(find: () => Steps<DataFiles>, options: BackupOptions): Steps<ZnodeTree> {
   for (let attempt = 1; ; attempt++) {
     try {
@@ -117,7 +119,7 @@ export function* readSteady(find: () => Steps<DataFiles>, options: BackupOptions
         );
       }
       if (tree.digestMismatches > 0)
-        throw corrupt(`${files.folders.snapshots}: the digests in its files are not those of its znodes`);
+        throw corrupt(`${files.folders.snapshots}: the digests in its files do not match its znodes`);
       return tree;
     } catch (error) {
       const mayPass = !(error instanceof DiskError) || error.code === 'ENOENT';
@@ -126,7 +128,7 @@ export function* readSteady(find: () => Steps<DataFiles>, options: BackupOptions
   }
 }
 
-/** The zxids of two ensembles can be the same. */
+/** Two ensembles can have the same zxids. */
 function* refuseOther(disk: Disk, file: SnapshotFile, digest: Long): Steps<void> {
   if ((yield* disk.size(file.path)) < 0) return;
   const other = yield* check(disk, file);
@@ -145,7 +147,7 @@ export const summaryOf = (file: string, tree: ZnodeTree): Backup => ({
   sessions: tree.sessions.size,
 });
 
-/** Reads a backup, and compares its checksums and its digest. The name of the file does not matter. */
+/** Reads a backup, and verifies its checksums and its digest. The file name does not matter. */
 export function* loadBackup(disk: Disk, file: SnapshotFile): Steps<ZnodeTree> {
   const sink = new StateSink(true);
   try {
@@ -158,7 +160,9 @@ export function* loadBackup(disk: Disk, file: SnapshotFile): Steps<ZnodeTree> {
   if (isExact !== true || withoutAcl !== undefined) {
     const reason =
       isExact === undefined ? 'it has no digest that proves it complete' : 'its tree changed while it was written';
-    throw badArgument(`${file.path} is no backup: ${reason}. Restore a directory that has the log after it too`);
+    throw badArgument(
+      `${file.path} is not a valid backup: ${reason}. Restore a directory that also has the subsequent log`,
+    );
   }
   tree.lastZxid = highest;
   return tree;

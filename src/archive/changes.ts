@@ -21,12 +21,12 @@ export interface HistoryOptions extends ArchiveOptions {
 }
 
 /**
- * Every change of a znode since the oldest log, in order. The files are only read, one piece after the
- * other, so a server may be using them, and the history may be longer than the memory.
+ * Yields every change to a znode since the oldest log, in order. The files are only read, and in chunks, so a server
+ * can be using them, and the history can be larger than memory.
  *
- * Throws BAD_ARGUMENTS for a path that no znode can have and for files of no server. Where the log is
- * damaged it throws after the last change before that. If the znode is older than the log,
- * `onFirstAcl` gets the ACL that it has in the oldest snapshot.
+ * Throws BAD_ARGUMENTS for an invalid path and if `dataDir` is not a data directory. If the log is corrupt, it throws
+ * after the last readable change. If the znode is older than the log, `onFirstAcl` receives its ACL in the oldest
+ * snapshot.
  */
 export async function* history(
   dataDir: string,
@@ -55,7 +55,7 @@ function* read(
     let acls: SnapshotHead['acls'] = [];
     const nodes = (batch: readonly ZnodeRecord[]): void => {
       for (const record of batch) {
-        // The log tells of all later changes.
+        // The log records all later changes.
         if (isBeforeLog(record.mzxid)) search.record(record);
         if (record.path !== path || !isBeforeLog(record.czxid)) continue;
         const acl = record.aclKey === OPEN_KEY ? OPEN_ACL : acls.find(({ key }) => key === record.aclKey)?.acl;
@@ -70,7 +70,7 @@ function* read(
   });
 }
 
-/** The oldest readable snapshot that the log continues. The log begins after `base`; undefined if there is none. */
+/** The oldest readable snapshot that the log continues. The log starts after `base`; undefined if there is no log. */
 function* firstSnapshot({ disk, folders, snapshots }: DataFiles, base: Long | undefined): Steps<SnapshotFile> {
   if (snapshots.length === 0 && base === undefined) throw badArgument(`${folders.snapshots} holds no data yet`);
   const older = snapshots.find(({ zxid }) => base === undefined || compareZxid(zxid, base) <= 0);

@@ -8,9 +8,8 @@ import { checkEnds } from '../storage/watermark.ts';
 import type { DataFiles } from './data-files.ts';
 
 /**
- * Passes the transactions after `base` up to `limit` to `sink`. Throws a DataError where the other
- * files show that the log lacks some: the log itself does not show that it has lost its end, or the end
- * of an epoch.
+ * Passes the transactions after `base` up to `limit` to `sink`. Throws a DataError if the other files show that some
+ * are missing: the log itself does not reveal that it has lost its end, or the end of an epoch.
  */
 export function* replayComplete(
   files: DataFiles,
@@ -20,11 +19,11 @@ export function* replayComplete(
 ): Steps<void> {
   const { disk, folders, watermark } = files;
   const isLater = (zxid: Long): boolean => compareZxid(zxid, base) > 0;
-  // ZooKeeper also names snapshots after the start of an epoch, which is no transaction.
+  // ZooKeeper also names snapshots after the start of an epoch, which is not a transaction.
   const expected = files.snapshots.filter(({ zxid }) => isLater(zxid) && counterOf(zxid) > 0).reverse();
   const ends = watermark.marks.ends.filter(isLater);
   let last = base;
-  /** The log goes on with `next`, or ends. */
+  /** The log continues with `next`, or ends. */
   const checkUpTo = (next: Long | undefined): void => {
     const isPassed = (zxid: Long): boolean =>
       compareZxid(zxid, last) > 0 && (next === undefined || compareZxid(zxid, next) < 0);
@@ -54,10 +53,12 @@ export function* replayComplete(
     throw corrupt(`${folders.snapshots}: the server is empty and has not synchronised yet`);
 }
 
-/** A history that ends in the snapshot `base` is complete only if the watermark says so. Its log may be elsewhere. */
+/**
+ * A history that ends with the snapshot `base` is complete only if the watermark says so. Its log might be elsewhere.
+ */
 export function checkLogless({ folders, watermark }: DataFiles, base: Long): void {
   if (watermark.state === 'valid' && zxidEquals(watermark.marks.ends.at(-1) ?? ZXID_NONE, base)) return;
   throw corrupt(
-    `${folders.logs}: no transaction log continues the snapshot ${formatZxid(base)}, so later writes may be missing. If the log is elsewhere, name it as dataLogDir in a zoo.cfg`,
+    `${folders.logs}: no transaction log continues the snapshot ${formatZxid(base)}, so later writes may be missing. If the log is elsewhere, set dataLogDir in a zoo.cfg`,
   );
 }

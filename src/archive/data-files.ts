@@ -20,34 +20,34 @@ import { isMarker } from '../storage/quarantine.ts';
 import type { Steps } from '../storage/steps.ts';
 import { readWatermark, type Watermark } from '../storage/watermark.ts';
 
-/** Where the files of a server are, and how to read them. */
+/** Where a server's files are, and how to read them. */
 export interface ArchiveOptions {
   /**
-   * The folder of the transaction log, if it is not in the data directory.
-   * @default the one that the last server of the data directory used
+   * The directory of the transaction log, if it is not in the data directory.
+   * @default the one that the data directory was last used with
    */
   readonly dataLogDir?: string;
-  /** Ends the reading with ABORTED. */
+  /** Aborts the operation with ABORTED. */
   readonly signal?: AbortSignal;
   readonly fs: FileSystem;
   readonly gunzip?: NewGunzip;
   readonly clock: Clock;
 }
 
-/** The files of a data directory. They are only read, so a server may be using them. */
+/** The files of a data directory. They are only read, so a server can be using them. */
 export interface DataFiles {
   readonly disk: Disk;
   readonly folders: Folders;
-  /** The newest first. */
+  /** Newest first. */
   readonly snapshots: readonly SnapshotFile[];
-  /** The oldest first. */
+  /** Oldest first. */
   readonly logs: readonly LogFile[];
   readonly watermark: Watermark;
 }
 
 /**
- * The `dataLogDir` that holds the log. As at a start, a log that is not in the `given` one yet is looked
- * for where it was before.
+ * The `dataLogDir` that holds the log. As at startup, a log that is not yet in the `given` directory is looked for in
+ * its previous location.
  */
 export function* locateLog(disk: Disk, dataDir: string, given: string | undefined): Steps<string> {
   const record = yield* readRecord(disk, `${dataDir}/version-2`);
@@ -61,25 +61,24 @@ export function* locateLog(disk: Disk, dataDir: string, given: string | undefine
   return given ?? record.dataLogDir;
 }
 
-/** Whether a file beside the snapshots shows that the history there no longer counts. */
+/** Whether a file next to the snapshots shows that the history there is obsolete. */
 export const marksReplacement = (name: string): boolean =>
   name === WAIT_FILE || isMarker(name) || name.startsWith('install.');
 
 /**
- * Finds the files. `snapshots` is the `version-2` of the data directory, or a copy of it under any name.
- * Throws BAD_ARGUMENTS if there is none, and a DataError if the files are not one history.
+ * Finds the files. `snapshots` is the data directory's `version-2`, or a copy of it under any name. Throws
+ * BAD_ARGUMENTS if it does not exist, and a DataError if the files do not form one history.
  */
 export function* findFiles(
   dataDir: string,
   options: ArchiveOptions,
   snapshots = `${dataDir}/version-2`,
 ): Steps<DataFiles> {
-  if (typeof dataDir !== 'string' || dataDir === '')
-    throw badArgument('the data directory must be the path of a folder');
+  if (typeof dataDir !== 'string' || dataDir === '') throw badArgument('the data directory must be a non-empty path');
   const disk = new Disk(options.fs, false, options.gunzip);
   if ((yield* disk.size(snapshots)) < 0)
-    throw badArgument(`${dataDir} is no data directory of a server: ${snapshots} does not exist`);
-  // Before the files, which a running server extends meanwhile.
+    throw badArgument(`${dataDir} is not a ZooKeeper data directory: ${snapshots} does not exist`);
+  // Read before listing the files, which a running server keeps extending.
   const watermark = yield* readWatermark(disk, snapshots);
   const marker = (yield* disk.readdir(snapshots)).find(marksReplacement);
   if (marker !== undefined) throw corrupt(`${snapshots}/${marker}: the server has not finished replacing its history`);
@@ -99,14 +98,14 @@ function* logFolderOf(disk: Disk, snapshots: string, given: string | undefined):
   const logs = `${dataLogDir}/version-2`;
   const [record, id] = [yield* readRecord(disk, snapshots), yield* readLogId(disk, dataLogDir)];
   if (record !== undefined && id !== undefined && id !== record.id)
-    throw corrupt(`${logs} holds another log than that of ${snapshots}`);
+    throw corrupt(`${logs} holds a log that does not belong to ${snapshots}`);
   if ((yield* disk.size(logs)) >= 0) return logs;
   if (record !== undefined)
     throw badArgument(`${logs} does not exist, and the log of ${snapshots} is not in ${record.dataLogDir}`);
   return snapshots;
 }
 
-/** What the transaction `zxid` continues: nothing if it is the very first one (see `beginsHistory`). */
+/** The zxid that precedes `zxid`: none if it is the very first transaction (see `beginsHistory`). */
 export function before(zxid: Long): Long {
   const [epoch, counter] = [epochOf(zxid), counterOf(zxid)];
   return epoch <= 1 && counter <= 1 ? ZXID_NONE : makeZxid(epoch, counter - 1);

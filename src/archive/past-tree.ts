@@ -19,14 +19,14 @@ import { replayComplete } from './completeness.ts';
 import { type ArchiveOptions, before, type DataFiles, findFiles } from './data-files.ts';
 import { finished } from './reading.ts';
 
-/** A point in the history: after a transaction, or at a time by the leader's clock. */
+/** A point in time in the history: after a transaction, or at a time on the leader's clock. */
 export type Moment = { readonly zxid: LongInput } | { readonly time: Date | number };
 
-/** The tree as it was at one moment. It never changes. */
+/** A read-only, point-in-time view of the tree. It never changes. */
 export class PastTree extends TreeView {
   /**
-   * Why the tree is older than was asked for: the files are damaged, or transactions are missing
-   * there. Undefined if it is what was asked for.
+   * Why the tree is older than requested: the files are corrupt, or transactions are missing. Undefined if the tree is
+   * the requested one.
    */
   readonly damage: string | undefined;
 
@@ -37,17 +37,17 @@ export class PastTree extends TreeView {
 }
 
 /**
- * Reads the tree as it was after the transaction `zxid`, or at `time`, which is before the first
- * transaction with a later time. A moment after the end of the log gives the latest tree. The files
- * are only read, so a server may be using them.
+ * Reads the tree as it was after the transaction `zxid`, or at `time`, that is, before the first transaction with a
+ * later timestamp. A moment after the end of the log gives the latest tree. The files are only read, so a server can be
+ * using them.
  *
- * Rejects with BAD_ARGUMENTS if the files begin later, or are those of no server.
+ * Rejects with BAD_ARGUMENTS if the files start later, or if `dataDir` is not a data directory.
  */
 export async function openAt(dataDir: string, moment: Moment, options: ArchiveOptions): Promise<PastTree> {
   return finished(options.clock, read(dataDir, copyOfMoment(moment), options), options.signal);
 }
 
-/** A checked copy, because the moment is needed only after the files were listed. */
+/** A validated copy, because the moment is used only after the files have been listed. */
 export const copyOfMoment = (moment: Moment): Moment =>
   'zxid' in moment ? { zxid: checkedLong('the zxid', moment.zxid) } : { time: checkedTime(moment.time) };
 
@@ -56,13 +56,13 @@ function* read(dataDir: string, moment: Moment, options: ArchiveOptions): Steps<
   return new PastTree(tree, damage);
 }
 
-/** A tree as it was, and why it is older than was asked for. */
+/** A past tree, and why it is older than requested. */
 export interface Past {
   readonly tree: ZnodeTree;
   readonly damage: string | undefined;
 }
 
-/** Reads the tree of a moment. With `digest` it compares the digests that the files have. */
+/** Reads the tree at a point in time. With `digest`, it verifies the digests in the files. */
 export function* readPast(files: DataFiles, moment: Moment, digest: boolean): Steps<Past> {
   const limit =
     'zxid' in moment ? checkedLong('the zxid', moment.zxid) : yield* lastAt(files, checkedTime(moment.time));
@@ -76,14 +76,14 @@ export function* readPast(files: DataFiles, moment: Moment, digest: boolean): St
     const folder = files.folders.snapshots;
     if (faults.length > 0) throw corrupt(`no snapshot can be read: ${faults.join('; ')}`);
     if (first === undefined && files.snapshots.length === 0) throw badArgument(`${folder} holds no data yet`);
-    throw badArgument(`the files in ${folder} show no state as old as that of ${formatZxid(limit)}`);
+    throw badArgument(`the files in ${folder} do not go back to ${formatZxid(limit)}`);
   }
   start ??= { tree: new ZnodeTree({ digest }), reach: ZXID_NONE };
   const damage = yield* upToDamage(complete(files, start, limit));
   return { tree: start.tree, damage: damage === undefined ? undefined : [damage, ...faults].join('; ') };
 }
 
-/** The tree of a fuzzy snapshot, and the last transaction that it has parts of. */
+/** The tree of a fuzzy snapshot, and the last transaction that it partly contains. */
 interface Start {
   readonly tree: ZnodeTree;
   readonly reach: Long;
@@ -108,12 +108,12 @@ function* lastAt({ disk, folders, logs }: DataFiles, time: number): Steps<Long> 
     last = before(zxid);
     return false;
   });
-  // Damage is reported when the tree is built.
+  // Corruption is reported when the tree is built.
   yield* upToDamage(look);
   return last;
 }
 
-/** Runs steps that read the log. Returns what is wrong with the log where they had to end. */
+/** Runs steps that read the log. Returns the corruption at which they had to stop, if any. */
 function* upToDamage(steps: Steps<unknown>): Steps<string | undefined> {
   try {
     yield* steps;
@@ -124,13 +124,13 @@ function* upToDamage(steps: Steps<unknown>): Steps<string | undefined> {
   }
 }
 
-/** Anything else is a failure to read. */
+/** Anything else is an I/O failure. */
 const isDamage = (error: unknown): error is Error =>
   error instanceof Error && !(error instanceof DiskError) && !(error instanceof Cancelled);
 
 /**
- * Loads a snapshot. Null if it is damaged, or holds parts of transactions after `limit`, which were
- * carried out while it was written. Damage is added to `faults`.
+ * Loads a snapshot. Returns null if it is corrupt, or partly contains transactions after `limit`, which were applied
+ * while it was written. Corruption is added to `faults`.
  */
 function* load(
   { disk }: DataFiles,
@@ -143,13 +143,13 @@ function* load(
   let reach = snapshot.zxid;
   const refuseLater = (zxid: Long): void => {
     reach = maxZxid(reach, zxid);
-    if (compareZxid(zxid, limit) > 0) throw new SnapshotError(`it has parts of ${formatZxid(zxid)}`, false);
+    if (compareZxid(zxid, limit) > 0) throw new SnapshotError(`it contains parts of ${formatZxid(zxid)}`, false);
   };
   const sink: SnapshotSink = {
     begin: (zxid, head) => loader.begin(zxid, head),
     nodes: (batch) => {
       for (const { path, mzxid, pzxid } of batch) {
-        // Its mzxid is the version of the members, which need not be a transaction.
+        // Its mzxid is the configuration version, which need not be a transaction.
         if (path === CONFIG_PATH) continue;
         refuseLater(mzxid);
         refuseLater(pzxid);
@@ -177,7 +177,7 @@ function* complete(files: DataFiles, { tree, reach }: Start, limit: Long): Steps
   yield* replayComplete(files, tree.lastZxid, limit, (payload) => tree.apply(decodeTxn(payload), false));
   if (compareZxid(tree.lastZxid, reach) < 0) {
     throw corrupt(
-      `${files.folders.logs}: the log ends at ${formatZxid(tree.lastZxid)}, but the snapshot has parts of ${formatZxid(reach)}`,
+      `${files.folders.logs}: the log ends at ${formatZxid(tree.lastZxid)}, but the snapshot contains parts of ${formatZxid(reach)}`,
     );
   }
 }

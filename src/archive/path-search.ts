@@ -7,18 +7,18 @@ import { inner, outer } from '../tree/paths.ts';
 import { type Octets, octetsFromText, octetsToBytes } from '../util/bytes.ts';
 import { LongMap } from '../util/long-map.ts';
 
-/** A change of a znode, as the files of a server tell it. */
+/** A change to a znode, as recorded in a server's files. */
 export interface ZnodeChange {
   /**
-   * `found` is the znode as it was when the log begins. Its `zxid` and `time` are those of the last
-   * change of its data before that.
+   * `found` is the znode's state at the start of the log. Its `zxid` and `time` are those of the last data change
+   * before that.
    */
   readonly type: 'found' | 'created' | 'dataChanged' | 'aclChanged' | 'deleted';
   readonly path: string;
   readonly zxid: Long;
   /** The leader's wall clock, ms since 1970. */
   readonly time: number;
-  /** The session that asked for it; undefined for `found`. */
+  /** The session that requested it; undefined for `found`. */
   readonly session: Long | undefined;
   /** The new data, for `found`, `created` and `dataChanged`. */
   readonly data?: Uint8Array | null;
@@ -27,7 +27,7 @@ export interface ZnodeChange {
 }
 
 /**
- * Where a transaction has its type, and the length and the bytes of its first path
+ * Offsets in a transaction of its type, and of the length and bytes of its first path
  * (docs/internals/protocol/transactions.md).
  */
 const TYPE_AT = 28;
@@ -40,22 +40,22 @@ export class PathSearch {
   /** The root is "". */
   readonly #path: string;
   readonly #isRecursive: boolean;
-  /** The path as transactions have it. */
+  /** The path as transactions encode it. */
   readonly #bytes: Uint8Array;
   readonly #tell: (change: ZnodeChange) => void;
-  /** The ephemeral znodes of each session: old logs do not name those that end with their session. */
+  /** Each session's ephemeral znodes: old logs do not list those that are deleted with their session. */
   readonly #ephemerals = new LongMap<Set<string>>();
 
   constructor(path: string, isRecursive: boolean, tell: (change: ZnodeChange) => void) {
     this.#path = inner(path);
     this.#isRecursive = isRecursive;
     this.#bytes = octetsToBytes(octetsFromText(path));
-    // The changes of one transaction have its header in common.
+    // The changes of one transaction share its header.
     this.#tell = (change) =>
       tell({ ...change, zxid: copyOfLong(change.zxid), session: change.session && copyOfLong(change.session) });
   }
 
-  /** Takes a znode of a snapshot. */
+  /** Processes a znode from a snapshot. */
   record({ path, mzxid, mtime, ephemeralOwner, data }: ZnodeRecord): void {
     if (!this.#isWanted(path)) return;
     if (!ephemeralOwner.isZero()) this.#own(ephemeralOwner, path);
@@ -74,7 +74,7 @@ export class PathSearch {
     return false;
   }
 
-  /** Whether the path, or one that begins like it, stands there. */
+  /** Whether the path, or one with it as a prefix, is at that offset. */
   #beginsAt(txn: Uint8Array, at: number, end: number): boolean {
     const bytes = this.#bytes;
     if (at + bytes.length > end) return false;

@@ -4,14 +4,14 @@ import { Cancelled, run, type Step, type Steps } from '../storage/steps.ts';
 import { storageError } from '../storage/storage-error.ts';
 import { asError } from '../util/assert.ts';
 
-/** A running server may delete or truncate files while they are read. Then they are read again. */
+/** A running server can delete or truncate files while they are being read. The read is then retried. */
 export const READ_ATTEMPTS = 3;
 
-/** Runs steps to their end, unless `signal` aborts. */
+/** Runs steps to completion, unless `signal` aborts. */
 export function finished<T>(clock: Clock, steps: Steps<T>, signal: AbortSignal | undefined): Promise<T> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted) return reject(abortError(signal, undefined, 'not-done'));
-    const abort = (): void => running.cancel(new Cancelled('the reading was given up'));
+    const abort = (): void => running.cancel(new Cancelled('the read was aborted'));
     const running = run(clock, steps, (error, value) => {
       signal?.removeEventListener('abort', abort);
       if (error === null) resolve(value as T);
@@ -22,9 +22,8 @@ export function finished<T>(clock: Clock, steps: Steps<T>, signal: AbortSignal |
 }
 
 /**
- * Runs steps, and yields between them what they have put into `found`. No step is made while the
- * consumer is busy, so `found` stays small. What the steps have opened is closed, also when the
- * consumer leaves the loop.
+ * Runs steps, and between them yields what they have added to `found`. No step runs while the consumer is busy, so
+ * `found` stays small. Whatever the steps have opened is closed, even when the consumer leaves the loop.
  */
 export async function* streamed<T>(
   steps: Steps<unknown>,
@@ -53,8 +52,8 @@ export async function* streamed<T>(
   yield* found.splice(0);
 }
 
-/** A step that fails, instead of one that would go on reading. */
-const GIVEN_UP: Step = { call: (done) => done(new Cancelled('the reader has left')), always: true };
+/** A failing step that replaces one that would continue reading. */
+const GIVEN_UP: Step = { call: (done) => done(new Cancelled('the consumer has stopped reading')), always: true };
 
 const stepOf = (result: IteratorResult<Step, unknown>): Step | null => (result.done ? null : result.value);
 

@@ -14,14 +14,14 @@ import { type ArchiveOptions, findFiles } from './data-files.ts';
 import { finished } from './reading.ts';
 
 /**
- * Puts a backup into the empty data directory of a new server. What is written depends on the backup
- * alone, so the directories of all servers agree, whenever each is restored.
+ * Restores a backup into a new server's empty data directory. The output depends only on the backup, so the directories
+ * of all servers agree, whenever each is restored.
  */
 export function restore(source: string, dataDir: string, options: ArchiveOptions): Promise<Backup> {
   return finished(options.clock, put(source, dataDir, options), options.signal);
 }
 
-/** What may be in the data directory of a server that has never run. */
+/** What the data directory of a server that has never run can contain. */
 const NO_DATA = /^(?:myid|initialize|lost\+found|version-2|zab-ensemble\.lock.*|.*\.cfg(?:\..*)?)$/;
 /** The same for its `version-2`, with what an interrupted restore leaves. */
 const NO_HISTORY = /^(?:lost\+found|tmp\.[\da-f]+)$/;
@@ -38,7 +38,7 @@ function* put(source: string, dataDir: string, options: ArchiveOptions): Steps<B
     });
     const { snapshots, logs } = foldersOf(homes);
     for (const folder of new Set([snapshots, logs])) yield* refuseFull(disk, folder, NO_HISTORY);
-    // The new ensemble must not take the same epoch from the clock as one that has just ended.
+    // The new ensemble must not derive the same epoch from the clock as one that has just stopped.
     yield* step((done) => clock.setTimer(EPOCH_TIME - (clock.wall() % EPOCH_TIME), () => done(null)));
     let restored!: Backup;
     function* restoring(): Steps<ZnodeTree> {
@@ -55,7 +55,7 @@ function* put(source: string, dataDir: string, options: ArchiveOptions): Steps<B
   }
 }
 
-/** The counter stays, so that different backups never give the same zxid. */
+/** The counter is kept, so that different backups never result in the same zxid. */
 function zxidAfter(zxid: Long): Long {
   const epoch = epochAfterBackup(zxid);
   if (epoch > LAST_RESTORED_EPOCH)
@@ -63,7 +63,7 @@ function zxidAfter(zxid: Long): Long {
   return makeZxid(epoch, counterOf(zxid));
 }
 
-/** Records that the snapshot is the whole history, although it has no log. */
+/** Records that the snapshot is the entire history, although it has no log. */
 function* writeWatermark(disk: Disk, folder: string, zxid: Long): Steps<void> {
   const slot = new JuteWriter(SLOT_BYTES);
   encodeSlot(slot, 0, { ...NO_MARKS, ends: [zxid] });
@@ -72,7 +72,7 @@ function* writeWatermark(disk: Disk, folder: string, zxid: Long): Steps<void> {
   yield* disk.replace(folder, WATERMARK_FILE, bytes);
 }
 
-/** Finds out what `source` is. Returns the steps that read its state. */
+/** Determines what kind of source `source` is. Returns the steps that read its state. */
 function* findSource(disk: Disk, source: string, options: ArchiveOptions): Steps<Steps<ZnodeTree>> {
   if ((yield* disk.size(source)) < 0) throw badArgument(`${source} does not exist`);
   const names = yield* namesIfFolder(disk, source);
@@ -80,7 +80,8 @@ function* findSource(disk: Disk, source: string, options: ArchiveOptions): Steps
   if (isOfServer(source, names)) return readSteady(() => findFiles(source, options, source), options);
   if (names.includes('version-2')) return readSteady(() => findFiles(source, options), options);
   const [newest] = yield* listSnapshots(disk, source);
-  if (newest === undefined) throw badArgument(`${source} holds no backup named snapshot.<zxid>: name the file itself`);
+  if (newest === undefined)
+    throw badArgument(`${source} holds no backup named snapshot.<zxid>: specify the file itself`);
   return loadBackup(disk, newest);
 }
 
@@ -102,7 +103,7 @@ function* readFile(disk: Disk, path: string, options: ArchiveOptions): Steps<Zno
   const tree = yield* readSteady(() => findFiles(folder, options, folder), options);
   if (zxidEquals(tree.lastZxid, named.zxid)) return tree;
   throw badArgument(
-    `${path} is no backup: the files beside it go on to ${formatZxid(tree.lastZxid)}. Restore ${folder} to include them`,
+    `${path} is not a valid backup: the files next to it continue to ${formatZxid(tree.lastZxid)}. Restore ${folder} to include them`,
   );
 }
 

@@ -6,8 +6,8 @@ import { type ArchiveOptions, before, findFiles } from './data-files.ts';
 import { finished } from './reading.ts';
 
 /**
- * The time of the first transaction whose tree the files in a data directory can show; undefined if
- * they have no transaction yet. Wall clock of the leader, ms.
+ * The time of the first transaction whose tree can be rebuilt from a data directory; undefined if it has no transaction
+ * yet. On the leader's wall clock, in ms.
  */
 export async function beginningOf(dataDir: string, options: ArchiveOptions): Promise<number | undefined> {
   return finished(options.clock, read(dataDir, options), options.signal);

@@ -8,13 +8,13 @@ import { TreeLoader } from '../tree/tree-loader.ts';
 
 /** A snapshot file that is read without its name and without a log. */
 export interface LoneSnapshot extends SavedState {
-  /** Whether its digest is that of its znodes; undefined if there is none to compare. */
+  /** Whether its digest matches its znodes; undefined if there is no digest to compare. */
   readonly isExact: boolean | undefined;
   /** A znode whose ACL is not in the file, because it was set while the file was written. */
   readonly withoutAcl: string | undefined;
 }
 
-/** Loads a snapshot, and finds out from its content which state it holds. */
+/** Loads a snapshot, and determines from its content which state it holds. */
 export class StateSink implements SnapshotSink {
   readonly #loader: TreeLoader;
   readonly #aclKeys = new Set([OPEN_KEY]);
@@ -49,7 +49,7 @@ export class StateSink implements SnapshotSink {
     const digest = this.#digest;
     const highest = maxZxid(this.#highest, digest?.zxid ?? ZXID_NONE);
     let isExact: boolean | undefined;
-    // A block of zxid 0 has no digest. It is right only for an empty history.
+    // A block with zxid 0 has no digest. That is correct only for an empty history.
     if (digest?.zxid.isZero()) isExact = highest.isZero() ? true : undefined;
     else if (digest !== null && tree.digestOn) isExact = tree.digest().equals(digest.value);
     return { tree, highest, isExact, withoutAcl: this.#withoutAcl };

@@ -6,8 +6,8 @@ import { readServerLine, type ServerLine } from './server-line.ts';
 const KEY = /^(server|group|weight)\.(.*)$/;
 
 /**
- * The lines `server.N`, `group.N` and `weight.N` that define the members of an ensemble, in a
- * configuration file and in a request for other members.
+ * The `server.N`, `group.N` and `weight.N` lines that define an ensemble's members, in a configuration file or a
+ * reconfig request.
  */
 export class MemberLines {
   readonly servers = new Map<number, ServerLine>();
@@ -18,10 +18,10 @@ export class MemberLines {
     return KEY.test(key);
   }
 
-  /** Takes a line. Throws a RangeError with the rule that it breaks. */
+  /** Adds a line. Throws a RangeError with the rule that it violates. */
   take(key: string, value: string): void {
     const [, kind, name] = KEY.exec(key) as RegExpExecArray;
-    if (!/^\d{1,15}$/.test(name)) throw new RangeError(`the key must be ${kind}. and a number`);
+    if (!/^\d{1,15}$/.test(name)) throw new RangeError(`the key must be ${kind}. followed by a number`);
     const id = Number(name);
     if (kind === 'weight') this.#weights.set(id, whole(value, 0));
     else if (kind === 'server') this.servers.set(whole(name, 0, MAX_SERVER_ID), readServerLine(id, value));
@@ -34,20 +34,20 @@ export class MemberLines {
     }
   }
 
-  /** The rules that the lines break together. */
+  /** The rules that the lines violate in combination. */
   problems(): string[] {
     const problems: string[] = [];
     for (const [kind, ids] of [
       ['group', this.#groups.keys()],
       ['weight', this.#weights.keys()],
     ] as const) {
-      for (const id of ids) if (!this.servers.has(id)) problems.push(`${kind} lines: there is no line server.${id}`);
+      for (const id of ids) if (!this.servers.has(id)) problems.push(`${kind} lines: there is no server.${id} line`);
     }
-    if (this.#groups.size === 0 && this.#weights.size > 0) problems.push('weight lines: need group lines');
+    if (this.#groups.size === 0 && this.#weights.size > 0) problems.push('weight lines: require group lines');
     if (this.#groups.size === 0) return problems;
     for (const [id, { server }] of this.servers) {
       if (server.role !== 'observer' && !this.#groups.has(id))
-        problems.push(`group lines: server ${id} is in no group`);
+        problems.push(`group lines: server ${id} is not in any group`);
     }
     return problems;
   }

@@ -12,13 +12,13 @@ import { MemberLines } from './member-lines.ts';
 import { resolveServers } from './resolve-servers.ts';
 import { readServerLine } from './server-line.ts';
 
-/** The state of the ensemble that decides whether its members may change. */
+/** The ensemble state that decides whether a reconfiguration is allowed. */
 export interface ChangeTerms {
   readonly reconfigEnabled: boolean;
   readonly standalone: boolean;
-  /** The last change was proposed and is not committed. */
+  /** The last reconfiguration is proposed but not yet committed. */
   readonly isUnderWay: boolean;
-  /** The configuration that the ensemble has. */
+  /** The current configuration. */
   readonly text: string;
   readonly version: Long;
   readonly fewestParticipants: number;
@@ -26,19 +26,18 @@ export interface ChangeTerms {
   readonly present: readonly number[];
 }
 
-/** The text of the new configuration, or the error of the request with its cause for the log. */
+/** The text of the new configuration, or the request's error code with its cause for the log. */
 export type NextConfig = { readonly text: string } | { readonly err: number; readonly cause: string };
 
 /**
- * The configuration that a request for other members makes of the present one. `zxid` is that of its
- * transaction and becomes the version. What is wrong is found in ZooKeeper's order
- * (docs/internals/protocol/configuration.md#changing-the-members); only the requester's rights are checked
- * later, where the znode is changed.
+ * Computes the configuration that results from a reconfig request. `zxid` is that of its transaction and becomes the
+ * version. The checks run in ZooKeeper's order (docs/internals/protocol/configuration.md#changing-the-members); only
+ * the requester's permissions are checked later, where the znode is changed.
  */
 export function nextConfig(request: ReconfigRequest, terms: ChangeTerms, zxid: Long): NextConfig {
   if (!terms.reconfigEnabled) return { err: Err.reconfigDisabled, cause: 'reconfigEnabled is off' };
   if (terms.standalone) return { err: Err.unimplemented, cause: 'this server is standalone' };
-  if (terms.isUnderWay) return { err: Err.reconfigInProgress, cause: 'another change is under way' };
+  if (terms.isUnderWay) return { err: Err.reconfigInProgress, cause: 'another reconfiguration is in progress' };
   if (!isAny(request.version) && !zxidEquals(request.version, terms.version)) {
     return {
       err: Err.badVersion,
@@ -56,17 +55,20 @@ export function nextConfig(request: ReconfigRequest, terms: ChangeTerms, zxid: L
   }
   const voters = servers.filter(isVoter);
   if (voters.length < terms.fewestParticipants) {
-    return { err: Err.badArguments, cause: `at least ${terms.fewestParticipants} participants must be left` };
+    return { err: Err.badArguments, cause: `at least ${terms.fewestParticipants} participants must remain` };
   }
   if (new Set([...before.filter(isVoter), ...voters].map(({ id }) => id)).size > MAX_PARTICIPANTS) {
     return {
       err: Err.badArguments,
-      cause: `the old and the new participants must be at most ${MAX_PARTICIPANTS} servers`,
+      cause: `the old and new participants together must not exceed ${MAX_PARTICIPANTS} servers`,
     };
   }
   const quorum = new QuorumRules(voters);
   if (!quorum.isQuorum(terms.present.reduce((set, id) => set | quorum.bit(id), 0))) {
-    return { err: Err.newConfigNoQuorum, cause: 'no quorum of the new participants is synchronised' };
+    return {
+      err: Err.newConfigNoQuorum,
+      cause: 'the synchronised servers do not form a quorum of the new participants',
+    };
   }
   return { text: configText(servers, zxid) };
 }
@@ -80,7 +82,7 @@ const partsOf = (list: string | null): string[] => (list ?? '').split(',').filte
 /** Servers leave by their ids, and join by their lines, which replace those of the same id. */
 function changed(before: readonly ServerSpec[], { joining, leaving }: ReconfigRequest): readonly ServerSpec[] {
   if (before.some(({ group }) => group !== undefined))
-    throw new RangeError('groups can only be changed with the list of all members');
+    throw new RangeError('groups can only be changed by a full membership list');
   const servers = new Map(before.map((server) => [server.id, server]));
   for (const id of partsOf(leaving)) servers.delete(whole(id.trim(), 0, MAX_SERVER_ID));
   for (const line of partsOf(joining)) {
@@ -99,7 +101,7 @@ function joiner(line: string): ServerSpec {
   return { ...server, client };
 }
 
-/** The list of all members, in lines or between commas. A version in it has no meaning. */
+/** Parses a full membership list, separated by line breaks or commas. A version in it is ignored. */
 function membersIn(list: string): readonly ServerSpec[] {
   const members = new MemberLines();
   for (const line of list.split(/[,\r\n]/)) {
@@ -107,7 +109,7 @@ function membersIn(list: string): readonly ServerSpec[] {
     const [, key, value] = /^\s*([^=\s]+)\s*=(.*)$/.exec(line) ?? [];
     if (key === 'version' && /^\s*[0-9a-f]{1,16}\s*$/i.test(value)) continue;
     if (key === undefined || !MemberLines.has(key))
-      throw new RangeError(`${line.trim()}: must be a server, group or weight`);
+      throw new RangeError(`${line.trim()}: must be a server, group or weight line`);
     members.take(key, value.trim());
   }
   const [problem] = members.problems();
@@ -115,7 +117,7 @@ function membersIn(list: string): readonly ServerSpec[] {
   return members.specs();
 }
 
-/** These addresses mean another machine on each server, so several servers may have the same. */
+/** These addresses refer to a different machine on each server, so several servers can share them. */
 const OWN_MACHINE = /^(?:0\.0\.0\.0|::|127\.[\d.]+|::1|localhost)$/i;
 
 function checkClientAddresses(servers: readonly ServerSpec[]): void {
@@ -125,7 +127,7 @@ function checkClientAddresses(servers: readonly ServerSpec[]): void {
   for (const { id, client } of servers) {
     if (client === undefined || OWN_MACHINE.test(client.host)) continue;
     const address = `${client.host} ${client.port}`;
-    if (taken.has(address)) throw new RangeError(`server ${id}: its client address is taken`);
+    if (taken.has(address)) throw new RangeError(`server ${id}: its client address is already in use`);
     taken.add(address);
   }
 }

@@ -15,7 +15,7 @@ export interface ResolvedServer extends ServerSpec {
   readonly group: number | undefined;
 }
 
-/** Checks the members of an ensemble, and sorts them by their ids. */
+/** Validates the members of an ensemble, and sorts them by id. */
 export function resolveServers(servers: readonly ServerSpec[]): readonly ResolvedServer[] {
   if (!Array.isArray(servers) || servers.length === 0)
     throw badOption('servers', 'must be a list of at least one server', servers);
@@ -37,16 +37,16 @@ export function resolveServers(servers: readonly ServerSpec[]): readonly Resolve
   return resolved.sort((a, b) => a.id - b.id);
 }
 
-/** Checks one server. `at` is the name of its option. */
+/** Validates one server. `at` is the name of its option. */
 export function resolveServer(server: ServerSpec, at: string): ResolvedServer {
   if (typeof server !== 'object' || server === null) throw badOption(at, 'must be an object', server);
   if (typeof server.host !== 'string' || server.host === '')
-    throw badOption(`${at}.host`, 'must be a name or an IP address', server.host);
+    throw badOption(`${at}.host`, 'must be a host name or an IP address', server.host);
   const role = server.role ?? 'participant';
   if (role !== 'participant' && role !== 'observer')
     throw badOption(`${at}.role`, "must be 'participant' or 'observer'", role);
   if (server.weight !== undefined && server.group === undefined)
-    throw badOption(`${at}.weight`, 'is only for servers with a group', server.weight);
+    throw badOption(`${at}.weight`, 'is allowed only for servers with a group', server.weight);
   return {
     id: wholeOption(`${at}.id`, server.id, 0, MAX_SERVER_ID),
     host: server.host,
@@ -60,7 +60,8 @@ export function resolveServer(server: ServerSpec, at: string): ResolvedServer {
 }
 
 function resolveClient(at: string, { host, port }: NonNullable<ServerSpec['client']>): ServerSpec['client'] {
-  if (typeof host !== 'string' || host === '') throw badOption(`${at}.host`, 'must be a name or an IP address', host);
+  if (typeof host !== 'string' || host === '')
+    throw badOption(`${at}.host`, 'must be a host name or an IP address', host);
   return { host, port: wholeOption(`${at}.port`, port, 1, 65535) };
 }
 

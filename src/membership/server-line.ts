@@ -3,7 +3,7 @@ import type { ServerSpec } from '../api/members.ts';
 /** The content of a `server.N` line. */
 export interface ServerLine {
   readonly server: ServerSpec;
-  /** Where clients connect to this server; null if the line does not say. */
+  /** Where clients connect to this server; null if the line does not specify it. */
   readonly client: { readonly host: string; readonly port: number } | null;
   /** The same for clients that connect over TLS. */
   readonly secure: ServerLine['client'];
@@ -12,8 +12,8 @@ export interface ServerLine {
 const FORM = 'must be host:quorumPort:electionPort[:participant|observer][;[clientHost:]clientPort]';
 
 /**
- * Reads the value of a `server.N` line (docs/internals/protocol/configuration.md#dynamic-configuration). IPv6
- * addresses are in brackets. Throws a RangeError with the rule that the line breaks.
+ * Parses the value of a `server.N` line (docs/internals/protocol/configuration.md#dynamic-configuration). IPv6
+ * addresses are in brackets. Throws a RangeError with the rule that the line violates.
  */
 export function readServerLine(id: number, value: string): ServerLine {
   if (value.includes('|'))
@@ -61,6 +61,6 @@ function splitAddress(text: string): string[] {
 
 function port(name: string, text: string): number {
   const value = /^\d{1,5}$/.test(text) ? Number(text) : 0;
-  if (value < 1 || value > 65535) throw new RangeError(`${name} must be a whole number from 1 to 65535`);
+  if (value < 1 || value > 65535) throw new RangeError(`${name} must be an integer from 1 to 65535`);
   return value;
 }

@@ -1,9 +1,9 @@
 import type { Summary } from './instruments.ts';
 
-/** Tells the values of one metric apart, such as `{ key: 'app' }`. */
+/** Distinguishes the values of one metric, such as `{ key: 'app' }`. */
 export type Labels = Readonly<Record<string, string>>;
 
-/** One metric with its values, to be read at once. */
+/** One metric with its values, which must be read immediately. */
 export type Family =
   | {
       readonly name: string;

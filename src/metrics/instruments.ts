@@ -1,4 +1,4 @@
-/* What counts and measures. All of it is on the way of every request: no objects are made. */
+/* Counters and summaries. They are on the path of every request, so they allocate no objects. */
 
 /** A number that only grows. */
 export class Counter {
@@ -13,14 +13,17 @@ export class Counter {
   }
 }
 
-/** Number, sum and extremes of the values of one kind. */
+/**
+ * Not part of the public API. The count, sum and extremes of a series of values.
+ * @internal
+ */
 export class Summary {
   count = 0;
   sum = 0;
   #min = Number.POSITIVE_INFINITY;
   #max = 0;
 
-  /** Adds a value, or the same one `times`. */
+  /** Adds a value, `times` times. */
   add(value: number, times = 1): void {
     this.count += times;
     this.sum += value * times;
@@ -28,7 +31,7 @@ export class Summary {
     if (value > this.#max) this.#max = value;
   }
 
-  /** 0 without any value, as are the next two. */
+  /** 0 if there are no values, as for the next two getters. */
   get min(): number {
     return this.count === 0 ? 0 : this.#min;
   }
@@ -47,7 +50,7 @@ export class Summary {
   }
 }
 
-/** Buckets of a power of two: a quantile is at most 6 % from the value. */
+/** Each power of two has 2 ** PARTS_LOG buckets, so a quantile is within 6 % of the true value. */
 const PARTS_LOG = 3;
 /** The lowest bucket begins at 1/64, and the highest ends at 2 ** 25. */
 const LOWEST = (127 - 6) << PARTS_LOG;
@@ -56,7 +59,7 @@ const BUCKETS = 31 << PARTS_LOG;
 const asFloat = new Float32Array(1);
 const asBits = new Uint32Array(asFloat.buffer);
 
-/** The exponent of a value and the first bits after its point are the number of its bucket. */
+/** A value's exponent and the first bits of its mantissa form its bucket number. */
 function bucketOf(value: number): number {
   asFloat[0] = value;
   return Math.min(Math.max((asBits[0] >>> (23 - PARTS_LOG)) - LOWEST, 0), BUCKETS - 1);
@@ -68,7 +71,7 @@ function middleOf(bucket: number): number {
   return asFloat[0];
 }
 
-/** A {@link Summary} that also tells quantiles, of the values since the last rotation but one. */
+/** A {@link Summary} that also reports quantiles, over the current and the previous rotation period. */
 export class Distribution extends Summary {
   #recent = new Uint32Array(BUCKETS);
   #earlier = new Uint32Array(BUCKETS);
@@ -78,7 +81,7 @@ export class Distribution extends Summary {
     this.#recent[value > 0 ? bucketOf(value) : 0] += times;
   }
 
-  /** The value that the part `share` of all is not above; undefined without recent values. */
+  /** The value that the fraction `share` of all values does not exceed; undefined without recent values. */
   quantile(share: number): number | undefined {
     let total = 0;
     for (let i = 0; i < BUCKETS; i++) total += this.#recent[i] + this.#earlier[i];
@@ -90,7 +93,7 @@ export class Distribution extends Summary {
     return bucket === 0 ? 0 : Math.min(Math.max(middleOf(bucket), this.min), this.max);
   }
 
-  /** Forgets the older half of what quantiles tell. */
+  /** Drops the older of the two periods that quantiles cover. */
   rotate(): void {
     const oldest = this.#earlier;
     this.#earlier = this.#recent;
@@ -104,7 +107,7 @@ export class Distribution extends Summary {
   }
 }
 
-/** Keys that are told apart. What comes under further ones is not measured. */
+/** The maximum number of distinct keys. Values under further keys are not measured. */
 const MOST_KEYS = 1000;
 
 /** One instrument for each key, such as a server or a part of the tree. */

@@ -1,7 +1,7 @@
 import type { Family, Labels } from './families.ts';
 import { Distribution, type Summary } from './instruments.ts';
 
-/** The quantiles of `mntr`, by the beginning of their names. */
+/** The quantiles of `mntr`, by name prefix. */
 const QUANTILES = [
   ['p50', 0.5],
   ['p95', 0.95],
@@ -17,7 +17,9 @@ export function* monitored(families: Iterable<Family>): Generator<[name: string,
   }
 }
 
-/** Agents drop the whole answer for a name with another character, so a `-` of a znode is replaced. */
+/**
+ * Monitoring agents drop the entire response if a name has any other character, so a `-` in a znode name is replaced.
+ */
 const fullName = (name: string, { key }: Labels): string =>
   key === undefined ? name : `${key.replace(/\W/g, '_')}_${name}`;
 

@@ -2,14 +2,14 @@ import { counter, type Family, summary } from './families.ts';
 import { Counter, Distribution, Keyed, Summary } from './instruments.ts';
 import { UNUSED_COUNTERS, UNUSED_DISTRIBUTIONS, UNUSED_SUMMARIES } from './unused.ts';
 
-/** Quantiles tell of the last one or two of these times, ms. */
+/** Quantiles cover the last one or two periods of this length, in ms. */
 const RECENT = 300_000;
 
 type Instrument = Counter | Summary | Keyed<Counter> | Keyed<Summary>;
 
 /**
- * What a server counts and measures, under ZooKeeper's names (docs/operations/deployment.md#metrics). Times are in ms.
- * Values that can be looked up at any moment are not here: reports ask for them.
+ * A server's metrics, under ZooKeeper's names (docs/operations/deployment.md#metrics). Times are in ms. Values that can
+ * be looked up at any moment are not here: reports query them directly.
  */
 export class ServerMetrics {
   readonly #all = new Map<string, Instrument>();
@@ -17,12 +17,12 @@ export class ServerMetrics {
 
   // ---- elections and roles ----
   readonly elections = this.#add('looking_count', new Counter());
-  /** From the begin of an election until this server knows its role. */
+  /** From the start of an election until this server knows its role. */
   readonly electionTime = this.#add('election_time', new Summary());
-  /** From the end of serving until it serves again. */
+  /** From when serving stops until it resumes. */
   readonly unavailableTime = this.#add('unavailable_time', new Summary());
   readonly leaderUnavailableTime = this.#add('leader_unavailable_time', new Summary());
-  /** From the end of the election until it is in step with the leader. */
+  /** From the end of the election until this server has synchronised with the leader. */
   readonly followerSyncTime = this.#add('follower_sync_time', new Summary());
   readonly observerSyncTime = this.#add('observer_sync_time', new Summary());
 
@@ -30,9 +30,9 @@ export class ServerMetrics {
   readonly commits = this.#add('commit_count', new Counter());
   /** From a proposal until a quorum has it on disk. */
   readonly quorumAckLatency = this.#add('quorum_ack_latency', new Distribution());
-  /** Learners that got what they lacked from the log. */
+  /** Learners that were synchronised from the log. */
   readonly diffs = this.#add('diff_count', new Counter());
-  /** Learners that got a snapshot. */
+  /** Learners that received a snapshot. */
   readonly snapshots = this.#add('snap_count', new Counter());
   readonly revalidations = this.#add('revalidate_count', new Counter());
   readonly expiredSessions = this.#add('stale_sessions_expired', new Counter());
@@ -98,7 +98,7 @@ export class ServerMetrics {
     if (path.length > 1) this.#writes.of(path)?.add(bytes);
   }
 
-  /** All families, to be read at once. `now`: monotonic ms. */
+  /** All families, which must be read immediately. `now`: monotonic ms. */
   *families(now: number): Generator<Family> {
     if (now - this.#rotatedAt >= RECENT) this.#rotate(now);
     for (const [name, instrument] of this.#all) yield familyOf(name, instrument);
@@ -135,12 +135,12 @@ function familyOf(name: string, instrument: Instrument): Family {
 }
 
 /**
- * Finds the summary of a path's top-level znode. Requests in a row mostly have the same one, and to
- * compare its name takes a fraction of the time that cutting it out and looking it up does.
+ * Finds the summary for a path's top-level znode. Consecutive requests mostly share it, and comparing the prefix takes
+ * a fraction of the time of extracting the name and looking it up.
  */
 class Namespaces {
   readonly #all: Keyed<Summary>;
-  /** What paths below the last top-level znode begin with. */
+  /** The prefix of paths below the last top-level znode. */
   #prefix = '/';
   #last: Summary | undefined;
 

@@ -1,7 +1,6 @@
 /*
- * Metrics of parts that ZooKeeper's servers have and this server has not: queues between threads,
- * a cache of answers, throttling, cleaners of watches. They are always 0, so that dashboards and
- * agents that read them find them.
+ * Metrics of ZooKeeper components that this server does not have: inter-thread queues, the response cache, throttling
+ * and watch cleaners. They are always 0, and exist so that dashboards and agents find them.
  */
 
 const words = (text: string): readonly string[] => text.trim().split(/\s+/);

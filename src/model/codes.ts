@@ -81,7 +81,7 @@ export const CreateFlag = Object.freeze({
   persistentSequentialTtl: 6,
 } as const);
 
-/** Whether the server puts a number behind the name of the new znode. */
+/** Whether the server appends a sequence number to the name of the new znode. */
 export const isSequential = (flags: number): boolean =>
   flags === CreateFlag.persistentSequential ||
   flags === CreateFlag.ephemeralSequential ||

@@ -1,4 +1,4 @@
-/* Where the fields after the data are, and how many bytes they have (docs/internals/protocol/files.md#snapshots). */
+/* Offsets of the fields after the data, and their total size (docs/internals/protocol/files.md#snapshots). */
 const CZXID = 8;
 const MZXID = 16;
 const CTIME = 24;
@@ -9,25 +9,26 @@ export const STAT_BYTES = 68;
 const SLASH = 0x2f;
 
 /**
- * A znode as its bytes in a snapshot. A large tree takes most of them as they are, which makes no
- * strings and no objects. One object serves for many znodes, one after the other.
+ * Not part of the public API. A view of a znode's bytes in a snapshot. A large tree loads most znodes directly from
+ * these bytes, which allocates no strings or objects. One instance is reused for many znodes.
+ * @internal
  */
 export class EncodedZnode {
   bytes: Uint8Array = new Uint8Array(0);
-  /** The same bytes. It reads whole words faster. */
+  /** The same bytes, for faster word reads. */
   #view = new DataView(this.bytes.buffer);
-  /** Where the path and the data begin. */
+  /** The offsets of the path and the data. */
   path = 0;
   data = 0;
   pathLength = 0;
   /** -1 for none. */
   dataLength = 0;
-  /** Where the other fields begin. */
+  /** The offset of the other fields. */
   #stat = 0;
 
   /**
-   * Looks at the znode at `at` and returns where it ends; -1 if that is beyond `end`, or if this is no
-   * znode below the root.
+   * Points at the znode at `at` and returns where it ends; -1 if that is beyond `end`, or if it is not a znode below
+   * the root.
    */
   read(bytes: Uint8Array, at: number, end: number): number {
     if (at + 4 > end) return -1;
@@ -50,7 +51,7 @@ export class EncodedZnode {
     return stat + STAT_BYTES;
   }
 
-  /** Whether it is right below `parent`, and the path is ASCII. */
+  /** Whether it is a direct child of `parent`, and the path is ASCII. */
   isChildOf(parent: string): boolean {
     const { bytes, path, pathLength } = this;
     const { length } = parent;
@@ -61,7 +62,7 @@ export class EncodedZnode {
     return true;
   }
 
-  /** Whether it has had no change, no owner and no children. */
+  /** Whether it is unchanged since its creation, and has never had an owner or children. */
   get isAsCreated(): boolean {
     const view = this.#view;
     const at = this.#stat;

@@ -3,8 +3,7 @@ import { setErrorName } from '../util/error-name.ts';
 import { Err } from './codes.ts';
 
 /**
- * What became of a request that ended with an error: it surely changed nothing, or nobody here
- * knows whether it did.
+ * The outcome of a failed request: `not-done` if it certainly changed nothing, `unknown` if it might have taken effect.
  */
 export type Outcome = 'not-done' | 'unknown';
 
@@ -81,11 +80,11 @@ const CODE_OF_NUMBER = new Map<number, ErrorCode>(
 );
 
 /**
- * An expected error of a call: tells what happened (`code`), to what (`path`) and what became of
- * the request (`outcome`).
+ * An expected error. It reports what happened (`code`), to which znode (`path`), and whether the request might have
+ * taken effect (`outcome`).
  */
 export class ZabError extends Error {
-  /** Its own, so that `JSON.stringify` shows it. */
+  /** An own property, so that `JSON.stringify` includes it. */
   override readonly name = 'ZabError';
 
   constructor(
@@ -98,15 +97,14 @@ export class ZabError extends Error {
     super(message, options);
   }
 
-  /** ZooKeeper's number for the code; undefined for this library's own. */
+  /** ZooKeeper's number for the code; undefined for codes specific to this library. */
   get number(): number | undefined {
     return (NUMBER_OF_CODE as Record<string, number>)[this.code];
   }
 
   /**
-   * The error for a number that a server answered: the request was refused and changed nothing.
-   * `chroot` is the znode that `path` is relative to; it may be the one that is missing. `why` is
-   * added to the message.
+   * Creates the error for a server's error number: the request was rejected and changed nothing. `chroot` is the znode
+   * that `path` is relative to, and might be the one that is missing. `why` is appended to the message.
    */
   static fromNumber(err: number, path?: string, chroot = '', why = ''): ZabError {
     return errorOfNumber(err, path, chroot, why);
@@ -115,7 +113,7 @@ export class ZabError extends Error {
 setErrorName(ZabError, 'ZabError');
 brand(ZabError, 'ZabError');
 
-/** No server could be reached, because TLS has failed at every one: a CONNECTION_LOSS with its cause. */
+/** No server could be reached, because TLS failed with every one: a CONNECTION_LOSS with its cause. */
 export class TlsError extends ZabError {
   constructor(
     readonly fault: TlsFault,
@@ -145,7 +143,7 @@ export class DataError extends ZabError {
 export const isStorageError = ({ code }: ZabError): boolean =>
   ['CORRUPT', 'DIVERGED', 'FOREIGN', 'DIRECTORY_LOCKED', 'STORAGE_FAILED'].includes(code);
 
-/** Outside of the class: esbuild renames a class that names itself, and `console.log` shows it. */
+/** Outside the class: esbuild renames a class that refers to itself, and `console.log` shows that name. */
 function errorOfNumber(err: number, path: string | undefined, chroot: string, why: string): ZabError {
   const code = CODE_OF_NUMBER.get(err) ?? 'SYSTEM_ERROR';
   const at = path === undefined ? '' : `: ${path}`;

@@ -9,10 +9,7 @@ export interface Id {
   readonly id: string;
 }
 
-/**
- * One entry of an access control list: `perms` is a sum of READ 1, WRITE 2, CREATE 4, DELETE 8,
- * ADMIN 16.
- */
+/** One entry of an access control list. `perms` is a bit mask of READ 1, WRITE 2, CREATE 4, DELETE 8 and ADMIN 16. */
 export interface Acl extends Id {
   readonly perms: number;
 }
@@ -24,11 +21,11 @@ export interface Acl extends Id {
 export interface Stat {
   /** zxid of the transaction that created the znode. */
   readonly czxid: Long;
-  /** zxid of the last change of its data. */
+  /** zxid of the last change to its data. */
   readonly mzxid: Long;
   readonly ctime: number;
   readonly mtime: number;
-  /** Number of changes of the data, of the list of children, of the ACL. */
+  /** The number of changes to the data (`version`), the list of children (`cversion`) and the ACL (`aversion`). */
   readonly version: number;
   readonly cversion: number;
   readonly aversion: number;
@@ -43,10 +40,7 @@ export interface Stat {
 
 // ---- requests: `op` is the operation code ----
 
-/**
- * `op` is 1 create, 15 create2, 19 createContainer or 21 createTTL; `ttl` is in ms and only sent
- * with 21.
- */
+/** A request to create a znode. `ttl` is in ms and is sent only with `Op.createTtl`. */
 export interface CreateRequest {
   readonly op: typeof Op.create | typeof Op.create2 | typeof Op.createContainer | typeof Op.createTtl;
   readonly path: string;
@@ -77,10 +71,7 @@ export interface CheckRequest {
   readonly path: string;
   readonly version: number;
 }
-/**
- * Any operation may stand in `ops`; the leader refuses a multi with one that ZooKeeper does not
- * allow there (-5).
- */
+/** `ops` can hold any operation; the leader rejects a multi with one that ZooKeeper does not allow there (-5). */
 export interface MultiRequest {
   readonly op: typeof Op.multi;
   readonly ops: readonly MultiOp[];
@@ -91,8 +82,8 @@ export interface DeleteContainerRequest {
   readonly path: string;
 }
 /**
- * Other members for the ensemble (docs/internals/protocol/configuration.md#changing-the-members): servers that
- * join and leave, or the list of all. `version` is that of the configuration to change, -1 for any.
+ * A reconfiguration (docs/internals/protocol/configuration.md#changing-the-members): servers that join and leave, or
+ * the full membership list. `version` is that of the configuration to change, or -1 for any.
  */
 export interface ReconfigRequest {
   readonly op: typeof Op.reconfig;
@@ -110,8 +101,8 @@ export interface CloseSessionRequest {
   readonly op: typeof Op.closeSession;
 }
 /**
- * A write whose body could not be read, or that this server does not offer. It becomes a
- * transaction with the error `err`.
+ * A write whose body could not be decoded, or that this server does not support. It becomes a transaction with the
+ * error `err`.
  */
 export interface InvalidRequest {
   readonly op: typeof Op.error;
@@ -129,8 +120,8 @@ export type WriteRequest =
   | InvalidRequest;
 
 /**
- * A write as the leader reads it. A {@link Request} has its reconfig only as a `body`, so a transport
- * that knows the records of {@link WriteRequest} can carry it.
+ * A write as the leader reads it. A {@link Request} carries a reconfig only as a `body`, so a transport that knows the
+ * records of {@link WriteRequest} can carry it.
  */
 export type LeaderRequest = WriteRequest | ReconfigRequest;
 
@@ -141,9 +132,9 @@ export interface SyncRequest {
 }
 
 /**
- * A request on its way to the leader. `record` is set if it was made in this process, `body` (jute,
- * as in the client protocol) if it came over a link or goes over one. At least one of them is set.
- * `auth` are the requester's identities.
+ * A request on its way to the leader. `record` is set if it was created in this process, and `body` (jute, as in the
+ * client protocol) if it is received or sent over a link. At least one of them is set. `auth` holds the requester's
+ * identities.
  */
 export interface Request {
   readonly sessionId: Long;
@@ -155,10 +146,14 @@ export interface Request {
   readonly body: Uint8Array | null;
 }
 
-// ---- transactions: what a request became. Applying one twice does no harm ----
+// ---- transactions: the results of requests. Applying one is idempotent ----
 
+/**
+ * Not part of the public API.
+ * @internal
+ */
 export interface TxnHeader {
-  /** Session that asked. */
+  /** The requesting session. */
   readonly clientId: Long;
   readonly cxid: number;
   readonly zxid: Long;
@@ -168,6 +163,10 @@ export interface TxnHeader {
   readonly type: number;
 }
 
+/**
+ * Not part of the public API.
+ * @internal
+ */
 export interface CreateTxn {
   readonly type: typeof Op.create | typeof Op.create2 | typeof Op.createContainer | typeof Op.createTtl;
   readonly path: string;
@@ -176,14 +175,21 @@ export interface CreateTxn {
   readonly ephemeral: boolean;
   /** The parent's stored cversion after this; -1 in old logs: add one when applying. */
   readonly parentCVersion: number;
-  /** ms, only with type 21. */
+  /** In ms; only with `Op.createTtl`. */
   readonly ttl: number;
 }
+/**
+ * Not part of the public API.
+ * @internal
+ */
 export interface DeleteTxn {
   readonly type: typeof Op.delete | typeof Op.deleteContainer;
   readonly path: string;
 }
-/** Type 16 is a reconfig: the new text of /zookeeper/config. */
+/**
+ * Not part of the public API. With `Op.reconfig`, the data is the new text of /zookeeper/config.
+ * @internal
+ */
 export interface SetDataTxn {
   readonly type: typeof Op.setData | typeof Op.reconfig;
   readonly path: string;
@@ -191,35 +197,62 @@ export interface SetDataTxn {
   /** The new version. */
   readonly version: number;
 }
+/**
+ * Not part of the public API.
+ * @internal
+ */
 export interface SetAclTxn {
   readonly type: typeof Op.setAcl;
   readonly path: string;
   readonly acl: readonly Acl[];
   readonly version: number;
 }
+/**
+ * Not part of the public API.
+ * @internal
+ */
 export interface CheckTxn {
   readonly type: typeof Op.check;
   readonly path: string;
   readonly version: number;
 }
+/**
+ * Not part of the public API.
+ * @internal
+ */
 export interface MultiTxn {
   readonly type: typeof Op.multi;
   readonly txns: readonly TxnBody[];
 }
+/**
+ * Not part of the public API.
+ * @internal
+ */
 export interface CreateSessionTxn {
   readonly type: typeof Op.createSession;
   readonly timeout: number;
 }
-/** `paths` are the ephemerals to delete, null in old logs. */
+/**
+ * Not part of the public API. `paths` are the ephemerals to delete, null in old logs.
+ * @internal
+ */
 export interface CloseSessionTxn {
   readonly type: typeof Op.closeSession;
   readonly paths: readonly string[] | null;
 }
+/**
+ * Not part of the public API.
+ * @internal
+ */
 export interface ErrorTxn {
   readonly type: typeof Op.error;
   readonly err: number;
 }
 
+/**
+ * Not part of the public API.
+ * @internal
+ */
 export type TxnBody =
   | CreateTxn
   | DeleteTxn
@@ -231,12 +264,16 @@ export type TxnBody =
   | CloseSessionTxn
   | ErrorTxn;
 
-/** The sum over all znodes after a transaction: 64 bits. */
+/** The 64-bit sum over all znodes after a transaction. */
 export interface TxnDigest {
   readonly version: number;
   readonly value: Long;
 }
 
+/**
+ * Not part of the public API.
+ * @internal
+ */
 export interface Txn {
   readonly header: TxnHeader;
   readonly body: TxnBody;
@@ -246,8 +283,8 @@ export interface Txn {
 // ---- snapshots ----
 
 /**
- * What is stored of a {@link Stat}, in which `cversion` counts deletions of children too and
- * `ephemeralOwner` is only a session. Here they are the creation counter and the raw form.
+ * The stored part of a {@link Stat}. In a Stat, `cversion` also counts deletions of children and `ephemeralOwner` is
+ * only ever a session. Here they are the creation counter and the raw owner field.
  */
 export type StoredStat = Omit<Stat, 'dataLength' | 'numChildren'>;
 
@@ -260,7 +297,7 @@ export interface ZnodeRecord extends StoredStat {
   readonly aclKey: number;
 }
 
-/** What stands before the znodes in a snapshot. `timeout` in ms. */
+/** What precedes the znodes in a snapshot. `timeout` is in ms. */
 export interface SnapshotHead {
   readonly sessions: readonly { readonly id: Long; readonly timeout: number }[];
   readonly acls: readonly { readonly key: number; readonly acl: readonly Acl[] }[];
@@ -272,9 +309,9 @@ export interface SnapshotDigest extends TxnDigest {
 }
 
 /**
- * A walk over the tree that is read slice by slice while transactions go on. The result is fuzzy:
- * it holds everything up to `zxid` and perhaps parts of later changes. Replaying the log after
- * `zxid` over it gives the exact tree.
+ * A walk over the tree that is read slice by slice while transactions continue. The result is fuzzy: it holds
+ * everything up to `zxid` and possibly parts of later changes. Replaying the log after `zxid` over it gives the exact
+ * tree.
  */
 export interface SnapshotSource {
   readonly zxid: Long;
@@ -282,13 +319,13 @@ export interface SnapshotSource {
   /** Up to `limit` more znodes, parents before children; empty at the end. */
   next(limit: number): readonly ZnodeRecord[];
   /**
-   * Writes the next znodes into `bytes[at..end)` as a snapshot has them, which is faster than records,
-   * and returns where they end. It stops at one that does not fit or must come by `next`.
+   * Writes the next znodes into `bytes[at..end)` in snapshot format, which is faster than records, and returns where
+   * they end. It stops at a znode that does not fit or must be read with `next`.
    */
   encode?(bytes: Uint8Array, at: number, end: number): number;
-  /** The digest block; null when digests are off. Asked for after the end. */
+  /** The digest block; null when digests are disabled. Call it after the last znode. */
   digest(): SnapshotDigest | null;
-  /** Ends the walk. Call it at the end as well. */
+  /** Ends the walk. Call it even after the last znode. */
   close(): void;
 }
 
@@ -298,12 +335,12 @@ export interface SnapshotSource {
  */
 export interface SnapshotSink {
   begin(zxid: Long, head: SnapshotHead): void;
-  /** About how many znodes the snapshot has. Called after `begin`, and again when more is known. */
+  /** An estimate of the snapshot's znode count. Called after `begin`, and again when the estimate improves. */
   expect?(znodes: number): void;
   nodes(batch: readonly ZnodeRecord[]): void;
   /**
-   * Takes a znode in its place without a record, which is faster. Returns false if it must come as
-   * one.
+   * Accepts a znode directly from its bytes, which is faster than a record. Returns false if it must be delivered as a
+   * record.
    */
   encoded?(znode: EncodedZnode): boolean;
   end(digest: SnapshotDigest | null): void;

@@ -6,16 +6,16 @@ import Long from 'long';
  * are handled as unsigned numbers (0 .. 2^32-1).
  */
 
-/** The epoch in the upper 32 bits, the counter in the lower. */
+/** A transaction id: the epoch in the upper 32 bits, the counter in the lower 32. */
 export type Zxid = Long;
 
 /**
- * A zxid or a session id as a program may have kept it: a Long, what JSON or `structuredClone` make
- * of one, a bigint, or text in decimal or, behind `0x`, in hexadecimal digits.
+ * A zxid or a session id in any form that a program might have stored: a Long, its JSON or `structuredClone` form, a
+ * bigint, or a decimal or `0x`-prefixed hexadecimal string.
  */
 export type LongInput = Long | bigint | string | { low: number; high: number; unsigned: boolean };
 
-/** The unsigned Long that a value stands for; undefined if it stands for none. */
+/** Converts a value to an unsigned Long; undefined if it does not represent one. */
 export function longOf(value: unknown): Long | undefined {
   if (typeof value === 'string')
     return /^(?:-?\d{1,20}|0x[\da-f]{1,16})$/i.test(value) ? longOf(BigInt(value)) : undefined;
@@ -38,7 +38,7 @@ export const ZXID_NONE: Long = Object.freeze(new Long(0, 0, true));
 
 export const copyOfLong = ({ low, high, unsigned }: Long): Long => new Long(low, high, unsigned);
 
-/** Freezes a zxid or a session id that stays in use here while the application has it too. */
+/** Freezes a zxid or a session id that this library shares with the application. */
 export const frozenLong = (long: Long): Long => (long.isZero() ? ZXID_NONE : Object.freeze(long));
 
 /** The zxid of `epoch` and `counter`, each 0 .. 2^32-1. */
@@ -49,7 +49,7 @@ export function makeZxid(epoch: number, counter: number): Long {
 export const epochOf = (zxid: Long): number => zxid.high >>> 0;
 export const counterOf = (zxid: Long): number => zxid.low >>> 0;
 
-/** Negative, zero or positive as `a` is before, equal to or after `b`. */
+/** Negative, zero or positive if `a` is before, equal to or after `b`. */
 export function compareZxid(a: Long, b: Long): number {
   return a.high === b.high ? (a.low >>> 0) - (b.low >>> 0) : (a.high >>> 0) - (b.high >>> 0);
 }
@@ -63,8 +63,8 @@ export const minZxid = (a: Long, b: Long): Long => (compareZxid(a, b) <= 0 ? a :
 export const nextZxid = (zxid: Long): Long => new Long((zxid.low + 1) | 0, zxid.high, true);
 
 /**
- * Whether `next` may directly follow `last` in a history: the next counter of the same epoch, or
- * the first transaction of a later one.
+ * Whether `next` can directly follow `last` in a history: the next counter of the same epoch, or the first transaction
+ * of a later one.
  */
 export function followsInHistory(last: Long, next: Long): boolean {
   if (next.high === last.high) return next.low >>> 0 === (last.low >>> 0) + 1;

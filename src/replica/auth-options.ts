@@ -15,10 +15,10 @@ export interface ResolvedAuth extends AclRules, AuthenticationOptions {
   readonly allowSaslFailedClients: boolean;
 }
 
-/** Schemes whose ids ZooKeeper gives a meaning. */
+/** Schemes that ZooKeeper reserves. */
 const TAKEN: readonly string[] = ['world', 'auth', 'ip', 'super', 'digest', 'sasl', 'x509'];
 
-/** Errors repeat no value that is a secret. */
+/** Error messages never include secret values. */
 export function resolveAuth(options: PortableNodeOptions, logger: Logger): ResolvedAuth {
   const { digestAlg: digestHash } = options;
   const superDigest = resolveDigest(options.superDigest, lengthOf(digestHash));
@@ -53,7 +53,7 @@ function resolveDigest(digest: unknown, hashLength: number): string | null {
   const hash = hashLength === SHA1_LENGTH ? 'sha1' : 'digestAlg';
   throw new ZabError(
     'BAD_OPTIONS',
-    `option superDigest: must be user:base64(${hash}(user:password)), as digestId gives it`,
+    `option superDigest: must be user:base64(${hash}(user:password)), as returned by digestId`,
   );
 }
 
@@ -62,7 +62,7 @@ function resolveUsers(users: unknown): SaslUsers {
     const entries = Object.entries(users);
     if (entries.every(([name, password]) => name !== '' && typeof password === 'string')) return new Map(entries);
   }
-  throw new ZabError('BAD_OPTIONS', 'option saslUsers: must be an object of passwords by user name');
+  throw new ZabError('BAD_OPTIONS', 'option saslUsers: must be an object that maps user names to passwords');
 }
 
 function resolveSuperUsers(users: unknown): readonly Id[] {
@@ -79,13 +79,13 @@ function resolveSuperUsers(users: unknown): readonly Id[] {
 
 function resolveProviders(providers: unknown, logger: Logger): ReadonlyMap<string, OwnScheme> {
   if (typeof providers !== 'object' || providers === null)
-    throw badOption('authProviders', 'must be an object of providers', providers);
+    throw badOption('authProviders', 'must be an object that maps schemes to providers', providers);
   return new Map(
     Object.entries(providers).map(([scheme, provider]) => {
       if (scheme === '' || TAKEN.includes(scheme))
-        throw badOption('authProviders', `must not have ZooKeeper's own scheme`, scheme);
+        throw badOption('authProviders', `must not redefine a built-in ZooKeeper scheme`, scheme);
       const bad = (rule: string): ZabError => new ZabError('BAD_OPTIONS', `option authProviders.${scheme}: ${rule}`);
-      if (typeof provider?.authenticate !== 'function') throw bad('must have the method authenticate');
+      if (typeof provider?.authenticate !== 'function') throw bad('must have an authenticate method');
       const wrong = ['isValid', 'matches'].find(
         (name) => provider[name] !== undefined && typeof provider[name] !== 'function',
       );

@@ -17,8 +17,8 @@ export interface BackpressureHost extends Omit<GateHost, 'pass'> {
 }
 
 /**
- * The way of all requests into the protocol: through a {@link ProposalGate} while this server leads,
- * otherwise through a {@link RequestWindow}. Call it inside a step of the protocol.
+ * Routes all requests into the protocol: through a {@link ProposalGate} while this server leads, otherwise through a
+ * {@link RequestWindow}. Call it inside a protocol step.
  */
 export class Backpressure {
   readonly #peer: Peer;
@@ -35,12 +35,12 @@ export class Backpressure {
     this.#window = new RequestWindow((message) => this.#pass(message, null));
   }
 
-  /** Requests that wait for room or time. */
+  /** The number of requests waiting for capacity or time. */
   get queued(): number {
     return this.#gate.queue.length + this.#window.queue.length;
   }
 
-  /** Takes a message of a session at this server. Returns false if the server has not accepted it. */
+  /** Accepts a message from a local session. Returns false if the server has not accepted it. */
   submit(message: SessionMessage): boolean {
     const peer = this.#peer;
     if (!peer.serving) return false;
@@ -49,14 +49,16 @@ export class Backpressure {
     return peer.serving;
   }
 
-  /** Takes a request of the leader itself. A deletion does not wait, because its reason might pass. */
+  /**
+   * Accepts one of the leader's own requests. A deletion is not queued, because it might no longer be justified later.
+   */
   duty(request: Request): void {
     if (request.op !== Op.closeSession) return void this.#peer.request(request);
     this.#expiries.set(request.sessionId, { request, isProposed: false });
     this.#gate.add(LEADERS_OWN, { type: Packet.REQUEST, request }, null);
   }
 
-  /** Takes a message from a link. All but the requests of an active learner go straight to the protocol. */
+  /** Accepts a message from a link. Everything except an active learner's requests goes straight to the protocol. */
   received(link: LinkToken, message: QuorumMessage): void {
     const peer = this.#peer;
     if (message.type !== Packet.REQUEST && message.type !== Packet.REVALIDATE) return peer.message(link, message);
@@ -69,7 +71,9 @@ export class Backpressure {
     this.#admit(flow, message, link);
   }
 
-  /** A client that connects again may wait long behind its own requests, and must not expire meanwhile. */
+  /**
+   * A reconnecting client can be queued after its own requests for a long time, and must not expire in the meantime.
+   */
   #admit(flow: Long, message: SessionMessage, from: LinkToken | null): void {
     if (message.type === Packet.REVALIDATE && message.timeout !== undefined && this.#gate.queue.length > 0)
       this.#host.touch({ sessionId: message.sessionId, timeout: message.timeout });
@@ -80,13 +84,13 @@ export class Backpressure {
     this.#window.applied(header);
   }
 
-  /** Passes on what there is room for now. */
+  /** Forwards as many requests as there is capacity for. */
   advance(): void {
     this.#gate.advance();
     this.#window.advance();
   }
 
-  /** The size of a learner's requests that wait. */
+  /** The size of a learner's queued requests. */
   bytesOf(link: LinkToken): number {
     return this.#gate.bytesOf(link);
   }
@@ -96,8 +100,8 @@ export class Backpressure {
   }
 
   /**
-   * Nobody waits for the answers of this session any more. Its queued writes no longer count against
-   * the client port's limit, so they are dropped if the queue exceeds that.
+   * No client is waiting for this session's responses any more. Its queued writes no longer count against the client
+   * port's limit, so they are dropped if the queue exceeds that limit.
    */
   abandon(sessionId: Long): void {
     const isItsWrite = ({ message, from = null }: { message: SessionMessage; from?: LinkToken | null }): boolean =>
@@ -126,8 +130,8 @@ export class Backpressure {
   }
 
   /**
-   * Proposes the end of an expired session before anything else of it. Otherwise a client could be told
-   * of an expiry that the next leader undoes. Returns whether `message` is that end itself.
+   * Proposes the close of an expired session before any of its other requests. Otherwise a client could be notified of
+   * an expiry that the next leader undoes. Returns whether `message` is that close itself.
    */
   #expire(message: SessionMessage): boolean {
     const expiry = this.#expiries.get(sessionOf(message));

@@ -10,21 +10,21 @@ import { inner } from '../tree/paths.ts';
 import type { PendingTree } from '../tree/pending-tree.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
 
-/** Znodes that a procedure may look at; each name in a list of children counts. */
+/** The number of znodes that a procedure can read; each name in a list of children counts. */
 const MAX_READS = 100_000;
 
-/** Whom a procedure reads for. */
+/** The caller on whose behalf a procedure reads. */
 export interface Reader {
   readonly access: Access;
   readonly identities: readonly Id[];
 }
 
 /**
- * What a procedure reads: the tree with everything proposed, with the reader's permissions, for as
- * long and as much as it may.
+ * The view that a procedure reads: the tree including all proposals, with the caller's permissions and with limits on
+ * time and reads.
  */
 export class BoundedTree implements ProcedureTree {
-  /** Why it can't be read any more. A procedure that goes on all the same has failed. */
+  /** Why reads are no longer allowed. A procedure that continues regardless has failed. */
   problem: string | null = null;
   readonly #tree: PendingTree;
   readonly #reader: Reader;
@@ -43,12 +43,12 @@ export class BoundedTree implements ProcedureTree {
     this.#until = until;
   }
 
-  /** The procedure has returned: what it has kept is not to show the tree of later calls. */
+  /** The procedure has returned: a reference that it retained must not expose the tree of later calls. */
   end(): void {
     this.#isOver = true;
   }
 
-  /** The path that the caller may not read, if `error` is the refusal of a read. */
+  /** The path that the caller is not allowed to read, if `error` is a denied read. */
   refusedBy(error: unknown): string | undefined {
     return this.#refusals.get(error);
   }
@@ -83,7 +83,7 @@ export class BoundedTree implements ProcedureTree {
     return this.exists(path) === undefined ? [] : this.#nodes(path);
   }
 
-  /** `getData` refuses a znode before its children are listed. */
+  /** `getData` denies access to a znode before its children are listed. */
   *#nodes(top: string): Generator<[path: string, node: ZnodeData]> {
     for (const path of this.#paths(top)) yield [path, this.getData(path)!];
   }
@@ -105,8 +105,8 @@ export class BoundedTree implements ProcedureTree {
   }
 
   /**
-   * Whether the znode exists. Throws NO_AUTH if the caller has no permission of `perm` on it, and
-   * BAD_ARGUMENTS for a path that no znode can have.
+   * Whether the znode exists. Throws NO_AUTH if the caller has none of the permissions in `perm` on it, and
+   * BAD_ARGUMENTS for an invalid path.
    */
   #finds(path: string, perm: number): boolean {
     this.#look(1);
@@ -128,8 +128,8 @@ export class BoundedTree implements ProcedureTree {
   #look(count: number): void {
     if (this.#isOver) throw new Error('a procedure can read its tree only until it returns');
     this.#reads += count;
-    if (this.#reads > MAX_READS) this.problem ??= `it looked at more than ${MAX_READS} znodes`;
-    else if (this.#clock.now() > this.#until) this.problem ??= 'it took too long';
+    if (this.#reads > MAX_READS) this.problem ??= `it read more than ${MAX_READS} znodes`;
+    else if (this.#clock.now() > this.#until) this.problem ??= 'it exceeded its time limit';
     if (this.problem !== null) throw new Error(this.problem);
   }
 }

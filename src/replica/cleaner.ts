@@ -3,17 +3,16 @@ import { THRESHOLDS } from '../util/thresholds.ts';
 
 /**
  * Finds the znodes that the leader must delete: empty containers and expired TTL znodes
- * (docs/internals/protocol/znodes.md#types). There may be millions, so each call goes on where the last one
- * ended.
+ * (docs/internals/protocol/znodes.md#types). There can be millions, so each call resumes where the last one stopped.
  */
 export class Cleaner {
   readonly #tree: ZnodeTree;
   readonly #interval: number;
-  /** What is left of a round; null between two. */
+  /** The rest of the current round; null between rounds. */
   #round: Iterator<number> | null = null;
   #nextRound: number;
 
-  /** A round begins every `interval` ms. `now`: monotonic ms. */
+  /** A round starts every `interval` ms. `now`: monotonic ms. */
   constructor(tree: ZnodeTree, interval: number, now: number) {
     this.#tree = tree;
     this.#interval = interval;
@@ -21,8 +20,8 @@ export class Cleaner {
   }
 
   /**
-   * The paths of some znodes to delete. `wall` is the leader's wall clock, ms. `isDeleted` tells
-   * whether a deletion is under way.
+   * The paths of the next znodes to delete. `wall` is the leader's wall clock, in ms. `isDeleted` returns whether a
+   * deletion is already in flight.
    */
   next(now: number, wall: number, isDeleted: (path: string) => boolean): string[] {
     if (this.#round === null) {

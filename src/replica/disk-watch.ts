@@ -12,15 +12,15 @@ interface PendingWrite {
   readonly since: number;
 }
 
-/** Watches writes that end in the order in which they begin, and reports one that is overdue. */
+/** Monitors writes that complete in the order in which they start, and reports one that is overdue. */
 export class DiskWatch {
   readonly #options: ResolvedOptions;
   readonly #now: () => number;
   readonly #pending = new Fifo<PendingWrite>();
   readonly #warnings = new LogThrottle();
-  /** When a snapshot was last read for the disk. A large one takes long, and is overdue only if it stalls. */
+  /** When a snapshot being written last made progress. A large one takes long, and is overdue only if it stalls. */
   #progressAt = 0;
-  /** Bytes of transactions that wait for the disk. */
+  /** Bytes of transactions waiting for the disk. */
   bytes = 0;
   /** How long the overdue write had taken at the last {@link check}, ms; 0 if there was none. */
   overdue = 0;
@@ -32,8 +32,8 @@ export class DiskWatch {
   }
 
   /**
-   * Whether more than `maxLearnerBacklog` of committed transactions wait: the others go on without this
-   * disk, and memory grows as fast as they write. The allowance is what a leader keeps uncommitted at most.
+   * Whether more than `maxLearnerBacklog` of committed transactions are waiting: the other servers continue without
+   * this disk, and memory grows as fast as they write. The allowance is the most that a leader keeps uncommitted.
    */
   get isOverrun(): boolean {
     const { maxLearnerBacklog, maxRequestBytes } = this.#options;
@@ -49,7 +49,7 @@ export class DiskWatch {
     this.bytes -= this.#pending.shift()?.bytes ?? 0;
   }
 
-  /** The same snapshot. Reading it counts as progress, and `closed` is called at its end. */
+  /** Wraps a snapshot so that reading it counts as progress, and `closed` is called at its end. */
   watching(source: SnapshotSource, closed?: () => void): SnapshotSource {
     const progress = <T>(read: T): T => {
       this.#progressAt = this.#now();
@@ -69,7 +69,7 @@ export class DiskWatch {
     };
   }
 
-  /** Must be called regularly. Logs an overdue write while it lasts, and its end. */
+  /** Must be called regularly. Logs an overdue write while it lasts, and its completion. */
   check(): void {
     const { logger, metrics, id: server } = this.#options;
     const now = this.#now();
@@ -80,7 +80,7 @@ export class DiskWatch {
     if (oldest !== undefined && this.overdue > 0) {
       metrics.overdueWriteTime.add(Math.max(0, age - before));
       if (this.#warnings.admits('overdue', now))
-        logger('warn', `the disk is overdue: ${oldest.what} has not ended after ${age} ms`, { server });
-    } else if (this.#warnings.forget('overdue')) logger('info', 'the overdue write has ended', { server });
+        logger('warn', `the disk is stalled: ${oldest.what} has not completed after ${age} ms`, { server });
+    } else if (this.#warnings.forget('overdue')) logger('info', 'the overdue write has completed', { server });
   }
 }

@@ -3,9 +3,8 @@ import { Fifo } from '../util/fifo.ts';
 import type { DurableSend } from '../zab/outbox.ts';
 
 /**
- * Messages that wait until the log is durable up to a point. This keeps the rule that nothing is
- * acknowledged before it is durable: otherwise a crash could lose a transaction that a quorum has
- * counted as stored.
+ * Messages that wait until the log is durable up to a given write. This enforces the rule that nothing is acknowledged
+ * before it is durable: otherwise a crash could lose a transaction that a quorum has counted as stored.
  */
 export class DurableSends {
   readonly #waiting = new Fifo<DurableSend>();

@@ -7,7 +7,7 @@ import { LongMap } from '../util/long-map.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import { Packet, type RequestMessage, type RevalidateMessage } from '../zab/messages.ts';
 
-/** What a session asks of the leader. Both kinds must keep their order. */
+/** A session's message to the leader. Both kinds must stay in order. */
 export type SessionMessage = RequestMessage | RevalidateMessage;
 
 /** What a request or a transaction costs in memory and work besides its own bytes. */
@@ -25,7 +25,7 @@ export function sizeOfMessage(message: SessionMessage): number {
 export const isSync = (message: SessionMessage): boolean =>
   message.type === Packet.REQUEST && message.request.op === Op.sync;
 
-/** A procedure may take 200 ms, and the end of a session may delete any number of znodes. */
+/** A procedure can take 200 ms, and closing a session can delete any number of znodes. */
 function mayBeSlow(message: SessionMessage): boolean {
   if (message.type !== Packet.REQUEST) return false;
   const { op, record, body } = message.request;
@@ -33,12 +33,12 @@ function mayBeSlow(message: SessionMessage): boolean {
   return isCallPath(record?.op === Op.multi ? (record.ops[0]?.path ?? '') : firstPathOf(body));
 }
 
-/** Of an encoded multi: a header of 9 bytes and the length come before it. It is cut short. */
+/** The start of the first path in an encoded multi, which follows a 9-byte header and the path length. */
 const firstPathOf = (body: Uint8Array | null): string => String.fromCharCode(...(body?.subarray(13, 29) ?? []));
 
 interface Flow {
   readonly key: Long;
-  /** The round that takes its next item, and the bytes that it has there. */
+  /** The round that takes its next item, and the bytes that it already has in that round. */
   round: number;
   used: number;
   length: number;
@@ -52,20 +52,20 @@ interface Queued<T> {
   readonly behind: number;
 }
 
-/** A slow item uses up the share of its flow, so it is the last one of that flow in its round. */
+/** A slow item uses up its flow's share, so it is the last item of that flow in its round. */
 class Round<T> {
   readonly quick = new Fifo<Queued<T>>();
   readonly slow = new Fifo<Queued<T>>();
   /** How many quick items have entered it. */
   entered = 0;
-  /** Bytes of quick items that have left since the last slow one. */
+  /** Bytes of quick items dequeued since the last slow one. */
   #run = 0;
 
   get length(): number {
     return this.quick.length + this.slow.length;
   }
 
-  /** Later quick items pass a slow one, but only for one share, so that they cannot starve it. */
+  /** Later quick items overtake a slow one, but only for one share, so that they cannot starve it. */
   shift(): Queued<T> | undefined {
     const [quick, slow] = [this.quick.peek(), this.slow.peek()];
     if (
@@ -81,9 +81,9 @@ class Round<T> {
 }
 
 /**
- * Requests that wait, in flows such as one per session. They leave in rounds. Each flow has the same
- * share of a round, so a flood delays another flow by one round only. A flow keeps its order.
- * Within a round quick items pass slow ones, and otherwise the order of arrival holds.
+ * A fair queue of requests, grouped into flows such as one per session. Requests are dequeued in rounds. Each flow has
+ * the same share of a round, so a flood delays another flow by only one round. A flow stays in order. Within a round
+ * quick items overtake slow ones; otherwise the order of arrival is kept.
  */
 export class FairQueue<T extends { readonly message: SessionMessage }> {
   length = 0;
@@ -93,7 +93,7 @@ export class FairQueue<T extends { readonly message: SessionMessage }> {
   /** The number of the first of `#rounds`. */
   #round = 0;
 
-  /** Whether items of this flow wait. */
+  /** Whether this flow has queued items. */
   has(key: Long): boolean {
     return this.#flows.has(key);
   }

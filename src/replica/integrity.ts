@@ -6,7 +6,7 @@ import { LogThrottle } from '../util/log-throttle.ts';
 import type { EnsembleConfig } from '../zab/ensemble-config.ts';
 import type { ResolvedOptions } from './options.ts';
 
-/** Reports corrupt, diverged and foreign data, and quarantines this server's own if it may. */
+/** Reports corrupt, diverged and foreign data, and quarantines this server's own data if that is allowed. */
 export class Integrity {
   readonly #reports = new LogThrottle();
 
@@ -21,7 +21,7 @@ export class Integrity {
     return { foreignRefusals: foreignRefusals.value, divergences: divergences.value, repairs: repairs.value };
   }
 
-  /** Counts the error. Logs and emits it too, but at most once a minute for one `topic`. */
+  /** Counts the error. Also logs and emits it, at most once a minute per `topic`. */
   report(error: DataError, topic: string = error.message): void {
     const { clock, metrics, logger, id } = this.options;
     if (error.code === 'FOREIGN') metrics.foreignRefusals.add();
@@ -31,7 +31,7 @@ export class Integrity {
     this.emit(error);
   }
 
-  /** Reports the digest mismatches of a tree that begins to serve. `repair` follows each new one, if allowed. */
+  /** Reports the digest mismatches of a tree that starts serving. `repair` is called after each new one, if allowed. */
   watchDigests(tree: ZnodeTree, repair: () => void): void {
     const report = (text: string): void => this.report(new DataError('DIVERGED', `digest mismatch ${text}`), 'digest');
     if (tree.digestMismatches > 0)
@@ -47,7 +47,7 @@ export class Integrity {
     };
   }
 
-  /** Whether self-repair is on and can work: no write may have been committed by this server alone. */
+  /** Whether self-repair is enabled and safe: this server alone must not be able to commit a write. */
   get canRepair(): boolean {
     const { quorum } = this.ensemble;
     return this.options.selfRepair && !quorum.isQuorum(quorum.bit(this.options.id));

@@ -2,9 +2,9 @@ import type { Clock } from '../seams/clock.ts';
 import type { QuorumLink } from '../seams/transport.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 
-/** How a synchronisation is divided. Those of a simulation are too short for the usual slices. */
+/** How a synchronisation is sliced. Simulated synchronisations are too short for the default slices. */
 export interface Slicing {
-  /** About how many bytes of transactions a slice has. */
+  /** Roughly how many bytes of transactions a slice holds. */
   readonly bytes: number;
   /** Calls `next` in a later turn of the event loop. */
   later(next: () => void): void;
@@ -16,7 +16,7 @@ export const usualSlicing = (clock: Clock): Slicing => ({
   later: (next) => clock.defer(next),
 });
 
-/** Tells when the next slice of a long transfer is due. A link has one transfer at a time. */
+/** Schedules the next slice of a long transfer. A link has one transfer at a time. */
 export class LinkPacer {
   readonly #slicing: Slicing;
   readonly #waiting = new Map<QuorumLink, () => void>();
@@ -25,7 +25,7 @@ export class LinkPacer {
     this.#slicing = slicing;
   }
 
-  /** Calls `next` in a later turn of the event loop, when the link has room or is closed. */
+  /** Calls `next` in a later turn of the event loop, when the link has capacity or is closed. */
   pace(link: QuorumLink, next: () => void): void {
     if (link.buffered <= THRESHOLDS.linkHighWater) this.#slicing.later(next);
     else this.#waiting.set(link, next);

@@ -1,7 +1,7 @@
 import type { QuorumLink, QuorumLinkHandler } from '../seams/transport.ts';
 import type { QuorumMessage } from '../zab/messages.ts';
 
-/** The owner of quorum links, which gets the events of each together with the link. */
+/** The owner of quorum links, which receives each link's events together with the link. */
 export interface LinkOwner {
   linkMessages(link: QuorumLink, batch: readonly QuorumMessage[]): void;
   linkDrained(link: QuorumLink): void;
@@ -9,8 +9,8 @@ export interface LinkOwner {
 }
 
 /**
- * The handler of one quorum link, which passes its events to the owner. `link` is set right after
- * the link is made, before any event.
+ * The handler of one quorum link, which forwards its events to the owner. `link` is set right after the link is
+ * created, before any event.
  */
 export class LinkPort implements QuorumLinkHandler {
   link!: QuorumLink;

@@ -1,19 +1,19 @@
-/** So many lone writes in a row let the next one be expected to be alone too. */
+/** Stop batching after this many unbatched writes in a row. */
 const ENOUGH = 4;
 
 /**
- * Tells whether writes come one at a time. Then no other message is likely to share a packet with
- * the one that is to be sent, and waiting for others would only make the write slower.
+ * Detects that writes arrive one at a time. No other message is then likely to share a packet with the one being sent,
+ * and waiting for a batch would only add latency.
  */
 export class LoneWrites {
   #inRow = 0;
 
-  /** `underWay` is how many transactions were under way when one was committed, itself included. */
+  /** `inFlight` is the number of transactions in flight when one was committed, including that one. */
   committed(underWay: number): void {
     this.#inRow = underWay > 1 ? 0 : this.#inRow + 1;
   }
 
-  /** `underWay` is how many transactions are under way now. */
+  /** `inFlight` is the number of transactions in flight now. */
   areExpected(underWay: number): boolean {
     return this.#inRow >= ENOUGH && underWay <= 1;
   }

@@ -12,13 +12,13 @@ export class Measures {
   readonly #metrics: ServerMetrics;
   #kind: Peer['kind'] = 'stopped';
   #serving = false;
-  /** When the election, the role and the time without service began, monotonic ms. */
+  /** When the election, the role and the unavailability started, monotonic ms. */
   #electionAt = 0;
   #roleAt = 0;
   #idleAt: number;
-  /** The wall clock at the beginning of the present batch, ms. */
+  /** The wall clock at the start of the current batch, in ms. */
   #wall = 0;
-  /** When the leader has made the last transactions, by its wall clock, ms, and how many they are. */
+  /** When the leader created the last transactions, by its wall clock in ms, and how many there are. */
   #madeAt = 0;
   #madeThen = 0;
 
@@ -28,7 +28,7 @@ export class Measures {
     this.#idleAt = options.clock.now();
   }
 
-  /** The server begins to read its data. */
+  /** The server starts reading its data. */
   start(): StartTimes {
     return new StartTimes(this.#options);
   }
@@ -39,7 +39,7 @@ export class Measures {
     this.#metrics.fsyncTime.add(ms);
     this.#metrics.flushTime.add(ms);
     if (ms < fsyncWarningThreshold) return;
-    // ZooKeeper's words, for operators that search for them.
+    // ZooKeeper's wording, for operators who search for it.
     const took = `fsync-ing the write ahead log took ${Math.round(ms)}ms`;
     logger('warn', `${took}, and every write waits for it (fsyncWarningThreshold)`, { server: id });
   }
@@ -74,20 +74,20 @@ export class Measures {
     else (this.#kind === 'observing' ? observerSyncTime : followerSyncTime).add(now - this.#roleAt);
   }
 
-  /** Proposals of the leader go to the disk. */
+  /** The leader's proposals are being written to disk. */
   proposed(entries: readonly LogEntry[]): void {
     if (!this.#follows || entries.length === 0) return;
     this.#metrics.receivedProposals.add(entries.length);
     this.#metrics.proposalLatency.add(age(entries, this.#options.clock.wall()), entries.length);
   }
 
-  /** They are on disk, so the leader may be told. */
+  /** They are on disk, so they can be acknowledged. */
   acknowledged(entries: readonly LogEntry[]): void {
     if (this.#follows && entries.length > 0)
       this.#metrics.ackCreationLatency.add(age(entries, this.#options.clock.wall()), entries.length);
   }
 
-  /** Whether what comes is new, and not what this server has missed. */
+  /** Whether incoming transactions are new, as opposed to catch-up. */
   get #follows(): boolean {
     return this.#serving && this.#kind !== 'leading';
   }
@@ -102,7 +102,7 @@ export class Measures {
   /** One of them was applied. */
   applied({ header, body }: Txn): void {
     if (!this.#serving) return;
-    // Many are made in the same ms. They are measured together.
+    // Many are created in the same ms. They are measured together.
     if (header.time !== this.#madeAt) {
       this.batchApplied();
       this.#madeAt = header.time;
@@ -125,7 +125,7 @@ export class Measures {
     }
   }
 
-  /** By the type alone: to ask each body for its fields takes longer than all the rest. */
+  /** Dispatches on the type alone: probing each body for its fields takes longer than all the rest. */
   #written(body: TxnBody): void {
     switch (body.type) {
       case Op.setData:
@@ -145,11 +145,11 @@ export class Measures {
   }
 }
 
-/** How long ago the leader has made the last of them, by both wall clocks, ms. */
+/** How long ago the leader created the last entry, comparing both wall clocks, in ms. */
 const age = (entries: readonly LogEntry[], wall: number): number =>
   Math.max(0, wall - txnOf(entries[entries.length - 1]).header.time);
 
-/** Measures how a server reads its data when it starts. */
+/** Measures how long a server takes to read its data at startup. */
 class StartTimes {
   readonly #options: ResolvedOptions;
   readonly #begunAt: number;
@@ -161,7 +161,7 @@ class StartTimes {
     this.#begunAt = this.#loadedAt = options.clock.now();
   }
 
-  /** A snapshot begins, perhaps in place of a damaged one. */
+  /** A snapshot starts, perhaps in place of a corrupt one. */
   begin(): void {
     this.#txns = 0;
   }

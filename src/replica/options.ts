@@ -22,10 +22,7 @@ import { MAX_INT } from '../util/whole.ts';
 import { isEnsembleId } from '../zab/identity.ts';
 import { type ResolvedAuth, resolveAuth } from './auth-options.ts';
 
-/**
- * {@link PortableNodeOptions} after checking, with every default filled in. All times in ms, all
- * sizes in bytes.
- */
+/** {@link PortableNodeOptions} after validation, with every default filled in. Times are in ms, sizes in bytes. */
 export interface ResolvedOptions {
   readonly id: number;
   /** The entry of `servers` for this server. */
@@ -61,7 +58,7 @@ export interface ResolvedOptions {
   readonly snapCount: number;
   /** 0: no limit. */
   readonly snapSizeLimitInKb: number;
-  /** The session ids that this node makes. */
+  /** The range of session ids that this node allocates. */
   readonly sessionIds: SessionIdShare;
   /** Infinity: keep all. */
   readonly snapRetainCount: number;
@@ -90,14 +87,14 @@ export interface ResolvedOptions {
   readonly port: ResolvedPort;
 }
 
-/** Where to listen, and with what. */
+/** Where to listen, and with which socket implementation. */
 export interface PortAddress {
   readonly host: string;
   readonly port: number;
   readonly sockets: Sockets;
 }
 
-/** The options of the client ports. Without an address the server opens none. */
+/** The client port options. Without an address the server opens no client port. */
 export interface ResolvedPort {
   readonly plain: PortAddress | null;
   /** For clients that connect over TLS. */
@@ -122,8 +119,8 @@ function seam<T extends object>(option: string, value: T | undefined, methods: r
 }
 
 /**
- * Checks `options` and fills in the defaults. Throws a ZabError with code BAD_OPTIONS that names
- * the option, the rule and the value.
+ * Validates `options` and fills in the defaults. Throws a ZabError with code BAD_OPTIONS that names the option, the
+ * rule and the value.
  */
 export function resolveOptions(options: PortableNodeOptions): ResolvedOptions {
   const id = wholeOption('id', options.id, 0, MAX_SERVER_ID);
@@ -159,7 +156,7 @@ export function resolveOptions(options: PortableNodeOptions): ResolvedOptions {
     ...resolveIntegrity(options),
     auth: resolveAuth(options, options.logger ?? silent),
     procedures: resolveProcedures(options.procedures ?? {}),
-    // It checks `environment`, which the audit log calls.
+    // This validates `environment`, which the audit log calls.
     port: resolvePort(options),
     audit: resolveAudit(options),
   };
@@ -201,7 +198,7 @@ function resolveAudit({
 function resolvePort(options: PortableNodeOptions): ResolvedPort {
   const words = options.fourLetterWords ?? ['srvr'];
   if (!Array.isArray(words) || !words.every((word) => typeof word === 'string' && /^([a-z]{4}|\*)$/.test(word))) {
-    throw badOption('fourLetterWords', "must be a list of words of four letters, or of '*'", words);
+    throw badOption('fourLetterWords', "must be a list of four-letter words or '*'", words);
   }
   const environment = options.environment ?? (() => []);
   if (typeof environment !== 'function') throw badOption('environment', 'must be a function', environment);
@@ -224,7 +221,8 @@ function resolveAddress(
   sockets: 'sockets' | 'secureSockets',
 ): PortAddress | null {
   const address = options[host] ?? '::';
-  if (typeof address !== 'string' || address === '') throw badOption(host, 'must be a name or an IP address', address);
+  if (typeof address !== 'string' || address === '')
+    throw badOption(host, 'must be a host name or an IP address', address);
   if (options[port] === undefined) return null;
   return {
     host: address,
@@ -316,7 +314,7 @@ function resolveIntegrity(
   const { ensembleId, storage } = options;
   const selfRepair = flag('selfRepair', options.selfRepair ?? false);
   if (selfRepair && storage?.quarantine === undefined)
-    throw badOption('selfRepair', 'must be false with a storage that has no quarantine', true);
+    throw badOption('selfRepair', 'must be false with a storage that does not implement quarantine', true);
   if (ensembleId !== undefined && !isEnsembleId(ensembleId))
     throw badOption('ensembleId', 'must be 16 lower-case hexadecimal digits', ensembleId);
   return { selfRepair, autocreate: flag('autocreate', options.autocreate ?? true), ensembleId };
@@ -329,7 +327,7 @@ function resolveStandalone(value: unknown, servers: readonly ServerSpec[]): bool
   return standalone;
 }
 
-/** A shorter one would depose a leader for each garbage collection, ms. */
+/** In ms. With a shorter timeout, every garbage collection pause would depose the leader. */
 const MIN_LEADER_TIMEOUT = 50;
 
 function leaderTimeoutOf(given: number): number {

@@ -8,8 +8,8 @@ import { LogEntry, type LogRange } from '../zab/entry.ts';
 const HEAD_BYTES = 12;
 
 /**
- * A part of the log, kept as bytes. Hundreds of thousands of objects that stay alive would let V8's
- * collector stop the leader again and again.
+ * A part of the log, stored as bytes. Hundreds of thousands of long-lived objects would cause repeated garbage
+ * collection pauses on the leader.
  */
 export class PackedEntries implements LogRange {
   readonly #blocks: JuteWriter[] = [];
@@ -20,7 +20,7 @@ export class PackedEntries implements LogRange {
     this.last = after;
   }
 
-  /** Returns false and keeps nothing if there would be a gap. */
+  /** Returns false and stores nothing if there would be a gap. */
   add({ zxid, bytes }: LogEntry): boolean {
     if (!followsInHistory(this.last, zxid)) return false;
     this.last = zxid;

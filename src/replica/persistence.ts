@@ -9,18 +9,17 @@ import type { ReplicaState } from './replica-state.ts';
 import { TreeRecovery } from './tree-recovery.ts';
 
 const NAMES: Readonly<Record<PersistOp['kind'], string>> = {
-  append: 'a write to the log',
-  truncate: 'the truncation of the log',
-  acceptedEpoch: 'the write of acceptedEpoch',
-  currentEpoch: 'the write of currentEpoch',
-  identity: 'the write of the identity',
-  installSnapshot: 'the installation of a snapshot',
+  append: 'a log write',
+  truncate: 'a log truncation',
+  acceptedEpoch: 'the acceptedEpoch write',
+  currentEpoch: 'the currentEpoch write',
+  identity: 'the identity write',
+  installSnapshot: 'a snapshot installation',
 };
 
 /**
- * Carries out the protocol's writes to disk. The store keeps the order of the calls, so the numbers
- * come back in order too. `durable` gets a number when all writes up to it are on disk, or the
- * error that ended it.
+ * Executes the protocol's disk writes. The store preserves call order, so sequence numbers complete in order too.
+ * `durable` receives a number when all writes up to it are on disk, or the error with which it failed.
  */
 export class Persistence {
   constructor(
@@ -82,8 +81,8 @@ export class Persistence {
   }
 
   /**
-   * Rebuilds the tree after a truncation that has removed applied transactions. This ends before
-   * any later write of the synchronisation is durable.
+   * Rebuilds the tree after a truncation that removed applied transactions. This completes before any later write of
+   * the synchronisation is durable.
    */
   #reload(done: (error: Error | null) => void): void {
     const sink = new TreeRecovery(this.state);

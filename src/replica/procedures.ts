@@ -13,15 +13,12 @@ import { octetsToText } from '../util/bytes.ts';
 import { BoundedTree } from './bounded-tree.ts';
 import type { ResolvedOptions } from './options.ts';
 
-/** The longest time that a procedure may take, ms. The leader does nothing else meanwhile. */
+/** The time limit for a procedure, in ms. The leader does nothing else in the meantime. */
 const MAX_TIME = 200;
-/** Characters of what a procedure has thrown that its caller is told. */
+/** How many characters of a procedure's error are reported to its caller. */
 const MAX_REASON = 1000;
 
-/**
- * Runs the application's procedures while this server leads. Whatever one of them does, only its
- * own call fails.
- */
+/** Runs the application's procedures while this server leads. Whatever a procedure does, only its own call fails. */
 export class Procedures implements ProcedureRunner {
   readonly #options: ResolvedOptions;
   #isRunning = false;
@@ -32,8 +29,8 @@ export class Procedures implements ProcedureRunner {
   }
 
   /**
-   * Whether a request comes from within a procedure. It must be refused: it would be proposed in
-   * the middle of another proposal.
+   * Whether a request comes from within a procedure. It must be rejected: it would be proposed in the middle of another
+   * proposal.
    */
   refuses(): boolean {
     if (this.#isRunning) this.#hasAsked = true;
@@ -46,7 +43,7 @@ export class Procedures implements ProcedureRunner {
     try {
       return this.#attempt(call, caller, pending);
     } catch (error) {
-      const problem = `has failed: ${reasonOf(error)}`;
+      const problem = `failed: ${reasonOf(error)}`;
       this.#options.logger('debug', `procedure ${call.name} ${problem}`, { server: this.#options.id, error });
       return { err: Err.systemError, failure: { problem } };
     } finally {
@@ -60,7 +57,7 @@ export class Procedures implements ProcedureRunner {
     if (procedure === undefined)
       return {
         err: Err.unimplemented,
-        failure: { problem: `is not among the procedures of server ${id}, which leads` },
+        failure: { problem: `is not registered on the leader, server ${id}` },
       };
     const args: unknown = call.args === null ? undefined : JSON.parse(octetsToText(call.args));
     const begun = clock.now();
@@ -85,24 +82,24 @@ export class Procedures implements ProcedureRunner {
     const answer = answerOf(result);
     const parts: readonly MultiOp[] = [answerPart(answer), ...ops];
     checkSize({ op: Op.multi, ops: parts }, '', maxRequestBytes);
-    if (this.#hasAsked) throw new Error('it used its node or a session, and may only read the tree that it is given');
+    if (this.#hasAsked) throw new Error('it used its node or a session, but may only read the tree that it is given');
     return { ops, answer };
   }
 
   #warn(name: string, taken: number): void {
     if (taken <= MAX_TIME) return;
-    this.#options.logger('warn', `procedure ${name} has held the leader up for ${Math.round(taken)} ms`, {
+    this.#options.logger('warn', `procedure ${name} blocked the leader for ${Math.round(taken)} ms`, {
       server: this.#options.id,
     });
   }
 }
 
-/** What a procedure has returned, if that makes sense. */
+/** Validates a procedure's return value. */
 function returned(value: unknown): { readonly operations: readonly MultiOperation[]; readonly result?: unknown } {
   if (value instanceof Promise) {
-    // Nobody else hears how it ends.
+    // Nothing else would handle its rejection.
     value.catch(() => {});
-    throw new Error('it returned a promise, and must be synchronous');
+    throw new Error('it returned a promise, but must be synchronous');
   }
   if (Array.isArray(value)) return { operations: value };
   if (typeof value === 'object' && value !== null && 'operations' in value && Array.isArray(value.operations)) {
@@ -111,19 +108,19 @@ function returned(value: unknown): { readonly operations: readonly MultiOperatio
   throw new Error(`it returned ${show(value)} instead of a list of operations or { operations, result }`);
 }
 
-/** JSON of what the caller is told. */
+/** The JSON that is returned to the caller. */
 function answerOf(result: unknown): string {
   if (result === undefined) return '{}';
   const json = JSON.stringify(result) as string | undefined;
-  if (json === undefined) throw new Error(`its result can't be written as JSON: it is ${show(result)}`);
+  if (json === undefined) throw new Error(`its result cannot be serialised as JSON: it is ${show(result)}`);
   return `{"result":${json}}`;
 }
 
-/** Of whatever was thrown. */
+/** A description of any thrown value. */
 function reasonOf(thrown: unknown): string {
   try {
     return String(thrown instanceof Error ? thrown.message : thrown).slice(0, MAX_REASON);
   } catch {
-    return 'it threw something without a text';
+    return 'it threw a value that cannot be converted to a string';
   }
 }

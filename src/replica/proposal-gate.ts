@@ -6,11 +6,11 @@ import type { LinkToken } from '../zab/outbox.ts';
 import { FairQueue, isSync, type SessionMessage, sizeOfMessage } from './fair-queue.ts';
 
 export interface GateHost {
-  /** The size of what is proposed and not applied. */
+  /** The size of the transactions that are proposed but not yet applied. */
   uncommittedBytes(): number;
   /** Hands a message to the leader. `from` is null for this process. */
   pass(message: SessionMessage, from: LinkToken | null): void;
-  /** A new turn of the event loop has begun, so {@link ProposalGate.advance} can go on. */
+  /** A new turn of the event loop has started, so {@link ProposalGate.advance} can continue. */
   wake(): void;
 }
 
@@ -21,10 +21,10 @@ interface Waiting {
   isReady: boolean;
 }
 
-/** What waits of one learner. */
+/** One learner's queued requests. */
 interface Source {
   bytes: number;
-  /** The answer to a sync does not name it, so those of a link pass in the order of their arrival. */
+  /** A sync response does not identify its request, so a link's syncs pass in order of arrival. */
   readonly syncs: Fifo<Waiting>;
 }
 
@@ -32,9 +32,9 @@ interface Source {
 export const LEADERS_OWN = Long.UZERO;
 
 /**
- * Backpressure at the leader. Requests are proposed while the uncommitted transactions fit into a
- * window and this turn of the event loop has time left. So heartbeats, acknowledgements and the disk
- * get their turn under any load. The rest waits in a {@link FairQueue}.
+ * Backpressure at the leader. Requests are proposed while the uncommitted transactions fit into a window and this turn
+ * of the event loop has time left, so that heartbeats, acknowledgements and the disk are served under any load. The
+ * rest waits in a {@link FairQueue}.
  */
 export class ProposalGate {
   readonly queue = new FairQueue<Waiting>();
@@ -62,17 +62,17 @@ export class ProposalGate {
     if (isSync(message)) source.syncs.push(waiting);
   }
 
-  /** Passes what there is room and time for. */
+  /** Forwards as many requests as capacity and time allow. */
   advance(): void {
     while (this.queue.length > 0 && this.#isOpen) this.#release(this.queue.shift() as Waiting);
   }
 
-  /** The size of a learner's requests that wait. */
+  /** The size of a learner's queued requests. */
   bytesOf(link: LinkToken): number {
     return this.#sources.get(link)?.bytes ?? 0;
   }
 
-  /** The link is closed. Its learner takes its requests for lost, so they must not be proposed later. */
+  /** The link is closed. Its learner considers its requests lost, so they must not be proposed later. */
   forget(link: LinkToken): void {
     if (this.bytesOf(link) > 0) this.queue.remove(({ from }) => from === link);
     this.#sources.delete(link);

@@ -1,9 +1,9 @@
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 
 /**
- * The protocol's monotonic time and its one timer. Time in which this process's event loop stood
- * still does not count. It could not receive messages then, so the silence of a server or a session
- * means nothing. No rule that protects data depends on this time.
+ * The protocol's monotonic time and its single timer. Time during which this process's event loop was stalled does not
+ * count. It could not receive messages then, so the silence of a server or a session means nothing. No safety rule
+ * depends on this time.
  */
 export class ProtocolTime {
   readonly #clock: Clock;
@@ -14,8 +14,8 @@ export class ProtocolTime {
   #due = Number.POSITIVE_INFINITY;
 
   /**
-   * If a timer is late by more than `tolerance` ms, the event loop has stood still. `fire` is
-   * called after the I/O of the turn in which the timer runs out.
+   * If a timer is late by more than `tolerance` ms, the event loop has stalled. `fire` is called after the I/O of the
+   * turn in which the timer expires.
    */
   constructor(clock: Clock, tolerance: number, fire: () => void) {
     this.#clock = clock;
@@ -24,8 +24,8 @@ export class ProtocolTime {
   }
 
   /**
-   * The time in ms, which never goes back. I/O may run before a late timer, so each call checks
-   * whether the event loop has stood still.
+   * The time in ms, which never decreases. I/O can run before a late timer, so each call checks whether the event loop
+   * has stalled.
    */
   now(): number {
     const now = this.#clock.now() - this.#stalled;

@@ -47,40 +47,36 @@ export interface StateHost {
   liveSessions(): readonly SessionTouch[];
   /** While this server leads, its learners. */
   learners(): Iterable<LearnerHandle>;
-  /** Whether a watch must be told what a new tree changes, in all of it. */
+  /** Whether a watch needs the full difference between the old and the new tree. */
   comparesTrees(): boolean;
 }
 
 /**
- * The replicated state between protocol and tree. It makes transactions from requests while this
- * server leads, applies them on every server, and tracks the expiry of sessions on the leader.
- * While a synchronisation replaces the tree, the new one grows in `incoming` and is shown only at
- * the end.
+ * The replicated state, between the protocol and the tree. It turns requests into transactions while this server leads,
+ * applies them on every server, and tracks session expiry on the leader. While a synchronisation replaces the tree, the
+ * new one is built in `incoming` and becomes visible only at the end.
  */
 export class ReplicaState implements StateMachine {
   tree: ZnodeTree;
-  /**
-   * The tree that replaces the shown one at the end of the synchronisation; null if none is under
-   * way.
-   */
+  /** The tree that replaces the visible one at the end of the synchronisation; null if none is in progress. */
   incoming: ZnodeTree | null = null;
-  /** While this server leads, the size of what it has proposed and not applied. */
+  /** While this server leads, the size of the transactions that are proposed but not yet applied. */
   uncommittedBytes = 0;
   #loader: TreeLoader | null = null;
   /** A snapshot that was received completely and does not replace the tree yet. */
   #received: ZnodeTree | null = null;
-  /** What the last SNAP has said. */
+  /** What the last SNAP announced. */
   snapshotFault = '';
   #announced = { zxid: ZXID_NONE, znodes: 0 };
   #preparer: Preparer | null = null;
   #tracker: SessionTracker | null = null;
   #cleaner: Cleaner | null = null;
-  /** The last change of members that this server has proposed. */
+  /** The last reconfiguration that this server has proposed. */
   #lastReconfig: Long = ZXID_NONE;
   readonly #proposals = new SizeRange();
   readonly #stalls: StallEstimate;
   readonly procedures: Procedures;
-  /** Stands for this process as the server through which a session sends its requests. */
+  /** Represents this process as the server through which a session sends its requests. */
   readonly #here: LinkToken = {};
   readonly #writer = new JuteWriter(4096);
   readonly #blocks = new ByteBlocks();
@@ -133,13 +129,10 @@ export class ReplicaState implements StateMachine {
     return { txn, result };
   }
 
-  /**
-   * Shows the incoming tree and returns the one that it replaces; null if there is no incoming
-   * tree.
-   */
+  /** Makes the incoming tree visible and returns the one that it replaces; null if there is no incoming tree. */
   showIncoming(): ZnodeTree | null {
     this.showConfig();
-    // A snapshot that was cut off is as large as the tree.
+    // An interrupted snapshot can be as large as the tree.
     this.#loader = null;
     this.#received = null;
     if (this.incoming === null) return null;
@@ -150,23 +143,22 @@ export class ReplicaState implements StateMachine {
   }
 
   /**
-   * Writes the ensemble's configuration into the znode where clients read it. It sets no time,
-   * because each server's own would make the trees differ. A standalone server has no configuration
-   * there.
+   * Writes the ensemble's configuration into the znode where clients read it. It sets no time, because each server's
+   * own would make the trees differ. A standalone server has no configuration there.
    */
   showConfig(): void {
     if (this.#options.standalone) return;
     const { text, version } = this.#ensemble;
     const shown = versionOf(this.configInTree);
-    // The transaction of a reconfig has set the znode, with its own time. It may also be later than
-    // all that this server knows to be committed, and must not be forgotten.
+    // A reconfig transaction has set the znode, with its own time. It might also be newer than everything that this
+    // server knows to be committed, and must not be overwritten.
     if (shown !== undefined && compareZxid(shown, version) >= 0) return;
     (this.incoming ?? this.tree).setConfig(octetsFromText(text), version, 0);
   }
 
   /**
-   * The configuration in the tree, which the transaction of a reconfig changes. What a client has
-   * written there does not count: the znode's mzxid shows that.
+   * The configuration in the tree, which a reconfig transaction changes. Data that a client has written there is
+   * ignored; the znode's mzxid reveals that case.
    */
   get configInTree(): string {
     const znode = (this.incoming ?? this.tree).getData(CONFIG_PATH);
@@ -178,7 +170,7 @@ export class ReplicaState implements StateMachine {
     return this.#stalls.longest(this.incoming ?? this.tree, this.#host.now());
   }
 
-  /** The tree with all committed transactions, shown or not, for a snapshot. */
+  /** The tree with all committed transactions, visible or not, for a snapshot. */
   openSnapshot(): SnapshotSource {
     return (this.incoming ?? this.tree).openSnapshot();
   }
@@ -219,17 +211,14 @@ export class ReplicaState implements StateMachine {
     this.#received.apply(txnOf(entry), false);
   }
 
-  /** Takes the last received snapshot as the new state. */
+  /** Adopts the last received snapshot as the new state. */
   adoptSnapshot(): void {
     assert(this.#received !== null, 'no snapshot was received');
     this.incoming = this.#received;
     this.#received = null;
   }
 
-  /**
-   * Takes a state from a backup like a received snapshot, as the change `zxid`. The members are those
-   * of today.
-   */
+  /** Stages a state from a backup like a received snapshot, as the change `zxid`. The current membership is kept. */
   offer(tree: ZnodeTree, zxid: Long): void {
     markRestored(tree, zxid);
     const text = this.configInTree;
@@ -281,10 +270,7 @@ export class ReplicaState implements StateMachine {
     return (this.incoming ?? this.tree).nodeCount;
   }
 
-  /**
-   * This server begins to lead: every session gets its full timeout again
-   * (docs/internals/protocol/sessions.md).
-   */
+  /** This server starts leading: every session gets its full timeout again (docs/internals/protocol/sessions.md). */
   startLeading(): void {
     const options = this.#options;
     const now = this.#host.now();
@@ -311,7 +297,7 @@ export class ReplicaState implements StateMachine {
   }
 
   prepare(request: Request, zxid: Long, from: LinkToken | null): LogEntry {
-    assert(this.#preparer !== null && this.#tracker !== null, 'a proposal before the leader is established');
+    assert(this.#preparer !== null && this.#tracker !== null, 'proposal before the leader is established');
     const { sessionId, cxid, auth } = request;
     const txn = this.#preparer.prepare(
       sessionId,
@@ -330,11 +316,11 @@ export class ReplicaState implements StateMachine {
     return new LogEntry(zxid, this.#blocks.copy(w.buf, 0, w.pos), txn);
   }
 
-  /** The text that a request makes of the configuration, or the error. */
+  /** The configuration text that results from a request, or the error code. */
   #reconfigure(request: ReconfigRequest, zxid: Long): string | number {
     const { id, reconfigEnabled, standalone, standaloneEnabled, logger } = this.#options;
     const { text, version, servers } = this.#ensemble;
-    // One that was made an observer may not know it yet. When it does, it acknowledges nothing.
+    // A server that was demoted to observer might not know it yet. Once it does, it acknowledges nothing.
     const observers = new Set(servers.filter(({ role }) => role === 'observer').map((server) => server.id));
     const present = [id];
     for (const { serverId, isParticipant, phase } of this.#host.learners()) {
@@ -345,11 +331,11 @@ export class ReplicaState implements StateMachine {
     const terms = { reconfigEnabled, standalone, isUnderWay, text, version, fewestParticipants, present };
     const next = nextConfig(request, terms, zxid);
     if ('text' in next) return next.text;
-    logger('info', `refusing to change the members: ${next.cause}`, { server: id });
+    logger('info', `reconfiguration rejected: ${next.cause}`, { server: id });
     return next.err;
   }
 
-  /** The record of the request, or the error that takes its place. */
+  /** The request's record, or the error that replaces it. */
   #checked(request: Request, from: LinkToken | null): LeaderRequest {
     const tracker = this.#tracker as SessionTracker;
     const record = recordOf(request);
@@ -426,10 +412,7 @@ function learnerReport({
   return { id, remote, isParticipant, isActive: phase === 'active', lastZxid: acked, waiting: buffered + waitingBytes };
 }
 
-/**
- * The decoded form of an entry, which is cached in it. Throws JuteError if the bytes can't be
- * decoded.
- */
+/** The decoded form of an entry, which is cached in it. Throws JuteError if the bytes cannot be decoded. */
 export function txnOf(entry: LogEntry): Txn {
   if (entry.txn === undefined) entry.txn = decodeTxn(entry.bytes);
   return entry.txn as Txn;
@@ -444,8 +427,8 @@ const mustOwn = ({ sessionId, cxid, op }: Request): boolean =>
   !sessionId.isZero() && cxid !== 0 && op !== Op.closeSession;
 
 /**
- * The record of a request. One that can't be decoded becomes a write that fails
- * (docs/internals/protocol/znodes.md#checks-of-a-request): it uses up a zxid and gets MARSHALLING_ERROR.
+ * A request's record. One that cannot be decoded becomes a failing write
+ * (docs/internals/protocol/znodes.md#checks-of-a-request): it consumes a zxid and gets MARSHALLING_ERROR.
  */
 function recordOf(request: Request): LeaderRequest {
   if (request.record !== null && request.record.op !== Op.sync) return request.record;

@@ -37,14 +37,13 @@ import { recoverStore } from './store-recovery.ts';
 import { TransportKeeper } from './transport-keeper.ts';
 import { identityOf, zabConfigOf } from './zab-config.ts';
 
-/** Bytes of requests that may wait for a learner that has no window: Apache ZooKeeper or an earlier release. */
+/** Limit on queued request bytes from a learner that has no request window: Apache ZooKeeper or an earlier release. */
 const MAX_FORWARDED = 1 << 30;
 
 /**
- * The driver of the protocol. It passes inputs (messages, durable writes, time, requests) to the
- * protocol one at a time, and carries out the outbox after each. The order between disk and network
- * is kept only here. After `stop` or a failure it does nothing more, because a late write could
- * make the stored data inconsistent.
+ * The protocol driver. It passes inputs (messages, durable writes, time, requests) to the protocol one at a time, and
+ * executes the outbox after each. The ordering between disk and network is enforced only here. After `stop` or a
+ * failure it does nothing more, because a late write could make the stored data inconsistent.
  */
 export class Replica implements ReplicaControl, TransportHandler, LinkOwner, StreamHost {
   readonly #options: ResolvedOptions;
@@ -61,7 +60,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   readonly #warnings = new LogThrottle();
   /** The writes that the protocol waits for. */
   readonly #writes: DiskWatch;
-  /** Snapshots that are written beside them. */
+  /** Snapshots, which are written concurrently with them. */
   readonly #snapshots: DiskWatch;
   readonly #time: ProtocolTime;
   readonly #durableSends = new DurableSends();
@@ -186,7 +185,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   }
 
   restore(state: SavedState, done: RestoreDone): void {
-    if (this.#restore !== null) return done(new ZabError('OVERLOADED', 'OVERLOADED: another restore is under way'));
+    if (this.#restore !== null) return done(new ZabError('OVERLOADED', 'OVERLOADED: another restore is in progress'));
     this.#restore = new Restore(state, (error, zxid) => {
       this.#restore = null;
       done(error, zxid);
@@ -197,7 +196,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   #replace(): void {
     const restore = this.#restore;
     if (restore === null) return;
-    // What was proposed before comes first.
+    // Earlier proposals come first.
     this.#drain();
     const { tree, highest } = restore.state;
     const epoch = Math.max(this.#peer.epoch, clockEpoch(this.#options.clock.wall()));
@@ -228,11 +227,11 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     };
   }
 
-  // ---- life ----
+  // ---- lifecycle ----
 
   /**
-   * Opens the store, recovers the history, opens the transport and begins the first election.
-   * `done` is called once, before any role.
+   * Opens the store, recovers the history, opens the transport and starts the first election. `done` is called once,
+   * before any role starts.
    */
   start(done: (error: Error | null) => void): void {
     const { storage, clock, logger, id } = this.#options;
@@ -259,7 +258,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     });
   }
 
-  /** Gives up the role and releases transport and storage. Nothing happens after `done`. */
+  /** Ends the role and releases the transport and the storage. Nothing happens after `done`. */
   stop(done: () => void): void {
     if (this.#stopping !== null) {
       if (this.#stopping === 'done') done();
@@ -302,7 +301,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     recoverStore(this.#options, parts, done);
   }
 
-  /** Goes on without history. Such a server has no vote until a healthy quorum has synchronised it. */
+  /** Continues without history. Such a server has no vote until a healthy quorum has synchronised it. */
   #startOver(cause: DataError, done: Done): void {
     this.#integrity.quarantine(cause, (error) => (error === null ? this.#load(done) : done(error)));
   }
@@ -330,9 +329,9 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     if (this.#stopped || this.#failed) return;
     this.#failed = true;
     const error = cause instanceof Error ? cause : new Error(String(cause));
-    this.#log('error', `the replica stops: ${error.message}`);
+    this.#log('error', `stopping the replica: ${error.message}`);
     this.#out.clear();
-    // No `servingChanged` event: calls that wait must fail with this error, which `fatal` reports.
+    // No `servingChanged` event: pending calls must fail with this error, which `fatal` reports.
     this.#serving = false;
     this.stop(() => this.#hooks.fatal(error));
   }
@@ -378,8 +377,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     try {
       for (let i = 0; i < batch.length; i++) {
         this.#backpressure.received(link, batch[i]);
-        // If this message begins or ends serving, that must take effect before the next message. So must
-        // the answer about a session, because the next message may end that session.
+        // If this message starts or stops serving, that must take effect before the next message. So must a
+        // revalidation result, because the next message might close that session.
         if (this.#peer.serving !== this.#serving || batch[i].type === Packet.REVALIDATE) this.#drain();
       }
     } catch (error) {
@@ -423,8 +422,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   }
 
   /**
-   * All writes up to number `seq` are on disk. The messages that waited for them leave, and the
-   * leader may count them.
+   * All writes up to sequence number `seq` are durable. The messages that waited for them are sent, and the leader can
+   * count them.
    */
   readonly #durable = (error: Error | null, seq: number): void => {
     // The write belongs to the history that is being quarantined.
@@ -462,17 +461,17 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   }
 
   #openSavedSnapshot(): SnapshotSource {
-    this.#snapshots.begin('the write of a snapshot');
+    this.#snapshots.begin('a snapshot write');
     return this.#snapshots.watching(this.#state.openSnapshot(), () => this.#snapshots.end());
   }
 
-  /** Lets the next start tell committed transactions from a tail that a leader may truncate. */
+  /** Lets the next start distinguish committed transactions from a tail that a leader might truncate. */
   #markCommitted(): void {
     const zxid = this.#history.knownCommitted;
     if (this.#serving && zxid !== undefined) this.#options.storage.markCommitted?.(zxid);
   }
 
-  /** Closes the links of servers that read too slowly or send too much, before their messages fill the memory. */
+  /** Closes the links of servers that read too slowly or send too much, before their messages exhaust memory. */
   #dropSlow(): void {
     for (const link of [...this.#links]) {
       const reason = this.#excess(link);
@@ -485,14 +484,14 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   #excess(link: QuorumLink): string | undefined {
     const limit = this.#options.maxLearnerBacklog;
     const waiting = link.buffered + this.#peer.waitingBytes(link);
-    if (waiting > limit) return `${waiting} bytes wait for it, more than maxLearnerBacklog (${limit})`;
+    if (waiting > limit) return `${waiting} bytes are queued for it, more than maxLearnerBacklog (${limit})`;
     const requests = this.#backpressure.bytesOf(link);
-    return requests > MAX_FORWARDED ? `${requests} bytes of its requests wait to be proposed` : undefined;
+    return requests > MAX_FORWARDED ? `${requests} bytes of its requests are waiting to be proposed` : undefined;
   }
 
   // ---- effects ----
 
-  /** Requests of one turn share one drain, and so one write to disk and one to each server. */
+  /** Requests from one turn share one drain, and so one disk write (group commit) and one write to each server. */
   #planDrain(): void {
     if (this.#drainPlanned || this.#draining) return;
     this.#drainPlanned = true;
@@ -502,10 +501,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     });
   }
 
-  /**
-   * Carries out the outbox until it is empty. Inputs that hooks cause meanwhile are carried out
-   * too.
-   */
+  /** Executes the outbox until it is empty, including the effects of inputs that hooks cause in the meantime. */
   #drain(): void {
     if (this.#draining) return;
     this.#draining = true;
@@ -540,7 +536,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   #send(): void {
     const { sendLinks, sendMessages, durableSends } = this.#out;
     const isLone = this.#loneWrites.areExpected(this.#underWay);
-    // The last of several messages to a link takes the others along.
+    // The last of several messages to a link flushes the others too.
     for (let i = 0; i < sendLinks.length; i++) {
       (sendLinks[i] as QuorumLink).send(sendMessages[i], isLone && sendLinks[i + 1] !== sendLinks[i]);
     }
@@ -613,7 +609,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
         if (!this.#transport.change()) this.#move();
         return;
       case 'configChanged':
-        // Otherwise the next start of serving shows it, with the events of watches on the znode.
+        // Otherwise it becomes visible when serving resumes, together with the watch events for the znode.
         if (this.#serving) this.#state.showConfig();
         this.#keepConfig();
         return this.#hooks.configChanged(this.#ensemble.version, this.#ensemble.servers);
@@ -628,8 +624,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   }
 
   /**
-   * The next start goes by the members that the ensemble has agreed on. Those that only files name
-   * are left to the files, so that they can be changed there.
+   * The next start uses the membership that the ensemble has agreed on. A membership that comes only from files is not
+   * stored, so that it can still be changed there.
    */
   #keepConfig(): void {
     const { text, isAgreed } = this.#ensemble;
@@ -637,8 +633,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   }
 
   /**
-   * Ends every link and begins the next role on a reopened transport: after a repair, or because this
-   * transport cannot change its members while it is open.
+   * Closes every link and starts the next role on a reopened transport: after a repair, or because this transport
+   * cannot change its members while it is open.
    */
   #move(): void {
     this.#peer.stop();
@@ -674,12 +670,12 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     const take = (entry: LogEntry) => entries.add(entry);
     this.#options.storage.readLog(after, upTo, THRESHOLDS.logSyncBytes, take, (error) => {
       if (error !== null)
-        this.#log('info', `can't read the log for ${link.remote}, so it gets a snapshot: ${error.message}`);
+        this.#log('info', `cannot read the log for ${link.remote}, sending a snapshot instead: ${error.message}`);
       this.#step((peer) => peer.logRead(link, error === null ? entries : null));
     });
   }
 
-  // ---- what shows outside ----
+  // ---- externally visible state ----
 
   #show(): void {
     const peer = this.#peer;
@@ -708,7 +704,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     if (this.#restore !== null) this.#options.clock.defer(() => this.#goOnRestoring());
   }
 
-  /** This server serves again: with the restored state, or in an epoch that is late enough for it. */
+  /** Serving has resumed: with the restored state, or in an epoch that is high enough for it. */
   #goOnRestoring(): void {
     if (this.#restore?.zxid === null) this.#replace();
     else this.#restore?.shown(this.#state.tree);

@@ -20,9 +20,9 @@ class Writes extends Fifo<Write> {
 }
 
 /**
- * Backpressure at the sender of requests: a learner, or an application whose replica has its own
- * thread. The receiver cannot stop reading, because heartbeats and acknowledgements share the link.
- * So the sender limits the bytes in flight, and the rest waits here in a {@link FairQueue}.
+ * Backpressure at the sender of requests: a learner, or an application whose replica has its own thread. The receiver
+ * cannot stop reading, because heartbeats and acknowledgements share the link. So the sender limits the bytes in
+ * flight, and the rest waits here in a {@link FairQueue}.
  */
 export class RequestWindow {
   readonly queue = new FairQueue<{ readonly message: SessionMessage }>();
@@ -39,7 +39,7 @@ export class RequestWindow {
     else this.queue.push(sessionOf(message), { message });
   }
 
-  /** Every write becomes exactly one transaction, also if it fails. Call {@link advance} after a batch. */
+  /** Every write becomes exactly one transaction, even if it fails. Call {@link advance} after a batch. */
   applied({ clientId, cxid }: TxnHeader): void {
     const writes = this.#inFlight.get(clientId);
     if (writes === undefined || writes.peek()?.cxid !== cxid) return;
@@ -48,11 +48,11 @@ export class RequestWindow {
     if (writes.length === 0) this.#inFlight.delete(clientId);
     if (syncs === null) return;
     writes.heldSyncs -= syncs.length;
-    // Before the application hears of the write, because it may then ask for the next sync.
+    // Before the application is notified of the write, because it might then request the next sync.
     for (const sync of syncs) this.#send(sync);
   }
 
-  /** Sends what there is room for. */
+  /** Sends as many requests as there is capacity for. */
   advance(): void {
     while (this.queue.length > 0 && this.#hasRoom) this.#pass(this.queue.shift()!.message);
   }
@@ -88,9 +88,9 @@ export class RequestWindow {
   }
 
   /**
-   * The leader answers the syncs of a link in order, each after the earlier writes of its session.
-   * One behind a flood would delay those of all other sessions, so it is sent after the flood. Later
-   * writes may overtake it: a write that is applied answers the syncs before it.
+   * The leader answers a link's syncs in order, each after the earlier writes of its session. A sync queued after a
+   * flood would delay those of all other sessions, so it is held back until the flood is applied. Later writes can
+   * overtake it: an applied write completes the syncs before it.
    */
   #holds(sessionId: Long, sync: SessionMessage): boolean {
     const writes = this.#inFlight.get(sessionId);

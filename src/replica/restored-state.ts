@@ -8,13 +8,13 @@ import { restorePoint } from '../tree/tree-diff.ts';
 import { EPOCH_LEAP, LAST_EPOCH } from '../zab/messages.ts';
 
 /*
- * What offline and live restores share (docs/operations/backups.md#zxids-and-fencing-tokens). A backup cannot
- * know which zxids were issued after it, by its ensemble or by an earlier restore. Only time orders
- * those ensembles, so the first epoch after a restore comes from the wall clock.
+ * Logic shared by offline and live restores (docs/operations/backups.md#zxids-and-fencing-tokens). A backup cannot know
+ * which zxids were issued after it, by its ensemble or by an earlier restore. Only time orders those ensembles, so the
+ * first epoch after a restore comes from the wall clock.
  */
 
 const CLOCK_ORIGIN = Date.UTC(2019, 0);
-/** The clock advances by one epoch in this time, ms. */
+/** The clock epoch advances by one in this time, in ms. */
 export const EPOCH_TIME = 1000;
 /** No restore goes beyond this epoch, so that enough are left for elections. */
 export const LAST_RESTORED_EPOCH = LAST_EPOCH - 2 * EPOCH_LEAP;

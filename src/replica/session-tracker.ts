@@ -12,9 +12,9 @@ interface Tracked {
 }
 
 /**
- * The leader's record of live sessions (docs/internals/protocol/sessions.md). Deadlines are rounded up to the
- * next multiple of a tick, so sessions expire in buckets and most touches change nothing. Times are
- * ms of one monotonic clock.
+ * The leader's record of live sessions (docs/internals/protocol/sessions.md). Deadlines are rounded up to the next
+ * multiple of a tick, so sessions expire in buckets and most touches change nothing. Times are ms on one monotonic
+ * clock.
  */
 export class SessionTracker {
   readonly #tick: number;
@@ -91,8 +91,7 @@ export class SessionTracker {
   }
 
   /**
-   * Makes `owner`, which stands for a server's connection, the only one through which the session
-   * may send requests.
+   * Makes `owner`, which represents a server's connection, the only one through which the session can send requests.
    */
   setOwner(id: Long, owner: object): void {
     const session = this.#sessions.get(id);

@@ -1,4 +1,4 @@
-/** Last, smallest and largest size, bytes; all -1 without any. */
+/** The last, smallest and largest size, in bytes; all -1 if there is none. */
 export interface Sizes {
   readonly last: number;
   readonly min: number;

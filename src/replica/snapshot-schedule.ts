@@ -12,10 +12,10 @@ export interface SnapshotState {
 }
 
 /**
- * Decides when this server writes a snapshot: after a random share between half and all of `snapCount`
- * transactions or of `snapSizeLimitInKb`, so that the servers of an ensemble don't all write one at once
- * (docs/internals/protocol/files.md#transaction-log). Old snapshots and logs are purged after each, unless
- * all are kept.
+ * Decides when this server writes a snapshot: after a random amount between half and all of `snapCount` transactions or
+ * of `snapSizeLimitInKb`, so that the servers of an ensemble do not all write one at the same time
+ * (docs/internals/protocol/files.md#transaction-log). Old snapshots and logs are purged after each, unless all are
+ * retained.
  */
 export class SnapshotSchedule {
   #since = 0;
@@ -39,8 +39,8 @@ export class SnapshotSchedule {
   }
 
   /**
-   * Counts the log files that a start had to read. Each start begins a new one, so a server that is
-   * killed repeatedly would start ever more slowly.
+   * Counts the log files that startup had to read. Each start creates a new one, so a server that is killed repeatedly
+   * would start more and more slowly.
    */
   recovered(logFiles: number): void {
     this.#since += Math.floor((logFiles * this.#options.snapCount) / THRESHOLDS.logFilesPerSnapshot);

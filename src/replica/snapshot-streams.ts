@@ -5,7 +5,7 @@ import { THRESHOLDS } from '../util/thresholds.ts';
 import { Packet } from '../zab/messages.ts';
 import type { LinkPacer } from './link-pacer.ts';
 
-/** Gets the events of snapshot streams. */
+/** Receives the events of snapshot streams. */
 export interface StreamHost {
   /** A slice was sent, so the learner is alive, even if it is slow. */
   streamProgress(link: QuorumLink): void;
@@ -14,8 +14,8 @@ export interface StreamHost {
 }
 
 /**
- * Streams the tree to learners, a few at a time and each in slices. So a slow learner holds up
- * neither the event loop nor another learner.
+ * Streams the tree to learners, a few at a time and each in slices, so that a slow learner blocks neither the event
+ * loop nor another learner.
  */
 export class SnapshotStreams {
   readonly #queue: PQueue;

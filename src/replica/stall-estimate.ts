@@ -1,27 +1,27 @@
 import type Long from 'long';
 import type { ZnodeTree } from '../tree/tree.ts';
 
-/** For the deletion of one ephemeral znode, with a margin for a busy machine, ms. */
+/** Time to delete one ephemeral znode, with a margin for a busy machine, in ms. */
 const TIME_PER_EPHEMERAL = 0.025;
-/** For one name in a list of children, with the same margin, ms. */
+/** Time per name in a list of children, with the same margin, in ms. */
 const TIME_PER_CHILD = 0.002;
 
 /**
- * The end of a session deletes all its ephemeral znodes in one turn of the event loop. If that counted as
- * silence, each leader would be deposed before it could commit the transaction. A list of children
- * takes one turn too, and a read must not depose a leader.
+ * Closing a session deletes all its ephemeral znodes in one turn of the event loop. If that counted as silence, each
+ * leader would be deposed before it could commit the transaction. Listing children also takes one turn, and a read must
+ * not depose a leader.
  */
 export class StallEstimate {
   readonly #memory: number;
-  /** The largest session that has ended lately. Other servers may still be applying its end. */
+  /** The largest recently closed session. Other servers might still be applying its close. */
   #ended = { ephemerals: 0, until: 0 };
 
-  /** `memory`: how long a session counts after its end, ms. */
+  /** `memory`: how long a session counts after it is closed, in ms. */
   constructor(memory: number) {
     this.#memory = memory;
   }
 
-  /** The end of this session is about to be applied. */
+  /** The close of this session is about to be applied. */
   closing(tree: ZnodeTree, session: Long, now: number): void {
     const ephemerals = tree.owners.of(session)?.size ?? 0;
     if (ephemerals >= this.#lately(now)) this.#ended = { ephemerals, until: now + this.#memory };

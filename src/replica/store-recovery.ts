@@ -11,7 +11,7 @@ import { clockEpoch, endsInRestore } from './restored-state.ts';
 import type { SnapshotSchedule } from './snapshot-schedule.ts';
 import { TreeRecovery } from './tree-recovery.ts';
 
-/** The parts of a replica that start from what its store holds. */
+/** The parts of a replica that are initialised from its store. */
 export interface RecoveredParts {
   readonly ensemble: EnsembleConfig;
   readonly history: History;
@@ -21,7 +21,7 @@ export interface RecoveredParts {
   readonly measures: Measures;
 }
 
-/** Reads the open store into `parts`: at the start, and again after a quarantine. */
+/** Reads the open store into `parts`: at startup, and again after a quarantine. */
 export function recoverStore(options: ResolvedOptions, parts: RecoveredParts, done: Done): void {
   const { storage, logger, id, autocreate } = options;
   const { history, identity, state, schedule, measures } = parts;
@@ -59,8 +59,8 @@ export function recoverStore(options: ResolvedOptions, parts: RecoveredParts, do
     const hasFiles = sink.hasSnapshot || !found.lastZxid.isZero();
     const fault = faultOf(found, hasFiles, parts);
     if (fault !== null || hasFiles) return done(fault);
-    // ZooKeeper refuses a directory that has a log but no snapshot. So an empty store gets a
-    // snapshot of the empty tree first, as ZooKeeper's own servers write one.
+    // ZooKeeper refuses a directory that has a log but no snapshot. So an empty store first gets a snapshot of the
+    // empty tree, as in ZooKeeper.
     storage.saveSnapshot(state.openSnapshot(), done);
   });
 }
@@ -79,13 +79,13 @@ function faultOf(
     );
   }
   if (expected !== undefined && ensemble.isAlone && identity.hasPeers) {
-    const advice = 'Nothing was changed: name them in the option servers, or remove ensembleId to leave them';
-    return new DataError('FOREIGN', `ensemble ${expected} has other members, and the options name none. ${advice}`);
+    const advice = 'Nothing was changed: list them in the servers option, or remove ensembleId to leave them';
+    return new DataError('FOREIGN', `ensemble ${expected} has other members, but the options list none. ${advice}`);
   }
   if (hasFiles || currentEpoch === 0) return null;
-  // Its epoch could win it an election, and the others would then drop their data too.
+  // Its epoch could win it an election, and the other servers would then drop their data too.
   return new DataError(
     'CORRUPT',
-    `the data directory is of epoch ${currentEpoch} but has no log and no snapshot: its data has been lost`,
+    `the data directory is at epoch ${currentEpoch} but has no log and no snapshot: its data has been lost`,
   );
 }

@@ -2,7 +2,7 @@ import type { OpenTransport, ServerAddress, TransportHandler } from '../seams/tr
 import type { ConfigServer, EnsembleConfig } from '../zab/ensemble-config.ts';
 import type { ResolvedOptions } from './options.ts';
 
-/** A replica's transport, which follows the members of the ensemble. */
+/** A replica's transport, kept up to date with the ensemble's membership. */
 export class TransportKeeper {
   readonly #options: ResolvedOptions;
   readonly #ensemble: EnsembleConfig;
@@ -25,8 +25,8 @@ export class TransportKeeper {
   }
 
   /**
-   * Where this server is to be found. One that was removed stays where it was: a server that has
-   * missed the change may know nobody else.
+   * This server's address. A removed server keeps its old one: a server that missed the reconfiguration might know no
+   * other.
    */
   get self(): ServerAddress {
     return this.#ensemble.known.find(({ id }) => id === this.#options.id) ?? this.#place;
@@ -64,9 +64,7 @@ export class TransportKeeper {
     });
   }
 
-  /**
-   * Tells the open transport of other servers. Returns false if it has to be opened again for that.
-   */
+  /** Updates the open transport's members. Returns false if it has to be reopened for that. */
   change(): boolean {
     const open = this.#open;
     if (open === null) return true;
@@ -79,7 +77,7 @@ export class TransportKeeper {
     return true;
   }
 
-  /** Closes the transport, which ends all links without notice, and opens it again. */
+  /** Closes the transport, which drops all links without notification, and reopens it. */
   reopen(done: (error: Error | null) => void): void {
     const open = this.#open;
     if (open === null) return;
@@ -92,7 +90,7 @@ export class TransportKeeper {
     });
   }
 
-  /** Closes the transport for good. `done` is only called when its ports are free. */
+  /** Closes the transport permanently. `done` is called only when its ports are free. */
   close(done: () => void): void {
     this.#closed = done;
     this.#opening.abort();

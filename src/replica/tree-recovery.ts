@@ -7,7 +7,7 @@ import type { TreeLoader } from '../tree/tree-loader.ts';
 import type { LogEntry } from '../zab/entry.ts';
 import { type ReplicaState, txnOf } from './replica-state.ts';
 
-/** Rebuilds a tree from a store: a snapshot, then the log after it. `also` gets the same events. */
+/** Rebuilds a tree from a store: a snapshot, then the log after it. `also` receives the same events. */
 export class TreeRecovery implements RecoverySink {
   /** The tree so far; empty at first. */
   tree: ZnodeTree;

@@ -1,39 +1,36 @@
-/** A timer handle. Only the clock that made it can read it. */
+/** An opaque timer handle, valid only for the clock that created it. */
 export type TimerHandle = unknown;
 
 /**
- * Time. The system clock uses the host's timers, a simulation has a virtual one. No call blocks or
- * throws. Each function is called once, never from inside a call of the clock. It should not throw:
- * what happens to the error, and to functions behind it, depends on the clock.
+ * A source of time and timers. The system clock uses the host's timers; a simulation has a virtual clock. No method
+ * blocks or throws. Each callback is called once, never synchronously from a method of the clock. A callback should not
+ * throw: what happens to the error, and to the callbacks after it, depends on the clock.
  */
 export interface Clock {
   /**
-   * Monotonic milliseconds, perhaps with a fraction; never less than before, and only differences
-   * mean anything. It may stand still within a turn and while functions are deferred.
+   * Monotonic time in milliseconds, possibly fractional. It never decreases, and only differences are meaningful. It
+   * need not advance within a turn, or while deferred functions run.
    */
   now(): number;
   /**
-   * Wall clock in whole milliseconds since 1970, which may jump: for the times in a Stat, never for
-   * a deadline.
+   * Wall-clock time in integer milliseconds since 1970. It can jump, so it is used for Stat times, never for deadlines.
    */
   wall(): number;
   /**
-   * Calls `fn` once, not before `ms` have passed as `now` shows them and never before this returns.
-   * `ms` may have a fraction and is at most 2^31 - 1; 0 or less is as soon as may be. Of two timers
-   * that were set in one turn for the same `ms` the first runs first; no other order is promised,
-   * not to deferred functions either.
+   * Calls `fn` once, asynchronously, after at least `ms` have passed according to `now`. `ms` can be fractional and is
+   * at most 2^31 - 1; 0 or less means as soon as possible. Timers set in the same turn with the same `ms` run in order.
+   * No other order is guaranteed, not even relative to deferred functions.
    */
   setTimer(ms: number, fn: () => void): TimerHandle;
   /**
-   * After this `fn` is not called, even if its time has come. Clearing a timer that has run, or
-   * twice, does nothing.
+   * Cancels a timer: its callback is not called, even if it is already due. Clearing a timer that has fired or was
+   * already cleared does nothing.
    */
   clearTimer(handle: TimerHandle): void;
   /**
-   * Calls `fn` once at the end of this turn of the event loop, after its microtasks, in the order
-   * of the calls, and never before this returns. A function that is deferred by a deferred function
-   * runs at the end of a later turn. Time may stand still meanwhile, so do not wait for time by
-   * deferring.
+   * Calls `fn` once, asynchronously, at the end of this turn of the event loop, after its microtasks, in call order. A
+   * function deferred by a deferred function runs at the end of a later turn. Time need not advance in the meantime, so
+   * do not wait for time to pass by deferring.
    */
   defer(fn: () => void): void;
 }

@@ -1,25 +1,26 @@
 /**
- * Called exactly once, never before the call that it belongs to has returned. An error carries the
- * system's name for it in `code` (`ENOSPC`, `EIO`, `ENOENT` ...).
+ * A completion callback. It is called exactly once, and never synchronously. An error has the system's error code in
+ * `code` (`ENOSPC`, `EIO`, `ENOENT` ...).
  */
 export type FileDone = (error: Error | null) => void;
 
 /**
+ * How a file is opened.
+ *
  * - `read`: an existing file.
- * - `create`: a new file for writing; an error with code EEXIST if it exists.
- * - `createDurable`: the same, and where the system can do it each write is durable when it is
- *   done.
- * - `modify`: an existing file for writing.
+ * - `create`: a new file, for writing; fails with EEXIST if it exists.
+ * - `createDurable`: the same, and each completed write is durable where the system supports that.
+ * - `modify`: an existing file, for writing.
  */
 export type OpenMode = 'read' | 'create' | 'createDurable' | 'modify';
 
-/** An open file. One write or truncation at a time; reads and syncs may run beside. No method throws. */
+/** An open file. One write or truncation runs at a time; reads and syncs can run concurrently. No method throws. */
 export interface OpenFile {
-  /** Whether a finished {@link write} is durable already, so that no {@link datasync} is needed. */
+  /** Whether a completed {@link write} is already durable, so that no {@link datasync} is needed. */
   readonly durableWrites: boolean;
   /**
-   * Reads up to `length` bytes at `position` into `into` from `at` on. `count` is less only at the
-   * end of the file.
+   * Reads up to `length` bytes at `position` into `into`, starting at index `at`. `count` is smaller only at the end of
+   * the file.
    */
   read(
     into: Uint8Array,
@@ -29,48 +30,47 @@ export interface OpenFile {
     done: (error: Error | null, count: number) => void,
   ): void;
   /**
-   * Writes the first `length` bytes of `bytes` at `position`, all of them or an error. `bytes` must
-   * not change until it is done.
+   * Writes the first `length` bytes of `bytes` at `position`: all of them, or it fails. `bytes` must not change until
+   * the write completes.
    */
   write(bytes: Uint8Array, length: number, position: number, done: FileDone): void;
-  /** Cuts the file to `size`, or extends it with zeros. Durable after the next {@link datasync}. */
+  /** Truncates the file to `size`, or extends it with zeros. Durable after the next {@link datasync}. */
   truncate(size: number, done: FileDone): void;
-  /** What was written is durable, and so is the file's size. */
+  /** Makes the written data and the file's size durable. */
   datasync(done: FileDone): void;
   close(done: FileDone): void;
 }
 
-/** What the taker of a lock is told beside the answer. */
+/** Notifications about a lock, in addition to the result of acquiring it. */
 export interface LockNotes {
-  /** It takes time to find out whether a holder lives. `giveUp` ends the wait with an error. */
+  /** Determining whether the current holder is alive takes time. `giveUp` aborts the wait with an error. */
   waiting(reason: string, giveUp: () => void): void;
-  /** The lock is gone although it was not given back, so another may have it. */
+  /** The lock was lost without being released, so another process might hold it. */
   lost(error: Error): void;
 }
 
 /**
- * The byte level under the file storage, so that a simulator can tear writes, lose what was not
- * synced, and fill disks below the real code. Paths use `/`. A new name, a rename or an unlink is
- * durable only after {@link fsyncDir} of its folder.
+ * The byte-level interface below the file storage. It lets a simulator tear writes, lose unsynced data and fill disks
+ * underneath the real code. Paths use `/`. A new name, a rename or an unlink is durable only after {@link fsyncDir} of
+ * its directory.
  */
 export interface FileSystem {
   open(path: string, mode: OpenMode, done: (error: Error | null, file?: OpenFile) => void): void;
-  /** Names in a folder, in no order. */
+  /** The names in a directory, in any order. */
   readdir(path: string, done: (error: Error | null, names?: readonly string[]) => void): void;
   /** Size of a file in bytes; -1 if there is no such file. */
   stat(path: string, done: (error: Error | null, size?: number) => void): void;
   /** Replaces `to` if it exists. */
   rename(from: string, to: string, done: FileDone): void;
   unlink(path: string, done: FileDone): void;
-  /** Makes a folder and those above it, durably; no error if it exists. */
+  /** Durably creates a directory and its parents; succeeds if it already exists. */
   mkdir(path: string, done: FileDone): void;
   /** Removes an empty directory. Without this method, evicted quarantines leave empty directories. */
   rmdir?(path: string, done: FileDone): void;
   fsyncDir(path: string, done: FileDone): void;
   /**
-   * Takes the lock `path` for this store object, against others in this and in other processes; an
-   * error that says who has it otherwise. The lock of a process that is gone does not count.
-   * `unlock` gives it back.
+   * Acquires the lock `path` for this store object, excluding others in this and in other processes, or fails with an
+   * error that names the holder. A dead process's lock is ignored. `unlock` releases it.
    */
   lock(path: string, done: (error: Error | null, unlock?: (done: FileDone) => void) => void, notes?: LockNotes): void;
 }

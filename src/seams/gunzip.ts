@@ -1,29 +1,24 @@
 import { setErrorName } from '../util/error-name.ts';
 
-/**
- * Unpacks one stream of gzip data, piece by piece. Every callback comes exactly once, never before
- * the call has returned.
- */
+/** Decompresses one gzip stream incrementally. Every callback is called exactly once, and never synchronously. */
 export interface Gunzip {
-  /**
-   * Unpacks some more; `done` when there is room for the next. `chunk` must not change until then.
-   */
+  /** Decompresses a chunk, and calls `done` when it is ready for the next. `chunk` must not change until then. */
   push(chunk: Uint8Array, done: (error: Error | null) => void): void;
-  /** The data is complete; `done` when everything has been unpacked and taken. */
+  /** Signals the end of the input. Calls `done` when everything has been decompressed and delivered. */
   end(done: (error: Error | null) => void): void;
-  /** Gives back what it holds; after that no callback comes. */
+  /** Releases its resources. No callback is called afterwards. */
   close(): void;
 }
 
 /**
- * Begins a stream; `take` gets the unpacked bytes in order. An error of `take` ends the stream and
- * is given on as it is; bad data is a {@link GunzipError}.
+ * Starts a stream; `take` receives the decompressed bytes in order. An error thrown by `take` ends the stream and is
+ * passed on unchanged. Invalid data is a {@link GunzipError}.
  */
 export type NewGunzip = (take: (chunk: Uint8Array) => void) => Gunzip;
 
-/** The data cannot be unpacked. */
+/** The data cannot be decompressed. */
 export class GunzipError extends Error {
-  /** @param incomplete the data is good as far as it goes, and just ends */
+  /** @param incomplete the data is valid but truncated */
   constructor(
     message: string,
     readonly incomplete: boolean,

@@ -1,47 +1,64 @@
 import type { Renewable, TlsServerOptions } from './tls.ts';
 
-/** Where a server answers HTTP beside its clients. */
+/** The address of one of a server's HTTP ports. */
 export interface HttpAddress {
   readonly port: number;
   /** `::` for all addresses. @default '127.0.0.1' */
   readonly host?: string;
-  /** How long a connection may be silent, ms. @default 30000 */
+  /**
+   * How long a connection can be idle, in ms.
+   * @default 30000
+   */
   readonly idleTimeout?: number;
   /**
-   * Serves HTTPS. Without `ca` no client certificate is requested. A certificate that `ca` vouches for
-   * is an identity of scheme x509, as at the client port.
+   * Serves HTTPS. Without `ca`, no client certificate is requested. A client certificate issued by `ca` is an identity
+   * of scheme x509 (mutual TLS), as on the client port.
    */
   readonly tls?: Renewable<TlsServerOptions>;
   /** With `tls`, serves plain HTTP on the same port too. @default false */
   readonly portUnification?: boolean;
 }
 
-/** The port for administrators: ZooKeeper's commands as JSON, and health for orchestrators. */
+/** The admin port: ZooKeeper's commands as JSON, and health checks for orchestrators. */
 export interface AdminOptions extends HttpAddress {
-  /** Where the commands are. @default '/commands' */
+  /**
+   * The URL path of the commands.
+   * @default '/commands'
+   */
   readonly commandUrl?: string;
-  /** Names under which the port is reached, besides `localhost`, the machine's name and the hosts of the members. */
+  /**
+   * Host names under which the port is reached, in addition to `localhost`, the machine's name and the members' hosts.
+   */
   readonly allowedHosts?: readonly string[];
-  /** Takes the command `snapshot`, which downloads the whole tree. @default true */
+  /**
+   * Enables the `snapshot` command, which downloads the entire tree.
+   * @default true
+   */
   readonly snapshot?: boolean;
   /**
-   * Lets the page in the browser create, change and delete znodes, with the rights of who uses it.
+   * Lets the admin page create, change and delete znodes, with the permissions of its user.
    *
    * @default false
    */
   readonly pageChanges?: boolean;
   /**
-   * Takes the command `restore`, which replaces the state of the whole ensemble by a snapshot.
+   * Enables the `restore` command, which replaces the state of the entire ensemble with a snapshot.
    *
    * @default false
    */
   readonly restore?: boolean;
-  /** The shortest time from one restore to the next, ms. @default 300000 */
+  /**
+   * The minimum interval between restores, in ms.
+   * @default 300000
+   */
   readonly restoreInterval?: number;
 }
 
-/** The port that Prometheus reads, at `/metrics`. */
+/** The port that Prometheus scrapes, at `/metrics`. */
 export interface PrometheusOptions extends HttpAddress {
-  /** Also tells of the process: memory, processor time, open files. @default true */
+  /**
+   * Also exports process metrics: memory, CPU time and open files.
+   * @default true
+   */
   readonly processMetrics?: boolean;
 }

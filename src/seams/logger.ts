@@ -1,4 +1,4 @@
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 
-/** Where a node's log lines go. Must not throw and must not block. `fields` holds plain values. */
+/** Receives a node's log lines. Must not throw or block. `fields` holds plain values. */
 export type Logger = (level: LogLevel, message: string, fields?: Readonly<Record<string, unknown>>) => void;

@@ -1,12 +1,12 @@
 import type { Family } from '../metrics/families.ts';
 
-/** Facts about the process for monitoring, which only its platform knows. */
+/** Platform-specific process metrics. */
 export interface ProcessMeter {
-  /** Watches the event loop until `stop`. `blocked` is told how long it has stood still, ms. */
+  /** Monitors the event loop until `stop`. `blocked` receives the duration of each stall, in ms. */
   start(blocked: (ms: number) => void): void;
   stop(): void;
-  /** Those that `mntr` has too. */
+  /** The metrics that `mntr` also reports. */
   gauges(): Iterable<Family>;
-  /** Memory, processor time and the like, under the names that dashboards for ZooKeeper read. */
+  /** Memory, CPU time and similar metrics, under the names that ZooKeeper dashboards expect. */
   families(): Iterable<Family>;
 }

@@ -1,34 +1,46 @@
 import type { Renewable, TlsClientOptions, TlsServerOptions } from './tls.ts';
 
-/** TLS between servers. A server shows the same certificate when it dials and when it is dialled. */
+/** Mutual TLS between servers. A server presents the same certificate on outgoing and incoming connections. */
 export interface QuorumTlsOptions extends TlsServerOptions, Pick<TlsClientOptions, 'checkServerIdentity'> {}
 
-/** How servers prove to each other by a password that they belong to the ensemble. */
+/** Password authentication (SASL) between the servers of an ensemble. */
 export interface QuorumSaslOptions {
-  /** As whom this server logs in when it dials another one. */
+  /** The user name with which this server authenticates on outgoing connections. */
   readonly username: string;
   readonly password: string;
-  /** The passwords of those who may dial this server, by user name. @default its own */
+  /**
+   * The passwords of the servers that are allowed to connect to this one, by user name.
+   * @default this server's own
+   */
   readonly users?: Readonly<Record<string, string>>;
-  /** Whether it logs in when it dials. @default true */
+  /**
+   * Whether it authenticates on outgoing connections.
+   * @default true
+   */
   readonly learnerRequireSasl?: boolean;
-  /** Whether it refuses servers that do not log in. @default `learnerRequireSasl` */
+  /**
+   * Whether it rejects servers that do not authenticate.
+   * @default `learnerRequireSasl`
+   */
   readonly serverRequireSasl?: boolean;
 }
 
-/** How the servers of an ensemble connect to each other, under the names of ZooKeeper's keys. */
+/** How the servers of an ensemble secure their connections. The names follow ZooKeeper's configuration keys. */
 export interface QuorumSecurity {
-  /** Key, certificate and authorities for TLS between servers. */
+  /** The key, certificate and CAs for TLS between servers. */
   readonly quorumTls?: Renewable<QuorumTlsOptions>;
-  /** Whether this server dials the others over TLS. @default true with `quorumTls` */
+  /**
+   * Whether this server uses TLS for outgoing connections.
+   * @default true with `quorumTls`
+   */
   readonly sslQuorum?: boolean;
   /**
-   * Whether it accepts connections with TLS and without, so that a running ensemble can change from
-   * one to the other.
+   * Whether it accepts both TLS and plaintext connections, so that a running ensemble can migrate from one to the
+   * other.
    *
    * @default false
    */
   readonly portUnification?: boolean;
-  /** Servers log in at each other, with TLS or without. */
+  /** Servers authenticate to each other, with or without TLS. */
   readonly quorumSasl?: QuorumSaslOptions;
 }

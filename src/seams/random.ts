@@ -1,8 +1,8 @@
 /**
- * Chance: for jitter, session ids, the basic election, and the numbers that make a login by SASL
- * unique. Nobody may be able to predict those.
+ * A source of random numbers for jitter, session ids, the basic election and SASL nonces. The nonces must be
+ * unpredictable.
  */
 export interface Random {
-  /** A whole number, 0 <= n < bound; `bound` is 1 .. 2^32. */
+  /** An integer n with 0 <= n < bound; `bound` is 1 .. 2^32. */
   below(bound: number): number;
 }

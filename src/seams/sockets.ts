@@ -1,90 +1,84 @@
 import type { TlsFault } from '../model/errors.ts';
 
-/** What a connection tells its owner. No call comes from inside a call of the owner. */
+/** The events of a connection. None is delivered synchronously from a call made by the owner. */
 export interface SocketHandler {
-  /** A dialled connection stands. Not called for an accepted one. */
+  /** An outgoing connection is established. Not called for an accepted one. */
   opened(): void;
-  /** Bytes in the order sent, in pieces of any size. The chunk may be used again after the call. */
+  /** Received bytes, in order, in chunks of any size. The chunk can be reused after the call. */
   data(chunk: Uint8Array): void;
   /**
-   * The other side will send nothing more. What is written still goes to it: the owner has to `end`
-   * or `destroy` in turn, now or later.
+   * The peer will send nothing more (half-close). Writes still reach it: the owner must call `end` or `destroy`, now or
+   * later.
    */
   ended(): void;
   /**
-   * Exactly once and last, whoever ended it, after {@link ByteSocket.destroy} too: nothing is left
-   * of it. `reason` is empty for an end without an error: both sides have said `end`, or this one
-   * has destroyed it. `code` tells which part of TLS has failed, if that is the reason.
+   * The connection is closed and its resources are released. Called exactly once and last, whichever side closed it,
+   * also after {@link ByteSocket.destroy}. `reason` is empty if there was no error: both sides called `end`, or this
+   * side destroyed it. `code` identifies the TLS failure, if that is the reason.
    */
   closed(reason: string, code?: TlsFault): void;
 }
 
-/** One connection of ordered bytes. No method throws; after the end none does anything. */
+/** An ordered byte stream. No method throws; after the connection has closed, none has any effect. */
 export interface ByteSocket {
-  /** The other side's address and port, for logs. */
+  /** The peer's address and port, for logs. */
   readonly remote: string;
-  /** Whether it is encrypted by TLS. */
+  /** Whether it is encrypted with TLS. */
   readonly isSecure?: boolean;
-  /** The certificate that the other side has shown and that has passed the check: DER. */
+  /** The peer's verified certificate, in DER. */
   readonly peerCertificate?: Uint8Array;
-  /** Bytes handed over and not yet taken by the network. */
+  /** Bytes written but not yet accepted by the network. */
   readonly pending: number;
   /**
-   * Queues bytes, before `opened` too; they must not change before `taken` is called. `taken`
-   * (once, in the order of the writes, never from inside this call) means that the network has
-   * them; it is not called once the connection is over.
+   * Queues bytes, even before `opened`; they must not change until `taken` is called. `taken` means that the network
+   * has accepted them. It is called once, in write order, never synchronously, and not after the connection has closed.
    */
   write(bytes: Uint8Array, taken?: () => void): void;
   /**
-   * Says that nothing more is sent, after what was written; a later write does nothing. What comes
-   * in is still told.
+   * Half-closes the connection after the queued bytes; a later write does nothing. Incoming data is still delivered.
    */
   end(): void;
   /**
-   * Until `resume` neither `data` nor `ended` is told, and so no end that comes after them. What
-   * arrives waits: a little of it here (some 100 KiB at most), the rest in the network, whose
-   * window fills up until the other side can send no more. A connection that breaks is `closed`
-   * meanwhile, but that may be noticed by writing only. May be called before `opened` and inside
-   * `accept`, and as often as one likes: one `resume` ends it.
+   * Suspends `data` and `ended`, and any close that follows them, until `resume`. Incoming data is buffered: a little
+   * here (about 100 KiB at most) and the rest in the network, whose window fills up until the peer cannot send
+   * (backpressure). A connection that breaks in the meantime is `closed`, but that might be detected only by writing.
+   * Can be called before `opened`, inside `accept`, and repeatedly: one `resume` undoes all calls.
    */
   pause(): void;
-  /**
-   * Goes on after {@link pause}, later: nothing is told from inside this call. Else does nothing.
-   */
+  /** Resumes delivery after {@link pause}, asynchronously. Does nothing if the connection is not paused. */
   resume(): void;
-  /** Ends it at once; what was written may be lost. Nothing but `closed` is told from then on. */
+  /** Closes immediately; queued bytes can be lost. Only `closed` is delivered afterwards. */
   destroy(): void;
 }
 
-/** A port that is listened on. */
+/** A listening port. */
 export interface Listener {
   /**
-   * Takes no more connections; those that stand stay. To be called once. `done` once, never from
-   * inside this call, when the port is free.
+   * Stops accepting connections; existing ones are unaffected. Call it once. `done` is called once, never
+   * synchronously, when the port is free.
    */
   close(done: () => void): void;
 }
 
 /**
- * The byte level under the TCP transport, so that a simulator can tear frames, hold bytes back and
- * break connections below the real codecs.
+ * The byte-level interface below the TCP transport. It lets a simulator split frames, delay bytes and break connections
+ * underneath the real codecs.
  */
 export interface Sockets {
-  /** With TLS, how many handshakes of accepted connections are under way, and were refused. */
+  /** With TLS, how many handshakes of accepted connections are in progress, and how many were refused. */
   readonly handshakes?: { readonly underWay: number; readonly refused: number };
   /**
-   * Connects to an address or a name. A name that is not known, or an address or port that is none,
-   * is an end like any other: `closed` tells. With TLS the server's certificate must be for `name`.
+   * Connects to an address or a host name. An unknown name or an invalid address or port is reported through `closed`,
+   * like any other failure. With TLS, the server's certificate must be valid for `name`.
    *
-   * @param name the name that was looked up, if `host` is its address
+   * @param name the name that was resolved, if `host` is its address
    */
   connect(host: string, port: number, handler: SocketHandler, name?: string): ByteSocket;
   /**
-   * Listens on an address. `accept` returns the handler of each new connection. `done` once, never
-   * from inside this call: with an error (port in use, no such address, a port that is none) or the
-   * listener. With Node's `code` EADDRINUSE or EADDRNOTAVAIL the error is one that may pass, and a
-   * server may try again. `trouble` tells that a connection could not be taken, such as for want of
-   * file descriptors or for its certificate; it goes on listening.
+   * Listens on an address. `accept` returns the handler of each new connection. `done` is called once, never
+   * synchronously, with the listener or an error (port in use, no such address, invalid port). An error with the `code`
+   * EADDRINUSE or EADDRNOTAVAIL might be transient, and a server can retry. `trouble` reports that a connection could
+   * not be accepted, for example for lack of file descriptors or because of its certificate; listening continues.
    */
   listen(
     host: string,
@@ -94,8 +88,8 @@ export interface Sockets {
     trouble: (reason: string) => void,
   ): void;
   /**
-   * Finds the address of a name; an address is its own. `done` once, never from inside this call.
-   * `all` are all addresses of the name, `address` first; without it there is only the one.
+   * Resolves a host name; an address resolves to itself. `done` is called once, never synchronously. `all` lists all
+   * addresses of the name, `address` first; if it is omitted, there is only one.
    */
   lookup(host: string, done: (error: Error | null, address?: string, all?: readonly string[]) => void): void;
 }

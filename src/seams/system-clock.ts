@@ -2,16 +2,16 @@ import { afterTurn, clearTimeout, monotonicNow, setTimeout } from '../util/host-
 import type { Clock, TimerHandle } from './clock.ts';
 import type { Random } from './random.ts';
 
-/** The longest time that the host's timers support, ms. A longer one would fire at once. */
+/** The longest delay that the host's timers support, in ms. A longer one would fire immediately. */
 const LONGEST = 0x7fffffff;
 
 /**
- * The host's time. Functions deferred in one turn share one wake-up and run in order. What they
- * defer runs after the event loop has handled I/O again. If a deferred function or a timer throws,
- * the others still run, and the host gets the error as an uncaught one.
+ * The host's clock. Functions deferred in one turn share one wake-up and run in order. Functions that they defer run
+ * after the event loop has handled I/O again. If a deferred function or a timer throws, the others still run, and the
+ * host receives the error as an uncaught exception.
  *
- * The timers are those that the host had when this library was loaded, so fake timers of a test do
- * not stop it. `wall` follows a faked `Date`.
+ * It uses the timers that the host had when this library was loaded, so a test's fake timers do not stop it. `wall`
+ * follows a faked `Date`.
  */
 export function systemClock(): Clock {
   let queue: (() => void)[] = [];
@@ -35,10 +35,9 @@ export function systemClock(): Clock {
   });
   return {
     now: monotonicNow,
-    // Look `Date` up at each call: a test that fakes the date finds it in its Stats.
+    // Look up `Date` at each call, so that a test's fake date appears in its Stats.
     wall: () => Date.now(),
-    // One more, because the host counts from the last whole millisecond and may fire up to 1 ms
-    // early.
+    // Add 1, because the host counts from the last full millisecond and can fire up to 1 ms early.
     setTimer: (ms, fn): TimerHandle => setTimeout(fn, ms > 0 ? Math.min(Math.ceil(ms) + 1, LONGEST) : 0),
     clearTimer: (handle) => clearTimeout(handle as ReturnType<typeof setTimeout>),
     defer(fn) {
@@ -49,7 +48,7 @@ export function systemClock(): Clock {
   };
 }
 
-/** The host's random numbers, which nobody can predict. */
+/** The host's cryptographically secure random numbers. */
 export function systemRandom(): Random {
   const numbers = new Uint32Array(64);
   let left = 0;

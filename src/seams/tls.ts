@@ -1,4 +1,4 @@
-/** A certificate as Node's `tls` shows it: the parts that a check of names needs. */
+/** A peer certificate as `node:tls` presents it: the parts needed for host name verification. */
 export interface ShownCertificate {
   /** DER. */
   readonly raw: Uint8Array;
@@ -8,24 +8,26 @@ export interface ShownCertificate {
 
 type Pem = string | Uint8Array;
 
-/** Keys and rules for both sides of a TLS connection, under the names of Node's `tls`. */
+/** Keys and settings for both sides of a TLS connection. The names follow `node:tls`. */
 export interface TlsOptions {
-  /** The certificate to show, with those that lead to its authority: PEM. */
+  /** The certificate to present, with the chain that leads to its CA, in PEM. */
   readonly cert?: Pem;
-  /** The private key of `cert`: PEM. */
+  /** The private key of `cert`, in PEM. */
   readonly key?: Pem;
-  /** Key and certificates in one PKCS12 file, in place of `cert` and `key`. The CAs in it are not trusted: see `ca`. */
+  /**
+   * The key and certificates in one PKCS12 file, instead of `cert` and `key`. The CAs in it are not trusted: see `ca`.
+   */
   readonly pfx?: Uint8Array;
-  /** Of `key` or `pfx`. */
+  /** The passphrase of `key` or `pfx`. */
   readonly passphrase?: string;
   /**
-   * The only certificates that are trusted, in PEM: root CAs, intermediate CAs, or those of single
-   * peers. Without it, the side that connects trusts the public CAs.
+   * The only trusted certificates, in PEM: root CAs, intermediate CAs, or individual peers' certificates. Without it,
+   * the connecting side trusts the public CAs.
    */
   readonly ca?: Pem | readonly Pem[];
-  /** Lists of revoked certificates, in PEM: one of each CA up to the root, which must be in `ca`. */
+  /** Certificate revocation lists, in PEM: one from each CA up to the root, which must be in `ca`. */
   readonly crl?: Pem | readonly Pem[];
-  /** In OpenSSL's names, separated by colons. */
+  /** OpenSSL cipher names, separated by colons. */
   readonly ciphers?: string;
   /** @default 'TLSv1.2' */
   readonly minVersion?: 'TLSv1.2' | 'TLSv1.3';
@@ -33,42 +35,54 @@ export interface TlsOptions {
   readonly maxVersion?: 'TLSv1.2' | 'TLSv1.3';
 }
 
-/** TLS of the side that connects. */
+/** TLS options for the connecting side. */
 export interface TlsClientOptions extends TlsOptions {
-  /** The name that the server's certificate must have. @default the host that is connected to */
+  /**
+   * The name that the server's certificate must have.
+   * @default the host being connected to
+   */
   readonly servername?: string;
-  /** Checks the name in the server's certificate; an error refuses it. @default Node's */
+  /**
+   * Verifies the name in the server's certificate; returning an error rejects it.
+   * @default the check of Node.js
+   */
   checkServerIdentity?(host: string, certificate: ShownCertificate): Error | undefined;
-  /** False accepts every certificate, which protects from nobody on the way. @default true */
+  /**
+   * If false, every certificate is accepted, which gives no protection against a man in the middle.
+   * @default true
+   */
   readonly rejectUnauthorized?: boolean;
 }
 
-/** TLS of the side that listens. */
+/** TLS options for the listening side. */
 export interface TlsServerOptions extends TlsOptions {
   /**
-   * Whether clients show a certificate: `need` refuses those without one, `want` serves them too,
-   * `none` asks for none. One that `ca` does not vouch for is refused by `need` and `want`.
+   * Whether clients must present a certificate (mutual TLS): `need` rejects clients without one, `want` accepts them
+   * too, and `none` requests none. `need` and `want` reject a certificate that `ca` does not trust.
    *
    * @default 'need'
    */
   readonly clientAuth?: 'need' | 'want' | 'none';
-  /** Checks a client's certificate against the address that it comes from; an error refuses it. */
+  /** Verifies a client's certificate against its source address; returning an error rejects it. */
   checkClientIdentity?(address: string, certificate: ShownCertificate): Error | undefined;
 }
 
 /**
- * Options, or a function that is asked for them at each new connection. While it returns the same
- * object, nothing is read again.
+ * Options, or a function that is called for them at each new connection. As long as it returns the same object, nothing
+ * is reloaded.
  */
 export type Renewable<T> = T | (() => T);
 
-/** TLS with clients. */
+/** TLS for client connections. */
 export interface ClientSecurity {
   /**
-   * Certificates and rules for clients that connect over TLS: at `secureClientPort`, at `clientPort`
-   * with `clientPortUnification`, or at both.
+   * Certificates and settings for clients that connect over TLS: on `secureClientPort`, on `clientPort` with
+   * `clientPortUnification`, or on both.
    */
   readonly clientTls?: Renewable<TlsServerOptions>;
-  /** `clientPort` serves clients over TLS too; it sees how each begins. @default false */
+  /**
+   * `clientPort` also serves TLS clients, which it detects by their first bytes.
+   * @default false
+   */
   readonly clientPortUnification?: boolean;
 }

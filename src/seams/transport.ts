@@ -6,111 +6,106 @@ import type { Logger } from './logger.ts';
 export interface ServerAddress {
   /** 0 to 4294967295 */
   readonly id: number;
-  /** Name or IP address. */
+  /** A host name or an IP address. */
   readonly host: string;
   readonly quorumPort: number;
   readonly electionPort: number;
 }
 
 /**
- * An ordered, reliable stream of quorum messages between a learner and a leader, until it breaks.
- * The break is a protocol event: what was sent but had not arrived is lost, nothing is ever sent
- * again on another link.
+ * An ordered, reliable stream of quorum messages between a learner and a leader, until it breaks. The break is a
+ * protocol event: messages in flight are lost, and nothing is ever resent on another link.
  */
 export interface QuorumLink {
-  /** For logs: the other side's address. */
+  /** The peer's address, for logs. */
   readonly remote: string;
   /**
-   * Queues a message, before the link stands and inside `incoming` too; everything queued in one
-   * turn leaves in one write at the turn's end. A message that `isUrgent` need not wait for that
-   * end, because no other is expected. Never blocks and never throws; after the link has closed it
-   * does nothing. The message and what it refers to must not be changed afterwards.
+   * Queues a message, even before the link is established and inside `incoming`. Everything queued in one turn is sent
+   * in one write at the end of that turn. A message that `isUrgent` need not wait for that, because no other is
+   * expected. Never blocks or throws; does nothing after the link has closed. The message and everything it refers to
+   * must not be changed afterwards.
    */
   send(message: QuorumMessage, isUrgent?: boolean): void;
-  /** Bytes queued and not yet taken by the network: what a slow reader makes us hold. */
+  /** Bytes queued but not yet accepted by the network: the memory that a slow reader costs. */
   readonly buffered: number;
   /**
-   * Closes at once; what is queued may be lost. No call of the handler follows, `closed` neither.
-   * Calling twice does nothing.
+   * Closes immediately; queued messages can be lost. The handler is not called again, not even `closed`. Idempotent.
    */
   close(reason: string): void;
 }
 
 /**
- * What a link tells its owner. No call comes from inside a call of any link or transport; each of
- * them may be called from inside these, `close` too.
+ * The events of a link. None is delivered synchronously from a call to any link or transport. Those can all be called
+ * from inside these handlers, including `close`.
  */
 export interface QuorumLinkHandler {
   /**
-   * Messages in the order sent, at least one. One call holds all that one chunk of bytes completed;
-   * the array is reused after the call. A message arrives equal, but a request may have its `body`
-   * in place of its `record`, and the znodes of a snapshot may be cut into other batches.
+   * One or more messages, in the order sent. One call holds all messages that one chunk of bytes completed; the array
+   * is reused after the call. A message arrives unchanged, except that a request can have its `body` instead of its
+   * `record`, and a snapshot's znodes can be batched differently.
    */
   messages(batch: readonly QuorumMessage[]): void;
   /**
-   * The network has taken everything that was queued (`buffered` is 0 again after it had been above
-   * 0 at a turn's end).
+   * The network has accepted everything that was queued (`buffered` is 0 again after being above 0 at the end of a
+   * turn).
    */
   drained(): void;
   /**
-   * Exactly once, last: the link is gone, by the other side, an error or bad input from it; not
-   * called after our own `close`.
+   * The link was closed by the peer, an error or invalid input. Called exactly once and last; not called after a local
+   * `close`.
    */
   closed(reason: string): void;
 }
 
 /**
- * What a transport tells the node that opened it. No call comes from inside a call of any link or
- * transport, and none after the transport's `close`.
+ * The events that a transport reports to the node that opened it. None is delivered synchronously from a call to any
+ * link or transport, and none after the transport's `close`.
  */
 export interface TransportHandler {
   /**
-   * A learner has connected to the quorum port. Return the handler of the new link, which may be
-   * used and closed already.
+   * A learner has connected to the quorum port. Returns the handler of the new link, which can already be used and
+   * closed.
    */
   incoming(link: QuorumLink): QuorumLinkHandler;
-  /**
-   * An election message from server `from`, another one of the ensemble. Those of one link come in
-   * the order sent.
-   */
+  /** An election message from another server of the ensemble. Messages on one link arrive in the order sent. */
   election(from: number, message: ElectionMessage): void;
   /**
-   * The election link to `peer` has come up or gone down (also: an attempt to connect failed), as
-   * `electionLinkUp` says in this moment. May repeat itself.
+   * The election link to `peer` has come up or gone down (or a connection attempt has failed), consistent with
+   * `electionLinkUp` at this moment. The same state can be reported repeatedly.
    */
   electionLink(peer: number, up: boolean): void;
 }
 
 export interface TransportOptions {
   readonly self: ServerAddress;
-  /** All servers of the ensemble, this one too. */
+  /** All servers of the ensemble, including this one. */
   readonly servers: readonly ServerAddress[];
   readonly clock: Clock;
   readonly logger: Logger;
   /**
-   * The ensemble's election. A transport that encodes messages needs it, because a body of 28 bytes
-   * means something else in each.
+   * The ensemble's election algorithm. A transport that encodes messages needs it, because a 28-byte body has a
+   * different meaning in each.
    */
   readonly election: 'fast' | 'basic';
-  /** How long an attempt to connect may take, ms. */
+  /** The timeout of a connection attempt, in ms. */
   readonly connectTimeout: number;
   /**
-   * Whether election messages also go to and from servers that are not in `servers` and have
-   * connected to this one. So a server that wants to join, or has been removed, finds the ensemble.
+   * Whether election messages are also exchanged with servers that are not in `servers` and have connected to this one.
+   * This lets a server that is joining, or has been removed, find the ensemble.
    * @default false
    */
   readonly acceptsOthers?: boolean;
   /**
-   * How often it tries to listen on a port that is in use, or under a name that is not known yet.
-   * The attempts are a second apart, and 0 is for ever.
+   * How many times it tries to listen on a port that is in use, or under a name that does not resolve yet. The attempts
+   * are one second apart, and 0 means no limit.
    * @default 3
    */
   readonly electionPortBindRetry?: number;
-  /** Gives up an `open` that waits for a port or a name. `done` then comes soon. */
+  /** Aborts an `open` that is waiting for a port or a name. `done` is then called promptly. */
   readonly signal?: AbortSignal;
   /**
-   * The largest packet (its data) that is accepted from a learner, bytes. A larger one closes the
-   * link. What a leader sends may be as large as a transaction can be.
+   * The largest packet data that is accepted from a learner, in bytes. A larger packet closes the link. A leader's
+   * packets can be as large as any transaction.
    */
   readonly maxPacket: number;
 }
@@ -118,51 +113,45 @@ export interface TransportOptions {
 /** A transport that is listening. */
 export interface OpenTransport {
   /**
-   * Sends an election message to `peer`, connecting first if needed. At most one message per peer
-   * waits, and a newer one replaces it. A message may be lost with its link. When a link comes up
-   * and nothing waits, the last message to that peer is sent again. A link that was wanted once is
-   * retried until it stands, and made again when it breaks. An id outside the ensemble gets
-   * nothing.
+   * Sends an election message to `peer`, connecting first if needed. At most one message per peer is queued, and a
+   * newer one replaces it. A message can be lost with its link. When a link comes up and nothing is queued, the last
+   * message to that peer is resent. Once a link has been needed, it is retried until it is established, and
+   * re-established when it breaks. Nothing is sent to an id outside the ensemble.
    */
   sendElection(peer: number, message: ElectionMessage): void;
   /** Whether an election link to `peer` is up right now. */
   electionLinkUp(peer: number): boolean;
-  /** Tries again at once to connect to every peer without an election link. */
+  /** Immediately retries connecting to every peer without an election link. */
   reconnectElection(): void;
   /**
-   * The election link to `peer` leads to a server of another ensemble. If it breaks, it should be made
-   * again only after a pause, because each new link displaces that of a real member with the same id.
+   * The election link to `peer` leads to a server of another ensemble. If it breaks, it should be re-established only
+   * after a backoff, because each new link displaces that of a real member with the same id.
    */
   backOffElection?(peer: number): void;
   /**
-   * Connects to the quorum port of `peer`; messages sent before it is connected wait. A failure to
-   * connect comes as `closed`, also when no server of the ensemble has that id. Every call makes a
-   * link of its own.
+   * Connects to the quorum port of `peer`; messages sent before the connection is established are queued. A connection
+   * failure is reported through `closed`, as is an id that is not in the ensemble. Every call creates a separate link.
    */
   dial(peer: number, handler: QuorumLinkHandler): QuorumLink;
   /**
-   * The ensemble has other servers or addresses from now on, and `acceptsOthers` holds. All links
-   * stay, also to servers that have left. If a port of `self` has changed, the new one is opened
-   * before the old one closes. Without this method a node closes the transport and opens it again.
+   * Updates the ensemble's servers or addresses, and enables `acceptsOthers`. All links stay open, even to servers that
+   * have left. If a port of `self` has changed, the new one is opened before the old one closes. Without this method, a
+   * node closes and reopens the transport.
    */
   setServers?(servers: readonly ServerAddress[], self: ServerAddress): void;
   /**
-   * Stops listening and closes every link without telling their handlers; `done` once, never before
-   * this returns, when ports are free and no handle is left. From then on no call does anything,
-   * and what `dial` gives is closed already. Each further call has its own `done` called.
+   * Stops listening and closes every link without notifying their handlers. `done` is called once, never synchronously,
+   * when the ports are free and no handle is left. From then on no call has any effect, and `dial` returns an already
+   * closed link. Each further `close` has its own `done` called.
    */
   close(done: () => void): void;
 }
 
-/**
- * Opens ports or joins a network for one server. One transport object may be opened again after its
- * close.
- */
+/** Opens ports or joins a network for one server. A transport object can be reopened after it is closed. */
 export interface Transport {
   /**
-   * Starts to listen. `done` is called exactly once, never before this returns: with an error (for
-   * example a port in use), and then nothing stays open, or with the open transport. The handler
-   * may be called from then on, not before.
+   * Starts listening. `done` is called exactly once, never synchronously: with the open transport, or with an error
+   * (for example, a port in use), in which case nothing stays open. The handler can be called from then on, not before.
    */
   open(
     options: TransportOptions,

@@ -5,23 +5,23 @@ import type { LogEntry } from '../zab/entry.ts';
 import { Cancelled, type Running, run, type Steps, step } from './steps.ts';
 import { storageError } from './storage-error.ts';
 
-/** Writes the transaction log: takes the entries of `append` calls. */
+/** Writes the transaction log: accepts the entries of `append` calls. */
 export interface Log {
-  /** Nothing is being written and nothing waits. */
+  /** No write is in flight and no entry is waiting. */
   readonly idle: boolean;
-  /** Enough entries are gathered: append no more until the next {@link Calls.pump}. */
+  /** The batch is full: append no more until the next {@link CallQueue.pump}. */
   readonly full: boolean;
-  /** Bytes taken since the last snapshot began. */
+  /** Bytes appended since the last snapshot started. */
   readonly bytesSinceSnapshot: number;
-  /** Takes entries. Returns an error and takes none if they do not continue the history. */
+  /** Accepts entries. Returns an error and accepts none if they do not continue the history. */
   append(entries: readonly LogEntry[], done: Done): Error | null;
-  /** The parts in which to append `entries`, so that no batch gets large; null to append them at once. */
+  /** The parts in which to append `entries`, so that no batch gets large; null to append them together. */
   split?(entries: readonly LogEntry[]): LogEntry[][] | null;
-  /** A snapshot begins. */
+  /** Called when a snapshot starts. */
   roll(): void;
   /**
-   * Stops for good. A write in flight still ends, and all other entries fail with `error`. Then
-   * calls `done`, perhaps before this returns.
+   * Stops permanently. A write in flight still completes, and all other entries fail with `error`. Then calls `done`,
+   * possibly before this returns.
    */
   stop(error: Error, done: () => void): void;
 }
@@ -35,40 +35,40 @@ interface AppendCall {
 interface StepsCall<T> {
   /** The name of the method, for errors. */
   readonly name: string;
-  /** Called when the call may start. */
+  /** Called when the call can start. */
   readonly steps: () => Steps<T>;
   /** Releases the arguments. Called once before `done`, however the call ends. */
   readonly release?: () => void;
   done(error: Error | null, value?: T): void;
 }
 
-/** A call that begins in its turn in the queue, and runs alone unless it says otherwise. */
+/** A queued call, which starts in order and runs alone unless it specifies otherwise. */
 interface QueuedCall<T> extends StepsCall<T> {
-  /** Whether it may run before the first recovery. */
+  /** Whether it can run before the first recovery. */
   readonly isEarly?: boolean;
-  /** Whether it leaves history and epochs alone. Then it holds up only calls that need its result. */
+  /** Whether it leaves the history and the epochs unchanged. It then blocks only calls that need its result. */
   readonly isBeside?: boolean;
-  /** Whether it may run while a call that is `isBeside` has not ended. */
+  /** Whether it can run while a call that `isConcurrent` is in progress. */
   readonly overlaps?: boolean;
   /**
-   * Set if the call reads, replaces or truncates the whole history, so that no job may run at the
-   * same time. The jobs are cancelled with this reason.
+   * Set if the call reads, replaces or truncates the entire history, so that no job can run at the same time. Running
+   * jobs are cancelled with this reason.
    */
   readonly exclusive?: string;
 }
 
-/** A call that runs beside the queue. */
+/** A call that runs concurrently with the queue. */
 interface Job<T> extends StepsCall<T> {
-  /** Whether only one job of this name may run at a time. */
+  /** Whether only one job of this name can run at a time. */
   readonly isSingle?: boolean;
 }
 
 /**
- * Runs the calls of an open store. Calls whose order matters go through one queue. Saving a
- * snapshot, purging and reading the log are jobs, which run beside it.
+ * Runs the calls of an open store. Calls whose order matters go through one queue. Saving a snapshot, purging and
+ * reading the log are jobs, which run concurrently with it.
  *
- * `end` is final: no further call starts, running ones stop at their next step, and every waiting
- * call fails with the reason.
+ * `end` is final: no further call starts, running ones stop at their next step, and every waiting call fails with the
+ * reason.
  */
 export class Calls {
   readonly log: Log;
@@ -80,7 +80,7 @@ export class Calls {
   /** The queued call that is running. */
   #current: QueuedCall<unknown> | null = null;
   #running: Running | null = null;
-  /** The running call that is `isBeside`. */
+  /** The running call that `isConcurrent`. */
   #beside: Running | null = null;
   /** The running jobs with their names. */
   readonly #jobs = new Map<Running, string>();
@@ -90,7 +90,7 @@ export class Calls {
   #isPumpPlanned = false;
   #onQuiet: (() => void)[] = [];
 
-  /** `failsStore` gets each error of a queued call and returns whether it ends the store. */
+  /** `failsStore` receives each error of a queued call and returns whether it is fatal for the store. */
   constructor(clock: Clock, log: Log, failsStore: (error: Error) => boolean) {
     this.#clock = clock;
     this.log = log;
@@ -128,7 +128,7 @@ export class Calls {
     this.pump();
   }
 
-  /** Starts the next calls if they may run. */
+  /** Starts the next calls that can run. */
   pump(): void {
     let taken = 0;
     while (this.#queue.length > 0 && this.#current === null && this.#ended === null) {
@@ -159,7 +159,10 @@ export class Calls {
     return isAppend ? !this.log.full : call.isBeside || this.log.idle;
   }
 
-  /** Queues the parts of a large append in its place. The last one reports for all: a failed write ends the store. */
+  /**
+   * Replaces a large append with its parts. The last part reports for all, because a failed write is fatal for the
+   * store.
+   */
   #split({ entries, done }: AppendCall): boolean {
     const parts = this.isRecovered ? this.log.split?.(entries) : null;
     if (!parts) return false;
@@ -198,7 +201,7 @@ export class Calls {
     return yield* steps();
   }
 
-  /** Runs a call beside the queue, or refuses it. */
+  /** Runs a call concurrently with the queue, or rejects it. */
   job<T>(call: Job<T>): void {
     const refusal = this.#refusal(call);
     if (refusal !== null) return this.#refuse(call, refusal);
@@ -215,11 +218,12 @@ export class Calls {
     this.#jobs.set(job, call.name);
   }
 
-  /** Why a job may not start; null if it may. */
+  /** Why a job cannot start; null if it can. */
   #refusal({ name, isSingle }: Job<unknown>): Error | null {
     if (this.#ended !== null) return this.#ended;
     if (!this.isRecovered) return notRecovered(name);
-    if (isSingle && [...this.#jobs.values()].includes(name)) return new Error(`${name}: another one is running`);
+    if (isSingle && [...this.#jobs.values()].includes(name))
+      return new Error(`${name}: another call is already in progress`);
     const isBlocked = [this.#current, ...this.#queue].some((call) => call !== null && 'exclusive' in call);
     return isBlocked ? new Error(`${name}: the history is being recovered, truncated or replaced`) : null;
   }
@@ -242,7 +246,7 @@ export class Calls {
     this.#fail((reason) => call.done(reason), error);
   }
 
-  /** Ends all calls for `reason`. Only the first call counts. */
+  /** Ends all calls with `reason`. Only the first call has an effect. */
   end(reason: Error): void {
     if (this.#ended !== null) return;
     this.#ended = storageError(reason);
@@ -272,4 +276,4 @@ export class Calls {
   }
 }
 
-const notRecovered = (name: string): Error => new Error(`${name}: not recovered yet`);
+const notRecovered = (name: string): Error => new Error(`${name}: the store has not been recovered yet`);

@@ -42,15 +42,12 @@ export interface FileStoreSettings extends LogOptions {
   readonly gunzip: NewGunzip | undefined;
 }
 
-/**
- * An open data directory, from `open` to `close`. It ends at `close` or with the first write that
- * fails.
- */
+/** An open data directory, from `open` until `close` or the first failed write. */
 export class DataDirectory implements Store {
   readonly #settings: FileStoreSettings;
   readonly #options: StorageOptions;
   readonly #disk: Disk;
-  /** Does not wait for a file descriptor: for reads whose callers can do without the result. */
+  /** Does not wait for a file descriptor: for reads whose result is optional. */
   readonly #failFastDisk: Disk;
   #homes: Homes;
   #folders: Folders;
@@ -58,7 +55,7 @@ export class DataDirectory implements Store {
   readonly #watermark: WatermarkWriter;
   readonly calls: Calls;
   #unlocks: Steps<void>[] = [];
-  /** Ends the wait for a lock. */
+  /** Aborts the wait for a lock. */
   #giveUpLock: () => void = () => {};
   #epochs: Epochs = { acceptedEpoch: 0, currentEpoch: 0 };
   /** The configuration that the watermark is known to hold durably. */
@@ -97,22 +94,18 @@ export class DataDirectory implements Store {
   }
 
   /**
-   * A failed write, sync or rename ends the store: the content of the disk is unknown then, and a
-   * retry could report success for lost data.
+   * A failed write, sync or rename is fatal for the store: the content of the disk is then unknown, and a retry could
+   * report success for lost data.
    */
   #isFatal(error: Error): boolean {
     if (!(error instanceof DiskError)) return false;
     this.#broken = true;
     this.#watermark.fail(error);
     const { dataDir } = this.#settings;
-    this.#options.logger(
-      'error',
-      'an operation on the data directory failed: nothing more is written until a restart',
-      {
-        dataDir,
-        error: error.message,
-      },
-    );
+    this.#options.logger('error', 'a data directory operation failed: no further writes until a restart', {
+      dataDir,
+      error: error.message,
+    });
     return true;
   }
 
@@ -153,7 +146,7 @@ export class DataDirectory implements Store {
         logger('warn', 'the watermark is unreadable: this start cannot detect missing files', { dataDir });
       }
       yield* this.#finishQuarantines();
-      // The recovery reports a corrupt configuration, so that the store is open for a quarantine.
+      // A corrupt configuration is reported by the recovery, so that the store is open for a quarantine.
       return (yield* unlessCorrupt(readConfig(disk, dataDir, this.#watermark.marks))) ?? undefined;
     } catch (error) {
       yield* this.#release();
@@ -167,7 +160,7 @@ export class DataDirectory implements Store {
 
   *#finishQuarantines(): Steps<void> {
     for (const quarantine of yield* pendingQuarantines(this.#disk, this.#folders)) {
-      // An installation is complete by now. Its marker is left if an earlier release has completed it.
+      // An installation is complete by now. Its marker remains if an earlier release completed it.
       if (quarantine.reason === 'replaced') yield* endQuarantine(this.#disk, this.#folders, quarantine);
       else {
         yield* reset(this.#disk, this.#folders, this.#watermark, quarantine);
@@ -182,12 +175,12 @@ export class DataDirectory implements Store {
     this.#unlocks.push(yield* this.#disk.lock(`${folder}/zab-ensemble.lock`, this.#lockNotes));
   }
 
-  /** Refuses a folder that was the `dataDir` of another server. */
+  /** Rejects a directory that was the `dataDir` of another server. */
   *#checkId(folder: string): Steps<void> {
     const own = this.#options.serverId;
     const stored = yield* this.#disk.readText(`${folder}/myid`);
     if (stored !== undefined && readServerId(stored) !== own) {
-      if (stored.trim() === '') throw new Error(`${folder}/myid is empty: it must hold the id of this server`);
+      if (stored.trim() === '') throw new Error(`${folder}/myid is empty: it must contain the id of this server`);
       const proposed = yield* this.#disk.readText(`${folder}/${PROPOSED_ID_FILE}`);
       if (readServerId(proposed ?? '') !== own)
         throw new DataError(
@@ -231,7 +224,7 @@ export class DataDirectory implements Store {
     checkEpochs(folders.snapshots, marks, epochs);
 
     yield* settleHistory(disk, folders, found, logger);
-    // With checksums in the epoch files a stale watermark would count again, so it is replaced first.
+    // Once the epoch files have checksums, a stale watermark would be trusted again, so it is replaced first.
     if (outdated.length > 0) yield* this.#watermark.store({});
     for (const name of outdated) yield* writeEpoch(disk, folders.snapshots, name, epochs[name]);
     if (!fresh || stored.acceptedEpoch > 0) {
@@ -246,7 +239,7 @@ export class DataDirectory implements Store {
     this.#whenEmpty = yield* findWhenEmpty(disk, folders, !found.last.isZero(), stored.currentEpoch > 0);
     this.#epochs = epochs;
     this.#log.reset(found.last, fresh, found.bytes);
-    // A mark before the snapshot may be of a history that the snapshot has replaced.
+    // A committed marker before the snapshot might belong to a history that the snapshot has replaced.
     const committed = marks.committed.isZero() || compareZxid(marks.committed, base) < 0 ? undefined : marks.committed;
     return {
       lastZxid: found.last,
@@ -261,7 +254,7 @@ export class DataDirectory implements Store {
 
   *quarantine(reason: 'corrupt' | 'diverged'): Steps<string> {
     yield* this.#log.closeFile(true);
-    // The operator has not meant it for this loss.
+    // The operator did not create this file with this data loss in mind.
     yield* this.#disk.remove(initializePath(this.#folders));
     const quarantine = yield* beginQuarantine(this.#disk, this.#folders, reason);
     yield* reset(this.#disk, this.#folders, this.#watermark, quarantine);
@@ -298,7 +291,7 @@ export class DataDirectory implements Store {
   }
 
   *keepConfig(text: string): Steps<void> {
-    // Whichever watermark a crash leaves, the new file must not look corrupt beside it.
+    // Whichever watermark a crash leaves, the new file must not look corrupt when compared with it.
     const former = this.#watermark.marks.config;
     if (former !== this.#syncedConfig || !fitsMark(text, former)) yield* this.#watermark.store({ config: undefined });
     yield* this.#disk.replace(this.#settings.dataDir, CONFIG_FILE, bytesOf(text));
@@ -329,7 +322,7 @@ export class DataDirectory implements Store {
   *installSnapshot(source: SnapshotSource): Steps<void> {
     yield* this.#log.closeFile(true);
     const temporary = yield* this.#write(source);
-    // Marks up to the snapshot's zxid hold for the old history and for the new one.
+    // Watermarks up to the snapshot's zxid are valid for both the old history and the new one.
     const { ends } = this.#watermark.marks;
     const kept = ends.filter((end) => compareZxid(end, source.zxid) <= 0);
     if (kept.length < ends.length) yield* this.#watermark.store({ ends: kept, committed: ZXID_NONE });
@@ -340,8 +333,8 @@ export class DataDirectory implements Store {
   }
 
   /**
-   * A failure before the rename does not fail the store, because nothing depends on the file yet.
-   * After the rename a purge may rely on the snapshot, so a failure ends the store.
+   * A failure before the rename is not fatal, because nothing depends on the file yet. After the rename a purge might
+   * rely on the snapshot, so a failure is fatal for the store.
    */
   *saveSnapshot(source: SnapshotSource, logged: Steps<void>): Steps<void> {
     const temporary = yield* this.#write(source, logged);
@@ -355,8 +348,8 @@ export class DataDirectory implements Store {
   }
 
   /**
-   * Writes a snapshot to a temporary file and returns its path. Removes the file after a failure,
-   * also of `logged`. If the store has ended, the next start removes it.
+   * Writes a snapshot to a temporary file and returns its path. Removes the file after a failure, including one of
+   * `logged`. If the store has ended, the next start removes it.
    */
   *#write(source: SnapshotSource, logged?: Steps<void>): Steps<string> {
     const path = temporaryPath(this.#folders, source.zxid);

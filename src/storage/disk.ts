@@ -9,7 +9,7 @@ import { type Call, Cancelled, release, type Steps, step } from './steps.ts';
 
 /** A failed file operation. The message names the operation, the path and the cause. */
 export class DiskError extends Error {
-  /** The system's name for the error (`ENOSPC`, `EIO` ...), empty if there is none. */
+  /** The system's error code (`ENOSPC`, `EIO` ...), or empty if there is none. */
   readonly code: string;
 
   constructor(operation: string, path: string, cause: Error) {
@@ -20,21 +20,21 @@ export class DiskError extends Error {
 setErrorName(DiskError, 'DiskError');
 
 /**
- * The first read of a file. Each one after it is twice as long, up to `fileReadBytes`: code that
- * runs for the first time is many times slower.
+ * The size of a file's first read. Each later read doubles, up to `fileReadBytes`, because code that runs for the first
+ * time is many times slower.
  */
 const FIRST_READ_BYTES = 0x1000;
 
 /** The file system as steps. Errors name the operation and the path. */
 export class Disk {
   readonly #fs: FileSystem;
-  /** False: nothing is synced, and a crash of the machine may lose data. */
+  /** If false, nothing is synced, and a machine crash can lose data. */
   readonly fsync: boolean;
   /** Undefined if the host cannot decompress gzip. */
   readonly gunzip: NewGunzip | undefined;
   readonly #wait: DescriptorWait | undefined;
 
-  /** Without `wait` a lack of file descriptors is an error like any other. */
+  /** Without `wait`, running out of file descriptors is an error like any other. */
   constructor(fs: FileSystem, fsync: boolean, gunzip?: NewGunzip, wait?: DescriptorWait) {
     this.#wait = wait;
     this.#fs = fs;
@@ -117,7 +117,7 @@ export class Disk {
     return this.syncDir(path.slice(0, path.lastIndexOf('/')));
   }
 
-  /** Removes a directory if it exists and is empty, and the file system can. */
+  /** Removes a directory if it exists and is empty, and the file system supports that. */
   *removeIfEmpty(path: string): Steps<void> {
     if (this.#fs.rmdir === undefined) return;
     try {
@@ -155,13 +155,13 @@ export class Disk {
     return named('unlock', path, release(unlock));
   }
 
-  /** The first 4096 bytes of a file that people write, as text; undefined if it does not exist. */
+  /** The first 4096 bytes of a hand-written file, as text; undefined if it does not exist. */
   *readText(path: string): Steps<string | undefined> {
     const bytes = yield* this.readStart(path, 4096);
     return bytes === undefined ? undefined : readTextFile(bytes).text;
   }
 
-  /** The text of a file of our own; undefined if it does not exist. */
+  /** The text of a file that this library wrote; undefined if it does not exist. */
   *readUtf8(path: string): Steps<string | undefined> {
     const bytes = yield* this.readStart(path, Number.POSITIVE_INFINITY);
     return bytes === undefined ? undefined : readUtf8(bytes, 0, bytes.length);
@@ -181,10 +181,10 @@ export class Disk {
   }
 
   /**
-   * Replaces the content of a file atomically and durably: after a crash the file has the old or
-   * the new content, never a part. For this it writes and syncs a temporary file, renames it and
-   * syncs the folder (ZOOKEEPER-2307, ZOOKEEPER-4269). The temporary file is `name.tmp`, as in
-   * ZooKeeper. What an interrupted write has left of it was removed when the store was opened.
+   * Replaces the content of a file atomically and durably: after a crash the file has the old or the new content, never
+   * a mixture. It writes and syncs a temporary file, renames it and syncs the directory (ZOOKEEPER-2307,
+   * ZOOKEEPER-4269). The temporary file is `name.tmp`, as in ZooKeeper. Any leftover from an interrupted write was
+   * removed when the store was opened.
    */
   *replace(folder: string, name: string, content: Uint8Array): Steps<void> {
     const temporary = `${folder}/${name}.tmp`;
@@ -200,8 +200,8 @@ export class Disk {
   }
 
   /**
-   * Reads `path` from its start to byte `end` in new buffers, until `take` returns false. While
-   * `take` works on one, the next is being read.
+   * Reads `path` from its start to byte `end` into new buffers, until `take` returns false. While `take` processes one
+   * chunk, the next is being read.
    */
   *readChunks(path: string, end: number, take: (chunk: Uint8Array) => boolean): Steps<void> {
     const file = yield* this.open(path, 'read');
@@ -216,8 +216,8 @@ export class Disk {
 }
 
 /**
- * Reads a file piece by piece, always one piece ahead. Whoever has got a piece must ask for the next
- * one, or for the end, before anything else happens.
+ * Reads a file in chunks, always one chunk ahead. After receiving a chunk, the caller must call `next` or `end` before
+ * anything else happens.
  */
 class ReadAhead {
   readonly #file: DiskFile;
@@ -246,7 +246,7 @@ class ReadAhead {
     });
   }
 
-  /** The next piece; null at the end. */
+  /** The next chunk; null at the end. */
   *next(): Steps<Uint8Array | null> {
     if (!this.#isReading) return null;
     const count = yield* named(
@@ -262,7 +262,7 @@ class ReadAhead {
     return count === 0 ? null : chunk.subarray(0, count);
   }
 
-  /** Waits for the read that is under way: the file must not be closed before. */
+  /** Waits for the read in flight: the file must not be closed before it completes. */
   *end(): Steps<void> {
     if (!this.#isReading) return;
     yield* release((done) => {

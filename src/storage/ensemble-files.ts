@@ -16,7 +16,7 @@ const identityText = (identity: string): string =>
 export const writeIdentity = (disk: Disk, folder: string, identity: string): Steps<void> =>
   disk.replace(folder, IDENTITY_FILE, bytesOf(identityText(identity)));
 
-/** The identity in `folder`; undefined if there has never been one. */
+/** The identity stored in `directory`; undefined if there has never been one. */
 export function* readIdentity(disk: Disk, folder: string, marks: Marks): Steps<string | undefined> {
   const path = `${folder}/${IDENTITY_FILE}`;
   const text = yield* disk.readUtf8(path);
@@ -25,7 +25,7 @@ export function* readIdentity(disk: Disk, folder: string, marks: Marks): Steps<s
     return undefined;
   }
   const [identity] = text.split('\n');
-  if (text !== identityText(identity)) throw corrupt(`${path}: wrong checksum`);
+  if (text !== identityText(identity)) throw corrupt(`${path}: checksum mismatch`);
   return identity;
 }
 
@@ -35,8 +35,8 @@ export const markOfConfig = (text: string): ConfigMark => ({
 });
 
 /**
- * Whether `text` is the configuration of `mark`, or one that can have replaced it. Corruption in one
- * place changes either the version or the members, and a reconfiguration changes both.
+ * Whether `text` is the configuration of `mark`, or one that could have replaced it. Corruption in one place changes
+ * either the version or the members, whereas a reconfiguration changes both.
  */
 export function fitsMark(text: string, mark: ConfigMark | undefined): boolean {
   const isReadable = serversIn(text) !== null && versionOf(text) !== undefined;
@@ -51,6 +51,6 @@ export function* readConfig(disk: Disk, dataDir: string, marks: Marks): Steps<st
   const path = `${dataDir}/${CONFIG_FILE}`;
   const text = yield* disk.readUtf8(path);
   if (text === undefined ? marks.config === undefined : fitsMark(text, marks.config)) return text;
-  if (marks.config === undefined) throw corrupt(`${path} is not a configuration`);
+  if (marks.config === undefined) throw corrupt(`${path} is not a valid configuration`);
   throw lossOf(`${path} is ${text === undefined ? 'missing' : 'not the configuration that was stored'}`);
 }

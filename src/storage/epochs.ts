@@ -20,8 +20,8 @@ export interface Epochs {
 }
 
 /**
- * Throws if `epoch` cannot be the next value of `name`: epochs never fall, and `currentEpoch` never
- * exceeds `acceptedEpoch`.
+ * Throws if `epoch` cannot be the next value of `name`: epochs never decrease, and `currentEpoch` never exceeds
+ * `acceptedEpoch`.
  */
 export function checkEpoch(epochs: Epochs, name: EpochName, epoch: number): void {
   if (!Number.isSafeInteger(epoch) || epoch < epochs[name] || epoch > 0xffffffff) {
@@ -49,19 +49,18 @@ export interface FoundEpochs {
   readonly epochs: Epochs;
   /** The same, with 0 for a missing file. */
   readonly stored: Epochs;
-  /** The files that have to be written again: with a higher epoch, or with a checksum. */
+  /** The files that must be rewritten: with a higher epoch, or with a checksum. */
   readonly outdated: readonly EpochName[];
 }
 
 /**
- * Reads both epochs and fits them to a history that ends at `lastZxid`. A missing file stands for
- * the epoch of the history. Changes no file.
+ * Reads both epochs and reconciles them with a history that ends at `lastZxid`. A missing file defaults to the epoch of
+ * the history. Changes no file.
  *
- * A crash between the end of a synchronisation and the write of `currentEpoch` leaves a history
- * with a later epoch than that file (ZOOKEEPER-1653, ZOOKEEPER-2354). Then `currentEpoch` is
- * raised: transactions of an epoch follow the whole initial history of its leader, so a server that
- * has one of them has that history. `acceptedEpoch` is written before the synchronisation, so a
- * lower one is an error.
+ * A crash between the end of a synchronisation and the write of `currentEpoch` leaves a history with a later epoch than
+ * that file (ZOOKEEPER-1653, ZOOKEEPER-2354). `currentEpoch` is then raised: an epoch's transactions follow its
+ * leader's entire initial history, so a server that has one of them has that history. `acceptedEpoch` is written before
+ * the synchronisation, so a lower one is an error.
  */
 export function* readEpochs(disk: Disk, folder: string, lastZxid: Long): Steps<FoundEpochs> {
   const reached = epochOf(lastZxid);
@@ -95,9 +94,9 @@ export function* readEpoch(disk: Disk, folder: string, name: EpochName): Steps<E
   const digits = text.trim();
   const epoch = Number(digits);
   if (!/^\d{1,10}$/.test(digits) || epoch > 0xffffffff)
-    throw corrupt(`${folder}/${name}: ${JSON.stringify(digits)} is not an epoch`);
+    throw corrupt(`${folder}/${name}: ${JSON.stringify(digits)} is not a valid epoch`);
   const hasChecksum = /\s{33}$/.test(text);
   if (hasChecksum && !text.endsWith(checksumLine(digits)))
-    throw corrupt(`${folder}/${name}: wrong checksum for the epoch ${digits}`);
+    throw corrupt(`${folder}/${name}: checksum mismatch for epoch ${digits}`);
   return { epoch, hasChecksum };
 }

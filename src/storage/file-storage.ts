@@ -7,39 +7,33 @@ import { OpenableStorage } from './openable-storage.ts';
 
 /** Options of {@link fileStorage}. */
 export interface FileStorageOptions {
-  /**
-   * The data directory, as ZooKeeper's `dataDir`: holds `myid` and `version-2`. Created if it does
-   * not exist.
-   */
+  /** The data directory, like ZooKeeper's `dataDir`: it holds `myid` and `version-2`. Created if it does not exist. */
   readonly dataDir: string;
   /**
-   * The folder of the transaction log, as ZooKeeper's `dataLogDir`. Best on a device of its own.
+   * The directory of the transaction log, like ZooKeeper's `dataLogDir`. Best placed on a dedicated device.
    * @default dataDir
    */
   readonly dataLogDir?: string;
   /**
-   * How far a log file is extended with zeros ahead of the writes, bytes at most. 0 turns this off.
-   * @default 67108864 (64 MiB, as ZooKeeper)
+   * The maximum number of bytes by which a log file is preallocated. 0 disables preallocation.
+   * @default 67108864 (64 MiB, as in ZooKeeper)
    */
   readonly preAllocSize?: number;
   /**
-   * A new log file is started when the current one has this many bytes.
+   * A new log file is started when the current one reaches this many bytes.
    * @default 67108864
    */
   readonly logSizeLimit?: number;
   /**
-   * False: nothing is synced to disk, and "durable" only means handed to the operating system. The
-   * data survives a crash of the process but not of the machine, so an ensemble may lose
-   * acknowledged writes. For tests and for data that can be restored from elsewhere.
+   * If false, nothing is synced to disk, and "durable" only means handed to the operating system. The data survives a
+   * process crash but not a machine crash, so an ensemble can lose acknowledged writes. For tests, and for data that
+   * can be restored from elsewhere.
    * @default true
    */
   readonly fsync?: boolean;
-  /** The file system that holds the folders. */
+  /** The file system that holds the directories. */
   readonly fs: FileSystem;
-  /**
-   * Decompresses snapshots in gzip format. Without it such a snapshot is skipped like a damaged
-   * one.
-   */
+  /** Decompresses gzip snapshots. Without it, such a snapshot is skipped like a corrupt one. */
   readonly gunzip?: NewGunzip;
 }
 
@@ -60,10 +54,10 @@ export function fileStorage(options: FileStorageOptions): Storage {
   } = options;
   for (const [name, value] of Object.entries({ preAllocSize, logSizeLimit })) {
     if (!Number.isSafeInteger(value) || value < 0)
-      throw new ZabError('BAD_OPTIONS', `fileStorage: ${name} must be a whole number of bytes, not ${value}`);
+      throw new ZabError('BAD_OPTIONS', `fileStorage: ${name} must be a non-negative integer, not ${value}`);
   }
   if (dataDir === '' || dataLogDir === '')
-    throw new ZabError('BAD_OPTIONS', 'fileStorage: the name of a data directory is empty');
+    throw new ZabError('BAD_OPTIONS', 'fileStorage: dataDir and dataLogDir must not be empty');
   const settings = { dataDir, dataLogDir, preAllocSize, logSizeLimit, fsync, fs, gunzip };
   return new FileStorage(dataDir, (opened) => new DataDirectory(settings, opened));
 }

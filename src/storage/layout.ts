@@ -5,29 +5,29 @@ import type { Steps } from './steps.ts';
 
 /*
  * File names in a ZooKeeper data directory (docs/internals/protocol/files.md#transaction-log,
- * docs/internals/protocol/files.md#snapshots). Two kinds are our own, and ZooKeeper ignores them: `tmp.*` is
- * a file that is being written, and `install.<zxid>` is a complete snapshot that is about to
- * replace the whole history.
+ * docs/internals/protocol/files.md#snapshots). Two kinds are specific to this library, and ZooKeeper ignores them:
+ * `tmp.*` is a file that is being written, and `install.<zxid>` is a complete snapshot that is about to replace the
+ * entire history.
  */
 
 const SNAPSHOT = /^snapshot\.([0-9a-f]{1,16})(\.gz|\.snappy)?$/;
 const LOG = /^log\.([0-9a-f]{1,16})$/;
 const INSTALL = /^install\.([0-9a-f]{1,16})$/;
-/** Files of interrupted writes in `version-2`: our own, and ZooKeeper's for its epoch files. */
+/** Leftovers of interrupted writes in `version-2`: this library's, and ZooKeeper's for its epoch files. */
 const LEFTOVER =
   /^tmp\.(?:folder|(?:log\.|snapshot\.)?[0-9a-f]{1,16}(?:\.gz|\.snappy)?|(?:accepted|current)Epoch|zab-ensemble\..+)$|^(?:(?:accepted|current)Epoch|zab-ensemble\.(?:log-dir|log-copies|identity))\.tmp$/;
-/** The same in the directory above, which the application may use too. */
+/** The same in the parent directory, which the application might use too. */
 const LEFTOVER_ABOVE = /^(?:myid|zab-ensemble\.(?:config|log-id|log-owner))\.tmp$/;
 
 /** In `dataDir`: the configuration text that the ensemble has agreed on. */
 export const CONFIG_FILE = 'zab-ensemble.config';
-/** In `dataDir`: the id under which the server joins again. It becomes `myid` when that is committed. */
+/** In `dataDir`: the id under which the server rejoins. It becomes `myid` once the join is committed. */
 export const PROPOSED_ID_FILE = 'zab-ensemble.proposed-id';
-/** Beside the snapshots: the identity of the ensemble. */
+/** Next to the snapshots: the ensemble's identity. */
 export const IDENTITY_FILE = 'zab-ensemble.identity';
-/** Beside the snapshots: a lower bound of what the directory holds. */
+/** Next to the snapshots: a lower bound on what the directory holds. */
 export const WATERMARK_FILE = 'zab-ensemble.watermark';
-/** Beside the snapshots, from a quarantine until the next synchronisation. */
+/** Next to the snapshots, from a quarantine until the next synchronisation. */
 export const WAIT_FILE = 'zab-ensemble.wait';
 
 export interface SnapshotFile {
@@ -48,7 +48,7 @@ export function readServerId(text: string): number | undefined {
   return digits === undefined ? undefined : Number(digits);
 }
 
-/** The folders of one store. Both may be the same folder. */
+/** The directories of one store. Both can be the same directory. */
 export interface Folders {
   /** `<dataDir>/version-2` */
   readonly snapshots: string;
@@ -64,7 +64,7 @@ export const logPath = (folders: Folders, zxid: Long): string => `${folders.logs
 export const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 export const folderOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
 
-/** The snapshot at a path; undefined if the name is not that of one. */
+/** The snapshot at a path; undefined if the name is not a snapshot name. */
 export function snapshotAt(path: string): SnapshotFile | undefined {
   const [, hex, suffix] = SNAPSHOT.exec(nameOf(path)) ?? [];
   const zxid = parseZxidHex(hex ?? '');
@@ -72,7 +72,7 @@ export function snapshotAt(path: string): SnapshotFile | undefined {
   return { path, zxid, compression: suffix === '.gz' ? 'gzip' : suffix === '.snappy' ? 'snappy' : 'none' };
 }
 
-/** All snapshots in a folder, newest first. */
+/** All snapshots in a directory, newest first. */
 export function* listSnapshots(disk: Disk, folder: string): Steps<SnapshotFile[]> {
   const found: SnapshotFile[] = [];
   for (const name of yield* disk.readdir(folder)) {
@@ -82,7 +82,7 @@ export function* listSnapshots(disk: Disk, folder: string): Steps<SnapshotFile[]
   return found.sort((a, b) => compareZxid(b.zxid, a.zxid));
 }
 
-/** All log files in a folder, oldest first. */
+/** All log files in a directory, oldest first. */
 export function* listLogs(disk: Disk, folder: string): Steps<LogFile[]> {
   const found: LogFile[] = [];
   for (const name of yield* disk.readdir(folder)) {
@@ -115,7 +115,7 @@ export function firstLogFor(logs: readonly LogFile[], zxid: Long): number {
   return index;
 }
 
-/** The total size of all files in a folder, bytes. */
+/** The total size of all files in a directory, in bytes. */
 export function* bytesIn(disk: Disk, folder: string): Steps<number> {
   let bytes = 0;
   // A file that was deleted since `readdir` has the size -1.
@@ -123,7 +123,7 @@ export function* bytesIn(disk: Disk, folder: string): Steps<number> {
   return bytes;
 }
 
-/** Removes the files of interrupted writes from `folder`, a `version-2`, and from the directory above. */
+/** Removes the leftovers of interrupted writes from a `version-2` directory and from its parent. */
 export function* removeLeftovers(disk: Disk, folder: string): Steps<void> {
   for (const [where, pattern] of [
     [folderOf(folder), LEFTOVER_ABOVE],

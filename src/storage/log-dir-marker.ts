@@ -7,19 +7,17 @@ import type { Steps } from './steps.ts';
 import { readWatermark } from './watermark.ts';
 
 /*
- * If the log is in another folder than the snapshots, the data directory remembers that folder,
- * because `dataLogDir` can change between two starts. `zab-ensemble.log-dir` beside the snapshots
- * holds an id and the path. `zab-ensemble.log-id` in the log's folder holds the same id, which
- * identifies the folder under another path. `zab-ensemble.log-owner` beside it names the data directory,
- * which tells that one from its copies. ZooKeeper ignores these files.
+ * If the log is in a different directory from the snapshots, the data directory records that directory, because
+ * `dataLogDir` can change between starts. `zab-ensemble.log-dir`, next to the snapshots, holds an id and the path.
+ * `zab-ensemble.log-id` in the log directory holds the same id, which identifies that directory even under another
+ * path. `zab-ensemble.log-owner` next to it names the data directory, which distinguishes the original from its copies.
+ * ZooKeeper ignores these files.
  */
 
 const ID = 'zab-ensemble.log-id';
 const OWNER = 'zab-ensemble.log-owner';
 const RECORD = 'zab-ensemble.log-dir';
-/**
- * Beside the record: for each former directory of the log, a line with the last zxid of the copy there and the path.
- */
+/** Next to the marker: one line for each former log directory, with the last zxid of the copy there and the path. */
 const COPIES = 'zab-ensemble.log-copies';
 
 export interface LogRecord {
@@ -31,27 +29,24 @@ export interface LogRecord {
 export const recordPath = (snapshots: string): string => `${snapshots}/${RECORD}`;
 export const logIdPath = (dataLogDir: string): string => `${dataLogDir}/${ID}`;
 
-/**
- * The folder of the log at the last start; undefined if that was the data directory itself or is
- * unknown.
- */
+/** The log directory at the last start; undefined if that was the data directory itself or is unknown. */
 export function* readRecord(disk: Disk, snapshots: string): Steps<LogRecord | undefined> {
   const path = recordPath(snapshots);
   const text = yield* disk.readText(path);
   if (text === undefined) return undefined;
   const space = text.indexOf(' ');
   if (space < 1 || space === text.length - 1)
-    throw new Error(`${path}: ${JSON.stringify(text)} does not name a folder`);
+    throw new Error(`${path}: ${JSON.stringify(text)} does not name a directory`);
   return { id: text.slice(0, space), dataLogDir: text.slice(space + 1) };
 }
 
-/** The id of a log's folder; undefined if the folder has none or does not exist. */
+/** The id of a log directory; undefined if the directory has none or does not exist. */
 export const readLogId = (disk: Disk, dataLogDir: string): Steps<string | undefined> =>
   disk.readText(logIdPath(dataLogDir));
 
 /**
- * Remembers the folder of the log; undefined stands for the data directory itself. The id is
- * written first, so that a record always names a folder that has the id.
+ * Records the log directory; undefined means the data directory itself. The id is written first, so that a marker
+ * always names a directory that has the id.
  */
 export function* writeRecord(disk: Disk, snapshots: string, record: LogRecord | undefined): Steps<void> {
   if (record === undefined) {
@@ -71,14 +66,14 @@ export function* writeOwner(disk: Disk, dataLogDir: string, dataDir: string): St
 }
 
 /**
- * Whether the remembered log continues the history of `dataDir`. It does not if `dataDir` is a copy and
- * the original has written since. The copy then needs its own copy of the log in `dataLogDir`, or this throws.
+ * Whether the recorded log continues the history of `dataDir`. It does not if `dataDir` is a copy and the original has
+ * written since. The copy then needs its own copy of the log in `dataLogDir`, or this throws.
  */
 export function* ownsRecordedLog(disk: Disk, dataDir: string, dataLogDir: string, record: LogRecord): Steps<boolean> {
   const owner = yield* disk.readText(`${record.dataLogDir}/${OWNER}`);
   if (owner === undefined || owner === dataDir || (yield* readRecord(disk, `${owner}/version-2`))?.id !== record.id)
     return true;
-  // The owner first: it may be this directory under another name, with a running server.
+  // Read the owner first: it might be this directory under another name, with a running server.
   const [original, own] = [
     yield* readWatermark(disk, `${owner}/version-2`),
     yield* readWatermark(disk, `${dataDir}/version-2`),
@@ -87,7 +82,7 @@ export function* ownsRecordedLog(disk: Disk, dataDir: string, dataLogDir: string
   if ((yield* readLogId(disk, dataLogDir)) === record.id) return false;
   throw new DataError(
     'FOREIGN',
-    `${dataDir} is a copy of ${owner}, which has written to ${record.dataLogDir} since. Name the copy of that directory as dataLogDir`,
+    `${dataDir} is a copy of ${owner}, which has written to ${record.dataLogDir} since. Set dataLogDir to the copy of that directory`,
   );
 }
 
@@ -98,13 +93,13 @@ function* readCopies(disk: Disk, snapshots: string): Steps<Map<string, string>> 
   );
 }
 
-/** Notes that the log has moved away from `dataLogDir`, where a copy that ends at `last` stays. */
+/** Records that the log has moved away from `dataLogDir`, where a copy that ends at `last` remains. */
 export function* noteCopy(disk: Disk, snapshots: string, dataLogDir: string, last: Long): Steps<void> {
   const copies = (yield* readCopies(disk, snapshots)).set(dataLogDir, formatZxid(last));
   yield* disk.replace(snapshots, COPIES, bytesOf([...copies].map(([path, zxid]) => `${zxid} ${path}`).join('\n')));
 }
 
-/** Where the copy ended that the log has left in `dataLogDir`; undefined if it has never been there. */
+/** The last zxid of the copy that the log left in `dataLogDir`; undefined if the log has never been there. */
 export function* endOfCopy(disk: Disk, snapshots: string, dataLogDir: string): Steps<Long | undefined> {
   return parseZxidHex((yield* readCopies(disk, snapshots)).get(dataLogDir)?.slice(2) ?? '') ?? undefined;
 }

@@ -33,9 +33,9 @@ function* readLogFile(
 }
 
 const damage = (file: LogFile, end: LogEnd): Error =>
-  corrupt(`${file.path}: damaged at offset ${end.offset}: ${end.reason}`);
+  corrupt(`${file.path}: corrupt at offset ${end.offset}: ${end.reason}`);
 
-/** A record that was looked for in a log. */
+/** A record found in a log. */
 export interface FoundRecord {
   readonly zxid: Long;
   readonly payload: Uint8Array;
@@ -114,26 +114,25 @@ export interface Replay {
   readonly firstFile: Long | undefined;
   /** For each zxid of `meet`: whether the logs hold it. */
   readonly met: readonly boolean[];
-  /** The cuts that make the newest file end with its last record. */
+  /** The truncations that make the newest file end with its last record. */
   readonly repairs: readonly Place[];
-  /** Files with zeros after their last record, which a killed process had allocated ahead. */
+  /** Files with zeros after their last record, which a killed process had preallocated. */
   readonly padded: readonly Place[];
   /** Where the last record ends; undefined if there is no record. */
   readonly end: Place | undefined;
 }
 
-/** A position in a log file. To cut a file at offset 0 means to delete it. */
+/** A position in a log file. Truncating a file at offset 0 means deleting it. */
 interface Place {
   readonly file: LogFile;
   readonly offset: number;
 }
 
 /**
- * Passes every record after `base` to `sink`, in order. Records that do not increase are skipped,
- * because ZooKeeper 3.8 can write the same ones twice (docs/internals/protocol/versions.md). A missing
- * transaction is an error. Damage is an error too, except a torn write at the end of the newest
- * file with records. The result says which zxids of `meet` are in the logs. Ends early when `sink`
- * returns false. Changes no file.
+ * Passes every record after `base` to `sink`, in order. Records whose zxid does not increase are skipped, because
+ * ZooKeeper 3.8 can write the same ones twice (docs/internals/protocol/versions.md). A missing transaction is an error.
+ * So is corruption, except a torn write at the end of the newest file with records. The result reports which zxids of
+ * `meet` are in the logs. Stops early when `sink` returns false. Changes no file.
  */
 export function* replay(
   disk: Disk,
@@ -213,14 +212,14 @@ function gap(file: LogFile, offset: number, last: Long, next: Long): Error {
 export const beginsHistory = (first: Long, firstFile: Long): boolean =>
   followsInHistory(ZXID_NONE, first) && (epochOf(first) <= 1 || (firstFile.high === 0 && firstFile.low >>> 0 <= 1));
 
-/** Cuts off a torn write, newest file first. Nothing may be appended until this is durable. */
+/** Truncates a torn write, newest file first. Nothing must be appended until this is durable. */
 export function* repair(disk: Disk, folders: Folders, repairs: readonly Place[]): Steps<void> {
   for (const { file, offset } of [...repairs].reverse()) yield* cut(disk, folders, file, offset);
 }
 
 /**
- * Cuts off the zeros that were allocated ahead, so that no later start reads them. This need not be
- * durable, because the zeros do no harm.
+ * Truncates the preallocated zeros, so that no later start reads them. This need not be durable, because the zeros are
+ * harmless.
  */
 export function* trim(disk: Disk, padded: readonly Place[]): Steps<void> {
   for (const { file, offset } of padded) {
@@ -234,11 +233,11 @@ export function* trim(disk: Disk, padded: readonly Place[]): Steps<void> {
 }
 
 /**
- * Makes the end of the log durable, up to `end`. An earlier process may have been killed during a
- * write or stopped after a failed sync, so the records may exist only in the system's cache.
+ * Makes the end of the log durable, up to `end`. An earlier process might have been killed during a write or stopped
+ * after a failed sync, so the records might exist only in the page cache.
  *
- * The last part is written again, because Linux marks pages as clean after a failed sync, and
- * another sync alone would do nothing. Everything before the last write is durable already.
+ * The last part is rewritten, because Linux marks pages as clean after a failed sync, and another sync alone would do
+ * nothing. Everything before the last write is already durable.
  */
 export function* secure(disk: Disk, end: Place): Steps<void> {
   if (!disk.fsync) return;
@@ -273,19 +272,18 @@ function* cut(disk: Disk, folders: Folders, file: LogFile, offset: number): Step
   }
 }
 
-/** How to cut the log so that it ends at `zxid`. */
+/** How to truncate the log so that it ends at `zxid`. */
 export interface Cut {
-  /** The file that is cut, then the files after it. Empty if nothing has to be cut. */
+  /** The file to truncate, then the files after it. Empty if nothing has to be truncated. */
   readonly repairs: readonly Place[];
-  /** Whether the cut leaves no record in the files that were read. */
+  /** Whether the truncation leaves no record in the files that were read. */
   readonly empty: boolean;
 }
 
 /**
- * Finds the cut after `zxid` in a history that starts at `base`: a snapshot not newer than `zxid`,
- * or nothing. Changes no file. The cut is at the first record beyond `zxid`, so that repeated
- * records after it are removed too (ZOOKEEPER-1156). Undefined if `zxid` is neither `base` nor in
- * the log.
+ * Finds where to truncate after `zxid` in a history that starts at `base`: a snapshot no newer than `zxid`, or nothing.
+ * Changes no file. The position is the first record beyond `zxid`, so that duplicate records after it are removed too
+ * (ZOOKEEPER-1156). Undefined if `zxid` is neither `base` nor in the log.
  */
 export function* findCut(disk: Disk, folders: Folders, base: Long, zxid: Long): Steps<Cut | undefined> {
   const logs = yield* listLogs(disk, folders.logs);
@@ -322,11 +320,10 @@ export interface DurablePart {
 }
 
 /**
- * Passes the entries after `after` up to `upTo` to `sink`: see Storage.readLog. ZooKeeper keeps its
- * log when a leader sends it a snapshot, which leaves a gap in the log before that snapshot.
- * Between epochs the zxids do not show such a gap. So the log must hold the zxid of every snapshot
- * on the way (ZOOKEEPER-2846), and the end of every epoch: a file that no recovery reads any more may
- * have been truncated or deleted.
+ * Passes the entries after `after` up to `upTo` to `sink`: see Storage.readLog. ZooKeeper keeps its log when a leader
+ * sends it a snapshot, which leaves a gap in the log before that snapshot. Between epochs, the zxids do not reveal such
+ * a gap. So the log must contain the zxid of every snapshot in the range (ZOOKEEPER-2846), and the end of every epoch:
+ * a file that recovery no longer reads might have been truncated or deleted.
  */
 export function* readRange(
   disk: Disk,

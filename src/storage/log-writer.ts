@@ -35,25 +35,24 @@ export interface LogOptions {
 
 /** How the writer reports to the store. */
 export interface LogWriterHost {
-  /** Called after each batch: waiting calls may continue. */
+  /** Called after each batch: waiting calls can continue. */
   progress(): void;
   /** These entries have become durable: the last of each epoch in a batch. Called before any `done`. */
   reached(ends: readonly Long[]): void;
-  /** A write has failed, and the writer has stopped for good. */
+  /** A write has failed, and the writer has stopped permanently. */
   failed(error: Error): void;
   /** A batch is durable, after `ms` of writing. */
   readonly flushed?: (ms: number) => void;
 }
 
 /**
- * Appends to the log with group commit: at most one write is in flight, and entries that arrive
- * meanwhile form the next batch. Entries are encoded at once into one of two buffers, which swap
- * roles.
+ * Appends to the log with group commit: at most one write is in flight, and entries that arrive in the meantime form
+ * the next batch. Entries are encoded immediately into one of two buffers, which swap roles.
  *
- * Each start, each snapshot and each truncation begins a new file. A file is named after its first
- * zxid, with one exception: the first file of an empty store that joins an ensemble after its first
- * epoch is `log.1`. Readers find the records there too, and without a snapshot that name proves
- * that no older transaction is missing (ZOOKEEPER-2325, ZOOKEEPER-3056).
+ * Each start, each snapshot and each truncation creates a new file. A file is named after its first zxid, with one
+ * exception: the first file of an empty store that joins an ensemble after its first epoch is `log.1`. Readers find the
+ * records there too, and without a snapshot that name proves that no older transaction is missing (ZOOKEEPER-2325,
+ * ZOOKEEPER-3056).
  */
 export class LogWriter implements Log {
   readonly #disk: Disk;
@@ -61,7 +60,7 @@ export class LogWriter implements Log {
   readonly #clock: Clock;
   readonly #options: LogOptions;
   readonly #host: LogWriterHost;
-  /** The last entry taken. */
+  /** The last appended entry. */
   #last: Long = ZXID_NONE;
   /** The history is empty: there is no snapshot and no log. */
   #fresh = true;
@@ -84,13 +83,13 @@ export class LogWriter implements Log {
   #flightLast: Long = ZXID_NONE;
   #flightEnds: Long[] = [];
   #busy = false;
-  /** When the write in flight began, monotonic ms. */
+  /** When the write in flight started, monotonic ms. */
   #writeAt = 0;
   #scheduled = false;
   #stopped: Error | null = null;
   #preparing: Running | null = null;
   #onStopped: (() => void) | null = null;
-  /** Bytes taken since the last snapshot began. */
+  /** Bytes appended since the last snapshot started. */
   bytesSinceSnapshot = 0;
 
   constructor(disk: Disk, folders: () => Folders, clock: Clock, options: LogOptions, host: LogWriterHost) {
@@ -116,12 +115,12 @@ export class LogWriter implements Log {
     return this.#position;
   }
 
-  /** Nothing is being written and nothing waits. */
+  /** No write is in flight and no entry is waiting. */
   get idle(): boolean {
     return !this.#busy && this.#waiting.length === 0;
   }
 
-  /** Enough entries are gathered: append no more until the next {@link LogWriterHost.progress}. */
+  /** The batch is full: append no more until the next {@link LogWriterHost.progress}. */
   get full(): boolean {
     return this.#fill.pos >= THRESHOLDS.logBatchBytes;
   }
@@ -137,7 +136,7 @@ export class LogWriter implements Log {
       }
       bytes += length;
     }
-    // Invalid entries are refused as a whole.
+    // An invalid append is rejected in its entirety.
     if (starts.length === 1 || this.#refusal(entries) !== null) return null;
     return starts.map((start, i) => entries.slice(start, starts[i + 1]));
   }
@@ -148,13 +147,13 @@ export class LogWriter implements Log {
       if (!followsInHistory(last, entry.zxid))
         return new Error(`append: ${formatZxid(entry.zxid)} cannot follow ${formatZxid(last)}`);
       if (!payloadIsOf(entry.bytes, entry.zxid))
-        return new Error(`append: the bytes of ${formatZxid(entry.zxid)} are of another transaction`);
+        return new Error(`append: the bytes of ${formatZxid(entry.zxid)} belong to another transaction`);
       last = entry.zxid;
     }
     return null;
   }
 
-  /** Takes entries. Returns an error and takes none if they do not continue the history. */
+  /** Accepts entries. Returns an error and accepts none if they do not continue the history. */
   append(entries: readonly LogEntry[], done: Done): Error | null {
     const refusal = this.#refusal(entries);
     if (refusal !== null) return refusal;
@@ -177,15 +176,15 @@ export class LogWriter implements Log {
     return null;
   }
 
-  /** Makes the next entry start a new file. Called when a snapshot begins. */
+  /** Makes the next entry start a new file. Called when a snapshot starts. */
   roll(): void {
     this.#startNewFile = true;
     this.bytesSinceSnapshot = 0;
   }
 
   /**
-   * Stops for good. A write in flight still ends, and all other entries fail with `error`. Then
-   * calls `done`, perhaps before this returns.
+   * Stops permanently. A write in flight still completes, and all other entries fail with `error`. Then calls `done`,
+   * possibly before this returns.
    */
   stop(error: Error, done: () => void): void {
     this.#stopped ??= error;
@@ -197,9 +196,7 @@ export class LogWriter implements Log {
     }
   }
 
-  /**
-   * Cuts the zeros off the current file, if `trim` is true, and closes it. Call only while idle.
-   */
+  /** Truncates the current file's preallocated zeros, if `trim` is true, and closes it. Call only while idle. */
   *closeFile(trim: boolean): Steps<void> {
     const file = this.#file;
     if (file === null) return;
@@ -271,8 +268,8 @@ export class LogWriter implements Log {
       return;
     }
     const unit = Math.min(preAllocSize, Math.max(FIRST_BYTES, this.#allocated));
-    // With zeros allocated ahead a write does not change the file's size, which saves 30 % of the
-    // time of a durable write on ext4.
+    // With preallocation a write does not change the file's size, which saves 30 % of the time of a durable write on
+    // ext4.
     const size = Math.ceil(needed / unit) * unit;
     yield* file.truncate(size);
     this.#allocated = size;
@@ -309,7 +306,7 @@ export class LogWriter implements Log {
   /** Each piece is durable before the next is written, so a crash tears at most one of them. */
   *#writePieces(file: DiskFile, bytes: Uint8Array): Steps<void> {
     for (let at = 0; at < bytes.length; ) {
-      // Pieces end with a sector: a reader takes a sector that was lost only in part for corruption.
+      // Pieces end at a sector boundary: a reader treats a partly lost sector as corruption.
       const end = Math.ceil((this.#position + at + THRESHOLDS.logWriteBytes) / SECTOR) * SECTOR;
       const piece = bytes.subarray(at, end - this.#position);
       yield* file.write(piece, piece.length, this.#position + at);

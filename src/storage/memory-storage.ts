@@ -46,7 +46,7 @@ class MemoryStorage extends OpenableStorage<MemoryStore> {
   readonly maxSnapSizeLimitInKb = 16_384;
 }
 
-/** The store from `open` to `close`. After `close` it changes nothing in `Kept`. */
+/** The store from `open` to `close`. After `close` it changes nothing in `StoredData`. */
 class MemoryStore implements Store {
   readonly #kept: Kept;
   readonly #serverId: number;
@@ -142,7 +142,7 @@ class MemoryStore implements Store {
     this.#kept.identity = text;
   }
 
-  /** Drops the history: no operator could look at it in memory. */
+  /** Drops the history: no operator could inspect it in memory. */
   *quarantine(): Steps<undefined> {
     yield* this.#turn();
     const kept = this.#kept;
@@ -202,7 +202,7 @@ class MemoryStore implements Store {
       this.#kept.log = this.#kept.log.slice(Math.max(0, firstAfter(this.#kept.log, kept[0].zxid) - 1));
   }
 
-  /** Changes nothing within the turn of the call, as a disk would not. */
+  /** Waits for the end of the turn: like a disk, the store changes nothing within the turn of the call. */
   *#turn(): Steps<void> {
     yield* step((done) => this.#clock.defer(() => done(null)));
   }

@@ -10,13 +10,13 @@ import type { Steps } from './steps.ts';
 import { storageError } from './storage-error.ts';
 
 /**
- * What a {@link Storage} does between `open` and `close`. A method runs only when it may: all but
- * the early ones after a recovery, and those that change the history alone. The snapshots
- * that they get are closed for them.
+ * What a {@link Storage} does between `open` and `close`. A method is called only when it is allowed to run: all but
+ * the early ones after a recovery, and those that change the history exclusively. The caller closes the snapshots that
+ * they receive.
  */
 export interface Store {
   readonly calls: Calls;
-  /** Returns the configuration that was kept. After a failure the store holds nothing. */
+  /** Returns the stored configuration. After a failure the store holds no resources. */
   open(): Steps<string | undefined>;
   recover(sink: RecoverySink): Steps<Recovered>;
   truncate(zxid: Long): Steps<void>;
@@ -24,10 +24,10 @@ export interface Store {
   keepConfig(text: string): Steps<void>;
   keepIdentity(text: string): Steps<void>;
   markCommitted?(zxid: Long): void;
-  /** Returns where the old data is, if it can be looked at. */
+  /** Returns where the old data is, if it can be inspected. */
   quarantine(reason: 'corrupt' | 'diverged'): Steps<string | undefined>;
   installSnapshot(source: SnapshotSource): Steps<void>;
-  /** The snapshot must not count before `logged` has passed. */
+  /** The snapshot must not take effect before `logged` has completed. */
   saveSnapshot(source: SnapshotSource, logged: Steps<void>): Steps<void>;
   readLog(after: Long, upTo: Long, maxBytes: number, sink: (entry: LogEntry) => boolean): Steps<void>;
   purge(keep: number): Steps<void>;
@@ -36,8 +36,8 @@ export interface Store {
 }
 
 /**
- * Decides for every kind of storage which calls may run when. Each `open` makes a new store, so a
- * closed one cannot write into the next (ZOOKEEPER-4712, ZOOKEEPER-4541, ZOOKEEPER-4502).
+ * Decides, for every kind of storage, which calls can run when. Each `open` creates a new store, so a closed one cannot
+ * write into the next (ZOOKEEPER-4712, ZOOKEEPER-4541, ZOOKEEPER-4502).
  */
 export class OpenableStorage<S extends Store> implements Storage {
   readonly #name: string;
@@ -46,7 +46,7 @@ export class OpenableStorage<S extends Store> implements Storage {
   /** The clock of the last `open`. */
   #clock: Clock | null = null;
 
-  /** `name` begins the messages of errors. */
+  /** `name` is the prefix of error messages. */
   constructor(name: string, newStore: (options: StorageOptions) => S) {
     this.#name = name;
     this.#newStore = newStore;
@@ -119,8 +119,8 @@ export class OpenableStorage<S extends Store> implements Storage {
   }
 
   /**
-   * Nothing is acknowledged before its end, neither entries nor a new leader. Those that have left may
-   * be gone for good, and with the members from before a restart would wait for them.
+   * Nothing is acknowledged before this completes, neither entries nor a new leader. Removed members might be gone
+   * permanently, and a restart with the previous membership would wait for them.
    */
   keepConfig(text: string, done: Done): void {
     const store = this.opened(done);
@@ -139,14 +139,14 @@ export class OpenableStorage<S extends Store> implements Storage {
 
   keepIdentity(text: string, done: Done): void {
     if (!/^[ -~]*$/.test(text))
-      return this.#refuse(done, `an identity is one line of printable ASCII, not ${JSON.stringify(text)}`);
+      return this.#refuse(done, `an identity must be one line of printable ASCII, not ${JSON.stringify(text)}`);
     const store = this.opened(done);
     store?.calls.queue({ name: 'keepIdentity', isEarly: true, steps: () => store.keepIdentity(text), done });
   }
 
   quarantine(reason: 'corrupt' | 'diverged', done: (error: Error | null, place?: string) => void): void {
     if (reason !== 'corrupt' && reason !== 'diverged')
-      return this.#refuse(done, `${reason} is not a reason for a quarantine`);
+      return this.#refuse(done, `${reason} is not a valid quarantine reason`);
     const store = this.opened(done);
     store?.calls.queue({
       name: 'quarantine',
@@ -178,8 +178,8 @@ export class OpenableStorage<S extends Store> implements Storage {
       isSingle: true,
       steps: () => {
         calls.log.roll();
-        // The log must hold every transaction that the snapshot contains before the snapshot counts.
-        // Otherwise a crash in between would leave a gap in the log.
+        // The log must hold every transaction that the snapshot contains before the snapshot takes effect. Otherwise a
+        // crash in between would leave a gap in the log.
         return store.saveSnapshot(source, calls.allAppended());
       },
       release: () => source.close(),
@@ -217,7 +217,7 @@ export class OpenableStorage<S extends Store> implements Storage {
     this.#later(() => done(storageError(new Error(`${this.#name}: ${problem}`))));
   }
 
-  /** Before the first `open` there is no clock, so a promise of the host defers the call. */
+  /** Before the first `open` there is no clock, so a promise defers the call. */
   #later(fn: () => void): void {
     if (this.#clock === null) void Promise.resolve().then(fn);
     else this.#clock.defer(fn);

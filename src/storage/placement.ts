@@ -40,17 +40,16 @@ import type { Steps } from './steps.ts';
 import { REFILL_ADVICE } from './watermark.ts';
 
 /*
- * Moves the files of a store to the folders that the options name. `dataLogDir` may have been
- * added, changed, removed or swapped with `dataDir` since the last start. A start that read only
- * the new folders would begin with an old snapshot and lose acknowledged writes.
+ * Moves a store's files to the directories that the options name. `dataLogDir` might have been added, changed, removed
+ * or swapped with `dataDir` since the last start. A start that read only the new directories would begin with an old
+ * snapshot and lose acknowledged writes.
  *
- * Files are copied durably first. Then the folder of the log is remembered, and only then are files
- * deleted from the wrong one of the two folders. So a crash at any point leaves a complete history
- * for the old and the new options. A folder that the options do not name is only read, because
- * another store may use it.
+ * Files are first copied durably. Then the log directory is recorded, and only then are files deleted from the wrong
+ * one of the two directories. So a crash at any point leaves a complete history for both the old and the new options. A
+ * directory that the options do not name is only read, because another store might use it.
  */
 
-/** The two folders of the options. They are equal if both paths lead to the same folder. */
+/** The two configured directories. They are equal if both paths lead to the same directory. */
 export interface Homes {
   readonly dataDir: string;
   readonly dataLogDir: string;
@@ -63,7 +62,7 @@ export const foldersOf = ({ dataDir, dataLogDir }: Homes): Folders => ({
   logs: versionOf(dataLogDir),
 });
 
-/** Creates and locks both folders. */
+/** Creates and locks both directories. */
 export function* openHomes(
   disk: Disk,
   { dataDir, dataLogDir }: Homes,
@@ -80,8 +79,7 @@ export function* openHomes(
 }
 
 /**
- * Whether both paths lead to the same folder, through links or mounts: a file created in one shows
- * in the other.
+ * Whether both paths lead to the same directory, through links or mounts: a file created in one appears in the other.
  */
 function* isSameFolder(disk: Disk, folder: string, other: string): Steps<boolean> {
   const name = 'tmp.folder';
@@ -95,8 +93,8 @@ function* isSameFolder(disk: Disk, folder: string, other: string): Steps<boolean
 }
 
 /**
- * Gathers the files of a store in the given folders. Throws if files are missing or do not form one
- * history, and then loses none. `newId` identifies a folder that holds a log for the first time.
+ * Gathers a store's files in the given directories. Throws, without losing any file, if files are missing or do not
+ * form one history. `newId` identifies a directory that holds a log for the first time.
  */
 export function* placeFiles(disk: Disk, homes: Homes, newId: string, logger: Logger): Steps<void> {
   const report = (from: string, to: string): void =>
@@ -104,9 +102,9 @@ export function* placeFiles(disk: Disk, homes: Homes, newId: string, logger: Log
   const folders = foldersOf(homes);
   const { snapshots, logs } = folders;
   const own = [...new Set([snapshots, logs])];
-  // A killed process may have left file names only in the system's cache.
+  // A killed process might have left directory entries only in the page cache.
   for (const folder of own) yield* disk.syncDir(folder);
-  // The recovery reports that, so that the store is open for a quarantine.
+  // This is reported by the recovery, so that the store is open for a quarantine.
   if (yield* isLogOrphaned(disk, homes)) return;
   const record = yield* readRecord(disk, snapshots);
   const installs: unknown[] = [];
@@ -143,7 +141,7 @@ export function* placeFiles(disk: Disk, homes: Homes, newId: string, logger: Log
   for (const folder of new Set(misplaced.map(folderOf))) yield* disk.syncDir(folder);
 }
 
-/** Whether `dataLogDir` holds the log of a data directory, and `dataDir` is not that one but an empty one. */
+/** Whether `dataLogDir` holds the log of some data directory, while `dataDir` is a different, empty one. */
 function* isLogOrphaned(disk: Disk, homes: Homes): Steps<boolean> {
   const { snapshots, logs } = foldersOf(homes);
   if (logs === snapshots || (yield* readRecord(disk, snapshots)) !== undefined) return false;
@@ -160,7 +158,7 @@ export function* claimLog(disk: Disk, homes: Homes, newId: string): Steps<void> 
   const { dataDir, dataLogDir } = homes;
   if (dataLogDir === dataDir) return;
   if (yield* isLogOrphaned(disk, homes)) {
-    const problem = `${dataDir} is empty, but ${dataLogDir} holds the log of a data directory. Mount the right volumes`;
+    const problem = `${dataDir} is empty, but ${dataLogDir} holds the log of a data directory. Mount the correct volumes`;
     throw corrupt(`${problem}. ${REFILL_ADVICE} delete ${logIdPath(dataLogDir)} to start from this log`);
   }
   yield* remember(disk, homes, yield* readRecord(disk, versionOf(dataDir)), newId);
@@ -184,9 +182,8 @@ function* remember(
 }
 
 /**
- * The folder that held the log at the last start, if the options name another one and it still
- * exists. Throws if the log cannot be found. Only a folder that holds log files, or the id of the
- * remembered log, is accepted.
+ * The directory that held the log at the last start, if the options name a different one and it still exists. Throws if
+ * the log cannot be found. Only a directory that holds log files, or the id of the recorded log, is accepted.
  */
 function* formerLogs(disk: Disk, homes: Homes, record: LogRecord): Steps<string | undefined> {
   const folders = foldersOf(homes);
@@ -200,23 +197,23 @@ function* formerLogs(disk: Disk, homes: Homes, record: LogRecord): Steps<string 
     const ids = `its zab-ensemble.log-id is ${id}, and the log of ${homes.dataDir} has ${record.id}`;
     throw new DataError(
       'FOREIGN',
-      `${homes.dataLogDir} holds the log of another server: ${ids}. Nothing was changed: mount the right volume`,
+      `${homes.dataLogDir} holds the log of another server: ${ids}. Nothing was changed: mount the correct volume`,
     );
   }
   if (id === record.id || (yield* listLogs(disk, folders.logs)).length > 0) return undefined;
   throw new Error(
-    `${former}: this folder held the log of ${homes.dataDir}. The log is neither here nor in ${folders.logs}, and acknowledged writes would be lost without it. ` +
-      `Set dataLogDir to the folder with the log, or copy its log.* files to ${folders.logs}. ` +
+    `${former}: this directory held the log of ${homes.dataDir}. The log is neither here nor in ${folders.logs}, and acknowledged writes would be lost without it. ` +
+      `Set dataLogDir to the directory with the log, or copy its log.* files to ${folders.logs}. ` +
       `${REFILL_ADVICE} \`rm -f ${quote(recordPath(folders.snapshots))} ${quote(`${folders.snapshots}/${WATERMARK_FILE}`)}\` lets the server start from its newest snapshot`,
   );
 }
 
 /**
- * Brings the log files of `from` into `to`. If the log in `to` continues that in `from`, only older
- * files are copied. Otherwise the files in `to` are replaced. Both logs must be parts of one
- * history: the last record of one must be in the other too. The zxids alone do not prove this,
- * because a log that was begun from an older snapshot can continue with the same ones. `copyEnd` is
- * where the log ended when it left `to`: up to there `to` holds only an old copy. Returns the log files in `from`.
+ * Merges the log files of `from` into `to`. If the log in `to` continues that in `from`, only older files are copied.
+ * Otherwise the files in `to` are replaced. Both logs must be parts of one history: the last record of one must also be
+ * in the other. The zxids alone do not prove this, because a log that was started from an older snapshot can continue
+ * with the same ones. `copyEnd` is where the log ended when it moved away from `to`: up to there, `to` holds only an
+ * old copy. Returns the log files in `from`.
  */
 function* gatherLogs(
   disk: Disk,
@@ -261,7 +258,7 @@ function* repeatTruncation(disk: Disk, log: readonly LogFile[], copy: readonly L
   yield* copyFile(disk, log.findLast(({ zxid }) => compareZxid(zxid, last) <= 0)!.path, folder);
 }
 
-/** The error for two logs with different histories. It tells the operator how to choose one. */
+/** The error for two logs with different histories. It explains to the operator how to choose one. */
 function* divided(
   disk: Disk,
   found: readonly LogFile[],
@@ -293,8 +290,8 @@ const setAside = (snapshots: string, files: readonly { readonly path: string }[]
 const quote = (path: string): string => (/^[\w./:@%+-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`);
 
 /**
- * Copies the snapshots and our own files from `from` to `to`, and raises the epochs and the
- * configuration in `to` to those in `from`. Returns the files found in `from`.
+ * Copies the snapshots and this library's own files from `from` to `to`, and raises the epochs and the configuration in
+ * `to` to those in `from`. Returns the files found in `from`.
  */
 function* gatherState(disk: Disk, from: string, to: string): Steps<string[]> {
   const found: string[] = [];
@@ -322,12 +319,12 @@ function* gatherState(disk: Disk, from: string, to: string): Steps<string[]> {
     }
     found.push(`${folderOf(from)}/${CONFIG_FILE}`);
   }
-  // Left from a time when `from` held the snapshots.
+  // Left over from when `from` held the snapshots.
   if ((yield* disk.size(recordPath(from))) >= 0) found.push(recordPath(from));
   return found;
 }
 
-/** Copies a file to another folder, durably and atomically. Holes stay holes. */
+/** Copies a file to another directory, durably and atomically. Holes in sparse files are preserved. */
 export function* copyFile(disk: Disk, path: string, folder: string): Steps<void> {
   const name = nameOf(path);
   const temporary = `${folder}/tmp.${name}`;

@@ -4,14 +4,14 @@ import { writeRecord } from './log-dir-marker.ts';
 import type { Steps } from './steps.ts';
 
 /*
- * Histories that are set aside instead of deleted (docs/internals/protocol/files.md#quarantine). Each is a data
- * directory of its own, `quarantine/<reason>-<number>` below the directory that its files come from,
- * so a rename is enough. A marker file names it while the files move.
+ * Histories that are quarantined instead of deleted (docs/internals/protocol/files.md#quarantine). Each is a separate
+ * data directory, `quarantine/<reason>-<number>` below the directory that its files come from, so a rename is enough. A
+ * marker file names it while the files move.
  */
 
 export type Reason = 'corrupt' | 'diverged' | 'replaced';
 
-/** How many are kept. A history is replaced whenever a follower is far behind, which is routine. */
+/** How many are retained. A history is replaced whenever a follower lags far behind, which is routine. */
 const KEPT: Readonly<Record<Reason, number>> = { corrupt: 2, diverged: 2, replaced: 1 };
 const MARKER = 'zab-ensemble.moving.';
 const NAME = /^(corrupt|diverged|replaced)-(0|[1-9]\d{0,14})$/;
@@ -19,7 +19,7 @@ const OWN_FILE = /^(?:(?:log|snapshot)\.[0-9a-f]+(?:\.gz|\.snappy)?|(?:accepted|
 
 export interface Quarantine {
   readonly reason: Reason;
-  /** Counts from 1. Number 0 takes the files of a store without a history, and evicts nothing. */
+  /** Counts from 1. Number 0 receives the files of a store without a history, and evicts nothing. */
   readonly number: number;
 }
 
@@ -28,7 +28,7 @@ const both = ({ snapshots, logs }: Folders): string[] => [...new Set([snapshots,
 const markerOf = (folders: Folders, { reason, number }: Quarantine): string =>
   `${folders.snapshots}/${MARKER}${reason}-${number}`;
 
-/** The data directory that takes the files of `folder`. */
+/** The data directory that receives the files of `directory`. */
 export const placeOf = (folder: string, { reason, number }: Quarantine): string =>
   `${rootOf(folder)}/${reason}-${number}`;
 
@@ -43,7 +43,7 @@ function* list(disk: Disk, folder: string, reason: Reason): Steps<Quarantine[]> 
   return (yield* disk.namesIn(rootOf(folder))).flatMap(parse).filter((found) => found.reason === reason);
 }
 
-/** The quarantines that have begun and not ended. */
+/** The quarantines that have started but not completed. */
 export function* pendingQuarantines(disk: Disk, folders: Folders): Steps<Quarantine[]> {
   return (yield* disk.readdir(folders.snapshots)).filter(isMarker).flatMap((name) => parse(name.slice(MARKER.length)));
 }
@@ -59,7 +59,7 @@ export function* hasHistory(disk: Disk, folders: Folders): Steps<boolean> {
   return false;
 }
 
-/** Chooses the place and writes the marker. From here on, a start after a crash completes the move. */
+/** Chooses the location and writes the marker. From here on, a start after a crash completes the move. */
 export function* beginQuarantine(disk: Disk, folders: Folders, reason: Reason): Steps<Quarantine> {
   let newest = 0;
   for (const folder of both(folders))
@@ -69,7 +69,7 @@ export function* beginQuarantine(disk: Disk, folders: Folders, reason: Reason): 
   return quarantine;
 }
 
-/** Moves those of `paths` that exist to the quarantine of `folder`, which holds them, durably. */
+/** Durably moves those of `paths` that exist from `directory` to its quarantine. */
 export function* moveFiles(disk: Disk, folder: string, quarantine: Quarantine, paths: readonly string[]): Steps<void> {
   const target = `${placeOf(folder, quarantine)}/version-2`;
   yield* disk.mkdir(target);
@@ -79,7 +79,7 @@ export function* moveFiles(disk: Disk, folder: string, quarantine: Quarantine, p
   yield* disk.syncDir(folder);
 }
 
-/** Moves all snapshots and logs, and evicts the oldest quarantines. May be repeated. */
+/** Moves all snapshots and logs, and evicts the oldest quarantines. Idempotent. */
 export function* moveHistory(disk: Disk, folders: Folders, quarantine: Quarantine): Steps<void> {
   // Snapshots first: every reader refuses a log without its snapshot, so after a crash the rest of
   // the old history cannot pass for a complete one.
@@ -97,7 +97,7 @@ export function* moveHistory(disk: Disk, folders: Folders, quarantine: Quarantin
     ];
     for (const folder of [target, `${dataLogDir}/version-2`]) yield* removeLeftovers(disk, folder);
     yield* writeRecord(disk, target, { id: nameOf(dataLogDir), dataLogDir });
-    // An interrupted attempt may have written the id without making its name durable.
+    // An interrupted attempt might have written the id without making its directory entry durable.
     yield* disk.syncDir(dataLogDir);
   }
   for (const folder of both(folders)) {
@@ -106,7 +106,7 @@ export function* moveHistory(disk: Disk, folders: Folders, quarantine: Quarantin
   }
 }
 
-/** Deletes a quarantine. Files that somebody has added stay, and so does their directory. */
+/** Deletes a quarantine. Files that an operator has added remain, and so does their directory. */
 function* evict(disk: Disk, place: string): Steps<void> {
   for (const folder of [`${place}/version-2`, place]) {
     for (const name of yield* disk.namesIn(folder)) if (OWN_FILE.test(name)) yield* disk.unlink(`${folder}/${name}`);

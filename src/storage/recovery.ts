@@ -20,7 +20,7 @@ interface Rejected {
   readonly fault: SnapshotError;
 }
 
-/** The history as it stands on disk. */
+/** The history as it is on disk. */
 export interface RecoveredHistory {
   readonly found: Replay;
   /** zxid of the snapshot that it starts with; undefined if it starts without one. */
@@ -38,8 +38,8 @@ function* newestSound(disk: Disk, folders: Folders, upTo: Long): Steps<SnapshotF
 }
 
 /**
- * Passes the newest intact snapshot to `sink`. Only its end proves that it is intact, so a part of a
- * damaged one may come first. The next `begin` starts over.
+ * Passes the newest intact snapshot to `sink`. Only its end proves that it is intact, so part of a corrupt one can come
+ * first. The next `begin` starts over.
  */
 function* loadNewest(
   disk: Disk,
@@ -67,7 +67,7 @@ function* loadNewest(
   return { file: undefined, rejected };
 }
 
-/** Lets `sink` start over without a snapshot: passes the tree that every history begins with. */
+/** Makes `sink` start over without a snapshot, by passing the initial tree of every history. */
 function passNewTree(sink: SnapshotSink): void {
   const source = new ZnodeTree().openSnapshot();
   sink.begin(source.zxid, source.head);
@@ -84,7 +84,7 @@ function* tryToLoad(disk: Disk, file: SnapshotFile, sink: SnapshotSink): Steps<S
   } catch (error) {
     if (error instanceof SnapshotError) return error;
     if (error instanceof DiskError || error instanceof Cancelled) throw error;
-    // The sink has refused something. Damaged bytes may have told it that.
+    // The sink has rejected something, possibly because of corrupt bytes.
     const fault = yield* findFault(disk, file);
     if (fault === null) throw error;
     return fault;
@@ -119,7 +119,7 @@ export function* readHistory(
   }
 }
 
-/** Makes the log end with its last record, durably, because the server tells others of it. */
+/** Makes the log end with its last record, durably, because the server reports that record to its peers. */
 export function* settleHistory(disk: Disk, folders: Folders, found: Replay, logger: Logger): Steps<void> {
   if (found.torn !== undefined) {
     const { file, end } = found.torn;
@@ -141,8 +141,8 @@ export function* settleHistory(disk: Disk, folders: Folders, found: Replay, logg
 }
 
 /**
- * Adds the skipped snapshots to an error, because one of them may be the cause. If one has a format
- * that cannot be read here, nothing shows that the data is corrupt.
+ * Adds the skipped snapshots to an error, because one of them might be the cause. If one has an unsupported format,
+ * nothing shows that the data is corrupt.
  */
 function blaming(disk: Disk, rejected: readonly Rejected[], error: unknown): unknown {
   if (rejected.length === 0 || !(error instanceof Error) || error instanceof DiskError || error instanceof Cancelled)
@@ -150,8 +150,7 @@ function blaming(disk: Disk, rejected: readonly Rejected[], error: unknown): unk
   const faults = rejected
     .map(({ file, fault }) => describeFault(file, fault))
     .filter((fault) => !error.message.includes(fault));
-  const message =
-    faults.length === 0 ? error.message : `${error.message}; snapshots that cannot be used: ${faults.join('; ')}`;
+  const message = faults.length === 0 ? error.message : `${error.message}; unusable snapshots: ${faults.join('; ')}`;
   const isUnsupported = rejected.some(
     ({ file }) => file.compression === 'snappy' || (file.compression === 'gzip' && !disk.gunzip),
   );
@@ -177,24 +176,23 @@ function checkComplete(folders: Folders, found: Replay, rejected: readonly Rejec
 }
 
 /**
- * A store without a log can only have the one snapshot that a leader sent. Further snapshots are
- * written only while a log exists, so then the log is missing, with the writes after the newest
- * snapshot. Without a watermark the directory is new to us, and a wrong `dataLogDir` is the likely cause.
+ * A store without a log can only have the one snapshot that a leader sent. Further snapshots are written only while a
+ * log exists, so in that case the log is missing, with the writes after the newest snapshot. Without a watermark this
+ * library has not used the directory before, and a wrong `dataLogDir` is the likely cause.
  */
 function* checkLogless(disk: Disk, { snapshots, logs }: Folders, marks: Marks): Steps<void> {
   const files = (yield* listSnapshots(disk, snapshots)).filter((file) => !zxidEquals(file.zxid, ZXID_NONE));
   if (files.length < 2) return;
   const message =
     `${logs}: the log is missing: there must have been one, because ${snapshots} holds ${files.map((file) => nameOf(file.path)).join(', ')}. ` +
-    `Set dataLogDir to the folder with the log.* files, or copy them to ${logs}. If they are lost, keep only the newest snapshot to start from it`;
+    `Set dataLogDir to the directory with the log.* files, or copy them to ${logs}. If they are lost, keep only the newest snapshot to start from it`;
   throw marks.ends.length > 0 ? corrupt(message) : new Error(message);
 }
 
 /**
- * If a damaged snapshot was skipped, the older snapshot and the log must contain its zxid.
- * Otherwise the log may have a gap that only that snapshot covered, which the zxids do not show
- * between epochs. An incomplete snapshot beyond the end of the log is harmless: it was never
- * finished, so nothing depends on it.
+ * If a corrupt snapshot was skipped, the older snapshot and the log must contain its zxid. Otherwise the log might have
+ * a gap that only that snapshot covered, which the zxids do not reveal between epochs. An incomplete snapshot beyond
+ * the end of the log is harmless: it was never finished, so nothing depends on it.
  */
 function checkPassedOver({ file, fault }: Rejected, found: Replay, met: boolean): void {
   if (met || zxidEquals(file.zxid, ZXID_NONE)) return;
@@ -217,7 +215,7 @@ export function* planTruncation(disk: Disk, folders: Folders, zxid: Long): Steps
   const snapshots = all.filter((snapshot) => compareZxid(snapshot.zxid, zxid) > 0);
   const base = file?.zxid ?? ZXID_NONE;
   if (file === undefined) {
-    // Without a snapshot before the cut, the log must be complete to rebuild the state.
+    // Without a snapshot before the truncation point, the log must be complete to rebuild the state.
     const found = yield* replay(disk, folders, ZXID_NONE, [], () => true);
     const { first, firstFile } = found;
     if (first !== undefined && firstFile !== undefined && !beginsHistory(first, firstFile)) {
@@ -230,9 +228,9 @@ export function* planTruncation(disk: Disk, folders: Folders, zxid: Long): Steps
 }
 
 /**
- * Ends the history at the planned point. A crash at any point leaves a shorter but complete
- * history: first the later snapshots are deleted, newest first, then the later log files, newest
- * first, and then the end of the file with the last record is cut off (ZOOKEEPER-1156).
+ * Ends the history at the planned point. A crash at any point leaves a shorter but complete history: first the later
+ * snapshots are deleted, newest first, then the later log files, newest first, and then the file with the last record
+ * is truncated (ZOOKEEPER-1156).
  */
 export function* truncateHistory(disk: Disk, folders: Folders, plan: Truncation): Steps<void> {
   for (const snapshot of plan.snapshots) yield* disk.unlink(snapshot.path);

@@ -12,22 +12,20 @@ import type { Steps } from './steps.ts';
 import { type Marks, NO_MARKS } from './watermark.ts';
 import type { WatermarkWriter } from './watermark-writer.ts';
 
-/*
- * Resets a data directory to an empty history, and keeps track of whether it may vote with one.
- */
+/* Resets a data directory to an empty history, and tracks whether the server is allowed to vote with one. */
 
 /** ZooKeeper's file by which an operator allows a server without data to vote. */
 export const initializePath = (folders: Folders): string => `${folderOf(folders.snapshots)}/initialize`;
 export const waitPath = (folders: Folders): string => `${folders.snapshots}/${WAIT_FILE}`;
 
-/** Carries out a quarantine that has begun: see Storage.quarantine. Every step may be repeated. */
+/** Executes a quarantine that has started: see Storage.quarantine. Every step is idempotent. */
 export function* reset(disk: Disk, folders: Folders, watermark: WatermarkWriter, quarantine: Quarantine): Steps<void> {
   const { snapshots } = folders;
   const { marks } = watermark;
   const dataDir = folderOf(snapshots);
   const target = `${placeOf(snapshots, quarantine)}/version-2`;
   yield* disk.mkdir(target);
-  // The promise comes first, while the files that bound it are in place.
+  // Persist the accepted epoch first, while the files that bound it are still in place.
   const acceptedEpoch = yield* highestEpoch(disk, folders, marks);
   const accepted = `${snapshots}/acceptedEpoch`;
   if ((yield* disk.size(accepted)) >= 0) yield* copyFile(disk, accepted, target);
@@ -69,8 +67,8 @@ function* highestEpoch(disk: Disk, folders: Folders, marks: Marks): Steps<number
 }
 
 /**
- * Finds {@link Recovered.whenEmpty}, and deletes the files that no longer apply. `isSynchronised`
- * says that a current epoch is stored, which ZooKeeper or an earlier release may have done.
+ * Determines {@link Recovered.whenEmpty}, and deletes the files that no longer apply. `isSynchronised` means that a
+ * current epoch is stored, which ZooKeeper or an earlier release might have done.
  */
 export function* findWhenEmpty(
   disk: Disk,
@@ -80,7 +78,7 @@ export function* findWhenEmpty(
 ): Steps<Recovered['whenEmpty']> {
   if (isSynchronised) yield* disk.remove(waitPath(folders));
   const waits = (yield* disk.size(waitPath(folders))) >= 0;
-  // A server that waits may hold a part of a history, and the operator must be able to release it.
+  // A waiting server might hold part of a history, and the operator must be able to release it.
   if (hasHistory && !waits) yield* disk.remove(initializePath(folders));
   if ((yield* disk.size(initializePath(folders))) >= 0) return 'vote';
   return waits ? 'wait' : undefined;

@@ -22,10 +22,7 @@ import { type Steps, step } from './steps.ts';
 /** Compressed bytes per turn of the event loop. They expand to several times as much. */
 const PACKED_BYTES = 0x4000;
 
-/**
- * Writes and syncs a snapshot file, but not its name in the folder. The event loop is free between
- * pieces.
- */
+/** Writes and syncs a snapshot file, but not its directory entry. The event loop is free between pieces. */
 export function* writeSnapshot(disk: Disk, path: string, source: SnapshotSource): Steps<void> {
   if ((yield* disk.size(path)) >= 0) yield* disk.unlink(path);
   const file = yield* disk.open(path, 'create');
@@ -52,10 +49,10 @@ export function* discard(disk: Disk, path: string): Steps<void> {
 }
 
 /**
- * Replaces the whole history by the snapshot at `temporary`. After the first rename the old history
- * no longer counts: if the server crashes, {@link finishInstall} completes the installation at the
- * next start, before anything is read. The old files are moved away before the snapshot gets its final
- * name. Otherwise a log or snapshot beyond its zxid would pass for its continuation.
+ * Replaces the entire history with the snapshot at `temporary`. After the first rename the old history is obsolete: if
+ * the server crashes, {@link finishInstall} completes the installation at the next start, before anything is read. The
+ * old files are moved away before the snapshot gets its final name. Otherwise a log or snapshot beyond its zxid would
+ * be mistaken for its continuation.
  */
 export function* install(disk: Disk, folders: Folders, temporary: string, zxid: Long, logger: Logger): Steps<void> {
   yield* disk.rename(temporary, installPath(folders, zxid));
@@ -63,7 +60,7 @@ export function* install(disk: Disk, folders: Folders, temporary: string, zxid: 
   yield* finishInstall(disk, folders, logger);
 }
 
-/** Completes an installation that has begun. The old history is quarantined. */
+/** Completes an installation that has started. The old history is quarantined. */
 export function* finishInstall(disk: Disk, folders: Folders, logger: Logger): Steps<void> {
   const own = new Set([folders.snapshots, folders.logs]);
   const pending: SnapshotFile[] = [];
@@ -80,7 +77,7 @@ export function* finishInstall(disk: Disk, folders: Folders, logger: Logger): St
     yield* moveHistory(disk, folders, quarantine);
     yield* endQuarantine(disk, folders, quarantine);
     const place = placeOf(folders.snapshots, quarantine);
-    logger('info', 'a snapshot replaces the history: the old files are quarantined', {
+    logger('info', 'replacing the history with a snapshot: the old files are quarantined', {
       zxid: formatZxid(file.zxid),
       place,
     });
@@ -99,7 +96,7 @@ export function* loadSnapshot(disk: Disk, file: SnapshotFile, sink: SnapshotSink
   const reader = new SnapshotFileReader(file.zxid, sink, file.compression === 'none' ? size : 0);
   if (file.compression === 'gzip') {
     if (disk.gunzip === undefined)
-      throw new SnapshotError('it is compressed with gzip, and this storage has no `gunzip` to unpack it', false);
+      throw new SnapshotError('it is compressed with gzip, and this storage has no `gunzip` to decompress it', false);
     yield* unpack(disk, disk.gunzip, file.path, size, reader);
   } else {
     yield* disk.readChunks(file.path, size, (chunk) => {
@@ -130,7 +127,7 @@ function* unpacking(steps: Steps<void>): Steps<void> {
   try {
     yield* steps;
   } catch (error) {
-    if (error instanceof GunzipError) throw new SnapshotError(`bad gzip data: ${error.message}`, error.incomplete);
+    if (error instanceof GunzipError) throw new SnapshotError(`invalid gzip data: ${error.message}`, error.incomplete);
     throw error;
   }
 }
@@ -141,8 +138,7 @@ const NOWHERE: SnapshotSink = { begin() {}, nodes() {}, end() {} };
 export function* findFault(disk: Disk, file: SnapshotFile): Steps<SnapshotError | null> {
   try {
     if (file.compression === 'none' && (yield* endsInGoodSeal(disk, file.path))) return null;
-    // The quick check does not apply or has failed: decode the file to find out whether and where
-    // it is damaged.
+    // The quick check does not apply or has failed: decode the file to find out whether and where it is corrupt.
     yield* loadSnapshot(disk, file, NOWHERE);
     return null;
   } catch (error) {

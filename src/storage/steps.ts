@@ -12,7 +12,7 @@ export type Call<T> = (done: (error: Error | null, value?: T) => void) => void;
 
 export interface Step {
   readonly call: Call<unknown>;
-  /** True for a call that releases something: it is made even in a cancelled chain. */
+  /** True for a call that releases a resource: it runs even in a cancelled chain. */
   readonly always: boolean;
 }
 
@@ -31,7 +31,7 @@ export function* step<T = void>(call: Call<T>): Steps<T> {
   return (yield { call: call as Call<unknown>, always: false }) as T;
 }
 
-/** The same for a call that closes or unlocks something. It is made even in a cancelled chain. */
+/** The same for a call that closes or unlocks something. It runs even in a cancelled chain. */
 export function* release(call: Call<void>): Steps<void> {
   yield { call: call as Call<unknown>, always: true };
 }

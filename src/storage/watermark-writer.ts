@@ -5,10 +5,10 @@ import { WATERMARK_FILE } from './layout.ts';
 import { release, run, type Steps, step } from './steps.ts';
 import { encodeSlot, type Marks, NO_MARKS, readWatermark, SLOT_BYTES, type Watermark } from './watermark.ts';
 
-/** A raised watermark is synced in the background after this time, ms. */
+/** A raised watermark is synced in the background after this time, in ms. */
 const SYNC_DELAY = 1000;
 
-/** Keeps the watermark file up to date. At most one write is in flight, and the latest marks win. */
+/** Keeps the watermark file up to date. At most one write is in flight, and the latest values win. */
 export class WatermarkWriter {
   readonly #disk: Disk;
   readonly #clock: Clock;
@@ -24,9 +24,9 @@ export class WatermarkWriter {
   #due = 0;
   #isWriting = false;
   #isSyncing = false;
-  /** Whether the marks have changed since {@link store}. */
+  /** Whether the values have changed since {@link store}. */
   #hasChanged = false;
-  /** Set while a background sync is planned. */
+  /** Set while a background sync is scheduled. */
   #cancelSync: (() => void) | null = null;
   #isStopped = false;
   #error: Error | null = null;
@@ -58,19 +58,19 @@ export class WatermarkWriter {
   raise(changes: Partial<Marks>): void {
     this.#marks = { ...this.#marks, ...changes };
     this.#hasChanged = true;
-    // Without fsync the watermark could reach the disk before the data, so it waits for the close.
+    // Without fsync the watermark could reach the disk before the data, so it is written only at close.
     if (!this.#disk.fsync || this.#isStopped) return;
     this.#due ||= 1;
     this.#pump();
     this.#planSync();
   }
 
-  /** Changes the marks durably, in both slots. This is the only way to lower them. */
+  /** Changes the values durably, in both slots. This is the only way to lower them. */
   *store(changes: Partial<Marks>): Steps<void> {
     this.#marks = { ...this.#marks, ...changes };
     const marks = this.#marks;
     yield* step((done) => {
-      // A write that is in flight has the former marks.
+      // A write in flight has the previous values.
       const written = this.#sequence + (this.#isWriting ? 1 : 0) + 2;
       this.#due = 2;
       this.#pump();
@@ -83,12 +83,12 @@ export class WatermarkWriter {
     this.#hasChanged = this.#marks !== marks;
   }
 
-  /** Ends all writing, because the store has failed. */
+  /** Stops all writing, because the store has failed. */
   fail(error: Error): void {
     this.#error ??= error;
   }
 
-  /** Makes the last marks durable, unless the store has failed, and closes the file. */
+  /** Makes the latest values durable, unless the store has failed, and closes the file. */
   *close(): Steps<void> {
     this.#isStopped = true;
     this.#cancelSync?.();

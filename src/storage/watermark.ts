@@ -11,9 +11,9 @@ import { type Folders, WATERMARK_FILE } from './layout.ts';
 import type { Steps } from './steps.ts';
 
 /*
- * The watermark is a lower bound of what a data directory holds (docs/internals/protocol/files.md#watermark).
- * Checksums cannot show that a file is missing or has lost its end; the watermark can. It rises only
- * after the data is durable, so it may lag. It is lowered durably before data is removed on purpose.
+ * The watermark is a lower bound on what a data directory holds (docs/internals/protocol/files.md#watermark). Checksums
+ * cannot show that a file is missing or truncated; the watermark can. It rises only after the data is durable, so it
+ * can lag. It is lowered durably before data is removed on purpose.
  */
 
 export interface ConfigMark {
@@ -40,7 +40,7 @@ export const NO_MARKS: Marks = {
   config: undefined,
 };
 
-/** The file has two slots of one sector each. They are written in turn, so a torn write spares one. */
+/** The file has two slots of one sector each. They are written alternately, so a torn write leaves one intact. */
 export const SLOT_BYTES = 512;
 const FORMAT = 1;
 const HEAD_BYTES = 48;
@@ -94,13 +94,13 @@ function decodeSlot(bytes: Uint8Array): Slot | undefined {
 
 export interface Watermark extends Slot {
   /**
-   * `stale`: ZooKeeper or an earlier release has written an epoch file since, and may have truncated
-   * the log. Only the epochs are still bounds then.
+   * `stale`: ZooKeeper or an earlier release has since written an epoch file, and might have truncated the log. Only
+   * the epochs are then still valid bounds.
    */
   readonly state: 'valid' | 'stale' | 'missing' | 'unreadable';
 }
 
-/** Reads the watermark in `folder`, the directory of the snapshots. Changes no file. */
+/** Reads the watermark in the snapshot directory. Changes no file. */
 export function* readWatermark(disk: Disk, folder: string): Steps<Watermark> {
   const bytes = yield* disk.readStart(`${folder}/${WATERMARK_FILE}`, 2 * SLOT_BYTES);
   if (bytes === undefined) return { state: 'missing', sequence: 0, marks: NO_MARKS };
@@ -117,17 +117,17 @@ export function* readWatermark(disk: Disk, folder: string): Steps<Watermark> {
   return { ...slot, state: 'valid' };
 }
 
-/** Comes before any advice that starts a server with less than it has acknowledged. */
+/** Precedes any advice that would start a server with less than it has acknowledged. */
 export const REFILL_ADVICE =
-  'If other servers have the data, move dataDir and dataLogDir away and restart: a member that votes with a part of its history can lose acknowledged writes. Only if this is the last copy,';
+  'If other servers have the data, move dataDir and dataLogDir away and restart: a member that votes with only part of its history can lose acknowledged writes. Only if this is the last copy,';
 
 /** The error for a directory that holds less than its watermark says. */
 export const lossOf = (problem: string): DataError =>
   corrupt(`${problem}. ${REFILL_ADVICE} delete version-2/${WATERMARK_FILE} to accept the files as they are`);
 
 /**
- * Throws if a history lacks transactions that were durable. It starts at the snapshot `base`, and
- * `ends` has its last zxid of each epoch.
+ * Throws if a history lacks transactions that were durable. It starts at the snapshot `base`, and `ends` holds its last
+ * zxid of each epoch.
  */
 export function checkEnds(folders: Folders, marks: Marks, base: Long, ends: readonly Long[]): void {
   for (const mark of marks.ends) {
@@ -144,6 +144,6 @@ export function checkEnds(folders: Folders, marks: Marks, base: Long, ends: read
 export function checkEpochs(folder: string, marks: Marks, epochs: Epochs): void {
   for (const name of EPOCH_NAMES) {
     if (epochs[name] < marks[name])
-      throw lossOf(`${folder}/${name} is missing or lower than ${marks[name]}, which was stored`);
+      throw lossOf(`${folder}/${name} is missing or lower than the stored value ${marks[name]}`);
   }
 }

@@ -1,12 +1,12 @@
-/** How a scheme reads the ids in ACLs. */
+/** How a scheme interprets the ids in ACLs. */
 export interface AclScheme {
-  /** Whether an ACL may have this id. */
+  /** Whether this id is valid in an ACL. */
   isValid(aclId: string): boolean;
-  /** Whether the id in an ACL means the requester with the identity `id`. */
+  /** Whether the id in an ACL matches the requester with the identity `id`. */
   matches(id: string, aclId: string): boolean;
 }
 
-/** What a server knows of identities beside ZooKeeper's own schemes. */
+/** A server's identity rules in addition to ZooKeeper's built-in schemes. */
 export interface AclRules {
   /** A digest id that passes every ACL. */
   readonly superDigest: string | null;
@@ -23,7 +23,7 @@ const TYPE =
 const VALUE =
   /(?:#(?:[\da-f]{2})+|"(?:[^"\\]|\\.)*"\s*|(?!#)(?:[^,+;<>"\\]|\\(?:[,=+<>#;"\\ ]|[\da-f]{2}))*)([,+;]|$)/isy;
 
-/** Whether Java reads a text as the subject of a certificate: the rule for ids of scheme x509. */
+/** Whether Java parses a text as a certificate subject: the rule for ids of scheme x509. */
 export function isDistinguishedName(text: string): boolean {
   if (text === '') return true;
   for (let at = 0; ; at = VALUE.lastIndex) {

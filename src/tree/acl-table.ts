@@ -21,20 +21,21 @@ interface Entry {
   refs: number;
 }
 
-/** One spelling for equal lists. */
+/** A canonical form, so that equal lists have equal strings. */
 function spell(acl: readonly Acl[]): string {
   let text = '';
   for (const { perms, scheme, id } of acl) text += `${perms} ${scheme.length} ${scheme}${id.length} ${id}`;
   return text;
 }
 
-/** Storages and transports get the table's lists with a snapshot, and may keep those that they load. */
+/** Storages and transports receive the table's lists with a snapshot, and can retain those that they load. */
 const frozenCopy = (acl: readonly Acl[]): readonly Acl[] =>
   Object.freeze(acl.map(({ perms, scheme, id }) => Object.freeze({ perms, scheme, id: detached(id) })));
 
 /**
- * Gives each distinct ACL a small number and counts the znodes that use it. Numbers are never
- * reused, because a fuzzy snapshot may hold znodes whose list is newer than its table.
+ * Not part of the public API. Assigns each distinct ACL a small number and counts the znodes that use it. Numbers are
+ * never reused, because a fuzzy snapshot can hold znodes whose list is newer than its table.
+ * @internal
  */
 export class AclTable {
   #byKey = new Map<number, Entry>();
@@ -48,7 +49,7 @@ export class AclTable {
     return this.#byKey.size;
   }
 
-  /** The key of `acl`, counting one use more. */
+  /** Returns the key of `acl` and increments its reference count. */
   acquire(acl: readonly Acl[]): number {
     const open = isOpenList(acl);
     let entry = open ? this.#open : null;
@@ -61,54 +62,51 @@ export class AclTable {
     return entry.key;
   }
 
-  /** Counts a use of a key that a snapshot's znode has, whether or not the table knows its list. */
+  /** Increments the reference count of a key used by a snapshot's znode, whether or not the table knows its list. */
   retain(key: number): void {
     if (key === OPEN_KEY) return;
     const entry = this.#byKey.get(key) ?? this.#insert(key, null, '');
     entry.refs++;
   }
 
-  /** Gives up a use; a list without uses is dropped. */
+  /** Decrements the reference count; a list without references is dropped. */
   release(key: number): void {
     const entry = this.#byKey.get(key);
     if (entry === undefined || --entry.refs > 0) return;
     this.#drop(entry);
   }
 
-  /** Enters a list of a snapshot's table, so far without uses. */
+  /** Adds a list from a snapshot's table, initially without references. */
   load(key: number, acl: readonly Acl[]): void {
     const old = this.#byKey.get(key);
     if (old !== undefined) this.#drop(old);
     this.#insert(key, acl, spell(acl));
   }
 
-  /** Drops what nobody uses: a snapshot's table may hold such lists. */
+  /** Drops unreferenced lists: a snapshot's table can hold some. */
   dropUnused(): void {
     for (const entry of [...this.#byKey.values()]) if (entry.refs === 0) this.#drop(entry);
   }
 
-  /** The list behind a key; undefined for a key whose list is not known (yet). */
+  /** The list for a key; undefined if it is not known (yet). */
   get(key: number): readonly Acl[] | undefined {
     if (key === OPEN_KEY) return OPEN_ACL;
     return this.#byKey.get(key)?.acl ?? undefined;
   }
 
-  /**
-   * The permissions that every client has under the list behind a key: the quick check before the
-   * full one.
-   */
+  /** The permissions that a key's list grants to every client: the quick check before the full one. */
   worldPerms(key: number): number {
     if (key === OPEN_KEY) return Perms.ALL;
     if (this.#open !== null && this.#open.key === key) return Perms.ALL;
     return this.#byKey.get(key)?.worldPerms ?? 0;
   }
 
-  /** The number of znodes that have the list behind a key. */
+  /** The number of znodes that use a key's list. */
   uses(key: number): number {
     return this.#byKey.get(key)?.refs ?? 0;
   }
 
-  /** Whether every client may do everything. */
+  /** Whether every client has every permission. */
   isOpen(key: number): boolean {
     return (this.worldPerms(key) & Perms.ALL) === Perms.ALL;
   }

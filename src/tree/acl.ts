@@ -11,10 +11,10 @@ export const OPEN_ACL: readonly Acl[] = Object.freeze([
 export const READ_ACL: readonly Acl[] = Object.freeze([
   Object.freeze({ perms: Perms.READ, scheme: 'world', id: 'anyone' }),
 ]);
-/** Stands for a list that is not known: it permits nothing. */
+/** Represents an unknown list: it permits nothing. */
 export const CLOSED_ACL: readonly Acl[] = Object.freeze([Object.freeze({ perms: 0, scheme: 'world', id: 'anyone' })]);
 
-/** A list that shares nothing with `acl`, which all znodes with an equal list have in common. */
+/** An independent copy of `acl`, which all znodes with an equal list share. */
 export const copyOfAcl = (acl: readonly Acl[]): Acl[] => acl.map(({ perms, scheme, id }) => ({ perms, scheme, id }));
 
 const isWorld = (id: Id): boolean => id.scheme === 'world' && id.id === 'anyone';
@@ -77,15 +77,15 @@ function matches(scheme: string, id: string, expression: string, { schemes }: Ac
   }
 }
 
-/** How many bytes the entries that take the place of `auth` may add to a transaction. */
+/** How many bytes the entries that replace `auth` can add to a transaction. */
 export interface AclRoom {
   bytes: number;
 }
 
 /**
- * A requested list as it is stored (docs/internals/protocol/access.md): without duplicates, with the
- * requester's own ids in place of `auth`. Null if the list is malformed (-114) or exceeds `room`.
- * The result shares nothing with `requested`.
+ * A requested list as it is stored (docs/internals/protocol/access.md): without duplicates, and with the requester's
+ * own ids in place of `auth`. Null if the list is malformed (-114) or exceeds the budget. The result shares nothing
+ * with `requested`.
  */
 export function fixAcl(
   requested: readonly Acl[] | null,
@@ -124,7 +124,7 @@ const provesIdentity = (scheme: string, { schemes }: AclRules): boolean =>
 /** The schemes that need no provider, besides `auth`. */
 export const BUILT_IN_SCHEMES: readonly string[] = ['world', 'digest', 'ip', 'x509', 'sasl'];
 
-/** Whether an ACL may have this id. */
+/** Whether this id is valid in an ACL. */
 export function isValidId(scheme: string, id: string, { schemes }: AclRules): boolean {
   switch (scheme) {
     case 'world':
@@ -180,8 +180,8 @@ function parseNetwork(text: string): { bytes: Uint8Array; bits: number } | null 
 }
 
 /**
- * 4 or 16 bytes; null when `text` is not an address. An IPv4 address in IPv6 form
- * (`::ffff:1.2.3.4`) comes back as IPv4.
+ * 4 or 16 bytes; null when `text` is not an address. An IPv4 address in IPv6 form (`::ffff:1.2.3.4`) is returned as
+ * IPv4.
  */
 export function parseAddress(text: string): Uint8Array | null {
   return text.includes(':') ? parseV6(text) : parseV4(text);

@@ -35,15 +35,15 @@ export function algorithmOf(javaName: string): { readonly name: string; readonly
 }
 
 /**
- * The id of `user:password`: `user:` and the base64 of the hash of the whole text, by default SHA-1.
- * Without a colon the whole text is the user.
+ * The id of `user:password`: `user:` and the base64 of the hash of the entire text, by default SHA-1. Without a colon,
+ * the entire text is the user.
  */
 export function digestIdBy(hash: Hash | undefined, userPassword: string): string {
   const [user] = userPassword.split(':', 1);
   return `${user}:${base64(hash === undefined ? sha1(userPassword) : hash(octetsToBytes(octetsFromText(userPassword))))}`;
 }
 
-/** The length in bytes of the hash in a digest id; undefined for a text that is no such id. */
+/** The length in bytes of the hash in a digest id; undefined if the text is not a valid digest id. */
 export function hashLengthOf(id: string): number | undefined {
   const [, digits, padding] = /^[^:]+:([A-Za-z0-9+/]+)(={0,2})$/.exec(id) ?? [];
   return digits !== undefined && (digits.length + padding.length) % 4 === 0

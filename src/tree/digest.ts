@@ -23,18 +23,18 @@ function makeTable(): Int32Array {
   return table;
 }
 
-/** The part of a word in the CRC, if more zeros follow it: `from` is where their tables begin. */
+/** A word's contribution to the CRC when more zeros follow it: `from` is where their tables start. */
 const wordPart = (table: Int32Array, word: number, from: number): number =>
   table[from + 768 + (word & 255)] ^
   table[from + 512 + ((word >>> 8) & 255)] ^
   (table[from + 256 + ((word >>> 16) & 255)] ^ table[from + (word >>> 24)]);
 
 /**
- * CRC-32 (zip polynomial) of the first `length` bytes, as an int32. Of sixteen bytes only four wait
- * for those before them.
+ * CRC-32 (zip polynomial) of the first `length` bytes, as an int32. Of each sixteen bytes, only four depend on the
+ * preceding ones.
  */
 function crc32(view: DataView, length: number): number {
-  // In the built package a constant of the module is a variable, which costs a look-up at each use.
+  // In the built package a module constant is a variable, which costs a lookup at each use.
   const table = TABLE;
   let c = -1;
   let i = 0;
@@ -50,8 +50,8 @@ function crc32(view: DataView, length: number): number {
 }
 
 /**
- * Whether the znode counts. Those below /zookeeper do not, because each server keeps some of their
- * data by itself.
+ * Whether the znode is included in the digest. Those below /zookeeper are not, because each server maintains some of
+ * their data locally.
  */
 export const isDigested = (path: string): boolean => !path.startsWith('/zookeeper/');
 
@@ -61,8 +61,8 @@ export class NodeDigester {
   #view = viewOf(this.#bytes);
 
   /**
-   * The node digest (docs/internals/protocol/transactions.md#digest) as an int32: path ("" for the root),
-   * data and the stat words at `at`. Not for paths that don't count.
+   * The node digest (docs/internals/protocol/transactions.md#digest) as an int32: path ("" for the root), data and the
+   * stat words at `at`. Not for excluded paths.
    */
   digest(path: string, data: Octets | null, words: Int32Array, at: number): number {
     const most = 3 * path.length + (data === null ? 0 : data.length) + 4 * STAT_WORDS;
@@ -86,7 +86,10 @@ export class NodeDigester {
 
 const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 
-/** A sum modulo 2^64 of unsigned 32-bit numbers. */
+/**
+ * Not part of the public API. A sum modulo 2^64 of unsigned 32-bit numbers.
+ * @internal
+ */
 export class Sum64 {
   high = 0;
   low = 0;

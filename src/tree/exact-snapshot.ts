@@ -24,7 +24,7 @@ export class ExactSnapshot implements SnapshotSource {
   /** By slot: 1 if the znode was written or saved. */
   readonly #taken: Uint8Array;
   readonly #saved = new Map<number, ZnodeRecord>();
-  /** After the walk: the saved znodes that it did not meet, children first. */
+  /** After the walk: the saved znodes that it did not visit, children first. */
   #deleted: ZnodeRecord[] | undefined;
   readonly #sum = new Sum64();
   readonly #digester = new NodeDigester();
@@ -66,7 +66,7 @@ export class ExactSnapshot implements SnapshotSource {
     return compareZxid(longAt(this.#tree.table.words(slot), CZXID), this.zxid) > 0;
   }
 
-  /** One znode at a time, because each may have a megabyte. */
+  /** One znode at a time, because each can hold a megabyte. */
   next(): readonly ZnodeRecord[] {
     const record = this.#nextPresent() ?? this.#nextDeleted();
     if (record === undefined) return [];

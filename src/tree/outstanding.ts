@@ -50,17 +50,17 @@ export class Change {
 }
 
 /**
- * The changes that are proposed and not applied, laid over the tree. The leader checks a request
- * against the state that it will meet, not the current one
- * (docs/internals/protocol/znodes.md#checks-of-a-request). Paths are in inner form.
+ * An overlay on the tree with the changes that are proposed but not yet applied. The leader checks a request against
+ * the state that it will encounter, not the current one (docs/internals/protocol/znodes.md#checks-of-a-request). Paths
+ * are in inner form.
  */
 export class Outstanding {
   readonly #tree: ZnodeTree;
   readonly #digest: boolean;
   readonly #changes = new Map<string, Change>();
-  /** The same by the parent's path, from the first question after children until all is applied. */
+  /** The same changes by parent path, maintained from the first query for children until everything is applied. */
   #below: Map<string, Set<Change>> | null = null;
-  /** The same by their `creator`, so that the end of a session need not search all of them. */
+  /** The same changes by `creator`, so that closing a session need not search all of them. */
   readonly #created = new LongMap<Set<Change>>();
   /**
    * Each znode that a transaction changed, in the order of the transactions, with its zxid. The
@@ -70,7 +70,7 @@ export class Outstanding {
   #zxids: Long[] = [];
   #head = 0;
   readonly #pool: Change[] = [];
-  /** What the current request has looked at. Unchanged objects return to the pool. */
+  /** What the current request has read. Unchanged objects return to the pool. */
   readonly #seen: Change[] = [];
   /** The tree's digest after everything proposed. */
   readonly sum = new Sum64();
@@ -113,7 +113,7 @@ export class Outstanding {
     return this.#changes.get(path);
   }
 
-  /** The same for every such znode right below `path`. */
+  /** The same for every such direct child of `path`. */
   changesBelow(path: string): Iterable<Change> {
     if (this.#below === null) {
       this.#below = new Map();
@@ -188,7 +188,7 @@ export class Outstanding {
     this.#zxids.push(zxid);
   }
 
-  /** A blank state for a znode that `zxid` creates at `path`, touched already. */
+  /** A blank, already touched state for a znode that `zxid` creates at `path`. */
   create(path: string, zxid: Long): Change {
     let change = this.#changes.get(path);
     if (change === undefined) {
@@ -205,7 +205,7 @@ export class Outstanding {
     return change;
   }
 
-  /** Computes a changed znode's digest anew; `change.exists` false takes it out. */
+  /** Recomputes a changed znode's digest; if `change.exists` is false, removes it from the sum. */
   redigest(change: Change): void {
     if (!this.#digest || !isDigested(change.path)) return;
     this.sum.subtract(change.crc);
@@ -213,7 +213,7 @@ export class Outstanding {
     this.sum.add(change.crc);
   }
 
-  /** Notes who owns a znode that has just been created; null unless it is ephemeral. */
+  /** Records the owner of a newly created znode; null unless it is ephemeral. */
   setCreator(change: Change, session: Long | null): void {
     if (change.creator !== null) {
       const others = this.#created.get(change.creator);
@@ -235,13 +235,13 @@ export class Outstanding {
     return out;
   }
 
-  // ---- the life of a request ----
+  // ---- request lifecycle ----
 
   begin(): void {
     if (this.#digest && this.#changes.size === 0) this.sum.copy(this.#tree.sum);
   }
 
-  /** Returns what the request only looked at. */
+  /** Returns the objects that the request only read to the pool. */
   end(): void {
     // V8 sets the length of an array by a call into its runtime, and drops the array's memory.
     for (let change = this.#seen.pop(); change !== undefined; change = this.#seen.pop())

@@ -4,7 +4,10 @@ import { longAt, OWNER, OwnerKind, ownerKind } from './store/row.ts';
 import { SlotSet } from './store/slot-set.ts';
 import type { ZnodeTable } from './store/znode-table.ts';
 
-/** Which znodes (by slot) belong to a session, are containers or have a TTL. */
+/**
+ * Not part of the public API. Tracks which znodes (by slot) belong to a session, are containers or have a TTL.
+ * @internal
+ */
 export class Owners {
   readonly #ephemerals = new LongMap<Set<number>>();
   readonly #containers = new SlotSet();
@@ -34,7 +37,7 @@ export class Owners {
     return this.#ephemerals.values();
   }
 
-  /** The containers and the znodes with a TTL. It goes on while they change. */
+  /** The containers and the znodes with a TTL. Iteration continues while they change. */
   *disposable(): Generator<number, void> {
     yield* this.#containers;
     yield* this.#ttls;

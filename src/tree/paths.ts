@@ -9,12 +9,11 @@ export const outer = (path: string): string => (path === '' ? '/' : path);
 export const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
 
 /**
- * Whether a path can be that of a znode other than the root, at all: what comes out of a log or a
- * snapshot is checked no further.
+ * Whether a path could be that of a znode other than the root. Paths from a log or a snapshot are not checked further.
  */
 export const isBelowRoot = (path: string): boolean => path.length > 1 && path.charCodeAt(0) === 0x2f;
 
-/** The znode with the members of the ensemble. */
+/** The znode that holds the ensemble's membership. */
 export const CONFIG_PATH = '/zookeeper/config';
 
 /** The znodes that every tree has, besides the root. */
@@ -23,14 +22,14 @@ export const BUILT_IN = ['/zookeeper', '/zookeeper/quota', CONFIG_PATH];
 /** A znode that no request may delete (docs/internals/protocol/znodes.md#checks-of-a-request). */
 export const isSpecial = (path: string): boolean => path === '/' || BUILT_IN.includes(path);
 
-/** Whether a UTF-16 unit may not stand in a path (docs/internals/protocol/znodes.md#paths). */
+/** Whether a UTF-16 unit is forbidden in a path (docs/internals/protocol/znodes.md#paths). */
 const isForbiddenUnit = (c: number): boolean =>
   c <= 0x1f || (c >= 0x7f && c <= 0x9f) || (c >= 0xd800 && c <= 0xf8ff) || c >= 0xfff0;
 
 const SLASH = 0x2f;
 const DOT = 0x2e;
 
-/** Why no znode can have `path`, as a clause about it; null when one can. */
+/** Why `path` is invalid, as a clause about it; null if it is valid. */
 export function pathProblem(path: string): string | null {
   const length = path.length;
   if (length === 0) return 'it is empty';

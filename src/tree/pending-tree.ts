@@ -19,7 +19,7 @@ export class PendingTree {
     this.#out = out;
   }
 
-  /** The tree without what is proposed. */
+  /** The tree without the outstanding proposals. */
   get applied(): ZnodeTree {
     return this.#tree;
   }
@@ -50,11 +50,11 @@ export class PendingTree {
     return change.exists ? { acl: copyOfAcl(this.#out.acl(change)), stat: statIn(change) } : undefined;
   }
 
-  /** Names of the children: those that the tree has, oldest first, and then the new ones. */
+  /** Names of the children: those in the tree, oldest first, and then the new ones. */
   getChildren(path: string): string[] | undefined {
     const parent = inner(path);
     const change = this.#out.changeOf(parent);
-    // Whoever makes or deletes a child changes its parent.
+    // Creating or deleting a child changes its parent.
     if (change === undefined) return this.#tree.getChildren(path);
     if (!change.exists) return undefined;
     const names = new Set(this.#tree.getChildren(path));

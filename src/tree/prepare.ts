@@ -51,30 +51,40 @@ import {
 import type { ZnodeTree } from './tree.ts';
 
 export interface PrepareOptions {
-  /** Whether znodes may have a TTL; otherwise -6. @default true */
+  /**
+   * Whether znodes can have a TTL; otherwise -6.
+   * @default true
+   */
   readonly extendedTypes?: boolean;
-  /** Whether hard limits of quotas refuse a write (-125). @default false */
+  /**
+   * Whether hard quota limits reject a write (-125).
+   * @default false
+   */
   readonly enforceQuota?: boolean;
   /** Turns every permission check off. @default false */
   readonly skipAcl?: boolean;
   /** @default no super user, and ZooKeeper's own schemes */
   readonly aclRules?: AclRules;
   /**
-   * Whether transactions carry the tree's digest; the tree must keep one then. @default the tree's
-   * setting
+   * Whether transactions carry the tree's digest; the tree must then maintain one.
+   * @default the tree's setting
    */
   readonly digest?: boolean;
-  /** Most bytes of data and paths in one request; a larger one fails with -8. @default 1048575 */
+  /**
+   * The maximum bytes of data and paths in one request; a larger one fails with -8.
+   * @default 1048575
+   */
   readonly maxData?: number;
   /** Runs procedures; without it a call is a multi that fails. @default null */
   readonly procedures?: ProcedureRunner | null;
-  /** Changes the members of the ensemble; without it a reconfig fails with -123. @default null */
+  /**
+   * Reconfigures the ensemble; without it a reconfig fails with -123.
+   * @default null
+   */
   readonly reconfigure?: Reconfigure | null;
 }
 
-/**
- * The text of the configuration that a request makes with the transaction `zxid`, or the error.
- */
+/** The configuration text that results from a request with the transaction `zxid`, or the error code. */
 export type Reconfigure = (request: ReconfigRequest, zxid: Long) => string | number;
 
 interface SessionChange {
@@ -83,7 +93,7 @@ interface SessionChange {
   readonly zxid: Long;
 }
 
-/** Whether an operation may stand in a multi (docs/internals/protocol/client-port.md#multi). */
+/** Whether an operation is allowed in a multi (docs/internals/protocol/client-port.md#multi). */
 const isMultiOp = (op: number): boolean =>
   op === Op.create ||
   op === Op.delete ||
@@ -94,10 +104,10 @@ const isMultiOp = (op: number): boolean =>
   op === Op.createTtl;
 
 /**
- * The leader's first step: turns a request into a transaction that can be applied twice. It checks
- * the request (docs/internals/protocol/znodes.md#checks-of-a-request) against the tree as it will be when
- * everything prepared before has been applied. No request makes it throw: one that fails becomes a
- * transaction with its error (docs/internals/protocol/transactions.md).
+ * The leader's first step: turns a request into an idempotent transaction. It checks the request
+ * (docs/internals/protocol/znodes.md#checks-of-a-request) against the tree as it will be when everything prepared
+ * earlier has been applied. No request makes it throw: one that fails becomes a transaction with its error
+ * (docs/internals/protocol/transactions.md).
  */
 export class Preparer {
   readonly #tree: ZnodeTree;
@@ -119,10 +129,7 @@ export class Preparer {
   readonly #sessions = new LongMap<SessionChange>();
   readonly #sessionQueue = new Fifo<SessionChange>();
   #scratch = allocBytes(256);
-  /**
-   * How much a request's ACLs may grow. The transaction must fit into a frame, whatever `auth`
-   * stands for.
-   */
+  /** How much a request's ACLs can grow. The transaction must fit into a frame, whatever `auth` expands to. */
   readonly #aclRoom = { bytes: 0 };
   /**
    * The current request: session, identities, zxid, time and the reason for its failure (0: none).
@@ -141,7 +148,7 @@ export class Preparer {
     this.#aclRules = options.aclRules ?? PLAIN_RULES;
     this.#digest = options.digest ?? tree.digestOn;
     this.#maxData = options.maxData ?? 0xfffff;
-    assert(tree.digestOn || !this.#digest, 'a tree without digest cannot give digests to transactions');
+    assert(tree.digestOn || !this.#digest, 'transaction digests require a tree with a digest');
     this.#procedures = options.procedures ?? null;
     this.#reconfigure = options.reconfigure ?? null;
     this.#out = new Outstanding(tree, this.#digest);
@@ -150,9 +157,9 @@ export class Preparer {
   }
 
   /**
-   * Turns a request into its transaction. `zxid` follows the one before and is always used. `time`
-   * is the wall clock in ms, `auth` are the requester's identities. Session 0 is the server itself.
-   * A request of any other session that is closed or closing fails with -112.
+   * Turns a request into its transaction. `zxid` follows the previous one and is always consumed. `time` is the wall
+   * clock in ms, and `auth` holds the requester's identities. Session 0 is the server itself. A request from any other
+   * session that is closed or closing fails with -112.
    */
   prepare(sessionId: Long, cxid: number, auth: readonly Id[], record: LeaderRequest, zxid: Long, time: number): Txn {
     this.#session = sessionId;
@@ -268,7 +275,7 @@ export class Preparer {
     return checkAcl(this.#out.acl(change), perm, this.#auth, this.#aclRules);
   }
 
-  /** The znode of a valid path on which the requester has `perm`; null with the reason noted. */
+  /** The znode at a valid path on which the requester has `perm`; otherwise null, with the error recorded. */
   #findValid(path: string, perm: number): Change | null {
     if (pathProblem(path) !== null) return this.#fail(Err.badArguments);
     const change = this.#out.find(path === '/' ? '' : path);
@@ -340,7 +347,7 @@ export class Preparer {
     return { type, path, data, acl, ephemeral, parentCVersion, ttl };
   }
 
-  /** The flags and TTL of a create (docs/internals/protocol/znodes.md#types): 0 when they are in order. */
+  /** Validates the flags and TTL of a create (docs/internals/protocol/znodes.md#types): 0 if they are valid. */
   #createModeProblem(record: CreateRequest, type: number): number {
     const { flags } = record;
     if (!Number.isInteger(flags) || flags < 0 || flags > 6) return Err.badArguments;
@@ -407,9 +414,8 @@ export class Preparer {
   }
 
   /**
-   * The cleaner's deletion (docs/internals/protocol/znodes.md#types). Unlike in ZooKeeper, only the server
-   * itself may ask for it, and the znode must still be removable: it may have changed since the
-   * cleaner chose it.
+   * The cleaner's deletion (docs/internals/protocol/znodes.md#types). Unlike in ZooKeeper, only the server itself can
+   * request it, and the znode must still be removable: it might have changed since the cleaner chose it.
    */
   #deleteContainer(record: DeleteContainerRequest): TxnBody | null {
     const { path } = record;
@@ -424,8 +430,8 @@ export class Preparer {
   }
 
   /**
-   * The rights are checked last, as in ZooKeeper, so a client without them can still learn why the
-   * change is impossible.
+   * Permissions are checked last, as in ZooKeeper, so a client without them can still learn why the change is
+   * impossible.
    */
   #reconfig(record: ReconfigRequest): TxnBody | null {
     const next = this.#reconfigure === null ? Err.reconfigDisabled : this.#reconfigure(record, this.#zxid);
@@ -446,9 +452,9 @@ export class Preparer {
   }
 
   /**
-   * Lists the ephemeral znodes that the session will have. A list over the size limit is cut, and
-   * every server deletes the rest as well. A transaction too large for a frame could reach no
-   * server (ZOOKEEPER-3496, ZOOKEEPER-4306).
+   * Lists the ephemeral znodes that the session will have. A list over the size limit is truncated, and every server
+   * deletes the unlisted ones as well. A transaction too large for a frame could not reach any server (ZOOKEEPER-3496,
+   * ZOOKEEPER-4306).
    */
   #closeSession(): CloseSessionTxn {
     this.#setSession(false);
@@ -500,7 +506,7 @@ export class Preparer {
     return txns;
   }
 
-  /** The parts that a procedure wants, behind its answer. */
+  /** A procedure's response, followed by the operations that it requests. */
   #call(call: ProcedureCall, procedures: ProcedureRunner): TxnBody[] {
     if (!this.#sessionOk()) return [{ type: Op.error, err: Err.sessionExpired }];
     const requester = { session: this.#session, identities: this.#auth, time: this.#time };
@@ -515,8 +521,8 @@ export class Preparer {
   }
 
   /**
-   * Within a multi 3.8.0 decides by the flags of a create and not by its operation: create2 becomes
-   * create, and a container is one by its flag.
+   * Within a multi, 3.8.0 decides by a create's flags and not by its operation: create2 becomes create, and a container
+   * is identified by its flag.
    */
   #multiPart(op: MultiOp): TxnBody | null {
     if (!this.#sessionOk()) return this.#fail(Err.sessionExpired);

@@ -4,14 +4,14 @@ import type { Octets } from '../util/bytes.ts';
 import { OPEN_ACL } from './acl.ts';
 
 /*
- * How a call of a procedure travels (docs/guides/recipes/procedures.md#on-the-wire): in requests and
- * transactions that every ZooKeeper server can read. What belongs to a call is the path of a check
- * that does not begin with a slash. No znode has such a path, so a leader that knows no procedures
- * refuses the request as a whole, and a transaction with it changes nothing more.
+ * The encoding of a procedure call (docs/guides/recipes/procedures.md#on-the-wire), in requests and transactions that
+ * every ZooKeeper server can read. Call data is carried in the path of a check that does not start with a slash. No
+ * znode has such a path, so a leader without procedures rejects the entire request, and in a transaction the check has
+ * no effect.
  */
 const MARK = 'procedure:';
 
-/** The version in the check of a request: whether the caller's server passes the answer on. */
+/** The version in a request's check: whether the caller's server forwards the response. */
 const HIDDEN = 0;
 const SHOWN = 1;
 
@@ -23,10 +23,10 @@ export interface ProcedureCall {
   readonly defaultAcl: readonly Acl[];
 }
 
-/** What the caller is told beside the results of the operations. */
+/** What the caller receives in addition to the results of the operations. */
 export interface ProcedureAnswer {
   readonly result?: unknown;
-  /** Why the procedure was not run, or has failed: a clause about it. */
+  /** Why the procedure was not run or failed, as a clause about it. */
   readonly problem?: string;
   /** The operation or the read that was refused. */
   readonly refused?: { readonly path: string; readonly isCreate: boolean; readonly isRead?: boolean };
@@ -39,13 +39,13 @@ export function callRequest({ name, args, defaultAcl }: ProcedureCall, isShown: 
     { op: Op.check, path, version: isShown ? SHOWN : HIDDEN },
     { op: Op.setData, path, data: args, version: -1 },
   ];
-  // A leader that does not know this part refuses the call, so it creates no znode open to all.
+  // A leader that does not know this part rejects the call, so it cannot create a znode with an open ACL.
   if (defaultAcl !== OPEN_ACL)
     ops.unshift({ op: Op.create, path, data: null, acl: defaultAcl, flags: CreateFlag.persistent, ttl: 0 });
   return { op: Op.multi, ops };
 }
 
-/** The call that a multi stands for; null for any other multi. */
+/** The call that a multi encodes; null for any other multi. */
 export function callIn({ ops }: MultiRequest): ProcedureCall | null {
   const first = ops[0];
   const hasAcl = first.op === Op.create && first.path.startsWith(MARK);
@@ -59,17 +59,17 @@ export function callIn({ ops }: MultiRequest): ProcedureCall | null {
 /** Whether a multi whose first part has this path may be a call. */
 export const isCallPath = (path: string): boolean => path.startsWith(MARK);
 
-/** A part of a client's call as its server hands it on: from now on the answer is shown. */
+/** A part of a client's call as its server forwards it, with the response enabled. */
 export const shownPart = (part: MultiOp): MultiOp =>
   part.op === Op.check && part.version === HIDDEN && part.path.startsWith(MARK) ? { ...part, version: SHOWN } : part;
 
-/** An answer, as JSON, as a part of a multi. */
+/** A response, as JSON, encoded as a part of a multi. */
 export const answerPart = (json: string): CheckRequest => ({ op: Op.check, path: MARK + json, version: 0 });
 
 /** The same as the first part of the call's transaction. */
 export const answerTxn = (json: string): CheckTxn => ({ type: Op.check, path: MARK + json, version: 0 });
 
-/** Whether the path of a part or of its result is an answer. */
+/** Whether the path of a part or of its result is a response. */
 export const isAnswer = (path: string | null): path is string => path?.startsWith(MARK) === true;
 
 /** Reads what {@link answerTxn} has written; null for anything else. */

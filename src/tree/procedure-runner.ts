@@ -3,7 +3,7 @@ import type { Id, MultiOp } from '../model/records.ts';
 import type { PendingTree } from './pending-tree.ts';
 import type { ProcedureAnswer, ProcedureCall } from './procedure-call.ts';
 
-/** Who asks for a transaction, and when. */
+/** Who requests a transaction, and when. */
 export interface Requester {
   readonly session: Long;
   readonly identities: readonly Id[];
@@ -12,8 +12,8 @@ export interface Requester {
 }
 
 /**
- * What a procedure wants done, with the {@link ProcedureAnswer} as JSON. Or the error number of its
- * failure, with the answer that tells the reason.
+ * The operations that a procedure requests, with the {@link ProcedureAnswer} as JSON. Or the error number of its
+ * failure, with the response that gives the reason.
  */
 export type ProcedureOutcome =
   | { readonly ops: readonly MultiOp[]; readonly answer: string }

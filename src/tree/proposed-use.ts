@@ -18,7 +18,7 @@ interface Addition extends Use {
  */
 export class ProposedUse {
   readonly #tree: ZnodeTree;
-  /** In the order of the transactions, also for paths without a quota: one may be proposed too. */
+  /** In transaction order, including paths without a quota: a quota might be proposed too. */
   readonly #additions = new Fifo<Addition>();
   /** Their sums by the path of the quota, for the quotas of `#revision`. */
   readonly #sums = new Map<string, { bytes: number; count: number }>();
@@ -28,7 +28,7 @@ export class ProposedUse {
     this.#tree = tree;
   }
 
-  /** Whether `bytes` and `count` more at `path` would break a hard limit. */
+  /** Whether `bytes` and `count` more at `path` would exceed a hard limit. */
   exceeded(path: string, bytes: number, count: number): boolean {
     const { quotas } = this.#tree;
     const on = quotas.covering(path);
@@ -43,7 +43,7 @@ export class ProposedUse {
     this.#sum(addition, 1);
   }
 
-  /** Takes back the additions of the latest transaction, a multi that has failed. */
+  /** Reverts the additions of the latest transaction, a failed multi. */
   rollBack(zxid: Long): void {
     const additions = this.#additions;
     let { length } = additions;
@@ -51,7 +51,7 @@ export class ProposedUse {
     additions.truncate(length);
   }
 
-  /** Drops the additions that the tree has by now. */
+  /** Drops the additions that the tree has now applied. */
   applied(): void {
     const { quotas, lastZxid } = this.#tree;
     const additions = this.#additions;

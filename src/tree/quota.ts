@@ -2,20 +2,19 @@ import { type Octets, octetsFromText } from '../util/bytes.ts';
 import type { ZnodeTable } from './store/znode-table.ts';
 
 /*
- * Quotas (docs/internals/protocol/configuration.md#quotas): /zookeeper/quota<path>/zookeeper_limits sets one
- * on <path>, zookeeper_stats beside it holds what is used. Each server keeps the stats up to date
- * by itself, without transactions.
+ * Quotas (docs/internals/protocol/configuration.md#quotas): /zookeeper/quota<path>/zookeeper_limits sets one on <path>,
+ * and zookeeper_stats next to it holds the usage. Each server keeps the stats up to date locally, without transactions.
  */
 const QUOTA_ROOT = '/zookeeper/quota';
 const LIMITS = '/zookeeper_limits';
 const STATS = '/zookeeper_stats';
 
-/** Numbers by name, in order; what is missing is -1, no limit. */
+/** Numbers by name, in order; a missing one is -1, no limit. */
 type Fields = Map<string, number>;
 
 /**
- * Reads limits or stats. Lenient: what is not `name=number` is skipped, and of a name that comes
- * twice the last counts.
+ * Parses limits or stats leniently: anything that is not `name=number` is skipped, and for a duplicate name the last
+ * value wins.
  */
 function parseFields(data: Octets | null): Fields {
   const fields: Fields = new Map();
@@ -38,20 +37,29 @@ function formatFields(fields: Fields): Octets {
   return octetsFromText(text);
 }
 
-/** Znodes, and bytes of data. */
+/**
+ * Not part of the public API. A number of znodes and their data size in bytes.
+ * @internal
+ */
 export interface Use {
   readonly count: number;
   readonly bytes: number;
 }
 
-/** A quota and what is used of it. A limit of -1 is none. */
+/**
+ * Not part of the public API. A quota and its usage. A limit of -1 means unlimited.
+ * @internal
+ */
 export interface QuotaUse extends Use {
   readonly path: string;
   readonly countLimit: number;
   readonly bytesLimit: number;
 }
 
-/** Keeps the stats of the quotas in a table and tells whether a change would break a hard limit. */
+/**
+ * Not part of the public API. Maintains quota stats in a table and checks changes against hard limits.
+ * @internal
+ */
 export class Quotas {
   /** Paths with a quota. */
   readonly #paths = new Set<string>();
@@ -105,7 +113,7 @@ export class Quotas {
     this.table.setData(slot, formatFields(stats));
   }
 
-  /** Finds all quotas and counts anew: after a snapshot was loaded. */
+  /** Finds all quotas and recounts their usage, after a snapshot was loaded. */
   rebuild(): void {
     this.#paths.clear();
     this.revision++;
@@ -117,8 +125,8 @@ export class Quotas {
   }
 
   /**
-   * Whether `bytes` and `count` more under `path` would break a hard limit (-125). Soft limits
-   * never refuse. `proposed` is what the quota's stats do not show yet.
+   * Whether `bytes` and `count` more under `path` would exceed a hard limit (-125). Soft limits never reject.
+   * `proposed` is the usage that the quota's stats do not show yet.
    */
   exceeded(path: string, bytes: number, count: number, proposed?: Use): boolean {
     const on = this.covering(path);
@@ -132,7 +140,7 @@ export class Quotas {
     return breaks('countHardLimit', 'count', count) || breaks('byteHardLimit', 'bytes', bytes);
   }
 
-  /** All quotas. A hard limit counts before a soft one. */
+  /** All quotas. A hard limit takes precedence over a soft one. */
   *uses(): Generator<QuotaUse> {
     for (const path of this.#paths) {
       const limits = parseFields(this.table.data(this.table.find(QUOTA_ROOT + path + LIMITS)));
@@ -149,7 +157,7 @@ export class Quotas {
     }
   }
 
-  /** The deepest path with a quota among `path` and what is above it. */
+  /** The deepest path with a quota among `path` and its ancestors. */
   covering(path: string): string | null {
     if (!this.any) return null;
     for (let at = path; at !== ''; at = at.slice(0, at.lastIndexOf('/'))) if (this.#paths.has(at)) return at;

@@ -2,10 +2,7 @@ import { octetsFromText } from '../util/bytes.ts';
 
 const rotl = (x: number, n: number): number => (x << n) | (x >>> (32 - n));
 
-/**
- * One block of 64 bytes into the state `h`; `w` is room for 80 words of which the first 16 hold the
- * block.
- */
+/** Mixes one 64-byte block into the state `h`; `w` has 80 words, of which the first 16 hold the block. */
 function mixBlock(h: Int32Array, w: Int32Array): void {
   for (let i = 16; i < 80; i++) w[i] = rotl(w[i - 3] ^ w[i - 8] ^ w[i - 14] ^ w[i - 16], 1);
   let [a, b, c, d, e] = h;

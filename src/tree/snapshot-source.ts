@@ -21,7 +21,7 @@ import {
 import { ACL_KEY, type Walk, type ZnodeTable } from './store/znode-table.ts';
 
 const long = (word: number): number[] => [word, word + 1];
-/** The stat words as a snapshot has them (docs/internals/protocol/files.md#snapshots). */
+/** The stat words in snapshot order (docs/internals/protocol/files.md#snapshots). */
 const STORED_ORDER = [
   ...[CZXID, MZXID, CTIME, MTIME].flatMap(long),
   VERSION,
@@ -30,7 +30,7 @@ const STORED_ORDER = [
   ...[OWNER, PZXID].flatMap(long),
 ];
 
-/** A walk over the table in slices, while transactions go on. */
+/** A walk over the table in slices, while transactions continue. */
 export class TreeSnapshot implements SnapshotSource {
   readonly #walk: Walk;
   /** Ephemerals that were deleted ahead of the walk, and that a replay needs. */

@@ -4,9 +4,10 @@ import type { ZnodeTable } from './store/znode-table.ts';
 import { hasSameData, isSame } from './tree-diff.ts';
 
 /**
- * Compares a whole tree with the one that will replace it, a znode at a time while that one is being
- * loaded and brought up to date. So nothing waits for the comparison when the new tree is shown. The
- * old one must not change meanwhile.
+ * Not part of the public API. Compares a tree with its replacement, one znode at a time while the replacement is loaded
+ * and catches up, so that nothing waits for the comparison when the new tree becomes visible. The old tree must not
+ * change in the meantime.
+ * @internal
  */
 export class TreeComparison {
   readonly #before: ZnodeTable;
@@ -14,9 +15,9 @@ export class TreeComparison {
   /** By slot: 1 for an old znode that is still there. */
   readonly #kept: Uint8Array;
   #keptCount = 0;
-  /** What is new or has changed, by inner path. A parent that is new stands before its children. */
+  /** What is new or has changed, by inner path. A new parent precedes its children. */
   readonly #changes = new Map<string, EventTypeCode>();
-  /** Znodes that got new data after they were loaded, and so may stand behind their children. */
+  /** Znodes whose data changed after they were loaded, and so might come after their children. */
   readonly #late = new Set<string>();
 
   constructor(before: ZnodeTable, after: ZnodeTable) {
@@ -25,7 +26,7 @@ export class TreeComparison {
     this.#kept = new Uint8Array(before.end);
   }
 
-  /** Compares all znodes at once, if the new tree was not compared while it was loaded. */
+  /** Compares all znodes in one pass, if the new tree was not compared while it was loaded. */
   static of(before: ZnodeTable, after: ZnodeTable): TreeComparison {
     const comparison = new TreeComparison(before, after);
     const top = after.find('');
@@ -33,7 +34,7 @@ export class TreeComparison {
     return comparison;
   }
 
-  /** Something has happened at `path`, an inner path of the new tree. */
+  /** Records a change at `path`, an inner path of the new tree. */
   look(path: string): void {
     const [before, after] = [this.#before, this.#after];
     const old = before.find(path);
@@ -48,9 +49,9 @@ export class TreeComparison {
   }
 
   /**
-   * Calls `emit` for what a recursive watch on the root would have been told: deletions, children
-   * first, then creations and changes, parents first. A znode that was deleted and created again
-   * counts as both. The new tree may also be the older one, after a truncation.
+   * Calls `emit` for each event that a recursive watch on the root would have received: deletions, children first, then
+   * creations and changes, parents first. A znode that was deleted and recreated counts as both. After a truncation,
+   * the new tree can also be the older one.
    */
   tell(emit: (type: EventTypeCode, path: string) => void): void {
     // These may also change without a transaction.

@@ -6,8 +6,8 @@ import { CZXID, longAt, MZXID, PZXID } from './store/row.ts';
 import { CHILDREN, type ZnodeTable } from './store/znode-table.ts';
 
 /**
- * The events for a watch on the znode at `path` alone when a snapshot of the leader replaces the whole
- * tree. A znode that was deleted and created again counts as both.
+ * The events for a non-recursive watch on `path` when the leader's snapshot replaces the entire tree. A znode that was
+ * deleted and recreated counts as both.
  */
 export function diffZnode(
   before: ZnodeTable,
@@ -30,11 +30,11 @@ export function diffZnode(
   if (!hasSameChildren(before, old, after, now)) emit(EventType.nodeChildrenChanged, outer(path));
 }
 
-/** Whether two slots have the znode of one creation; slot 0 has none. */
+/** Whether two slots hold the same incarnation of a znode; slot 0 holds none. */
 export const isSame = (before: ZnodeTable, old: number, after: ZnodeTable, now: number): boolean =>
   old !== 0 && now !== 0 && areEqual(before.words(old), CZXID, after.words(now), CZXID);
 
-/** Whether the same znode has had no new data. After a restore, equal zxids may be of different histories. */
+/** Whether the same znode's data is unchanged. After a restore, equal zxids can belong to different histories. */
 export const hasSameData = (before: ZnodeTable, old: number, after: ZnodeTable, now: number): boolean =>
   areEqual(before.words(old), MZXID, after.words(now), MZXID) && before.data(old) === after.data(now);
 
@@ -44,15 +44,15 @@ function hasSameChildren(before: ZnodeTable, old: number, after: ZnodeTable, now
     before.get(old, CHILDREN) !== after.get(now, CHILDREN)
   )
     return false;
-  // A znode may have millions of children, and within one history the zxid is enough.
+  // A znode can have millions of children, and within one history the zxid is enough.
   if (zxidEquals(restorePoint(before), restorePoint(after))) return true;
   const path = before.path(old);
   return before.childNames(old).every((name) => after.find(`${path}/${name}`) !== 0);
 }
 
-/** The zxid of the last restore, or 0. It is kept as the pzxid of /zookeeper/config, which has no children. */
+/** The zxid of the last restore, or 0. It is stored as the pzxid of /zookeeper/config, which has no children. */
 export const restorePoint = (table: ZnodeTable): Long => longAt(table.words(table.find(CONFIG_PATH)), PZXID);
 
-/** Whether two rows have the same zxid, each at a word of its own. */
+/** Whether two rows have the same zxid, each at the given word. */
 const areEqual = (a: Int32Array, i: number, b: Int32Array, j: number): boolean =>
   a[i] === b[j] && a[i + 1] === b[j + 1];

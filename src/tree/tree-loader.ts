@@ -46,7 +46,7 @@ export class TreeLoader implements SnapshotSink {
 
   nodes(batch: readonly ZnodeRecord[]): void {
     const tree = this.#loading;
-    if (tree === null) throw new SnapshotError('znodes before the head of a snapshot');
+    if (tree === null) throw new SnapshotError('the snapshot has znodes before its head');
     for (const record of batch) {
       loadNode(tree, record);
       tree.comparison?.look(record.path);
@@ -67,8 +67,8 @@ export class TreeLoader implements SnapshotSink {
 
   end(digest: SnapshotDigest | null): void {
     const tree = this.#loading;
-    if (tree === null || this.#zxid === null) throw new SnapshotError('the end of a snapshot before its head');
-    if (tree.table.find('') === 0) throw new SnapshotError('a snapshot without a root');
+    if (tree === null || this.#zxid === null) throw new SnapshotError('the snapshot ends before its head');
+    if (tree.table.find('') === 0) throw new SnapshotError('the snapshot has no root');
     this.#loading = null;
     tree.addMissingBuiltIns();
     tree.acls.dropUnused();
@@ -83,10 +83,10 @@ function loadNode(tree: ZnodeTree, record: ZnodeRecord): void {
   const { path, data } = record;
   const parent = path === '' ? 0 : table.findParent(path);
   if (path !== '' && (parent === 0 || !isBelowRoot(path)))
-    throw new SnapshotError(`a snapshot with ${path} but without its parent`);
+    throw new SnapshotError(`the snapshot has ${path} but not its parent`);
   let slot = table.insert(path, parent, data);
   if (slot === 0) {
-    // The same path twice: the later one counts.
+    // For a duplicate path, the later record wins.
     slot = table.find(path);
     tree.owners.remove(table, slot);
     tree.acls.release(table.get(slot, ACL_KEY));

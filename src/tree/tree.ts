@@ -32,8 +32,9 @@ import { TreeComparison } from './tree-comparison.ts';
 import type { ZnodeData } from './znode-data.ts';
 
 /**
- * What became of one part of a multi (docs/internals/protocol/client-port.md#multi). `type` is that of the
- * result: -1 for an error, 1, 15, 2, 5 or 13 otherwise.
+ * Not part of the public API. The result of one part of a multi (docs/internals/protocol/client-port.md#multi). `type`
+ * is `Op.error`, or one of `Op.create`, `create2`, `delete`, `setData` and `check`.
+ * @internal
  */
 export interface OpResult {
   readonly type: number;
@@ -43,9 +44,10 @@ export interface OpResult {
 }
 
 /**
- * The result of applying a transaction. `path` is the znode's (with its sequence number), `stat`
- * its Stat right after a create, setData or setACL. A multi has `results`, also when it failed.
- * `err` is then the first error among them.
+ * Not part of the public API. The result of applying a transaction. `path` is the znode's (with its sequence number),
+ * and `stat` is its Stat right after a create, setData or setACL. A multi has `results`, even when it failed; `err` is
+ * then the first error among them.
+ * @internal
  */
 export interface TxnResult {
   readonly zxid: Long;
@@ -55,34 +57,53 @@ export interface TxnResult {
   readonly results: readonly OpResult[] | null;
 }
 
+/**
+ * Not part of the public API.
+ * @internal
+ */
 export interface SessionInfo {
   readonly id: Long;
   /** ms */
   readonly timeout: number;
 }
 
+/**
+ * Not part of the public API.
+ * @internal
+ */
 export interface TreeOptions {
-  /** Whether to keep the tree's digest (docs/internals/protocol/transactions.md#digest). @default false */
+  /**
+   * Whether to maintain the tree's digest (docs/internals/protocol/transactions.md#digest).
+   * @default false
+   */
   readonly digest?: boolean;
-  /** Leaves the built-in znodes out: for a snapshot to be loaded. @default false */
+  /**
+   * Omits the built-in znodes, for loading a snapshot.
+   * @default false
+   */
   readonly blank?: boolean;
-  /** The tree that this one will replace, to be compared with it meanwhile. @default null */
+  /**
+   * The tree that this one will replace, for an incremental comparison.
+   * @default null
+   */
   readonly before?: ZnodeTree | null;
 }
 
 /**
- * Called for each change as it applies, in ZooKeeper's order (docs/internals/protocol/watches.md). Must not
- * throw and must not change the tree. `path` is "/" for the root; `acl` is the znode's.
+ * Not part of the public API. Called for each change as it is applied, in ZooKeeper's order
+ * (docs/internals/protocol/watches.md). Must not throw or change the tree. `path` is "/" for the root; `acl` is the
+ * znode's.
+ * @internal
  */
 export type TreeListener = (type: EventTypeCode, path: string, zxid: Long, acl: readonly Acl[]) => void;
 
 const sizeOf = (data: Octets | null): number => (data === null ? 0 : data.length);
 
 /**
- * The replicated state: znodes, sessions and ACLs (docs/internals/protocol/znodes.md). Everything is
- * synchronous. Only {@link apply} changes it. It never refuses a transaction and may get one again:
- * replaying the log over a fuzzy snapshot gives exactly the tree that the log alone gives, Stat
- * fields included.
+ * Not part of the public API. The replicated state: znodes, sessions and ACLs (docs/internals/protocol/znodes.md).
+ * Everything is synchronous. Only {@link apply} changes it. It never rejects a transaction, and replay is idempotent:
+ * replaying the log over a fuzzy snapshot gives exactly the tree that the log alone gives, including Stat fields.
+ * @internal
  */
 export class ZnodeTree {
   /** The rows themselves: for the other parts of this layer. */
@@ -99,11 +120,10 @@ export class ZnodeTree {
   /** The last transaction applied. */
   lastZxid: Long = ZXID_NONE;
   onEvent: TreeListener | null = null;
-  /** With the tree that this one will replace, if somebody needs it. */
+  /** The comparison with the tree that this one will replace, if one is needed. */
   comparison?: TreeComparison;
   /**
-   * Called when the digest after `zxid` is not what the transaction or the snapshot says;
-   * replication goes on.
+   * Called when the digest after `zxid` differs from the one in the transaction or the snapshot. Replication continues.
    */
   onDigestMismatch: ((zxid: Long, expected: Long, actual: Long) => void) | null = null;
   digestMismatches = 0;
@@ -114,9 +134,8 @@ export class ZnodeTree {
   #touched = 0;
 
   /**
-   * A tree as a new server has it: the root, /zookeeper, /zookeeper/quota and /zookeeper/config,
-   * all of zxid 0 (docs/internals/protocol/znodes.md#stat-fields,
-   * docs/internals/protocol/configuration.md#dynamic-configuration).
+   * Creates a new server's tree: the root, /zookeeper, /zookeeper/quota and /zookeeper/config, all with zxid 0
+   * (docs/internals/protocol/znodes.md#stat-fields, docs/internals/protocol/configuration.md#dynamic-configuration).
    */
   constructor(options: TreeOptions = {}) {
     this.digestOn = options.digest ?? false;
@@ -136,7 +155,7 @@ export class ZnodeTree {
     return slot;
   }
 
-  /** Adds those of the built-in znodes that are not there; the root must be. */
+  /** Adds the missing built-in znodes. The root must exist. */
   addMissingBuiltIns(): void {
     const { table } = this;
     const top = table.find('/zookeeper') || this.#addBuiltIn('/zookeeper', table.find(''));
@@ -148,9 +167,9 @@ export class ZnodeTree {
   }
 
   /**
-   * Sets the text of /zookeeper/config, which each server does by itself when it starts, without a
-   * transaction (docs/internals/protocol/configuration.md#dynamic-configuration). `version` is the
-   * configuration's, `time` in ms.
+   * Sets the text of /zookeeper/config, which each server does locally at startup, without a transaction
+   * (docs/internals/protocol/configuration.md#dynamic-configuration). `version` is the configuration's, and `time` is
+   * in ms.
    */
   setConfig(text: Octets, version: Long, time: number): void {
     const slot = this.table.find(CONFIG_PATH);
@@ -160,7 +179,7 @@ export class ZnodeTree {
     dataSet(stats.page(row), stats.at(row), -1, version, time);
   }
 
-  // ---- reads: "/" or "" is the root; a path that is no znode's gives undefined ----
+  // ---- reads: "/" or "" is the root; a path without a znode gives undefined ----
 
   /**
    * Number of znodes, the built-in ones included. (ZooKeeper's own report counts the root twice.)
@@ -240,9 +259,9 @@ export class ZnodeTree {
   }
 
   /**
-   * The subtree of `path`, parents before children, each as it is when its turn comes. The tree may
-   * change meanwhile. A znode that exists all the time appears exactly once, a new or deleted one
-   * may appear. Leave the walk with `return()` (as `for..of` does) or run it to its end.
+   * Iterates over the subtree of `path`, parents before children, each in its state when it is reached. The tree can
+   * change in the meantime. A znode that exists throughout appears exactly once; a new or deleted one might appear. End
+   * the walk with `return()` (as `for..of` does) or run it to its end.
    */
   *walk(path: string): Generator<[path: string, data: ZnodeData]> {
     const walk = this.table.walk(this.table.find(inner(path)));
@@ -272,9 +291,9 @@ export class ZnodeTree {
   // ---- changes ----
 
   /**
-   * Applies a transaction. Returns null if `wantResult` is false. A failed one (type -1, or a multi
-   * with an error) only moves `lastZxid`. During a replay a change may be done already or its znode
-   * be gone: that is no error, and `err` reports it.
+   * Applies a transaction. Returns null if `wantResult` is false. A failed one (`Op.error`, or a multi with an error)
+   * only advances `lastZxid`. During a replay a change might already be applied, or its znode be gone: that is
+   * expected, and `err` reports it.
    */
   apply(txn: Txn, wantResult: boolean): TxnResult | null {
     const { header, body } = txn;
@@ -306,7 +325,7 @@ export class ZnodeTree {
       else err = failed ? 0 : this.#applyPart(header, part);
       if (first === 0) first = err;
       if (results === null) continue;
-      // What a procedure answers must reach its caller, whatever became of the rest.
+      // A procedure's response must reach its caller, whatever the outcome of the other parts.
       if (failed)
         results.push({
           type: Op.error,
@@ -409,8 +428,8 @@ export class ZnodeTree {
     if (!isBelowRoot(path)) return Err.badArguments;
     const parent = table.findParent(path);
     if (parent === 0) return Err.noNode;
-    // The fuzzy snapshot may have the parent from before this deletion and the child not at all.
-    // pzxid grows all the same (ZOOKEEPER-3145).
+    // The fuzzy snapshot can have the parent from before this deletion and lack the child. pzxid must advance
+    // regardless (ZOOKEEPER-3145).
     const { stats } = table;
     const row = table.change(parent);
     childDeleted(stats.page(row), stats.at(row), zxid);
@@ -472,8 +491,8 @@ export class ZnodeTree {
     for (const path of body.paths ?? []) this.#delete(inner(path), header.zxid);
     const left = this.owners.of(header.clientId);
     if (left === undefined) return;
-    // The list was cut or is missing. A replay can find these znodes only in its snapshot, and needs
-    // one under each parent to update that parent's pzxid.
+    // The list was truncated or is missing. A replay can find these znodes only in its snapshot, and needs one under
+    // each parent to update that parent's pzxid.
     this.table.visitEarly(left);
     // Sorted, because the order of the set differs between replicas.
     for (const path of [...left].map((slot) => this.table.path(slot)).sort()) this.#delete(path, header.zxid);
@@ -481,12 +500,12 @@ export class ZnodeTree {
 
   // ---- digest ----
 
-  /** Computes the node digest of a row anew, after it changed. */
+  /** Recomputes a row's node digest after it has changed. */
   redigest(slot: number): void {
     if (this.digestOn) this.#redigest(slot, this.table.words(slot), 0);
   }
 
-  /** The same with the stat words, which stand in `words` from `at` on, and with what else is known. */
+  /** The same, given the stat words in `words` at `at`, and the path and data if they are known. */
   #redigest(slot: number, words: Int32Array, at: number, itsPath?: string, itsData?: Octets | null): void {
     if (!this.digestOn) return;
     const { table } = this;
@@ -512,7 +531,7 @@ export class ZnodeTree {
     return this.digestOn ? { version: DIGEST_VERSION, value: this.sum.toLong() } : null;
   }
 
-  /** The same sum computed from all znodes: for checks of the running one. */
+  /** The same sum computed from all znodes, to verify the running one. */
   recomputeDigest(): Long {
     const { table } = this;
     const sum = new Sum64();
@@ -548,7 +567,7 @@ export class ZnodeTree {
 
   // ---- snapshots ----
 
-  /** Begins a fuzzy snapshot of the tree as it is from now on. */
+  /** Starts a fuzzy snapshot of the tree. */
   openSnapshot(): SnapshotSource {
     const sessions = [...this.sessions.values()];
     return new TreeSnapshot(this.table, this.lastZxid, { sessions, acls: this.acls.entries() }, () => {
@@ -561,13 +580,13 @@ export class ZnodeTree {
   }
 
   /**
-   * Says that the tree holds a snapshot of `zxid` now, with the digest block `digest`: from where
-   * on digests are compared.
+   * Records that the tree now holds a snapshot of `zxid`. The digest block `digest` determines from where on digests
+   * are compared.
    */
   loaded(zxid: Long, digest: SnapshotDigest | null): void {
     this.lastZxid = zxid;
-    // A block of zxid 0 means none. ZooKeeper writes it while it knows no digest, into its first
-    // snapshot and into that of a first synchronisation.
+    // A block with zxid 0 means none. ZooKeeper writes it while it has no digest: in its first snapshot and in that of
+    // a first synchronisation.
     const known = digest === null || digest.zxid.isZero() ? null : digest;
     this.#exact = zxid.isZero() && known === null;
     if (known === null || !this.digestOn) return;

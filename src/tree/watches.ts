@@ -5,7 +5,7 @@ import { getOrAdd } from '../util/get-or-add.ts';
 import { outer } from './paths.ts';
 import type { ZnodeTree } from './tree.ts';
 
-/** What checkWatches and removeWatches ask for (docs/internals/protocol/encoding.md#events-and-states). */
+/** The watch kinds of checkWatches and removeWatches (docs/internals/protocol/encoding.md#events-and-states). */
 export const WatchKind = { children: 1, data: 2, any: 3, persistent: 4, persistentRecursive: 5 } as const;
 export type WatchKindCode = (typeof WatchKind)[keyof typeof WatchKind];
 
@@ -16,7 +16,7 @@ const RECURSIVE = 8;
 const ONE_SHOT = DATA | CHILD;
 const ANY = DATA | CHILD | PERSISTENT | RECURSIVE;
 
-/** Which modes each kind finds: a persistent watch answers for both tables, as in 3.8.0. */
+/** Which modes each kind matches: a persistent watch counts for both tables, as in 3.8.0. */
 const FOUND_BY: Readonly<Record<WatchKindCode, number>> = {
   1: CHILD | PERSISTENT | RECURSIVE,
   2: DATA | PERSISTENT | RECURSIVE,
@@ -35,14 +35,13 @@ export interface WatchLists {
   readonly persistentRecursive: readonly string[];
 }
 
-/** Takes an event to a watcher. May add and remove watches. */
+/** Delivers an event to a watcher. It can add and remove watches. */
 export type Deliver<W> = (watcher: W, type: EventTypeCode, path: string) => void;
 
 /**
- * Who waits for which znodes (docs/internals/protocol/watches.md). A watcher is a session's connection; the
- * table compares watchers by identity. Modes are kept apart: a watcher may hold a one-shot and both
- * persistent watches on a path and still gets one event per trigger. Paths are as clients write
- * them, "/" is the root.
+ * Tracks which watchers watch which znodes (docs/internals/protocol/watches.md). A watcher is a session's connection;
+ * the table compares watchers by identity. Modes are independent: a watcher can hold a one-shot and both persistent
+ * watches on a path and still gets one event per trigger. Paths are as clients write them; "/" is the root.
  */
 export class WatchTable<W extends object> {
   readonly #byPath = new Map<string, Map<W, number>>();
@@ -92,7 +91,7 @@ export class WatchTable<W extends object> {
     this.#setModes(key, watchers, watcher, (watchers.get(watcher) ?? 0) | mode);
   }
 
-  /** Every change of a watcher's modes goes through here, so that the counts stay right. */
+  /** Every change to a watcher's modes goes through here, so that the counts stay correct. */
   #setModes(path: string, watchers: Map<W, number>, watcher: W, modes: number): void {
     const before = watchers.get(watcher) ?? 0;
     this.#count += bitCount(modes) - bitCount(before);
@@ -118,7 +117,7 @@ export class WatchTable<W extends object> {
     return true;
   }
 
-  /** Whether the watcher holds a watch that the kind finds; false is -121. */
+  /** Whether the watcher holds a watch that the kind matches; false is -121. */
   check(path: string, kind: WatchKindCode, watcher: W): boolean {
     return ((this.#byPath.get(outer(path))?.get(watcher) ?? 0) & FOUND_BY[kind]) !== 0;
   }
@@ -178,9 +177,8 @@ export class WatchTable<W extends object> {
   }
 
   /**
-   * The rule of setWatches: what the watcher missed since `since` is delivered at once, in the
-   * order of the lists data, exist, child; every other watch is registered. Persistent ones are
-   * registered without catching up.
+   * The setWatches rule: events that the watcher missed after `since` are delivered immediately, in the order of the
+   * lists data, exist, child; every other watch is registered. Persistent ones are registered without catching up.
    */
   catchUp(tree: ZnodeTree, since: Long, lists: WatchLists, watcher: W, deliver: Deliver<W>): void {
     for (const path of lists.data) {
@@ -203,7 +201,7 @@ export class WatchTable<W extends object> {
     for (const path of lists.persistentRecursive) this.addPersistent(path, watcher, true);
   }
 
-  /** Paths and those whose watches there a kind finds, for reports. */
+  /** For reports: each path with the watchers whose watches there match the kind. */
   *entries(kind: WatchKindCode = WatchKind.any): Generator<[path: string, watchers: W[]]> {
     for (const [path, watchers] of this.#byPath) {
       const found = [...watchers].filter(([, modes]) => (modes & FOUND_BY[kind]) !== 0).map(([watcher]) => watcher);

@@ -16,37 +16,42 @@ import {
   VERSION,
 } from './store/row.ts';
 
-/** Stands for the number of children of a znode that is as it was created. */
+/** Passed as the number of children for a znode that is unchanged since its creation. */
 export const AS_CREATED = -1;
-/** For data with a Stat that exists already. */
+/** For data whose Stat already exists. */
 const NO_WORDS = new Int32Array(4);
 
 /**
- * A znode's data and Stat at one moment. Later changes of the tree do not show, and changing the
- * result does not change the tree. Reads copy plain integers, and the Stat object is made when it
- * is first used, because making it costs more than the read.
+ * A point-in-time copy of a znode's data and Stat. It does not reflect later changes to the tree, and modifying it does
+ * not change the tree. Reads copy plain integers, and the Stat object is created on first use, because creating it
+ * costs more than the read.
  */
 export class ZnodeData {
   readonly #czxidHigh: number;
   readonly #czxidLow: number;
   readonly #ctimeHigh: number;
   readonly #ctimeLow: number;
-  /** The rest of the Stat; null while it follows from zxid and time of the creation. */
+  /** The rest of the Stat; null if it follows from the zxid and time of the creation. */
   readonly #changed: ChangedStat | null;
   #stat: Stat | undefined;
   #bytes: Uint8Array | null | undefined;
 
   /**
-   * `octets` is the data as a byte string, null for a znode without data; the stat words stand in
-   * `words` from `at` on. With {@link AS_CREATED} only the zxid and the time of the creation do.
+   * Not part of the public API. `octets` is the data as a byte string, or null for a znode without data. The stat words
+   * are in `words` at `at`; with `AS_CREATED`, only the zxid and the time of the creation are.
+   * @internal
    */
   constructor(
+    /**
+     * Not part of the public API. The data as a byte string; use `data` or `text()`.
+     * @internal
+     */
     readonly octets: Octets | null,
     words: Int32Array,
     at: number,
     children: number,
   ) {
-    // Short, so that V8 can put it into its callers.
+    // Short, so that V8 can inline it.
     const time = children === AS_CREATED ? at + 2 : at + CTIME;
     this.#czxidHigh = words[at];
     this.#czxidLow = words[at + 1];
@@ -57,13 +62,17 @@ export class ZnodeData {
     this.#bytes = undefined;
   }
 
-  /** Data and Stat as a server sent them. */
+  /**
+   * Not part of the public API. Wraps the data and Stat that a server sent.
+   * @internal
+   */
   static of(octets: Octets | null, stat: Stat): ZnodeData {
     const data = withoutStat(octets);
     data.#stat = stat;
     return data;
   }
 
+  /** The znode's metadata. */
   get stat(): Stat {
     this.#stat ??= this.#makeStat();
     return this.#stat;
@@ -79,8 +88,8 @@ export class ZnodeData {
   }
 
   /**
-   * The data as bytes (in Node a Buffer), or null for a znode without data. It is a private copy,
-   * made at the first access.
+   * The data as bytes (a Buffer in Node.js), or null for a znode without data. It is a private copy, created on first
+   * access.
    */
   get data(): Uint8Array | null {
     if (this.#bytes === undefined) this.#bytes = this.octets === null ? null : octetsToBytes(this.octets);
@@ -98,7 +107,7 @@ export class ZnodeData {
   }
 }
 
-/** What changes of a znode have left in its Stat. */
+/** The Stat fields that can change after a znode's creation. */
 class ChangedStat {
   readonly #mzxidHigh: number;
   readonly #mzxidLow: number;
@@ -145,5 +154,5 @@ class ChangedStat {
   }
 }
 
-/** Outside of the class: esbuild renames a class that names itself, and `console.log` shows it. */
+/** Outside the class: esbuild renames a class that refers to itself, and `console.log` shows that name. */
 const withoutStat = (octets: Octets | null): ZnodeData => new ZnodeData(octets, NO_WORDS, 0, AS_CREATED);

@@ -1,18 +1,15 @@
 import { setErrorName } from './error-name.ts';
 
-/** This code has broken its own rule. The node stops, because continuing could lose data. */
+/** An internal invariant was violated, which indicates a bug. The node stops, because continuing could lose data. */
 export class InvariantError extends Error {
   declare readonly name: 'InvariantError';
 }
 setErrorName(InvariantError, 'InvariantError');
 
-/**
- * Stops the caller with an {@link InvariantError} when `condition` is false. Stays on in release
- * builds.
- */
+/** Throws an {@link InvariantError} when `condition` is false. Stays enabled in release builds. */
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new InvariantError(message);
 }
 
-/** What was thrown, or rejected with, as an error. */
+/** Converts a thrown or rejected value to an Error. */
 export const asError = (thrown: unknown): Error => (thrown instanceof Error ? thrown : new Error(String(thrown)));

@@ -1,14 +1,13 @@
 /**
- * The one adapter around the host's byte primitives, so that the layers above run in Node and in a
- * browser. In Node, `Buffer`'s native string transcoders do the work; elsewhere plain loops and
- * TextEncoder do.
+ * The only adapter around the host's byte primitives, so that the layers above run in Node.js and in a browser. In
+ * Node.js, `Buffer`'s native string transcoders do the work; elsewhere plain loops and TextEncoder do.
  */
 declare const octetsBrand: unique symbol;
 
 /**
- * A byte string: an immutable JavaScript string in which every UTF-16 unit is one byte (0..255).
- * Znode data lives in this form: V8 keeps it as one small heap object (a 100-byte value takes 120
- * bytes, a Buffer about 300), it pins no socket chunk, and an application can never write into it.
+ * A byte string: an immutable JavaScript string in which every UTF-16 unit is one byte (0..255). Znode data is stored
+ * in this form: V8 keeps it as one small heap object (a 100-byte value takes 120 bytes, a Buffer about 300), it pins no
+ * socket chunk, and an application can never modify it.
  */
 export type Octets = string & { readonly [octetsBrand]: true };
 
@@ -35,16 +34,14 @@ const host = globalThis as unknown as {
 };
 const native = host.Buffer !== undefined && 'latin1Slice' in host.Buffer.prototype ? host.Buffer : undefined;
 
-/**
- * A new byte array of `size` bytes. In Node it is a Buffer of its own (not pooled) and not zeroed.
- */
+/** A new byte array of `size` bytes. In Node.js it is an unpooled Buffer and is not zeroed. */
 export function allocBytes(size: number): Uint8Array {
   return native === undefined ? new Uint8Array(size) : native.allocUnsafeSlow(size);
 }
 
 /**
- * `count` words of zero, for tables that live long. Their memory can be shared between threads,
- * because V8 collects its whole heap after each 64 MB of other buffers. Some web pages may not.
+ * `count` zeroed words, for long-lived tables. They use shared memory where it is available (some web pages forbid it),
+ * because V8 collects its entire heap after each 64 MB of other buffers.
  */
 export function allocWords(count: number): Int32Array {
   return typeof SharedArrayBuffer === 'undefined'
@@ -52,17 +49,17 @@ export function allocWords(count: number): Int32Array {
     : new Int32Array(new SharedArrayBuffer(4 * count));
 }
 
-/** The int32 at `at`, its highest byte first. */
+/** The big-endian int32 at `at`. */
 export const readInt = (b: Uint8Array, at: number): number =>
   (b[at] << 24) | (b[at + 1] << 16) | (b[at + 2] << 8) | b[at + 3];
 
-/** A view over the same memory that the functions of this file can work on: in Node a Buffer. */
+/** A view over the same memory that the functions in this file can work on: in Node.js, a Buffer. */
 export function asBytes(view: Uint8Array): Uint8Array {
   if (native === undefined || 'latin1Slice' in view) return view;
   return native.from(view.buffer, view.byteOffset, view.byteLength);
 }
 
-/** Node's `Buffer` has a constructor for views that checks nothing in JavaScript. */
+/** `Buffer` has a constructor for views that performs no checks in JavaScript. */
 const View = native?.[Symbol.species];
 /** A part of `memory` as {@link asBytes} would return it. Faster than `subarray`. */
 export const viewOf: (memory: ArrayBufferLike, at: number, length: number) => Uint8Array =
@@ -96,8 +93,7 @@ function writeLatin1Portable(b: Uint8Array, text: string, at: number): void {
 }
 const writeLatin1 = native ? writeLatin1Native : writeLatin1Portable;
 /**
- * Writes `octets` into `b` at `at`; the caller has made room for `octets.length` bytes. Short ones
- * skip the native call.
+ * Writes `octets` into `b` at `at`; the caller has reserved `octets.length` bytes. Short values skip the native call.
  */
 export function writeOctets(b: Uint8Array, octets: string, at: number): void {
   if (octets.length > 24) return writeLatin1(b, octets, at);
@@ -111,10 +107,7 @@ export const readUtf8: (b: Uint8Array, start: number, end: number) => string = n
   ? (b, start, end) => (b as NativeBuffer).utf8Slice(start, end)
   : (b, start, end) => decoder.decode(b.subarray(start, end));
 
-/**
- * Writes `text` as UTF-8 at `at` and returns the number of bytes. The caller has made room for `3 *
- * text.length` bytes.
- */
+/** Writes `text` as UTF-8 at `at` and returns the number of bytes. The caller has reserved `3 * text.length` bytes. */
 export function writeUtf8(b: Uint8Array, text: string, at: number): number {
   const length = text.length;
   if (length <= 48) {
@@ -138,11 +131,11 @@ export function octetsFromBytes(view: Uint8Array): Octets {
 /** V8 makes a string of this length or more a view of the strings that it was sliced or joined from. */
 const SHORTEST_VIEW = 13;
 
-/** An equal string that keeps no other alive: for a string of the application that is retained. */
+/** An equal string that keeps no other string alive: for retaining a string from the application. */
 export const detached = (text: string): string =>
   text.length < SHORTEST_VIEW ? text : [text[0], text.slice(1)].join('');
 
-/** From this length on Node's encoder is faster than a loop. */
+/** From this length on, the native encoder is faster than a loop. */
 const NATIVE_TEXT = 64;
 
 /** The UTF-8 form of a text as {@link Octets}. It keeps no other string alive. */
@@ -155,8 +148,8 @@ export function octetsFromText(text: string): Octets {
 }
 
 /**
- * A fresh byte array with the value of `octets`. In Node it is a Buffer as `Buffer.from` makes it:
- * small ones share a block of 8 KiB, which costs a third of memory of their own.
+ * A new byte array with the value of `octets`. In Node.js it is a Buffer like those from `Buffer.from`: small ones
+ * share an 8 KiB pool, which costs a third as much as a separate allocation.
  */
 export const octetsToBytes: (octets: Octets) => Uint8Array = native
   ? (octets) => native.from(octets, 'latin1')
@@ -178,6 +171,6 @@ export function octetsToText(octets: Octets): string {
 export const toHex = (bytes: Uint8Array): string =>
   Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 
-/** The host's CRC-32, unsigned. Node has it from 20.16 on; it is synchronous and uses no thread pool. */
+/** The host's CRC-32, unsigned. Node.js has it since 20.16; it is synchronous and uses no thread pool. */
 export const hostCrc32: ((bytes: Uint8Array) => number) | undefined =
   host.process?.getBuiltinModule?.('node:zlib').crc32;

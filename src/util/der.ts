@@ -8,8 +8,8 @@ export interface DerValue {
 }
 
 /**
- * The values that stand one after another in `bytes`, such as the content of a SEQUENCE. Throws a
- * RangeError if the bytes are cut off, or have a form that DER does not allow.
+ * The consecutive values in `bytes`, such as the content of a SEQUENCE. Throws a RangeError if the bytes are truncated
+ * or not valid DER.
  */
 export function readDer(bytes: Uint8Array): DerValue[] {
   const values: DerValue[] = [];
@@ -17,7 +17,7 @@ export function readDer(bytes: Uint8Array): DerValue[] {
     const [start, length] = readLength(bytes, at + 1);
     const end = start + length;
     // A tag number of more than one byte occurs in no certificate.
-    if (!(end <= bytes.length) || (bytes[at] & 0x1f) === 0x1f) throw new RangeError('is not in DER, or cut off');
+    if (!(end <= bytes.length) || (bytes[at] & 0x1f) === 0x1f) throw new RangeError('is truncated or not valid DER');
     values.push({ tag: bytes[at], content: bytes.subarray(start, end), bytes: bytes.subarray(at, end) });
     at = end;
   }
@@ -25,19 +25,19 @@ export function readDer(bytes: Uint8Array): DerValue[] {
 }
 
 /**
- * The value at the end of a path: its place among the values in `bytes`, then its place inside each
- * of them. Throws a RangeError if there is none.
+ * The value at a path of indexes: the first among the values in `bytes`, each further one within the previous value.
+ * Throws a RangeError if there is none.
  */
 export function derAt(bytes: Uint8Array, ...path: readonly number[]): DerValue {
   let value: DerValue | undefined;
   for (const place of path) {
     value = readDer(value?.content ?? bytes)[place];
-    if (value === undefined) throw new RangeError('has not the expected parts');
+    if (value === undefined) throw new RangeError('does not have the expected structure');
   }
   return value as DerValue;
 }
 
-/** The place of the content, and its length; the length is not a number if it is not valid. */
+/** The offset and length of the content; the length is NaN if it is invalid. */
 function readLength(bytes: Uint8Array, at: number): [start: number, length: number] {
   const first = bytes[at];
   if (first < 0x80) return [at + 1, first];

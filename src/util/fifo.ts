@@ -16,7 +16,7 @@ export class Fifo<T> {
     this.#items.push(item);
   }
 
-  /** The item `index` places behind the front; the caller knows that it exists. */
+  /** The item at distance `index` from the front; the caller knows that it exists. */
   at(index: number): T {
     return this.#items[this.#head + index] as T;
   }
@@ -41,7 +41,7 @@ export class Fifo<T> {
     return item;
   }
 
-  /** Drops everything from `index` places behind the front on. */
+  /** Drops everything from distance `index` on. */
   truncate(index: number): void {
     this.#items.length = this.#head + index;
   }

@@ -7,12 +7,11 @@ interface Files {
 }
 
 /**
- * Writes a file into a folder, or into a new one for temporary files. Returns its path. Throws where
- * the host has no files.
+ * Writes a file into a directory, or into a new temporary one. Returns its path. Throws if the host has no file system.
  */
 export function saveText(folder: string | undefined, name: string, text: string): string {
   const load = host.process?.getBuiltinModule;
-  if (load === undefined) throw new Error('this needs Node 20.16 or later');
+  if (load === undefined) throw new Error('writing a file requires Node.js 20.16 or later');
   const fs = load('node:fs') as Files;
   const { join } = load('node:path') as { join(...parts: string[]): string };
   const { tmpdir } = load('node:os') as { tmpdir(): string };

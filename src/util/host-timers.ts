@@ -1,9 +1,9 @@
 type Timers = Pick<typeof globalThis, 'setTimeout' | 'clearTimeout' | 'setImmediate'>;
 
 const host = globalThis as unknown as {
-  /** Only Node has it. */
+  /** Only Node.js has it. */
   readonly process?: { getBuiltinModule?(name: string): unknown };
-  /** What a host without `setImmediate` has, such as a browser. */
+  /** The fallback for a host without `setImmediate`, such as a browser. */
   readonly MessageChannel: new () => {
     port1: { onmessage: (() => void) | null };
     port2: { postMessage(message: null): void };
@@ -17,14 +17,14 @@ const host = globalThis as unknown as {
 const moduleOf = <T>(name: string): T => (host.process?.getBuiltinModule?.(name) ?? globalThis) as T;
 
 /*
- * The timers that the host had when this module was loaded. Connections and replicas wait with them
- * for real things, so fake timers that a test puts into their place must not stop them.
+ * The timers that the host had when this module was loaded. Connections and replicas use them to wait for real events,
+ * so a test's fake timers must not stop them.
  */
 export const { setTimeout, clearTimeout, setImmediate } = moduleOf<Timers>('node:timers');
 
 const { performance } = moduleOf<Pick<typeof globalThis, 'performance'>>('node:perf_hooks');
 
-/** Milliseconds that only grow. */
+/** Monotonic milliseconds. */
 export const monotonicNow: () => number = performance.now.bind(performance);
 
 /**
@@ -32,7 +32,7 @@ export const monotonicNow: () => number = performance.now.bind(performance);
  */
 export function afterTurn(fn: () => void): () => void {
   if (typeof setImmediate === 'function') return () => void setImmediate(fn);
-  // A browser delays nested zero timers by 4 ms. A message to oneself comes at once.
+  // A browser delays nested zero timers by 4 ms. A message to the same thread arrives immediately.
   const { port1, port2 } = new host.MessageChannel();
   port1.onmessage = fn;
   return () => port2.postMessage(null);

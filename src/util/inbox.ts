@@ -1,11 +1,11 @@
 import { Fifo } from './fifo.ts';
 
 /**
- * An inbox goes on for this part of the time that it has waited for its turn. With one message in each
- * turn of a busy application, a large tree would take minutes.
+ * An inbox runs for this fraction of the time that it waited for its turn. At one message per turn of a busy
+ * application, a large tree would take minutes.
  */
 const SHARE = 0.25;
-/** And at least so long, ms. So messages can be small enough for code that runs for the first time. */
+/** The minimum run time, in ms. It allows messages that are small enough for code that runs for the first time. */
 const LEAST_TIME = 1;
 
 /** What an inbox needs of a clock. */
@@ -18,7 +18,7 @@ interface Turns {
 export class Inbox {
   readonly #clock: Turns;
   readonly #waiting = new Fifo<{ readonly handle: () => void; readonly isHeavy: boolean }>();
-  /** Light messages that have had to wait since the last turn. */
+  /** Light messages that were queued since the last turn. */
   #lightCame = 0;
   /** How long the inbox has waited for that turn, ms. */
   #waited = 0;
@@ -27,7 +27,7 @@ export class Inbox {
     this.#clock = clock;
   }
 
-  /** A light message is handled at once if nothing waits. `handle` must neither throw nor add. */
+  /** A light message is handled immediately if the queue is empty. `handle` must neither throw nor call `add`. */
   add(handle: () => void, isHeavy: boolean): void {
     if (this.#waiting.length === 0) {
       if (!isHeavy) return handle();
@@ -41,7 +41,7 @@ export class Inbox {
     const since = this.#clock.now();
     this.#clock.defer(() => {
       const now = this.#clock.now();
-      // A single long wait does not show a busy application: another process may have had the processor.
+      // A single long wait does not indicate a busy application: another process might have had the CPU.
       const waited = Math.min(this.#waited, now - since);
       this.#waited = now - since;
       this.#work(now + Math.max(LEAST_TIME, SHARE * waited));
@@ -49,7 +49,7 @@ export class Inbox {
   }
 
   #work(until: number): void {
-    // More light ones are handled than have come, so that the waiting ends under any load.
+    // Handle more light messages than have arrived, so that the queue drains under any load.
     let owed = this.#lightCame;
     this.#lightCame = 0;
     for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) {

@@ -1,13 +1,13 @@
-/** Time between two lines of the same kind, ms. */
+/** The minimum interval between two lines of the same kind, in ms. */
 const PAUSE = 60_000;
-/** Kinds that are remembered. With more of them at a time, further ones get no line. */
+/** How many kinds are tracked at a time. Further kinds are not logged. */
 const MOST_KINDS = 1000;
 
-/** Keeps a trouble that goes on from filling a log: a line at once, and then one a minute. */
+/** Keeps a recurring error from filling the log: it is logged immediately, then once a minute. */
 export class LogThrottle {
   readonly #written = new Map<string, number>();
 
-  /** Whether a line of this kind is to be written `now`, in monotonic ms. */
+  /** Whether a line of this kind should be logged at `now`, in monotonic ms. */
   admits(kind: string, now: number): boolean {
     const last = this.#written.get(kind);
     if (last !== undefined && now < last + PAUSE) return false;
@@ -17,7 +17,7 @@ export class LogThrottle {
     return true;
   }
 
-  /** The trouble is over. Whether a line has told of it. */
+  /** Marks the condition as resolved. Returns whether it had been logged. */
   forget(kind: string): boolean {
     return this.#written.delete(kind);
   }

@@ -2,8 +2,9 @@ import type Long from 'long';
 import { getOrAdd } from './get-or-add.ts';
 
 /**
- * A map keyed by a 64-bit value (session ids), on the two halves: no key object or string is made
- * per look-up.
+ * Not part of the public API. A map keyed by a 64-bit value (session ids), using its two halves, so that a lookup
+ * allocates no key object or string.
+ * @internal
  */
 export class LongMap<V> {
   #byHigh = new Map<number, Map<number, V>>();
@@ -54,7 +55,7 @@ export class LongMap<V> {
     this.#size = 0;
   }
 
-  /** All values; the map may be changed while this runs, with the rules of `Map` iteration. */
+  /** All values. The map can be modified during iteration, with the semantics of `Map`. */
   *values(): IterableIterator<V> {
     for (const byLow of this.#byHigh.values()) yield* byLow.values();
   }

@@ -1,4 +1,4 @@
-/* PEM as files have it, in the one form that OpenSSL always reads. */
+/* Normalises PEM files to the one form that OpenSSL always reads. */
 
 const BLOCK = /-----BEGIN ([A-Z\d ]+)-----((?:[^-]|-(?!--))*)-----END \1-----/g;
 /** A line such as `DEK-Info: ...` in a key that is encrypted in OpenSSL's traditional format. */

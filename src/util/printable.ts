@@ -1,4 +1,4 @@
-/* Text from clients on its way to a log or a terminal, which must not take it for commands or for further lines. */
+/* Escapes client-supplied text for a log or a terminal, which must not interpret it as commands or further lines. */
 
 /** Control characters, line and paragraph separators, and the marks that reorder text. */
 const CONTROLS = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu;

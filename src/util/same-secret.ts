@@ -1,6 +1,6 @@
 /**
- * Compares two texts of which one is secret. It looks at all characters, so the time taken tells at
- * most the length.
+ * Compares a string with a secret in constant time: it examines all characters, so the timing reveals at most the
+ * length.
  */
 export function isSameSecret(a: string, b: string): boolean {
   let difference = a.length ^ b.length;

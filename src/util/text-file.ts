@@ -7,9 +7,9 @@ export interface TextFile {
 }
 
 /**
- * The text of a file that people write. UTF-16, as PowerShell's `>` gives it, is known by its
- * byte-order mark or by the zeros beside the first characters. Everything else has one character a
- * byte, as Java reads properties. A byte-order mark is no part of the text.
+ * Decodes a hand-written text file. UTF-16, as PowerShell's `>` writes it, is recognised by its byte-order mark or by
+ * the zeros next to the first characters. Everything else is one character per byte, as Java reads properties. A
+ * byte-order mark is not part of the text.
  */
 export function readTextFile(bytes: Uint8Array): TextFile {
   const [a, b, c, d] = bytes;
@@ -22,7 +22,7 @@ export function readTextFile(bytes: Uint8Array): TextFile {
   return { text: characters(bytes, 1), form: 'plain' };
 }
 
-/** `high` is the place of the upper byte in each pair. */
+/** `high` is the index of the upper byte in each pair. */
 function utf16(bytes: Uint8Array, start: number, high: 0 | 1): TextFile {
   return { text: characters(bytes.subarray(start), 2, high), form: 'UTF-16' };
 }

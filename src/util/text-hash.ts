@@ -1,10 +1,7 @@
-/**
- * Another one in each process, so that nobody can choose texts whose hashes are equal. No result
- * shows it.
- */
+/** Differs in each process, so that an attacker cannot choose colliding strings. No result reveals it. */
 const SEED = Math.floor(Math.random() * 2 ** 32) | 0;
 
-/** 32 bits of which each depends on every character. */
+/** A 32-bit hash in which every bit depends on every character. */
 export function textHash(text: string): number {
   const { length } = text;
   let hash = SEED ^ length;
@@ -22,7 +19,7 @@ export function textHash(text: string): number {
   return mixed(hash);
 }
 
-/** The hash of the text that `length` bytes of ASCII are. */
+/** The hash of the text encoded in `length` ASCII bytes. */
 export function asciiHash(bytes: Uint8Array, at: number, length: number): number {
   const end = at + length;
   let hash = SEED ^ length;

@@ -15,7 +15,7 @@ export function writeAcls(w: JuteWriter, acls: readonly Acl[] | null): void {
   }
 }
 
-/** The ACL that nearly every znode has. It is read as one object, not as a copy each time. */
+/** The ACL that nearly every znode has. It is decoded to one shared object, not to a copy each time. */
 const OPEN_BYTES = bytesOf(OPEN_ACL);
 
 function bytesOf(acls: readonly Acl[]): Uint8Array {
@@ -32,7 +32,7 @@ export function readAcls(r: JuteReader): readonly Acl[] | null {
   return r.skip(OPEN_BYTES) ? OPEN_ACL : r.vector(readAcl);
 }
 
-/** Reads a vector<ACL> that may not be null. */
+/** Reads a vector<ACL> that must not be null. */
 export function readAclsNotNull(r: JuteReader): readonly Acl[] {
   const at = r.pos;
   const acls = readAcls(r);
@@ -46,7 +46,7 @@ function readAcl(r: JuteReader): Acl {
 }
 
 /**
- * Writes a vector<Id>. An empty list goes out as a null vector, as ZooKeeper's learners send it
+ * Writes a vector<Id>. An empty list is written as a null vector, as ZooKeeper's learners send it
  * (docs/internals/protocol/quorum-port.md#packets, authinfo).
  */
 export function writeIds(w: JuteWriter, ids: readonly Id[]): void {

@@ -2,21 +2,20 @@ import { allocBytes, viewOf } from '../util/bytes.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 
 /**
- * Makes small copies that share blocks of 64 KiB. Memory of its own costs about a microsecond per
- * copy in Node, a share of a block a tenth of that; in return a copy that is kept keeps its block
- * alive. So it is for things that are dropped in about the order they were made: log entries,
- * requests.
+ * Creates small copies that share 64 KiB blocks. A separate allocation costs about a microsecond per copy in Node.js,
+ * and a share of a block a tenth of that; in return, a retained copy keeps its block alive. So it suits data that is
+ * dropped in roughly the order of creation: log entries and requests.
  */
 export class ByteBlocks {
   #block: ArrayBufferLike = new ArrayBuffer(0);
   #used = 0;
   #size = 0;
-  /** The last bytes that were copied from, and where they are: to ask for that takes as long as a copy. */
+  /** The last source and its location, cached because querying that takes as long as a copy. */
   #source: Uint8Array | null = null;
   #sourceMemory = this.#block;
   #sourceAt = 0;
 
-  /** A copy of `bytes[start..end)`. Large ones get memory of their own. */
+  /** A copy of `bytes[start..end)`. Large ones get a separate allocation. */
   copy(bytes: Uint8Array, start: number, end: number): Uint8Array {
     const length = end - start;
     if (bytes !== this.#source) {

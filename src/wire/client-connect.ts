@@ -5,33 +5,29 @@ import type { JuteReader, JuteWriter } from './jute.ts';
 /** The first frame of a client (docs/internals/protocol/client-port.md#handshake). */
 export interface ConnectRequest {
   readonly protocolVersion: number;
-  /** The newest zxid that the client has seen: a server that is behind must not serve it. */
+  /** The newest zxid that the client has seen: a server that lags behind it must not serve the client. */
   readonly lastZxidSeen: Long;
-  /** Wanted timeout, ms. */
+  /** The requested timeout, in ms. */
   readonly timeout: number;
   /** 0 for a new session. */
   readonly sessionId: Long;
   readonly password: Uint8Array | null;
-  /**
-   * Whether a server without a quorum will do; null when there is no such byte, as old clients
-   * write it.
-   */
+  /** Whether the client accepts a server without a quorum; null when the byte is absent, as with old clients. */
   readonly readOnly: boolean | null;
 }
 
 /**
- * The first frame of a server (docs/internals/protocol/client-port.md#handshake). A timeout of 0 says that
- * there is no such session; then the server closes the connection.
+ * The first frame of a server (docs/internals/protocol/client-port.md#handshake). A timeout of 0 means that the session
+ * does not exist; the server then closes the connection.
  */
 export interface ConnectResponse {
   readonly protocolVersion: number;
-  /** Granted timeout, ms. */
+  /** The negotiated timeout, in ms. */
   readonly timeout: number;
   readonly sessionId: Long;
   readonly password: Uint8Array;
   /**
-   * Whether the server has no quorum and only reads; null when there is no such byte: the answer to
-   * an old client.
+   * Whether the server has no quorum and is read-only; null when the byte is absent, in the response to an old client.
    */
   readonly readOnly: boolean | null;
 }
@@ -45,10 +41,7 @@ export function encodeConnectRequest(w: JuteWriter, record: ConnectRequest): voi
   if (record.readOnly !== null) w.bool(record.readOnly);
 }
 
-/**
- * Throws {@link JuteError} for what is no ConnectRequest; the connection is to be closed then,
- * without an answer.
- */
+/** Throws {@link JuteError} for an invalid ConnectRequest; the connection must then be closed without a response. */
 export function decodeConnectRequest(r: JuteReader): ConnectRequest {
   const protocolVersion = r.int();
   const lastZxidSeen = r.long();

@@ -13,12 +13,12 @@ import { JuteError, type JuteReader, type JuteWriter } from './jute.ts';
  */
 
 /**
- * Stands before every reply and event. A reply with an `err` ends after it
+ * Precedes every reply and event. A reply with an `err` ends after it
  * (docs/internals/protocol/client-port.md#requests-and-replies).
  */
 export interface ReplyHeader {
   readonly xid: number;
-  /** The last zxid that the server has processed; of its own transaction for a write. */
+  /** The last zxid that the server has processed; for a write, the zxid of its transaction. */
   readonly zxid: Long;
   readonly err: number;
 }
@@ -33,9 +33,7 @@ export function readReplyHeader(r: JuteReader): ReplyHeader {
   return { xid: r.int(), zxid: r.long(), err: r.int() };
 }
 
-/**
- * What a watch saw. `type` and `state` are numbers of docs/internals/protocol/encoding.md#events-and-states.
- */
+/** A watch event. `type` and `state` are the numbers in docs/internals/protocol/encoding.md#events-and-states. */
 export interface WatcherEvent {
   readonly type: number;
   readonly state: number;
@@ -52,7 +50,7 @@ export function decodeWatcherEvent(r: JuteReader): WatcherEvent {
   return { type: r.int(), state: r.int(), path: r.text() };
 }
 
-// ---- Stat and what comes with one ----
+// ---- Stat, and replies that contain one ----
 
 export function writeStat(w: JuteWriter, stat: Stat): void {
   w.long(stat.czxid);
@@ -111,7 +109,7 @@ export function writeAclAndStat(w: JuteWriter, acl: readonly Acl[], stat: Stat):
 }
 
 export function readAclAndStat(r: JuteReader): { acl: readonly Acl[]; stat: Stat } {
-  // The application may change what it gets.
+  // The application can modify what it receives.
   return { acl: readAclsNotNull(r).map((acl) => ({ ...acl })), stat: readStat(r) };
 }
 
@@ -162,13 +160,13 @@ function writeErrorResult(w: JuteWriter, err: number): void {
 const writeResultsEnd = (w: JuteWriter): void => writeResultHeader(w, -1, true, -1);
 
 /**
- * The results of a multi, whether it was applied or failed: then every result is an error, of 0 for
- * the parts before the one at fault.
+ * The results of a multi, whether it was applied or failed. If it failed, every result is an error, with code 0 for the
+ * parts before the failing one.
  */
 export function writeMultiResults(w: JuteWriter, results: readonly OpResult[]): void {
   for (const { type, err, path, stat } of results) {
     if (isAnswer(path)) {
-      // Only the result of a create has room for a text.
+      // Only the result of a create can carry a string.
       writeResultHeader(w, Op.create, false, Err.ok);
       w.string(path);
       continue;
@@ -214,12 +212,12 @@ export function readMultiResults(r: JuteReader): OpResult[] {
         results.push({ type, err, path: null, stat: null });
         break;
       default:
-        throw new JuteError(`result of type ${type} in a multi`, at);
+        throw new JuteError(`unexpected result of type ${type} in a multi`, at);
     }
   }
 }
 
-/** One result of a multiRead, which never fails as a whole. */
+/** One result of a multiRead, whose parts fail independently. */
 export type MultiReadResult =
   | { readonly type: typeof Op.getData; readonly data: Octets | null; readonly stat: Stat }
   | { readonly type: typeof Op.getChildren; readonly children: readonly string[] }
@@ -261,7 +259,7 @@ export function readMultiReadResults(r: JuteReader): MultiReadResult[] {
         results.push({ type, children: readNames(r) });
         break;
       default:
-        throw new JuteError(`result of type ${type} in a multiRead`, at);
+        throw new JuteError(`unexpected result of type ${type} in a multiRead`, at);
     }
   }
 }

@@ -5,12 +5,11 @@ import { JuteError, type JuteReader, type JuteWriter } from './jute.ts';
 import { writeMultiHeader } from './requests.ts';
 
 /*
- * What a client asks of the server that it is connected to, beside writes and sync (requests.ts),
- * which go to the leader: bodies behind the request header,
- * docs/internals/protocol/client-port.md#requests-and-replies.
+ * Requests that the client's own server handles, unlike writes and sync (requests.ts), which go to the leader. These
+ * are the bodies after the request header: docs/internals/protocol/client-port.md#requests-and-replies.
  */
 
-/** Numbers of requests that are not counted (docs/internals/protocol/encoding.md#events-and-states). */
+/** Reserved xids, which are outside the request sequence (docs/internals/protocol/encoding.md#events-and-states). */
 export const Xid = { notification: -1, ping: -2, auth: -4, setWatches: -8 } as const;
 
 /** AddWatch.mode (docs/internals/protocol/encoding.md#events-and-states). */
@@ -27,7 +26,7 @@ export interface PathRequest {
   readonly op: typeof Op.getAcl | typeof Op.getAllChildrenNumber;
   readonly path: string;
 }
-/** A null prefix is as good as an empty one. */
+/** A null prefix is equivalent to an empty one. */
 export interface GetEphemeralsRequest {
   readonly op: typeof Op.getEphemerals;
   readonly prefix: string | null;
@@ -67,7 +66,7 @@ export interface AuthRequest {
   readonly scheme: string;
   readonly auth: Uint8Array | null;
 }
-/** One message of a login by SASL. Requests before its end are made without the identity. */
+/** One message of a SASL authentication. Requests sent before it completes do not have the identity. */
 export interface SaslRequest {
   readonly op: typeof Op.sasl;
   readonly token: Uint8Array | null;
@@ -112,8 +111,8 @@ export function isReadOp(op: number): op is ReadRequest['op'] {
 }
 
 /**
- * RequestHeader (docs/internals/protocol/client-port.md#requests-and-replies): stands before every body but
- * the first of a connection.
+ * RequestHeader (docs/internals/protocol/client-port.md#requests-and-replies): precedes every body except the first on
+ * a connection.
  */
 export function writeRequestHeader(w: JuteWriter, xid: number, op: number): void {
   w.int(xid);
@@ -177,10 +176,9 @@ function encodeSetWatches(w: JuteWriter, { op, since, lists }: SetWatchesRequest
 }
 
 /**
- * Reads the body of a request with operation code `op`. Throws {@link JuteError} for what ZooKeeper
- * answers with -5: a body that can't be read, a null path or list, an unknown watch kind or mode,
- * and a multiRead with another operation inside. Bytes after a complete body are ignored
- * (docs/internals/protocol/encoding.md).
+ * Reads the body of a request with operation code `op`. Throws {@link JuteError} for what ZooKeeper rejects with -5: a
+ * malformed body, a null path or list, an unknown watch kind or mode, and a multiRead that contains another operation.
+ * Bytes after a complete body are ignored (docs/internals/protocol/encoding.md).
  */
 export function decodeReadRequest(op: ReadRequest['op'], r: JuteReader): ReadRequest {
   switch (op) {
@@ -205,7 +203,7 @@ export function decodeReadRequest(op: ReadRequest['op'], r: JuteReader): ReadReq
     case Op.multiRead:
       return { op, ops: readParts(r) };
     case Op.auth:
-      // No scheme is one that nobody knows.
+      // A missing scheme is treated as an unknown one.
       return { op, type: r.int(), scheme: r.string() ?? '', auth: r.bytes() };
     case Op.sasl:
       return { op, token: r.bytes() };
@@ -219,7 +217,7 @@ function readKind(r: JuteReader): WatchKindCode {
   const at = r.pos;
   const kind = r.int();
   if (kind < WatchKind.children || kind > WatchKind.persistentRecursive)
-    throw new JuteError(`no watch kind ${kind}`, at);
+    throw new JuteError(`unknown watch kind ${kind}`, at);
   return kind as WatchKindCode;
 }
 
@@ -227,7 +225,7 @@ function readMode(r: JuteReader): 0 | 1 {
   const at = r.pos;
   const mode = r.int();
   if (mode !== WatchMode.persistent && mode !== WatchMode.persistentRecursive)
-    throw new JuteError(`no watch mode ${mode}`, at);
+    throw new JuteError(`unknown watch mode ${mode}`, at);
   return mode;
 }
 
@@ -257,7 +255,8 @@ function readParts(r: JuteReader): MultiReadRequest['ops'] {
     const done = r.bool();
     r.int();
     if (done) return parts;
-    if (op !== Op.getData && op !== Op.getChildren) throw new JuteError(`operation ${op} in a multiRead`, at);
+    if (op !== Op.getData && op !== Op.getChildren)
+      throw new JuteError(`operation ${op} is not allowed in a multiRead`, at);
     parts.push({ op, path: r.text() });
     r.bool();
   }

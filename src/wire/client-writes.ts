@@ -2,18 +2,17 @@ import { CreateFlag, Op } from '../model/codes.ts';
 import { JuteError, type JuteReader } from './jute.ts';
 
 /*
- * The bodies of a client's writes (docs/internals/protocol/client-port.md), read over without decoding them:
- * so a server that only forwards them to its leader knows that they can be read.
+ * Validates the bodies of a client's writes (docs/internals/protocol/client-port.md) without decoding them, so that a
+ * server that only forwards them to its leader knows that they are well-formed.
  */
 
 export interface CheckedWrite {
-  /** The operations of a multi's parts; none for any other write. */
+  /** The operations of a multi's parts; empty for any other write. */
   readonly parts: readonly number[];
   /**
-   * A multi has values on which a leader of 3.8.0 fails as a whole, and then keeps the changes that
-   * it has prepared for the parts before: TTL flags on a create without a TTL, and ACL entries
-   * without a scheme or an id. Or it checks a path that does not begin with a slash, as the call of
-   * a procedure does.
+   * A multi has values that make a 3.8.0 leader fail the entire request and yet keep the changes that it has prepared
+   * for the earlier parts: TTL flags on a create without a TTL, and ACL entries without a scheme or an id. Or it checks
+   * a path that does not start with a slash, as a procedure call does.
    */
   readonly isOdd: boolean;
 }
@@ -23,9 +22,9 @@ const SLASH = 0x2f;
 const SINGLE: CheckedWrite = { parts: [], isOdd: false };
 
 /**
- * Reads over the body of a write with operation code `op`. Throws {@link JuteError} for what
- * ZooKeeper answers with -5: a body that can't be read, a null path where there must be one, and a
- * multi with an operation that has no place in it. Bytes after a complete body are ignored.
+ * Scans the body of a write with operation code `op`. Throws {@link JuteError} for what ZooKeeper rejects with -5: a
+ * malformed body, a null path where one is required, and a multi with an operation that is not allowed in it. Bytes
+ * after a complete body are ignored.
  */
 export function checkWrite(op: number, r: JuteReader): CheckedWrite {
   switch (op) {
@@ -66,7 +65,7 @@ function checkMulti(r: JuteReader): CheckedWrite {
   }
 }
 
-/** Reads over a request that may stand in a multi; false if it is odd. */
+/** Skips a request that is allowed in a multi; returns false if it is irregular. */
 function skipPart(op: number, r: JuteReader): boolean {
   const at = r.pos;
   if (!r.skipBytes()) throw new JuteError('null path', at);
@@ -76,7 +75,7 @@ function skipPart(op: number, r: JuteReader): boolean {
       return true;
     case Op.check:
       r.int();
-      // The path stands behind its length.
+      // The path follows its length.
       return r.buf[at + 4] === SLASH;
     case Op.setData:
       r.skipBytes();
@@ -93,14 +92,14 @@ function skipPart(op: number, r: JuteReader): boolean {
       return isWhole && (op === Op.createTtl || !isTtlFlag(flags));
     }
     default:
-      throw new JuteError(`operation ${op} has no place here`, at);
+      throw new JuteError(`operation ${op} is not allowed here`, at);
   }
 }
 
 export const isTtlFlag = (flags: number): boolean =>
   flags === CreateFlag.persistentTtl || flags === CreateFlag.persistentSequentialTtl;
 
-/** Reads over an ACL; false if an entry has no scheme or no id. */
+/** Skips an ACL; returns false if an entry has no scheme or no id. */
 function skipAcls(r: JuteReader): boolean {
   const count = r.count();
   let isWhole = true;

@@ -15,8 +15,8 @@ const MAX_ADDRESS = 2048;
 const MAX_FRAME = 512 * 1024;
 
 /**
- * Bodies of the legacy forms of a notification (docs/internals/protocol/election.md#notifications): without
- * peerEpoch, and with it and four bytes that nobody reads.
+ * Body sizes of the legacy notifications (docs/internals/protocol/election.md#notifications): without peerEpoch, and
+ * with it and four unused bytes.
  */
 const LEGACY_BODY = 28;
 const LEGACY_EPOCH_BODY = 40;
@@ -24,10 +24,7 @@ const LEGACY_EPOCH_BODY = 40;
 const VOTE_REQUEST_BODY = 4;
 const VOTE_RESPONSE_BODY = 28;
 
-/**
- * How the bytes of a frame are to be understood: a body of 28 bytes means something else in each
- * algorithm.
- */
+/** How a frame is interpreted: a 28-byte body has a different meaning in each algorithm. */
 export type ElectionAlgorithm = 'fast' | 'basic';
 
 /**
@@ -40,8 +37,8 @@ export interface ElectionHeader {
 }
 
 /**
- * The bytes of a header (docs/internals/protocol/election.md#connections); without an address it takes the
- * old form, the id alone.
+ * Encodes a header (docs/internals/protocol/election.md#connections). Without an address it uses the legacy form, which
+ * is only the id.
  */
 export function encodeElectionHeader(header: ElectionHeader): Uint8Array {
   const w = new JuteWriter(64);
@@ -64,10 +61,11 @@ export function readElectionHeader(r: JuteReader): ElectionHeader {
   const version = r.longNumber();
   if (version >= 0) return { sid: version, addresses: [] };
   if (version !== HEADER_ONE_ADDRESS && version !== HEADER_ADDRESSES)
-    throw new JuteError(`election header with version ${version}`, at);
+    throw new JuteError(`election header with unsupported version ${version}`, at);
   const sid = r.longNumber();
   const length = r.int();
-  if (length < 1 || length > MAX_ADDRESS) throw new JuteError(`election header with an address of ${length} bytes`, at);
+  if (length < 1 || length > MAX_ADDRESS)
+    throw new JuteError(`election header with an invalid address length of ${length} bytes`, at);
   if (r.remaining < length) throw new JuteUnderflow('the address is incomplete', r.pos);
   const text = readUtf8(r.buf, r.pos, r.pos + length);
   r.pos += length;
@@ -105,17 +103,16 @@ function writeNotification(w: JuteWriter, m: Notification): void {
   if (m.peerEpoch === undefined) return;
   w.longNumber(m.peerEpoch);
   w.int(m.version);
-  // The config came with version 2.
+  // The config field was added in version 2.
   if (m.version < 2) return;
   w.string(m.config ?? '');
   if (m.extension !== undefined) w.string(EXTENSION_SCHEME + JSON.stringify(m.extension));
 }
 
 /**
- * Decodes the byte stream of an election connection, in chunks of any size. With `header` the
- * stream begins with the header of the connecting server. A body that is no message of the
- * algorithm is skipped and counted, as ZooKeeper does: it must not stop the receiver
- * (ZOOKEEPER-3769).
+ * Decodes the byte stream of an election connection, in chunks of any size. With `header`, the stream starts with the
+ * connecting server's header. As in ZooKeeper, a body that is not a valid message of the algorithm is skipped and
+ * counted: it must not stop the receiver (ZOOKEEPER-3769).
  */
 export class ElectionDecoder {
   readonly #algorithm: ElectionAlgorithm;
@@ -134,14 +131,14 @@ export class ElectionDecoder {
     return this.#header;
   }
 
-  /** Frames that held no message and were skipped. */
+  /** The number of frames that were skipped because they held no valid message. */
   get ignored(): number {
     return this.#ignored;
   }
 
   /**
-   * Appends every message that `chunk` completes to `out`. Throws {@link JuteError} for a bad
-   * header or length; the stream is then unusable.
+   * Appends every message that `chunk` completes to `out`. Throws {@link JuteError} for an invalid header or length;
+   * the stream is then unusable.
    */
   push(chunk: Uint8Array, out: ElectionMessage[]): void {
     this.#input.push(chunk);
@@ -164,7 +161,7 @@ export class ElectionDecoder {
     while (r.remaining >= 4) {
       const at = r.pos;
       const length = r.int();
-      if (length <= 0 || length > MAX_FRAME) throw new JuteError(`election frame of ${length} bytes`, at);
+      if (length <= 0 || length > MAX_FRAME) throw new JuteError(`invalid election frame of ${length} bytes`, at);
       if (r.remaining < length) return at;
       const next = r.pos + length;
       const message = readBody(new JuteReader(buf, r.pos, next), this.#algorithm);
@@ -176,7 +173,7 @@ export class ElectionDecoder {
   }
 }
 
-/** A frame's body, or null if it is no message. */
+/** A frame's body, or null if it is not a valid message. */
 function readBody(r: JuteReader, algorithm: ElectionAlgorithm): ElectionMessage | null {
   const length = r.remaining;
   if (algorithm === 'basic') {

@@ -1,28 +1,28 @@
 import { allocBytes, asBytes } from '../util/bytes.ts';
 
-/** Room for a frame that is not complete begins with this size, bytes. */
+/** The initial capacity for an incomplete frame, in bytes. */
 const FIRST_BYTES = 1024;
 
 const EMPTY = asBytes(new Uint8Array(0));
 
 /**
- * The bytes that have come on one connection and are not used yet. Whole frames in a chunk are read
- * where they lie; what is left of a chunk is copied, for the chunk may be used again.
+ * The unconsumed bytes received on one connection. Complete frames in a chunk are read in place; the rest of a chunk is
+ * copied, because the chunk can be reused.
  */
 export class Input {
   buf: Uint8Array = EMPTY;
   pos = 0;
   end = 0;
-  /** Whether `buf` is our own, and not a chunk of the network's. */
+  /** Whether `buf` is a private buffer, as opposed to a network chunk. */
   #own = false;
-  /** Bytes to come that are dropped. */
+  /** The number of future bytes to drop. */
   #skip = 0;
 
   get length(): number {
     return this.end - this.pos;
   }
 
-  /** Adds a chunk; {@link keep} must be called before the turn is over. */
+  /** Adds a chunk; {@link keep} must be called before the end of the turn. */
   push(chunk: Uint8Array): void {
     if (this.#skip > 0) {
       const dropped = Math.min(this.#skip, chunk.length);
@@ -41,7 +41,7 @@ export class Input {
     this.end += chunk.length;
   }
 
-  /** Makes what is left our own. */
+  /** Copies the remaining bytes into a private buffer. */
   keep(): void {
     if (this.pos === this.end) {
       this.buf = EMPTY;
@@ -52,7 +52,7 @@ export class Input {
     }
   }
 
-  /** Room for `more` bytes behind what is there, in a buffer of our own. */
+  /** Reserves `more` bytes after the current content, in a private buffer. */
   #reserve(more: number): void {
     const { length } = this;
     if (this.#own && this.buf.length - this.end >= more) return;
@@ -65,14 +65,14 @@ export class Input {
     this.#own = true;
   }
 
-  /** Four bytes as a number, from `offset` on; there must be as many. */
+  /** The int32 at `offset`; four bytes must be available there. */
   peekInt(offset: number): number {
     const b = this.buf;
     const at = this.pos + offset;
     return (b[at] << 24) | (b[at + 1] << 16) | (b[at + 2] << 8) | b[at + 3];
   }
 
-  /** Drops the next `n` bytes, those too that have not come yet. */
+  /** Drops the next `n` bytes, including those that have not arrived yet. */
   skip(n: number): void {
     const dropped = Math.min(n, this.length);
     this.pos += dropped;

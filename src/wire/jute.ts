@@ -2,7 +2,7 @@ import Long from 'long';
 import { allocBytes, asBytes, type Octets, readOctets, readUtf8, writeOctets, writeUtf8 } from '../util/bytes.ts';
 import { setErrorName } from '../util/error-name.ts';
 
-/** The bytes do not follow the format. `offset` is where in the buffer it was seen. */
+/** The bytes do not follow the format. `offset` is the position in the buffer at which that was detected. */
 export class JuteError extends Error {
   declare readonly name: 'JuteError';
 
@@ -15,7 +15,7 @@ export class JuteError extends Error {
 }
 setErrorName(JuteError, 'JuteError');
 
-/** There are not enough bytes yet: for the readers of a stream, which try again with more. */
+/** There are not enough bytes yet. A stream reader retries when it has more. */
 export class JuteUnderflow extends JuteError {}
 
 const TWO_32 = 4294967296;
@@ -29,7 +29,7 @@ export class JuteWriter {
     this.buf = allocBytes(capacity);
   }
 
-  /** Makes room for `n` more bytes. */
+  /** Ensures capacity for `n` more bytes. */
   reserve(n: number): void {
     if (this.pos + n <= this.buf.length) return;
     const grown = allocBytes(Math.max(this.buf.length * 2, this.pos + n));
@@ -77,10 +77,7 @@ export class JuteWriter {
     this.pos += 8;
   }
 
-  /**
-   * A 64-bit field that is a plain number here (times, ids): whole, of any size that a double holds
-   * exactly.
-   */
+  /** Writes a 64-bit field from a plain number (times, ids): any integer that a double represents exactly. */
   longNumber(v: number): void {
     this.reserve(8);
     this.setNumber(this.pos, v);
@@ -102,7 +99,7 @@ export class JuteWriter {
     this.raw(v);
   }
 
-  /** Bytes as they are, without a length. */
+  /** Writes bytes without a length prefix. */
   raw(v: Uint8Array): void {
     this.reserve(v.length);
     this.buf.set(v, this.pos);
@@ -128,7 +125,7 @@ export class JuteWriter {
     return this.buf.subarray(0, this.pos);
   }
 
-  /** What has been written, as a copy of its own. */
+  /** What has been written, as an independent copy. */
   copy(): Uint8Array {
     const out = allocBytes(this.pos);
     out.set(this.view());
@@ -141,8 +138,8 @@ export class JuteWriter {
 }
 
 /**
- * Reads jute primitives from `buf[pos..end)`. Throws {@link JuteUnderflow} at the end of the bytes
- * and {@link JuteError} for bad lengths.
+ * Reads jute primitives from `buf[pos..end)`. Throws {@link JuteUnderflow} at the end of the bytes and
+ * {@link JuteError} for invalid lengths.
  */
 export class JuteReader {
   buf: Uint8Array;
@@ -167,7 +164,7 @@ export class JuteReader {
 
   #take(n: number): number {
     const at = this.pos;
-    if (at + n > this.end) throw new JuteUnderflow(`${n} bytes wanted, ${this.end - at} left`, at);
+    if (at + n > this.end) throw new JuteUnderflow(`${n} bytes needed, but only ${this.end - at} left`, at);
     this.pos = at + n;
     return at;
   }
@@ -192,7 +189,7 @@ export class JuteReader {
     return new Long(this.int(), high, true);
   }
 
-  /** The same, as the object `likely` if that has the value. */
+  /** The same, but returns the object `likely` if it has that value. */
   longLike(likely: Long): Long {
     const high = this.int();
     const low = this.int();
@@ -206,8 +203,8 @@ export class JuteReader {
   }
 
   /**
-   * The length of a string or buffer or the count of a vector: -1 is null, below that or above the
-   * limit an error.
+   * The length of a string or buffer, or the count of a vector. -1 means null; a smaller value or one above the limit
+   * is an error.
    */
   length(): number {
     const at = this.pos;
@@ -223,7 +220,7 @@ export class JuteReader {
     return readOctets(this.buf, at, at + n);
   }
 
-  /** A buffer field as a copy of its own, so that it keeps no socket chunk alive. */
+  /** A buffer field as an independent copy, so that it keeps no socket chunk alive. */
   bytes(): Uint8Array | null {
     const view = this.bytesView();
     if (view === null) return null;
@@ -240,7 +237,7 @@ export class JuteReader {
     return this.buf.subarray(at, at + n);
   }
 
-  /** Reads over `bytes` if they come next; false if something else does. */
+  /** Skips `bytes` if they come next; returns false if something else does. */
   skip(bytes: Uint8Array): boolean {
     const { buf, pos } = this;
     const { length } = bytes;
@@ -250,7 +247,7 @@ export class JuteReader {
     return true;
   }
 
-  /** Reads over a string or a buffer; false if it is null. */
+  /** Skips a string or a buffer; returns false if it is null. */
   skipBytes(): boolean {
     const n = this.length();
     if (n > 0) this.#take(n);
@@ -264,7 +261,7 @@ export class JuteReader {
     return readUtf8(this.buf, at, at + n);
   }
 
-  /** A string that may not be null. */
+  /** A string that must not be null. */
   text(): string {
     const at = this.pos;
     const s = this.string();
@@ -272,11 +269,11 @@ export class JuteReader {
     return s;
   }
 
-  /** The number of a vector's elements, as far as there can be so many: -1 is null. */
+  /** A vector's element count, checked against the remaining bytes. -1 means null. */
   count(): number {
     const at = this.pos;
     const n = this.length();
-    if (n > this.remaining) throw new JuteUnderflow(`${n} elements cannot fit`, at);
+    if (n > this.remaining) throw new JuteUnderflow(`${n} elements exceed the remaining bytes`, at);
     return n;
   }
 

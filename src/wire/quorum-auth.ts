@@ -1,6 +1,6 @@
 import { JuteReader, JuteWriter } from './jute.ts';
 
-/** Where a login between servers stands (docs/internals/protocol/quorum-port.md#logins). */
+/** The status of an authentication between servers (docs/internals/protocol/quorum-port.md#logins). */
 export const AuthStatus = { inProgress: 0, success: 1, error: -1 } as const;
 
 export interface AuthPacket {
@@ -27,7 +27,7 @@ export function startsLogin(bytes: Uint8Array): boolean {
 
 const readAuthMagic = (r: JuteReader): boolean => r.int() === MAGIC[0] && r.int() === MAGIC[1];
 
-/** Reads a packet. Null, and nothing is read, if the other side does not log in. */
+/** Reads a packet. Returns null, and consumes nothing, if the peer does not authenticate. */
 export function readAuthPacket(r: JuteReader): AuthPacket | null {
   const start = r.pos;
   if (readAuthMagic(r)) return { status: r.int(), token: r.bytes() ?? NOTHING };

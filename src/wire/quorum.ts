@@ -24,14 +24,14 @@ import { TXN_HEADER_BYTES, TXN_ZXID_OFFSET } from './txn.ts';
  * (docs/internals/protocol/quorum-port.md#joining).
  */
 const SNAPSHOT_SIGNATURE = 'BenWasHere';
-/** The flag behind the fields of LearnerInfo. ZooKeeper's servers do not read so far. */
+/** The flag after the fields of LearnerInfo. ZooKeeper servers do not read that far. */
 const TAKES_LEADER_ACKS = 1;
 
 // ---- encoding ----
 
 /**
- * Appends one message as it stands on the quorum port (docs/internals/protocol/quorum-port.md#packets), the
- * parts of the snapshot stream too.
+ * Appends one message in the format of the quorum port (docs/internals/protocol/quorum-port.md#packets), including the
+ * parts of the snapshot stream.
  */
 export function encodeQuorumMessage(w: JuteWriter, m: QuorumMessage): void {
   switch (m.type) {
@@ -175,16 +175,16 @@ function encodePing(w: JuteWriter, zxid: Long, touches: readonly SessionTouch[] 
 
 /** Type, zxid and data length. */
 const HEAD_BYTES = 16;
-/** What a record may have beyond its fields of `maxPacket` bytes. */
+/** The allowance for a record in addition to its fields of `maxPacket` bytes. */
 const SLACK_BYTES = 256 * 1024;
 
 /**
- * Decodes the byte stream of a quorum link, in chunks of any size. `side` is the reading server's:
- * PING and REVALIDATE differ by direction, and only a learner takes a snapshot. `maxPacket` bounds
- * the data of a packet, and a path or data in a snapshot, in bytes.
+ * Decodes the byte stream of a quorum link, in chunks of any size. `side` is the reading server's role: PING and
+ * REVALIDATE differ by direction, and only a learner accepts a snapshot. `maxPacket` limits the data of a packet, and a
+ * path or data in a snapshot, in bytes.
  *
- * The results refer to no chunk. Payloads of one stream share blocks of 64 KiB, so a payload that
- * is kept can keep a block alive ({@link ByteBlocks}).
+ * The results do not reference any chunk. Payloads of one stream share 64 KiB blocks, so a retained payload can keep a
+ * block alive.
  */
 export class QuorumDecoder {
   readonly #leaderReads: boolean;
@@ -196,8 +196,8 @@ export class QuorumDecoder {
   #held: Uint8Array = allocBytes(0);
   #heldEnd = 0;
   /**
-   * Bytes of the incomplete packet that are known to be complete, and what is missing after them.
-   * 0: only the head is awaited.
+   * How many bytes of the incomplete packet have been scanned; the next field says what is still missing. 0: only the
+   * head is awaited.
    */
   #scanned = 0;
   /** Strings of the incomplete packet's authinfo still to come; -1: its count has not been read. */
@@ -206,8 +206,8 @@ export class QuorumDecoder {
   #signatureDue = false;
   readonly #blocks = new ByteBlocks();
   /**
-   * The authinfo of the last REQUEST in bytes and decoded: a client's requests, and often those of
-   * many clients, carry the same.
+   * The authinfo of the last REQUEST, raw and decoded: a client's requests, and often those of many clients, carry the
+   * same.
    */
   #lastAuthBytes: Uint8Array = allocBytes(0);
   #lastAuth: readonly Id[] = [];
@@ -246,9 +246,9 @@ export class QuorumDecoder {
 
   #hold(from: Uint8Array, start: number, end: number): void {
     const total = this.#heldEnd + end - start;
-    // No packet and no snapshot record that passes the length checks is longer, so this ends only a
-    // stream that would make us wait for ever.
-    if (total > 4 * this.#maxPacket + SLACK_BYTES + from.length) throw this.#error('a record without an end', 0);
+    // No packet or snapshot record that passes the length checks is longer, so this only ends a stream that would never
+    // complete.
+    if (total > 4 * this.#maxPacket + SLACK_BYTES + from.length) throw this.#error('unterminated record', 0);
     if (total > this.#held.length) {
       const grown = allocBytes(Math.max(total, 2 * this.#held.length, 4096));
       grown.set(this.#held.subarray(0, this.#heldEnd));
@@ -284,7 +284,7 @@ export class QuorumDecoder {
     const found = readIds(new JuteReader(buf, at, end)).find(({ scheme }) => scheme === EXTENSION_SCHEME);
     if (found === undefined) return message;
     const extension = parseExtension(found.id);
-    if (extension === undefined) throw this.#error('a malformed extension', at);
+    if (extension === undefined) throw this.#error('malformed extension', at);
     return Object.assign(message, { extension });
   }
 
@@ -293,8 +293,8 @@ export class QuorumDecoder {
   }
 
   /**
-   * Where the packet that starts at `pos` ends, or -1 while it is incomplete. It goes on where the
-   * last call stopped, so a packet that arrives in many chunks is looked at once.
+   * Where the packet that starts at `pos` ends, or -1 while it is incomplete. It resumes where the last call stopped,
+   * so a packet that arrives in many chunks is scanned only once.
    */
   #packetEnd(buf: Uint8Array, pos: number, end: number): number {
     if (this.#scanned === 0) {
@@ -307,7 +307,7 @@ export class QuorumDecoder {
     if (this.#stringsLeft === -1) {
       if (at + 4 > end) return -1;
       const ids = readInt(buf, at);
-      if (ids < -1 || ids > this.#maxPacket) throw this.#error(`authinfo of ${ids} identities`, at);
+      if (ids < -1 || ids > this.#maxPacket) throw this.#error(`invalid authinfo of ${ids} identities`, at);
       this.#stringsLeft = ids === -1 ? 0 : 2 * ids;
       at += 4;
     }
@@ -315,7 +315,7 @@ export class QuorumDecoder {
       if (at + 4 > end) break;
       const length = readInt(buf, at);
       if (length < -1 || at + length - pos > 2 * this.#maxPacket + SLACK_BYTES)
-        throw this.#error(`authinfo string of ${length} bytes`, at);
+        throw this.#error(`invalid authinfo string of ${length} bytes`, at);
       const next = at + 4 + (length === -1 ? 0 : length);
       if (next > end) break;
       at = next;
@@ -340,7 +340,7 @@ export class QuorumDecoder {
       case Packet.INFORM:
         return { type, entry: this.#entry(zxid, buf, data, length) };
       case Packet.SNAP:
-        if (this.#leaderReads) throw this.#error('a SNAP from a learner', pos);
+        if (this.#leaderReads) throw this.#error('unexpected SNAP from a learner', pos);
         this.#snapshot = this.#newSnapshot();
         return length < 4 ? { type, zxid } : { type, zxid, znodes: readInt(buf, data) };
       case Packet.ACK:
@@ -395,11 +395,11 @@ export class QuorumDecoder {
 
   #atLeast(length: number, wanted: number, type: number, at: number): void {
     if (length < wanted)
-      throw this.#error(`packet type ${type} with ${length} bytes of data, at least ${wanted} wanted`, at);
+      throw this.#error(`packet type ${type} with ${length} bytes of data, expected at least ${wanted}`, at);
   }
 
   #entry(zxid: Long, buf: Uint8Array, at: number, length: number): LogEntry {
-    if (length < TXN_HEADER_BYTES) throw this.#error(`a transaction of ${length} bytes`, at);
+    if (length < TXN_HEADER_BYTES) throw this.#error(`truncated transaction of ${length} bytes`, at);
     const own = at + TXN_ZXID_OFFSET;
     if (readInt(buf, own) !== zxid.high || readInt(buf, own + 4) !== zxid.low) {
       throw this.#error(`packet and transaction disagree about the zxid 0x${zxid.toString(16)}`, at);
@@ -435,7 +435,7 @@ export class QuorumDecoder {
 
   #touches(buf: Uint8Array, at: number, length: number): SessionTouch[] | null {
     if (length < 0) return null;
-    if (length % 12 !== 0) throw this.#error(`a PING with ${length} bytes`, at);
+    if (length % 12 !== 0) throw this.#error(`malformed PING with ${length} bytes`, at);
     const touches: SessionTouch[] = [];
     for (let end = at + length; at < end; at += 12)
       touches.push({ sessionId: readLong(buf, at), timeout: readInt(buf, at + 8) });
@@ -454,8 +454,8 @@ export class QuorumDecoder {
   #snapshotOut: QuorumMessage[] = [];
 
   /**
-   * Reads on in the snapshot stream; `#snapshot` is null again behind its signature. Returns the
-   * first byte not used.
+   * Continues reading the snapshot stream; `#snapshot` is null again after its signature. Returns the offset of the
+   * first unconsumed byte.
    */
   #readSnapshot(body: SnapshotBodyDecoder, buf: Uint8Array, pos: number, end: number, out: QuorumMessage[]): number {
     if (!this.#signatureDue) {
@@ -469,7 +469,7 @@ export class QuorumDecoder {
     const size = 4 + SNAPSHOT_SIGNATURE.length;
     if (end - pos < size) return pos;
     if (readInt(buf, pos) !== SNAPSHOT_SIGNATURE.length || readUtf8(buf, pos + 4, pos + size) !== SNAPSHOT_SIGNATURE) {
-      throw this.#error('a snapshot without its signature', pos);
+      throw this.#error('missing snapshot signature', pos);
     }
     this.#signatureDue = false;
     this.#snapshot = null;
@@ -479,7 +479,7 @@ export class QuorumDecoder {
 }
 
 /**
- * Older servers send only the first 8 or 12 bytes, an anonymous observer none: it gets the id -1
+ * Older servers send only the first 8 or 12 bytes. An anonymous observer sends none, and gets the id -1
  * (docs/internals/protocol/quorum-port.md#packets).
  */
 function learnerInfo(
@@ -509,4 +509,4 @@ function readLongNumber(b: Uint8Array, at: number): number {
 
 /** Why a link refuses a packet with `length` bytes of data. */
 export const oversizedPacket = (length: number, limit: number): string =>
-  `packet data of ${length} bytes, limit ${limit} (derived from maxRequestBytes)`;
+  `packet data of ${length} bytes exceeds the limit ${limit} (derived from maxRequestBytes)`;

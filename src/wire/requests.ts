@@ -94,22 +94,22 @@ export function writeMultiHeader(w: JuteWriter, type: number, done: boolean): vo
 }
 
 /**
- * Stands for a null path in setData and setACL. ZooKeeper answers it as an invalid path (-8) and
- * not as an unreadable body (-5).
+ * Represents a null path in setData and setACL. ZooKeeper rejects it as an invalid path (-8), not as a malformed body
+ * (-5).
  */
 const NO_PATH = '';
 
 /**
- * Reads the body of a request with operation code `op`. Throws {@link JuteError} for an unreadable
- * body (a null path too) and for an operation that is no write. What ZooKeeper refuses as a whole
- * becomes an {@link InvalidRequest}: a multi with a wrong operation inside (-5) and a check outside
- * a multi (-6; 3.8.0 damages its log with it). Bytes after a complete body are ignored.
+ * Reads the body of a request with operation code `op`. Throws {@link JuteError} for a malformed body (including a null
+ * path) and for an operation that is not a write. What ZooKeeper rejects outright becomes an {@link InvalidRequest}: a
+ * multi that contains a disallowed operation (-5) and a check outside a multi (-6; it corrupts the log of 3.8.0). Bytes
+ * after a complete body are ignored.
  */
 export function decodeRequestBody(op: number, body: Uint8Array): LeaderRequest | SyncRequest {
   return readRequestBody(op, new JuteReader(body));
 }
 
-/** The same for what `r` has left. */
+/** The same for the remaining bytes of `r`. */
 export function readRequestBody(code: number, r: JuteReader): LeaderRequest | SyncRequest {
   const op = code as (LeaderRequest | SyncRequest)['op'];
   switch (op) {
@@ -150,7 +150,7 @@ export function readRequestBody(code: number, r: JuteReader): LeaderRequest | Sy
   }
 }
 
-/** Reads one request that may stand in a multi. */
+/** Reads one request that is allowed in a multi. */
 function readOp(r: JuteReader, op: MultiOp['op']): MultiOp {
   const path = r.text();
   switch (op) {

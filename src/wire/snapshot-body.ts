@@ -26,7 +26,7 @@ export function encodeSnapshotHead(w: JuteWriter, head: SnapshotHead): void {
   }
 }
 
-/** Appends one znode. There are many, so room for the numbers is made once for all. */
+/** Appends one znode. There are many, so space for all numeric fields is reserved in one step. */
 export function encodeZnode(w: JuteWriter, node: ZnodeRecord): void {
   w.string(node.path);
   w.octets(node.data);
@@ -45,15 +45,12 @@ export function encodeZnode(w: JuteWriter, node: ZnodeRecord): void {
   w.pos = at + STAT_BYTES;
 }
 
-/** Appends the mark after the last znode. */
+/** Appends the marker that follows the last znode. */
 export function encodeSnapshotEnd(w: JuteWriter): void {
   w.string('/');
 }
 
-/**
- * Where a {@link SnapshotBodyDecoder} delivers: the head once, then batches of znodes, each array
- * handed over for good.
- */
+/** Receives the output of a {@link SnapshotBodyDecoder}: the head once, then batches of znodes. It owns each array. */
 export interface SnapshotBodySink {
   head(head: SnapshotHead): void;
   nodes(batch: readonly ZnodeRecord[]): void;
@@ -63,7 +60,7 @@ export interface SnapshotBodySink {
 
 type Step = 'sessionCount' | 'sessions' | 'aclCount' | 'acls' | 'nodes' | 'end';
 
-/** Reads a snapshot's body piece by piece. */
+/** Reads a snapshot's body incrementally. */
 export class SnapshotBodyDecoder {
   readonly #sink: SnapshotBodySink;
   #step: Step = 'sessionCount';
@@ -73,7 +70,9 @@ export class SnapshotBodyDecoder {
   #acls: { key: number; acl: readonly Acl[] }[] = [];
   #batch: ZnodeRecord[] = [];
   readonly #encoded = new EncodedZnode();
-  /** So many of the next znodes become records without a question, and after the next refusal. */
+  /**
+   * How many of the next znodes become records without being offered in encoded form, now and after the next refusal.
+   */
   #unasked = 0;
   #pause = 0;
 
@@ -82,10 +81,9 @@ export class SnapshotBodyDecoder {
   }
 
   /**
-   * Takes all complete records from `r`. 'more': the reader stands at the start of an incomplete
-   * record (or at its end); call again with the bytes from there on and more behind them. 'end':
-   * the reader stands behind the body. Throws {@link JuteError} for bad bytes; the reader's
-   * `maxLength` bounds a path and a znode's data.
+   * Consumes all complete records from `r`. 'more': the reader is at the start of an incomplete record (or at its end);
+   * call again with the bytes from there on, followed by more. 'end': the reader is just past the body. Throws
+   * {@link JuteError} for invalid bytes; the reader's `maxLength` limits a path and a znode's data.
    */
   push(r: JuteReader): 'more' | 'end' {
     let start = r.pos;
@@ -97,7 +95,7 @@ export class SnapshotBodyDecoder {
       }
     } catch (error) {
       if (!(error instanceof JuteUnderflow)) {
-        // A reader of damaged files gets what stands before the damage.
+        // A reader of a corrupt file receives what precedes the corruption.
         this.#flush();
         throw error;
       }
@@ -194,14 +192,14 @@ export class SnapshotBodyDecoder {
     if (sink.encoded === undefined || this.#unasked-- > 0) return false;
     const end = this.#encoded.read(r.buf, r.pos, r.end);
     if (end === -1) return false;
-    // What was read before comes first, because its parent may be there.
+    // Deliver the earlier records first, because its parent might be among them.
     this.#flush();
     if (sink.encoded(this.#encoded)) {
       this.#pause = 0;
       r.pos = end;
       return true;
     }
-    // Batches are faster than many attempts in vain.
+    // Batches are faster than many failed attempts.
     this.#unasked = this.#pause;
     this.#pause = Math.min(2 * this.#pause + 1, THRESHOLDS.snapshotBatch);
     return false;
@@ -216,8 +214,8 @@ export class SnapshotBodyDecoder {
 }
 
 /**
- * Whether the next znode is known to go on beyond the bytes. Nearly every piece ends so, and an
- * exception takes as long as dozens of znodes.
+ * Whether the next znode is known to extend beyond the available bytes. Nearly every chunk ends that way, and an
+ * exception costs as much as dozens of znodes.
  */
 function isCutOff({ buf, pos, end, maxLength }: JuteReader): boolean {
   if (pos + 4 > end) return true;

@@ -9,8 +9,8 @@ import { JuteError, JuteReader, JuteWriter } from './jute.ts';
 import { encodeSnapshotEnd, encodeSnapshotHead, encodeZnode, SnapshotBodyDecoder } from './snapshot-body.ts';
 
 /*
- * Snapshot files (docs/internals/protocol/files.md#snapshots): header, body, seal, and where digests are on a
- * digest block and a second seal. A seal is the Adler-32 of all bytes before it and the string "/".
+ * Snapshot files (docs/internals/protocol/files.md#snapshots): header, body, seal and, if digests are enabled, a digest
+ * block and a second seal. A seal is the Adler-32 of all bytes before it, followed by the string "/".
  */
 
 export const SNAPSHOT_HEADER_BYTES = 16;
@@ -21,14 +21,11 @@ const SNAPSHOT_MAGIC = 0x5a4b534e;
 const SNAPSHOT_VERSION = 2;
 /** Longer than any path, znode or list of a real snapshot. */
 const MAX_LENGTH = 0x10000000;
-/**
- * How much is kept of what follows the body: the seals and the digest block, and this much of
- * anything unknown.
- */
+/** How much is buffered of what follows the body: the seals and the digest block, and this much of anything unknown. */
 const TAIL_BYTES = 256;
 /**
- * The first piece is so small, and each later one twice as large, up to the usual size: code that
- * runs for the first time is slow.
+ * The size of the first piece. Each later one doubles, up to the normal size, because code that runs for the first time
+ * is slow.
  */
 const FIRST_BYTES = 0x8000;
 
@@ -36,7 +33,7 @@ const FIRST_BYTES = 0x8000;
 export class SnapshotError extends Error {
   constructor(
     message: string,
-    /** The file just ends, like one whose writing was interrupted. False means damage. */
+    /** The file is truncated, as after an interrupted write. False means corruption. */
     readonly incomplete: boolean,
   ) {
     super(message);
@@ -56,7 +53,7 @@ export class SnapshotFileWriter {
   #started = false;
   #ended = false;
 
-  /** `chunkBytes` is what a piece has about, bytes. */
+  /** `chunkBytes` is the approximate size of a piece. */
   constructor(source: SnapshotSource, chunkBytes = THRESHOLDS.snapshotChunkBytes) {
     this.#source = source;
     this.#chunkBytes = chunkBytes;
@@ -125,7 +122,7 @@ export class SnapshotFileReader {
   #znodes = 0;
   readonly #size: number;
 
-  /** `zxid` is the one in the file's name, `size` is how many bytes it has, if that is known. */
+  /** `zxid` is the one in the file's name; `size` is the file's size in bytes, if known. */
   constructor(zxid: Long, sink: SnapshotSink, size = 0) {
     this.#size = size;
     this.#zxid = zxid;
@@ -144,7 +141,7 @@ export class SnapshotFileReader {
     });
   }
 
-  /** Takes the next bytes. */
+  /** Consumes the next bytes. */
   push(chunk: Uint8Array): void {
     this.#last = join(this.#last, chunk.subarray(-5)).subarray(-5);
     if (this.#state === 'tail') {
@@ -153,7 +150,7 @@ export class SnapshotFileReader {
     }
     this.#pieces.push(chunk);
     this.#pieceBytes += chunk.length;
-    // A damaged length asks for more and more. To join it at every piece would take quadratic time.
+    // A corrupt length keeps requesting more bytes. Joining them at every piece would take quadratic time.
     if (this.#pieceBytes >= this.#rest.length) this.#read();
   }
 
@@ -170,12 +167,12 @@ export class SnapshotFileReader {
     this.#readBody();
   }
 
-  /** The file has ended: checks the seals and tells the sink. */
+  /** Called at the end of the file: verifies the seals and notifies the sink. */
   end(): void {
     if (this.#pieceBytes > 0) this.#read();
     if (this.#state !== 'tail') throw this.#short('inside the znodes');
     const tail = this.#rest;
-    if (tail.length < SEAL_BYTES) throw this.#short('before its seal');
+    if (tail.length < SEAL_BYTES) throw this.#short('before its checksum');
     this.#checkSeal(tail, 0, this.#adler);
     let digest: SnapshotDigest | null = null;
     if (tail.length >= 2 * SEAL_BYTES + DIGEST_BYTES) {
@@ -195,7 +192,7 @@ export class SnapshotFileReader {
       step = this.#body.push(r);
     } catch (error) {
       if (!(error instanceof JuteError)) throw error;
-      throw new SnapshotError(`bad znode near offset ${this.#offset + error.offset}: ${error.message}`, false);
+      throw new SnapshotError(`invalid znode near offset ${this.#offset + error.offset}: ${error.message}`, false);
     }
     this.#consume(r.pos);
     if (step === 'end') this.#state = 'tail';
@@ -210,12 +207,12 @@ export class SnapshotFileReader {
   }
 
   #checkSeal(tail: Uint8Array, at: number, sum: number): void {
-    if (!isSeal(tail, at, sum)) throw new SnapshotError(`wrong seal at offset ${this.#offset + at}`, false);
+    if (!isSeal(tail, at, sum)) throw new SnapshotError(`checksum mismatch at offset ${this.#offset + at}`, false);
   }
 
   /**
-   * A file that ends too early. One that still ends like a seal was complete once, so a length
-   * inside it has been damaged.
+   * The error for a file that ends too early. One that still ends like a seal was once complete, so a length inside it
+   * is corrupt.
    */
   #short(where: string): SnapshotError {
     return new SnapshotError(
@@ -228,12 +225,12 @@ export class SnapshotFileReader {
 /** Checks the 16 bytes that a snapshot file starts with; throws {@link SnapshotError}. */
 export function checkSnapshotHeader(bytes: Uint8Array): void {
   const r = new JuteReader(bytes, 0, SNAPSHOT_HEADER_BYTES);
-  if (r.int() !== SNAPSHOT_MAGIC) throw new SnapshotError('no snapshot header', false);
+  if (r.int() !== SNAPSHOT_MAGIC) throw new SnapshotError('missing snapshot header', false);
   const version = r.int();
-  if (version !== SNAPSHOT_VERSION) throw new SnapshotError(`snapshot version ${version} is not known`, false);
+  if (version !== SNAPSHOT_VERSION) throw new SnapshotError(`unsupported snapshot version ${version}`, false);
 }
 
-/** Whether a seal over bytes with the Adler-32 `sum` stands in `bytes` at `at`. */
+/** Whether `bytes` has, at `at`, a seal with the Adler-32 `sum`. */
 export function isSeal(bytes: Uint8Array, at: number, sum: number): boolean {
   const r = new JuteReader(bytes, at);
   const stored = r.long();

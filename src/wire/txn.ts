@@ -5,17 +5,17 @@ import { JuteError, JuteReader, type JuteWriter } from './jute.ts';
 
 /** Bytes of a TxnHeader (docs/internals/protocol/transactions.md). */
 export const TXN_HEADER_BYTES = 32;
-/** Where the zxid stands in a TxnHeader. */
+/** The offset of the zxid in a TxnHeader. */
 export const TXN_ZXID_OFFSET = 12;
 /**
- * Bytes of a TxnDigest: a reader knows it by what is left after the record
+ * Bytes of a TxnDigest: a reader recognises it by what is left after the record
  * (docs/internals/protocol/transactions.md#digest).
  */
 const DIGEST_BYTES = 12;
 
 /**
- * Appends a transaction as it stands in the log, in PROPOSAL and in INFORM: TxnHeader, record,
- * optional digest (docs/internals/protocol/transactions.md).
+ * Appends a transaction in the format of the log, PROPOSAL and INFORM: TxnHeader, record, optional digest
+ * (docs/internals/protocol/transactions.md).
  */
 export function encodeTxn(w: JuteWriter, txn: Txn): void {
   const { header, digest } = txn;
@@ -95,16 +95,16 @@ function encodeMulti(w: JuteWriter, body: MultiTxn): void {
 }
 
 /**
- * Reads what {@link encodeTxn} writes and every older form in ZooKeeper's logs. `bytes` must hold
- * exactly one transaction. Throws {@link JuteError} for anything else, an unknown type too. Znode
- * data is copied out of `bytes`.
+ * Reads what {@link encodeTxn} writes and every older form in ZooKeeper's logs. `bytes` must hold exactly one
+ * transaction. Throws {@link JuteError} for anything else, including an unknown type. Znode data is copied out of
+ * `bytes`.
  */
 export function decodeTxn(bytes: Uint8Array): Txn {
   const r = new JuteReader(bytes);
   const header = readTxnHeader(r);
   const body = decodeTxnBody(r, header.type);
   const digest = readDigest(r);
-  if (r.remaining !== 0) throw new JuteError(`${r.remaining} bytes too many after a txn of type ${header.type}`, r.pos);
+  if (r.remaining !== 0) throw new JuteError(`${r.remaining} trailing bytes after a txn of type ${header.type}`, r.pos);
   return { header, body, digest };
 }
 
@@ -124,8 +124,8 @@ function readDigest(r: JuteReader): TxnDigest | null {
 }
 
 /**
- * Reads a record of `type`. The reader must end where the transaction ends, because old forms are
- * known by running out of bytes.
+ * Reads a record of type `code`. The reader must end where the transaction ends, because old forms are recognised by
+ * running out of bytes.
  */
 export function decodeTxnBody(r: JuteReader, code: number): TxnBody {
   const type = code as TxnBody['type'];
@@ -150,8 +150,8 @@ export function decodeTxnBody(r: JuteReader, code: number): TxnBody {
       return { type, path, acl, version: r.int() };
     }
     case Op.check: {
-      // A check on its own stands only in logs that a 3.8.0 server has damaged. It changes nothing,
-      // so it may be read.
+      // A standalone check occurs only in logs that a 3.8.0 server has corrupted. It changes nothing, so it is
+      // accepted.
       const path = r.text();
       return { type, path, version: r.int() };
     }
@@ -191,12 +191,12 @@ function readMulti(r: JuteReader): MultiTxn {
 function readPart(r: JuteReader): TxnBody {
   const at = r.pos;
   const type = r.int();
-  // Only these can stand in a multi, and no multi: nested ones could use up the stack.
+  // Only these are allowed in a multi. Nested multis are not: they could overflow the stack.
   if (type === Op.multi || type === Op.createSession || type === Op.closeSession) {
-    throw new JuteError(`txn type ${type} inside a multi`, at);
+    throw new JuteError(`txn type ${type} is not allowed inside a multi`, at);
   }
   const length = r.length();
-  if (length < 0 || length > r.remaining) throw new JuteError(`part of a multi with length ${length}`, at);
+  if (length < 0 || length > r.remaining) throw new JuteError(`part of a multi with invalid length ${length}`, at);
   const end = r.pos + length;
   const body = decodeTxnBody(new JuteReader(r.buf, r.pos, end, r.maxLength), type);
   r.pos = end;

@@ -4,9 +4,9 @@ import { adler32 } from './adler32.ts';
 import type { JuteWriter } from './jute.ts';
 
 /*
- * Transaction log files (docs/internals/protocol/files.md#transaction-log): a 16-byte header, then records of
- * checksum, length, payload and an end byte, then zeros up to the size that was allocated ahead.
- * The payload is opaque here but for its zxid.
+ * Transaction log files (docs/internals/protocol/files.md#transaction-log): a 16-byte header, then records of checksum,
+ * length, payload and an end byte, then zeros up to the preallocated size. The payload is opaque here except for its
+ * zxid.
  */
 
 export const LOG_HEADER_BYTES = 16;
@@ -15,19 +15,17 @@ export const RECORD_OVERHEAD = 13;
 const LOG_MAGIC = 0x5a4b4c47;
 const LOG_VERSION = 2;
 const END_OF_RECORD = 0x42;
-/** A TxnHeader has 32 bytes; its zxid stands at 12, its time at 20 (docs/internals/protocol/transactions.md). */
+/** A TxnHeader has 32 bytes; its zxid is at offset 12, its time at 20 (docs/internals/protocol/transactions.md). */
 const MIN_PAYLOAD = 32;
 const ZXID_AT = 12;
 const TIME_AT = 20;
-/** Longer than any transaction: such a length is damage. */
+/** Longer than any transaction: such a length indicates corruption. */
 const MAX_PAYLOAD = 0x10000000;
 /** The unit in which a disk loses part of a write. */
 export const SECTOR = 512;
 const ADLER_MODULUS = 65521;
 
-/**
- * The most that one torn write can have left behind. Writers of logs keep a batch well below this.
- */
+/** The maximum size of one torn write. Log writers keep a batch well below this. */
 export const MAX_TORN_BYTES = 0x1000000;
 
 /** Appends the 16 bytes that a log file begins with. */
@@ -71,20 +69,19 @@ function int(b: Uint8Array, at: number): number {
 }
 
 /**
- * Takes one intact record: `payload` is a view that keeps its chunk alive, `offset` where in the
- * file the record starts. Returning false ends the reading.
+ * Receives one intact record: `payload` is a view that keeps its chunk alive, and `offset` is where the record starts
+ * in the file. Returning false stops reading.
  */
 export type RecordSink = (zxid: Long, payload: Uint8Array, offset: number) => boolean;
 
-/**
- * How a log file ended. `offset` is where the first damaged record starts, or the end of the file
- * for 'end'.
- */
+/** How a log file ended. `offset` is where the first invalid record starts, or the end of the file for 'end'. */
 export interface LogEnd {
   /**
-   * 'end': with the last record. 'padding': zeros follow the last record. 'torn': an interrupted
-   * write explains what follows; it may be cut off if this is the newest file.
-   * 'corrupt': damage that no interrupted write explains. 'stopped': the sink returned false.
+   * - 'end': with the last record.
+   * - 'padding': zeros follow the last record.
+   * - 'torn': an interrupted write explains what follows; it can be truncated if this is the newest file.
+   * - 'corrupt': corruption that no interrupted write explains.
+   * - 'stopped': the sink returned false.
    */
   readonly kind: 'end' | 'padding' | 'torn' | 'corrupt' | 'stopped';
   readonly offset: number;
@@ -95,15 +92,14 @@ export interface LogEnd {
 }
 
 /**
- * Reads a log file from its first byte in chunks of any size. Only intact records reach the sink,
- * and none after the first damaged one. The bytes from there on only serve to tell an interrupted
- * write from damage.
+ * Reads a log file from its first byte, in chunks of any size. Only intact records reach the sink, and none after the
+ * first invalid one. The bytes from there on serve only to distinguish a torn write from corruption.
  */
 export class LogReader {
   readonly #sink: RecordSink;
   #parts: Uint8Array[] = [];
   #held = 0;
-  /** Bytes needed before another look at what is held makes sense. */
+  /** Bytes needed before the buffered data is worth examining again. */
   #need = LOG_HEADER_BYTES;
   /** File offset of the first byte held. */
   #offset = 0;
@@ -112,9 +108,9 @@ export class LogReader {
   #state: 'header' | 'records' | 'suspect' | 'stopped' = 'header';
   /** In 'suspect': end of the last non-zero byte, as file offset. */
   #contentEnd = 0;
-  /** In 'suspect': zeros behind what is held. */
+  /** In 'suspect': the number of zeros after the buffered data. */
   #zeros = 0;
-  /** In 'suspect': more follows than one write can have left. */
+  /** In 'suspect': more data follows than one write could have left. */
   #beyond = false;
 
   constructor(sink: RecordSink) {
@@ -131,7 +127,7 @@ export class LogReader {
     return this.#state !== 'stopped' && !this.#beyond;
   }
 
-  /** Takes the next bytes of the file. The chunk must not be written to afterwards. */
+  /** Consumes the next bytes of the file. The chunk must not be modified afterwards. */
   push(chunk: Uint8Array): void {
     if (chunk.length === 0 || !this.wantsMore) return;
     if (this.#state === 'suspect') return this.#look(chunk);
@@ -141,7 +137,7 @@ export class LogReader {
     const bytes = this.#join();
     let at = 0;
     if (this.#state === 'header') {
-      if (!isHeader(bytes)) return this.#suspect(bytes, 0, 'no log header');
+      if (!isHeader(bytes)) return this.#suspect(bytes, 0, 'missing log header');
       at = LOG_HEADER_BYTES;
       this.#state = 'records';
     }
@@ -210,10 +206,7 @@ export class LogReader {
     }
   }
 
-  /**
-   * The record at `at` of `bytes` is not intact: keep it and what follows, to judge at the end of
-   * the file.
-   */
+  /** The record at `at` in `bytes` is not intact: buffer it and what follows, to classify it at the end of the file. */
   #suspect(bytes: Uint8Array, at: number, reason: string): void {
     this.#state = 'suspect';
     this.#bad = reason;
@@ -227,7 +220,7 @@ export class LogReader {
     while (end > 0 && chunk[end - 1] === 0) end--;
     const seen = this.#held + this.#zeros;
     if (end === 0) {
-      // Padding may be long: it is only counted until something follows it.
+      // Padding can be long: it is only counted until something follows it.
       this.#zeros += chunk.length;
       return;
     }
@@ -241,9 +234,8 @@ export class LogReader {
   }
 
   /**
-   * An interrupted write leaves a first part of its bytes, in which whole sectors may have stayed
-   * zero. Anything else was intact once and is corrupt. If it were cut off as an interrupted write,
-   * acknowledged transactions would be lost.
+   * An interrupted write leaves a prefix of its bytes, in which entire sectors might have stayed zero. Anything else
+   * was once intact and is corrupt. If it were truncated as a torn write, acknowledged transactions would be lost.
    */
   #judge(): LogEnd {
     const offset = this.#offset;
@@ -253,7 +245,11 @@ export class LogReader {
     }
     const where = this.#records === 0 ? '' : ` after ${this.#records} intact records`;
     if (this.#beyond)
-      return { kind: 'corrupt', offset, reason: `${this.#bad}${where}, and more follows than one write can leave` };
+      return {
+        kind: 'corrupt',
+        offset,
+        reason: `${this.#bad}${where}, and more data follows than a torn write can leave`,
+      };
     const bytes = this.#join();
     const end = this.#contentEnd - offset;
     if (offset === 0 && !isTornHeader(bytes)) return { kind: 'corrupt', offset, reason: this.#bad };
@@ -272,21 +268,21 @@ export class LogReader {
 }
 
 /**
- * Why no interrupted write explains the bad record that `b` begins with; empty if one does. `b`
- * starts at `offset` of its file, and only zeros follow it.
+ * Why no interrupted write explains the invalid record at the start of `b`; empty if one does. `b` starts at `offset`
+ * in its file, and only zeros follow it.
  */
 function whyNotTorn(b: Uint8Array, offset: number): string {
   const length = int(b, 8);
-  // Lost bytes are zeros, so they make no number larger.
-  if (int(b, 0) !== 0 || length < 0 || length > MAX_PAYLOAD) return 'no record begins like this';
+  // Lost bytes are zeros, so they cannot increase a number.
+  if (int(b, 0) !== 0 || length < 0 || length > MAX_PAYLOAD) return 'its header is invalid';
   // Zeros in a value look like a lost sector, so this check must come before those for one.
   const flipped = flippedBytes(b).find((at) => !mayBeLost(b, offset, at));
   if (flipped !== undefined) return `one flipped bit at offset ${offset + flipped} explains it`;
   if (mayBeLost(b, offset, 8) || mayBeLost(b, offset, 11)) return '';
-  if (length < MIN_PAYLOAD) return 'its length was written';
+  if (length < MIN_PAYLOAD) return 'its length field was fully written';
   const mark = 12 + length;
   const isIncomplete = b[mark] === END_OF_RECORD ? hasZeroSector(b, offset, mark) : mayBeLost(b, offset, mark);
-  return isIncomplete ? '' : 'it was written to its end';
+  return isIncomplete ? '' : 'it was fully written';
 }
 
 /** Whether byte `at` of `b` is beyond the content or in a sector of zeros. */
@@ -308,7 +304,7 @@ function flippedBytes(b: Uint8Array): number[] {
   const [stored, actual] = [int(b, 4), adler32(b, 12, 12 + length)];
   const differing = stored ^ actual;
   if ((differing & (differing - 1)) === 0) found.push(4 + (Math.clz32(differing) >> 3));
-  // Adding d to the n-th byte from the end adds d to the lower half of an Adler-32, and n * d to the upper.
+  // Adding d to the n-th byte from the end adds d to the lower half of an Adler-32, and n * d to the upper half.
   const [lower, upper] = [(stored & 0xffff) - (actual & 0xffff), (stored >>> 16) - (actual >>> 16)];
   for (let mask = 1; mask < 0x100; mask <<= 1) {
     if ((lower - mask) % ADLER_MODULUS !== 0 && (lower + mask) % ADLER_MODULUS !== 0) continue;
@@ -334,7 +330,7 @@ function zxidsIn(b: Uint8Array, offset: number, end: number, intact: number): Lo
 
 const isHeader = (b: Uint8Array): boolean => int(b, 0) === LOG_MAGIC && int(b, 4) === LOG_VERSION;
 
-/** Whether `b` may be a header that was written in part. */
+/** Whether `b` could be a partly written header. */
 function isTornHeader(b: Uint8Array): boolean {
   const header = [0x5a, 0x4b, 0x4c, 0x47, 0, 0, 0, LOG_VERSION];
   let same = 0;
@@ -351,8 +347,8 @@ function lengthReason(b: Uint8Array, at: number, length: number): string {
 /** What is wrong with the complete record at `at`; empty when it is intact. */
 function recordReason(b: Uint8Array, at: number, length: number): string {
   const end = at + 12 + length;
-  if (b[end] !== END_OF_RECORD) return 'no end mark behind a record';
-  if (int(b, at) !== 0 || int(b, at + 4) >>> 0 !== adler32(b, at + 12, end)) return 'a wrong checksum';
+  if (b[end] !== END_OF_RECORD) return 'a missing end-of-record marker';
+  if (int(b, at) !== 0 || int(b, at + 4) >>> 0 !== adler32(b, at + 12, end)) return 'a checksum mismatch';
   return '';
 }
 
@@ -369,10 +365,9 @@ function findIntact(view: Uint8Array, from: number, end: number): number {
 }
 
 /**
- * Whether a disk sector is all zero that has bytes of the first `length` of `b`, which starts at
- * `offset` of its file with a record. Of the first sector only what is in `b` counts, and only if that
- * is more than the upper half of the checksum, which is zero in every record. The last one may hold
- * such zeros of the next record too.
+ * Whether an all-zero disk sector overlaps the first `length` bytes of `b`, which starts with a record at `offset` in
+ * its file. Of the first sector only the part in `b` counts, and only if that is more than the upper half of the
+ * checksum, which is zero in every record. The last sector can also hold those zeros of the next record.
  */
 function hasZeroSector(b: Uint8Array, offset: number, length: number): boolean {
   let from = 0;

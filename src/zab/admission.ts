@@ -19,15 +19,15 @@ import { planSync, type SyncPlan } from './sync-plan.ts';
 
 /** The parts of a leader that its {@link Admission} uses. */
 interface AdmissionHost {
-  /** The voters that have confirmed the leader since this learner began to wait. */
+  /** The voters that have confirmed the leader since this learner started waiting. */
   confirmers(handle: LearnerHandle): VoterSet;
-  /** By follower, the last zxid that it may have committed early. */
+  /** By follower, the last zxid that it might have committed early. */
   readonly leaderAcked: ReadonlyMap<number, Long>;
   synchronise(handle: LearnerHandle): void;
   refuse(handle: LearnerHandle, diverged?: string): void;
 }
 
-/** Decides for a leader whether and when a learner is synchronised: it may be foreign, diverged or empty. */
+/** Decides for a leader whether and when to synchronise a learner, which might be foreign, diverged or empty. */
 export class Admission {
   constructor(
     readonly ctx: ZabContext,
@@ -36,8 +36,8 @@ export class Admission {
   ) {}
 
   /**
-   * An established leader does not resign for a learner that claims a longer history: if that were
-   * this ensemble's, the quorum would leave by itself. Returns whether the learner stays out.
+   * An established leader does not resign for a learner that claims a longer history: if that history were this
+   * ensemble's, the quorum would abandon the leader anyway. Returns whether the learner is kept out.
    */
   keepsOut(handle: LearnerHandle, m: LearnerInfoMessage): boolean {
     handle.contradiction = contradiction(this.ctx, this.leader.epoch, m.extension);
@@ -48,7 +48,7 @@ export class Admission {
     if (epochOf(m.zxid) <= this.leader.epoch || !mightWin(this.ctx, this.leader.epoch, m)) return false;
     const epochs = `it has accepted epoch ${epochOf(m.zxid)}, and the quorum is in epoch ${this.leader.epoch}`;
     this.ctx.screen.warn(
-      `refusing server ${m.serverId}: ${epochs}. Check whether its data directory is of this ensemble`,
+      `refusing server ${m.serverId}: ${epochs}. Check that its data directory belongs to this ensemble`,
     );
     return true;
   }
@@ -71,8 +71,8 @@ export class Admission {
   }
 
   /**
-   * An empty voter has its vote back after a synchronisation, so that must bring all that it may have
-   * acknowledged. A leader that was deposed with the help of this very voter does not have it.
+   * An empty voter regains its vote after a synchronisation, so that must restore everything it might have
+   * acknowledged. A leader that was deposed with this very voter's help does not have all of it.
    */
   #mayRefill(handle: LearnerHandle): boolean {
     const { config, history } = this.ctx;
@@ -81,7 +81,7 @@ export class Admission {
     return compareZxid(this.host.leaderAcked.get(handle.serverId as number) ?? ZXID_NONE, history.lastCommitted) <= 0;
   }
 
-  /** How an admitted learner is brought to `upTo`. */
+  /** How to bring an admitted learner up to `upTo`. */
   plan(handle: LearnerHandle, upTo: Long): SyncPlan {
     const { history } = this.ctx;
     const { lastZxid, extension } = handle;
@@ -97,14 +97,14 @@ export class Admission {
   }
 }
 
-/** Why the introduction is not valid here; undefined if it is. */
+/** Why a FOLLOWERINFO or OBSERVERINFO is invalid; undefined if it is valid. */
 export function introductionFault({ config }: ZabContext, m: LearnerInfoMessage): string | undefined {
-  if (m.protocolVersion !== PROTOCOL_VERSION) return `protocol version 0x${m.protocolVersion.toString(16)}`;
-  if (m.serverId === config.id) return 'it has the id of this server';
+  if (m.protocolVersion !== PROTOCOL_VERSION) return `unsupported protocol version 0x${m.protocolVersion.toString(16)}`;
+  if (m.serverId === config.id) return 'it has the same id as this server';
   if (config.ensemble.learnsFromVotes) return undefined;
-  if (!config.serverIds.has(m.serverId)) return `server id ${m.serverId} is not another one of ours`;
+  if (!config.serverIds.has(m.serverId)) return `server id ${m.serverId} is not in the configuration`;
   const isSameRole = (m.type === Packet.FOLLOWERINFO) === config.quorum.isVoter(m.serverId);
-  return isSameRole ? undefined : `server ${m.serverId} has another role in our configuration`;
+  return isSameRole ? undefined : `server ${m.serverId} has a different role in this server's configuration`;
 }
 
 /** Whether a history is longer than that of the leader of `epoch`. */
@@ -113,19 +113,19 @@ function isAhead({ history }: ZabContext, epoch: number, reached: number, last: 
 }
 
 /**
- * What contradicts the established leader of `epoch` in a learner's introduction, if anything. Either
- * the learner has diverged, or the leader has lost its quorum.
+ * Evidence in a learner's extension that contradicts the established leader of `epoch`, if any. Either the learner has
+ * diverged, or the leader has lost its quorum.
  */
 function contradiction(ctx: ZabContext, epoch: number, learner: Extension = {}): string | undefined {
-  if (learner.mismatchEpoch === epoch) return 'the digest of its tree differs';
+  if (learner.mismatchEpoch === epoch) return 'its tree digest differs';
   const last = parseZxidHex(learner.last ?? '');
   if (last === undefined || !isAhead(ctx, epoch, learner.epoch ?? 0, last)) return undefined;
   return `it is at ${formatZxid(last)} in epoch ${learner.epoch}, ahead of the leader of epoch ${epoch}`;
 }
 
 /**
- * Whether a voter that does not describe its history might win an election against the leader of
- * `epoch`. It may have another ensemble's directory, so the leader must not resign for it.
+ * Whether a voter that does not describe its history might win an election against the leader of `epoch`. It might have
+ * another ensemble's data directory, so the leader must not resign for it.
  */
 function mightWin(ctx: ZabContext, epoch: number, { serverId, extension }: LearnerInfoMessage): boolean {
   if (extension !== undefined || !ctx.config.quorum.isVoter(serverId)) return false;
@@ -140,7 +140,7 @@ function lostCommit({ history }: ZabContext, { extension }: LearnerHandle): stri
   return `it has committed ${formatZxid(committed)}, which the leader does not have`;
 }
 
-/** Whether a learner is a voter that may have lost what it once acknowledged. Known after ACKEPOCH. */
+/** Whether a learner is a voter that might have lost what it once acknowledged. Known after ACKEPOCH. */
 export function isEmptyVoter(
   { screen }: ZabContext,
   { bit, extension, lastZxid, currentEpoch }: LearnerHandle,

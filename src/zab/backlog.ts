@@ -2,21 +2,21 @@ import { Fifo } from '../util/fifo.ts';
 import type { LogEntry } from './entry.ts';
 import type { QuorumMessage } from './messages.ts';
 
-/** Memory that a waiting message takes beside its entry, in bytes. */
+/** Memory that a queued message uses in addition to its entry, in bytes. */
 const MESSAGE_OVERHEAD = 100;
 
-/** What an entry counts in a backlog or in a slice of work, bytes. */
+/** The size of an entry in a backlog or a slice of work, in bytes. */
 export const sizeOfEntry = (entry: LogEntry): number => MESSAGE_OVERHEAD + entry.bytes.length;
 
 export const sizeOf = (message: QuorumMessage): number =>
   'entry' in message ? sizeOfEntry(message.entry) : MESSAGE_OVERHEAD;
 
 /**
- * Messages that wait for a learner. They may be hundreds of thousands, so they leave in slices: all
- * at once would stop the leader, and every write of the ensemble with it.
+ * Messages queued for a learner. There can be hundreds of thousands, so they are sent in slices: sending them all in
+ * one turn would stall the leader, and with it every write in the ensemble.
  */
 export class Backlog {
-  /** The size of what was added and has not left. */
+  /** The size of the messages that were added and not yet sent. */
   bytes = 0;
   readonly #send: (message: QuorumMessage) => void;
   readonly #added = new Fifo<QuorumMessage>();
@@ -27,7 +27,7 @@ export class Backlog {
     this.#send = send;
   }
 
-  /** After the release as much leaves as is added, so that the slices come to an end under any load. */
+  /** After the release, each added message causes as many bytes to be sent, so the backlog drains under any load. */
   add(message: QuorumMessage): void {
     const size = sizeOf(message);
     this.#added.push(message);
@@ -35,12 +35,12 @@ export class Backlog {
     this.send(size);
   }
 
-  /** Messages may leave from now on: `first`, then those that were added. */
+  /** Allows sending: `first`, then the messages that were added. */
   release(first: Iterable<QuorumMessage>): void {
     this.#first = first[Symbol.iterator]();
   }
 
-  /** Sends about so many bytes, if it is released. Returns true if it has come to its end. */
+  /** Sends roughly `bytes`, if released. Returns true once the backlog is empty. */
   send(bytes: number): boolean {
     if (this.#first === null) return false;
     for (let left = bytes; left > 0; ) {

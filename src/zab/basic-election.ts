@@ -6,30 +6,29 @@ import type { History } from './history.ts';
 import type { ElectionMessage } from './messages.ts';
 import { NO_VOTE, type Vote } from './vote.ts';
 
-/** How long one round of questions waits for answers, in ms. */
+/** How long one round waits for responses, in ms. */
 const ANSWER_WAIT = 200;
-/** Pause between two rounds, in ms. It doubles from the first to the second value. */
+/** Backoff between rounds, in ms. It doubles from the first value up to the second. */
 const FIRST_PAUSE = 8;
 const LAST_PAUSE = 128;
 
 /**
- * The last zxid that this server claims in an election: at least the start of the epoch that it has
- * reached. The basic election's messages have no epoch, and discovery compares epochs first.
- * Without this rule a server with a long history of an old epoch would be elected and refused for
- * ever.
+ * The last zxid that this server claims in an election: at least the start of the epoch that it has reached. Basic
+ * election messages carry no epoch, and discovery compares epochs first. Without this rule, a server with a long
+ * history from an old epoch would be elected and rejected forever.
  */
 export function claimOf(history: History): Long {
   return maxZxid(history.lastLogged, makeZxid(history.reachedEpoch, 0));
 }
 
 /**
- * The basic, Paxos-style election (docs/internals/protocol/election.md#basic-election). It asks every voter
- * for its vote, counts, adopts the best vote and asks again until one vote has a quorum. Discovery
- * refuses a leader that is behind, because the messages have no epoch.
+ * The basic, Paxos-style election (docs/internals/protocol/election.md#basic-election). It polls every voter, counts
+ * the votes, adopts the best one and polls again until one vote has a quorum. The messages carry no epoch, so discovery
+ * rejects a leader that lags.
  *
- * Two things differ from ZooKeeper. Answers come over the election connections instead of UDP. A
- * round ends when every connected server has answered, and the pause before the next one starts at
- * a few ms and depends on the id, because all servers notice a lost leader at about the same time.
+ * Two things differ from ZooKeeper. Responses use the election connections instead of UDP. A round ends when every
+ * connected server has responded, and the backoff before the next one starts at a few ms and depends on the id, because
+ * all servers notice a lost leader at about the same time.
  */
 export class BasicElection implements Election {
   proposal: Vote;
@@ -105,8 +104,8 @@ export class BasicElection implements Election {
     this.#asking = false;
     this.deadline = now + this.#pause * (1 + (config.id % 8) / 8);
     this.#pause = Math.min(2 * this.#pause, LAST_PAUSE);
-    // Count only candidates that answered themselves: another one may be dead. Each counts with the
-    // highest zxid that any server reported for it.
+    // Count only candidates that responded themselves: any other might be dead. Each counts with the highest zxid that
+    // any server reported for it.
     const zxids = new Map<number, Long>();
     for (const { leader, zxid } of this.#answers.values()) {
       if (this.#answers.has(leader)) zxids.set(leader, maxZxid(zxids.get(leader) ?? zxid, zxid));

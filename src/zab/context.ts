@@ -9,7 +9,7 @@ import type { LinkToken, Outbox } from './outbox.ts';
 import type { QuorumRules } from './quorum.ts';
 import type { VoteScreen } from './vote-screen.ts';
 
-/** What the replicated state offers to the protocol. All calls are synchronous. */
+/** The replicated state as the protocol sees it. All calls are synchronous. */
 export interface StateMachine {
   /**
    * Leader: turns a request into the transaction with this zxid. A request that fails becomes a
@@ -18,26 +18,25 @@ export interface StateMachine {
   prepare(request: Request, zxid: Long, from: LinkToken | null): LogEntry;
   /** Leader: how many znodes the committed tree has. */
   readonly znodes: number;
-  /** How long one request may block a healthy server with the present state, ms. */
+  /** How long one request can block a healthy server with the current state, in ms. */
   longestStall(): number;
   /** Leader: sessions were active on a learner. */
   touch(touches: readonly SessionTouch[]): void;
   /**
-   * Leader: whether the session is alive. If so, it belongs to the learner behind `from` from now
-   * on (null: to this process).
+   * Leader: whether the session is alive. If so, it now belongs to the learner on link `from` (null: to this process).
    */
   revalidate(sessionId: Long, timeout: number, from: LinkToken | null): boolean;
   /** The latest configuration text in the history, committed or not; null if there is none. */
   configIn(tail: Iterable<LogEntry>): string | null;
-  /** The configuration text that this entry makes; null for any other entry. */
+  /** The configuration text that this entry sets; null for any other entry. */
   configOf(entry: LogEntry): string | null;
-  /** Learner: whether the bytes of a proposal can be decoded. Others must not get into the log. */
+  /** Learner: whether a proposal can be decoded. One that cannot must not enter the log. */
   readable(entry: LogEntry): boolean;
-  /** Learner: sessions that were active here, for the answer to a PING. */
+  /** Learner: sessions that were active here, for the PING response. */
   touches(): readonly SessionTouch[];
   /**
-   * Learner: a snapshot arrives, in these steps. It is kept aside until an `installSnapshot`
-   * effect, or until the next `beginSnapshot` drops it. False: the data does not describe a tree.
+   * Learner: receives a snapshot in these steps. It is staged until an `installSnapshot` effect, or until the next
+   * `beginSnapshot` drops it. False means that the data does not describe a tree.
    */
   beginSnapshot(zxid: Long, znodes?: number): void;
   snapshotHead(head: SnapshotHead): boolean;
@@ -45,13 +44,13 @@ export interface StateMachine {
   endSnapshot(): boolean;
   /** Learner: why one of these steps returned false. */
   readonly snapshotFault: string;
-  /** Learner: applies a committed entry to the snapshot that is kept aside. */
+  /** Learner: applies a committed entry to the staged snapshot. */
   advanceSnapshot(entry: LogEntry): void;
 }
 
 /**
- * Facts and limits of a server. Times are in ms. What depends on the ensemble's configuration
- * changes between two roles and never within one.
+ * A server's settings and limits. Times are in ms. `quorum`, `serverIds` and `ensemble` follow reconfigurations and can
+ * change while a role lasts, so a role must recompute whatever it derives from them, such as voter bits.
  */
 export interface ZabConfig {
   readonly id: number;
@@ -65,14 +64,14 @@ export interface ZabConfig {
   readonly leaderTimeout: number;
   readonly earlyCommit: boolean;
   readonly finalizeWait: number;
-  /** About how many bytes of a synchronisation are sent or applied in one turn of the event loop. */
+  /** Roughly how many bytes of a synchronisation are sent or applied in one turn of the event loop. */
   readonly sliceBytes: number;
-  /** The epoch that a restore would begin now. A member may have accepted it in a restore that failed. */
+  /** The epoch that a restore would start now. A member might have accepted it during a failed restore. */
   readonly clockEpoch?: () => number;
   readonly ensemble: EnsembleConfig;
 }
 
-/** What every role works with. The driver sets `now` (monotonic ms) before each step. */
+/** The context shared by all roles. The driver sets `now` (monotonic ms) before each step. */
 export interface ZabContext {
   readonly config: ZabConfig;
   readonly history: History;
@@ -82,13 +81,12 @@ export interface ZabContext {
   readonly app: StateMachine;
   now: number;
   /**
-   * This configuration is committed. `designatedLeader` is the server that the old leader has named
-   * as the next one, or null if nobody is named. Called when the commit is in the outbox. The role
-   * goes on unless this server's own role or the leader changes. Throws a ZabError with code
-   * BAD_OPTIONS if the text cannot be read.
+   * Activates a committed configuration. `designatedLeader` is the successor that the old leader has chosen, or null.
+   * Called when the commit is in the outbox. The role continues unless this server's role or the leader changes. Throws
+   * a ZabError with code BAD_OPTIONS if the text cannot be parsed.
    */
   activate(text: string, designatedLeader: number | null): void;
-  /** Leaves the current role for a new election when the step ends. */
+  /** Ends the current role and starts a new election when the step ends. */
   lookAgain(reason: string): void;
   /** Whether the election link to the server is up. It is the fastest sign of a dead process. */
   electionLinkUp(peer: number): boolean;

@@ -1,18 +1,15 @@
 import type { ElectionMessage } from './messages.ts';
 import type { Vote } from './vote.ts';
 
-/**
- * How an election ended: the vote that has a quorum, and its round (0 if the algorithm has no
- * rounds).
- */
+/** The result of an election: the vote that has a quorum, and its round (0 if the algorithm has no rounds). */
 export interface Decision {
   readonly vote: Vote;
   readonly round: number;
 }
 
 /**
- * One election, made when a server begins to look for a leader and dropped at its end. Each method
- * is a step: it writes to the outbox and returns the decision once there is one.
+ * One election, created when a server starts looking for a leader and dropped when it ends. Each method is a step: it
+ * writes to the outbox and returns the decision once there is one.
  */
 export interface Election {
   start(): Decision | undefined;
@@ -21,7 +18,7 @@ export interface Election {
   tick(): Decision | undefined;
   /** When `tick` must be called next, monotonic ms. */
   readonly deadline: number;
-  /** This server's current vote, which answers other looking servers. */
+  /** This server's current vote, which it sends in response to other looking servers. */
   readonly proposal: Vote;
   readonly round: number;
 }

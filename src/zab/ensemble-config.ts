@@ -23,8 +23,9 @@ function serverLine({ id, host, quorumPort, electionPort, role = 'participant', 
 }
 
 /**
- * ZooKeeper's text of an ensemble (docs/internals/protocol/configuration.md#dynamic-configuration). Version 0
- * means that it comes from a file and the ensemble has not agreed on it.
+ * Formats an ensemble's configuration as ZooKeeper does
+ * (docs/internals/protocol/configuration.md#dynamic-configuration). Version 0 means that it comes from a file and the
+ * ensemble has not agreed on it.
  */
 export function configText(servers: readonly ConfigServer[], version: Long = ZXID_NONE): string {
   const lines = servers.map(serverLine);
@@ -37,23 +38,23 @@ export function configText(servers: readonly ConfigServer[], version: Long = ZXI
   return lines.join('\n');
 }
 
-/** The version that pending members are announced with. */
+/** The version with which a pending membership is announced. */
 const PENDING = 'version=00';
 
-/** A configuration in the log that may not be committed. */
+/** A logged configuration that might not be committed. */
 interface Pending {
   readonly text: string;
   readonly servers: readonly ConfigServer[];
 }
 
 /**
- * The members of the ensemble, as this server knows them and reports them in NEWLEADER, in
- * notifications and in /zookeeper/config.
+ * The ensemble's membership, as this server knows it and reports it in NEWLEADER, in notifications and in
+ * /zookeeper/config.
  *
- * It starts with the options. ZooKeeper servers with reconfig enabled give even their first
- * configuration a version above 0 and may agree on other members. The text with the latest version
- * counts. It changes as a whole, and never while this server leads or has just voted by the one
- * before: Peer decides when.
+ * It starts from the options. ZooKeeper servers with reconfig enabled give even their first configuration a version
+ * above 0 and can agree on a different membership. The text with the highest version applies. It changes atomically,
+ * and Peer decides when: a vote can change the membership only while this server is looking, and the election then
+ * restarts.
  */
 export class EnsembleConfig {
   readonly #id: number;
@@ -66,17 +67,16 @@ export class EnsembleConfig {
   #pending: Pending | null = null;
   /** Servers that are known to have the committed version. */
   readonly #informed = new Set<number>();
-  /** Voters of a change that only the logs of other servers have, which may be committed. */
+  /** Voters from a reconfiguration that only other servers have logged, and that might be committed. */
   #heard: readonly ConfigServer[] = [];
   /**
-   * Whether votes alone can teach this server other members: its options say so, or the ensemble has
-   * given its configuration a version. If not, one server with an outdated file cannot change what a
-   * quorum is for all others.
+   * Whether this server accepts a new membership from votes alone: its options allow it, or the ensemble has versioned
+   * its configuration. Otherwise one server with an outdated file cannot redefine the quorum for all others.
    */
   learnsFromVotes: boolean;
   /**
-   * Addresses by id as the ensemble reported them, or null before that. `servers` may have other
-   * names for the same addresses.
+   * Addresses by id as the ensemble reported them, or null before that. `servers` can use other names for the same
+   * addresses.
    */
   #told: ReadonlyMap<number, string> | null;
 
@@ -96,15 +96,15 @@ export class EnsembleConfig {
   }
 
   /**
-   * Whether this server observes. One that is not in the configuration, because it wants to join or
-   * was removed, follows without a vote. So does one that a change may have given a vote: its ACKs may
-   * be needed to complete the change.
+   * Whether this server is an observer. A server that is not in the configuration, because it is joining or was
+   * removed, follows without a vote. So does one that a reconfiguration might have promoted: its ACKs might be needed
+   * to complete the change.
    */
   get isObserver(): boolean {
     return !this.mayLead(this.#id) && this.servers.some(({ id, role }) => id === this.#id && role === 'observer');
   }
 
-  /** The servers that count or will count soon, with their addresses. */
+  /** The current and pending members, with their addresses. */
   get known(): readonly ConfigServer[] {
     const known = [...this.servers];
     for (const server of [...(this.#pending?.servers ?? []), ...this.#heard]) {
@@ -114,8 +114,8 @@ export class EnsembleConfig {
   }
 
   /**
-   * The quorums of the committed configuration alone, if another one is pending. Servers that already
-   * follow a leader are counted by it: they have given up the other one, or will tell of it.
+   * The quorum rules of the committed configuration alone, if another one is pending. They apply to servers that
+   * already follow a leader: those have discarded the pending configuration, or will announce it.
    */
   get agreedQuorum(): QuorumRules | null {
     if (this.#pending === null) return null;
@@ -124,17 +124,17 @@ export class EnsembleConfig {
   }
 
   /**
-   * What another server is told in an election: the committed configuration. If it knows that one and
-   * later members are pending, it is told their lines. Then a server that lacks the transaction learns
-   * whom it may vote for: without it neither the new nor the old servers may have a quorum. The lines
-   * have version 00, which is later than no other, so no server can take them for committed.
+   * The configuration to announce to another server in an election: normally the committed one. If the server already
+   * has that and a later membership is pending, it gets the pending lines. A server that lacks the transaction thereby
+   * learns which servers it can vote for; otherwise neither the new nor the old members might reach a quorum. The lines
+   * have version 00, which is never newer than another, so no server can mistake them for committed.
    */
   announcedTo(server: number): string {
     if (this.#pending === null || !this.#informed.has(server)) return this.text;
     return this.#pending.text.replace(/^version=.*$/m, PENDING);
   }
 
-  /** Learns from what another server announces. Returns whether it names voters that were unknown. */
+  /** Processes another server's announcement. Returns whether it names previously unknown voters. */
   hear(server: number, text: string): boolean {
     const isPending = text.endsWith(`\n${PENDING}`);
     if (isPending || versionOf(text)?.equals(this.version) === true) this.#informed.add(server);
@@ -151,7 +151,7 @@ export class EnsembleConfig {
     return this.compare(text) !== 'old' || text.endsWith(`\n${PENDING}`);
   }
 
-  /** Whether a configuration has one of the known servers, with the same id and address. */
+  /** Whether a configuration contains one of the known servers, with the same id and address. */
   sharesServerWith(text: string): boolean {
     const known = addressesOf(this.known);
     return (
@@ -161,12 +161,12 @@ export class EnsembleConfig {
     );
   }
 
-  /** Whether the server has a vote here, or in a configuration that another server has in its log. */
+  /** Whether the server has a vote here, or in a configuration that another server has logged. */
   mayLead(id: number): boolean {
     return this.quorum.isVoter(id) || this.#heard.some((server) => server.id === id && isVoter(server));
   }
 
-  /** See {@link QuorumRules.weight}; also for voters of a change that only other servers have. */
+  /** See {@link QuorumRules.weight}; also covers voters from a reconfiguration that only other servers have logged. */
   weight(id: number): number {
     const heard = this.quorum.isVoter(id) ? undefined : this.#heard.find((server) => server.id === id);
     return heard === undefined ? this.quorum.weight(id) : (heard.weight ?? 1);
@@ -182,16 +182,15 @@ export class EnsembleConfig {
     return this.#pending?.text ?? null;
   }
 
-  /** What a leader sends to its learners. By the time it counts they also have it in their logs. */
+  /** What a leader sends to its learners. By the time it takes effect, they also have it in their logs. */
   get latest(): string {
     return this.#pending?.text ?? this.text;
   }
 
   /**
-   * The log has this configuration, and it is not known to be committed (null: the log has none).
-   * If it is later and has other members, a quorum of the old and of the new ones is needed from
-   * now on: by one rule alone, commits of the other could be lost. Returns whether there are new
-   * ones.
+   * Records a logged configuration that is not known to be committed (null: the log has none). If it is newer and
+   * changes the membership, both the old and the new quorum are required from now on: with only one of them, commits
+   * made under the other could be lost. Returns whether the membership differs.
    */
   pend(text: string | null): boolean {
     if (text !== null && versionOf(text)?.isZero() === false) this.learnsFromVotes = true;
@@ -212,8 +211,8 @@ export class EnsembleConfig {
   }
 
   /**
-   * What {@link take} would change. `newer`: only the version. `changed`: members or addresses.
-   * `unreadable`: it is newer and not a configuration that this server can keep to.
+   * What {@link take} would change. `newer`: only the version. `changed`: members or addresses. `unreadable`: it is
+   * newer, but not a configuration that this server can use.
    */
   compare(text: string): 'old' | 'newer' | 'changed' | 'unreadable' {
     if (text === this.text) return 'old';
@@ -227,8 +226,8 @@ export class EnsembleConfig {
   }
 
   /**
-   * Starts with the configuration that the ensemble had agreed on before this server has ended,
-   * unless the options have a later one. Returns whether it counts.
+   * Starts from the configuration that the ensemble had agreed on before this server stopped, unless the options have a
+   * newer one. Returns whether it was adopted.
    */
   restore(text: string): boolean {
     const what = this.compare(text);
@@ -240,25 +239,23 @@ export class EnsembleConfig {
     return true;
   }
 
-  /** Whether a change of members has made it. Otherwise it comes from the servers' files. */
+  /** Whether it results from a reconfiguration. Otherwise it comes from the servers' files. */
   get isAgreed(): boolean {
     return counterOf(this.version) !== 0;
   }
 
-  /** Whether the options name a single server, and no change of members has confirmed that. */
+  /** Whether the options name a single server, and no reconfiguration has confirmed that. */
   get isAlone(): boolean {
     return this.ids.size === 1 && !this.isAgreed;
   }
 
   /**
-   * Makes this the configuration. It must be newer or changed. Known servers keep their known
-   * addresses unless the ensemble had reported others before. With the same members the quorum
-   * rules stay, and those of a still later configuration that is pending, because a leader may be
-   * counting acknowledgements by them.
+   * Adopts a configuration, which must be newer or changed. Known servers keep their known addresses unless the
+   * ensemble had reported different ones before. If the membership is the same, the quorum rules are kept, including
+   * those of a still newer pending configuration, because a leader might be counting acknowledgements with them.
    *
-   * @param isLooking whether this server looks for a leader. If the ensemble has reported no
-   * addresses to it yet, those of a change of members count then: the others may have moved since the
-   * options were written.
+   * @param isLooking whether this server is looking for a leader. If the ensemble has not reported any addresses yet,
+   * those of a reconfiguration then take precedence: the other servers might have moved since the options were written.
    */
   take(text: string, isLooking = false): void {
     this.#informed.clear();
@@ -295,13 +292,10 @@ export function versionOf(text: string): Long | undefined {
   return found === null ? undefined : parseZxidHex(found[1]);
 }
 
-/**
- * `host:port:port:role;client`. The first of several addresses counts. Role and client part may be
- * missing.
- */
+/** `host:port:port:role;client`. The first of several addresses is used. The role and client parts are optional. */
 const SPEC = /^(?:\[([^\]]+)\]|([^:|;]+)):(\d+):(\d+)(?:\|[^;]*?)?(?::(participant|observer))?(?:;(.*))?$/;
 
-/** The servers of a configuration text, or null if it cannot be read or has no possible quorum. */
+/** The servers of a configuration text, or null if it cannot be parsed or has no possible quorum. */
 export function serversIn(text: string): readonly ConfigServer[] | null {
   const specs = new Map<number, RegExpExecArray>();
   const groups = new Map<number, number>();
@@ -340,8 +334,8 @@ function clientIn(text: string | undefined): Pick<ConfigServer, 'client'> {
 }
 
 /**
- * What a configuration says of quorums, in a fixed order: voters with weight and group, and
- * observers. Addresses are left out, because each server may know other names for them.
+ * The quorum-relevant part of a configuration, in canonical order: voters with weight and group, and observers.
+ * Addresses are omitted, because each server can know them by different names.
  */
 const membersOf = (servers: readonly ConfigServer[]): string =>
   servers
@@ -352,8 +346,8 @@ const membersOf = (servers: readonly ConfigServer[]): string =>
     .join('\n');
 
 /**
- * Whether a leader goes on after a change: it votes by the new configuration, and its learners reach
- * it at the same address. A leader that completes the change may be in no older one.
+ * Whether a leader continues after a reconfiguration: it is a voter in the new configuration, and its learners reach it
+ * at the same address. A leader that completes the change might not be in any older configuration.
  */
 export function isSameVoter(before: readonly ConfigServer[], after: readonly ConfigServer[], id: number): boolean {
   const next = after.find((server) => server.id === id && isVoter(server));

@@ -2,9 +2,9 @@ import type Long from 'long';
 import { toHex } from '../util/bytes.ts';
 
 /**
- * One transaction in the log: its zxid and its bytes (header, body and optional digest). It is
- * encoded once, and the same bytes go into the log and into PROPOSAL. The protocol does not look
- * inside; `txn` caches what the state machine has decoded.
+ * One transaction in the log: its zxid and its bytes (header, body and optional digest). It is encoded once, and the
+ * same bytes go into the log and into PROPOSAL. The protocol treats them as opaque; `txn` caches what the state machine
+ * has decoded.
  */
 export class LogEntry {
   constructor(
@@ -18,13 +18,13 @@ export class LogEntry {
 const HEADER_BYTES = 32;
 
 /**
- * Tells apart entries of different histories that have the same zxid. It covers the header only,
- * because ZooKeeper may encode the rest anew when it passes a transaction on.
+ * Distinguishes entries of different histories that have the same zxid. It covers only the header, because ZooKeeper
+ * can re-encode the rest when it forwards a transaction.
  */
 export const fingerprintOf = ({ bytes }: LogEntry): string => toHex(bytes.subarray(0, HEADER_BYTES));
 
-/** Entries that follow a position in the log without a gap. */
+/** Consecutive entries that follow a position in the log. */
 export interface LogRange extends Iterable<LogEntry> {
-  /** The zxid of the last one, or the position itself if there is none. */
+  /** The zxid of the last entry, or the position itself if there is none. */
   readonly last: Long;
 }

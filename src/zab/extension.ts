@@ -1,10 +1,10 @@
 /**
  * How a server without history takes part in elections:
  *
- * - `new`: it votes for the first leader of a new ensemble, until it hears that there is a history;
+ * - `new`: it votes for the first leader of a new ensemble, until it learns that a history exists;
  * - `wait`: it has no vote until it has synchronised;
- * - `vote`: the operator has given it a vote, with the `initialize` file;
- * - `restored`: it has only a backup, which may found an ensemble but says nothing of an existing one.
+ * - `vote`: the operator has granted it a vote, with the `initialize` file;
+ * - `restored`: it has only a backup, which can bootstrap an ensemble but proves nothing about an existing one.
  */
 export type EmptyMode = 'new' | 'wait' | 'vote' | 'restored';
 
@@ -23,16 +23,16 @@ export interface Extension {
   readonly empty?: EmptyMode;
 
   // In a notification:
-  /** The sender's option, ms. It answers heartbeats if this is present. */
+  /** The sender's option, in ms. If this is present, the sender responds to heartbeats. */
   readonly leaderTimeout?: number;
   /** Makes the notification a heartbeat, which is not a vote. */
   readonly heartbeat?: 'request' | 'reply';
-  /** With a heartbeat: the sender has not heard its leader within the timeout. */
+  /** With a heartbeat: the sender has not heard from its leader within the timeout. */
   readonly suspects?: boolean;
 
   // From a learner, with FOLLOWERINFO or OBSERVERINFO:
   readonly storesIdentity?: boolean;
-  /** It needs its requests answered in order only within each session. */
+  /** The learner needs responses in request order only within each session. */
   readonly sessionOrder?: boolean;
   /** The epoch of its history, and its last zxid. */
   readonly epoch?: number;
@@ -47,9 +47,9 @@ export interface Extension {
   readonly mismatchEpoch?: number;
 
   // From a leader:
-  /** Of the entry at which a synchronisation begins. */
+  /** The fingerprint of the entry at which a synchronisation starts. */
   readonly fingerprint?: string;
-  /** Why the learner's history is not a part of the leader's. */
+  /** Why the learner's history is not a prefix of the leader's. */
   readonly diverged?: string;
   /** Whether a quorum has adopted the leader's history. */
   readonly established?: boolean;

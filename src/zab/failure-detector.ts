@@ -4,34 +4,34 @@ import type { Leader } from './leader.ts';
 import type { Learner } from './learner.ts';
 import { type Notification, PeerState } from './messages.ts';
 
-/** Heartbeats within one `leaderTimeout`. */
+/** Heartbeats per `leaderTimeout`. */
 const BEATS = 5;
-/** For so many heartbeats another server's suspicion counts. It repeats it with each of its own. */
+/** For how many heartbeats another server's suspicion counts. That server repeats it with each of its own. */
 const SUSPICION_BEATS = 2;
 const MAX_NON_MEMBERS = 64;
 
 /**
- * Detects a silent leader, or a leader's silent quorum, within `leaderTimeout`
+ * Detects an unresponsive leader, or a leader's unresponsive quorum, within `leaderTimeout`
  * (docs/internals/protocol/extension.md#failure-detection).
  *
- * Heartbeats travel on the election port, so they wait neither behind proposals and snapshots nor for
- * a disk. Silence is counted in this server's own heartbeats, so its own pause counts as one at most.
- * A learner that suspects its leader keeps serving, and leaves only when a quorum has lost that leader.
+ * Heartbeats use the election port, so they are not delayed by proposals, snapshots or a disk. Silence is measured in
+ * this server's own heartbeats, so a local pause counts as at most one. A learner that suspects its leader keeps
+ * serving, and leaves only when a quorum has lost that leader.
  */
 export class FailureDetector {
   readonly #ctx: ZabContext;
   readonly #send: (to: number, extension: Extension) => void;
-  /** The `leaderTimeout` that each server has announced last; 0 if it has none. */
+  /** The `leaderTimeout` that each server last announced; 0 if it has none. */
   readonly #timeouts = new Map<number, number>();
   #role: Leader | Learner | null = null;
   #beat = 0;
   /** When the last heartbeat was due, monotonic ms. */
   #beatAt = 0;
-  /** The heartbeat after which each watched server was last heard. */
+  /** The heartbeat after which each watched server was last heard from. */
   readonly #heard = new Map<number, number>();
-  /** The heartbeat after which each server has last shown that it does not hear our leader. */
+  /** The heartbeat after which each server last indicated that it does not hear from this server's leader. */
   readonly #doubts = new Map<number, number>();
-  /** The leader that a quorum has lost, until there is a sign of it. An election does not wait for it. */
+  /** The leader that a quorum has lost, until it responds again. An election does not wait for it. */
   silentLeader: number | undefined;
 
   /** `send` sends a notification of this server's state with these fields. */
@@ -45,7 +45,7 @@ export class FailureDetector {
     return this.#role === null ? Number.POSITIVE_INFINITY : this.#beatAt + this.#ctx.config.leaderTimeout / BEATS;
   }
 
-  /** A role begins; null while there is none. */
+  /** Called when a role starts; null while there is none. */
   watch(role: Leader | Learner | null): void {
     this.#role = this.#ctx.config.leaderTimeout === 0 ? null : role;
     this.#beatAt = this.#ctx.now;
@@ -62,7 +62,7 @@ export class FailureDetector {
     this.#beatAt = this.#ctx.now;
   }
 
-  /** Sees every notification of this ensemble, and answers a heartbeat. */
+  /** Processes every notification from this ensemble, and responds to heartbeats. */
   notified(from: number, n: Notification): void {
     const { leaderTimeout = 0, heartbeat } = n.extension ?? {};
     const role = this.#role;
@@ -75,11 +75,14 @@ export class FailureDetector {
     if (heartbeat === 'request') this.#send(from, { heartbeat: 'reply', suspects: this.#suspects });
   }
 
-  /** A server that joins announces its timeout before it is a member, and perhaps never again. */
+  /** A joining server announces its timeout before it is a member, and perhaps never again. */
   #remember(from: number, timeout: number): void {
     const { serverIds, quorum, leaderTimeout } = this.#ctx.config;
     if (timeout === 0 && leaderTimeout !== 0 && quorum.isVoter(from) && this.#timeouts.get(from) !== 0)
-      this.#ctx.out.log('info', `server ${from} has no leaderTimeout, so only syncLimit detects a silent leader`);
+      this.#ctx.out.log(
+        'info',
+        `server ${from} has no leaderTimeout, so only syncLimit detects an unresponsive leader`,
+      );
     this.#timeouts.set(from, timeout);
     for (const id of this.#timeouts.keys()) {
       if (this.#timeouts.size <= serverIds.size + MAX_NON_MEMBERS) return;
@@ -96,7 +99,7 @@ export class FailureDetector {
     return longest;
   }
 
-  /** The interval in which the server was last heard does not count. */
+  /** The interval in which the server was last heard from does not count. */
   #isSilent(id: number): boolean {
     const missed = this.#beat - (this.#heard.get(id) ?? this.#beat) - 1;
     const silence = missed * this.#ctx.config.leaderTimeout;
@@ -109,7 +112,7 @@ export class FailureDetector {
 
   // ---- the leader ----
 
-  /** A follower is watched from its first heartbeat on. Without those only `syncLimit` applies to it. */
+  /** A follower is monitored from its first heartbeat. Without heartbeats, only `syncLimit` applies to it. */
   #checkFollowers(leader: Leader): void {
     const { quorum, id } = this.#ctx.config;
     let alive = quorum.bit(id);
@@ -125,13 +128,13 @@ export class FailureDetector {
     }
     if (silent.length === 0 || quorum.isQuorum(alive)) return;
     this.#ctx.lookAgain(
-      `no quorum without the servers ${silent.join(', ')}, silent for ${this.#timeout} ms (leaderTimeout)`,
+      `lost the quorum: no message from servers ${silent.join(', ')} for ${this.#timeout} ms (leaderTimeout)`,
     );
   }
 
   // ---- a learner ----
 
-  /** Whether this server has not heard its leader within the timeout. */
+  /** Whether this server has not heard from its leader within the timeout. */
   get #suspects(): boolean {
     const role = this.#role;
     return role !== null && role.kind !== 'leading' && role.lastHeard <= this.#beatAt && this.#isSilent(role.leaderId);
@@ -156,7 +159,7 @@ export class FailureDetector {
     const { leaderId, serving, epoch } = learner;
     const isSameTerm =
       n.state !== PeerState.LOOKING && n.leader === leaderId && (!serving || (n.peerEpoch ?? 0) <= epoch);
-    // A leader may learn later than its followers that it has won.
+    // A leader can learn that it has won later than its followers do.
     if (from === leaderId && (isSameTerm || !serving)) this.#heard.set(from, this.#beat);
     if (isSameTerm && n.extension?.suspects !== true) this.#doubts.delete(from);
     else if (this.#ctx.config.quorum.isVoter(from)) this.#doubts.set(from, this.#beat);
@@ -171,6 +174,6 @@ export class FailureDetector {
     const doubters = quorum.ids.filter(isRecent).reduce((set, server) => set | quorum.bit(server), quorum.bit(id));
     if (!quorum.isQuorum(doubters)) return;
     if (!isRecent(leaderId)) this.silentLeader = leaderId;
-    this.#ctx.lookAgain(`leader silent for ${this.#timeout} ms (leaderTimeout), and a quorum has lost it`);
+    this.#ctx.lookAgain(`no message from the leader for ${this.#timeout} ms (leaderTimeout), as a quorum confirms`);
   }
 }

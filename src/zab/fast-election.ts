@@ -15,16 +15,15 @@ interface SettledVote extends Vote {
 }
 
 /**
- * Fast leader election (docs/internals/protocol/election.md#fast-election). Every looking server sends the
- * best vote that it knows to all voters, in numbered rounds. It decides when a quorum of its round
- * has the same vote, or when settled servers name their leader.
+ * Fast leader election (docs/internals/protocol/election.md#fast-election). Every looking server sends the best vote
+ * that it knows to all voters, in numbered rounds. It decides when a quorum in its round has the same vote, or when
+ * settled servers name their leader.
  *
- * ZooKeeper then waits `finalizeWait` for a better vote. Here the wait ends as soon as every other
- * voter has voted in this round or has no link, because no better vote can come. This saves most of
- * the time of a failover.
+ * ZooKeeper then waits `finalizeWait` for a better vote. Here the wait ends as soon as every other voter has voted in
+ * this round or has no link, because no better vote can arrive. This eliminates most of the failover time.
  *
- * A voter that abstains (see VoteScreen) follows the election without announcing a vote, until
- * enough others vouch for its proposal. A voter that hears no quorum (see Reach) does not propose itself.
+ * A voter that abstains (see VoteScreen) follows the election without announcing a vote, until enough others vouch for
+ * its proposal. A voter that cannot reach a quorum (see Reachability) does not propose itself.
  */
 export class FastElection implements Election {
   proposal: Vote;
@@ -57,7 +56,7 @@ export class FastElection implements Election {
     return Math.min(this.#resendAt, this.#finalizeAt);
   }
 
-  /** A voter of the next members alone first lets the others propose themselves. */
+  /** A server that votes only in the pending configuration first lets the others propose themselves. */
   start(): Decision | undefined {
     const { id, quorum } = this.#ctx.config;
     if (quorum.isVoter(id) && !quorum.isPresentVoter(id)) this.#resendAt = this.#ctx.now + this.#resendWait;
@@ -83,12 +82,12 @@ export class FastElection implements Election {
   }
 
   /**
-   * A voter whose link went down may be dead, and its vote could complete a quorum that no leader
-   * can gather. It gets our vote again when the link is back.
+   * A voter whose link went down might be dead, and its vote could complete a quorum that no leader can gather. It
+   * receives this server's vote again when the link is back.
    */
   linkChanged(peer: number, up: boolean): Decision | undefined {
     if (up) {
-      // A stranger must ask: it may have dialled a reused address, and would take over our members.
+      // A non-member must send first: it might have dialled a reused address, and would adopt this membership.
       if (!this.#votes.has(peer) && this.#ctx.config.serverIds.has(peer)) this.#sendTo(peer);
       return undefined;
     }
@@ -107,7 +106,7 @@ export class FastElection implements Election {
       this.#resendWait = Math.min(this.#resendWait * 2, LAST_RESEND);
       if (this.#resendWait === LAST_RESEND) this.#ctx.screen.explainWait();
       if (this.#isCutOff(this.proposal))
-        this.#ctx.screen.warn('not standing for election: the voters that answer are no quorum');
+        this.#ctx.screen.warn('not standing for election: the reachable voters do not form a quorum');
       out.act({ kind: 'reconnectElection' });
       this.#broadcast();
     }
@@ -115,8 +114,8 @@ export class FastElection implements Election {
   }
 
   #looking(from: number, vote: Vote, n: Notification): Decision | undefined {
-    // A server without a vote may have gone ahead of all voters. Its support may still be needed, by
-    // members that only their logs have, and nobody follows it into its round.
+    // A server without a vote might be in a later round than all voters. Members that only their logs contain might
+    // still need its support, and no voter follows it into its round.
     const isAlone = this.#votes.size === 0 || this.#ctx.screen.abstains;
     if (n.electionEpoch < this.round && !isAlone) {
       this.#answer(from);
@@ -124,8 +123,8 @@ export class FastElection implements Election {
     }
     if (n.electionEpoch !== this.round) {
       this.round = n.electionEpoch;
-      // Rounds may follow each other faster than a long wait ends. Then this server would never ask
-      // again, and so not hear that the others have a leader.
+      // Rounds can follow each other faster than a long backoff expires. This server would then never resend, and so
+      // never learn that the others have a leader.
       this.#resendWait = FIRST_RESEND;
       this.#votes.clear();
       const better = this.#prefers(vote, this.#own) ? vote : this.#own;
@@ -135,9 +134,9 @@ export class FastElection implements Election {
     const before = this.#votes.get(from);
     this.#votes.set(from, vote);
     if (this.#prefers(vote, this.proposal)) return this.#propose(vote, true);
-    // The sender may have started to look after our broadcast. Without an answer both would wait
-    // for the next resend. It gets one answer to a vote: a server that cannot vote for ours, because
-    // it does not know that member, would answer each of them.
+    // The sender might have started looking after this server's broadcast. Without a reply, both would wait for the
+    // next resend. Each vote gets only one reply: a server that cannot adopt this vote, because it does not know that
+    // member, would respond to every one of them.
     if (this.#prefers(this.proposal, vote) && (before === undefined || !sameVote(before, vote))) this.#answer(from);
     return this.#tally();
   }
@@ -146,13 +145,13 @@ export class FastElection implements Election {
     this.#settled.set(from, { ...vote, round: n.electionEpoch, state: n.state });
     if (n.electionEpoch === this.round) {
       this.#votes.set(from, vote);
-      // The proposal may have lost its quorum to a leader that this server has not heard of in time.
+      // The proposal might have lost its quorum to a leader that this server did not learn about in time.
       const loyal = this.#supporters(this.#votes, this.proposal, (a, b) => a.leader === b.leader);
       if (!this.#ctx.config.quorum.isQuorum(loyal)) this.#finalizeAt = Number.POSITIVE_INFINITY;
       const inRound = this.#supporters(this.#votes, vote, sameLeader);
       const isElected = this.#ctx.config.quorum.isQuorum(inRound) && this.#maySupport(vote);
       if (isElected && this.#leaderConfirmed(vote, n.electionEpoch)) return { vote, round: this.round };
-      // That server leads in this round and may lack only our vote.
+      // That server leads in this round and might lack only this server's vote.
       if (n.state === PeerState.LEADING && from === vote.leader && this.#prefers(vote, this.proposal))
         return this.#propose(vote, true);
     }
@@ -169,9 +168,9 @@ export class FastElection implements Election {
   }
 
   /**
-   * The latest leader by its own word. It is enough for a server without a vote today that has heard of
-   * no quorum: the options of one that joins may name voters that do not exist, and the leader may need
-   * just its support to complete the change that adds it. Whoever has no quorum cannot serve it.
+   * The most recent server that claims to lead. That suffices for a server that currently has no vote and has seen no
+   * quorum: a joining server's options can name voters that do not exist, and the leader might need exactly its support
+   * to complete the reconfiguration that adds it. A leader without a quorum cannot serve it.
    */
   #leading(): SettledVote | undefined {
     const leaders = [...this.#settled].filter(([id, vote]) => vote.state === PeerState.LEADING && vote.leader === id);
@@ -191,22 +190,18 @@ export class FastElection implements Election {
     return this.#ctx.config.ensemble.mayLead(id);
   }
 
-  /**
-   * A leader counts only if it says itself that it leads. A vote for this server counts only in its
-   * own round.
-   */
+  /** A leader counts only if it announces itself as leading. A vote for this server counts only in its own round. */
   #leaderConfirmed(vote: Vote, round: number): boolean {
     if (vote.leader === this.#ctx.config.id) return round === this.round;
     return this.#settled.get(vote.leader)?.state === PeerState.LEADING;
   }
 
   /**
-   * A candidate without weight is worse than every other. Two of them are equal, or they would keep
-   * answering each other.
+   * A candidate without weight is worse than any other. Two such candidates are equal, or they would keep replying to
+   * each other.
    *
-   * While a change of members may or may not be committed, some voters may not know it. They cannot
-   * reach a leader that is in the next configuration alone, so of two with equal logs the present
-   * voter is better.
+   * While a reconfiguration is in doubt, some voters might not know about it. They cannot reach a leader that is only
+   * in the next configuration, so of two candidates with equal logs the current voter is better.
    */
   #prefers(a: Vote, b: Vote): boolean {
     const { quorum, ensemble } = this.#ctx.config;
@@ -252,7 +247,7 @@ export class FastElection implements Election {
     return undefined;
   }
 
-  /** The other voters. Before an ensemble is founded also the observers, because one may have a history. */
+  /** The other voters. Before an ensemble is bootstrapped, also the observers, because one might have a history. */
   get #asked(): readonly number[] {
     const { config, screen } = this.#ctx;
     return (screen.mayFound ? [...config.serverIds] : config.quorum.ids).filter((peer) => peer !== config.id);
@@ -265,8 +260,8 @@ export class FastElection implements Election {
   }
 
   /**
-   * Servers without a vote get no answer to their votes. Every server answers a looking one, so
-   * answering the answer would never end.
+   * Servers without a vote do not reply to votes. Every server replies to a looking one, so replying to the reply would
+   * never end.
    */
   #answer(peer: number): void {
     const { id, quorum } = this.#ctx.config;

@@ -6,15 +6,15 @@ import { Learner } from './learner.ts';
 import { Packet } from './messages.ts';
 
 /**
- * A learner with a vote. It acknowledges each proposal when it is durable and applies it at COMMIT,
- * or with `earlyCommit` when both this server and the leader have it on disk and the leader has said
- * that this is a quorum. That saves a write of this server's clients the way to the leader and back.
+ * A voting learner. It acknowledges each proposal once it is durable and applies it at COMMIT. With `earlyCommit` it
+ * applies the proposal as soon as both this server and the leader have it on disk and the leader has indicated that
+ * they form a quorum. That saves local clients' writes a round trip to the leader.
  */
 export class Follower extends Learner {
   override readonly kind = 'following';
   protected override readonly introduction = Packet.FOLLOWERINFO;
 
-  /** Number of the last write to disk that an entry needs. */
+  /** Sequence number of the disk write that holds the last logged entry. */
   #loggedSeq = 0;
   #durableSeq = 0;
   /** The last zxid that the leader has acknowledged and this server has not committed. */
@@ -33,7 +33,7 @@ export class Follower extends Learner {
   }
 
   protected override leaderAcked(zxid: Long): void {
-    if (!this.isActive || epochOf(zxid) !== this.epoch) return this.fail('ACK out of turn');
+    if (!this.isActive || epochOf(zxid) !== this.epoch) return this.fail('unexpected ACK');
     this.#leaderAcked = zxid;
     this.#commitDurable(zxid);
   }

@@ -15,7 +15,7 @@ const MAX_EPOCH_CHANGES = 1000;
  *     lastLogged
  *
  * `tail` outlives a role. Entries that were logged but not committed when a role ended stay here
- * and in the log, unapplied, until the next synchronisation keeps or cuts them. If a server applied
+ * and in the log, unapplied, until the next synchronisation keeps or truncates them. If a server applied
  * them, it would show data that the ensemble may have dropped, and if it deleted them, it could
  * lose a write that a client saw acknowledged (ZOOKEEPER-2845).
  *
@@ -27,21 +27,21 @@ export class History {
   currentEpoch = 0;
   lastLogged: Long = ZXID_NONE;
   lastCommitted: Long = ZXID_NONE;
-  /** The last zxid that is certainly committed. After a recovery `lastCommitted` is not: it is the end of the log. */
+  /** The last zxid that is known to be committed. After a recovery `lastCommitted` is not: it is the end of the log. */
   knownCommitted: Long | undefined;
   /**
-   * The latest epoch that a learner had accepted before it connected. The next epoch that we lead
-   * is later, so one election is enough for that learner.
+   * The latest epoch that a learner had accepted before it connected. The next epoch that this server leads is later,
+   * so that learner needs only one election.
    */
   heardEpoch = 0;
   /**
-   * Ask the next leader for a snapshot, because the last one asked for a truncation to a zxid that
-   * is not in our log.
+   * Request a snapshot from the next leader, because the last one requested a truncation to a zxid that is not in the
+   * log.
    */
   wantsSnapshot = false;
   /** How this server takes part in elections while it is {@link empty}. */
   emptyMode: EmptyMode = 'new';
-  /** The epoch in which the digest of the tree has differed from the leader's. */
+  /** The epoch in which the tree digest differed from the leader's. */
   mismatchEpoch: number | undefined;
   readonly tail = new Fifo<LogEntry>();
   /** Bounded by `recentLimit` and in bytes. The newest entry stays, whatever its size. */
@@ -54,7 +54,7 @@ export class History {
   #recentBase: Long = ZXID_NONE;
   /** The entry at `#recentBase` or its fingerprint. A snapshot on disk has neither. */
   #baseEntry: LogEntry | string | undefined;
-  /** Where the history before `recent` passes from one epoch to the next: the entries on both sides. */
+  /** The epoch boundaries in the history before `recent`: the entries on both sides of each. */
   readonly #epochChanges = new Fifo<readonly [last: Long, first: Long]>();
   #promisedEpoch = 0;
 
@@ -73,7 +73,7 @@ export class History {
     this.#recentBase = lastZxid;
   }
 
-  /** An entry that recovery has applied. It is kept for learners that are slightly behind. */
+  /** Records an entry that recovery has applied. It is cached for learners that lag slightly. */
   recovered(entry: LogEntry): void {
     this.lastLogged = entry.zxid;
     this.lastCommitted = entry.zxid;
@@ -81,8 +81,8 @@ export class History {
   }
 
   /**
-   * The highest epoch that this server has accepted or is about to. The write may still be under
-   * way, perhaps for a role that has ended.
+   * The highest epoch that this server has accepted or is about to. The write might still be in flight, perhaps for a
+   * role that has ended.
    */
   get promisedEpoch(): number {
     return Math.max(this.acceptedEpoch, this.#promisedEpoch);
@@ -93,15 +93,14 @@ export class History {
   }
 
   /**
-   * The epoch whose history this server has: `currentEpoch`, or a later one if the log has an entry
-   * of it. A leader sends such an entry only after the whole history before it. A restart draws the
-   * same conclusion.
+   * The epoch whose history this server has: `currentEpoch`, or a later one if the log has an entry from it. A leader
+   * sends such an entry only after the entire preceding history. A restart draws the same conclusion.
    */
   get reachedEpoch(): number {
     return Math.max(this.currentEpoch, epochOf(this.lastLogged));
   }
 
-  /** Undefined once this server has synchronised with a leader, or has a transaction that is no restore. */
+  /** Undefined once this server has synchronised with a leader, or has a transaction other than a restore. */
   get empty(): EmptyMode | undefined {
     if (this.emptyMode === 'restored') return 'restored';
     return this.currentEpoch === 0 && this.lastLogged.isZero() ? this.emptyMode : undefined;
@@ -114,7 +113,7 @@ export class History {
     return entries.length === 0 ? undefined : (entries.at(-2)?.zxid ?? this.#recentBase);
   }
 
-  /** A gap is refused, on receive as on append (ZOOKEEPER-2846, ZOOKEEPER-4925). */
+  /** A gap is rejected, both on receive and on append (ZOOKEEPER-2846, ZOOKEEPER-4925). */
   canAppend(entry: LogEntry): boolean {
     return followsInHistory(this.lastLogged, entry.zxid);
   }
@@ -126,12 +125,14 @@ export class History {
     this.lastLogged = entry.zxid;
   }
 
-  /** Moves the first entry of the tail over the commit line and returns it. */
+  /** Commits the first entry of the tail and returns it. */
   commitNext(): LogEntry {
     const entry = this.tail.shift();
     assert(entry !== undefined, 'commit without a logged entry');
     if (compareZxid(entry.zxid, this.lastCommitted) <= 0) {
-      throw new InvariantError(`commit order: ${formatZxid(entry.zxid)} after ${formatZxid(this.lastCommitted)}`);
+      throw new InvariantError(
+        `commit out of order: ${formatZxid(entry.zxid)} after ${formatZxid(this.lastCommitted)}`,
+      );
     }
     this.lastCommitted = entry.zxid;
     this.knownCommitted = entry.zxid;
@@ -139,9 +140,12 @@ export class History {
     return entry;
   }
 
-  /** Drops the tail after `zxid`, which must not be before the commit line. */
+  /** Drops the tail after `zxid`, which must not precede `lastCommitted`. */
   truncate(zxid: Long): void {
-    assert(compareZxid(zxid, this.lastCommitted) >= 0, `truncation to ${formatZxid(zxid)} below what is applied`);
+    assert(
+      compareZxid(zxid, this.lastCommitted) >= 0,
+      `truncation to ${formatZxid(zxid)} would remove applied entries`,
+    );
     let keep = 0;
     while (keep < this.tail.length && compareZxid(this.tail.at(keep).zxid, zxid) <= 0) keep++;
     this.tail.truncate(keep);

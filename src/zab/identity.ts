@@ -5,7 +5,7 @@ import type { Outbox } from './outbox.ts';
 export interface IdentityRecord {
   readonly id: string;
   readonly proposedEpoch?: number;
-  /** The identity that forced members have left, and the current epoch at that time. */
+  /** After a forced reconfiguration: the previous identity, and the current epoch at that time. */
   readonly forced?: { readonly from: string; readonly epoch: number };
   /** Set while no other server shares the identity, because the options name none. */
   readonly isAlone?: boolean;
@@ -30,20 +30,20 @@ export function parseIdentity(text = ''): IdentityRecord | undefined {
 }
 
 /**
- * The identity of the ensemble, as this server knows it.
+ * The ensemble's identity, as this server knows it.
  *
- * It is agreed like one value in Paxos, with the epoch as ballot: a leader proposes it with
- * NEWLEADER, and commits it when a quorum has stored it. Only a committed identity refuses peers.
- * Otherwise a first leader that crashed could return as a stranger to its own ensemble.
+ * It is agreed on like a single Paxos value, with the epoch as the ballot: a leader proposes it with NEWLEADER, and
+ * commits it when a quorum has stored it. Peers are rejected only on the basis of a committed identity. Otherwise a
+ * first leader that crashed could be rejected by its own ensemble.
  */
 export class Identity {
   #record: IdentityRecord | undefined;
   #isAlone = false;
 
   /**
-   * @param draw makes a new identity. Null if the storage cannot keep one: this server then takes no
-   * part in the agreement, like one of Apache ZooKeeper.
-   * @param expected the identity that the options demand
+   * @param draw creates a new identity. Null if the storage cannot store one: this server then takes no part in the
+   * agreement, like an Apache ZooKeeper server.
+   * @param expected the identity that the options require
    */
   constructor(
     readonly out: Outbox,
@@ -51,7 +51,7 @@ export class Identity {
     readonly expected?: string,
   ) {}
 
-  /** Starts from what a recovery has found. */
+  /** Starts from the recovered record. */
   load(record: IdentityRecord | undefined): void {
     this.#record = record;
   }
@@ -64,7 +64,7 @@ export class Identity {
     return this.#stored ?? this.expected;
   }
 
-  /** Whether it is the one that the options demand, or the successor that the operator has forced. */
+  /** Whether it is the identity that the options require, or the successor that the operator has forced. */
   get isExpected(): boolean {
     return (
       this.expected === undefined || this.expected === this.committed || this.expected === this.#record?.forced?.from
@@ -75,7 +75,7 @@ export class Identity {
     return this.#record?.proposedEpoch === undefined ? this.#record?.id : undefined;
   }
 
-  /** What other servers are told. */
+  /** What is announced to other servers. */
   get announcement(): Extension {
     const { committed } = this;
     if (committed !== undefined) return { ensemble: committed };
@@ -90,26 +90,26 @@ export class Identity {
     return this.committed !== undefined && other?.ensemble === this.committed;
   }
 
-  /** Whether other servers may have the stored identity. */
+  /** Whether other servers might have the stored identity. */
   get hasPeers(): boolean {
     return this.#stored !== undefined && this.#record?.isAlone !== true;
   }
 
   /**
-   * An epoch begins. A server that leads it without its former peers starts a history of its own, which
-   * needs another identity: otherwise it could return and replace what they have committed meanwhile.
+   * Called when an epoch starts. A server that leads it without its former peers starts a separate history, which needs
+   * a new identity: otherwise it could return and overwrite what they have committed in the meantime.
    */
   beginEpoch(isAlone: boolean): void {
     const former = this.#stored;
     this.#isAlone = isAlone;
     if (this.draw === null || former === undefined || isAlone !== this.hasPeers) return;
     if (!isAlone) return this.#store({ id: former });
-    const consequence = 'It gets a new identity, and can return to them only with an empty data directory';
-    this.out.log('warn', `this server runs without the other members of ensemble ${former}. ${consequence}`);
+    const consequence = 'It gets a new identity, and can rejoin them only with an empty data directory';
+    this.out.log('warn', `this server is running without the other members of ensemble ${former}. ${consequence}`);
     this.#commit(this.draw());
   }
 
-  /** Leader: proposes the identity that a quorum with these followers may have agreed on, or a new one. */
+  /** Leader: proposes the identity that a quorum with these followers might have agreed on, or a new one. */
   propose(followers: readonly Extension[], epoch: number): void {
     if (this.draw === null || this.committed !== undefined) return;
     const ballot = ({ ensemble, proposedEpoch = -1 }: Extension): number =>
@@ -123,7 +123,7 @@ export class Identity {
     this.learn({ ensemble: this.expected ?? this.#record?.id });
   }
 
-  /** Takes over what a server with the same history announces. A committed identity never changes. */
+  /** Adopts what a server with the same history announces. A committed identity never changes. */
   learn({ ensemble, proposed, proposedEpoch = 0 }: Extension): void {
     if (!this.isStorable || this.#stored !== undefined) return;
     if (ensemble !== undefined) this.#commit(ensemble);

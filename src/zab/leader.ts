@@ -35,7 +35,7 @@ import { EPOCH_LEAP, LAST_EPOCH, Packet, PROTOCOL_VERSION } from './messages.ts'
 import type { LinkToken } from './outbox.ts';
 import { QuorumRules, type VoterSet } from './quorum.ts';
 
-/** Connections that have not sent FOLLOWERINFO or OBSERVERINFO. */
+/** Limit on connections that have not sent FOLLOWERINFO or OBSERVERINFO. */
 const MAX_STRANGERS = 256;
 
 /** In their only legal order. */
@@ -45,42 +45,36 @@ type Phase = (typeof PHASES)[number];
 /** A proposed transaction and the voters that have it on disk. */
 interface Proposal {
   readonly entry: LogEntry;
-  /** Number of the leader's own write to disk. */
+  /** Sequence number of the leader's own disk write. */
   readonly seq: number;
   acks: VoterSet;
 }
 
-/** A configuration that is proposed and not committed. */
+/** A configuration that is proposed but not yet committed. */
 interface PendingConfig {
   readonly zxid: Long;
   readonly text: string;
 }
 
 /**
- * The leader, from the election to its end. Its phases (docs/internals/protocol/quorum-port.md#joining):
+ * The leader, from its election until it steps down. Its phases (docs/internals/protocol/quorum-port.md#joining):
  * - discovery: waits for a quorum of FOLLOWERINFO, then chooses the new epoch;
  * - epochAck: waits for a quorum of ACKEPOCH, and resigns if one of them has a longer history;
- * - synchronisation: brings each learner to its own history, and waits for a quorum of ACKs to
+ * - synchronisation: brings each learner up to the leader's history, and waits for a quorum of ACKs to
  *   NEWLEADER;
  * - broadcast: proposes, counts ACKs, commits in order. Learners may join at any time;
- * - over: a change of members has named another leader, and this one commits nothing more.
+ * - over: a reconfiguration has designated another leader, and this one commits nothing more.
  */
 export class Leader {
   readonly kind = 'leading';
   readonly #ctx: ZabContext;
   #self: VoterSet;
   readonly #handles = new Map<LinkToken, LearnerHandle>();
-  /**
-   * Proposed and not committed. The zxids are consecutive, so an entry's index is its distance from
-   * the first.
-   */
+  /** Proposed but not yet committed. The zxids are consecutive, so an entry's index is its distance from the first. */
   readonly #outstanding = new Fifo<Proposal>();
-  /** How many of them, from the first on, are on our own disk. */
+  /** How many of the oldest outstanding proposals are on the leader's own disk. */
   #ownAcked = 0;
-  /**
-   * The last zxid that we have acknowledged to each follower, by its id. It may have committed all up
-   * to there.
-   */
+  /** By follower id, the last zxid that the leader has acknowledged. The follower might have committed up to there. */
   readonly #leaderAcked = new Map<number, Long>();
   readonly #confirmation: LeadershipConfirmation;
   readonly #admission: Admission;
@@ -92,13 +86,13 @@ export class Leader {
    * The promise holds even if the link is lost later.
    */
   #promised: VoterSet;
-  /** Those of them that cannot have lost a write that they once acknowledged. */
+  /** The subset that cannot have lost a write that they once acknowledged. */
   #vouching: VoterSet;
-  /** What each of them knew of the ensemble's identity. */
+  /** What each of them knew about the ensemble's identity. */
   readonly #identities = new Map<VoterSet, Extension>();
   /**
-   * Number of the write of currentEpoch. When it is durable, with everything before it, our own ACK
-   * of NEWLEADER counts.
+   * Sequence number of the currentEpoch write. The leader's own ACK of NEWLEADER counts once this write and all earlier
+   * ones are durable.
    */
   #newLeaderSeq = Number.POSITIVE_INFINITY;
   #durableSeq = 0;
@@ -173,8 +167,8 @@ export class Leader {
   }
 
   /**
-   * A learner identifies itself at once. The connection that has been silent longest is closed, so
-   * unknown clients cannot use up the process's file descriptors.
+   * A learner identifies itself immediately. The oldest unidentified connection is closed, so that unknown clients
+   * cannot exhaust the process's file descriptors.
    */
   #limitStrangers(): void {
     let strangers = 0;
@@ -185,7 +179,7 @@ export class Leader {
       strangers++;
     }
     if (oldest !== undefined && strangers >= MAX_STRANGERS)
-      this.#drop(oldest, 'too many connections that have not said who they are');
+      this.#drop(oldest, 'too many connections that have not identified themselves');
   }
 
   closed(link: LinkToken): void {
@@ -210,11 +204,13 @@ export class Leader {
       case Packet.ACKEPOCH:
         return this.#ackEpoch(handle, m);
       default:
-        return this.#drop(handle, `packet type ${m.type} from a learner`);
+        return this.#drop(handle, `unexpected packet type ${m.type} from a learner`);
     }
   }
 
-  /** A learner asks on behalf of a session. This is no sign of life, because the message may have waited. */
+  /**
+   * A learner forwards a session's request. This does not prove liveness, because the message might have been queued.
+   */
   forwarded(link: LinkToken, m: RequestMessage | RevalidateMessage): void {
     const handle = this.#handles.get(link);
     if (handle === undefined) return;
@@ -223,7 +219,7 @@ export class Leader {
     this.request(m.request, link);
   }
 
-  /** Everything up to write number `seq` is on our disk. */
+  /** All writes up to sequence number `seq` are durable. */
   persisted(seq: number): void {
     assert(seq <= this.#ctx.out.seq, 'a write was reported durable before it was issued');
     this.#durableSeq = seq;
@@ -240,10 +236,9 @@ export class Leader {
   }
 
   /**
-   * Tells each follower whose disk makes a quorum with ours what we have on disk. It commits that as
-   * soon as it has it too, without the way of its ACK to us and of our COMMIT back. Each later leader
-   * finds it in one of the two logs. A change of members waits for COMMIT, because other voters count
-   * from there on.
+   * Reports the leader's durable zxid to each follower that forms a quorum with it. The follower commits as soon as it
+   * has the entry on disk too, which saves the ACK and COMMIT round trip. Every later leader finds the entry in one of
+   * the two logs. A reconfiguration waits for COMMIT, because different voters count from then on.
    */
   #acknowledge(): void {
     if (this.#ownAcked === 0 || this.#config !== null || this.#phase !== 'broadcast') return;
@@ -258,16 +253,13 @@ export class Leader {
     }
   }
 
-  /**
-   * A snapshot stream has ended. The messages that waited follow it, then NEWLEADER
-   * (ZOOKEEPER-3104).
-   */
+  /** A snapshot stream has ended. */
   snapshotStreamed(link: LinkToken): void {
     const handle = this.#handles.get(link);
     if (handle !== undefined) this.#sync.snapshotStreamed(handle);
   }
 
-  /** The link has room for the next slice of what waits for it. */
+  /** The link has capacity for the next slice of its backlog. */
   nextSlice(link: LinkToken): void {
     const handle = this.#handles.get(link);
     if (handle === undefined) return;
@@ -280,30 +272,27 @@ export class Leader {
     return this.#handles;
   }
 
-  /** Syncs that are not answered yet. */
+  /** The number of unanswered syncs. */
   get pendingSyncs(): number {
     return this.#confirmation.pending;
   }
 
-  /** The learner still reads its stream: it is slow but alive. */
+  /** The learner is still reading its stream: it is slow but alive. */
   streamProgress(link: LinkToken): void {
     const handle = this.#handles.get(link);
     if (handle !== undefined) handle.deadline = this.#ctx.now + this.#ctx.config.initTime;
   }
 
   /**
-   * The log was read for a learner. `entries` run to where memory begins, or are null if the log
-   * cannot supply them. They include the learner's last entry if it has named the one before.
+   * The log was read for a learner. `entries` extend to the start of the in-memory history, or are null if the log
+   * cannot supply them. They include the learner's last entry if it reported the preceding zxid.
    */
   logRead(link: LinkToken, entries: LogRange | null): void {
     const handle = this.#handles.get(link);
     if (handle !== undefined) this.#sync.logRead(handle, entries);
   }
 
-  /**
-   * A write or a sync, of this process (`from` is null) or of a learner. Returns false if it was
-   * not accepted.
-   */
+  /** A write or a sync, from this process (`from` is null) or from a learner. Returns false if it was not accepted. */
   request(request: Request, from: LinkToken | null): boolean {
     if (this.#phase !== 'broadcast') return false;
     if (request.op === Op.sync) {
@@ -311,7 +300,7 @@ export class Leader {
       return true;
     }
     if (counterOf(this.#lastProposed) >= THRESHOLDS.lastCounter) {
-      this.#ctx.lookAgain('the counter of this epoch is used up');
+      this.#ctx.lookAgain('the zxid counter of this epoch is exhausted');
       return false;
     }
     this.#propose(request, from);
@@ -323,44 +312,43 @@ export class Leader {
   }
 
   /**
-   * Whether {@link replace} may begin. A change of members that is not committed must come first: the
-   * new state has the members of today, and its voters may already count.
+   * Whether {@link replace} is allowed. A pending reconfiguration must commit first: the new state carries the current
+   * membership, while the pending voters might already count.
    */
   get mayReplace(): boolean {
     return this.#phase === 'broadcast' && this.#config === null;
   }
 
   /**
-   * The state that the application holds ready takes the place of the whole history, as the next
-   * transaction of this epoch would. It is too large to propose, so the role ends. This server now
-   * has the longest history: it wins the election and brings the others to it by a snapshot. Until
-   * a quorum has that, it is an entry that was logged and not committed, and another leader may
-   * drop it with this server's surplus.
+   * Replaces the entire history with the state that the application has staged, as if it were the next transaction of
+   * this epoch. The state is too large to propose, so the role ends. This server now has the longest history: it wins
+   * the election and sends the others a snapshot. Until a quorum has it, the state is a logged but uncommitted entry,
+   * which another leader can truncate.
    *
-   * Returns its zxid, which is beyond `highest`, the last one in the new state. Null: only a later
-   * epoch has such zxids, and the next election begins it.
+   * Returns its zxid, which is greater than `highest`, the last zxid in the new state. Returns null if that requires a
+   * later epoch, which the next election starts.
    */
   replace(highest: Long): Long | null {
     const { history, out } = this.#ctx;
     if (counterOf(this.#lastProposed) >= THRESHOLDS.lastCounter || compareZxid(this.#lastProposed, highest) < 0) {
       history.heardEpoch = Math.max(history.heardEpoch, epochOf(highest));
-      this.#ctx.lookAgain('the state to restore needs a later epoch');
+      this.#ctx.lookAgain('the state to restore requires a later epoch');
       return null;
     }
     const zxid = nextZxid(this.#lastProposed);
     out.installSnapshot();
     history.reset(zxid);
-    this.#ctx.lookAgain('its state is replaced by a restored one');
+    this.#ctx.lookAgain('a restore has replaced its state');
     return zxid;
   }
 
   /**
-   * A voter is already in a later election. While too few followers are connected to begin, waiting
-   * for them would take all of initLimit (ZOOKEEPER-3109).
+   * A voter has moved on to a later election. If too few followers are connected, waiting for them would take the whole
+   * initLimit (ZOOKEEPER-3109).
    */
   overtaken(voter: number): void {
     if (this.#phase === 'broadcast' || this.#ctx.config.quorum.isQuorum(this.#known())) return;
-    this.#ctx.lookAgain(`server ${voter} has gone on voting, and no quorum is here yet`);
+    this.#ctx.lookAgain(`server ${voter} has moved on to a later election before a quorum connected`);
   }
 
   tick(): void {
@@ -370,8 +358,8 @@ export class Leader {
     for (const handle of this.#handles.values()) {
       if (handle.phase === 'active') {
         if (now - handle.lastHeard > config.syncTime)
-          this.#drop(handle, `silent for ${Math.round(now - handle.lastHeard)} ms`);
-      } else if (now > handle.deadline) this.#drop(handle, `not synchronised within the limit (${handle.phase})`);
+          this.#drop(handle, `no message for ${Math.round(now - handle.lastHeard)} ms`);
+      } else if (now > handle.deadline) this.#drop(handle, `synchronisation timed out (${handle.phase})`);
     }
     if (this.#phase !== 'broadcast') {
       if (this.#phase === 'epochAck') this.#explainWait();
@@ -380,7 +368,7 @@ export class Leader {
     }
     let alive = this.#self;
     for (const h of this.#handles.values()) if (h.forwarding) alive |= h.bit;
-    if (!config.quorum.isQuorum(alive)) return this.#ctx.lookAgain('a quorum of followers is gone');
+    if (!config.quorum.isQuorum(alive)) return this.#ctx.lookAgain('lost the quorum of followers');
     this.#settleIdentity();
     this.#confirmation.heartbeat(this.#lastProposed);
   }
@@ -390,21 +378,21 @@ export class Leader {
   #learnerInfo(handle: LearnerHandle, m: LearnerInfoMessage): void {
     const { config } = this.#ctx;
     const isParticipant = m.type === Packet.FOLLOWERINFO;
-    if (handle.phase !== 'connected') return this.#drop(handle, 'FOLLOWERINFO twice');
+    if (handle.phase !== 'connected') return this.#drop(handle, 'duplicate FOLLOWERINFO');
     handle.extension = m.extension;
     if (this.#ctx.screen.refusesForeign(m.serverId, m.extension)) return this.#refuse(handle);
     const fault = introductionFault(this.#ctx, m);
     if (fault !== undefined) return this.#drop(handle, fault);
     if (this.#phase === 'broadcast' && this.#admission.keepsOut(handle, m)) return;
     if (compareZxid(m.configVersion, config.ensemble.version) > 0)
-      return this.#drop(handle, 'it knows a newer configuration');
+      return this.#drop(handle, 'it has a newer configuration');
     const acceptedEpoch = epochOf(m.zxid);
     const plausible = Math.max(this.#ctx.history.promisedEpoch, this.#epoch, config.clockEpoch?.() ?? 0);
     const reachable = Math.min(plausible + EPOCH_LEAP, LAST_EPOCH - 1);
-    if (acceptedEpoch > reachable) return this.#drop(handle, `nobody accepts epoch ${acceptedEpoch} here`);
+    if (acceptedEpoch > reachable)
+      return this.#drop(handle, `accepted epoch ${acceptedEpoch} exceeds the limit ${reachable}`);
     for (const other of this.#handles.values()) {
-      if (other !== handle && other.serverId === m.serverId)
-        this.#drop(other, `server ${m.serverId} has connected again`);
+      if (other !== handle && other.serverId === m.serverId) this.#drop(other, `server ${m.serverId} has reconnected`);
     }
     handle.phase = 'known';
     handle.serverId = m.serverId;
@@ -416,7 +404,7 @@ export class Leader {
     this.#leaderInfo(handle);
   }
 
-  /** Tells a learner why it cannot follow. It closes the link itself, so that the message is not lost. */
+  /** Sends a learner the reason why it cannot follow. The learner closes the link, so that the message is not lost. */
   #refuse(handle: LearnerHandle, diverged?: string): void {
     handle.phase = 'refused';
     handle.isParticipant = false;
@@ -454,19 +442,19 @@ export class Leader {
   }
 
   /**
-   * A learner that has accepted a later epoch cannot follow this one and would be missing until the
-   * next election. So begin a later epoch now, for an observer too (ZOOKEEPER-335, ZOOKEEPER-3608).
+   * A learner that has accepted a later epoch cannot follow this one and would be missing until the next election. So
+   * start a later epoch now, even for an observer (ZOOKEEPER-335, ZOOKEEPER-3608).
    */
   #leaderInfo(handle: LearnerHandle): void {
     if (handle.acceptedEpoch > this.#epoch) {
       const { history } = this.#ctx;
-      const reason = `it has accepted epoch ${handle.acceptedEpoch}, ours is ${this.#epoch}`;
+      const reason = `it has accepted epoch ${handle.acceptedEpoch}, which is later than the leader's epoch ${this.#epoch}`;
       history.heardEpoch = Math.max(history.heardEpoch, handle.acceptedEpoch);
       this.#ctx.lookAgain(`server ${handle.serverId}: ${reason}`);
       return this.#drop(handle, reason);
     }
-    // The learner may write the epoch down before this server has. Only promises that are durable make
-    // an epoch this server's own, and its own promise is one of them.
+    // The learner might persist the epoch before this server does. The epoch belongs to this server only once a quorum
+    // of promises is durable, including its own.
     this.#sendLeaderInfo(handle);
   }
 
@@ -476,7 +464,7 @@ export class Leader {
   }
 
   #ackEpoch(handle: LearnerHandle, m: AckEpochMessage): void {
-    if (handle.phase !== 'known' || this.#phase === 'discovery') return this.#drop(handle, 'ACKEPOCH out of turn');
+    if (handle.phase !== 'known' || this.#phase === 'discovery') return this.#drop(handle, 'unexpected ACKEPOCH');
     handle.phase = 'epochAcked';
     handle.currentEpoch = m.currentEpoch;
     handle.lastZxid = m.zxid;
@@ -545,16 +533,12 @@ export class Leader {
 
   // ---- synchronisation ----
 
-  /**
-   * From here on the learner gets every proposal and commit after `upTo`, behind the
-   * synchronisation.
-   */
+  /** From here on the learner receives every proposal and commit after `upTo`, following the synchronisation. */
   #startSync(handle: LearnerHandle): void {
     const { history } = this.#ctx;
     const kept = this.#committedBy(handle);
-    // The learner may now truncate what it acknowledged over an earlier link. If the old ACKs still
-    // counted, a transaction could be committed that too few disks have. So it receives and
-    // acknowledges those again.
+    // The learner might now truncate what it acknowledged over an earlier link. If the old ACKs still counted, a
+    // transaction could be committed that too few disks have. So it receives and acknowledges those proposals again.
     for (const proposal of this.#outstanding) {
       if (compareZxid(proposal.entry.zxid, kept) <= 0) proposal.acks |= handle.bit;
       else proposal.acks &= ~handle.bit;
@@ -565,8 +549,8 @@ export class Leader {
   }
 
   /**
-   * Where the history ends that a follower may have committed by itself. It keeps that, also if its
-   * ACK was lost with its link.
+   * The last zxid that a follower might have committed early. It keeps those entries, even if its ACK was lost with the
+   * link.
    */
   #committedBy({ serverId, lastZxid }: LearnerHandle): Long {
     const acked = this.#leaderAcked.get(serverId as number);
@@ -575,10 +559,9 @@ export class Leader {
   }
 
   /**
-   * The configuration of a learner that joins now. Before the leader is established it is the last
-   * one in the log, which is committed with the log. A configuration that came from files gets the
-   * start of the epoch as its version, as in ZooKeeper, so that servers with other members know
-   * which is later.
+   * The configuration for a learner that joins now. Before the leader is established, this is the last one in the log,
+   * which is committed with the log. As in ZooKeeper, a configuration that came from files gets the start of the epoch
+   * as its version, so that servers with a different membership can determine which is newer.
    */
   #configText(): string {
     const { text, version, servers, latest, learnsFromVotes } = this.#ctx.config.ensemble;
@@ -618,7 +601,7 @@ export class Leader {
     for (const h of this.#handles.values()) if (h.isParticipant && h.forwarding) h.forward(message);
   }
 
-  /** From a change of members on, everything needs a quorum of the old and of the new voters. */
+  /** Once a reconfiguration is proposed, everything requires a quorum of both the old and the new voters. */
   #proposed(entry: LogEntry): void {
     const { app, config } = this.#ctx;
     const text = app.configOf(entry);
@@ -629,7 +612,7 @@ export class Leader {
   }
 
   #ack(handle: LearnerHandle, zxid: Long): void {
-    if (!handle.forwarding) return this.#drop(handle, 'ACK before anything was sent to it');
+    if (!handle.forwarding) return this.#drop(handle, 'ACK before synchronisation started');
     if (zxidEquals(zxid, makeZxid(this.#epoch, 0))) {
       if (handle.phase === 'newLeaderSent') {
         handle.phase = 'newLeaderAcked';
@@ -654,10 +637,9 @@ export class Leader {
   }
 
   /**
-   * An ACK of one entry covers all before it, because a log has no holes. ACKs count only after the
-   * ACK of NEWLEADER: until then the epoch is not on that disk, and after a crash the learner could
-   * follow an older leader. An early ACK is no reason to resign (ZOOKEEPER-4685). Returns whether
-   * there was anything to count.
+   * An ACK of one entry covers all earlier ones, because a log has no gaps. ACKs count only after the ACK of NEWLEADER:
+   * until then the epoch is not on that disk, and after a crash the learner could follow an older leader. An early ACK
+   * is not a reason to resign (ZOOKEEPER-4685). Returns whether there was anything to count.
    */
   #countAcks(handle: LearnerHandle): boolean {
     if (handle.bit === 0 || (handle.phase !== 'active' && handle.phase !== 'newLeaderAcked')) return false;
@@ -673,7 +655,7 @@ export class Leader {
     return true;
   }
 
-  /** The voters are others: what is outstanding is counted by the new rules. */
+  /** Recounts the ACKs of outstanding proposals after the voters have changed. */
   #countAnew(): void {
     const { id, quorum } = this.#ctx.config;
     this.#self = quorum.bit(id);
@@ -693,7 +675,7 @@ export class Leader {
       const { entry } = head;
       const change = this.#config !== null && zxidEquals(entry.zxid, this.#config.zxid) ? this.#config : null;
       const designatedLeader = change === null ? null : this.#nextLeader(change.text, change.zxid);
-      // No server could take over. One that has the change will acknowledge it again.
+      // No server could take over yet. Retry at the next ACK from one that has logged the reconfiguration.
       if (change !== null && designatedLeader === null) break;
       assert(history.tail.peek() === entry, 'leader committed out of log order');
       this.#outstanding.shift();
@@ -717,13 +699,12 @@ export class Leader {
     for (const h of this.#handles.values()) if (h.forwarding) h.forwardCommit(h.isParticipant ? commit : inform);
   }
 
-  // ---- a change of members ----
+  // ---- reconfiguration ----
 
   /**
-   * The server that leads after the change: this one, if it still votes at the same address. Else the
-   * voter that joined last, of those that have the change on disk: when all servers are replaced one
-   * after the other, it is the last to leave. If no such voter is connected, it is this server where
-   * its vote alone is a quorum, and otherwise null.
+   * Chooses the leader after a reconfiguration: this server, if it still votes at the same address. Otherwise the most
+   * recently added voter among those that have logged the change, because in a rolling replacement it is the last to
+   * leave. If no such voter is connected, this server if its vote alone is a quorum, and otherwise null.
    */
   #nextLeader(text: string, change: Long): number | null {
     const { id, ensemble } = this.#ctx.config;
@@ -741,20 +722,20 @@ export class Leader {
   }
 
   /**
-   * The configuration is committed. What was proposed after it is counted by the new voters alone. A
-   * leader that is not designated leaves it to the next one.
+   * Activates a committed configuration. Later proposals are counted by the new voters alone. A leader that is not
+   * designated leaves them to its successor.
    */
   #activate(text: string, designatedLeader: number | null): void {
     this.#config = null;
     this.#ctx.activate(text, designatedLeader);
     if (designatedLeader === this.#ctx.config.id) return this.#countAnew();
     this.#enter('over');
-    // There will be no next slice, and the learners must hear who leads.
+    // There will be no next slice, and the learners must learn who the new leader is.
     for (const h of this.#handles.values()) if (h.phase === 'active') h.sendSlice(Number.POSITIVE_INFINITY);
   }
 
   #pong(handle: LearnerHandle, m: PingMessage): void {
-    if (handle.phase !== 'active' || m.touches === null) return this.#drop(handle, 'PING out of turn');
+    if (handle.phase !== 'active' || m.touches === null) return this.#drop(handle, 'unexpected PING');
     handle.pong();
     this.#ctx.app.touch(m.touches);
     this.#confirmation.answer();
@@ -762,7 +743,7 @@ export class Leader {
   }
 
   #revalidate(handle: LearnerHandle, m: RevalidateMessage): void {
-    if (handle.phase !== 'active' || m.timeout === undefined) return this.#drop(handle, 'REVALIDATE out of turn');
+    if (handle.phase !== 'active' || m.timeout === undefined) return this.#drop(handle, 'unexpected REVALIDATE');
     const valid = this.#ctx.app.revalidate(m.sessionId, m.timeout, handle.link);
     handle.forward({ type: Packet.REVALIDATE, sessionId: m.sessionId, valid });
   }

@@ -17,13 +17,12 @@ interface PendingSync {
 }
 
 /**
- * Heartbeats, and the answers to SYNC that depend on them.
+ * Heartbeats, and the SYNC responses that depend on them.
  *
- * A sync is answered when everything proposed before it is committed and a quorum has answered a
- * PING sent after it arrived. So no other leader can have been established before the request, and
- * a deposed leader never answers. Without this a client could sync and still read an old value
- * (ZOOKEEPER-1675, ZOOKEEPER-2136). One round of PINGs is under way at a time and serves all syncs
- * that arrived before it.
+ * A sync is answered when everything proposed before it is committed and a quorum has answered a PING sent after it
+ * arrived. So no other leader can have been established before the request, and a deposed leader never responds.
+ * Without this, a client could sync and still read a stale value (ZOOKEEPER-1675, ZOOKEEPER-2136). One round of PINGs
+ * is in flight at a time and serves all syncs that arrived before it.
  */
 export class LeadershipConfirmation {
   readonly #ctx: ZabContext;
@@ -37,12 +36,12 @@ export class LeadershipConfirmation {
     this.#handles = handles;
   }
 
-  /** Syncs that are not answered yet. */
+  /** The number of unanswered syncs. */
   get pending(): number {
     return this.#syncs.length;
   }
 
-  /** Begins a round of PINGs and returns its number. */
+  /** Starts a round of PINGs and returns its number. */
   heartbeat(lastProposed: Long): number {
     this.#lastProposed = lastProposed;
     this.#round++;
@@ -71,7 +70,7 @@ export class LeadershipConfirmation {
     }
   }
 
-  /** The start of an epoch (counter 0) is no transaction, so nothing has to be committed for it. */
+  /** The start of an epoch (counter 0) is not a transaction, so nothing has to be committed for it. */
   #nothingProposed(after: Long): boolean {
     return after.low === 0;
   }

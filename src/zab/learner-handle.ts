@@ -16,7 +16,7 @@ import type { LinkToken, Outbox } from './outbox.ts';
 import type { QuorumRules, VoterSet } from './quorum.ts';
 
 /**
- * How far a learner has come. It only moves forward, one step at a time:
+ * A learner's progress. It only moves forward, one step at a time:
  *
  *     connected -> known -> epochAcked -> syncing -> newLeaderSent -> newLeaderAcked -> active
  *      (link)  FOLLOWERINFO   ACKEPOCH    DIFF/TRUNC/SNAP  NEWLEADER         ACK        UPTODATE
@@ -33,7 +33,7 @@ export type LearnerPhase =
   | 'active'
   | 'refused';
 
-/** COMMIT, INFORM, or the same of a change of members. */
+/** COMMIT, INFORM, or their reconfiguration variants. */
 export type CommitMessage = ZxidMessage | EntryMessage | CommitAndActivateMessage | InformAndActivateMessage;
 
 const zxidOf = (message: CommitMessage): Long => ('entry' in message ? message.entry.zxid : message.zxid);
@@ -41,22 +41,22 @@ const zxidOf = (message: CommitMessage): Long => ('entry' in message ? message.e
 /** The leader's view of one learner: its progress, its deadline and the messages that must wait. */
 export class LearnerHandle {
   phase: LearnerPhase = 'connected';
-  /** Null until it has said who it is. */
+  /** Null until the learner has identified itself. */
   serverId: number | null = null;
-  /** It acknowledges proposals, whether it has a vote or not. */
+  /** Whether it acknowledges proposals, with or without a vote. */
   isParticipant = false;
   /**
-   * Its bit in voter sets. Observers have 0, so they never count: a quorum with an observer could
-   * lack a voter that has the data (ZOOKEEPER-2959). A follower that is no member (yet) has 0 too.
+   * Its bit in voter sets. Observers have 0, so they never count: a quorum with an observer could lack a voter that has
+   * the data (ZOOKEEPER-2959). A follower that is not (yet) a member also has 0.
    */
   bit: VoterSet = 0;
   acceptedEpoch = 0;
   takesLeaderAcks = false;
-  /** From its introduction. Undefined for Apache ZooKeeper and earlier releases. */
+  /** From FOLLOWERINFO or OBSERVERINFO. Undefined for Apache ZooKeeper and earlier releases. */
   extension: Extension | undefined;
-  /** Why it has diverged, if the others confirm this leader. */
+  /** Evidence that it has diverged, provided that the other voters confirm this leader. */
   contradiction: string | undefined;
-  /** The round of PINGs in which the others must confirm this leader before this learner is answered. */
+  /** The PING round in which the other voters must confirm this leader before this learner gets a response. */
   awaitedRound: number | undefined;
   #knowsIdentity = false;
   /** From ACKEPOCH. */
@@ -66,19 +66,12 @@ export class LearnerHandle {
   acked: Long = ZXID_NONE;
   /** Counter in this epoch up to which `acked` has been counted. */
   counted = 0;
-  /**
-   * While the log is read for it: where its synchronisation ends, and the part that comes from
-   * memory.
-   */
+  /** While the log is being read for it: the end of its synchronisation, and the part that comes from memory. */
   logSync: { readonly upTo: Long; readonly memoryFrom: Long; readonly memory: readonly LogEntry[] } | null = null;
-  /**
-   * When it must have reached the next phase, or have been heard from once active. Monotonic ms.
-   */
+  /** The deadline for its next phase or, once active, its next message. Monotonic ms. */
   deadline: number;
   lastHeard: number;
-  /**
-   * Messages that wait behind a snapshot, a DIFF or held COMMITs. Null: they are sent at once.
-   */
+  /** Messages queued after a snapshot, a DIFF or held COMMITs. Null: messages are sent immediately. */
   #backlog: Backlog | null = null;
   /**
    * COMMITs between NEWLEADER and UPTODATE. They wait for UPTODATE, because a 3.8.0 follower fails
@@ -89,7 +82,7 @@ export class LearnerHandle {
    * For each of its unanswered SYNCs, in order, the last zxid that was proposed when it arrived.
    */
   readonly #syncs = new Fifo<Long>();
-  /** COMMITs and INFORMs that wait for the answer to a SYNC. */
+  /** COMMITs and INFORMs that wait for a SYNC response. */
   readonly #behindSync = new Fifo<CommitMessage>();
   #behindSyncBytes = 0;
   /** The confirmation round of each unanswered PING. */
@@ -107,10 +100,7 @@ export class LearnerHandle {
     this.deadline = now + patience;
   }
 
-  /**
-   * Approximate bytes that wait here. Together with the link's own buffer this is what the learner
-   * costs in memory.
-   */
+  /** Approximate size of the queued messages, in bytes. With the link's buffer, this is the learner's memory cost. */
   get waitingBytes(): number {
     return this.#behindSyncBytes + (this.#backlog?.bytes ?? 0);
   }
@@ -119,9 +109,7 @@ export class LearnerHandle {
     this.bit = this.isParticipant ? quorum.bit(this.serverId as number) : 0;
   }
 
-  /**
-   * Whether proposals and commits are sent to it: from the moment its synchronisation was planned.
-   */
+  /** Whether it receives proposals and commits: true from the start of its synchronisation. */
   get forwarding(): boolean {
     return (
       this.phase === 'syncing' ||
@@ -131,7 +119,7 @@ export class LearnerHandle {
     );
   }
 
-  /** Sends a message, behind those that must come first. */
+  /** Sends a message, after any that are queued. */
   forward(message: QuorumMessage): void {
     if (this.#backlog === null) return this.out.send(this.link, message);
     this.#backlog.add(message);
@@ -145,17 +133,17 @@ export class LearnerHandle {
     } else this.forward(message);
   }
 
-  /** Whether it waits for the answer to a SYNC. */
+  /** Whether it is waiting for a SYNC response. */
   get awaitsSync(): boolean {
     return this.#syncs.length > 0;
   }
 
-  /** It has sent a SYNC. */
+  /** Records a SYNC from the learner. */
   synchronising(lastProposed: Long): void {
     this.#syncs.push(lastProposed);
   }
 
-  /** Answers its oldest SYNC, then sends the commits that waited for the answer. */
+  /** Responds to its oldest SYNC, then sends the commits that waited for the response. */
   synchronised(): void {
     this.#syncs.shift();
     this.forward({ type: Packet.SYNC, zxid: ZXID_NONE });
@@ -171,27 +159,27 @@ export class LearnerHandle {
   }
 
   /**
-   * Commits of proposals after a SYNC of this learner wait for the answer. A ZooKeeper server
-   * expects answers in the order of its requests. If a commit overtook a sync, it would never
-   * answer its clients' writes again (seen with 3.8.0).
+   * Commits of proposals made after this learner's SYNC wait for the response. A ZooKeeper server expects responses in
+   * request order. If a commit overtook a sync, that server would never respond to its clients' writes again (seen with
+   * 3.8.0).
    */
   #isBehindSync(message: CommitMessage): boolean {
     const lastProposed = this.#syncs.peek();
     return lastProposed !== undefined && compareZxid(zxidOf(message), lastProposed) > 0;
   }
 
-  /** From here on messages wait. */
+  /** Queues all messages from now on. */
   hold(): Backlog {
     this.#backlog = new Backlog((message) => this.out.send(this.link, message));
     return this.#backlog;
   }
 
-  /** The messages that waited may leave by {@link sendSlice}, behind `first`. */
+  /** Allows {@link sendSlice} to send the queued messages, after `first`. */
   release(first: Iterable<QuorumMessage> = []): void {
     (this.#backlog ?? this.hold()).release(first);
   }
 
-  /** Sends about so many bytes of what was released. Returns true if nothing waits any more. */
+  /** Sends roughly `bytes` of the released messages. Returns true if the backlog is empty. */
   sendSlice(bytes: number): boolean {
     if (this.#backlog?.send(bytes) === true) this.#backlog = null;
     return this.#backlog === null;
@@ -204,14 +192,14 @@ export class LearnerHandle {
     this.#heldCommits = [];
   }
 
-  /** The part of a message that carries an extension, if the learner reads those. */
+  /** The extension field of a message, if the learner reads extensions. */
   extend(extension: Extension): { readonly extension?: Extension } {
     if (this.extension === undefined) return {};
     this.#knowsIdentity = extension.ensemble !== undefined;
     return { extension };
   }
 
-  /** A PING also brings an identity that was committed after the learner's UPTODATE. */
+  /** A PING also carries an identity that was committed after the learner's UPTODATE. */
   ping(zxid: Long, round: number, ensemble: string | undefined): void {
     this.#pingRounds.push(round);
     const ping = { type: Packet.PING, zxid, touches: null };

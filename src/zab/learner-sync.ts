@@ -24,7 +24,7 @@ interface LeaderState {
   readonly serving: boolean;
 }
 
-/** How a synchronisation sends the committed entries after a zxid. */
+/** The PROPOSAL and COMMIT packets for the committed entries after a zxid. */
 function* asCommitted(after: Long, ...parts: Iterable<LogEntry>[]): Generator<QuorumMessage, void> {
   for (const entries of parts) {
     for (const entry of entries) {
@@ -58,7 +58,7 @@ export class LearnerSync {
     assert(compareZxid(upTo, history.lastLogged) <= 0, 'learner synchronisation extends beyond the log');
     out.log(
       'info',
-      `server ${handle.serverId} at ${formatZxid(handle.lastZxid)} gets ${plan.kind.toUpperCase()} to ${formatZxid(upTo)}`,
+      `synchronising server ${handle.serverId} from ${formatZxid(handle.lastZxid)} by ${plan.kind.toUpperCase()} to ${formatZxid(upTo)}`,
     );
     handle.phase = 'syncing';
     if (plan.kind === 'snap') return this.#snap(handle);
@@ -112,7 +112,7 @@ export class LearnerSync {
     handle.release(asCommitted(handle.lastZxid, ...parts));
   }
 
-  /** Sends a slice of what waits for a learner. NEWLEADER follows the last one of a synchronisation. */
+  /** Sends a slice of the learner's backlog. NEWLEADER follows the last slice of a synchronisation. */
   sendSlice(handle: LearnerHandle): void {
     const { config, out } = this.#ctx;
     if (!handle.sendSlice(config.sliceBytes)) out.act({ kind: 'nextSlice', link: handle.link });

@@ -22,19 +22,16 @@ import type { Extension } from './extension.ts';
 import { LAST_EPOCH, type LearnerInfoMessage, Packet, PROTOCOL_VERSION, type QuorumMessage } from './messages.ts';
 import type { LinkToken } from './outbox.ts';
 
-/** Pause between two attempts to reach a leader that may not have opened its port, in ms. */
+/** Delay between attempts to reach a leader that might not have opened its port yet, in ms. */
 const DIAL_PAUSE = 20;
-/** How long a living leader may refuse us before we look for another, in ms. */
+/** How long a live leader can refuse connections before a new election starts, in ms. */
 const DIAL_PATIENCE = 1000;
 
 /** In their only legal order. */
 const PHASES = ['connecting', 'discovery', 'synchronisation', 'newLeader', 'active'] as const;
 type Phase = (typeof PHASES)[number];
 
-/**
- * A snapshot that has been advanced to `zxid`, the proposals after that, and the zxid of the last of
- * them.
- */
+/** A received snapshot that has been advanced to `zxid`, the proposals after that, and the last of their zxids. */
 interface Received {
   zxid: Long;
   /** The entry at `zxid`, once the snapshot has been advanced. */
@@ -43,7 +40,7 @@ interface Received {
   readonly entries: Fifo<LogEntry>;
 }
 
-/** What a learner adds to its introduction. */
+/** The extension that a learner sends with FOLLOWERINFO or OBSERVERINFO. */
 function describeHistory({ history, identity }: ZabContext): Extension {
   const { lastLogged, beforeLast, knownCommitted } = history;
   return {
@@ -67,10 +64,10 @@ function describeHistory({ history, identity }: ZabContext): Extension {
  *     connecting -> discovery -> synchronisation -> newLeader -> active
  *        (link)    LEADERINFO   DIFF/TRUNC/SNAP     NEWLEADER    UPTODATE
  *
- * PROPOSAL, COMMIT and INFORM follow one rule in every phase. Proposals are logged at once, in
+ * PROPOSAL, COMMIT and INFORM follow one rule in every phase. Proposals are logged immediately, in
  * order and without gaps. Committed entries are applied, but not before UPTODATE: until then no
- * quorum stands behind this leader's history, and clients could read data that the next leader does
- * not have (ZOOKEEPER-3023). They may be many by then, so they are applied in slices.
+ * quorum has adopted this leader's history, and clients could read data that the next leader does
+ * not have (ZOOKEEPER-3023). There can be many by then, so they are applied in slices.
  */
 export abstract class Learner {
   abstract readonly kind: 'following' | 'observing';
@@ -83,20 +80,18 @@ export abstract class Learner {
   #inSnapshot = false;
   /** After UPTODATE, everything that was committed has been applied. */
   #hasCaughtUp = false;
-  /** An earlier TRUNC could not be carried out, so only a snapshot helps. */
+  /** An earlier TRUNC was impossible, so a snapshot is required. */
   #snapshotOnly = false;
   /**
-   * A received snapshot and the entries that followed it. Together they replace our history at
-   * NEWLEADER, and nothing of it is replaced before.
+   * A received snapshot and the entries that followed it. Together they replace the local history at NEWLEADER, and not
+   * before.
    */
   #received: Received | null = null;
   /** The last zxid that the leader has reported as committed. */
   #commitLine: Long = ZXID_NONE;
   #deadline: number;
   #redialAt = Number.POSITIVE_INFINITY;
-  /**
-   * How long a living leader may refuse this server, monotonic ms.
-   */
+  /** Until when a live leader can refuse connections, monotonic ms. */
   readonly #dialUntil: number;
   #lastHeard: number;
   /** From NEWLEADER. It takes effect when the leader is established. */
@@ -122,18 +117,18 @@ export abstract class Learner {
   protected abstract readonly introduction: LearnerInfoMessage['type'];
   /** Whether it asks the leader for ACKs, which let it commit before COMMIT arrives. */
   protected abstract readonly takesLeaderAcks: boolean;
-  /** An entry was logged and is not committed. */
+  /** Called when an uncommitted entry has been logged. */
   protected abstract logged(entry: LogEntry): void;
   /** The leader has everything up to `zxid` on its disk. */
   protected abstract leaderAcked(zxid: Long): void;
-  /** Everything up to write number `seq` is on our disk. */
+  /** All writes up to sequence number `seq` are durable. */
   abstract persisted(seq: number): void;
 
   get serving(): boolean {
     return this.#hasCaughtUp;
   }
 
-  /** Whether UPTODATE has come. */
+  /** Whether UPTODATE has arrived. */
   protected get isActive(): boolean {
     return this.#phase === 'active';
   }
@@ -142,7 +137,7 @@ export abstract class Learner {
     return this.#epoch;
   }
 
-  /** When the last message came over the link, monotonic ms. */
+  /** When the last message arrived on the link, monotonic ms. */
   get lastHeard(): number {
     return this.#lastHeard;
   }
@@ -153,7 +148,7 @@ export abstract class Learner {
       : Math.min(this.#deadline, this.#redialAt);
   }
 
-  /** Whether proposals may be acknowledged: only after NEWLEADER was (ZOOKEEPER-4685). */
+  /** Whether proposals can be acknowledged: only after NEWLEADER has been (ZOOKEEPER-4685). */
   protected get acknowledging(): boolean {
     return this.#phase === 'newLeader' || this.#phase === 'active';
   }
@@ -185,24 +180,23 @@ export abstract class Learner {
   }
 
   /**
-   * This server or its leader has a wrong tree. It leaves, and asks again: if a quorum still follows
-   * that leader, this server is the one. If the others leave too, they elect another leader.
+   * Either this server or its leader has a corrupt tree. This server leaves and reconnects: if a quorum still follows
+   * that leader, this server is at fault. If the others leave too, they elect another leader.
    */
   digestMismatch(): void {
     if (this.#extension === undefined || !this.isActive) return;
     this.ctx.history.mismatchEpoch = this.#epoch;
     this.ctx.screen.exclude(this.leaderId, 'diverged');
-    this.fail('its digest differs');
+    this.fail('digest mismatch');
   }
 
   closed(link: LinkToken, reason: string): void {
     if (link !== this.link) return;
     this.link = null;
-    if (this.#phase !== 'connecting') return this.ctx.lookAgain(`lost the leader: ${reason}`);
-    // A leader opens its port when it knows that it leads. One without an election link is most
-    // likely dead.
+    if (this.#phase !== 'connecting') return this.ctx.lookAgain(`lost the connection to the leader: ${reason}`);
+    // A leader opens its port once it knows that it leads. A leader without an election link is most likely dead.
     if (!this.ctx.electionLinkUp(this.leaderId) || this.ctx.now >= this.#dialUntil)
-      return this.ctx.lookAgain(`can't reach the leader: ${reason}`);
+      return this.ctx.lookAgain(`cannot reach the leader: ${reason}`);
     this.#redialAt = this.ctx.now + DIAL_PAUSE;
   }
 
@@ -212,20 +206,20 @@ export abstract class Learner {
    */
   overtaken(voter: number): void {
     if (voter === this.leaderId && this.#phase === 'connecting')
-      this.ctx.lookAgain('the leader looks for a leader itself');
+      this.ctx.lookAgain('the leader has started a new election');
   }
 
   electionLinkDown(peer: number): void {
     if (peer === this.leaderId && this.#phase === 'connecting')
-      this.ctx.lookAgain('the leader went away before it could be reached');
+      this.ctx.lookAgain('the leader disconnected before it could be reached');
   }
 
   tick(): void {
     const { now } = this.ctx;
     if (this.#phase === 'active') {
-      // Use the same sum as the deadline. A difference may round to less, and the timer would run
-      // out again at once.
-      if (now >= this.deadline) this.ctx.lookAgain(`leader silent for ${Math.round(now - this.#lastHeard)} ms`);
+      // Use the same sum as the deadline. A difference could round down, and the timer would fire again immediately.
+      if (now >= this.deadline)
+        this.ctx.lookAgain(`no message from the leader for ${Math.round(now - this.#lastHeard)} ms`);
       return;
     }
     if (now >= this.#deadline) return this.ctx.lookAgain(`not synchronised within initLimit (${this.#phase})`);
@@ -235,7 +229,7 @@ export abstract class Learner {
     }
   }
 
-  /** A write or a sync of this process goes to the leader. Returns false if it was not sent. */
+  /** Forwards a local write or sync to the leader. Returns false if it was not sent. */
   request(request: Request): boolean {
     if (!this.serving || this.link === null) return false;
     if (request.op === Op.sync) this.#syncs.push(request);
@@ -273,7 +267,7 @@ export abstract class Learner {
       case Packet.SYNC:
         return this.#synced();
       case Packet.REVALIDATE:
-        if (m.valid === undefined) return this.fail('REVALIDATE without an answer');
+        if (m.valid === undefined) return this.fail('REVALIDATE without a result');
         this.ctx.out.act({ kind: 'revalidated', sessionId: m.sessionId, valid: m.valid });
         return;
       default:
@@ -303,7 +297,7 @@ export abstract class Learner {
         if (!this.#plan(m.zxid)) return;
         this.#inSnapshot = true;
         this.#snapshotFingerprint = m.extension?.fingerprint;
-        this.ctx.out.log('info', `getting a snapshot of ${formatZxid(m.zxid)} from server ${this.leaderId}`);
+        this.ctx.out.log('info', `receiving a snapshot of ${formatZxid(m.zxid)} from server ${this.leaderId}`);
         app.beginSnapshot(m.zxid, m.znodes);
         return;
       case Packet.SNAPSHOT_HEAD:
@@ -320,11 +314,11 @@ export abstract class Learner {
       case Packet.UPTODATE:
         return this.#upToDate();
       default:
-        return this.fail(`packet type ${m.type} from the leader in ${this.#phase}`);
+        return this.fail(`unexpected packet type ${m.type} from the leader in phase ${this.#phase}`);
     }
   }
 
-  /** Reads an extension of the leader. Returns false if this server cannot follow it. */
+  /** Processes an extension from the leader. Returns false if this server cannot follow that leader. */
   #accepts(extension: Extension): boolean {
     const { identity, screen } = this.ctx;
     this.#extension = extension;
@@ -352,23 +346,27 @@ export abstract class Learner {
       this.stop();
       return out.act({ kind: 'diverged', text: `${text}, which leads a quorum: ${evidence}` });
     }
-    out.act({ kind: 'refused', code: 'DIVERGED', text: `${text}: ${evidence}. Waiting for a quorum with one history` });
+    out.act({
+      kind: 'refused',
+      code: 'DIVERGED',
+      text: `${text}: ${evidence}. Waiting for a quorum that agrees on a history`,
+    });
     screen.exclude(this.leaderId, 'diverged');
-    this.fail('it has another history');
+    this.fail('its history differs');
   }
 
   /**
-   * acceptedEpoch must be durable before ACKEPOCH leaves. Otherwise a restart could accept a second
-   * leader for the same epoch, and two leaders could commit different transactions under one zxid.
-   * An epoch of -1 says that this one had been accepted before.
+   * acceptedEpoch must be durable before ACKEPOCH is sent. Otherwise a restart could accept a second leader for the
+   * same epoch, and two leaders could commit different transactions under one zxid. An epoch of -1 means that this
+   * epoch had already been accepted.
    */
   #leaderInfo(epoch: number, version: number): void {
     const { history, out } = this.ctx;
-    if (this.#phase !== 'connecting' || this.link === null) return this.fail('LEADERINFO out of turn');
-    if (version < PROTOCOL_VERSION) return this.fail(`protocol version 0x${version.toString(16)}`);
+    if (this.#phase !== 'connecting' || this.link === null) return this.fail('unexpected LEADERINFO');
+    if (version < PROTOCOL_VERSION) return this.fail(`unsupported protocol version 0x${version.toString(16)}`);
     if (epoch < history.promisedEpoch)
-      return this.fail(`its epoch ${epoch} is behind ${history.promisedEpoch}, which this server has accepted`);
-    if (epoch > LAST_EPOCH) return this.fail(`epoch ${epoch} is beyond the last one`);
+      return this.fail(`its epoch ${epoch} is older than the accepted epoch ${history.promisedEpoch}`);
+    if (epoch > LAST_EPOCH) return this.fail(`epoch ${epoch} exceeds the maximum ${LAST_EPOCH}`);
     const known = epoch === history.acceptedEpoch;
     if (epoch > history.promisedEpoch) {
       history.promise(epoch);
@@ -376,8 +374,7 @@ export abstract class Learner {
     }
     this.#enter('discovery');
     this.#epoch = epoch;
-    // With the start of an epoch as last zxid the leader finds no common point and sends a
-    // snapshot.
+    // If the last zxid is the start of an epoch, the leader finds no common point and sends a snapshot.
     this.#snapshotOnly = history.wantsSnapshot;
     history.wantsSnapshot = false;
     const zxid = this.#snapshotOnly ? makeZxid(epoch, 0) : history.lastLogged;
@@ -385,12 +382,12 @@ export abstract class Learner {
   }
 
   /**
-   * The leader's choice. `upTo` is where its committed history ends. Returns false if it came out
-   * of turn.
+   * Handles DIFF, TRUNC or SNAP. `upTo` is the end of the leader's committed history. Returns false if the packet is
+   * out of order.
    */
   #plan(upTo: Long): boolean {
     if (this.#phase !== 'discovery') {
-      this.fail('synchronisation out of turn');
+      this.fail('unexpected DIFF, TRUNC or SNAP');
       return false;
     }
     this.#enter('synchronisation');
@@ -401,35 +398,35 @@ export abstract class Learner {
 
   #diff(upTo: Long): void {
     const { history, screen } = this.ctx;
-    if (this.#snapshotOnly) return this.fail('DIFF where only a snapshot can help');
+    if (this.#snapshotOnly) return this.fail('received DIFF, but a snapshot is required');
     if (this.#extension === undefined && screen.abstains && counterOf(upTo) !== 0) {
       // An earlier release does not know that an empty voter needs its history in one atomic step.
-      return this.#retryWithSnapshot('DIFF to a voter without history');
+      return this.#retryWithSnapshot('received DIFF, but a voter without history requires a snapshot');
     }
     if (this.#verifies(history.lastLogged)) this.#plan(upTo);
   }
 
   /**
-   * Entries beyond `zxid` were never committed. If the tree has them (after a restart it has the
-   * whole log), it is read again (ZOOKEEPER-5094). A zxid that is not in the log may lie inside our
-   * snapshot, which then holds uncommitted changes. Only a new snapshot removes those.
+   * Entries after `zxid` were never committed. If the tree contains them (after a restart it contains the entire log),
+   * it is reloaded (ZOOKEEPER-5094). A zxid that is not in the log might lie inside the local snapshot, which then
+   * holds uncommitted changes. Only a new snapshot removes those.
    */
   #truncate(zxid: Long): void {
     const { history, out } = this.ctx;
-    if (this.#snapshotOnly) return this.fail('TRUNC where only a snapshot can help');
+    if (this.#snapshotOnly) return this.fail('received TRUNC, but a snapshot is required');
     if (!history.knows(zxid)) {
-      return this.#retryWithSnapshot(`TRUNC to ${formatZxid(zxid)}, which is no point of this log that is still known`);
+      return this.#retryWithSnapshot(`TRUNC to ${formatZxid(zxid)}, which is not a known position in this log`);
     }
     if (compareZxid(zxid, history.knownCommitted ?? ZXID_NONE) < 0) {
-      // Only a leader that does not read our introduction asks for this. A snapshot quarantines what it replaces.
-      const text = `server ${this.leaderId} lacks the committed transactions after ${formatZxid(zxid)}: asking it for a snapshot`;
+      // Only a leader that ignores the learner's extension requests this. A snapshot quarantines what it replaces.
+      const text = `server ${this.leaderId} lacks the committed transactions after ${formatZxid(zxid)}: requesting a snapshot`;
       out.act({ kind: 'refused', code: 'DIVERGED', text });
       return this.#retryWithSnapshot('TRUNC of committed transactions');
     }
     if (!this.#verifies(zxid) || !this.#plan(zxid)) return;
     out.log(
       'info',
-      `cutting the log at ${formatZxid(zxid)}: server ${this.leaderId} has not what comes behind, up to ${formatZxid(history.lastLogged)}`,
+      `truncating the log at ${formatZxid(zxid)}: leader ${this.leaderId} lacks the later entries, up to ${formatZxid(history.lastLogged)}`,
     );
     const reload = compareZxid(zxid, history.lastCommitted) < 0;
     out.truncate(zxid, reload);
@@ -447,17 +444,17 @@ export abstract class Learner {
   }
 
   #snapshotEnd(): void {
-    if (!this.#inSnapshot) return this.fail('a snapshot that was not announced');
+    if (!this.#inSnapshot) return this.fail('snapshot data without SNAP');
     this.#inSnapshot = false;
     if (!this.ctx.app.endSnapshot()) return this.#rejectSnapshot();
     this.#received = { zxid: this.#commitLine, last: this.#commitLine, entries: new Fifo() };
   }
 
   /**
-   * The snapshot and the entries behind it replace our history in one durable step (ZOOKEEPER-3642,
-   * ZOOKEEPER-3104). Not earlier: a leader that is not established may know only a part of its
-   * history to be committed. Its snapshot ends there, and our own entries beyond it may be the only
-   * copies that an acknowledged write rests on.
+   * The snapshot and the entries after it replace the local history in one durable step (ZOOKEEPER-3642,
+   * ZOOKEEPER-3104). This must not happen earlier: a leader that is not established might know only part of its history
+   * to be committed. Its snapshot ends there, and the local entries beyond it might be the only copies of an
+   * acknowledged write.
    */
   #adopt({ zxid, base, last, entries }: Received): void {
     const { history, out } = this.ctx;
@@ -478,9 +475,9 @@ export abstract class Learner {
   #newLeader(zxid: Long): void {
     const { out, history } = this.ctx;
     if (this.#phase !== 'synchronisation' || !this.#planned || this.#inSnapshot || this.link === null)
-      return this.fail('NEWLEADER out of turn');
+      return this.fail('unexpected NEWLEADER');
     if (!zxidEquals(zxid, makeZxid(this.#epoch, 0)))
-      return this.fail(`NEWLEADER ${formatZxid(zxid)} in epoch ${this.#epoch}`);
+      return this.fail(`NEWLEADER ${formatZxid(zxid)} does not match epoch ${this.#epoch}`);
     this.#enter('newLeader');
     if (this.#received !== null) this.#adopt(this.#received);
     this.#received = null;
@@ -494,14 +491,14 @@ export abstract class Learner {
 
   #upToDate(): void {
     const { out } = this.ctx;
-    if (this.#phase !== 'newLeader' || this.link === null) return this.fail('UPTODATE out of turn');
+    if (this.#phase !== 'newLeader' || this.link === null) return this.fail('unexpected UPTODATE');
     if (this.#config !== null) this.ctx.activate(this.#config, null);
     this.#enter('active');
     out.sendDurable(this.link, { type: Packet.ACK, zxid: makeZxid(this.#epoch, 0) });
     this.nextSlice(this.link);
   }
 
-  /** Applies a slice of what was committed before this server serves. It serves after the last one. */
+  /** Applies a slice of the entries that were committed during synchronisation. Serving starts after the last slice. */
   nextSlice(link: LinkToken): void {
     const { config, history, out } = this.ctx;
     if (link !== this.link) return;
@@ -515,15 +512,15 @@ export abstract class Learner {
 
   // ---- broadcast, and the same rules before it ----
 
-  /** A proposal that arrives twice is ignored. A gap is refused (ZOOKEEPER-4925). */
+  /** A duplicate proposal is ignored. A gap is rejected (ZOOKEEPER-4925). */
   #propose(entry: LogEntry): void {
     const { history, out } = this.ctx;
-    if (!this.#planned || this.#inSnapshot) return this.fail('PROPOSAL before the synchronisation');
+    if (!this.#planned || this.#inSnapshot) return this.fail('PROPOSAL before synchronisation');
     const last = this.#received === null ? history.lastLogged : this.#received.last;
     if (compareZxid(entry.zxid, last) <= 0) return;
     if (!followsInHistory(last, entry.zxid))
-      return this.fail(`gap: ${formatZxid(entry.zxid)} after ${formatZxid(last)}`);
-    if (!this.ctx.app.readable(entry)) return this.fail(`${formatZxid(entry.zxid)} can't be read`);
+      return this.fail(`gap in proposals: ${formatZxid(entry.zxid)} after ${formatZxid(last)}`);
+    if (!this.ctx.app.readable(entry)) return this.fail(`cannot decode transaction ${formatZxid(entry.zxid)}`);
     if (this.#received !== null) {
       this.#received.entries.push(entry);
       this.#received.last = entry.zxid;
@@ -539,19 +536,19 @@ export abstract class Learner {
     if (this.link !== null) this.commit(entry.zxid, designatedLeader);
   }
 
-  /** `designatedLeader` comes with a change of members, and is the server that leads from now on. */
+  /** `designatedLeader` accompanies a reconfiguration, and is the server that leads from now on. */
   protected commit(zxid: Long, designatedLeader: number | null = null): void {
-    if (!this.#planned || this.#inSnapshot) return this.fail('COMMIT before the synchronisation');
+    if (!this.#planned || this.#inSnapshot) return this.fail('COMMIT before synchronisation');
     const last = this.#received === null ? this.ctx.history.lastLogged : this.#received.last;
     if (compareZxid(zxid, last) > 0) return this.fail(`COMMIT of ${formatZxid(zxid)}, which is not logged`);
     if (compareZxid(zxid, this.#commitLine) > 0) this.#commitLine = zxid;
     if (this.#received !== null) this.#advance(this.#received);
     if (this.#phase !== 'active') return;
-    // While it catches up it applies one entry for each new one, so that the slices come to an end.
+    // While catching up, apply one entry for each new one, so that the backlog eventually drains.
     this.#apply(this.#hasCaughtUp || designatedLeader !== null ? Number.POSITIVE_INFINITY : 1, designatedLeader);
   }
 
-  /** Nobody sees a received snapshot yet, so it takes committed entries as they come. */
+  /** A received snapshot is not visible yet, so committed entries are applied to it as they arrive. */
   #advance(received: Received): void {
     const { entries } = received;
     for (
@@ -567,8 +564,8 @@ export abstract class Learner {
   }
 
   /**
-   * Applies about so many bytes of committed entries in order, and goes by the members that they make.
-   * Returns true if none is left.
+   * Applies roughly `bytes` of committed entries in order, and activates any configuration in them. Returns true if
+   * none is left.
    */
   #apply(bytes: number, designatedLeader: number | null = null): boolean {
     const { history, out, app } = this.ctx;
@@ -587,13 +584,13 @@ export abstract class Learner {
 
   #synced(): void {
     const request = this.#syncs.shift();
-    if (request === undefined) return this.fail('SYNC that was not asked for');
+    if (request === undefined) return this.fail('unsolicited SYNC');
     this.ctx.out.act({ kind: 'synced', request });
   }
 
   protected fail(reason: string): void {
     if (this.link !== null) this.ctx.out.closeLink(this.link, reason);
     this.link = null;
-    this.ctx.lookAgain(`bad leader: ${reason}`);
+    this.ctx.lookAgain(`rejected the leader: ${reason}`);
   }
 }

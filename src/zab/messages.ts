@@ -32,32 +32,30 @@ export const Packet = Object.freeze({
   SNAPSHOT_END: -3,
 } as const);
 
-/**
- * The version of the quorum protocol that introduced LEADERINFO and ACKEPOCH. No other is spoken.
- */
+/** The version of the quorum protocol that introduced LEADERINFO and ACKEPOCH. No other version is supported. */
 export const PROTOCOL_VERSION = 0x10000;
 
-/** ZooKeeper keeps epochs in 31 bits, so no later one can be stored everywhere. */
+/** ZooKeeper stores epochs in 31 bits, so this is the highest epoch that every server can store. */
 export const LAST_EPOCH = 0x7fffffff;
 
 /**
- * The largest step of an epoch that is accepted. Elections cannot bring a server so far ahead, and
- * a false claim would use up the remaining epochs.
+ * The largest accepted epoch increase. Elections cannot move a server this far ahead, and a false claim would exhaust
+ * the remaining epochs.
  */
 export const EPOCH_LEAP = 0x100000;
 
-/** A session that was active on a learner since its last answer to a PING. `timeout` is in ms. */
+/** A session that was active on a learner since its last PING response. `timeout` is in ms. */
 export interface SessionTouch {
   readonly sessionId: Long;
   readonly timeout: number;
 }
 
-/** A message that may have an extension. A transport must deliver it, or identities and histories are not compared. */
+/** A message that can carry an extension. A transport must deliver it, or identities and histories are not compared. */
 interface Extensible {
   readonly extension?: Extension;
 }
 
-/** Packets that are about a zxid. */
+/** Packets whose main content is a zxid. */
 export interface ZxidMessage extends Extensible {
   readonly type:
     | typeof Packet.ACK
@@ -68,7 +66,7 @@ export interface ZxidMessage extends Extensible {
     | typeof Packet.TRUNC
     | typeof Packet.SNAP;
   readonly zxid: Long;
-  /** With the SNAP of a large tree: about how many znodes follow. A transport may leave it out. */
+  /** With the SNAP of a large tree: roughly how many znodes follow. A transport may omit it. */
   readonly znodes?: number;
 }
 export interface RequestMessage {
@@ -85,7 +83,7 @@ export interface PingMessage extends Extensible {
   readonly zxid: Long;
   readonly touches: readonly SessionTouch[] | null;
 }
-/** A learner's question has a `timeout` (ms), the leader's answer has `valid`. */
+/** A learner's request has a `timeout` (ms); the leader's response has `valid`. */
 export interface RevalidateMessage {
   readonly type: typeof Packet.REVALIDATE;
   readonly sessionId: Long;
@@ -115,7 +113,7 @@ export interface LearnerInfoMessage extends Extensible {
   readonly serverId: number;
   readonly protocolVersion: number;
   readonly configVersion: Long;
-  /** Whether it takes ACKs of the leader. ZooKeeper's servers do not. */
+  /** Whether the learner accepts ACKs from the leader. ZooKeeper servers do not. */
   readonly takesLeaderAcks?: boolean;
 }
 /** `zxid` is the new epoch with counter 0. */
@@ -172,9 +170,9 @@ export type PeerStateCode = (typeof PeerState)[keyof typeof PeerState];
 export const NON_VOTER = -(2 ** 63);
 
 /**
- * A vote as it is sent (docs/internals/protocol/election.md#notifications). Ids, rounds and epochs have 64
- * bits on the wire and are numbers here. `version` is 0 and `config` null for the old bodies of 28
- * bytes (`peerEpoch` undefined) and 40 bytes.
+ * A vote in wire form (docs/internals/protocol/election.md#notifications). Ids, rounds and epochs have 64 bits on the
+ * wire and are numbers here. `version` is 0 and `config` is null for the legacy bodies of 28 bytes (`peerEpoch`
+ * undefined) and 40 bytes.
  */
 export interface Notification extends Extensible {
   readonly kind: 'notification';
@@ -188,12 +186,12 @@ export interface Notification extends Extensible {
   readonly config: string | null;
 }
 
-/** The question of the basic election (docs/internals/protocol/election.md#basic-election): 4 bytes. */
+/** The request of the basic election (docs/internals/protocol/election.md#basic-election): 4 bytes. */
 export interface VoteRequest {
   readonly kind: 'voteRequest';
   readonly xid: number;
 }
-/** The answer of the basic election: 28 bytes. */
+/** The response of the basic election: 28 bytes. */
 export interface VoteResponse {
   readonly kind: 'voteResponse';
   readonly xid: number;

@@ -2,8 +2,8 @@ import { Learner } from './learner.ts';
 import { Packet } from './messages.ts';
 
 /**
- * A learner without a vote. It gets INFORM, which is proposal and commit in one message, and
- * acknowledges only NEWLEADER and UPTODATE.
+ * A non-voting learner. It receives INFORM, which combines proposal and commit, and acknowledges only NEWLEADER and
+ * UPTODATE.
  */
 export class Observer extends Learner {
   override readonly kind = 'observing';
@@ -13,7 +13,7 @@ export class Observer extends Learner {
   protected override logged(): void {}
 
   protected override leaderAcked(): void {
-    this.fail('ACK to an observer');
+    this.fail('unexpected ACK to an observer');
   }
 
   override persisted(): void {}

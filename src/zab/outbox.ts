@@ -3,7 +3,7 @@ import type { Request } from '../model/records.ts';
 import type { LogEntry } from './entry.ts';
 import type { ElectionMessage, QuorumMessage } from './messages.ts';
 
-/** A quorum link as the protocol sees it: a name to use in an effect, without methods. */
+/** A quorum link as the protocol sees it: an opaque token to use in effects. */
 export type LinkToken = object;
 
 export type PersistOp =
@@ -13,23 +13,23 @@ export type PersistOp =
   | { readonly kind: 'identity'; readonly text: string; readonly seq: number }
   | { readonly kind: 'installSnapshot'; readonly seq: number };
 
-/** Rare effects. They are carried out in order, after the sends. */
+/** Infrequent effects. They are executed in order, after the sends. */
 export type Action =
   | { readonly kind: 'dial'; readonly peer: number }
   | { readonly kind: 'closeLink'; readonly link: LinkToken; readonly reason: string; readonly level: 'debug' | 'info' }
   | { readonly kind: 'election'; readonly peer: number; readonly message: ElectionMessage }
   | { readonly kind: 'reconnectElection' }
   | { readonly kind: 'streamSnapshot'; readonly link: LinkToken }
-  /** Work for this link goes on in a later turn of the event loop, when the link has room. */
+  /** Work for this link resumes in a later turn of the event loop, when the link has capacity. */
   | { readonly kind: 'nextSlice'; readonly link: LinkToken }
-  /** A learner gets what it lacks from the log. Only counted. */
+  /** A learner is synchronised from the log. Used only for metrics. */
   | { readonly kind: 'sentDiff' }
   | { readonly kind: 'readLog'; readonly link: LinkToken; readonly after: Long; readonly upTo: Long }
   | { readonly kind: 'synced'; readonly request: Request }
   | { readonly kind: 'revalidated'; readonly sessionId: Long; readonly valid: boolean }
-  /** This server's configuration has another text (see EnsembleConfig). */
+  /** This server's configuration text has changed (see EnsembleConfig). */
   | { readonly kind: 'configChanged' }
-  /** Other servers count, or will count soon: the transport has to know them. */
+  /** The current or pending members have changed, and the transport must be updated. */
   | { readonly kind: 'serversChanged' }
   /** The other end of this election link belongs to another ensemble. */
   | { readonly kind: 'backOffElection'; readonly peer: number }
@@ -37,11 +37,11 @@ export type Action =
   | { readonly kind: 'identified'; readonly ensembleId: string }
   /** Another server was refused because of its data. */
   | { readonly kind: 'refused'; readonly code: 'FOREIGN' | 'DIVERGED'; readonly text: string }
-  /** A quorum has another history than this server, which must not go on with its own. */
+  /** A quorum has a different history, so this server must not continue with its own. */
   | { readonly kind: 'diverged'; readonly text: string }
   | { readonly kind: 'log'; readonly level: 'info' | 'warn'; readonly text: string };
 
-/** A message that may leave only when everything up to write `seq` is durable. */
+/** A message that can be sent only when all writes up to `seq` are durable. */
 export interface DurableSend {
   readonly seq: number;
   readonly link: LinkToken;
@@ -49,16 +49,14 @@ export interface DurableSend {
 }
 
 /**
- * What a step of the protocol wants done. Roles only write here, and the driver carries it out
- * after the step.
+ * The effects of a protocol step. Roles only write here, and the driver executes the effects after the step.
  *
- * The rule "durable before acknowledged" is kept here. Every write to disk gets the next number,
- * `sendDurable` binds a message to the numbers given so far, and the driver reports which numbers
- * are durable. If an ACK left earlier, the leader could commit a write that a power failure then
- * erases from a majority of the disks.
+ * The rule "durable before acknowledged" is enforced here. Every disk write gets the next sequence number,
+ * `sendDurable` ties a message to the numbers issued so far, and the driver reports which numbers are durable. If an
+ * ACK were sent earlier, the leader could commit a write that a power failure then erases from a majority of the disks.
  */
 export class Outbox {
-  /** Number of the last write to disk that was asked for. */
+  /** Sequence number of the last requested disk write. */
   seq = 0;
   readonly persist: PersistOp[] = [];
   readonly sendLinks: LinkToken[] = [];
@@ -104,8 +102,8 @@ export class Outbox {
   }
 
   /**
-   * `reload`: the tree has applied entries that are cut off, so it must be read from disk again.
-   * The link's next messages wait for that.
+   * `reload`: the tree has applied entries that are being truncated, so it must be reloaded from disk. The link's next
+   * messages wait for that.
    */
   truncate(zxid: Long, reload: boolean): void {
     this.persist.push({ kind: 'truncate', zxid, reload, seq: ++this.seq });
@@ -124,7 +122,7 @@ export class Outbox {
     this.persist.push({ kind: 'identity', text, seq: ++this.seq });
   }
 
-  /** Makes the snapshot that was received last, with what was applied to it, the whole durable history. */
+  /** Replaces the entire durable history with the last received snapshot, including the entries applied to it. */
   installSnapshot(): void {
     this.persist.push({ kind: 'installSnapshot', seq: ++this.seq });
   }
@@ -134,10 +132,7 @@ export class Outbox {
     this.sendMessages.push(message);
   }
 
-  /**
-   * Sends after every write asked for so far is durable; these messages keep their order among
-   * themselves.
-   */
+  /** Sends after every write requested so far is durable. These messages keep their relative order. */
   sendDurable(link: LinkToken, message: QuorumMessage): void {
     this.durableSends.push({ seq: this.seq, link, message });
   }
@@ -154,7 +149,7 @@ export class Outbox {
     this.actions.push({ kind: 'log', level, text });
   }
 
-  /** `level` is that of its line in the log. */
+  /** `level` is the log level of the message about it. */
   closeLink(link: LinkToken, reason: string, level: 'debug' | 'info' = 'info'): void {
     this.actions.push({ kind: 'closeLink', link, reason, level });
   }

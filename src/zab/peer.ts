@@ -31,11 +31,11 @@ import { VoteScreen } from './vote-screen.ts';
 import { SlowLeadership, Withdrawal } from './withdrawal.ts';
 
 /**
- * Messages kept for a link that arrived before this server knew that it leads. A learner sends
- * fewer before it gets an answer.
+ * Messages buffered for a link that arrived before this server knew that it leads. A learner sends fewer before it gets
+ * a response.
  */
 const EARLY_MESSAGES = 8;
-/** Links that are kept like this. Past it the oldest is closed. */
+/** Limit on such links. Beyond it, the oldest is closed. */
 const EARLY_LINKS = 256;
 const NO_LEARNERS: ReadonlyMap<LinkToken, LearnerHandle> = new Map();
 
@@ -48,9 +48,8 @@ interface EarlyLink {
 type Role = { kind: 'looking'; election: Election } | { kind: 'stopped' } | Leader | Learner;
 
 /**
- * One server in the protocol: its current role, and what outlives a role (history, round, last
- * vote). Every method is a step: it runs to its end without I/O and leaves in the outbox what has
- * to be done.
+ * One server in the protocol: its current role, and the state that outlives a role (history, round, last vote). Every
+ * method is a step: it runs to completion without I/O and leaves its effects in the outbox.
  */
 export class Peer implements ZabContext {
   now = 0;
@@ -64,21 +63,20 @@ export class Peer implements ZabContext {
   #leaveBecause: string | null = null;
   /** The server that leads when the role has ended. Null: an election finds one. */
   #nextLeader: number | null = null;
-  /** In the order of their arrival. */
+  /** In order of arrival. */
   readonly #early = new Map<LinkToken, EarlyLink>();
   /**
-   * Learners that this server has led until another one was named, and when they are disconnected
-   * at the latest, monotonic ms. They close the links themselves, because an earlier end could lose
-   * the message that names the next leader.
+   * Learners that this server led until it designated a successor, with the deadline for disconnecting them, monotonic
+   * ms. They close the links themselves, because closing earlier could lose the message that names the next leader.
    */
   readonly #handedOver = new Map<LinkToken, number>();
   readonly #upLinks = new Set<number>();
   /** Servers whose election link has failed while this one was empty. */
   readonly #failedLinks = new Set<number>();
-  /** The last configuration with other members that was logged as a warning. */
+  /** The last configuration with a different membership that was logged as a warning. */
   #foreignConfig: string | undefined;
   /**
-   * Servers that asked for a leader before we served one. They are told as soon as we serve,
+   * Servers that were looking for a leader before this server was serving. They are notified as soon as it serves,
    * instead of at their next resend.
    */
   readonly #lookers = new Set<number>();
@@ -135,26 +133,24 @@ export class Peer implements ZabContext {
     const { ensemble } = this.config;
     const { servers } = ensemble;
     const what = ensemble.compare(text);
-    if (what === 'unreadable')
-      throw new ZabError('BAD_OPTIONS', `the ensemble has a configuration that can't be read: ${text}`);
+    if (what === 'unreadable') throw new ZabError('BAD_OPTIONS', `cannot parse the ensemble's configuration: ${text}`);
     if (what === 'old') return;
     ensemble.learnsFromVotes = true;
     this.#takeConfig(text);
     const { leaderId } = this;
-    if (leaderId === undefined) return this.lookAgain('the ensemble has other members');
+    if (leaderId === undefined) return this.lookAgain('the membership has changed');
     const isSameLeader =
       designatedLeader === null ? isSameVoter(servers, ensemble.servers, leaderId) : designatedLeader === leaderId;
-    // It may have heard of its vote in this change after the role began.
+    // It might have learned about its vote in this reconfiguration after the role started.
     if (isSameLeader && (this.#role.kind === 'observing') === ensemble.isObserver) return;
-    const next =
-      designatedLeader === null ? 'the leader has no vote there any more' : `server ${designatedLeader} leads`;
-    this.lookAgain(`the ensemble has other members, and ${isSameLeader ? 'this server has another role' : next}`);
+    const next = designatedLeader === null ? 'the leader is no longer a voter' : `server ${designatedLeader} leads`;
+    this.lookAgain(`the membership has changed, and ${isSameLeader ? 'this server has a new role' : next}`);
     this.#nextLeader = designatedLeader;
   }
 
   electionLinkUp(peer: number): boolean {
     if (this.screen.isExcluded(peer) || peer === this.#detector.silentLeader) return false;
-    // Before empty servers found an ensemble, they give a voter with history the time to connect.
+    // Before empty servers bootstrap an ensemble, they give a voter with history time to connect.
     return this.#upLinks.has(peer) || (this.history.empty !== undefined && !this.#failedLinks.has(peer));
   }
 
@@ -165,7 +161,7 @@ export class Peer implements ZabContext {
     this.#settle();
   }
 
-  /** Ends the role and all links. {@link start} begins again. */
+  /** Ends the role and closes all links. {@link start} starts again. */
   stop(): void {
     this.#endRole();
     for (const link of [...this.#early.keys(), ...this.#handedOver.keys()]) this.out.closeLink(link, 'stopped');
@@ -188,21 +184,21 @@ export class Peer implements ZabContext {
   }
 
   /**
-   * Must be called regularly. A learner with an overdue write keeps serving, unless its memory
-   * `isFull` of transactions that wait for the disk. `isOverrun`: that many of them are committed.
+   * Must be called regularly. A learner with an overdue write keeps serving, unless its memory `isFull` of transactions
+   * waiting for the disk. `isOverrun`: that many of them are already committed.
    */
   diskChecked(isOverdue: boolean, isFull: boolean, isOverrun: boolean): void {
     const role = this.#role;
     const hasChanged = isOverdue !== this.#isDiskOverdue;
     this.#isDiskOverdue = isOverdue;
     if (role.kind === 'looking') {
-      if (hasChanged) this.lookAgain('the state of the disk has changed');
+      if (hasChanged) this.lookAgain('the disk status has changed');
     } else if (role.kind === 'leading') {
-      if (this.#slowLeadership.mustYield(role, isOverdue, isOverrun)) this.lookAgain('a write to its disk is overdue');
+      if (this.#slowLeadership.mustYield(role, isOverdue, isOverrun)) this.lookAgain('a disk write is overdue');
       else if (this.#slowLeadership.isHeldUp(role))
         this.lookAgain('no quorum has acknowledged a proposal within syncLimit');
     } else if (role.kind !== 'stopped' && isOverdue && isFull)
-      this.lookAgain('more than maxLearnerBacklog waits for its disk');
+      this.lookAgain('pending disk writes exceed maxLearnerBacklog');
     this.#settle();
   }
 
@@ -231,8 +227,8 @@ export class Peer implements ZabContext {
   }
 
   /**
-   * A server that is refused still hears who leads, so that it can report the conflict too. Only
-   * settled servers answer, and only looking ones, so answers never cause answers.
+   * A rejected server still learns who leads, so that it can report the conflict too. Only settled servers reply, and
+   * only to looking ones, so replies never cause replies.
    */
   #refuse(from: number, message: ElectionMessage): void {
     if (message.kind !== 'notification' || message.extension === undefined) return;
@@ -254,15 +250,15 @@ export class Peer implements ZabContext {
   }
 
   /**
-   * A learner has connected to our quorum port. While this server is looking the learner waits,
-   * because it may know earlier that this server leads.
+   * A learner has connected to the quorum port. While this server is looking, the learner waits, because it might have
+   * learned first that this server leads.
    */
   incoming(link: LinkToken): void {
     const role = this.#role;
     if (role.kind === 'leading') role.incoming(link);
     else if (!this.#isWithdrawn && (role.kind === 'looking' || this.#mayBeNamed)) this.#keepEarly(link);
-    // As often as a probe looks whether the port is open.
-    else this.out.closeLink(link, 'this server does not lead', 'debug');
+    // Logged at debug level, because every port probe ends here.
+    else this.out.closeLink(link, 'this server is not the leader', 'debug');
     this.#settle();
   }
 
@@ -309,7 +305,7 @@ export class Peer implements ZabContext {
     if (this.#role.kind === 'leading') this.#role.snapshotStreamed(link);
   }
 
-  /** The turn that a `nextSlice` effect has asked for. */
+  /** The turn that a `nextSlice` effect requested. */
   nextSlice(link: LinkToken): void {
     const role = this.#role;
     if (role.kind === 'looking' || role.kind === 'stopped') return;
@@ -327,14 +323,14 @@ export class Peer implements ZabContext {
     return this.#role.kind === 'leading' ? this.#role.learners : NO_LEARNERS;
   }
 
-  /** While this server leads: syncs that are not answered yet. */
+  /** While this server leads: the number of unanswered syncs. */
   get pendingSyncs(): number {
     return this.#role.kind === 'leading' ? this.#role.pendingSyncs : 0;
   }
 
   /**
-   * Bytes that wait for the end of a learner's snapshot or log, or for the answer to its sync. The
-   * link's own buffer is not included.
+   * Bytes queued until the end of a learner's snapshot or log transfer, or until the response to its sync. The link's
+   * own buffer is not included.
    */
   waitingBytes(link: LinkToken): number {
     return this.learners.get(link)?.waitingBytes ?? 0;
@@ -344,9 +340,7 @@ export class Peer implements ZabContext {
     if (this.#role.kind === 'leading') this.#role.logRead(link, entries);
   }
 
-  /**
-   * A write or a sync of this process. Returns false if it was not accepted; then nothing was sent.
-   */
+  /** A local write or sync. Returns false if it was not accepted, in which case nothing was sent. */
   request(request: Request): boolean {
     const role = this.#role;
     if (role.kind === 'looking' || role.kind === 'stopped') return false;
@@ -355,10 +349,7 @@ export class Peer implements ZabContext {
     return taken;
   }
 
-  /**
-   * Asks the leader for a session. The leader's own questions are answered by a `revalidated`
-   * effect.
-   */
+  /** Revalidates a session with the leader. On the leader itself, a `revalidated` effect delivers the result. */
   revalidate(sessionId: Long, timeout: number): boolean {
     const role = this.#role;
     if (role.kind === 'looking' || role.kind === 'stopped' || !role.serving) return false;
@@ -367,7 +358,7 @@ export class Peer implements ZabContext {
     return true;
   }
 
-  /** The digest of the tree differs from the leader's, and this server may repair itself. */
+  /** The tree digest differs from the leader's, and this server is allowed to repair itself. */
   digestMismatch(): void {
     const role = this.#role;
     if (role.kind === 'following' || role.kind === 'observing') role.digestMismatch();
@@ -381,7 +372,7 @@ export class Peer implements ZabContext {
 
   /** See {@link Leader.replace}. */
   replace(highest: Long): Long | null {
-    assert(this.#role.kind === 'leading' && this.#role.mayReplace, 'a restore without a leader');
+    assert(this.#role.kind === 'leading' && this.#role.mayReplace, 'restore on a server that is not the leader');
     const zxid = this.#role.replace(highest);
     this.#settle();
     return zxid;
@@ -394,12 +385,9 @@ export class Peer implements ZabContext {
     if (ensemble.pend(this.app.configIn(this.history.tail))) {
       this.out.act({ kind: 'serversChanged' });
       const text = describeConfig(ensemble.pending ?? '');
-      this.out.log(
-        'warn',
-        `the log knows later members, so a quorum is one of both until it is known which count: ${text}`,
-      );
+      this.out.log('warn', `pending reconfiguration in the log, so the old and new quorums are both required: ${text}`);
     }
-    // The messages of a basic election name no members, so servers could not learn of others.
+    // Basic election messages carry no membership, so servers could not learn about new members.
     const isFast = this.algorithm === 'fast' || ensemble.learnsFromVotes;
     if (this.#isDiskOverdue) return this.#withdraw(isFast);
     const election = isFast ? new FastElection(this, this.#round) : new BasicElection(this, this.nonce + this.#round++);
@@ -407,12 +395,12 @@ export class Peer implements ZabContext {
     this.#decide(election.start());
   }
 
-  /** In a later round, so that those who wait for this server to lead give up. */
+  /** Uses a later round, so that servers waiting for this one to lead stop waiting. */
   #withdraw(isFast: boolean): void {
     const election = new Withdrawal(this, this.#round + 1, isFast);
     this.#role = { kind: 'looking', election };
-    this.out.log('warn', 'taking no part in elections until the overdue write has ended');
-    for (const link of this.#early.keys()) this.out.closeLink(link, 'this server does not lead', 'debug');
+    this.out.log('warn', 'withdrawing from elections until the overdue write completes');
+    for (const link of this.#early.keys()) this.out.closeLink(link, 'this server is not the leader', 'debug');
     this.#early.clear();
     election.start();
   }
@@ -427,14 +415,14 @@ export class Peer implements ZabContext {
     this.#begin(decision.vote);
   }
 
-  /** Leads or follows. `patience`: how long the leader may refuse this server, ms. */
+  /** Starts leading or following. `dialTimeout`: how long the leader can refuse connections, in ms. */
   #begin(vote: Vote, patience?: number): void {
     this.#vote = vote;
     const leaderId = vote.leader;
     const early = [...this.#early];
     this.#early.clear();
     if (leaderId !== this.config.id) {
-      for (const [link] of early) this.out.closeLink(link, 'this server does not lead', 'debug');
+      for (const [link] of early) this.out.closeLink(link, 'this server is not the leader', 'debug');
       const learner = this.config.ensemble.isObserver
         ? new Observer(this, leaderId, patience)
         : new Follower(this, leaderId, patience);
@@ -452,7 +440,7 @@ export class Peer implements ZabContext {
     }
   }
 
-  /** Leaves the role if a step has asked for it. The new role may ask for the same at once. */
+  /** Leaves the role if a step has requested it. The new role can immediately request the same. */
   #settle(): void {
     while (this.#leaveBecause !== null) {
       const reason = this.#leaveBecause;
@@ -461,7 +449,7 @@ export class Peer implements ZabContext {
       this.#leaveBecause = null;
       this.#nextLeader = null;
       if (role.kind === 'stopped') return;
-      if (role.kind !== 'looking') this.out.log('warn', `${role.kind} ends: ${reason}`);
+      if (role.kind !== 'looking') this.out.log('warn', `stopped ${role.kind}: ${reason}`);
       if (next !== null && role.kind !== 'looking') this.#handOver(role, next);
       else {
         this.#endRole();
@@ -471,8 +459,8 @@ export class Peer implements ZabContext {
   }
 
   /**
-   * Another server leads, without an election. The others may come to it before it knows that, so
-   * they are patient.
+   * Hands leadership to another server without an election. Learners can connect to it before it knows, so they use a
+   * longer dial timeout.
    */
   #handOver(role: Leader | Learner, next: number): void {
     const { history, now } = this;
@@ -485,7 +473,7 @@ export class Peer implements ZabContext {
       }
     }
     this.#begin({ leader: next, zxid: history.lastLogged, peerEpoch: role.epoch }, initTime);
-    // If the next leader is dead, the election link shows it at once.
+    // If the next leader is dead, the election link reveals that immediately.
     if (next !== id) this.#tellVote(next);
   }
 
@@ -518,7 +506,7 @@ export class Peer implements ZabContext {
     }
   }
 
-  /** A change of members is logged and not committed, so this server may be the next leader. */
+  /** A reconfiguration is logged but not committed, so this server might be designated as the next leader. */
   get #mayBeNamed(): boolean {
     const text = this.history.tail.length === 0 ? null : this.app.configIn(this.history.tail);
     return text !== null && this.config.ensemble.compare(text) === 'changed';
@@ -530,15 +518,14 @@ export class Peer implements ZabContext {
     messages.push(message);
     if (messages.length <= EARLY_MESSAGES) return;
     this.#early.delete(link);
-    this.out.closeLink(link, 'too many messages before an answer');
+    this.out.closeLink(link, 'too many messages before a response');
   }
 
   // ---- the configuration ----
 
   /**
-   * Takes the configuration in a vote if it is newer. Returns false if its members are others and
-   * this server cannot take them now. It must then decide nothing together with the voter, because
-   * two different quorums could elect two leaders.
+   * Adopts the configuration in a vote if it is newer. Returns false if its membership differs and this server cannot
+   * adopt it now. It must then ignore that voter, because two different quorums could elect two leaders (split brain).
    */
   #keepsUpWith(from: number, text: string): boolean {
     const { ensemble } = this.config;
@@ -563,7 +550,7 @@ export class Peer implements ZabContext {
 
   #takeConfig(text: string): void {
     this.config.ensemble.take(text, this.#role.kind === 'looking');
-    this.out.log('info', `the ensemble has the configuration ${describeConfig(text)}`);
+    this.out.log('info', `adopted configuration ${describeConfig(text)}`);
     this.out.act({ kind: 'serversChanged' });
     this.out.act({ kind: 'configChanged' });
   }
@@ -573,15 +560,15 @@ export class Peer implements ZabContext {
     this.#foreignConfig = text;
     this.out.log(
       'warn',
-      `ignoring the votes of server ${from}: it has a newer configuration with other members: ${describeConfig(text)}`,
+      `ignoring the votes of server ${from}: it has a newer configuration with a different membership: ${describeConfig(text)}`,
     );
   }
 
-  // ---- what others that look are told ----
+  // ---- responses to looking servers ----
 
   /**
-   * Whether a voter is past the election that made our role: in a later round, or with a better
-   * vote in the same one.
+   * Whether a voter is past the election that produced this role: in a later round, or with a better vote in the same
+   * one.
    */
   #overtakes(from: number, n: Notification): boolean {
     if (!this.config.quorum.isVoter(from) || n.electionEpoch < this.#round) return false;
@@ -629,8 +616,8 @@ export class Peer implements ZabContext {
       !this.config.quorum.isVoter(this.config.id)
     )
       return;
-    // Our own leader asks, so it has stopped leading and we shall notice soon. With our vote it
-    // would win at once, with followers that are about to leave it.
+    // The request is from this server's own leader, so it has stopped leading, which this server will notice soon. With
+    // this vote it would win immediately, with followers that are about to leave it.
     const deposed = role.kind === 'following' && role.leaderId === to && role.epoch !== 0;
     const own = { leader: (deposed ? undefined : this.leaderId) ?? this.config.id, zxid: claimOf(this.history) };
     const answer =

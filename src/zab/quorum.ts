@@ -7,20 +7,19 @@ export interface Voter {
   readonly group?: number;
 }
 
-/** A set of participants as bits: bit k stands for the k-th participant in `QuorumRules.ids`. */
+/** A set of participants as a bit mask: bit k represents the k-th participant in `QuorumRules.ids`. */
 export type VoterSet = number;
 
-/** The most participants that a {@link VoterSet} can hold. */
+/** The maximum number of participants in a {@link VoterSet}. */
 export const MAX_PARTICIPANTS = 31;
 
 /**
- * Which sets of participants are a quorum (docs/internals/protocol/election.md#quorums). Majority: more than
- * half of the participants. Hierarchical: more than half of the groups that have any weight, each
- * with more than half of its weight. Observers are not in here, so they never count: a commit that
- * rests on an observer's disk could be unknown to the next leader (ZOOKEEPER-2959).
+ * Defines which sets of participants are a quorum (docs/internals/protocol/election.md#quorums). Majority: more than
+ * half of the participants. Hierarchical: more than half of the groups that have any weight, each with more than half
+ * of its weight. Observers are not included, so they never count: a commit that depends on an observer's disk could be
+ * unknown to the next leader (ZOOKEEPER-2959).
  *
- * While a change of members may or may not be committed, `next` holds the new ones, and a quorum
- * needs a quorum of both.
+ * While a reconfiguration is in doubt, `next` holds the new voters, and a quorum of both sets is required.
  */
 export class QuorumRules {
   readonly ids: readonly number[];
@@ -32,7 +31,7 @@ export class QuorumRules {
     this.ids = [...new Set([voters, next].flatMap((some) => some.map((v) => v.id).sort((a, b) => a - b)))];
     assert(
       voters.length >= 1 && this.ids.length <= MAX_PARTICIPANTS,
-      `1 to ${MAX_PARTICIPANTS} participants, not ${this.ids.length}`,
+      `expected 1 to ${MAX_PARTICIPANTS} participants, not ${this.ids.length}`,
     );
     for (const [k, id] of this.ids.entries()) this.#bits.set(id, 1 << k);
     this.#rules = [voters, next].filter((some) => some.length > 0).map((some) => new Rule(some, this.#bits));
@@ -47,7 +46,7 @@ export class QuorumRules {
     return this.#bits.has(id);
   }
 
-  /** Whether it votes by the present members, and not only by the next ones. */
+  /** Whether it is a voter in the current configuration, and not only in the pending one. */
   isPresentVoter(id: number): boolean {
     return this.#rules[0].has(id);
   }

@@ -1,13 +1,15 @@
 import type { ZabContext } from './context.ts';
 
 /**
- * How long a voter counts as reachable after its last notification, ms. A looking one sends at least two in this time.
+ * How long a voter counts as reachable after its last notification, in ms. A looking voter sends at least two in this
+ * time.
  */
 export const REACH_TIME = 5000;
 
 /**
- * Which voters a looking server hears (docs/operations/failures.md#partial-partitions). If they are no quorum, it
- * cannot lead. They would still pass its vote on, and a majority that it does not reach would elect it again and again.
+ * Tracks which voters a looking server hears from (docs/operations/failures.md#partial-partitions). If they do not form
+ * a quorum, it cannot lead. They would still relay its vote, and a majority that it cannot reach would elect it
+ * repeatedly.
  */
 export class Reach {
   readonly #ctx: ZabContext;
@@ -24,12 +26,12 @@ export class Reach {
   }
 
   /**
-   * Whether this server hears other voters, but too few. `voted` count too, because Apache's servers repeat a vote
-   * rarely.
+   * Whether this server hears from other voters, but too few. Those in `voted` count too, because Apache ZooKeeper
+   * rarely repeats a vote.
    */
   isPartial(voted: ReadonlyMap<number, unknown>): boolean {
     const { now, config, identity } = this.#ctx;
-    // Without an identity, only its vote shows empty servers that they must not found a new ensemble.
+    // Without an identity, only its vote shows empty servers that they must not bootstrap a new ensemble.
     if (now - this.#since < REACH_TIME || identity.committed === undefined) return false;
     const others = [...this.#heardAt].filter(([id, at]) => now - at < REACH_TIME || voted.has(id)).map(([id]) => id);
     const rules = config.ensemble.agreedQuorum ?? config.quorum;

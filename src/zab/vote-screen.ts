@@ -24,8 +24,8 @@ interface Exclusion {
 }
 
 /**
- * Decides whose votes count in an election. Those of another ensemble or of a diverged history do
- * not, and neither does this server's own while it lacks the history that others have.
+ * Decides whose votes count in an election. Votes from another ensemble or a diverged history do not, and neither does
+ * this server's own while it lacks the history that others have.
  */
 export class VoteScreen {
   readonly #host: ScreenHost;
@@ -53,11 +53,11 @@ export class VoteScreen {
     if (isShared && this.#causeOf(from) === 'foreign') this.#excluded.delete(from);
     if (!isShared && !this.#mayBelong(from, message)) return false;
     if (config.ensemble.ids.has(from)) this.#heard.set(from, message);
-    // What was heard of the candidate may be outdated, unless the sender has no history either.
+    // What is known about the candidate might be outdated, unless the sender has no history either.
     const couldWin = message.extension?.empty !== undefined && (message.peerEpoch ?? 0) > history.reachedEpoch;
     if (couldWin && this.refusesRestored(message.leader, this.#heard.get(message.leader)?.extension)) return false;
     const causes = [this.#causeOf(from), this.#causeOf(message.leader)];
-    // A server without an identity passes on votes for a foreign one.
+    // A server without an identity relays votes for a foreign one.
     if (!isShared && causes.includes('foreign')) return false;
     // Of two histories, the one that a quorum follows is the ensemble's.
     return (
@@ -66,8 +66,8 @@ export class VoteScreen {
   }
 
   /**
-   * Whether a server that does not prove our identity may change the members. A stranger must have
-   * a member in common with us. An empty server may have its configuration from anybody.
+   * Whether a server that does not prove this ensemble's identity is allowed to change the membership. A non-member's
+   * configuration must share a member with ours. An empty server could have obtained its configuration anywhere.
    */
   #mayBelong(from: number, { config: text, extension }: Notification): boolean {
     const { identity, config } = this.#host;
@@ -76,7 +76,7 @@ export class VoteScreen {
     if (extension?.empty !== undefined && identity.committed !== undefined) return false;
     if (ensemble.ids.has(from) || ensemble.sharesServerWith(text)) return true;
     this.warn(
-      `ignoring server ${from}: it is not a member, and its configuration has no member of ours: ${describeConfig(text)}`,
+      `ignoring server ${from}: it is not a member, and its configuration shares no member with this server's: ${describeConfig(text)}`,
     );
     return false;
   }
@@ -99,12 +99,12 @@ export class VoteScreen {
     const { identity, out } = this.#host;
     if (identity.committed === undefined || extension?.empty !== 'restored' || extension.established === true)
       return false;
-    const text = `refusing server ${server} as leader: its directory was restored from a backup, and this server belongs to ensemble ${identity.committed}`;
+    const text = `refusing server ${server} as leader: its data directory was restored from a backup, and this server belongs to ensemble ${identity.committed}`;
     out.act({ kind: 'refused', code: 'FOREIGN', text });
     return true;
   }
 
-  /** Holds the next elections without this member. */
+  /** Excludes this member from the next elections. */
   exclude(server: number, cause: Exclusion['cause']): void {
     const { now, config } = this.#host;
     if (config.ensemble.ids.has(server)) this.#excluded.set(server, { cause, until: now + config.initTime });
@@ -119,7 +119,7 @@ export class VoteScreen {
     return exclusion !== undefined && this.#host.now < exclusion.until ? exclusion.cause : undefined;
   }
 
-  /** The next connection may be to another process, with another disk. */
+  /** The next connection might be to another process, with another disk. */
   linkChanged(server: number): void {
     this.#excluded.delete(server);
   }
@@ -128,7 +128,7 @@ export class VoteScreen {
     return this.#heard.has(server);
   }
 
-  /** The member's last vote. While it looks for a leader, its own history is not longer than that. */
+  /** The member's last vote. While it is looking, its own history is no longer than the one in that vote. */
   lastVoteOf(server: number): Vote | undefined {
     const heard = this.#heard.get(server);
     return heard === undefined ? undefined : voteOf(heard);
@@ -136,7 +136,7 @@ export class VoteScreen {
 
   // ---- empty disks ----
 
-  /** Whether the ensemble is known to have served before, so that an empty server may have lost writes. */
+  /** Whether the ensemble is known to have served before, so that an empty server might have lost writes. */
   get knowsOfHistory(): boolean {
     const { history, identity } = this.#host;
     return (
@@ -151,7 +151,7 @@ export class VoteScreen {
     );
   }
 
-  /** A member with a history, beside which even `initialize` must not found an empty ensemble. */
+  /** A member with a history. While one exists, even `initialize` must not bootstrap an empty ensemble. */
   get #survivor(): number | undefined {
     if (this.#host.history.empty !== 'vote') return undefined;
     return [...this.#heard].find(([, heard]) => heard.extension?.empty === undefined && showsHistory(heard))?.[0];
@@ -169,7 +169,7 @@ export class VoteScreen {
     return !this.canVouch(history.empty) && config.ensemble.quorum.isVoter(config.id);
   }
 
-  /** Whether this server is a voter without history that would help to found an ensemble. */
+  /** Whether this server is a voter without history that would help to bootstrap an ensemble. */
   get mayFound(): boolean {
     const { history, config } = this.#host;
     return history.empty !== undefined && this.canVouch(history.empty) && config.ensemble.quorum.isVoter(config.id);
@@ -185,26 +185,27 @@ export class VoteScreen {
     return quorum.intersectsEveryQuorum(supporters & vouching);
   }
 
-  /** Says why this server has no leader, if it is for lack of a history. */
+  /** Logs why this server has no leader, if a missing history is the reason. */
   explainWait(): void {
     const { history, config } = this.#host;
     const { quorum } = config.ensemble;
     const waiting = 'so it does not vote: waiting for a quorum of the other voters to synchronise from';
-    const force = 'run "zab-ensemble members --force" at the survivors and let this server join them';
+    const force = 'run "zab-ensemble members --force" on the surviving servers and let this server join them';
     if (this.#survivor !== undefined) {
       this.warn(
-        `not founding an ensemble, because server ${this.#survivor} has a history. If it cannot be elected, ${force}`,
+        `not bootstrapping a new ensemble, because server ${this.#survivor} has a history. If it cannot be elected, ${force}`,
       );
     } else if (history.empty !== undefined && !quorum.isVoter(config.id)) {
       this.warn(
-        `waiting for a quorum of the voters ${quorum.ids.join(', ')}. If most of them are lost for good, ${force}`,
+        `waiting for a quorum of the voters ${quorum.ids.join(', ')}. If most of them are permanently lost, ${force}`,
       );
     } else if (this.abstains && history.empty === 'restored') {
-      const advice = 'To replace a disk, start with an empty directory; to go back to the backup, restore every server';
+      const advice =
+        'To replace a disk, start with an empty directory; to roll back to the backup, restore every server';
       this.warn(`this server was restored from a backup, and its ensemble still exists, ${waiting}. ${advice}`);
     } else if (this.abstains) {
       const advice =
-        'If the ensemble is new, or their data is lost for good, create the file "initialize" in dataDir and restart';
+        'If the ensemble is new, or their data is permanently lost, create the file "initialize" in dataDir and restart';
       this.warn(`this server has no history, ${waiting}. ${advice}`);
     } else {
       const empty = quorum.ids.filter((id) => !this.canVouch(this.#heard.get(id)?.extension?.empty));
@@ -213,10 +214,10 @@ export class VoteScreen {
   }
 
   warnOfEmptyVoters(ids: readonly number[]): void {
-    this.warn(`waiting for more voters: those without history (${ids.join(', ')}) do not complete a quorum`);
+    this.warn(`waiting for more voters: those without history (${ids.join(', ')}) do not count towards a quorum`);
   }
 
-  /** Logs a lasting condition, at most once a minute. */
+  /** Logs a persistent condition, at most once a minute. */
   warn(text: string): void {
     if (this.#warnings.admits(text, this.#host.now)) this.#host.out.log('warn', text);
   }
@@ -226,7 +227,7 @@ function showsHistory(notification: Notification): boolean {
   const { extension, state } = notification;
   if (extension?.ensemble !== undefined) return true;
   const vote = voteOf(notification);
-  // A server that serves still shows the zxid of its election, but with the new epoch.
+  // A serving server still reports the zxid of its election, but with the new epoch.
   return (
     vote !== undefined &&
     (!vote.zxid.isZero() || (extension === undefined && state !== PeerState.LOOKING && vote.peerEpoch > 0))

@@ -9,7 +9,7 @@ export interface Vote {
   readonly peerEpoch: number;
 }
 
-/** The vote of a server that may not vote. Every real vote is better. */
+/** The vote of a non-voting server. Every real vote is better. */
 export const NO_VOTE: Vote = { leader: NON_VOTER, zxid: makeZxid(0x80000000, 0), peerEpoch: NON_VOTER };
 
 /**
@@ -34,8 +34,8 @@ export const sameVote = (a: Vote, b: Vote): boolean => compareVotes(a, b) === 0;
 export const sameLeader = (a: Vote, b: Vote): boolean => a.leader === b.leader && a.peerEpoch === b.peerEpoch;
 
 /**
- * The vote in a notification, or undefined if it has none (from a server without a vote, an old
- * one without an epoch, or one of ZooKeeper without a database, whose zxid is -1).
+ * The vote in a notification, or undefined if it has none: the sender is a non-voter, a legacy server that sends no
+ * epoch, or a ZooKeeper server without a database, whose zxid is -1.
  */
 export function voteOf(n: Notification): Vote | undefined {
   if (n.leader === NON_VOTER || n.peerEpoch === undefined || n.zxid.not().isZero()) return undefined;

@@ -7,19 +7,22 @@ import type { Leader } from './leader.ts';
 import { PeerState } from './messages.ts';
 import { NO_VOTE } from './vote.ts';
 
-/** When a write to disk is overdue, ms. Two writes that are not overdue fit into the time for establishing a leader. */
+/**
+ * The time after which a disk write is overdue, in ms. Two timely writes fit into the time allowed for establishing a
+ * leader.
+ */
 export const writeTimeoutOf = ({ syncTime, initTime }: Pick<ZabConfig, 'syncTime' | 'initTime'>): number =>
   Math.min(syncTime, initTime / 2);
 
 /**
- * Takes the place of an election while a write is overdue. The server could not store a new epoch, so
- * it neither stands nor votes. To the others it is a stopped server, which is always safe.
+ * Replaces the election while a write is overdue. The server could not persist a new epoch, so it neither stands for
+ * election nor votes. To the others it looks like a stopped server, which is always safe.
  */
 export class Withdrawal implements Election {
   readonly deadline = Number.POSITIVE_INFINITY;
   readonly proposal = NO_VOTE;
 
-  /** @param hasNotifications false in a basic election, where a server has a vote only while it answers */
+  /** @param hasNotifications false in a basic election, where a server has a vote only while it responds */
   constructor(
     readonly ctx: ZabContext,
     readonly round: number,
@@ -48,16 +51,16 @@ export class Withdrawal implements Election {
 }
 
 /**
- * Decides whether a leader makes way for another because of a slow disk, its own or a follower's. If all
- * disks are slow, another leader is no better, and repeated elections would stop all progress.
+ * Decides whether a leader steps down because of a slow disk, its own or a follower's. If all disks are slow, another
+ * leader is no better, and repeated elections would prevent all progress.
  */
 export class SlowLeadership {
   readonly #ctx: ZabContext;
-  /** Number of the last durable write. */
+  /** Sequence number of the last durable write. */
   durableSeq = 0;
   /** A write that a follower was seen to have on disk at this time, monotonic ms. */
   #atFollower = { seq: 0, since: 0 };
-  /** It has given up before it was established, and has not served since: the others may be just as slow. */
+  /** It has stepped down before it was established, and has not served since: the others might be just as slow. */
   #hasYielded = false;
   /** The oldest uncommitted proposal, and when it was first seen, monotonic ms. */
   #stall: { readonly zxid: Long; readonly since: number } | null = null;
@@ -72,8 +75,8 @@ export class SlowLeadership {
   }
 
   /**
-   * Whether followers that answer pings have held up a proposal for `syncLimit`, while a quorum may exist without them
-   * and this server. Must be asked regularly while this server leads.
+   * Whether followers that answer pings have stalled a proposal for `syncLimit`, while a quorum might exist without
+   * them and this server. Must be called regularly while this server leads.
    */
   isHeldUp(leader: Leader): boolean {
     const { config, history, now } = this.#ctx;
@@ -88,7 +91,7 @@ export class SlowLeadership {
     return stalled !== 0 && config.quorum.isQuorum(~(stalled | config.quorum.bit(config.id)));
   }
 
-  /** Must be asked regularly while this server leads. */
+  /** Must be called regularly while this server leads. */
   mustYield(leader: Leader, isOverdue: boolean, isOverrun: boolean): boolean {
     const { config, now, out } = this.#ctx;
     const self = config.quorum.bit(config.id);

@@ -187,7 +187,7 @@ describe.each(SEATS)('a session %s is refused', (seat) => {
   test('for a procedure that is missing, by its name', async () => {
     const { id } = rig.leader()!;
     expect(await refusal(session.call('take'))).toBe(
-      `UNIMPLEMENTED not-done UNIMPLEMENTED: procedure take is not among the procedures of server ${id}, which leads`,
+      `UNIMPLEMENTED not-done UNIMPLEMENTED: procedure take is not registered on the leader, server ${id}`,
     );
   });
 

@@ -45,7 +45,7 @@ it('a leader without the procedure refuses it by name', async () => {
   const { leader, others } = await rig.roles();
   const session = await others[0].openSession();
   await expect(session.call(`only${others[0].id}`)).rejects.toThrow(
-    `UNIMPLEMENTED: procedure only${others[0].id} is not among the procedures of server ${leader.id}, which leads`,
+    `UNIMPLEMENTED: procedure only${others[0].id} is not registered on the leader, server ${leader.id}`,
   );
   expect(await session.call(`only${leader.id}`)).toEqual({ results: [], result: undefined });
 });

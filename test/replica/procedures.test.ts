@@ -54,11 +54,11 @@ const returner =
 test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
   ['throws', thrower(new Error('not enough')), 'not enough'],
   ['throws a text', thrower('no'), 'no'],
-  ['throws what has no text', thrower(Object.create(null)), 'it threw something without a text'],
+  ['throws what has no text', thrower(Object.create(null)), 'it threw a value that cannot be converted to a string'],
   [
     'is asynchronous',
     (async () => Promise.reject(new Error('later'))) as never,
-    'it returned a promise, and must be synchronous',
+    'it returned a promise, but must be synchronous',
   ],
   [
     'returns nothing',
@@ -105,7 +105,7 @@ test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
     (tree) => {
       for (;;) tree.exists('/a');
     },
-    'it looked at more than 100000 znodes',
+    'it read more than 100000 znodes',
   ],
   [
     'reads for ever, and hears of no error',
@@ -117,7 +117,7 @@ test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
       }
       return [];
     },
-    'it looked at more than 100000 znodes',
+    'it read more than 100000 znodes',
   ],
   [
     'takes too long',
@@ -134,7 +134,7 @@ test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
       tree.exists('/a');
       return [];
     },
-    'it took too long',
+    'it exceeded its time limit',
   ],
 ])('a procedure that %s fails alone', (_, procedure, message) => {
   const told = failureOf(procedure);
@@ -148,7 +148,7 @@ it('warns of a procedure that holds the leader up', () => {
     now += 250;
     return [];
   });
-  expect(log).toContain('warn procedure test has held the leader up for 250 ms');
+  expect(log).toContain('warn procedure test blocked the leader for 250 ms');
 });
 
 it('shows the tree only to the procedure that runs', () => {
@@ -169,7 +169,7 @@ it('refuses requests from within a procedure, and the procedure with them', () =
   });
   expect(procedures.refuses()).toBe(false);
   expect((call() as ZabError).message).toBe(
-    `${fails}it used its node or a session, and may only read the tree that it is given`,
+    `${fails}it used its node or a session, but may only read the tree that it is given`,
   );
   expect(asked).toEqual([true]);
   expect(procedures.refuses()).toBe(false);

@@ -216,7 +216,7 @@ test('a server whose log is gone does not serve its old snapshot, and the others
   sim.disk(3).remove('/log');
   sim.restart(3);
   await sim.until(() => sim.errorOf(3) !== null);
-  expect(sim.errorOf(3)?.message).toMatch(/^\/log\/version-2: this folder held the log of \/data\./);
+  expect(sim.errorOf(3)?.message).toMatch(/^\/log\/version-2: this directory held the log of \/data\./);
   expect(seen.has(/^3 (recovers|serves)/, back)).toBe(false);
   for (const [path, bytes] of log) sim.disk(3).put(path, bytes);
   await bring(sim, 3);

@@ -58,7 +58,7 @@ test.each(['fast', 'basic'])('a diverged server that wins a %s election gets no 
   odd.start();
   await sim.advance(10_000);
   expect([odd.node.serving, healthy[0].node.serving]).toEqual([false, false]);
-  expect(healthy[0].errors[0]).toMatch(/^DIVERGED: .*Waiting for a quorum with one history/);
+  expect(healthy[0].errors[0]).toMatch(/^DIVERGED: .*Waiting for a quorum that agrees on a history/);
   await write([odd, healthy[0], healthy[1].start()]);
   expect([odd, ...healthy].map((server) => server.names)).toEqual([names, names, names]);
 });

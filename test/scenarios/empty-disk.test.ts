@@ -27,7 +27,7 @@ test.each(['fast', 'basic'])(
     await sim.advance(20_000);
     expect(sim.leader).toBeUndefined();
     expect(sim.story(100_000)).toMatch(
-      /has no history, so it does not vote|without history \(2\) do not complete a quorum/,
+      /has no history, so it does not vote|without history \(2\) do not count towards a quorum/,
     );
     await bring(sim, 1, 2, 3);
     sim.crash(3);
@@ -144,7 +144,7 @@ test('initialize founds no empty ensemble beside an observer that has the data',
     await sim.advance(5000);
   }
   expect(sim.leader).toBeUndefined();
-  expect(sim.story(100_000)).toContain('not founding an ensemble, because server 4 has a history');
+  expect(sim.story(100_000)).toContain('not bootstrapping a new ensemble, because server 4 has a history');
 });
 
 test.each([1, 2, 3])(

@@ -23,7 +23,7 @@ test.each(['fast', 'basic'] as const)(
     const session = await sim.openSession(2);
     await sim.advance(2 * OVERDUE);
     await create(session, '/a');
-    expect(told(sim)).toMatch(/server 2 +warn: the disk is overdue: a write to the log has not ended after \d+ ms/);
+    expect(told(sim)).toMatch(/server 2 +warn: the disk is stalled: a log write has not completed after \d+ ms/);
     expect(sim.node(2).metrics().overdueWrite).toBeGreaterThan(OVERDUE);
 
     // Server 2 has the longest history in memory.
@@ -42,7 +42,7 @@ test.each(['fast', 'basic'] as const)(
     sim.disk(2).resume();
     await finale(sim);
     expect(sim.node(2).metrics().overdueWrite).toBe(0);
-    expect(told(sim)).toContain('the overdue write has ended');
+    expect(told(sim)).toContain('the overdue write has completed');
   },
 );
 
@@ -53,7 +53,7 @@ test('a server whose disk hangs only at the epoch that it has won gives up befor
   sim.disk(winner).hang();
   sim.crash(sim.leader!);
   await sim.until(() => sim.leader !== undefined, 15 * TICK);
-  expect(sim.story(1000)).toMatch(new RegExp(`server ${winner} +warn: leading ends: a write to its disk is overdue`));
+  expect(sim.story(1000)).toMatch(new RegExp(`server ${winner} +warn: stopped leading: a disk write is overdue`));
 });
 
 test('a leader with a hung disk commits by its followers, and then makes way', async () => {
@@ -116,7 +116,7 @@ test('a hung snapshot is reported, and deposes nobody', async () => {
   const session = await sim.openSession(3);
   await create(session, '/a', '/b', '/c', '/d');
   await sim.advance(4 * OVERDUE);
-  expect(told(sim)).toContain('the write of a snapshot has not ended');
+  expect(told(sim)).toContain('a snapshot write has not completed');
   expect(sim.node(3).metrics().overdueWrite).toBeGreaterThan(OVERDUE);
   expect(sim.leader).toBe(3);
 });

@@ -190,7 +190,9 @@ test('a member that has run alone does not replace what the others have committe
   await sim.until(() => stray.errors.length > 0);
   expect([stray.errors[0], stray.node.serving]).toEqual([expect.stringMatching(/^FOREIGN/), false]);
   expect([...new Set(ownIds)]).toEqual(ONE_ID);
-  expect(stray.lines.filter((line) => line.startsWith('this server runs without the other members'))).toHaveLength(1);
+  expect(
+    stray.lines.filter((line) => line.startsWith('this server is running without the other members')),
+  ).toHaveLength(1);
 });
 
 test('a single server keeps its identity, also when it gets peers, until it runs without them', async () => {
@@ -207,7 +209,7 @@ test('a single server keeps its identity, also when it gets peers, until it runs
   await sim.until(() => first.fatal !== undefined || first.node.serving);
   expect(first.fatal).toMatchObject({
     code: 'FOREIGN',
-    message: expect.stringContaining('has other members, and the options name none'),
+    message: expect.stringContaining('has other members, but the options list none'),
   });
 });
 

@@ -352,7 +352,7 @@ describe.each(Object.keys(SCRIPTS))('%s', (name) => {
         await disk.kernel.sleep(5);
         // One step of the watermark may have been in flight beside the step that failed.
         if (isFenced) expect(disk.journal.slice(steps).join(), what).toMatch(/^(\w+ \S+watermark)?$/);
-        if (later !== null && !/not recovered|not open/.test(later.message)) {
+        if (later !== null && !/not been recovered|not open/.test(later.message)) {
           expect(later.message, what).toMatch(fault);
           // Once it has failed, not even a healthy disk is written to again.
           disk.heal();

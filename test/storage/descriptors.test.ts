@@ -27,7 +27,7 @@ test('every call succeeds durably if two of three file descriptors are refused, 
   await calls.append(...sampleEntries(1, 6, 9));
   await calls.truncate(makeZxid(1, 8));
   await calls.purge(1);
-  expect(lines).toEqual(['out of file descriptors: waiting for one']);
+  expect(lines).toEqual(['out of file descriptors: retrying until one is available']);
 
   const after = new LabDisk(1, disk.image()).storage(OPTIONS);
   await after.open();

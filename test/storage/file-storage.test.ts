@@ -119,7 +119,7 @@ describe('damage anywhere else is refused with file and offset, and nothing is t
     const offset = logFile(sampleEntries(1, 1, 4)).length;
     const damaged = Buffer.from(parts['log.100000001']);
     damaged[offset + 30] ^= 4;
-    await refused({ ...parts, 'log.100000001': damaged }, new RegExp(`log\\.100000001: damaged at offset ${offset}`));
+    await refused({ ...parts, 'log.100000001': damaged }, new RegExp(`log\\.100000001: corrupt at offset ${offset}`));
   });
 
   it('a changed byte in the middle of the newest file', async () => {
@@ -127,7 +127,7 @@ describe('damage anywhere else is refused with file and offset, and nothing is t
     for (let at = offset; at < offset + 60; at++) {
       const damaged = Buffer.from(parts['log.100000006']);
       damaged[at] ^= 1;
-      await refused({ ...parts, 'log.100000006': damaged }, new RegExp(`log\\.100000006: damaged at offset ${offset}`));
+      await refused({ ...parts, 'log.100000006': damaged }, new RegExp(`log\\.100000006: corrupt at offset ${offset}`));
     }
   });
 
@@ -144,7 +144,7 @@ describe('damage anywhere else is refused with file and offset, and nothing is t
     const torn = parts['log.100000001'].subarray(0, -20);
     await refused(
       { 'log.100000001': torn, 'log.200000001': logFile(sampleEntries(2, 1, 2)) },
-      /log\.100000001: damaged at offset/,
+      /log\.100000001: corrupt at offset/,
     );
     const resumed = diskWith({ 'log.100000001': torn, 'log.100000005': logFile(sampleEntries(1, 5, 9)) });
     expect((await recovered(resumed)).entries).toEqual(shown(sampleEntries(1, 1, 9)));
@@ -350,10 +350,10 @@ describe('writing', () => {
     expect((await recovered(disk)).entries.length).toBe(1);
   });
 
-  it('refuses entries whose bytes are of another transaction', async () => {
+  it('refuses entries whose bytes belong to another transaction', async () => {
     const disk = await worked(async (calls) => {
       const wrong = { ...sampleEntry(1, 1), bytes: sampleEntry(1, 2).bytes };
-      await expect(calls.append(wrong)).rejects.toThrow(/0x100000001 are of another transaction/);
+      await expect(calls.append(wrong)).rejects.toThrow(/0x100000001 belong to another transaction/);
       await calls.append(sampleEntry(1, 1));
     });
     expect((await recovered(disk)).entries.length).toBe(1);
@@ -451,7 +451,7 @@ describe('what it takes on the disk', () => {
       const disk = new LabDisk();
       const calls = on(disk, { dataLogDir });
       await calls.open();
-      await expect(usageOf(disk, calls)).rejects.toThrow('not recovered yet');
+      await expect(usageOf(disk, calls)).rejects.toThrow('has not been recovered yet');
       await calls.recover();
       await calls.saveSnapshot(new SampleSource(ZXID_NONE, 1));
       await calls.append(...sampleEntries(1, 1, 2));

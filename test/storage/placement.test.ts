@@ -266,7 +266,7 @@ describe('a log that is in none of the folders named', () => {
     disk.remove('/l');
     for (const homes of [TWO, OTHER, ONE]) {
       await expect(start(disk, homes)).rejects.toThrow(
-        /^\/l\/version-2: this folder held the log of \/d.*`rm -f \/d\/version-2\/zab-ensemble\.log-dir \S+watermark`/,
+        /^\/l\/version-2: this directory held the log of \/d.*`rm -f \/d\/version-2\/zab-ensemble\.log-dir \S+watermark`/,
       );
     }
     // The volume is mounted elsewhere.
@@ -357,7 +357,7 @@ it('refuses the log volume of another server', async () => {
   disk.put('/l/zab-ensemble.log-id', new TextEncoder().encode('2-77'));
   await expect(visit(disk, TWO)).rejects.toMatchObject({
     code: 'FOREIGN',
-    message: expect.stringContaining('mount the right volume'),
+    message: expect.stringContaining('mount the correct volume'),
   });
 });
 

@@ -88,7 +88,7 @@ describe('the configuration that a server knows', () => {
 describe('a configuration of an ensemble', () => {
   it.each([
     ['with a line that is none', `${at(4, 'h:1')}\n${theirs('100000000')}`],
-    ['in which one voter is in no group', `${theirs('100000000')}\ngroup.1=1:2`],
+    ['in which one voter is not in any group', `${theirs('100000000')}\ngroup.1=1:2`],
     ['without a voter', theirs('100000000').replaceAll('participant', 'observer')],
     [
       'with more voters than can be',
@@ -384,7 +384,7 @@ describe('a committed change of members', () => {
     for (let i = 0; i < 90; i++) {
       const link = new FakeLink(`try ${i}`);
       looking.peer.dialled(link);
-      looking.peer.linkClosed(link, 'this server does not lead');
+      looking.peer.linkClosed(link, 'this server is not the leader');
       looking.peer.now += 10;
       looking.peer.tick();
       expect(looking.peer.kind).toBe('following');
@@ -435,7 +435,7 @@ describe('the next leader', () => {
   it('ends when it cannot read what the ensemble has agreed on', () => {
     const looking = new Looking();
     expect(() => looking.peer.activate('server.1=x\nversion=100000005', null)).toThrow(
-      /^the ensemble has a configuration that can't be read/,
+      /^cannot parse the ensemble's configuration/,
     );
   });
 });

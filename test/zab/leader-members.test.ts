@@ -53,7 +53,7 @@ describe('a follower without a vote', () => {
     e.leader.closed(e.link('b'));
     e.ctx.now += 100;
     e.leader.tick();
-    expect(e.ctx.left).toMatch(/quorum of followers is gone/);
+    expect(e.ctx.left).toMatch(/lost the quorum of followers/);
   });
 });
 
@@ -106,7 +106,7 @@ describe('a change of members', () => {
     e.leader.closed(e.link('c'));
     e.ctx.now += 100;
     e.leader.tick();
-    expect(e.ctx.left).toMatch(/quorum of followers is gone/);
+    expect(e.ctx.left).toMatch(/lost the quorum of followers/);
   });
 
   it('is told to observers in one message', () => {

@@ -115,7 +115,7 @@ describe('discovery', () => {
     rig = new Rig({ acceptedEpoch: 4 });
     const effects = rig.get(...messages);
     expect(effects.at(-1)).toBe('close L');
-    expect(rig.ctx.left).toContain('bad leader');
+    expect(rig.ctx.left).toContain('rejected the leader');
     expect(effects.some((line) => line.includes('ACK '))).toBe(messages.at(-1)?.type === Packet.SYNC);
   });
 });
@@ -233,7 +233,7 @@ describe('a link that dies inside the sync', () => {
     rig = new Rig({ committed: [z(1, 1)] }).discover(5);
     rig.get(diff(z(1, 9)), proposal(z(1, 2)), commit(z(1, 2)));
     rig.learner.closed(rig.link, 'cut');
-    expect(rig.ctx.left).toContain('lost the leader');
+    expect(rig.ctx.left).toContain('lost the connection to the leader');
     expect(rig.history()).toEqual([z(1, 1), z(1, 2)]);
     expect(resume(rig, 2).get(leaderInfo(6))).toEqual(['acceptedEpoch 6', 'N <- durable ACKEPOCH 1.2 epoch 1']);
   });
@@ -355,7 +355,7 @@ describe('TRUNC', () => {
     rig.ctx.history.reset(z(1, 1));
     rig.discover(5);
     expect(rig.get(trunc(zxid))).toEqual(['close L']);
-    expect(rig.ctx.left).toContain('no point of this log');
+    expect(rig.ctx.left).toContain('not a known position in this log');
     const next = new Follower(rig.ctx, 2);
     const link = new FakeLink('N');
     next.dialled(link);

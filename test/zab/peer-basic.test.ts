@@ -93,7 +93,7 @@ describe('connections while no leader is known', () => {
     const rig = new Rig();
     rig.peer.incoming(new FakeLink('a'));
     rig.follow3();
-    expect(rig.closed()).toEqual(['this server does not lead']);
+    expect(rig.closed()).toEqual(['this server is not the leader']);
     const other = new Rig();
     other.peer.incoming(new FakeLink('a'));
     other.peer.stop();

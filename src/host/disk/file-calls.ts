@@ -2,8 +2,8 @@ type Result<T = void> = (error: Error | null, value: T) => void;
 type Failure = (error: Error | null) => void;
 
 /**
- * The functions of `node:fs` that a running replica calls. That module makes them in libuv's thread
- * pool, which the whole process shares.
+ * The `node:fs` functions that a running replica calls. That module runs them in libuv's thread pool, which the entire
+ * process shares.
  */
 export interface FileCalls {
   open(path: string, flags: number, mode: number, done: Result<number>): void;

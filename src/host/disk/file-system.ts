@@ -12,17 +12,17 @@ import { takeLock } from './process-lock.ts';
  */
 const DSYNC = process.platform === 'linux' || process.platform === 'freebsd' ? (fs.constants.O_DSYNC ?? 0) : 0;
 
-/** Node reports success as null, Deno as undefined. */
+/** Node.js reports success as null, Deno as undefined. */
 const told =
   (done: FileDone) =>
   (error?: Error | null): void =>
     done(error ?? null);
 
-/** Who makes the calls. A file stays with the one that has opened it. */
+/** The executors of file calls. A file stays with the one that opened it. */
 interface Lanes {
-  /** The log, the epochs and directories: what acknowledgements wait for. */
+  /** The log, the epochs and directories: everything that acknowledgements wait for. */
   readonly urgent: FileCalls;
-  /** What may take long: snapshots, reads and deletions. */
+  /** Potentially slow work: snapshots, reads and deletions. */
   readonly bulk: FileCalls;
 }
 
@@ -30,8 +30,8 @@ interface Lanes {
 export const nodeFileSystem = (): FileSystem => fileSystemOn(() => ({ urgent: fs, bulk: fs }));
 
 /**
- * The real file system, independent of the work that the application gives to libuv's thread pool.
- * Both of its threads start with the first call: later there may be no file descriptors for one.
+ * The real file system, isolated from the application's work in libuv's thread pool. Both of its threads start with the
+ * first call: later there might be no file descriptors left to start one.
  */
 export function threadedFileSystem(): FileSystem {
   let lanes: Lanes | undefined;
@@ -79,7 +79,7 @@ function flagsOf(mode: OpenMode): number {
   }
 }
 
-/** `unsynced` has the first directory that a failed call has created, by its path. The next call syncs from there. */
+/** `unsynced` maps a path to the first directory that a failed call created for it. The next call syncs from there. */
 function mkdir(calls: FileCalls, path: string, unsynced: Map<string, string>, done: FileDone): void {
   calls.mkdir(path, { recursive: true }, (error, created) => {
     const first = created ?? unsynced.get(path);
@@ -97,10 +97,7 @@ function mkdir(calls: FileCalls, path: string, unsynced: Map<string, string>, do
   });
 }
 
-/**
- * Windows cannot open a folder to sync it. There a rename is durable with the next flush of the
- * volume.
- */
+/** Windows cannot open a directory to sync it. There, a rename is durable with the next flush of the volume. */
 function fsyncDir(calls: FileCalls, path: string, done: FileDone): void {
   if (process.platform === 'win32') {
     setImmediate(done, null);

@@ -1,14 +1,14 @@
 import { createGunzip, type Gunzip as GunzipStream } from 'node:zlib';
 import { type Gunzip, GunzipError } from '../../seams/gunzip.ts';
 
-/** Decompresses gzip data with Node's zlib. */
+/** Decompresses gzip data with `node:zlib`. */
 export const nodeGunzip = (take: (chunk: Uint8Array) => void): Gunzip => new NodeGunzip(take);
 
 class NodeGunzip implements Gunzip {
   readonly #gunzip: GunzipStream = createGunzip();
   #waiting: ((error: Error | null) => void) | null = null;
   #failure: Error | null = null;
-  /** zlib ends the stream by itself when padding follows the data, and then answers no more calls. */
+  /** zlib ends the stream automatically when padding follows the data, and then completes no more calls. */
   #hasEnded = false;
 
   constructor(take: (chunk: Uint8Array) => void) {
@@ -21,7 +21,7 @@ class NodeGunzip implements Gunzip {
       }
     });
     this.#gunzip.on('error', (error: NodeJS.ErrnoException) => {
-      // zlib's own errors have codes such as Z_BUF_ERROR (the data just ends) and Z_DATA_ERROR.
+      // zlib's own errors have codes such as Z_BUF_ERROR (truncated data) and Z_DATA_ERROR.
       const isData = error.code?.startsWith('Z_') === true;
       this.#fail(isData ? new GunzipError(error.message, error.code === 'Z_BUF_ERROR') : error);
     });
@@ -44,7 +44,7 @@ class NodeGunzip implements Gunzip {
     this.#gunzip.destroy();
   }
 
-  /** Takes the callback of a call. False if the stream is over, so that the answer is known. */
+  /** Registers a call's callback. Returns false if the stream has ended, so that the result is already known. */
   #awaitsStream(done: (error: Error | null) => void): boolean {
     this.#waiting = done;
     if (!this.#hasEnded && this.#failure === null) return true;

@@ -5,8 +5,8 @@ import { setImmediate } from '../../util/host-timers.ts';
 import type { FileCalls } from './file-calls.ts';
 
 /**
- * Makes each call synchronously and replies in order. A copy of an error would lose its code. The
- * program is a string, so that it needs no file beside the library and no loader.
+ * Runs each call synchronously and replies in order. A cloned error would lose its code. The program is a string, so
+ * that it needs no file next to the library and no loader.
  */
 const PROGRAM = `
 Promise.all([import('node:fs'), import('node:worker_threads')]).then(([fs, { parentPort }]) => {
@@ -29,8 +29,8 @@ type Reply = readonly [
 type Callback = (error: Error | null, value?: unknown, bytes?: Uint8Array) => void;
 
 /**
- * Starts a thread that makes file calls one after the other, outside of libuv's thread pool. It ends
- * with the thread that has started it, which closes its files, and keeps that one alive only during a call.
+ * Starts a thread that runs file calls sequentially, outside libuv's thread pool. It exits with its parent thread,
+ * which closes its files, and keeps the parent alive only during a call.
  */
 export function startIoThread(name: string): FileCalls {
   const thread = new IoThread(name);
@@ -75,7 +75,7 @@ class IoThread {
 
   constructor(name: string) {
     this.#worker = new Worker(PROGRAM, { eval: true, name });
-    // Node delivers messages for as long as new ones arrive, so a chain of calls would starve timers and sockets.
+    // Node.js delivers messages for as long as new ones arrive, so a chain of calls would starve timers and sockets.
     this.#worker.on('message', (reply: Reply) => setImmediate(() => this.#replied(reply)));
     this.#worker.on('error', (error) => this.#ended(error.message));
     this.#worker.on('exit', (code) => this.#ended(`exit code ${code}`));
@@ -97,7 +97,7 @@ class IoThread {
   }
 
   #ended(why: string): void {
-    this.#failure ??= new Error(`the I/O thread has ended: ${why}`);
+    this.#failure ??= new Error(`the I/O thread has exited: ${why}`);
     while (this.#inFlight.length > 0) this.#inFlight.shift()?.(this.#failure);
   }
 }

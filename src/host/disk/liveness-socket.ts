@@ -18,9 +18,9 @@ export interface LifeSocket {
 
 /** Listens at `path`. Null if the file system or the host has no Unix sockets. */
 export async function openLifeSocket(path: string): Promise<LifeSocket | null> {
-  // Listen under a temporary name first, so that other processes never find a socket that does not
-  // answer yet. When the thread ends, Node removes only the temporary name, so the final one stays
-  // and refuses connections.
+  // Listen under a temporary name first, so that other processes never find a socket that does not accept connections
+  // yet. When the thread ends, Node.js removes only the temporary name, so the final one remains and refuses
+  // connections.
   const first = `${path}.new`;
   try {
     const server = await withAddress(first, listen);

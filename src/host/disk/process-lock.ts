@@ -13,13 +13,13 @@ import { isListening, type LifeSocket, openLifeSocket } from './liveness-socket.
 
 /*
  * A lock is a file whose name identifies its holder. A process first creates its own file and then
- * looks for files of living holders. If two processes do this at the same time, at least one sees
+ * looks for files of live holders. If two processes do this at the same time, at least one sees
  * the other and withdraws. Each file has a name of its own, so removing the file of a dead holder
  * can never remove a new lock.
  *
  * Whether a holder is alive is decided by the first of these that is conclusive:
  *
- * - its socket (see LifeSocket), between all containers of one machine, and across a reboot on a
+ * - its socket (see LivenessSocket), between all containers of one machine, and across a reboot on a
  *   disk that only one machine can use;
  * - its process id, between processes of the same pid namespace;
  * - its heartbeat, a regular write to its file. This works between machines that share a volume,
@@ -28,14 +28,11 @@ import { isListening, type LifeSocket, openLifeSocket } from './liveness-socket.
  * Another boot id proves nothing: a sandbox may hide it or show one of its own.
  */
 
-/** Times of the heartbeat, ms. */
+/** Heartbeat timing, in ms. */
 export interface LockTimes {
-  /** Between two writes of a holder. */
+  /** The interval between a holder's writes. */
   readonly beat: number;
-  /**
-   * How long a holder may write nothing before it counts as dead. Longer than a busy event loop is
-   * blocked.
-   */
+  /** How long a holder can go without writing before it counts as dead. Longer than a busy event loop is blocked. */
   readonly patience: number;
 }
 
@@ -47,13 +44,13 @@ const TIMES: LockTimes = { beat: 2000, patience: 20_000 };
  */
 const OWN_DISKS = new Set([0xef53, 0x58465342, 0x9123683e, 0x01021994, 0x794c7630, 0xf2f52010, 0x2fc12fc1]);
 
-/** What the name of a lock file says. */
+/** The fields of a lock file's name. */
 interface Holder {
   readonly file: string;
   readonly pid: number;
-  /** When the process started, in ticks since boot; UNKNOWN if the system does not say. */
+  /** When the process started, in ticks since boot; UNKNOWN if the system does not report it. */
   readonly started: string;
-  /** The boot of the machine: its boot id, or a hash of the host name. */
+  /** Identifies the machine's boot: its boot id, or a hash of the host name. */
   readonly boot: string;
   /** Null for a holder of an early version, which has no socket and no heartbeat. */
   readonly life: { readonly pidNamespace: string; readonly isOwnDisk: boolean; readonly socket: string } | null;
@@ -63,7 +60,7 @@ const UNKNOWN = '0';
 /** A zombie: the process has ended, but its parent has not read its exit status. */
 const GONE = 'gone';
 
-/** Takes the lock `path`, or fails with an error that names the holder. `calls` write the heartbeat. */
+/** Acquires the lock `path`, or fails with DIRECTORY_LOCKED, naming the holder. `calls` write the heartbeat. */
 export function takeLock(
   path: string,
   done: (error: Error | null, unlock?: (done: FileDone) => void) => void,
@@ -88,7 +85,7 @@ class ProcessLock {
   #beats = 0;
   #beating: ReturnType<typeof setTimeout> | undefined;
   #lastBeat = 0;
-  /** Ends the wait for the heartbeats of other holders. */
+  /** Aborts the wait for the heartbeats of other holders. */
   readonly #givenUp = new AbortController();
 
   constructor(path: string, notes: LockNotes | undefined, times: LockTimes, calls: FileCalls) {
@@ -130,9 +127,9 @@ class ProcessLock {
     }
   }
 
-  // ---- the own heartbeat ----
+  // ---- this holder's heartbeat ----
 
-  /** Always the same length, so that a concurrent read never gets a part. */
+  /** Always the same length, so that a concurrent read never sees a partial value. */
   #mark = (): string => `${String(this.#beats++).padStart(12, '0')}\n`;
 
   #planBeat(): void {
@@ -144,8 +141,8 @@ class ProcessLock {
   async #beat(): Promise<void> {
     const own = this.#own!;
     try {
-      // After a long standstill another process may have taken over, so check the file
-      // synchronously, without a further delay.
+      // After a long stall another process might have taken over, so check the file synchronously, without further
+      // delay.
       if (monotonicNow() - this.#lastBeat > this.#times.patience / 2 && !existsSync(own.file)) return this.#lost(own);
       await this.#touch(own.file);
     } catch (error) {
@@ -156,7 +153,7 @@ class ProcessLock {
     if (this.#own === own) this.#planBeat();
   }
 
-  /** Without a free file descriptor only the time of the file changes, which needs none. */
+  /** Without a free file descriptor only the file's timestamp is updated, which needs none. */
   #touch(file: string): Promise<void> {
     return new Promise((resolve, reject) => {
       const settle = (error: Error | null): void => (error ? reject(error) : resolve());
@@ -175,7 +172,7 @@ class ProcessLock {
 
   // ---- other holders ----
 
-  /** Looks for a living holder other than `own`, and removes the files of dead ones. */
+  /** Looks for a live holder other than `own`, and removes the files of dead ones. */
   async #findHolder(own: Holder): Promise<Holder | null> {
     const names = await fs.readdir(dirname(this.#path));
     const others = names
@@ -202,8 +199,8 @@ class ProcessLock {
     if (listens === true) return true;
     const isOwnDisk = other.life.isOwnDisk && own.life!.isOwnDisk;
     const seesIt = isSameBoot && other.life.pidNamespace === own.life!.pidNamespace;
-    // Without an own disk a refused connection proves nothing: two mounts of a network file
-    // system do not share their sockets.
+    // Without a local disk, a refused connection proves nothing: two mounts of a network file system do not share their
+    // sockets.
     if (listens === false && (isOwnDisk || (seesIt && other.pid === own.pid))) return false;
     if (seesIt && !isRunning(other)) return false;
     return this.#hasHeartbeat(other);
@@ -221,7 +218,7 @@ class ProcessLock {
     );
     while (monotonicNow() < end) {
       await new Promise((resolve) => setTimeout(resolve, beat / 2));
-      if (signal.aborted) throw new ZabError('DIRECTORY_LOCKED', `${this.#path}: gave up waiting for the lock`);
+      if (signal.aborted) throw new ZabError('DIRECTORY_LOCKED', `${this.#path}: aborted while waiting for the lock`);
       const now = await look(file);
       if (now === null) return false;
       if (now !== first) return true;
@@ -281,7 +278,7 @@ function describe({ pid, boot, life }: Holder, own: Holder): string {
     : `process ${pid} of another container`;
 }
 
-// ---- what the system tells ----
+// ---- system information ----
 
 function isRunning(holder: Holder): boolean {
   try {
@@ -305,10 +302,7 @@ function startOf(pid: number): string {
   return fields[0] === 'Z' || fields[0] === 'X' ? GONE : (fields[19] ?? UNKNOWN);
 }
 
-/**
- * The boot id of this machine. Without one a hash of the host name, which tells machines that share
- * a volume apart.
- */
+/** This machine's boot id. Without one, a hash of the host name, which distinguishes machines that share a volume. */
 function ownBoot(): string {
   return (
     tell(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')).trim() ||
@@ -317,8 +311,8 @@ function ownBoot(): string {
 }
 
 /**
- * The pid namespace of this process, 16 hexadecimal digits. If Linux does not say it, a random one
- * that equals no other.
+ * This process's pid namespace, as 16 hexadecimal digits. If Linux does not report it, a random value that equals no
+ * other.
  */
 function ownPidNamespace(): string {
   const link = tell(() => readlinkSync('/proc/self/ns/pid'));

@@ -1,8 +1,8 @@
-/** Rows of a table stand in pages, so that it grows without moving what it has. */
+/** A table's rows are stored in pages, so that it grows without moving existing rows. */
 export const PAGE_BITS = 12;
 export const PAGE_ROWS = 1 << PAGE_BITS;
 
-/** One value for each row of a table. Row 0 has the first. */
+/** One value for each row of a table. Row 0 holds the constructor's `first`. */
 export class Column<T> {
   readonly #pages: T[][];
   length = 1;

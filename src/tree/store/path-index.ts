@@ -3,30 +3,29 @@ import { textHash } from '../../util/text-hash.ts';
 import { THRESHOLDS } from '../../util/thresholds.ts';
 
 /**
- * The paths of a small tree are in a `Map`. It is faster than pages, but moves all of them when it
- * grows. In a large tree so many move to the pages with each path that is added.
+ * A small tree's paths are in a `Map`, which is faster than pages but rehashes all of them when it grows. In a large
+ * tree, this many paths migrate to the pages with each path that is added.
  */
 const MOVED = 4;
-/** A page has room for 1024 pairs of hash and slot. */
+/** A page holds 1024 pairs of hash and slot. */
 const PAGE_WORDS = 2048;
-/** So many pages are allocated at a time, as one array. */
+/** 2 ** BLOCK_BITS pages are allocated at a time, as one array. */
 const BLOCK_BITS = 6;
-/** A page whose hashes have so many high bits in common is not split. */
+/** A page whose hashes share this many high bits is not split. */
 const MOST_DEPTH = 18;
 
 /** Whether the znode in `slot` is at `path`. */
 type IsPath = (slot: number, path: string) => boolean;
 
 /**
- * Finds the slot of a path. A few paths are in a `Map`, many in pages, which are split one at a time
- * as their number grows. So no insertion waits for many others to be moved, and there is no limit
- * to their number.
+ * Finds the slot of a path. Few paths are kept in a `Map`, many in pages, which are split one at a time as their number
+ * grows. So no insertion waits for a large rehash, and the number of paths is unlimited.
  */
 export class PathIndex {
   readonly #mapped = new Map<string, number>();
   #most: number;
   readonly #paged: PagedPaths;
-  /** What is still to be moved from the map to the pages; null as long as the map is enough. */
+  /** The entries still to migrate from the map to the pages; null as long as the map suffices. */
   #moving: IterableIterator<[string, number]> | null = null;
 
   constructor(isPath: IsPath, mapped = THRESHOLDS.largeTree) {
@@ -38,7 +37,7 @@ export class PathIndex {
     return this.#mapped.size + this.#paged.size;
   }
 
-  /** Makes it move to the pages now. */
+  /** Starts the migration to pages now. */
   expectMany(): void {
     this.#most = 0;
   }
@@ -50,7 +49,7 @@ export class PathIndex {
     return slot !== 0 || this.#mapped.size === 0 ? slot : (this.#mapped.get(path) ?? 0);
   }
 
-  /** Adds a path. Returns false and changes nothing if it is there. */
+  /** Adds a path. Returns false and changes nothing if it already exists. */
   add(path: string, slot: number): boolean {
     const mapped = this.#mapped;
     if (this.#moving === null) {
@@ -63,15 +62,15 @@ export class PathIndex {
     }
     if (mapped.size > 0) {
       if (mapped.has(path)) return false;
-      // Before the new path is there: what is moved may be compared with it, and its znode has none yet.
+      // Migrate before adding the new path: migrated paths might be compared with it, and its znode has no path yet.
       this.#move(this.#moving);
     }
     return this.#paged.add(textHash(path), slot, path);
   }
 
   /**
-   * Adds a path that is known by its {@link textHash}. Returns false and changes nothing if that does
-   * not show that the path is new, or if not all paths are in pages.
+   * Adds a path by its {@link textHash}. Returns false and changes nothing if the hash does not prove that the path is
+   * new, or if not all paths are in pages.
    */
   addHashed(hash: number, slot: number): boolean {
     return this.#moving !== null && this.#mapped.size === 0 && this.#paged.add(hash, slot, null);
@@ -93,8 +92,8 @@ export class PathIndex {
 }
 
 /**
- * An index by extendible hashing. The high bits of a hash lead to a page, its low bits to a place in
- * it, or to one of the places after that.
+ * An index that uses extendible hashing. The high bits of a hash select a page, and its low bits a position in it, with
+ * linear probing.
  */
 class PagedPaths {
   readonly #isPath: IsPath;
@@ -102,13 +101,13 @@ class PagedPaths {
   /** For each page the number of its entries, and how many high bits their hashes share. */
   readonly #counts: number[] = [];
   readonly #depths: number[] = [];
-  /** Pages by the high bits of the hash. One that shares fewer bits stands there repeatedly. */
+  /** Pages by the high bits of the hash. A page that shares fewer bits appears repeatedly. */
   #directory: Int32Array;
   /** How far a hash is shifted to get these bits. */
   #shift = 31;
   /** The entries of a page that is being split. */
   readonly #entries = new Int32Array(PAGE_WORDS);
-  /** What found no room in a page that cannot be split: paths of nearly equal hashes. */
+  /** Overflow from pages that cannot be split: paths with nearly equal hashes. */
   readonly #surplus = new Map<string, number>();
   size = 0;
 
@@ -138,8 +137,8 @@ class PagedPaths {
   }
 
   /**
-   * Adds a path with its hash. Returns false and changes nothing if it is there, or if `path` is null
-   * and another one has the same hash or there is no room.
+   * Adds a path with its hash. Returns false and changes nothing if it already exists, or if `path` is null and either
+   * another path has the same hash or the page is full.
    */
   add(hash: number, slot: number, path: string | null): boolean {
     let page = this.#directory[hash >>> this.#shift];
@@ -176,9 +175,9 @@ class PagedPaths {
     let gap = placeOf(hash);
     while (words[first + gap + 1] !== slot) gap = after(gap);
     this.#counts[page]--;
-    // Move up what had to pass this place by.
+    // Shift back the entries that probed past this position.
     for (let at = after(gap); words[first + at + 1] !== 0; at = after(at)) {
-      // Whether its own place lies behind the gap, going round.
+      // Whether its home position lies after the gap, cyclically.
       if (distance(placeOf(words[first + at]), at) < distance(gap, at)) continue;
       words[first + gap] = words[first + at];
       words[first + gap + 1] = words[first + at + 1];
@@ -187,7 +186,7 @@ class PagedPaths {
     words[first + gap + 1] = 0;
   }
 
-  /** Moves those entries of a full page to a new one whose hashes have the next bit set. */
+  /** Moves the entries whose hashes have the next bit set from a full page to a new one. */
   #split(page: number, hash: number): void {
     const depth = ++this.#depths[page];
     if (32 - depth < this.#shift) {
@@ -208,7 +207,7 @@ class PagedPaths {
     for (let at = 0; at < PAGE_WORDS; at += 2) if (entries[at + 1] !== 0) this.#put(entries[at], entries[at + 1]);
   }
 
-  /** Adds an entry for which there is room. */
+  /** Adds an entry to a page that has capacity for it. */
   #put(hash: number, slot: number): void {
     const page = this.#directory[hash >>> this.#shift];
     const words = this.#blocks[page >>> BLOCK_BITS];
@@ -224,7 +223,7 @@ class PagedPaths {
 /** Where a page begins in its block. */
 const firstWord = (page: number): number => (page & ((1 << BLOCK_BITS) - 1)) * PAGE_WORDS;
 
-/** The first place in a page for an entry of that hash. */
+/** The home position of a hash in its page. */
 const placeOf = (hash: number): number => (hash << 1) & (PAGE_WORDS - 1);
 
 const after = (place: number): number => (place + 2) & (PAGE_WORDS - 1);

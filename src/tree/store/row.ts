@@ -4,11 +4,10 @@ import type { Stat, StoredStat } from '../../model/records.ts';
 import { ZXID_NONE } from '../../model/zxid.ts';
 
 /*
- * A znode's metadata as int32 words, so that a tree of millions of znodes has few objects for the
- * garbage collector. The tree's table and the leader's outstanding changes have the first
- * STAT_WORDS words in common, so the rules below (docs/internals/protocol/znodes.md#stat-fields) exist once,
- * and the leader foresees what every replica computes. The order is that of the node digest
- * (docs/internals/protocol/transactions.md#digest).
+ * A znode's metadata as int32 words, so that a tree of millions of znodes has few objects for the garbage collector.
+ * The tree's table and the leader's outstanding changes share the first STAT_WORDS words, so the rules below
+ * (docs/internals/protocol/znodes.md#stat-fields) exist once, and the leader predicts what every replica computes. The
+ * order is that of the node digest (docs/internals/protocol/transactions.md#digest).
  */
 export const CZXID = 0;
 export const MZXID = 2;
@@ -32,7 +31,7 @@ export function putLong(words: Int32Array, at: number, value: Long): void {
 
 export const longAt = (words: Int32Array, at: number): Long => new Long(words[at + 1], words[at], true);
 
-/** Writes a whole number of up to 2^53 in 64-bit form. */
+/** Writes an integer of up to 2^53 in 64-bit form. */
 export function putNumber(words: Int32Array, at: number, value: number): void {
   words[at] = Math.floor(value / TWO_32);
   words[at + 1] = value;
@@ -64,10 +63,7 @@ export function initRow(
   words[at + OWNER + 1] = ownerLow;
 }
 
-/**
- * Fills the stat words of a znode that nobody has changed. The zxid and the time of its creation
- * stand in `page` at `at`.
- */
+/** Fills the stat words of an unchanged znode. The zxid and the time of its creation are in `page` at `at`. */
 export function created(words: Int32Array, page: Int32Array, at: number): void {
   words[CZXID] = words[MZXID] = words[PZXID] = page[at];
   words[CZXID + 1] = words[MZXID + 1] = words[PZXID + 1] = page[at + 1];
@@ -88,9 +84,9 @@ export function putStat(words: Int32Array, at: number, stat: StoredStat): void {
 }
 
 /**
- * The parent's side of a creation. Counter and pzxid only grow, so replaying the log over a newer
- * snapshot changes nothing. If they fell, replicas would end with different Stats (ZOOKEEPER-3249,
- * ZOOKEEPER-3145). `cversion` -1 (old logs) means one more than now.
+ * Updates the parent for a creation. The counter and pzxid only grow, so replaying the log over a newer snapshot
+ * changes nothing. If they could decrease, replicas would end with different Stats (ZOOKEEPER-3249, ZOOKEEPER-3145).
+ * `cversion` -1 (old logs) means increment by one.
  */
 export function childCreated(words: Int32Array, at: number, cversion: number, zxid: Long): void {
   const now = words[at + CVERSION];
@@ -100,7 +96,7 @@ export function childCreated(words: Int32Array, at: number, cversion: number, zx
   putLong(words, at + PZXID, zxid);
 }
 
-/** The parent's side of a deletion. pzxid only grows (ZOOKEEPER-3145). */
+/** Updates the parent for a deletion. pzxid only grows (ZOOKEEPER-3145). */
 export function childDeleted(words: Int32Array, at: number, zxid: Long): void {
   const high = words[at + PZXID];
   if (zxid.high >>> 0 > high >>> 0 || (zxid.high === high && zxid.low >>> 0 > words[at + PZXID + 1] >>> 0))
@@ -122,7 +118,7 @@ const TTL_HIGH = 0xff000000 | 0;
 /** The largest TTL: 40 bits of milliseconds. */
 export const MAX_TTL = 0xffffffffff;
 
-/** What a stored owner says about its znode: `OwnerKind`. */
+/** The `OwnerKind` that a stored owner encodes. */
 export function ownerKind(high: number, low: number): number {
   if (high === 0 && low === 0) return OwnerKind.none;
   if (high === CONTAINER_HIGH && low === 0) return OwnerKind.container;
@@ -135,8 +131,8 @@ export function ownerKind(high: number, low: number): number {
 export const ttlOf = (high: number, low: number): number => (high & 0xff) * TWO_32 + (low >>> 0);
 
 /**
- * Whether the leader's cleaner may delete the znode once it has no children: a container that had
- * some, or a TTL that has run out (docs/internals/protocol/znodes.md#types).
+ * Whether the leader's cleaner can delete the znode once it has no children: a container that had some, or an expired
+ * TTL znode (docs/internals/protocol/znodes.md#types).
  */
 export function isDisposable(words: Int32Array, now: number): boolean {
   const high = words[OWNER];
@@ -146,7 +142,7 @@ export function isDisposable(words: Int32Array, now: number): boolean {
   return kind === OwnerKind.ttl && now - numberAt(words, MTIME) > ttlOf(high, low);
 }
 
-/** Upper half of the stored owner of a znode that a create transaction makes. */
+/** The upper half of the stored owner for a znode that a create transaction creates. */
 export function ownerHigh(type: number, ephemeral: boolean, session: Long, ttl: number): number {
   if (type === Op.createContainer) return CONTAINER_HIGH;
   if (type === Op.createTtl) return TTL_HIGH | (Math.floor(ttl / TWO_32) & 0xff);
@@ -161,8 +157,8 @@ export function ownerLow(type: number, ephemeral: boolean, session: Long, ttl: n
 }
 
 /**
- * The Stat that a client sees (docs/internals/protocol/znodes.md#stat-fields) of the stat words that stand in
- * `w` from `at` on: cversion counts deletions too, and only a session is shown as owner.
+ * The Stat that a client sees (docs/internals/protocol/znodes.md#stat-fields), from the stat words in `w` at `at`:
+ * cversion also counts deletions, and only a session is shown as the owner.
  */
 export function statOf(w: Int32Array, at: number, dataLength: number, numChildren: number): Stat {
   const czxid = longAt(w, at + CZXID);
@@ -181,7 +177,7 @@ export function statOf(w: Int32Array, at: number, dataLength: number, numChildre
   };
 }
 
-/** The same of a znode that nobody has changed. */
+/** The same for an unchanged znode. */
 export const createdStat = (zxid: Long, time: number, dataLength: number): Stat => ({
   czxid: zxid,
   mzxid: zxid,

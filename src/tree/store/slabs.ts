@@ -1,11 +1,11 @@
 import { allocWords, asBytes } from '../../util/bytes.ts';
 import { THRESHOLDS } from '../../util/thresholds.ts';
 
-/** Blocks are multiples of 8 bytes, and a slab has room for 2^15 times 8 bytes of one block size. */
+/** Blocks are multiples of 8 bytes, and a slab holds 2^15 times 8 bytes of one block size. */
 const UNIT_BITS = 3;
 const SLAB_BITS = 15;
 const SLAB_UNITS = 1 << SLAB_BITS;
-/** A reference is a positive int32, so there can be so many slabs: 16 GiB. */
+/** A reference is a positive int32, which limits the number of slabs: 16 GiB in total. */
 const MOST_SLABS = 1 << (31 - SLAB_BITS);
 /** The largest block, in bytes. */
 export const MOST_BLOCK = 8192;
@@ -18,9 +18,9 @@ class Slab {
   /** The size of its blocks. */
   units = 0;
   used = 0;
-  /** Where the blocks begin that have never been used. */
+  /** The start of the blocks that have never been used. */
   fresh = 0;
-  /** One more than where the first of the free blocks is, whose first word leads to the next. */
+  /** One more than the position of the first free block, whose first word links to the next. */
   free = 0;
 
   constructor(units: number) {
@@ -52,8 +52,8 @@ class Slab {
 }
 
 /**
- * Blocks of bytes outside of V8's heap, so that its collector neither sees nor moves them, in slabs
- * by size. An empty slab serves blocks of any size again.
+ * A slab allocator for byte blocks outside V8's heap, so that the garbage collector neither scans nor moves them. Each
+ * slab holds one block size; an empty slab can be reused for any size.
  */
 export class Slabs {
   /** By number. Number 0 is never used, so no reference is 0. */
@@ -61,11 +61,11 @@ export class Slabs {
   /** The numbers of slabs that were dropped. */
   readonly #gone: number[] = [];
   readonly #spare: Slab[] = [];
-  /** By size in units: the slab that the next block comes from, and others with room. */
+  /** By size in units: the slab that the next block comes from, and others with free blocks. */
   readonly #current = new Int32Array((MOST_BLOCK >>> UNIT_BITS) + 1);
   readonly #roomy = new Map<number, number[]>();
 
-  /** A block of `size` bytes, up to {@link MOST_BLOCK}; 0 if there is no room for more slabs. */
+  /** Allocates a block of `size` bytes, up to {@link MAX_BLOCK}; returns 0 if no more slabs can be added. */
   alloc(size: number): number {
     const units = unitsFor(size);
     let number = this.#current[units];
@@ -109,7 +109,7 @@ export class Slabs {
     return this.#slabs[block >>> SLAB_BITS].units === unitsFor(size);
   }
 
-  /** The bytes among which a block is, from {@link at} on. */
+  /** The memory that contains a block, starting at {@link at}. */
   bytes(block: number): Uint8Array {
     return this.#slabs[block >>> SLAB_BITS].bytes;
   }
@@ -119,7 +119,7 @@ export class Slabs {
     return this.#slabs[block >>> SLAB_BITS].words;
   }
 
-  /** The same memory for words that begin anywhere. */
+  /** The same memory, for unaligned words. */
   view(block: number): DataView {
     return this.#slabs[block >>> SLAB_BITS].view;
   }
@@ -129,7 +129,7 @@ export class Slabs {
   }
 }
 
-/** Sizes of more than 256 bytes are rounded up by at most an eighth, so that there are few. */
+/** Sizes above 256 bytes are rounded up by at most an eighth, so that there are few size classes. */
 function unitsFor(size: number): number {
   const step = size <= 256 ? 8 : 1 << (28 - Math.clz32(size - 1));
   return ((size + step - 1) & -step) >>> UNIT_BITS;

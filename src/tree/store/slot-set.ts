@@ -1,7 +1,4 @@
-/**
- * A set of slots, as one bit for each. A `Set` stops the process while it grows, and ends at 16.7
- * million.
- */
+/** A bit set of slots. A `Set` stalls the process while it grows, and is limited to 16.7 million entries. */
 export class SlotSet {
   #words = new Int32Array(0);
   #size = 0;
@@ -32,7 +29,7 @@ export class SlotSet {
     this.#size--;
   }
 
-  /** In ascending order. The set may change meanwhile: each slot is in it when its turn comes. */
+  /** In ascending order. The set can change during iteration: each slot is a member when it is yielded. */
   *[Symbol.iterator](): Generator<number, void> {
     for (let slot = this.#firstFrom(0); slot !== -1; slot = this.#firstFrom(slot + 1)) yield slot;
   }

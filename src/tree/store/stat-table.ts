@@ -3,9 +3,8 @@ import { PAGE_BITS, PAGE_ROWS } from './column.ts';
 import { STAT_WORDS } from './row.ts';
 
 /*
- * The words of a row after its stat words: the newest child's slot, how many children there are, how
- * many znodes in the whole subtree, and as two words how much data they have. The last two do not
- * count the znode itself.
+ * The words of a row after its stat words: the newest child's slot, the number of children, the number of descendants,
+ * and (in two words) the descendants' data size.
  */
 export const FIRST_CHILD = STAT_WORDS;
 export const CHILDREN = STAT_WORDS + 1;
@@ -13,11 +12,14 @@ export const BELOW = STAT_WORDS + 2;
 export const BYTES_BELOW = STAT_WORDS + 3;
 const ROW_WORDS = STAT_WORDS + 5;
 
-/** The rows of those znodes that are not as they were created. Row 0 means none. */
+/**
+ * Not part of the public API. The Stat rows of znodes that have changed since their creation. Row 0 means none.
+ * @internal
+ */
 export class StatTable {
   readonly #pages: Int32Array[] = [];
   #length = 1;
-  /** First of the deleted rows. The first word of each leads to the next. */
+  /** The head of the free list. The first word of each deleted row links to the next. */
   #free = 0;
 
   /** The page that holds a row, which begins at {@link at}. */

@@ -23,31 +23,30 @@ import { BELOW, BYTES_BELOW, CHILDREN, FIRST_CHILD, StatTable } from './stat-tab
 import { ZnodeTexts } from './znode-texts.ts';
 
 /*
- * The words of a znode after its stat words. A slot is the number of a znode, and 0 means none. The
- * children of a znode form a doubly linked list, newest first, so a walk never meets a child that is
- * newer than the walk, and it ends.
+ * The words of a znode after its stat words. A slot is a znode's number, and 0 means none. A znode's children form a
+ * doubly linked list, newest first, so a walk never meets a child that is newer than the walk, and always terminates.
  */
 export { CHILDREN, FIRST_CHILD };
 export const ACL_KEY = STAT_WORDS + 2;
 export const PARENT = STAT_WORDS + 3;
 export const NEXT = STAT_WORDS + 4;
 export const PREVIOUS = STAT_WORDS + 5;
-/** The node digest, 0 when digests are off or the znode does not count. */
+/** The node digest; 0 when digests are disabled or the znode is excluded. */
 export const CRC = STAT_WORDS + 6;
 const WORDS = STAT_WORDS + 7;
 /** The parent of a slot whose znode was deleted. */
 const NOBODY = -1;
-/** Fewer children are listed in a few milliseconds. */
+/** Fewer children than this can be listed in a few milliseconds. */
 const MANY_CHILDREN = 10_000;
 
-/** Where a znode's row has the row of its Stat; 0 while the znode is as it was created. */
+/** The row field that holds the znode's row in the StatTable; 0 while the znode is unchanged. */
 const STAT = 0;
 /** The reference to its path and data, see {@link ZnodeTexts}. */
 const TEXTS = 1;
-/** The zxid and the time of the creation, which are the whole Stat till then. */
+/** The zxid and the time of the creation, which determine the entire Stat until the first change. */
 const CREATED = 2;
 const ROW_WORDS = 11;
-/** Where a znode's row has a word; 0 for those that stand with the Stat. */
+/** Each word's offset in a znode's row; 0 for words that are stored in the StatTable. */
 const PLACES = new Int32Array(WORDS);
 PLACES[ACL_KEY] = 6;
 PLACES[PARENT] = 7;
@@ -59,16 +58,17 @@ PLACES[CRC] = 10;
 const rowOffset = (slot: number): number => (slot & (PAGE_ROWS - 1)) * ROW_WORDS;
 
 /**
- * The znodes: an index from path to slot, the paths and data, and rows of eleven int32 words in pages
- * that are allocated one at a time. Most znodes of a large tree are created and read, so only those
- * that were changed, have an owner or had children have a row of 20 words for their Stat too. Paths
- * are in inner form.
+ * Not part of the public API. Stores the znodes: an index from path to slot, the paths and data, and rows of eleven
+ * int32 words in pages that are allocated one at a time. Most znodes of a large tree are only created and read, so only
+ * those that were changed, have an owner or had children also have a 20-word row for their Stat. Paths are in inner
+ * form.
+ * @internal
  */
 export class ZnodeTable {
   readonly #pages: Int32Array[] = [];
-  /** The Stats that are not those of a creation: see {@link change}. */
+  /** The Stats that have changed since creation: see {@link change}. */
   readonly stats = new StatTable();
-  /** The words that were asked for last. */
+  /** The most recently requested words. */
   readonly #words = new Int32Array(WORDS);
   readonly #texts = new ZnodeTexts();
   readonly #index = new PathIndex((slot, path) => this.#texts.isPath(this.#textsOf(slot), path));
@@ -76,15 +76,15 @@ export class ZnodeTable {
   /** The znodes with at least {@link MANY_CHILDREN}. */
   readonly #largeParents = new Set<number>();
   #end = 1;
-  /** First of the deleted slots, chained by NEXT. */
+  /** The head of the free list of slots, chained by NEXT. */
   #free = 0;
-  /** The last parent that was looked for. */
+  /** The most recently looked-up parent. */
   #parent = 0;
   #parentPath = '';
-  /** Of all paths and data, one for each character of a path. */
+  /** The size of all paths and data, counting one byte per path character. */
   #bytes = 0;
 
-  /** About how much the znodes hold: the lengths of paths and data. */
+  /** The approximate size of the znodes: the lengths of their paths and data. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -98,7 +98,7 @@ export class ZnodeTable {
     return this.#end;
   }
 
-  /** Makes it keep all further znodes as those of a large tree. */
+  /** Stores all further znodes in the representation for large trees. */
   expectMany(): void {
     this.#index.expectMany();
     this.#texts.strings = Math.min(this.#texts.strings, this.#end);
@@ -110,8 +110,8 @@ export class ZnodeTable {
   }
 
   /**
-   * The slot of the znode above `path`, an inner path other than the root; 0 when there is none.
-   * Znodes often come with others of the same parent.
+   * The slot of the parent of `path`, an inner path other than the root; 0 when there is none. Cached, because
+   * consecutive znodes often share a parent.
    */
   findParent(path: string): number {
     // `lastIndexOf` is a call into V8's runtime.
@@ -171,7 +171,7 @@ export class ZnodeTable {
     return statOf(stats, from, dataLength, stats[from + CHILDREN]);
   }
 
-  /** All words of a znode, from {@link at} on: for programs that were written for an earlier release. */
+  /** All words of a znode, starting at {@link at}, in the layout that earlier releases exposed. */
   page(slot: number): Int32Array {
     const rest = [ACL_KEY, PARENT, FIRST_CHILD, NEXT, PREVIOUS, CHILDREN, CRC].map((word) => this.get(slot, word));
     return Int32Array.of(...this.words(slot).subarray(0, STAT_WORDS), ...rest);
@@ -189,7 +189,7 @@ export class ZnodeTable {
     return page[at];
   }
 
-  /** Gives a new znode the Stat of its creation. */
+  /** Sets a new znode's Stat to that of its creation. */
   setCreated(slot: number, zxid: Long, time: number, ownerHigh: number, ownerLow: number): void {
     if ((ownerHigh | ownerLow) !== 0) {
       const row = this.change(slot);
@@ -202,7 +202,7 @@ export class ZnodeTable {
     putNumber(page, at + 2, time);
   }
 
-  /** Gives a znode a Stat from elsewhere. */
+  /** Sets a znode's Stat from a stored one. */
   setStat(slot: number, stat: StoredStat): void {
     if (this.#statRow(slot) === 0 && isAsCreated(stat)) {
       this.setCreated(slot, stat.czxid, stat.ctime, 0, 0);
@@ -239,13 +239,13 @@ export class ZnodeTable {
     return row === 0 ? 0 : this.stats.page(row)[this.stats.at(row) + FIRST_CHILD];
   }
 
-  /** The row of the znode's Stat; 0 while it is as it was created. */
+  /** The row of the znode's Stat; 0 while the znode is unchanged. */
   #statRow(slot: number): number {
     return this.#pages[slot >>> PAGE_BITS][rowOffset(slot) + STAT];
   }
 
   #textsOf(slot: number): number {
-    // Without a look at the row, so that the processor can read both at the same time.
+    // Avoids reading the row, so that the CPU can load both in parallel.
     if (slot < this.#texts.strings) return -slot;
     return this.#pages[slot >>> PAGE_BITS][rowOffset(slot) + TEXTS];
   }
@@ -258,7 +258,7 @@ export class ZnodeTable {
     return this.#texts.data(this.#textsOf(slot));
   }
 
-  /** How long the data is; 0 for none. */
+  /** The data length; 0 for null data. */
   dataLength(slot: number): number {
     return this.#texts.dataLength(this.#textsOf(slot));
   }
@@ -295,8 +295,8 @@ export class ZnodeTable {
   }
 
   /**
-   * Adds a znode that is as it was created, below the parent that was looked for last. Returns 0 and
-   * changes nothing if it has another parent, or if it must be added in the general way.
+   * Adds an unchanged znode below the most recently looked-up parent. Returns 0 and changes nothing if it has another
+   * parent, or if it must be added by {@link insert}.
    */
   insertEncoded(znode: EncodedZnode): number {
     const slot = this.#end;
@@ -318,7 +318,7 @@ export class ZnodeTable {
     return slot;
   }
 
-  /** Makes room for one more slot. */
+  /** Adds capacity for one more slot. */
   #grow(): void {
     if (this.#end >>> PAGE_BITS >= this.#pages.length) this.#pages.push(allocWords(PAGE_ROWS * ROW_WORDS));
     this.#end++;
@@ -337,7 +337,7 @@ export class ZnodeTable {
     this.#countAbove(slot, 1, this.dataLength(slot));
   }
 
-  /** Adds to what all znodes above `slot` have in their subtrees. */
+  /** Updates the subtree totals of all ancestors of `slot`. */
   #countAbove(slot: number, znodes: number, bytes: number): void {
     for (let above = this.get(slot, PARENT); above !== 0; above = this.get(above, PARENT)) {
       const row = this.#statRow(above);
@@ -348,7 +348,7 @@ export class ZnodeTable {
     }
   }
 
-  /** How many znodes there are below a znode. */
+  /** The number of a znode's descendants. */
   countBelow(slot: number): number {
     const row = this.#statRow(slot);
     return row === 0 ? 0 : this.stats.page(row)[this.stats.at(row) + BELOW];
@@ -361,7 +361,7 @@ export class ZnodeTable {
     return most;
   }
 
-  /** How much data they have. */
+  /** The data size of a znode's descendants. */
   bytesBelow(slot: number): number {
     const row = this.#statRow(slot);
     return row === 0 ? 0 : numberAt(this.stats.page(row), this.stats.at(row) + BYTES_BELOW);
@@ -382,13 +382,13 @@ export class ZnodeTable {
     if (page[at + CHILDREN]-- === MANY_CHILDREN) this.#largeParents.delete(parent);
   }
 
-  /** Removes a znode that has no children. Walks that stand on it move on. */
+  /** Removes a znode that has no children. Walks positioned on it advance. */
   remove(slot: number): void {
     for (const walk of this.#walks) if (walk.slot === slot) walk.slot = this.#after(slot, walk.top);
     this.#unlink(slot);
     const row = this.#statRow(slot);
     if (row !== 0) this.stats.remove(row);
-    // Nobody owns it any more.
+    // Clearing the Stat row also clears the owner.
     this.#pages[slot >>> PAGE_BITS][rowOffset(slot) + STAT] = 0;
     const path = this.path(slot);
     this.#index.remove(path, slot);
@@ -411,8 +411,8 @@ export class ZnodeTable {
   }
 
   /**
-   * Begins a walk over the subtree of `top`, parents before children. It must be closed, or be
-   * walked to its end. For `onEarly` see {@link visitEarly}.
+   * Starts a walk over the subtree of `top`, parents before children. It must be closed or run to its end. For
+   * `onEarly` see {@link visitEarly}.
    */
   walk(top: number, onEarly?: (slot: number) => void): Walk {
     const walk = new Walk(top, onEarly);
@@ -420,7 +420,7 @@ export class ZnodeTable {
     return walk;
   }
 
-  /** The slot where `walk` stands, and a step on; 0 at the end. */
+  /** Returns the walk's current slot and advances it; 0 at the end. */
   step(walk: Walk): number {
     const slot = walk.slot;
     if (slot === 0) return 0;
@@ -472,7 +472,7 @@ export class ZnodeTable {
   }
 }
 
-/** Whether a znode has had no change, no owner and no children. */
+/** Whether a znode is unchanged since its creation, and has never had an owner or children. */
 const isAsCreated = ({
   czxid,
   mzxid,
@@ -492,7 +492,10 @@ const isAsCreated = ({
   zxidEquals(pzxid, czxid) &&
   ephemeralOwner.isZero();
 
-/** Where a walk stands: the znode that comes next. It survives changes of the table. */
+/**
+ * Not part of the public API. A walk's position: the next znode. It survives changes to the table.
+ * @internal
+ */
 export class Walk {
   slot: number;
   constructor(

@@ -10,24 +10,28 @@ const DATA_SHIFT = 16;
 const PATH_MASK = (1 << DATA_SHIFT) - 1;
 
 /**
- * The path and the data of each znode. Those in the first slots have strings. The others have a record
- * of bytes outside of V8's heap, unless they are too long or the path has characters beyond Latin-1.
- * Strings are read faster, but V8's collector would stop the process for long with those of a large tree.
+ * The path and data of each znode. Znodes in the first slots use strings. The others use a byte record outside V8's
+ * heap, unless they are too long or the path has characters beyond Latin-1. Strings are faster to read, but those of a
+ * large tree would cause long garbage collection pauses.
  *
- * A reference to a record is positive. One to strings is minus their row, which for the first slots is
- * the slot.
+ * A reference to a record is positive. A reference to strings is the negated row, which for the first slots equals the
+ * slot.
  */
 export class ZnodeTexts {
   readonly #paths = new Column('');
   readonly #data = new Column<Octets | null>(null);
-  /** Rows of the two columns after those of the first slots that are free. */
+  /** Free rows in the two columns, beyond those of the first slots. */
   readonly #free: number[] = [];
   readonly #records = new Slabs();
 
-  /** `strings`: the first slot without them. It may become smaller as long as no slot from there on is used. */
+  /**
+   * `strings`: the first slot that does not use strings. It can be lowered as long as no slot from there on is in use.
+   */
   constructor(public strings = THRESHOLDS.largeTree) {}
 
-  /** Returns the reference to what it keeps for the znode in `slot`. Slots are first used in their order. */
+  /**
+   * Stores the path and data of the znode in `slot` and returns the reference. Slots are first used in ascending order.
+   */
   add(slot: number, path: string, data: Octets | null): number {
     const record = slot < this.strings ? 0 : this.#addRecord(path, data);
     if (record !== 0) return record;
@@ -133,8 +137,8 @@ export class ZnodeTexts {
   }
 
   /**
-   * Writes path and data into `target[at..end)` as a snapshot has them, and returns where they end; -1
-   * if they do not fit or are strings, or if the path is not ASCII.
+   * Writes the path and data into `target[at..end)` in snapshot format, and returns where they end; -1 if they do not
+   * fit or are strings, or if the path is not ASCII.
    */
   encode(ref: number, target: DataView, at: number, end: number): number {
     if (ref <= 0) return -1;
@@ -153,14 +157,14 @@ export class ZnodeTexts {
     return after;
   }
 
-  /** How long the data is; 0 for none. */
+  /** The data length; 0 for null data. */
   dataLength(ref: number): number {
     if (ref > 0) return Math.max(0, (this.#head(ref) >>> DATA_SHIFT) - 1);
     const data = this.#data.get(-ref);
     return data === null ? 0 : data.length;
   }
 
-  /** Returns the reference for the znode in `slot`, which may be another one from then on. */
+  /** Returns the reference for the znode in `slot`, which might have changed. */
   setData(slot: number, ref: number, data: Octets | null): number {
     if (ref <= 0) {
       this.#data.set(-ref, data);
