@@ -115,6 +115,8 @@ export class PathSearch {
         return this.#tell({ type: 'dataChanged', ...change, data: bytesOf(body.data) });
       case Op.setAcl:
         return this.#tell({ type: 'aclChanged', ...change, acl: copyOfAcl(body.acl) });
+      default:
+        body.type satisfies typeof Op.check;
     }
   }
 

@@ -1,6 +1,6 @@
 import type { ServerMetrics } from '../metrics/server-metrics.ts';
 import { Op } from '../model/codes.ts';
-import type { Txn, TxnBody } from '../model/records.ts';
+import type { CheckTxn, CloseSessionTxn, CreateSessionTxn, ErrorTxn, Txn, TxnBody } from '../model/records.ts';
 import type { LogEntry } from '../zab/entry.ts';
 import type { Peer } from '../zab/peer.ts';
 import type { ResolvedOptions } from './options.ts';
@@ -141,6 +141,9 @@ export class Measures {
         return this.#metrics.written(body.path, body.path.length);
       case Op.multi:
         for (const part of body.txns) this.#written(part);
+        return;
+      default:
+        body satisfies CheckTxn | CreateSessionTxn | CloseSessionTxn | ErrorTxn;
     }
   }
 }

@@ -65,8 +65,8 @@ export class ReplicaState implements StateMachine {
   #loader: TreeLoader | null = null;
   /** A snapshot that was received completely and does not replace the tree yet. */
   #received: ZnodeTree | null = null;
-  /** What the last SNAP announced. */
   snapshotFault = '';
+  /** What the last SNAP announced. */
   #announced = { zxid: ZXID_NONE, znodes: 0 };
   #preparer: Preparer | null = null;
   #tracker: SessionTracker | null = null;

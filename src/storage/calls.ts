@@ -9,7 +9,7 @@ import { storageError } from './storage-error.ts';
 export interface Log {
   /** No write is in flight and no entry is waiting. */
   readonly idle: boolean;
-  /** The batch is full: append no more until the next {@link CallQueue.pump}. */
+  /** The batch is full: append no more until the next {@link StorageQueue.pump}. */
   readonly full: boolean;
   /** Bytes appended since the last snapshot started. */
   readonly bytesSinceSnapshot: number;
@@ -266,7 +266,7 @@ export class Calls {
 
   /**
    * After the end: fails the waiting calls once the running one and the log's last write have ended,
-   * then calls the functions of `whenQuiet` once no job is running.
+   * then calls the functions of `whenIdle` once no job is running.
    */
   #settle(): void {
     if (this.#ended === null || !this.#logStopped || this.#current !== null || this.#beside !== null) return;

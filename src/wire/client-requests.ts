@@ -85,7 +85,8 @@ export type ReadRequest =
   | SaslRequest;
 
 /** Whether {@link decodeReadRequest} knows the operation. */
-export function isReadOp(op: number): op is ReadRequest['op'] {
+export function isReadOp(code: number): code is ReadRequest['op'] {
+  const op = code as ReadRequest['op'];
   switch (op) {
     case Op.exists:
     case Op.getData:
@@ -106,6 +107,7 @@ export function isReadOp(op: number): op is ReadRequest['op'] {
     case Op.whoAmI:
       return true;
     default:
+      op satisfies never;
       return false;
   }
 }
@@ -159,6 +161,8 @@ export function encodeReadRequest(w: JuteWriter, record: ReadRequest): void {
     case Op.ping:
     case Op.whoAmI:
       return;
+    default:
+      record satisfies never;
   }
 }
 

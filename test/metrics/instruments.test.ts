@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Counter, Distribution, Keyed, Summary } from '../../src/metrics/instruments.ts';
 
-it('a summary has number, sum and extremes, and 0 without values', () => {
+it('a summary has count, sum and extremes, and is 0 without values', () => {
   const summary = new Summary();
   const { count, sum, min, max, average } = summary;
   expect([count, sum, min, max, average]).toEqual([0, 0, 0, 0, 0]);
@@ -23,7 +23,7 @@ it.each([1, 1000, 0.02, 1e6])('quantiles of values up to %d are near the true on
   }
 });
 
-it('a quantile is never outside the values, and tells of recent ones only', () => {
+it('a quantile is never outside the values, and covers only recent ones', () => {
   const distribution = new Distribution();
   expect(distribution.quantile(0.5)).toBeUndefined();
   distribution.add(7, 5);
@@ -38,7 +38,7 @@ it('a quantile is never outside the values, and tells of recent ones only', () =
   expect(distribution.count).toBe(6);
 });
 
-it('values that are none, or beyond all measure, break nothing', () => {
+it('invalid and extreme values break nothing', () => {
   const distribution = new Distribution();
   for (const value of [0, 1e300, Number.POSITIVE_INFINITY]) distribution.add(value);
   expect(distribution.quantile(0.3)).toBe(0);

@@ -40,7 +40,7 @@ export const accidentMutants: readonly Mutant[] = [
   },
   {
     name: 'accidents: a server in quarantine votes',
-    why: 'it has set aside what it acknowledged',
+    why: 'it has quarantined what it acknowledged',
     file: 'src/zab/vote-screen.ts',
     find: "empty === 'vote'",
     replace: "empty !== 'new'",

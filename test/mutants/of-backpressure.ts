@@ -16,7 +16,7 @@ export const backpressureMutants: readonly Mutant[] = [
     plan: 'bursts',
   },
   {
-    name: 'backpressure: a request overtakes those of its session that wait at a follower',
+    name: 'backpressure: a request overtakes its session’s requests queued at a follower',
     why: 'the writes of a session keep their order',
     file: window,
     find: 'if (this.queue.length === 0 && this.#hasRoom) this.#pass(message);',
@@ -25,7 +25,7 @@ export const backpressureMutants: readonly Mutant[] = [
     plan: 'bursts',
   },
   {
-    name: 'backpressure: a sync is sent behind a flood',
+    name: 'backpressure: a sync is sent after a flood',
     why: 'the leader answers the syncs of a link in order, so it would delay those of other sessions',
     file: window,
     find: '      else if (this.#holds(sessionId, message)) return;\n',
@@ -35,7 +35,7 @@ export const backpressureMutants: readonly Mutant[] = [
   },
   {
     name: 'backpressure: sessions overtake each other on every link',
-    why: 'a ZooKeeper server expects all answers in the order of its requests',
+    why: 'a ZooKeeper server expects all responses in request order',
     file: 'src/replica/backpressure.ts',
     find: 'learner.extension?.sessionOrder ?',
     replace: 'learner.serverId !== null ?',
@@ -44,7 +44,7 @@ export const backpressureMutants: readonly Mutant[] = [
   },
   {
     name: 'backpressure: a failed write keeps its place in the window',
-    why: 'every write becomes one transaction, also if it fails',
+    why: 'every write becomes one transaction, even if it fails',
     file: window,
     find: '  applied({ clientId, cxid }: TxnHeader): void {\n',
     replace: '  applied({ clientId, cxid, type }: TxnHeader): void {\n    if (type === -1) return;\n',
@@ -53,7 +53,7 @@ export const backpressureMutants: readonly Mutant[] = [
   },
   {
     name: 'backpressure: nothing wakes the leader after a pause',
-    why: 'requests that had no time left in one turn go on in the next',
+    why: 'requests that ran out of time in one turn resume in the next',
     file: gate,
     find: '    this.#isPaused = false;\n    if (',
     replace: '    this.#isPaused = this.queue.length > 0;\n    if (',

@@ -11,15 +11,15 @@ const watches = 'src/client/remote-watches.ts';
 /** Faults in the client port. */
 const inPort: readonly Mutant[] = [
   {
-    name: 'port: the reply before the event',
-    why: 'who is shown a change has been told of it before (docs/internals/protocol/client-port.md#requests-and-replies)',
+    name: 'port: the reply precedes the event',
+    why: 'a client is notified of a change before it can see it (docs/internals/protocol/client-port.md#requests-and-replies)',
     file: reads,
     find: '    client.event(type, path, zxid);\n',
     replace: '    queueMicrotask(() => client.event(type, path, zxid));\n',
     seeds: 10,
   },
   {
-    name: 'port: events with the zxid before theirs',
+    name: 'port: events carry the previous zxid',
     why: 'an event carries the zxid of its change (ZOOKEEPER-4655)',
     file: reads,
     find: '    client.event(type, path, zxid);\n',
@@ -27,7 +27,7 @@ const inPort: readonly Mutant[] = [
     seeds: 10,
   },
   {
-    name: 'port: exists tells of what the client may not read',
+    name: 'port: exists reveals a znode that the client cannot read',
     why: 'exists needs READ (ZOOKEEPER-2590)',
     file: 'src/port/reads.ts',
     find: 'if (slot !== 0 && !this.#access.permitsSlot(slot, Perms.READ, auth)) return Err.noAuth;',
@@ -36,15 +36,15 @@ const inPort: readonly Mutant[] = [
   },
   {
     name: 'port: a read overtakes the writes before it',
-    why: 'replies come in the order of the requests (docs/internals/protocol/client-port.md#requests-and-replies)',
+    why: 'replies come in request order (docs/internals/protocol/client-port.md#requests-and-replies)',
     file: requests,
     find: '    if (this.#queue.length === 0) {\n',
     replace: '    if (this.#queue.length >= 0) {\n',
     seeds: 10,
   },
   {
-    name: 'port: reads behind a sync wait for the next write',
-    why: 'a read is answered at its place, before the write behind it is applied',
+    name: 'port: reads after a sync wait for the next write',
+    why: 'a read is answered in order, before the write after it is applied',
     file: requests,
     find: '    for (; index > 0 && queue.length > 0; index--) this.#answerFirst();\n',
     replace: '',
@@ -52,8 +52,8 @@ const inPort: readonly Mutant[] = [
     plan: 'moving-sessions',
   },
   {
-    name: 'port: what a client has seen is ignored',
-    why: 'a server that is behind turns the client away (docs/internals/protocol/client-port.md#handshake)',
+    name: 'port: the client’s last seen zxid is ignored',
+    why: 'a lagging server rejects the client (docs/internals/protocol/client-port.md#handshake)',
     file: sessions,
     find: 'if (compareZxid(request.lastZxidSeen, lastZxid) > 0) {',
     replace: 'if (lastZxid === null) {',
@@ -61,8 +61,8 @@ const inPort: readonly Mutant[] = [
     plan: 'stranded-servers',
   },
   {
-    name: 'port: a session goes on without the leader’s word',
-    why: 'only the leader knows whether a session lives, and through which server it writes (docs/internals/protocol/sessions.md, REVALIDATE)',
+    name: 'port: a session resumes without revalidation',
+    why: 'only the leader knows whether a session is alive, and through which server it writes (docs/internals/protocol/sessions.md, REVALIDATE)',
     file: sessions,
     find: '    if (!control.revalidate(id, timeout)) return client.close(NOT_SERVING);\n',
     replace: `    if (control.tree.sessions.has(id)) {
@@ -73,8 +73,8 @@ const inPort: readonly Mutant[] = [
     seeds: 10,
   },
   {
-    name: 'port: the word of a deposed leader that a session is over',
-    why: 'such a leader does not know; the sync behind the question tells whether it is one',
+    name: 'port: a deposed leader’s report of session expiry is trusted',
+    why: 'such a leader cannot know; the sync after the revalidation shows whether it is deposed',
     file: sessions,
     find: "    const record = { op: Op.sync, path: '/' } as const;\n",
     replace: '    return client.refuse();\n',
@@ -82,8 +82,8 @@ const inPort: readonly Mutant[] = [
     plan: 'moving-sessions',
   },
   {
-    name: 'port: without a quorum a session is said not to exist',
-    why: 'a server without a quorum does not know of sessions that have been opened since',
+    name: 'port: without a quorum a session is reported as nonexistent',
+    why: 'a server without a quorum does not know about sessions that have been opened since',
     file: connection,
     find: '    const { readOnly } = this.#host.sessions;\n',
     replace: '    const readOnly = false;\n',
@@ -91,8 +91,8 @@ const inPort: readonly Mutant[] = [
     plan: 'stranded-servers',
   },
   {
-    name: 'port: what watches have missed is not told',
-    why: 'setWatches tells what has changed since (docs/internals/protocol/watches.md)',
+    name: 'port: missed watch events are not delivered',
+    why: 'setWatches reports what has changed since the given zxid (docs/internals/protocol/watches.md)',
     file: reads,
     find: 'this.watches.catchUp(this.#control.tree, since, lists',
     replace: 'this.watches.catchUp(this.#control.tree, this.#control.tree.lastZxid, lists',
@@ -100,16 +100,16 @@ const inPort: readonly Mutant[] = [
     plan: 'flapping-clients',
   },
   {
-    name: 'port: events that the client may not see',
-    why: 'who may not read a znode is not told of its changes (ZOOKEEPER-4799)',
+    name: 'port: events are delivered without READ permission',
+    why: 'a client that cannot read a znode is not notified of its changes (ZOOKEEPER-4799)',
     file: reads,
     find: 'if (this.#access.permitsBy(acl, Perms.READ, client.auth)) this.#deliver',
     replace: 'if (acl !== null) this.#deliver',
     seeds: 10,
   },
   {
-    name: 'port: the leader is not told that clients live',
-    why: 'touches of sessions come with the answer to PING (docs/internals/protocol/sessions.md)',
+    name: 'port: client liveness is not reported to the leader',
+    why: 'session touches are sent with the PING response (docs/internals/protocol/sessions.md)',
     file: sessions,
     find: 'touches.push({ sessionId: client.sessionId, timeout: client.timeout });',
     replace: 'continue;',
@@ -117,7 +117,7 @@ const inPort: readonly Mutant[] = [
   },
   {
     name: 'port: a connection outlives its session',
-    why: 'a client whose session is over is told so, by the end of its connection',
+    why: 'a client learns that its session has ended from the close of its connection',
     file: requests,
     find: "      if (ends) this.#client.close('the session has expired or was closed');\n",
     replace: '',
@@ -125,8 +125,8 @@ const inPort: readonly Mutant[] = [
     plan: 'moving-sessions',
   },
   {
-    name: 'port: a write of an earlier connection answers another',
-    why: 'a request that was given up may still be committed; its number tells',
+    name: 'port: a write from an earlier connection completes another request',
+    why: 'an abandoned request can still be committed; its cxid identifies it',
     file: requests,
     find: 'if (first?.kind !== PendingKind.write || first.xid !== cxid) return null;',
     replace: 'if (first?.kind !== PendingKind.write) return null;',
@@ -135,7 +135,7 @@ const inPort: readonly Mutant[] = [
   },
   {
     name: 'port: clients are kept when the ensemble is lost',
-    why: 'without a leader nothing that is under way is answered',
+    why: 'without a leader no request in flight is answered',
     file: sessions,
     find: "      if (!isNew) client.close('the server has lost its ensemble');\n",
     replace: '',
@@ -144,7 +144,7 @@ const inPort: readonly Mutant[] = [
   },
   {
     name: 'port: a throttled client is forgotten',
-    why: 'who waits for its turn gets it',
+    why: 'a waiting client eventually gets its turn',
     file: 'src/port/request-room.ts',
     find: 'if (this.#waiting.delete(connection)) connection.resume();',
     replace: 'this.#waiting.delete(connection);',
@@ -156,8 +156,8 @@ const inPort: readonly Mutant[] = [
 /** Faults in the client. */
 const inClient: readonly Mutant[] = [
   {
-    name: 'client: says nothing of what it has seen',
-    why: 'a session never sees time go back, on another server neither (docs/internals/protocol/client-port.md#handshake)',
+    name: 'client: does not report its last seen zxid',
+    why: 'a session never sees time go backwards, not even on another server (docs/internals/protocol/client-port.md#handshake)',
     file: keeper,
     find: '      lastZxidSeen: this.lastZxid,\n',
     replace: '      lastZxidSeen: ZXID_NONE,\n',
@@ -165,8 +165,8 @@ const inClient: readonly Mutant[] = [
     plan: 'stranded-servers',
   },
   {
-    name: 'client: a lost write is said not to be done',
-    why: 'nobody knows what has become of a request that was sent',
+    name: 'client: a lost write is reported as not done',
+    why: 'the outcome of a request that was sent is unknown',
     file: 'src/client/remote-calls.ts',
     find: 'if (call instanceof RemoteCall && connection.hasWritten(call.index)) {',
     replace: 'if (call.settled) {',
@@ -174,8 +174,8 @@ const inClient: readonly Mutant[] = [
     plan: 'flapping-clients',
   },
   {
-    name: 'client: a write is tried again after its connection was lost',
-    why: 'a call is one request, or none',
+    name: 'client: a write is retried after a connection loss',
+    why: 'a call results in at most one request',
     file: session,
     find: '    this.#calls.failAll((call) => lostCall(call, connection, reason));\n',
     replace: `    this.#calls.failAll((call) => {
@@ -187,15 +187,15 @@ const inClient: readonly Mutant[] = [
     seeds: 10,
   },
   {
-    name: 'client: a session of somebody else begins with number 1',
-    why: 'answers to an earlier handle’s requests must not be taken for its own',
+    name: 'client: a resumed session restarts its xids at 1',
+    why: 'responses to an earlier handle’s requests must not be mistaken for its own',
     file: session,
     find: 'options.resume === null ? 0 : options.random.below(0x40000000)',
     replace: '0',
     seeds: 10,
   },
   {
-    name: 'client: watches are not asked for again',
+    name: 'client: watches are not restored after a reconnect',
     why: 'watches vanish with the connection (docs/internals/protocol/watches.md)',
     file: session,
     find: '    this.#remoteWatches.restore();\n',
@@ -203,16 +203,16 @@ const inClient: readonly Mutant[] = [
     seeds: 10,
   },
   {
-    name: 'client: who stays is not told that something was missed',
-    why: 'servers tell a persistent watch nothing of what happened without a connection',
+    name: 'client: persistent watches are not notified of a gap',
+    why: 'servers do not report to a persistent watch what happened while it was disconnected',
     file: watches,
     find: "    for (const { path, sink } of missed) this.#deliver(sink, { type: 'overflow', path, zxid });\n",
     replace: '',
     seeds: 10,
   },
   {
-    name: 'client: who waits for a znode is asked for as if it were there',
-    why: 'setWatches has a list of its own for what was not there (docs/internals/protocol/watches.md)',
+    name: 'client: an exists watch on a missing znode is restored as a data watch',
+    why: 'setWatches has a separate list for znodes that did not exist (docs/internals/protocol/watches.md)',
     file: watches,
     find: '    if (absent === false) this.#absent.delete(path);\n',
     replace: '    if (!absent) this.#absent.delete(path);\n',
@@ -220,8 +220,8 @@ const inClient: readonly Mutant[] = [
     plan: 'flapping-clients',
   },
   {
-    name: 'client: what one-shot watches missed is told to those that stay',
-    why: 'what a persistent watch is told has happened, and all of it is told',
+    name: 'client: events that one-shot watches missed are delivered to persistent watches',
+    why: 'a persistent watch receives exactly the events that happened',
     file: watches,
     find: `      if (this.#restoring === null) watch.fired(event, out);
       else if (this.#isRestored(watch)) this.#missed.add(watch);
@@ -232,15 +232,15 @@ const inClient: readonly Mutant[] = [
   },
   {
     name: 'client: no pings',
-    why: 'a session that has nothing to say lives (docs/internals/protocol/sessions.md)',
+    why: 'an idle session stays alive (docs/internals/protocol/sessions.md)',
     file: 'src/client/liveness.ts',
     find: '    if (isIdle) connection.send(Xid.ping, { op: Op.ping });\n',
     replace: '',
     seeds: 10,
   },
   {
-    name: 'client: never gives its session up',
-    why: 'a client that reaches nobody learns by its own clock that its session is over',
+    name: 'client: never expires its session locally',
+    why: 'a client that reaches no server learns from its own clock that its session has expired',
     file: keeper,
     find: '    if (this.#isReal) this.#armExpiry(connection.lastHeard);\n',
     replace: '',
@@ -248,16 +248,16 @@ const inClient: readonly Mutant[] = [
     plan: 'waiting-clients',
   },
   {
-    name: 'client: gives its session up too early',
-    why: 'a session is not given up that a working ensemble still keeps',
+    name: 'client: expires its session too early',
+    why: 'a session that a working ensemble still holds must not be abandoned',
     file: keeper,
     find: '    this.#expiry.set(Math.max(left, this.timeout / 3), () => {\n',
     replace: '    this.#expiry.set(this.timeout / 5, () => {\n',
     seeds: 10,
   },
   {
-    name: 'client: takes the zxid of no answer',
-    why: 'servers are told how far the client has seen the history',
+    name: 'client: ignores the zxid of responses',
+    why: 'the client reports to servers how much of the history it has seen',
     file: keeper,
     find: '    if (!zxidEquals(zxid, NO_ZXID)) this.lastZxid = maxZxid(this.lastZxid, zxid);\n',
     replace: '    if (zxidEquals(zxid, NO_ZXID)) this.lastZxid = maxZxid(this.lastZxid, zxid);\n',

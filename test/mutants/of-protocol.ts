@@ -9,7 +9,7 @@ const withdrawal = 'src/zab/withdrawal.ts';
 export const protocolMutants: readonly Mutant[] = [
   {
     name: 'acknowledge before fsync: everything',
-    why: 'what is bound to a write to disk leaves when that is durable (docs/internals/protocol/quorum-port.md#broadcast)',
+    why: 'a message that depends on a disk write is sent once that write is durable (docs/internals/protocol/quorum-port.md#broadcast)',
     file: 'src/replica/durable-sends.ts',
     find: 'next !== undefined && next.seq <= this.#durableSeq',
     replace: 'next !== undefined',
@@ -33,7 +33,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'acknowledge before fsync: ACKEPOCH',
-    why: 'acceptedEpoch is durable before ACKEPOCH leaves (docs/internals/protocol/quorum-port.md#joining)',
+    why: 'acceptedEpoch is durable before ACKEPOCH is sent (docs/internals/protocol/quorum-port.md#joining)',
     file: learner,
     find: 'out.sendDurable(this.link, { type: Packet.ACKEPOCH',
     replace: 'out.send(this.link, { type: Packet.ACKEPOCH',
@@ -41,7 +41,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'the leader counts its own promise before its disk has it',
-    why: 'only durable promises make an epoch its own: after a crash it could give the same one again',
+    why: 'only durable promises establish an epoch: after a crash the leader could reuse the same one',
     file: leader,
     find: '    if (history.acceptedEpoch !== this.#epoch) return;\n',
     replace: '',
@@ -70,8 +70,8 @@ export const protocolMutants: readonly Mutant[] = [
     plan: 'early-commits',
   },
   {
-    name: 'the leader acknowledges to a follower that makes no quorum with it',
-    why: 'what is committed is on the disks of a quorum',
+    name: 'the leader acknowledges to a follower that does not form a quorum with it',
+    why: 'a committed transaction is on the disks of a quorum',
     file: leader,
     find: '      if (!this.#ctx.config.quorum.isQuorum(this.#self | h.bit)) continue;\n',
     replace: '',
@@ -80,7 +80,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'a follower commits at the leader’s ACK before its own disk has it',
-    why: 'what is committed is on the disks of a quorum',
+    why: 'a committed transaction is on the disks of a quorum',
     file: 'src/zab/follower.ts',
     find: 'Math.max(0, this.#loggedSeq - this.#durableSeq)',
     replace: '0',
@@ -88,7 +88,7 @@ export const protocolMutants: readonly Mutant[] = [
     plan: 'early-commits',
   },
   {
-    name: 'the leader counts its own ACK of NEWLEADER at once',
+    name: 'the leader counts its own ACK of NEWLEADER immediately',
     why: 'Leadership2: a quorum has made the epoch its current one, durably',
     file: leader,
     find: 'this.#durableSeq >= this.#newLeaderSeq ? this.#self : 0',
@@ -117,7 +117,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'currentEpoch before the snapshot',
-    why: 'currentEpoch says that the history of its leader is there, so it is written last (ZOOKEEPER-3023, ZOOKEEPER-4643)',
+    why: 'currentEpoch implies that its leader’s history is present, so it is written last (ZOOKEEPER-3023, ZOOKEEPER-4643)',
     file: learner,
     find: `    if (this.#received !== null) this.#adopt(this.#received);
     this.#received = null;
@@ -146,7 +146,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'votes: the zxid is ignored',
-    why: 'whoever has the longest history must lead (docs/internals/protocol/election.md#fast-election)',
+    why: 'the server with the longest history must lead (docs/internals/protocol/election.md#fast-election)',
     file: 'src/zab/vote.ts',
     find: 'compareZxid(a.zxid, b.zxid) || a.leader - b.leader',
     replace: 'a.leader - b.leader',
@@ -154,8 +154,8 @@ export const protocolMutants: readonly Mutant[] = [
     plan: 'lagging-voters',
   },
   {
-    name: 'basic election: what is claimed ignores the epoch',
-    why: 'its messages have no epoch, so the zxid must stand for it',
+    name: 'basic election: the claimed zxid ignores the epoch',
+    why: 'its messages carry no epoch, so the zxid must represent it',
     file: 'src/zab/basic-election.ts',
     find: 'return maxZxid(history.lastLogged, makeZxid(history.reachedEpoch, 0));',
     replace: 'return history.lastLogged;',
@@ -171,8 +171,8 @@ export const protocolMutants: readonly Mutant[] = [
     seeds: 10,
   },
   {
-    name: 'whoever has accepted the epoch before promises it again',
-    why: 'a server promises an epoch to one leader only; -1 says that it has done so (docs/internals/protocol/quorum-port.md#joining)',
+    name: 'a server that has already accepted the epoch promises it again',
+    why: 'a server promises an epoch to one leader only; -1 means that it already has (docs/internals/protocol/quorum-port.md#joining)',
     file: leader,
     find: "h.phase !== 'epochAcked' || h.currentEpoch === -1",
     replace: "h.phase !== 'epochAcked'",
@@ -241,7 +241,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'an ACK counts for the next proposal too',
-    why: 'an ACK stands for its proposal and those before it',
+    why: 'an ACK covers its proposal and the earlier ones',
     file: leader,
     find: 'for (let i = Math.max(0, handle.counted + 1 - base); i <= end; i++)',
     replace: 'for (let i = Math.max(0, handle.counted + 1 - base); i <= end + 1 && i < this.#outstanding.length; i++)',
@@ -249,7 +249,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'ACKs over an earlier link still count',
-    why: 'what was acknowledged before a new synchronisation may be cut off by it',
+    why: 'a new synchronisation can truncate what was acknowledged before it',
     file: leader,
     find: 'else proposal.acks &= ~handle.bit;',
     replace: '',
@@ -266,14 +266,14 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'a follower serves before UPTODATE',
-    why: 'until then no quorum stands behind the leader’s history (ZOOKEEPER-3023)',
+    why: 'until then no quorum has adopted the leader’s history (ZOOKEEPER-3023)',
     file: learner,
     find: '    return this.#hasCaughtUp;\n',
     replace: "    return this.#hasCaughtUp || this.#phase === 'newLeader';\n",
     seeds: 10,
   },
   {
-    name: 'observers are told nothing',
+    name: 'observers receive no INFORM',
     why: 'an observer gets INFORM for each commit',
     file: leader,
     find: 'if (h.forwarding) h.forwardCommit(h.isParticipant ? commit : inform);',
@@ -281,7 +281,7 @@ export const protocolMutants: readonly Mutant[] = [
     seeds: 10,
   },
   {
-    name: 'the counter goes on in the new epoch',
+    name: 'the counter continues in the new epoch',
     why: 'the first zxid of an epoch has the counter 1',
     file: leader,
     find: '    this.#lastProposed = makeZxid(this.#epoch, 0);\n',
@@ -289,7 +289,7 @@ export const protocolMutants: readonly Mutant[] = [
     seeds: 10,
   },
   {
-    name: 'a leader without followers goes on',
+    name: 'a leader without followers continues',
     why: 'a leader without a quorum of live followers steps down within syncLimit',
     file: leader,
     find: "if (!config.quorum.isQuorum(alive)) return this.#ctx.lookAgain('a quorum of followers is gone');",
@@ -316,8 +316,8 @@ export const protocolMutants: readonly Mutant[] = [
     plan: 'depositions',
   },
   {
-    name: 'sync rests on a PING from before it',
-    why: 'only a PING sent after the sync came proves that no other leader was there before it',
+    name: 'a sync relies on an earlier PING',
+    why: 'only a PING sent after the sync arrived proves that no other leader existed before it',
     file: 'src/zab/leadership-confirmation.ts',
     find: 'round: this.#round + 1 }',
     replace: 'round: this.#round }',
@@ -325,8 +325,8 @@ export const protocolMutants: readonly Mutant[] = [
     plan: 'depositions',
   },
   {
-    name: 'a commit overtakes the answer to a sync',
-    why: 'a server of ZooKeeper takes the answers to what it forwards in the order in which it has forwarded it',
+    name: 'a commit overtakes the response to a sync',
+    why: 'a ZooKeeper server expects responses in the order in which it forwarded the requests',
     file: 'src/zab/learner-handle.ts',
     find: 'lastProposed !== undefined && compareZxid(zxidOf(message), lastProposed) > 0',
     replace: 'lastProposed !== undefined && compareZxid(zxidOf(message), lastProposed) > 1',
@@ -335,7 +335,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'a PONG confirms the latest PING',
-    why: 'a PONG answers the oldest PING that has no answer',
+    why: 'a PONG answers the oldest unanswered PING',
     file: 'src/zab/learner-handle.ts',
     find: 'this.confirmedRound = this.#pingRounds.shift() ?? this.confirmedRound;',
     replace: `const rounds = this.#pingRounds;
@@ -362,7 +362,7 @@ export const protocolMutants: readonly Mutant[] = [
     seeds: 15,
   },
   {
-    name: 'gray: a server stays out of elections after its write has ended',
+    name: 'gray: a server stays out of elections after its write has completed',
     why: 'it takes part again (docs/operations/failures.md#hung-and-slow-disks)',
     file: 'src/zab/peer.ts',
     find: 'if (hasChanged) this.lookAgain(',
@@ -381,7 +381,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: a server that hears no quorum stands for election',
-    why: 'the majority that it does not reach would elect it for ever (docs/operations/failures.md#partial-partitions)',
+    why: 'the majority that it cannot reach would elect it forever (docs/operations/failures.md#partial-partitions)',
     file: 'src/zab/reach.ts',
     find: 'return others.length > 0 &&',
     replace: 'return false &&',
@@ -398,7 +398,7 @@ export const protocolMutants: readonly Mutant[] = [
     seeds: 8,
   },
   {
-    name: 'gray: a new leader always gives up for an overdue write',
+    name: 'gray: a new leader always steps down for an overdue write',
     why: 'servers whose disks are all slow must still establish an epoch (docs/operations/failures.md#hung-and-slow-disks)',
     file: withdrawal,
     find: 'return isFirstAttempt;',
@@ -408,7 +408,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: one follower leaves a leader that a quorum hears',
-    why: 'its suspicion alone must not disturb anybody (docs/operations/failures.md#silent-leader)',
+    why: 'its suspicion alone must not disturb any server (docs/operations/failures.md#silent-leader)',
     file: detector,
     find: '    if (!quorum.isQuorum(doubters)) return;\n',
     replace: '',
@@ -417,7 +417,7 @@ export const protocolMutants: readonly Mutant[] = [
   },
   {
     name: 'gray: a pause counts as the silence of others',
-    why: 'a server that stood still could not have heard them (docs/operations/failures.md#silent-leader)',
+    why: 'a stalled server could not have heard from them (docs/operations/failures.md#silent-leader)',
     file: detector,
     find: '    this.#beat++;\n    const silent',
     replace:

@@ -48,8 +48,8 @@ export const restoreMutants: readonly Mutant[] = [
     seeds: 15,
   },
   {
-    name: 'a dropped restore is answered as done',
-    why: 'another leader may go on with the old state',
+    name: 'a dropped restore is reported as successful',
+    why: 'another leader can continue with the old state',
     file: 'src/replica/restore.ts',
     find: 'if (tree === this.state.tree)',
     replace: 'if (tree)',

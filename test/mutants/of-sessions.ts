@@ -8,7 +8,7 @@ const watches = 'src/tree/watches.ts';
 export const sessionMutants: readonly Mutant[] = [
   {
     name: 'sessions expire after a tick',
-    why: 'a session that is heard from within its timeout lives (docs/internals/protocol/sessions.md)',
+    why: 'a session that is heard from within its timeout stays alive (docs/internals/protocol/sessions.md)',
     file: 'src/replica/session-tracker.ts',
     find: 'Math.floor((now + timeout) / this.#tick)',
     replace: 'Math.floor(now / this.#tick)',
@@ -17,15 +17,15 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     name: 'sessions never expire',
-    why: 'a session that nobody has ends after its timeout (docs/internals/protocol/sessions.md)',
+    why: 'an abandoned session expires after its timeout (docs/internals/protocol/sessions.md)',
     file: state,
     find: 'tracker.expired(now).map',
     replace: 'tracker.expired(0).map',
     seeds: 10,
   },
   {
-    name: 'learners don’t tell who is alive',
-    why: 'touches of sessions come with the answer to PING (docs/internals/protocol/sessions.md)',
+    name: 'learners do not report live sessions',
+    why: 'session touches are sent with the PING response (docs/internals/protocol/sessions.md)',
     file: 'src/zab/learner.ts',
     find: 'touches: this.ctx.app.touches() }',
     replace: 'touches: [] }',
@@ -58,7 +58,7 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     name: 'REVALIDATE does not move the session',
-    why: 'whoever has asked for the session last has it',
+    why: 'the server that last revalidated the session owns it',
     file: state,
     find: `    this.#tracker?.setOwner(sessionId, from ?? this.#here);
     return true;`,
@@ -75,15 +75,15 @@ export const sessionMutants: readonly Mutant[] = [
     plan: 'moving-sessions',
   },
   {
-    name: 'sessions are not asked for after a new election',
-    why: 'a session goes on when the leader says that it lives',
+    name: 'sessions are not revalidated after an election',
+    why: 'a session resumes when the leader confirms that it is alive',
     file: 'src/node/sessions.ts',
     find: 'for (const session of [...this.#sessions.values()]) session.revalidate();',
     replace: '',
     seeds: 10,
   },
   {
-    name: 'a session that is over still writes',
+    name: 'a closed session can still write',
     why: 'a request of a session that is not open fails with SESSION_EXPIRED (docs/internals/protocol/znodes.md#checks-of-a-request)',
     file: 'src/tree/prepare.ts',
     find: `    if (!this.#sessionOk()) return this.#fail(Err.sessionExpired);
@@ -93,7 +93,7 @@ export const sessionMutants: readonly Mutant[] = [
     plan: 'late-requests',
   },
   {
-    name: 'the end of a session forgets new ephemerals',
+    name: 'closing a session misses new ephemerals',
     why: 'ephemerals that are proposed and not applied yet belong to it too',
     file: 'src/tree/outstanding.ts',
     find: '    for (const change of this.#created.get(session) ?? []) if (change.exists) out.push(change.path);\n',
@@ -109,7 +109,7 @@ export const sessionMutants: readonly Mutant[] = [
     seeds: 10,
   },
   {
-    name: 'reads behind a write are forgotten',
+    name: 'reads after a write are forgotten',
     why: 'every call is answered',
     file: 'src/node/call-queue.ts',
     find: `    answer(call, body, result);
@@ -118,8 +118,8 @@ export const sessionMutants: readonly Mutant[] = [
     seeds: 10,
   },
   {
-    name: 'a late transaction answers another call',
-    why: 'a request that was given up may still be committed; its number tells',
+    name: 'a late transaction completes another call',
+    why: 'an abandoned request can still be committed; its cxid identifies it',
     file: 'src/node/call-queue.ts',
     find: 'if (first === undefined || !first.isWrite || first.cxid !== header.cxid) return null;',
     replace: 'if (first === undefined || !first.isWrite) return null;',
@@ -128,23 +128,23 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     name: 'calls hang when the leader is lost',
-    why: 'what waits fails with CONNECTION_LOSS',
+    why: 'pending calls fail with CONNECTION_LOSS',
     file: 'src/node/session.ts',
     find: '      this.#calls.failAll(errorOf);\n',
     replace: '',
     seeds: 10,
   },
   {
-    name: 'a lost write is said not to be done',
-    why: 'nobody knows what has become of a request that was sent',
+    name: 'a lost write is reported as not done',
+    why: 'the outcome of a request that was sent is unknown',
     file: 'src/session/calls.ts',
     find: "return this.kind === CallKind.read || this.cxid === 0 ? 'not-done' : 'unknown';",
     replace: "return 'not-done';",
     seeds: 10,
   },
   {
-    name: 'a watch is told after the answer',
-    why: 'nobody sees a change before its event (docs/internals/protocol/watches.md)',
+    name: 'a watch fires after the response',
+    why: 'no client sees a change before its event (docs/internals/protocol/watches.md)',
     file: 'src/node/ensemble-node.ts',
     find: `    this.#watches.flush();
     // While the replica catches up the events are held back, and the waits with them.
@@ -156,7 +156,7 @@ export const sessionMutants: readonly Mutant[] = [
     seeds: 10,
   },
   {
-    name: 'child watches don’t hear of deletions',
+    name: 'child watches miss deletions',
     why: 'the deletion of a child is a change of its parent’s children',
     file: 'src/tree/tree.ts',
     find: '      this.onEvent(EventType.nodeChildrenChanged, outer(table.path(parent)), zxid, this.aclOf(parent));\n',
@@ -180,7 +180,7 @@ export const sessionMutants: readonly Mutant[] = [
     seeds: 10,
   },
   {
-    name: 'recursive watches hear of children too',
+    name: 'recursive watches also receive childrenChanged',
     why: 'a recursive watch gets no childrenChanged (docs/internals/protocol/watches.md)',
     file: watches,
     find: 'if (type !== EventType.nodeChildrenChanged) hit = this.#collectRecursive(path, hit);',
@@ -188,8 +188,8 @@ export const sessionMutants: readonly Mutant[] = [
     seeds: 10,
   },
   {
-    name: 'recursive watches only hear of children',
-    why: 'a recursive watch hears of everything below',
+    name: 'recursive watches cover only direct children',
+    why: 'a recursive watch covers all descendants',
     file: watches,
     find: "      if (at === '/') return hit;",
     replace: "      if (at.lastIndexOf('/') === 0) return hit;",
@@ -204,24 +204,24 @@ export const sessionMutants: readonly Mutant[] = [
     seeds: 10,
   },
   {
-    name: 'events are not kept back while a session is suspended',
-    why: 'what happens meanwhile is told when the leader says that the session lives',
+    name: 'events are not held back while a session is suspended',
+    why: 'events are delivered once the leader confirms that the session is alive',
     file: 'src/node/session.ts',
     find: '    this.#watches.hold();\n',
     replace: '',
     seeds: 10,
   },
   {
-    name: 'events of the time of suspension are lost',
-    why: 'a session that goes on has missed nothing',
+    name: 'events during a suspension are lost',
+    why: 'a resumed session has missed nothing',
     file: 'src/session/watches.ts',
     find: 'else watching.gate.hold(delivery);',
     replace: '',
     seeds: 10,
   },
   {
-    name: 'watches sleep through a snapshot',
-    why: 'what a snapshot changes is told like everything else',
+    name: 'watches miss the changes in a snapshot',
+    why: 'changes from a snapshot are reported like any others',
     file: 'src/node/ensemble-node.ts',
     find: 'this.#watches.treeReplaced(oldTree, newTree);',
     replace: '',
@@ -230,7 +230,7 @@ export const sessionMutants: readonly Mutant[] = [
   },
   {
     name: 'a watch misses what a new tree gets after its snapshot',
-    why: 'the tree that replaces another one goes on until it is shown',
+    why: 'the incoming tree keeps changing until it becomes visible',
     file: 'src/tree/tree.ts',
     find: 'this.onEvent = this.comparison.onEvent;',
     replace: '',
@@ -238,8 +238,8 @@ export const sessionMutants: readonly Mutant[] = [
     plan: 'snapshot-syncs',
   },
   {
-    name: 'a snapshot’s new znode passes for the old one',
-    why: 'a znode that was deleted and made again counts as both',
+    name: 'a snapshot’s recreated znode is mistaken for the old one',
+    why: 'a znode that was deleted and recreated counts as both',
     file: 'src/tree/tree-diff.ts',
     find: 'old !== 0 && now !== 0 && areEqual(before.words(old), CZXID, after.words(now), CZXID)',
     replace: 'old !== 0 && now !== 0',
@@ -257,7 +257,7 @@ export const sessionMutants: readonly Mutant[] = [
     plan: 'transparent-failovers',
   },
   {
-    name: 'a failover doubles a write',
+    name: 'a failover duplicates a write',
     why: 'a write that the new history has is answered from there and not sent again',
     file: failover,
     find: 'return this.#held !== null && err === Err.sessionMoved;',

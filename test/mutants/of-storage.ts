@@ -11,7 +11,7 @@ const placement = 'src/storage/placement.ts';
 export const storageMutants: readonly Mutant[] = [
   {
     name: 'no fsync of the log',
-    why: 'what is called durable survives a power loss',
+    why: 'data that is reported durable survives a power loss',
     file: writer,
     find: 'if (file.durableWrites || !this.#disk.fsync) return this.#complete(null);',
     replace: 'if (file.durableWrites || this.#position >= 0) return this.#complete(null);',
@@ -29,7 +29,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     name: 'no fsync of the epoch files',
-    why: 'an epoch file has the old or the new content, whole (ZOOKEEPER-2307, ZOOKEEPER-4269)',
+    why: 'an epoch file has either the complete old or the complete new content (ZOOKEEPER-2307, ZOOKEEPER-4269)',
     file: 'src/storage/disk.ts',
     find: `    const file = yield* this.open(temporary, 'createDurable');
     try {
@@ -43,8 +43,8 @@ export const storageMutants: readonly Mutant[] = [
     seeds: 10,
   },
   {
-    name: 'no fsync of the folder behind a rename',
-    why: 'a rename is durable when its folder is',
+    name: 'no fsync of the directory after a rename',
+    why: 'a rename is durable once its directory is',
     file: 'src/storage/disk.ts',
     find: '    yield* this.syncDir(folder);\n',
     replace: '',
@@ -52,16 +52,16 @@ export const storageMutants: readonly Mutant[] = [
     plan: 'double-crashes',
   },
   {
-    name: 'no fsync of the folder behind a new log file',
-    why: 'a log without its name is lost',
+    name: 'no fsync of the directory after a new log file',
+    why: 'a log without its directory entry is lost',
     file: writer,
     find: '      yield* this.#disk.syncDir(this.#folders().logs);\n',
     replace: '',
     seeds: 10,
   },
   {
-    name: 'no fsync of the cut of a log',
-    why: 'what TRUNC has cut off must not come back',
+    name: 'no fsync of a log truncation',
+    why: 'what TRUNC has removed must not come back',
     file: logs,
     find: `    yield* open.truncate(offset);
     yield* open.sync();`,
@@ -70,8 +70,8 @@ export const storageMutants: readonly Mutant[] = [
     plan: 'truncations',
   },
   {
-    name: 'a start reports what is in the cache only',
-    why: 'what a start reports is durable: others are told of it',
+    name: 'startup reports data that is only in the page cache',
+    why: 'what startup reports must be durable, because peers rely on it',
     file: recovery,
     find: '  if (found.end !== undefined) yield* secure(disk, found.end);\n',
     replace: '',
@@ -80,7 +80,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     name: 'a torn tail stays',
-    why: 'the log ends with its last whole record before anything is appended',
+    why: 'the log ends with its last intact record before anything is appended',
     file: recovery,
     find: '  yield* repair(disk, folders, found.repairs);\n',
     replace: '',
@@ -89,16 +89,16 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     name: 'checksums of log records are not checked',
-    why: 'a damaged record is not a transaction (docs/internals/protocol/files.md#transaction-log)',
+    why: 'a corrupt record is not a transaction (docs/internals/protocol/files.md#transaction-log)',
     file: 'src/wire/txnlog.ts',
-    find: "if (int(b, at) !== 0 || int(b, at + 4) >>> 0 !== adler32(b, at + 12, end)) return 'a wrong checksum';",
+    find: "if (int(b, at) !== 0 || int(b, at + 4) >>> 0 !== adler32(b, at + 12, end)) return 'a checksum mismatch';",
     replace: '',
     seeds: 10,
     plan: 'bit-rot',
   },
   {
-    name: 'damage in the middle of a log is passed over',
-    why: 'damage anywhere but at the tail refuses the start',
+    name: 'corruption in the middle of a log is skipped',
+    why: 'corruption anywhere but at the tail fails the start',
     file: logs,
     find: "    if (end.kind === 'corrupt') throw damage(file, end);\n    if (end.kind === 'stopped')",
     replace: "    if (end.kind === 'stopped')",
@@ -106,7 +106,7 @@ export const storageMutants: readonly Mutant[] = [
     plan: 'bit-rot',
   },
   {
-    name: 'a flipped bit passes for a torn write',
+    name: 'a flipped bit is mistaken for a torn write',
     why: 'only what an interrupted write explains is truncated (docs/internals/protocol/files.md#torn-writes)',
     file: 'src/wire/txnlog.ts',
     find: "offset === 0 ? '' : whyNotTorn(bytes.subarray(0, end), offset);",
@@ -115,8 +115,8 @@ export const storageMutants: readonly Mutant[] = [
     plan: 'bit-rot',
   },
   {
-    name: 'TRUNC cuts one too few',
-    why: 'everything after the zxid goes',
+    name: 'TRUNC removes one entry too few',
+    why: 'everything after the zxid is removed',
     file: logs,
     find: '      if (compareZxid(found, zxid) > 0) {\n',
     replace: '      if (compareZxid(found, nextZxid(zxid)) > 0) {\n',
@@ -124,7 +124,7 @@ export const storageMutants: readonly Mutant[] = [
     plan: 'truncations',
   },
   {
-    name: 'TRUNC cuts one too many',
+    name: 'TRUNC removes one entry too many',
     why: 'the entry of the zxid itself stays',
     file: logs,
     find: '      if (compareZxid(found, zxid) > 0) {\n',
@@ -134,7 +134,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     name: 'TRUNC leaves later files',
-    why: 'everything after the zxid goes (ZOOKEEPER-1156)',
+    why: 'everything after the zxid is removed (ZOOKEEPER-1156)',
     file: logs,
     find: 'return met ? { repairs: [cutAt, ...later], empty } : undefined;',
     replace: 'return met ? { repairs: [cutAt, ...later.slice(1)], empty } : undefined;',
@@ -150,7 +150,7 @@ export const storageMutants: readonly Mutant[] = [
     seeds: 10,
   },
   {
-    name: 'a snapshot counts before its log is durable',
+    name: 'a snapshot takes effect before its log is durable',
     why: 'the log would have a hole if the machine stopped in between',
     file: store,
     find: '      if (logged !== undefined) yield* logged;\n',
@@ -159,7 +159,7 @@ export const storageMutants: readonly Mutant[] = [
     plan: 'disk-failures',
   },
   {
-    name: 'the log is not looked for in its former folder',
+    name: 'the log is not looked for in its former directory',
     why: 'the option that names it may change between two starts',
     file: placement,
     find: 'of sources)',
@@ -169,7 +169,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     name: 'a received snapshot leaves the old log',
-    why: 'a log that reaches beyond the snapshot would be taken for its continuation',
+    why: 'a log that extends beyond the snapshot would be mistaken for its continuation',
     file: 'src/storage/quarantine.ts',
     find: 'of [listSnapshots, listLogs]',
     replace: 'of [listSnapshots]',
@@ -187,7 +187,7 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     name: 'the purge deletes a log that is needed',
-    why: 'the oldest kept snapshot needs the log that was current when it began',
+    why: 'the oldest retained snapshot needs the log that was current when it started',
     file: recovery,
     find: 'for (const file of logs.slice(0, firstLogFor(logs, oldest.zxid))) {',
     replace: 'for (const file of logs.slice(0, firstLogFor(logs, oldest.zxid) + 1)) {',
@@ -196,23 +196,23 @@ export const storageMutants: readonly Mutant[] = [
   },
   {
     name: 'a log file is lost at roll-over',
-    why: 'the log goes on in the next file without a gap',
+    why: 'the log continues in the next file without a gap',
     file: logs,
     find: '  for (const file of logs.slice(start)) {\n',
     replace: '  for (const file of logs.slice(start).filter((_, i) => i !== 1)) {\n',
     seeds: 10,
   },
   {
-    name: 'a log file goes on where the last one ended',
-    why: 'a new file begins behind its header',
+    name: 'a log file continues at the offset where the last one ended',
+    why: 'a new file starts after its header',
     file: writer,
     find: '      this.#position = LOG_HEADER_BYTES;\n',
     replace: '      this.#position = Math.max(LOG_HEADER_BYTES, this.#position);\n',
     seeds: 10,
   },
   {
-    name: 'a failed write is passed over',
-    why: 'a failed write stops the replica; nothing is known of what is on disk',
+    name: 'a failed write is ignored',
+    why: 'a failed write stops the replica, because the state of the disk is unknown',
     file: writer,
     find: "if (error !== null) return this.#complete(new DiskError('write', path, error));",
     replace: 'if (error !== null) return this.#complete(null);',

@@ -7,8 +7,8 @@ const plan = 'src/zab/sync-plan.ts';
 /** Faults in how a learner gets the leader's history. */
 export const synchronisationMutants: readonly Mutant[] = [
   {
-    name: 'DIFF in the place of TRUNC',
-    why: 'what nobody committed must go from the learner’s log (ZOOKEEPER-1154)',
+    name: 'DIFF instead of TRUNC',
+    why: 'uncommitted entries must be removed from the learner’s log (ZOOKEEPER-1154)',
     file: plan,
     find: ": { kind: 'trunc', upTo };",
     replace: ": { kind: 'diff', upTo };",
@@ -25,8 +25,8 @@ export const synchronisationMutants: readonly Mutant[] = [
     plan: 'isolated-leaders',
   },
   {
-    name: 'TRUNC is not carried out',
-    why: 'what nobody committed must go from the log (ZOOKEEPER-1154)',
+    name: 'TRUNC is not executed',
+    why: 'uncommitted entries must be removed from the log (ZOOKEEPER-1154)',
     file: learner,
     find: '    out.truncate(zxid, reload);\n',
     replace: '',
@@ -34,7 +34,7 @@ export const synchronisationMutants: readonly Mutant[] = [
     plan: 'truncations',
   },
   {
-    name: 'TRUNC leaves the tree as it is',
+    name: 'TRUNC leaves the tree unchanged',
     why: 'after a restart the tree has the whole log, so it is read again (ZOOKEEPER-5094)',
     file: 'src/replica/persistence.ts',
     find: 'if (error === null) this.state.incoming = sink.tree;',
@@ -43,8 +43,8 @@ export const synchronisationMutants: readonly Mutant[] = [
     plan: 'truncations',
   },
   {
-    name: 'TRUNC to an unknown point is tried again for ever',
-    why: 'a learner that can’t cut asks for a snapshot',
+    name: 'TRUNC to an unknown point is retried forever',
+    why: 'a learner that cannot truncate requests a snapshot',
     file: learner,
     find: '    this.ctx.history.wantsSnapshot = true;\n',
     replace: '',
@@ -52,7 +52,7 @@ export const synchronisationMutants: readonly Mutant[] = [
     plan: 'lonely-leader',
   },
   {
-    name: 'DIFF ends at the commit line of a new leader',
+    name: 'DIFF ends at a new leader’s last commit',
     why: 'all of a new leader’s log is its history, committed or not',
     file: leader,
     find: "const upTo = this.#phase === 'broadcast' ? maxZxid(history.lastCommitted, kept) : history.lastLogged;",
@@ -61,7 +61,7 @@ export const synchronisationMutants: readonly Mutant[] = [
   },
   {
     name: 'DIFF commits what is only proposed',
-    why: 'a leader that broadcasts synchronises to its commit line',
+    why: 'an established leader synchronises up to its last commit',
     file: leader,
     find: "const upTo = this.#phase === 'broadcast' ? maxZxid(history.lastCommitted, kept) : history.lastLogged;",
     replace: 'const upTo = history.lastLogged;',
@@ -69,7 +69,7 @@ export const synchronisationMutants: readonly Mutant[] = [
     plan: 'reconnections',
   },
   {
-    name: 'TRUNC of what the learner has committed by itself',
+    name: 'TRUNC of what the learner has committed early',
     why: 'a follower commits what the leader and it have on disk, perhaps before the leader',
     file: leader,
     find: 'const kept = this.#committedBy(handle);',
@@ -88,7 +88,7 @@ export const synchronisationMutants: readonly Mutant[] = [
   },
   {
     name: 'SNAP without the tail of a new leader',
-    why: 'the snapshot ends at the commit line, the new leader’s history does not',
+    why: 'the snapshot ends at the last commit, but the new leader’s history does not',
     file: 'src/zab/learner-sync.ts',
     find: '    for (const message of asCommitted(history.lastCommitted, history.tail)) handle.forward(message);\n',
     replace: '',
@@ -96,7 +96,7 @@ export const synchronisationMutants: readonly Mutant[] = [
     plan: 'lagging-voters',
   },
   {
-    name: 'NEWLEADER before what waited for the snapshot',
+    name: 'NEWLEADER before the messages that waited for the snapshot',
     why: 'what comes before NEWLEADER is acknowledged with it (ZOOKEEPER-3104)',
     file: 'src/zab/learner-sync.ts',
     find: '    handle.release();\n',
@@ -106,7 +106,7 @@ export const synchronisationMutants: readonly Mutant[] = [
   },
   {
     name: 'proposals in the middle of a snapshot',
-    why: 'what comes while a snapshot is streamed waits for its end',
+    why: 'messages that arrive while a snapshot is streamed wait for its end',
     file: 'src/zab/learner-sync.ts',
     find: `    out.act({ kind: 'streamSnapshot', link: handle.link });
     handle.hold();`,
@@ -116,7 +116,7 @@ export const synchronisationMutants: readonly Mutant[] = [
   },
   {
     name: 'a snapshot takes effect before NEWLEADER',
-    why: 'a commit may rest on what it would replace (ZOOKEEPER-3642)',
+    why: 'a commit can depend on what it would replace (ZOOKEEPER-3642)',
     file: learner,
     find: 'this.#received = { zxid: this.#commitLine, last: this.#commitLine, entries: new Fifo() };',
     replace: 'this.#adopt({ zxid: this.#commitLine, last: this.#commitLine, entries: new Fifo() });',
@@ -125,15 +125,15 @@ export const synchronisationMutants: readonly Mutant[] = [
   },
   {
     name: 'a snapshot is sent under a later zxid',
-    why: 'the snapshot is the tree at the commit line',
+    why: 'the snapshot is the tree at the last commit',
     file: 'src/zab/learner-sync.ts',
     find: '{ type: Packet.SNAP, zxid: history.lastCommitted,',
     replace: '{ type: Packet.SNAP, zxid: history.lastLogged,',
     seeds: 10,
   },
   {
-    name: 'commits behind a snapshot are lost',
-    why: 'what is committed behind the snapshot belongs to the state that is installed',
+    name: 'commits after a snapshot are lost',
+    why: 'what is committed after the snapshot belongs to the installed state',
     file: 'src/replica/replica-state.ts',
     find: '    this.#received.apply(txnOf(entry), false);\n',
     replace: '',
@@ -142,7 +142,7 @@ export const synchronisationMutants: readonly Mutant[] = [
   },
   {
     name: 'NEWLEADER after the first slice of a DIFF',
-    why: 'the ACK of NEWLEADER stands for the whole history',
+    why: 'the ACK of NEWLEADER covers the entire history',
     file: 'src/zab/learner-sync.ts',
     find: "else if (handle.phase === 'syncing') this.#newLeader(handle);",
     replace: "if (handle.phase === 'syncing') this.#newLeader(handle);",

@@ -6,23 +6,23 @@ const quorum = 'src/transport/tcp-quorum.ts';
 export const transportMutants: readonly Mutant[] = [
   {
     name: 'a packet in two pieces is lost',
-    why: 'TCP cuts a stream anywhere',
+    why: 'TCP can split a stream anywhere',
     file: 'src/wire/quorum.ts',
     find: 'if (used < end) this.#hold(buf, used, end);',
     replace: 'if (used === 0) this.#hold(buf, used, end);',
     seeds: 10,
   },
   {
-    name: 'the rest behind a packet in two pieces is lost',
-    why: 'TCP cuts a stream anywhere',
+    name: 'the data after a split packet is lost',
+    why: 'TCP can split a stream anywhere',
     file: 'src/wire/quorum.ts',
     find: 'this.#heldEnd = end - used;',
     replace: 'this.#heldEnd = used > 0 ? 0 : end;',
     seeds: 10,
   },
   {
-    name: 'messages from before the connection stands are lost',
-    why: 'what is sent on a link that is still connecting leaves when it stands',
+    name: 'messages queued before the connection is established are lost',
+    why: 'messages sent on a link that is still connecting leave once it is established',
     file: quorum,
     find: `    this.#connected = true;
     this.#flush();`,

@@ -8,8 +8,8 @@ const loader = 'src/tree/tree-loader.ts';
 /** Faults in the replicated state: transactions, Stat fields, snapshots of the tree. */
 export const treeMutants: readonly Mutant[] = [
   {
-    name: 'requests are checked against the tree as it stands',
-    why: 'a request meets what is proposed before it (docs/internals/protocol/znodes.md#checks-of-a-request)',
+    name: 'requests are checked against the applied tree',
+    why: 'a request sees the earlier proposals (docs/internals/protocol/znodes.md#checks-of-a-request)',
     file: 'src/tree/outstanding.ts',
     find: 'if (change !== undefined) return change.exists ? change : null;',
     replace: '',
@@ -32,8 +32,8 @@ export const treeMutants: readonly Mutant[] = [
     seeds: 10,
   },
   {
-    name: 'a failed multi leaves traces for what comes next',
-    why: 'what its first parts would have done never was',
+    name: 'a failed multi affects later requests',
+    why: 'the effects of its first parts must be rolled back',
     file: prepare,
     find: '        this.#out.rollBack();\n',
     replace: '',
@@ -49,7 +49,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'a multi’s setData answers with another Stat',
-    why: 'the Stat of each part is that right behind it, whatever the parts after it do (docs/internals/protocol/client-port.md#multi)',
+    why: 'each part’s Stat is the one right after it, whatever the later parts do (docs/internals/protocol/client-port.md#multi)',
     file: tree,
     find: '    return { type, err, path, stat: withStat && this.#touched !== 0 ? this.stat(this.#touched) : null };',
     replace: `    const [tree, slot] = [this, this.#touched];
@@ -114,7 +114,7 @@ export const treeMutants: readonly Mutant[] = [
     seeds: 10,
   },
   {
-    name: 'sequence numbers come back',
+    name: 'sequence numbers are reused',
     why: 'the number is the parent’s count of creations (docs/internals/protocol/znodes.md#types)',
     file: prepare,
     find: 'record.path + sequenceSuffix(counter)',
@@ -122,24 +122,24 @@ export const treeMutants: readonly Mutant[] = [
     seeds: 10,
   },
   {
-    name: 'a container goes before it had children',
-    why: 'a container is for removal when it had children and has none (docs/internals/protocol/znodes.md#types)',
+    name: 'a container is deleted before it had children',
+    why: 'a container is removed once it has had children and has none (docs/internals/protocol/znodes.md#types)',
     file: row,
     find: 'return words[CVERSION] > 0;',
     replace: 'return words[CVERSION] >= 0;',
     seeds: 10,
   },
   {
-    name: 'a TTL znode goes too early',
-    why: 'it goes when nothing has changed it for its TTL (docs/internals/protocol/znodes.md#types)',
+    name: 'a TTL znode is deleted too early',
+    why: 'it is deleted when it has not changed for its TTL (docs/internals/protocol/znodes.md#types)',
     file: row,
     find: 'now - numberAt(words, MTIME) > ttlOf(high, low)',
     replace: 'now - numberAt(words, MTIME) > ttlOf(high, low) / 2',
     seeds: 10,
   },
   {
-    name: 'the cleaner takes znodes with children',
-    why: 'it takes what has no children (docs/internals/protocol/znodes.md#types)',
+    name: 'the cleaner deletes znodes with children',
+    why: 'it deletes only znodes without children (docs/internals/protocol/znodes.md#types)',
     file: prepare,
     find: `    if (change.children > 0) return this.#fail(Err.notEmpty);
     if (!isDisposable`,
@@ -190,7 +190,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'Stat: pzxid stays at a deletion, live only',
-    why: 'what the leader foresees is what every replica gets',
+    why: 'every replica computes what the leader predicts',
     file: tree,
     find: '    childDeleted(stats.page(row), stats.at(row), zxid);\n',
     replace: '',
@@ -215,7 +215,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'Stat: version is counted when applied',
-    why: 'a transaction says what is to be, so that applying it twice does no harm',
+    why: 'a transaction states the result, so that applying it is idempotent',
     file: tree,
     find: 'dataSet(page, at, body.version, header.zxid, header.time);',
     replace: 'dataSet(page, at, page[at + 10] + 1, header.zxid, header.time);',
@@ -224,7 +224,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'Stat on replay: pzxid needs the child to be there',
-    why: 'a fuzzy snapshot may have the parent of before and not the child (ZOOKEEPER-3145)',
+    why: 'a fuzzy snapshot can have the earlier parent and lack the child (ZOOKEEPER-3145)',
     file: tree,
     find: `    childDeleted(stats.page(row), stats.at(row), zxid);
     this.#redigest(parent, stats.page(row), stats.at(row));
@@ -288,7 +288,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'a snapshot’s ephemerals have no owner in the lists',
-    why: 'the end of a session finds its znodes by these lists',
+    why: 'closing a session finds its znodes through these lists',
     file: loader,
     find: '  tree.owners.add(table, slot);\n',
     replace: '',
@@ -320,7 +320,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'closeSession keeps the ephemerals',
-    why: 'ephemerals go with their session (docs/internals/protocol/znodes.md#types)',
+    why: 'ephemerals are deleted with their session (docs/internals/protocol/znodes.md#types)',
     file: tree,
     find: '    this.sessions.delete(header.clientId);\n',
     replace: '    this.sessions.delete(header.clientId);\n    if (header.zxid.low % 2 === 0) return;\n',

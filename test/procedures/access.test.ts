@@ -167,7 +167,7 @@ test('a hard quota holds for all operations of a call together', async () => {
   expect((await root.getData('/zookeeper/quota/q/zookeeper_stats')).text()).toBe('count=3,bytes=10');
 });
 
-test('no procedure runs for a client without the required login', async () => {
+test('no procedure runs for a client without the required authentication', async () => {
   const strict = await PortRig.start({ voters: 1, procedures, enforceAuthSchemes: ['digest'] });
   const address = `127.0.0.1:${strict.port(1)}`;
   const [anonymous, alice] = [

@@ -106,7 +106,7 @@ describe.each(SEATS)('a session %s', (seat) => {
     expect(made).toEqual(calls.map((_, i) => `${base}/n${i}`));
   });
 
-  test('arguments and result travel as JSON, and the caller is named', async () => {
+  test('arguments and result are passed as JSON, and the caller is identified', async () => {
     const args = { text: 'ü\u{1f600}"\n\0', list: [1.5, null, true], left: undefined };
     const { results, result } = await session.call<Record<string, unknown>>('echo', args);
     expect(results).toEqual([]);
@@ -135,7 +135,7 @@ describe.each(SEATS)('a session %s', (seat) => {
     expect(results[3]).toMatchObject({ path: `${path}/s-0000000000` });
   });
 
-  test('it can look at all that node.tree shows', async () => {
+  test('it can read everything that node.tree shows', async () => {
     const at = `${base}/look`;
     await session.call('run', [
       { type: 'create', path: at, data: 'top', acl: [{ perms: 31, scheme: 'digest', id: 'nobody:x' }] },
@@ -161,7 +161,7 @@ describe.each(SEATS)('a session %s is refused', (seat) => {
   });
   afterAll(() => session.close());
 
-  test('for one operation, and nothing of the call is done', async () => {
+  test('for one operation, and the call has no effect', async () => {
     const path = `${base}/never`;
     const call = session.call('run', [
       { type: 'create', path },
@@ -177,7 +177,7 @@ describe.each(SEATS)('a session %s is refused', (seat) => {
     expect((await session.call('run', [{ type: 'create', path }])).results).toHaveLength(1);
   });
 
-  test('without the rights for an operation', async () => {
+  test('without permission for an operation', async () => {
     const path = `${base}/secret`;
     const acl = [{ perms: 31, scheme: 'digest', id: 'alice:ZcXB0fHEhNR6cFD4d5OO0wJ87pA=' }];
     await session.call('run', [{ type: 'create', path, acl }]);
@@ -191,7 +191,7 @@ describe.each(SEATS)('a session %s is refused', (seat) => {
     );
   });
 
-  test('at once for what can’t be a call', async () => {
+  test('immediately for an invalid call', async () => {
     expect(await refusal(session.call('a/b'))).toMatch(
       /^BAD_ARGUMENTS not-done .*a procedure's name has 1 to 100 letters/,
     );

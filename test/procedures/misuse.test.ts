@@ -6,7 +6,7 @@ import { Rig } from '../ensemble/rig.ts';
 let rig: Rig;
 afterEach(() => rig.stopAll());
 
-it('a procedure that uses its own node fails, and the ensemble goes on', async () => {
+it('a procedure that uses its own node fails, and the ensemble continues', async () => {
   rig = new Rig({ voters: 3 });
   const refused: Promise<unknown>[] = [];
   const sessions = new Map<EnsembleNode, Session>();

@@ -127,7 +127,7 @@ describe('RequestWindow', () => {
   });
 });
 
-it('the end of an expired session is proposed once, and before a question about it is answered', () => {
+it('the close of an expired session is proposed once, and before its revalidation is answered', () => {
   const calls = [];
   const peer = {
     serving: true,

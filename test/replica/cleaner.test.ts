@@ -15,7 +15,7 @@ function expired() {
   return { rig, cleaner: new Cleaner(rig.tree, INTERVAL, 0) };
 }
 
-test('a round finds each znode once, a part of them at a time', () => {
+test('a round finds each znode once, in batches', () => {
   const { rig, cleaner } = expired();
   const deleted = new Set();
   const next = (now) => cleaner.next(now, rig.time, (path) => deleted.has(path));
@@ -31,7 +31,7 @@ test('a round finds each znode once, a part of them at a time', () => {
   expect(next(2 * INTERVAL - 1)).toEqual([]);
 });
 
-test('a round goes on while its znodes are deleted and others are created', () => {
+test('a round continues while its znodes are deleted and others are created', () => {
   const { rig, cleaner } = expired();
   let left = 1200;
   for (let part = 0; left > 0; part++) {

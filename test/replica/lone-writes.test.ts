@@ -4,7 +4,7 @@ import { LoneWrites } from '../../src/replica/lone-writes.ts';
 import { Packet } from '../../src/zab/messages.ts';
 import { Rig } from '../ensemble/rig.ts';
 
-test('a write is expected to be alone when some before it were, and no other is under way', () => {
+test('a write is expected to be unbatched when several before it were, and no other is in flight', () => {
   const writes = new LoneWrites();
   const expected: boolean[] = [];
   for (let i = 0; i < 5; i++) {
@@ -48,7 +48,7 @@ function recording(transport: Transport, sent: (type: number, isUrgent: boolean)
   };
 }
 
-test('no message of a lone write waits for the end of its turn, and those of many writes do', async () => {
+test('messages of an unbatched write are sent immediately, and those of concurrent writes at the end of the turn', async () => {
   const rig = new Rig({ voters: 3 });
   const steps = [Packet.REQUEST, Packet.PROPOSAL, Packet.ACK, Packet.COMMIT];
   let seen = new Map<number, boolean[]>();

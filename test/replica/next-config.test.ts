@@ -129,7 +129,7 @@ describe('limits on joining and leaving', () => {
   });
 });
 
-describe('a list of all members', () => {
+describe('a full membership list', () => {
   test.each<[string, string, string[]]>([
     ['between commas', `${line(1)},${line(4)}`, [line(1), line(4)]],
     ['in lines', `${line(1)}\n${line(4)}\n`, [line(1), line(4)]],
@@ -144,7 +144,7 @@ describe('a list of all members', () => {
     expect(ask({ newMembers })).toEqual(members(...lines));
   });
 
-  test('makes the other lists meaningless, and ends groups', () => {
+  test('overrides the other lists, and removes groups', () => {
     expect(ask({ newMembers: line(1), joining: 'garbage', leaving: '1' }, { text: GROUPED })).toEqual(members(line(1)));
   });
 
@@ -163,7 +163,7 @@ describe('a list of all members', () => {
     expect(ask({ newMembers })).toBe(Err.badArguments);
   });
 
-  test('is refused if it and the old list have more participants together than can be counted', () => {
+  test('is refused if the old and new participants together exceed the limit', () => {
     const many = (from: number) => Array.from({ length: 16 }, (_, i) => line(from + i));
     const present = Array.from({ length: 50 }, (_, i) => i);
     expect(ask({ newMembers: many(17).join('\n') }, { text: text(...many(1)), present })).toBe(Err.badArguments);
@@ -171,7 +171,7 @@ describe('a list of all members', () => {
   });
 });
 
-describe('a change', () => {
+describe('a reconfiguration', () => {
   test('is refused for the first of all reasons, in ZooKeeper’s order', () => {
     const bad = { version: makeZxid(1, 1), joining: 'garbage' };
     const all = { reconfigEnabled: false, standalone: true, isUnderWay: true };

@@ -97,7 +97,7 @@ test.each<[Partial<PortableNodeOptions>]>([
   [{ minSessionTimeout: 100_000 }],
   [{ snapRetainCount: Number.POSITIVE_INFINITY }],
   [{ standalone: true, servers: [server(1, { client: { host: '::1', port: 2181 } })] }],
-])('%j is taken', (more) => {
+])('%j is accepted', (more) => {
   expect(resolveOptions(nodeOptions(more)).id).toBe(1);
 });
 

@@ -6,7 +6,7 @@ import type { LogEntry } from '../../src/zab/entry.ts';
 
 const shown = ({ zxid, bytes }: LogEntry): string => `${zxid} ${Buffer.from(bytes).toString('base64')}`;
 
-test('gives back small entries of several blocks, and one that is larger than a block', () => {
+test('returns small entries from several blocks, and one that is larger than a block', () => {
   const entries = [
     ...sampleEntries(1, 1, 600, '', 1000),
     ...sampleEntries(2, 1, 1, '', 500_000),

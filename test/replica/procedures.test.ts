@@ -42,7 +42,7 @@ const failureOf = (procedure: Procedure): string => {
   return error.message;
 };
 
-const fails = 'SYSTEM_ERROR: procedure test has failed: ';
+const fails = 'SYSTEM_ERROR: procedure test failed: ';
 const thrower = (thrown: unknown) => (): never => {
   throw thrown;
 };
@@ -136,14 +136,14 @@ test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
     },
     'it exceeded its time limit',
   ],
-])('a procedure that %s fails alone', (_, procedure, message) => {
+])('a procedure that %s fails only its own call', (_, procedure, message) => {
   const told = failureOf(procedure);
   expect(told.startsWith(fails)).toBe(true);
   if (typeof message === 'string') expect(told).toBe(fails + message);
   else expect(told).toMatch(message);
 });
 
-it('warns of a procedure that holds the leader up', () => {
+it('warns about a procedure that blocks the leader', () => {
   failureOf(() => {
     now += 250;
     return [];
@@ -151,7 +151,7 @@ it('warns of a procedure that holds the leader up', () => {
   expect(log).toContain('warn procedure test blocked the leader for 250 ms');
 });
 
-it('shows the tree only to the procedure that runs', () => {
+it('exposes the tree only to the running procedure', () => {
   let kept: Parameters<Procedure>[0] | undefined;
   const { call } = leaderWith((tree) => {
     kept = tree;
@@ -175,7 +175,7 @@ it('refuses requests from within a procedure, and the procedure with them', () =
   expect(procedures.refuses()).toBe(false);
 });
 
-it('keeps what it knows of the caller from changes by a procedure', () => {
+it('protects the caller’s details from changes by a procedure', () => {
   const { rig, call } = leaderWith((_tree, _args, { identities }) => {
     (identities as unknown[]).push({ scheme: 'super', id: '' });
     return [{ type: 'setData', path: '/closed', data: '' }];
@@ -184,7 +184,7 @@ it('keeps what it knows of the caller from changes by a procedure', () => {
   expect(call()).toMatchObject({ code: 'NO_AUTH' });
 });
 
-it('is called by nobody whose leader or server knows no procedures', () => {
+it('is not called if the leader or the server does not support procedures', () => {
   const { rig } = leaderWith(() => []);
   const results = [
     // An older leader, or one of Apache's.
@@ -203,7 +203,7 @@ it('is not run without its default ACL by a leader that does not know it', () =>
   expect(procedureResult('test', results)).toMatchObject({ code: 'UNIMPLEMENTED', outcome: 'not-done' });
 });
 
-it.each(['', 'x', 'null', '5'])('an answer of %j is none', (json) => {
+it.each(['', 'x', 'null', '5'])('a response of %j is invalid', (json) => {
   const results = [{ type: 13, err: 0, path: `procedure:${json}`, stat: null }];
   expect(procedureResult('test', results)).toMatchObject({ code: 'MARSHALLING_ERROR', outcome: 'unknown' });
 });

@@ -25,7 +25,7 @@ class HandClock implements Clock {
   }
 }
 
-test('fires when it is due, at the earliest time asked for', () => {
+test('fires when it is due, at the earliest requested time', () => {
   const clock = new HandClock();
   const fired: number[] = [];
   const time = new ProtocolTime(clock, 50, () => fired.push(time.now()));
@@ -53,7 +53,7 @@ test('does not count a stall of the event loop, but counts a timer that is a lit
   expect(time.now()).toBe(300);
 });
 
-test('never goes back, nor stands still for as long as a stall, when I/O comes before the timer that tells of it', () => {
+test('neither goes backwards nor freezes for the length of a stall when I/O runs before the late timer', () => {
   const clock = new HandClock();
   const time = new ProtocolTime(clock, 50, () => {});
   time.arm(100);

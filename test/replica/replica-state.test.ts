@@ -30,7 +30,7 @@ test('the znode shows what the ensemble has agreed on', () => {
   expect(state.configInTree).toBe(configText(servers, makeZxid(1, 0)));
 });
 
-test('the znode keeps a later change of members that may be committed: the next election needs to know it', () => {
+test('the znode keeps a newer reconfiguration that might be committed, because the next election needs it', () => {
   const state = begin();
   const later = configText(servers.slice(1), makeZxid(1, 5));
   state.apply(write(5, Op.reconfig, later), () => false);
@@ -47,11 +47,19 @@ test('members that a client has written there do not count', () => {
   expect(state.configInTree).toBe(configText(servers, makeZxid(1, 0)));
 });
 
-test('a snapshot that was cut off is dropped when the server serves without it', () => {
+test('an interrupted snapshot is dropped when the server serves without it', () => {
   const state = begin();
   state.beginSnapshot(makeZxid(1, 7));
   expect(state.snapshotHead({ sessions: [], acls: [] })).toBe(true);
   expect(state.snapshotNodes([])).toBe(true);
   expect(state.showIncoming()).toBeNull();
   expect(state.snapshotNodes([])).toBe(false);
+});
+
+test('a rejected snapshot reports its cause', () => {
+  const state = begin();
+  state.beginSnapshot(makeZxid(1, 7));
+  state.snapshotHead({ sessions: [], acls: [] });
+  expect(state.endSnapshot()).toBe(false);
+  expect(state.snapshotFault).toBe('the snapshot has no root');
 });

@@ -15,7 +15,7 @@ describe('SessionTracker', () => {
     expect(deadlines(tracker)).toEqual([]);
   });
 
-  it('puts a touched session off, and reports each once, the earliest first', () => {
+  it('extends a touched session, and reports each expiry once, the earliest first', () => {
     const tracker = new SessionTracker(10);
     for (const n of [1, 2, 3]) tracker.touch(session(n), 100, 0);
     expect(tracker.touch(session(1), 100, 95)).toBe(true);
@@ -37,7 +37,7 @@ describe('SessionTracker', () => {
     expect(tracker.touch(session(1), 10, 1000)).toBe(true);
   });
 
-  it('forgets a removed session, and takes a new timeout at a touch', () => {
+  it('forgets a removed session, and accepts a new timeout with a touch', () => {
     const tracker = new SessionTracker(10);
     tracker.touch(session(1), 10, 0);
     tracker.touch(session(2), 10, 0);
@@ -49,7 +49,7 @@ describe('SessionTracker', () => {
     expect(tracker.size).toBe(1);
   });
 
-  it('shows who expires when, and nobody who has expired', () => {
+  it('lists when each session expires, and omits expired ones', () => {
     const tracker = new SessionTracker(10);
     for (const n of [1, 2, 3]) tracker.touch(session(n), n === 3 ? 50 : 15, 0);
     const shown = () => [...tracker.buckets()].map(({ deadline, ids }) => [deadline, ids]);

@@ -61,7 +61,7 @@ test('sends head, slices and end, and closes the walk', async () => {
   expect(source.closed).toBe(1);
 });
 
-test('opens no more walks at a time than it may, and the next one when a link of those is gone', async () => {
+test('limits concurrent walks, and opens the next one when a link closes', async () => {
   const streams = new SnapshotStreams(2, pacer, host);
   const links = ['a', 'b', 'c'].map((name) => new FakeLink(name, true));
   const sources = links.map(() => new FakeSource(1));

@@ -42,7 +42,7 @@ class Rig {
   }
 }
 
-test('it is opened again among the members that there are then', () => {
+test('it is reopened with the current members', () => {
   const rig = new Rig();
   rig.keeper.open(rig.note('opened'));
   expect(rig.keeper.current).toBeNull();
@@ -62,7 +62,7 @@ test.each([
   ['while it opens', 0, ['open among 1,2', 'close', 'closed']],
   ['while it is closed to be opened again', 1, ['open among 1,2', 'opened', 'close', 'closed']],
   ['while it opens again', 2, ['open among 1,2', 'opened', 'close', 'open among 1,2', 'close', 'closed']],
-])('an end that comes %s waits until nothing is open, and is the last thing that is told', (_when, steps, said) => {
+])('a close %s waits until nothing is open, and is the last notification', (_when, steps, said) => {
   const rig = new Rig();
   rig.keeper.open(rig.note('opened'));
   if (steps > 0) {
@@ -78,7 +78,7 @@ test.each([
   expect(rig.keeper.current).toBeNull();
 });
 
-test('a server that gets other ports and is removed then stays where it was last', () => {
+test('a server that gets new ports and is then removed keeps its last address', () => {
   const { ensemble, keeper } = new Rig();
   expect(keeper.self).toMatchObject({ quorumPort: 11, electionPort: 21 });
   ensemble.take('server.1=h:31:41:participant\nversion=100000005', true);
@@ -87,7 +87,7 @@ test('a server that gets other ports and is removed then stays where it was last
   expect(keeper.self).toMatchObject({ quorumPort: 31, electionPort: 41 });
 });
 
-test('one that was never opened is closed at once', () => {
+test('one that was never opened closes immediately', () => {
   const rig = new Rig();
   rig.keeper.close(rig.note('closed'));
   expect(rig.said).toEqual(['closed']);

@@ -11,7 +11,7 @@ import { epochFiles, Past, prepareDisk } from './past.ts';
  * Data directories that somebody else has left, or has taken something from.
  */
 
-test('ZOOKEEPER-2846: the hole that a snapshot sync of ZooKeeper has left in a log is not served', async () => {
+test('ZOOKEEPER-2846: the gap that a ZooKeeper snapshot sync has left in a log is not served', async () => {
   const { sim, seen } = stage({ seed: 28460, ensemble: { commitLogCount: 1 } });
   const past = new Past().create(1, 1, '/old').create(1, 2, '/missed-1').create(1, 3, '/missed-2');
   const snapshot = past.snapshot();
@@ -52,7 +52,7 @@ test('ZOOKEEPER-582: the epoch of a directory is that of its snapshot, if it has
   expect(names(sim, 3)).toEqual(['a', 'b', 'base', 'c']);
 });
 
-test('ZOOKEEPER-2325, 3056: without its snapshots a server rebuilds the tree from a log that is whole', async () => {
+test('ZOOKEEPER-2325, 3056: without its snapshots a server rebuilds the tree from a complete log', async () => {
   const { sim, seen } = stage({ seed: 2325 });
   await bring(sim, 2, 3);
   await bring(sim, 1);
@@ -182,7 +182,7 @@ async function withFolders(seed: number) {
   return { ...staged, next };
 }
 
-test('servers that all start again with another dataLogDir have every write that was acknowledged', async () => {
+test('servers that all restart with another dataLogDir have every acknowledged write', async () => {
   const { sim, next } = await withFolders(1);
   for (const dataLogDir of ['/log', '/other', '/data']) {
     for (const id of sim.servers) sim.crash(id, { power: true });
@@ -202,7 +202,7 @@ test('servers that all start again with another dataLogDir have every write that
   await finale(sim);
 });
 
-test('a server whose log is gone does not serve its old snapshot, and the others go on', async () => {
+test('a server whose log is missing does not serve its old snapshot, and the others continue', async () => {
   const { sim, next, seen } = await withFolders(2);
   sim.crash(3);
   next.dataLogDir = '/log';
@@ -224,7 +224,7 @@ test('a server whose log is gone does not serve its old snapshot, and the others
   expect(names(sim, 3)).toEqual(['a', 'b', 'c']);
 });
 
-test('a server that is killed again and again writes a snapshot before its log has too many files', async () => {
+test('a server that is killed repeatedly writes a snapshot before its log has too many files', async () => {
   const { sim } = stage({ seed: 3, servers: 1 });
   const logs = () => files(sim, 1).filter((name) => name.startsWith('log.')).length;
   await sim.start();

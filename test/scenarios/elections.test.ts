@@ -29,7 +29,7 @@ async function timeToJoin(sim: Simulation, id: number): Promise<number> {
   return sim.now - began;
 }
 
-test('ZOOKEEPER-1732, 1818: a server that is restarted after several elections finds the leader, whom everybody has found in another way', async () => {
+test('ZOOKEEPER-1732, 1818: a server restarted after several elections finds the leader, which each server has found in a different way', async () => {
   const { sim } = stage({ seed: 1732, servers: 5 });
   await sim.start();
   for (let round = 0; round < 4; round++) {

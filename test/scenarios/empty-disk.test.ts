@@ -36,7 +36,7 @@ test.each(['fast', 'basic'])(
   },
 );
 
-test('a leader that was deposed with the help of a server does not refill its disk', async () => {
+test('a leader that was deposed with a server’s help does not resynchronise its empty disk', async () => {
   const sim = createSimulation({ seed: 2, ensemble: { tickTime, syncLimit: 100, election: 'basic' } });
   await bringLedBy3(sim);
   sim.isolate(3);
@@ -58,7 +58,7 @@ test('a leader that was deposed with the help of a server does not refill its di
   expect(names(sim, 2)).toEqual(['a']);
 });
 
-test.each([2, 4])('half of %i voters have every write, so they refill an empty one', async (servers) => {
+test.each([2, 4])('half of %i voters have every write, so they resynchronise an empty one', async (servers) => {
   const sim = createSimulation({ seed: 3, servers, ensemble: { tickTime } });
   await sim.start();
   await create(await sim.openSession(1), '/a');
@@ -121,7 +121,7 @@ test.each([true, false])(
   },
 );
 
-test('the fault bitRot with selfRepair ends in a repair, which no rule takes for a loss', async () => {
+test('the fault bitRot with selfRepair ends in a repair, which no check reports as data loss', async () => {
   const { failure } = await runSeed(1, {
     simulation: { ensemble: { tickTime, selfRepair: true }, preAllocSize: 0 },
     faults: [1, 2].map((id) => ({ at: 2000 * id, kind: 'bitRot', servers: [id], ms: 10 })),
@@ -133,7 +133,7 @@ test('the fault bitRot with selfRepair ends in a repair, which no rule takes for
   expect(failure).toBeNull();
 });
 
-test('initialize founds no empty ensemble beside an observer that has the data', async () => {
+test('initialize does not bootstrap an empty ensemble while an observer has the data', async () => {
   const sim = createSimulation({ seed: 6, observers: 1, ensemble: { tickTime }, story: 100_000 });
   await sim.start();
   await create(await sim.openSession(4), '/a');

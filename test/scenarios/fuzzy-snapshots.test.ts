@@ -91,7 +91,7 @@ test('ZOOKEEPER-3127: a snapshot that holds the second half of a multi and not t
   await finale(sim);
 });
 
-test('ZOOKEEPER-3144: sessions that begin and end while a snapshot is written, and their ephemerals, are whole after a restart', async () => {
+test('ZOOKEEPER-3144: sessions that open and close while a snapshot is written, and their ephemerals, are intact after a restart', async () => {
   let ending!: Session;
   let beginning!: Session;
   const { sim, found, raw } = await fuzzy(
@@ -136,7 +136,7 @@ test('ZOOKEEPER-3144: sessions that begin and end while a snapshot is written, a
   await finale(sim);
 });
 
-test('ZOOKEEPER-3145, 3249: replay over a fuzzy snapshot counts no child twice and takes no pzxid back', async () => {
+test('ZOOKEEPER-3145, 3249: replay over a fuzzy snapshot counts no child twice and never lowers a pzxid', async () => {
   let owner!: Session;
   const { sim, found, raw } = await fuzzy(
     3145,
@@ -199,7 +199,7 @@ function beyondSnap(sim: Simulation, learner: number): { zxid: bigint; paths: st
   return stream;
 }
 
-test('ZOOKEEPER-3104: the snapshot of a learner that joins under writes stands under a zxid that covers all that is in it', async () => {
+test('ZOOKEEPER-3104: the snapshot for a learner that joins during writes has a zxid that covers all its content', async () => {
   const { sim, seen } = stage({ seed: 3104, ensemble: { commitLogCount: 1 } });
   await bring(sim, 2, 3);
   const session = await sim.openSession(3);

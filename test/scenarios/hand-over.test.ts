@@ -10,7 +10,7 @@ const outcomeOf = (call: Promise<unknown>): Promise<string> =>
     ({ code, outcome }: { code: string; outcome: string }) => `${code} ${outcome}`,
   );
 
-test('a leader that is stopped answers the calls under way and takes no more, and another one leads at once', async () => {
+test('a stopping leader completes the calls in flight and accepts no more, and another leads immediately', async () => {
   const { sim } = stage({ seed: 1 });
   await bring(sim, 1, 2, 3);
   const old = sim.leader as number;

@@ -46,7 +46,7 @@ test.each(['fast', 'basic'] as const)(
   },
 );
 
-test('a server whose disk hangs only at the epoch that it has won gives up before initLimit', async () => {
+test('a server whose disk hangs only at the epoch that it has won steps down before initLimit', async () => {
   const sim = createSimulation({ seed: 1, servers: 5, ensemble: { tickTime: TICK, initLimit: 100 } });
   await sim.start();
   const [winner] = sim.servers.filter((id) => id !== sim.leader).slice(-1);
@@ -56,7 +56,7 @@ test('a server whose disk hangs only at the epoch that it has won gives up befor
   expect(sim.story(1000)).toMatch(new RegExp(`server ${winner} +warn: stopped leading: a disk write is overdue`));
 });
 
-test('a leader with a hung disk commits by its followers, and then makes way', async () => {
+test('a leader with a hung disk commits through its followers, and then steps down', async () => {
   const sim = await ledBy3();
   sim.disk(3).hang();
   await create(await sim.openSession(1), '/a');
@@ -110,7 +110,7 @@ test.each([
   await finale(sim);
 });
 
-test('a hung snapshot is reported, and deposes nobody', async () => {
+test('a hung snapshot is reported, and deposes no leader', async () => {
   const sim = await ledBy3({ snapCount: 4 });
   sim.disk(3).hang(/tmp\./);
   const session = await sim.openSession(3);
@@ -121,7 +121,7 @@ test('a hung snapshot is reported, and deposes nobody', async () => {
   expect(sim.leader).toBe(3);
 });
 
-test('stop ends although the disk hangs, and the lock outlasts the write', async () => {
+test('stop completes although the disk hangs, and the lock outlasts the write', async () => {
   const sim = await ledBy3();
   sim.disk(1).hang(/^write/);
   await create(await sim.openSession(3), '/a');

@@ -39,7 +39,7 @@ async function bigTree(session: Session): Promise<void> {
     await session.multi(creates(500, (i) => `/big/${part}-${i}`, { data: 'x'.repeat(1000) }));
 }
 
-test('ZOOKEEPER-3531: a learner that does not read its snapshot holds up neither writes nor another learner', async () => {
+test('ZOOKEEPER-3531: a learner that does not read its snapshot blocks neither writes nor another learner', async () => {
   const { sim, seen } = stage({
     seed: 3531,
     servers: 3,
@@ -83,7 +83,7 @@ test('ZOOKEEPER-3531: a learner that does not read its snapshot holds up neither
   expect(names(sim, 1)).toHaveLength(51);
 });
 
-test('ZOOKEEPER-3496, 4306: the end of a session with more ephemerals than a request may have bytes is a transaction that all can take', async () => {
+test('ZOOKEEPER-3496, 4306: closing a session with more ephemerals than fit into a request is a transaction that every server accepts', async () => {
   // A request may have 4 KB, and nobody takes more than twice that and 64 KB of another server but a learner of its
   // leader.
   const { sim, seen } = stage({ seed: 4306, ensemble: { maxRequestBytes: 4096, commitLogCount: 1 } });
@@ -112,7 +112,7 @@ test('ZOOKEEPER-3496, 4306: the end of a session with more ephemerals than a req
   expect(sizes.logged).toBeLessThan(2 * 4096 + 65536);
 });
 
-test('ZOOKEEPER-706, 3496: the largest multi is logged as more bytes than it was asked with, and is replayed and sent on all the same', async () => {
+test('ZOOKEEPER-706, 3496: the largest multi is logged as more bytes than its request, and is still replayed and forwarded', async () => {
   const MAX = 8192;
   const { sim } = stage({ seed: 706, ensemble: { maxRequestBytes: MAX, commitLogCount: 1 } });
   const sizes = new Sizes(sim);
@@ -140,7 +140,7 @@ test('ZOOKEEPER-706, 3496: the largest multi is logged as more bytes than it was
   expect(names(sim, 1)).toHaveLength(before);
 });
 
-test('ZOOKEEPER-706: watches of any number outlive a change of leader, and nothing about them travels', async () => {
+test('ZOOKEEPER-706: any number of watches survive a leader change without being transferred', async () => {
   const { sim } = stage({ seed: 7060, ensemble: { maxRequestBytes: 1024 } });
   const sizes = new Sizes(sim);
   await bring(sim, 1, 2, 3);

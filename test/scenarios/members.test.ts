@@ -33,7 +33,7 @@ const all = (members: string, n = 5): string[] => Array.from({ length: n }, () =
 
 const codeOf = (error: unknown): string => (error as ZabError).code;
 
-test('a server without a vote counts from the change on, and one that was removed goes on without', async () => {
+test('a non-voter counts from the reconfiguration on, and a removed server continues without a vote', async () => {
   const { sim, session } = await begin(1);
   const { epoch } = sim.node(5);
   const { version, servers } = await session.reconfigure({ add: specs(sim, 3), remove: [1] });
@@ -52,7 +52,7 @@ test('a server without a vote counts from the change on, and one that was remove
   expect(known(sim)).toEqual(all('235'));
 });
 
-test('the leader that leaves hands over at once, without an election', async () => {
+test('a leaving leader hands over immediately, without an election', async () => {
   const { sim, session } = await begin(2);
   const other = await sim.openSession(4, { timeout: 60_000 });
   const { epoch } = sim.node(5);
@@ -116,7 +116,7 @@ test('a partition between the old and the new voters stops both, and the change 
   expect(known(sim)).toEqual(all('34'));
 });
 
-test('of two changes at once one is first, and the other finds that out', async () => {
+test('of two concurrent reconfigurations one wins, and the other detects that', async () => {
   const { sim } = await begin(5);
   const sessions = await Promise.all([1, 2].map((id) => sim.openSession(id)));
   const { version } = await sessions[0].getConfig();

@@ -18,7 +18,7 @@ async function allWrite(sim: Simulation, ids = sim.servers.filter((id) => sim.is
   for (const id of ids) await create(await sim.openSession(id), `/by-${id}`);
 }
 
-test('ZOOKEEPER-3756, 3320: servers whose own names are not found at the start listen as soon as they are', async () => {
+test('ZOOKEEPER-3756, 3320: servers whose own names do not resolve at startup listen as soon as they do', async () => {
   const { sim, seen } = stage({ seed: 3756 });
   failNames(sim, [1, 2, 3], 3000);
   for (const id of sim.servers) sim.restart(id);
@@ -33,7 +33,7 @@ test('ZOOKEEPER-3756, 3320: servers whose own names are not found at the start l
   await finale(sim);
 });
 
-test('ZOOKEEPER-3320: a server whose own name is never found ends with an error that says so, and the others go on without it', async () => {
+test('ZOOKEEPER-3320: a server whose own name never resolves stops with an error that says so, and the others continue', async () => {
   const { sim } = stage({ seed: 3320 });
   failNames(sim, [3]);
   for (const id of sim.servers) sim.restart(id);
@@ -61,7 +61,7 @@ test('ZOOKEEPER-3320: with electionPortBindRetry=0 a server waits for its own na
   await finale(sim);
 });
 
-test('a port that another process has is waited for, and one that stays taken is an error that names it', async () => {
+test('a port used by another process is waited for, and one that stays in use is an error that names it', async () => {
   const { sim } = stage({ seed: 3321 });
   sim.network.takePort(1, 3888, 1500);
   sim.network.takePort(2, 2888);
@@ -74,7 +74,7 @@ test('a port that another process has is waited for, and one that stays taken is
   await finale(sim);
 });
 
-test('ZOOKEEPER-1506: servers that come back at other addresses, all after one another, are found', async () => {
+test('ZOOKEEPER-1506: servers that come back at new addresses, one after another, are found', async () => {
   const { sim } = stage({ seed: 1506 });
   await bring(sim, 1, 2, 3);
   for (const id of sim.servers) {
@@ -87,7 +87,7 @@ test('ZOOKEEPER-1506: servers that come back at other addresses, all after one a
   await finale(sim);
 });
 
-test('strimzi 8675: whom nobody finds by its name is not elected, and joins by the connections that it opens itself', async () => {
+test('strimzi 8675: a server whose name does not resolve is not elected, and joins through its outgoing connections', async () => {
   const { sim, seen } = stage({ seed: 8675, servers: 5 });
   // Server 5 would be designated. It has found itself when it listened, and is found by nobody from then on.
   sim.restart(5);
@@ -103,7 +103,7 @@ test('strimzi 8675: whom nobody finds by its name is not elected, and joins by t
   await finale(sim);
 });
 
-test('strimzi 8675: an elected leader whose name is not found any more is reached at its last address', async () => {
+test('strimzi 8675: an elected leader whose name no longer resolves is reached at its last address', async () => {
   const { sim, seen } = stage({ seed: 86750, servers: 5 });
   // All have their election links, and only then may they vote.
   const votes = new Held();
@@ -121,7 +121,7 @@ test('strimzi 8675: an elected leader whose name is not found any more is reache
   await finale(sim);
 });
 
-test('ZOOKEEPER-3756: peers that are not found at the start are found later, without a restart of anybody', async () => {
+test('ZOOKEEPER-3756: peers that do not resolve at startup are found later, without any restart', async () => {
   const { sim, seen } = stage({ seed: 37560 });
   // Each finds itself by the time that it starts, and nobody else.
   for (const id of sim.servers) {
@@ -146,7 +146,7 @@ test('ZOOKEEPER-3756: peers that are not found at the start are found later, wit
   await finale(sim);
 });
 
-test('ZOOKEEPER-3320: an ensemble that runs does not need names, also to connect again', async () => {
+test('ZOOKEEPER-3320: a running ensemble does not need DNS, even to reconnect', async () => {
   const { sim } = stage({ seed: 33200 });
   await bring(sim, 1, 2, 3);
   const leader = sim.leader!;
@@ -162,7 +162,7 @@ test('ZOOKEEPER-3320: an ensemble that runs does not need names, also to connect
   expect(names(sim, away)).toEqual(['by-1', 'by-2', 'by-3', 'without']);
 });
 
-test('a failover needs no DNS, also when the new leader has moved since the others started', async () => {
+test('a failover needs no DNS, even when the new leader has moved since the others started', async () => {
   const { sim } = stage({ seed: 33202, servers: 5 });
   await bring(sim, 1, 2, 3, 4, 5);
   const leader = sim.leader!;

@@ -15,7 +15,7 @@ async function begin(seed: number, servers: number): Promise<{ sim: Simulation; 
 
 const members = (sim: Simulation, id: number): number[] => sim.node(id).members.servers.map((server) => server.id);
 
-test('a leader that leaves is replaced at once, and the last participant stays', async () => {
+test('a leaving leader is replaced immediately, and the last participant stays', async () => {
   const { sim, leader, follower } = await begin(1, 2);
   const session = await sim.openSession(follower, { timeout: 30_000 });
   const since = sim.now;

@@ -54,7 +54,7 @@ test('ZOOKEEPER-2172: a server that is added between its snapshot and UPTODATE i
   expect([membersAt(sim, 4), names(sim, 5)]).toEqual([[1, 2, 3, 4, 5], ['before']]);
 });
 
-test('ZOOKEEPER-1699: a leader that loses the quorum of the next members gives up, though it has the quorum of the old ones', async () => {
+test('ZOOKEEPER-1699: a leader that loses the new quorum steps down, although it has the old one', async () => {
   const { sim, session } = await begin(1699);
   const joiners = [4, 5].map((id) => sim.addServer({ id }));
   await sim.settled();
@@ -73,7 +73,7 @@ test('ZOOKEEPER-1699: a leader that loses the quorum of the next members gives u
   expect(membersAt(sim, 1)).toEqual([3, 4, 5]);
 });
 
-test('ZOOKEEPER-1939: old members that have a change in their logs do nothing without a quorum of the next ones', async () => {
+test('ZOOKEEPER-1939: old members that have logged a reconfiguration do nothing without a quorum of the new ones', async () => {
   const { sim, session } = await begin(1939);
   const joiners = [4, 5].map((id) => sim.addServer({ id }));
   await sim.settled();
@@ -96,7 +96,7 @@ test('ZOOKEEPER-1939: old members that have a change in their logs do nothing wi
   ]);
 });
 
-test('ZOOKEEPER-2202: an observer that cannot be reached is added, and holds up nobody', async () => {
+test('ZOOKEEPER-2202: an unreachable observer is added, and blocks no server', async () => {
   const { sim, session, seen } = await begin(2202);
   const four = sim.addServer({ id: 4, role: 'observer' });
   // Its machine is off: a connection to it is not refused, but runs into a time-out.
@@ -151,7 +151,7 @@ test('ZOOKEEPER-2847, 3540: a server whose client port is named for the first ti
   await finale(sim);
 });
 
-test('ZOOKEEPER-2746: when the server that was named as the next leader dies at once, another one leads without waiting for it', async () => {
+test('ZOOKEEPER-2746: when the designated leader dies immediately, another one leads without waiting for it', async () => {
   const { sim, session } = await begin(2746);
   const joiners = [4, 5].map((id) => sim.addServer({ id }));
   await sim.settled();
@@ -173,7 +173,7 @@ test('ZOOKEEPER-2746: when the server that was named as the next leader dies at 
   expect(membersAt(sim, 3)).toEqual([1, 2, 4, 5]);
 });
 
-test('ZOOKEEPER-2865: a server joins by an outdated list, of which one member is still where it was', async () => {
+test('ZOOKEEPER-2865: a server joins with an outdated list in which one member still has its address', async () => {
   const { sim, session } = await begin(2865);
   const moved = specs(sim, 2, 3).map((server) => ({
     ...server,
@@ -215,7 +215,7 @@ test('ZOOKEEPER-2193: a server at the address of another one is refused, and not
   await finale(sim);
 });
 
-test('ZOOKEEPER-1806: those that had the votes all become observers, and the joiners lead', async () => {
+test('ZOOKEEPER-1806: all voters become observers, and the joining servers lead', async () => {
   const { sim, session } = await begin(1806);
   const joiners = [4, 5].map((id) => sim.addServer({ id }));
   await sim.settled();
@@ -231,7 +231,7 @@ test('ZOOKEEPER-1806: those that had the votes all become observers, and the joi
   expect([names(sim, 5), sim.node(3).role]).toEqual([['after', 'before'], 'observing']);
 });
 
-test('ZOOKEEPER-3814: without reconfigEnabled a server with another list changes nobody’s members', async () => {
+test('ZOOKEEPER-3814: without reconfigEnabled a server with a different list changes no server’s membership', async () => {
   const { sim, seen } = stage({ seed: 3814 });
   await bringLedBy3(sim);
   const from = seen.lines.length;

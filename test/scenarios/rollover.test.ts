@@ -47,7 +47,7 @@ function expectNoCarry(sim: Simulation): void {
   }
 }
 
-test('ZOOKEEPER-1277, 2789: the write behind the last counter ends the epoch, carries nothing into the next, and is lost', async () => {
+test('ZOOKEEPER-1277, 2789: the write after the last counter ends the epoch, carries nothing into the next, and is lost', async () => {
   const { sim, seen } = stage({ seed: 1277 });
   await bring(sim, 1, 2, 3);
   const session = await sim.openSession(3);
@@ -72,7 +72,7 @@ test('ZOOKEEPER-1277, 2789: the write behind the last counter ends the epoch, ca
   for (const id of sim.servers) expect(sim.treeOf(id).nodeCount).toBe(sim.treeOf(3).nodeCount);
 });
 
-test('ZOOKEEPER-4883: with writes of all servers under way at the end of the counter, what was acknowledged stays, over a restart of all too', async () => {
+test('ZOOKEEPER-4883: with writes in flight on all servers at the rollover, acknowledged writes survive, even a full restart', async () => {
   jump.to = 0xfffffff0;
   const { sim } = stage({ seed: 4883 });
   await bring(sim, 1, 2, 3);
@@ -107,7 +107,7 @@ test('ZOOKEEPER-4883: with writes of all servers under way at the end of the cou
   }
 });
 
-test('ZOOKEEPER-2789: a server that was away comes back over the end of the counter', async () => {
+test('ZOOKEEPER-2789: a server that was down rejoins across the rollover', async () => {
   jump.to = 0xfffffff8;
   const { sim, seen } = stage({ seed: 2789 });
   await bring(sim, 1, 2, 3);

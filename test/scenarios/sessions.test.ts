@@ -57,7 +57,7 @@ async function openingAt1(sim: Simulation): Promise<{ opening: Promise<Session>;
   return { opening, id: sessionAt(sim, 2), held };
 }
 
-test('ZOOKEEPER-2926: a session that moves while its creation is on its way has one owner, and one end for all servers', async () => {
+test('ZOOKEEPER-2926: a session that moves while its creation is in flight has one owner, and closes once for all servers', async () => {
   const { sim, seen } = stage({ seed: 2926 });
   const { opening, id, held } = await openingAt1(sim);
   const moved = await sim.openSession(2, resume(id));
@@ -84,7 +84,7 @@ test('ZOOKEEPER-2926: a session that moves while its creation is on its way has 
   await finale(sim);
 });
 
-test('ZOOKEEPER-2926: a session that moved keeps its time when the leader changes, and what its old server says last ends nothing', async () => {
+test('ZOOKEEPER-2926: a moved session keeps its timeout when the leader changes, and its old server cannot close it', async () => {
   const { sim, seen } = stage({ seed: 29260 });
   const { opening, id, held } = await openingAt1(sim);
   const moved = await sim.openSession(2, resume(id));
@@ -148,7 +148,7 @@ test.each([
   },
 );
 
-test('ZOOKEEPER-3471: a session that nobody wants any more when its creation comes back is closed at once, not left to expire', async () => {
+test('ZOOKEEPER-3471: a session that was abandoned before its creation completed is closed immediately, not left to expire', async () => {
   const { sim, seen } = stage({ seed: 34710 });
   await bringLedBy3(sim);
   const held = new Held();
@@ -165,7 +165,7 @@ test('ZOOKEEPER-3471: a session that nobody wants any more when its creation com
   await finale(sim);
 });
 
-test('ZOOKEEPER-3526: a server without a quorum ends no session and writes nothing, however long it is alone', async () => {
+test('ZOOKEEPER-3526: a server without a quorum expires no session and writes nothing, however long it is isolated', async () => {
   const { sim, seen } = stage({ seed: 3526 });
   await bringLedBy3(sim);
   const session = await sim.openSession(1, { timeout: TIMEOUT });
@@ -193,7 +193,7 @@ test('ZOOKEEPER-3526: a server without a quorum ends no session and writes nothi
   for (const id of sim.servers) expect(namesOnDisk(sim, id)).toEqual(['data', 'held']);
 });
 
-test('ZOOKEEPER-3526: the closing of a session that a leader without a quorum has logged is cut off, and nothing else', async () => {
+test('ZOOKEEPER-3526: a session close logged by a leader without a quorum is truncated, and nothing else', async () => {
   const { sim, seen } = stage({ seed: 35260 });
   await bringLedBy3(sim);
   const session = await sim.openSession(1, { timeout: TIMEOUT });
@@ -255,7 +255,7 @@ test.each([
   },
 );
 
-test('ZOOKEEPER-4837: the last words of the cut-off server bring no session back whose end is decided', async () => {
+test('ZOOKEEPER-4837: late messages from a partitioned server do not revive a session whose close is decided', async () => {
   const { sim, seen } = stage({ seed: 48370 });
   await bringLedBy3(sim);
   const session = await sim.openSession(1, { timeout: TIMEOUT });
@@ -290,7 +290,7 @@ test('ZOOKEEPER-4837: the last words of the cut-off server bring no session back
   for (const id of sim.servers) expect(namesOnDisk(sim, id)).toEqual([]);
 });
 
-test('a client whose session ends right after the leader has vouched for it is told so', async () => {
+test('a client whose session ends right after the leader has revalidated it is notified', async () => {
   const { sim, seen } = stage({ seed: 4837 });
   await bringLedBy3(sim);
   const session = await sim.connect({ servers: [1], timeout: TIMEOUT });

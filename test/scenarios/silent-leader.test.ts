@@ -73,7 +73,7 @@ test('a follower that alone has lost the leader keeps its link and its calls', a
   await created;
 });
 
-test('busy quorum links and slow disks are no silence', async () => {
+test('busy quorum links and slow disks do not count as silence', async () => {
   const sim = simulation();
   await bringLedBy3(sim);
   const session = await sim.openSession(3);
@@ -130,7 +130,7 @@ test('a timeout that is too short is refused', async () => {
   );
 });
 
-test('the timeout grows with the ephemerals of the largest session, whose end blocks a leader', async () => {
+test('the timeout grows with the ephemerals of the largest session, whose close blocks a leader', async () => {
   const sim = simulation({ ensemble: { leaderTimeout: 50 } });
   await sim.start();
   const [leader, { epoch }] = [sim.leader!, sim.node(1)];
@@ -177,7 +177,7 @@ test('a server logs once that a voter lacks the option', async () => {
   ]);
 });
 
-test('a voter without the option turns it off, also if it was no member when it said so', async () => {
+test('a voter without the option disables it, even if it announced that before it was a member', async () => {
   const sim = simulation({ servers: 4, ensemble: { leaderTimeout: TIMEOUT, reconfigEnabled: true } });
   await sim.start();
   announce(sim, 5, undefined);

@@ -7,7 +7,7 @@ import { Packet } from '../../src/zab/messages.ts';
  * Found by the exploration of examples/simulation: the protocol's time stood still for as long as the event loop had,
  * if anything came in before the timer that told of it.
  */
-test('a leader whose event loop has stood still finds out soon that it has been replaced', async () => {
+test('a leader whose event loop has stalled soon detects that it has been replaced', async () => {
   const sim = createSimulation({ seed: 77, ensemble: { tickTime: 200 } });
   await sim.start();
   let pinged = 0;

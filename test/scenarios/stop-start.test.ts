@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { finale } from '../../src/testing/explore/finale.ts';
 import { begin, bring, bringLedBy3, create, isPacket, level, linesOf, names, namesOnDisk, stage } from './kit.ts';
 
-test('ZOOKEEPER-4712, 4502: a node that is stopped with appends under way and started again in its process writes nothing for its earlier life', async () => {
+test('ZOOKEEPER-4712, 4502: a node that is stopped with appends in flight and restarted in its process writes nothing from its previous run', async () => {
   const { sim, seen } = stage({ seed: 4712 });
   await bringLedBy3(sim);
   const session = await sim.openSession(3);
@@ -34,7 +34,7 @@ test('ZOOKEEPER-4712, 4502: a node that is stopped with appends under way and st
   expect(namesOnDisk(sim, 1)).toEqual(['a0', 'a1', 'a2', 'b0', 'b1', 'b2', 'base', 'while-away']);
 });
 
-test('ZOOKEEPER-4502: stopping a follower whose leader has just died, with requests under way, ends in order', async () => {
+test('ZOOKEEPER-4502: a follower whose leader has just died stops cleanly with requests in flight', async () => {
   const { sim, seen } = stage({ seed: 4502 });
   await bring(sim, 1, 2, 3);
   const session = await sim.openSession(1);
@@ -58,7 +58,7 @@ test('ZOOKEEPER-4502: stopping a follower whose leader has just died, with reque
   await finale(sim);
 });
 
-test('ZOOKEEPER-4541: what a deposed leader still writes is on disk before the next leader hears of it, and is cut off then', async () => {
+test('ZOOKEEPER-4541: a deposed leader’s last writes are on disk before the next leader learns of them, and are then truncated', async () => {
   const { sim, seen } = stage({ seed: 4541, ensemble: { leaderTimeout: 600 } });
   await bring(sim, 1, 2, 3);
   const session = await sim.openSession(3);

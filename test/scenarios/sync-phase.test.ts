@@ -71,7 +71,7 @@ function expectOneSynchronisation(seen: Seen, from: number): void {
   expect(packets(seen, 1, from).filter((packet) => /^(LEADERINFO|DIFF|SNAP|TRUNC) /.test(packet)).length).toBe(2);
 }
 
-test('ZOOKEEPER-4685: a proposal between the synchronisation and NEWLEADER is acknowledged behind NEWLEADER, and nobody leaves', async () => {
+test('ZOOKEEPER-4685: a proposal between the synchronisation and NEWLEADER is acknowledged after NEWLEADER, and no server leaves', async () => {
   const { sim, seen, acks, from, outstanding } = await beforeLateJoin(4685);
   await outstanding('/d');
   sim.restart(1);
@@ -100,7 +100,7 @@ test('ZOOKEEPER-4685: a proposal between the synchronisation and NEWLEADER is ac
   expect(sim.treeOf(1).exists('/d')).toBeDefined();
 });
 
-test('ZOOKEEPER-4685: a leader that gets the ACK of a proposal before that of NEWLEADER goes on leading, and does not count it until then', async () => {
+test('ZOOKEEPER-4685: a leader that gets a proposal’s ACK before that of NEWLEADER keeps leading, and does not count it until then', async () => {
   const { sim, seen, acks, from, outstanding } = await beforeLateJoin(46850);
   await outstanding('/d');
   // A follower as ZooKeeper's, with a disk that is faster than its synchronisation.
@@ -160,7 +160,7 @@ test('ZOOKEEPER-4394: PROPOSAL, NEWLEADER, COMMIT, UPTODATE in this order do not
   expectOneSynchronisation(seen, from);
 });
 
-test('Zab.tla issue 1: a proposal made between NEWLEADER and its ACK goes to the late follower, and its COMMIT behind UPTODATE', async () => {
+test('Zab.tla issue 1: a proposal made between NEWLEADER and its ACK goes to the late follower, and its COMMIT after UPTODATE', async () => {
   const { sim, seen, acks, from, outstanding } = await beforeLateJoin(1);
   const newLeader = new Held();
   sim.filterSends(
@@ -216,7 +216,7 @@ test('Zab.tla issue 2: what is committed between the plan of the synchronisation
   expect(sim.treeOf(1).exists('/e')).toBeDefined();
 });
 
-test('Zab.tla issue 3: a proposal that comes twice, before and behind NEWLEADER, is logged and applied once', async () => {
+test('Zab.tla issue 3: a proposal that arrives twice, before and after NEWLEADER, is logged and applied once', async () => {
   const { sim, seen, acks, from, outstanding } = await beforeLateJoin(3);
   await outstanding('/d');
   let again = (): void => {};
@@ -249,7 +249,7 @@ test('Zab.tla issue 3: a proposal that comes twice, before and behind NEWLEADER,
   expect(sim.treeOf(1).exists('/d')?.version).toBe(0);
 });
 
-test('ZOOKEEPER-4925: what came in the synchronisation is handed on without a hole by the server that leads next', async () => {
+test('ZOOKEEPER-4925: the next leader forwards the entries from its synchronisation without a gap', async () => {
   const sim = createSimulation({ seed: 4925, servers: 5 });
   const seen = new Seen(sim);
   await startOnly(sim, [1, 2, 3, 4, 5]);
@@ -297,7 +297,7 @@ test('ZOOKEEPER-4925: what came in the synchronisation is handed on without a ho
   await finale(sim);
 });
 
-test('ZOOKEEPER-4925: a leader that leaves a hole in the synchronisation is left, and nothing behind the hole is logged', async () => {
+test('ZOOKEEPER-4925: a follower leaves a leader that sends a gap during synchronisation, and logs nothing after the gap', async () => {
   const { sim, seen, acks, from } = await beforeLateJoin(49250);
   // The synchronisation is PROPOSAL and COMMIT of 3 and then of 4; both of 3 are lost once.
   let lost = 0;

@@ -22,7 +22,7 @@ import {
  * come.
  */
 
-test('ZOOKEEPER-2355: a DIFF that breaks off before its proposals is sent again, and the ephemeral of a closed session goes', async () => {
+test('ZOOKEEPER-2355: a DIFF that is interrupted before its proposals is resent, and a closed session’s ephemeral is deleted', async () => {
   const { sim, seen } = stage({ seed: 2355 });
   await bring(sim, 2, 3);
   await bring(sim, 1);
@@ -72,7 +72,7 @@ async function holeIn5(sim: Simulation): Promise<void> {
   await create(await sim.openSession(5), '/new');
 }
 
-test('ZOOKEEPER-2846: a leader that was itself brought back by a snapshot does not serve the hole in front of it', async () => {
+test('ZOOKEEPER-2846: a leader that was itself synchronised by a snapshot does not serve the gap before it', async () => {
   const { sim, seen } = stage({ seed: 2846, servers: 5, ensemble: { commitLogCount: 1 } });
   await holeIn5(sim);
   // The entry of epoch 3 may follow the one of epoch 1 by its zxid: nothing but the log itself can tell of the hole.
@@ -98,7 +98,7 @@ async function snapshotWithoutNewLeader(sim: Simulation): Promise<void> {
   sim.restart(1);
 }
 
-test('ZOOKEEPER-3642: a snapshot whose NEWLEADER never came counts for nothing', async () => {
+test('ZOOKEEPER-3642: a snapshot whose NEWLEADER never arrived has no effect', async () => {
   const { sim, seen } = stage({ seed: 3642, ensemble: { commitLogCount: 1 } });
   // A server that has never synchronised would have no vote.
   await bringLedBy3(sim);

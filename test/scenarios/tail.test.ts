@@ -48,7 +48,7 @@ async function tailAndCrash(sim: Simulation, lost?: readonly string[]): Promise<
   sim.heal();
 }
 
-test("ZOOKEEPER-1154, 1156: a rejoining leader's uncommitted tail is gone, though the new leader has gone on", async () => {
+test('ZOOKEEPER-1154, 1156: a rejoining leader’s uncommitted tail is removed, although the new leader has made progress', async () => {
   const { sim, seen } = stage({ seed: 1154 });
   await tailAndCrash(sim);
   await bring(sim, 1, 2);
@@ -65,7 +65,7 @@ test("ZOOKEEPER-1154, 1156: a rejoining leader's uncommitted tail is gone, thoug
   await finale(sim);
 });
 
-test('ZOOKEEPER-1154, 1156: TRUNC cuts the tail and nothing in front of it, over all log files', async () => {
+test('ZOOKEEPER-1154, 1156: TRUNC removes the tail and nothing before it, across all log files', async () => {
   const { sim, seen } = stage({ seed: 1156, logSizeLimit: 1000, preAllocSize: 4096 });
   const lost = Array.from({ length: 30 }, (_, i) => `/lost-${i}-${'x'.repeat(7 * i)}`);
   await tailAndCrash(sim, lost);
@@ -86,7 +86,7 @@ test('ZOOKEEPER-1154, 1156: TRUNC cuts the tail and nothing in front of it, over
   await finale(sim);
 });
 
-test('ZOOKEEPER-1154, 1156: a power loss at any step of a truncation leaves a log that can be cut again', async () => {
+test('ZOOKEEPER-1154, 1156: a power loss at any step of a truncation leaves a log that can be truncated again', async () => {
   const lost = Array.from({ length: 12 }, (_, i) => `/lost-${i}-${'x'.repeat(20 * i)}`);
   let crashes = 0;
   for (let step = 1, hit = true; hit; step++) {
@@ -111,7 +111,7 @@ test('ZOOKEEPER-1154, 1156: a power loss at any step of a truncation leaves a lo
   expect(crashes).toBeGreaterThan(4);
 });
 
-test('ZOOKEEPER-2845: a tail that was logged before an election inside the process is cut from the disk too', async () => {
+test('ZOOKEEPER-2845: a tail that was logged before an in-process election is also truncated on disk', async () => {
   const { sim, seen } = stage({ seed: 2845 });
   await tailOn3(sim);
   await sim.until(() => sim.leader === 2 && sim.node(3).role === 'looking');
@@ -131,7 +131,7 @@ test('ZOOKEEPER-2845: a tail that was logged before an election inside the proce
   await finale(sim);
 });
 
-test('ZOOKEEPER-2845: the same when the new leader has gone on meanwhile', async () => {
+test('ZOOKEEPER-2845: the same when the new leader has made progress in the meantime', async () => {
   const { sim, seen } = stage({ seed: 28450 });
   await tailOn3(sim);
   await sim.until(() => sim.leader === 2 && sim.node(3).role === 'looking');
@@ -147,7 +147,7 @@ test('ZOOKEEPER-2845: the same when the new leader has gone on meanwhile', async
   await finale(sim);
 });
 
-test('ZOOKEEPER-5094: a link that breaks inside a TRUNC sync leaves log and memory at one', async () => {
+test('ZOOKEEPER-5094: a link that breaks during a TRUNC sync leaves log and memory consistent', async () => {
   const { sim, seen } = stage({ seed: 5094 });
   await tailAndCrash(sim);
   await bring(sim, 1, 2);
@@ -170,7 +170,7 @@ test('ZOOKEEPER-5094: a link that breaks inside a TRUNC sync leaves log and memo
   await finale(sim);
 });
 
-test('ZOOKEEPER-5094: the same while the truncation is still under way on a slow disk', async () => {
+test('ZOOKEEPER-5094: the same while the truncation is still in progress on a slow disk', async () => {
   const { sim, seen } = stage({ seed: 50940 });
   await tailAndCrash(sim);
   await bring(sim, 1, 2);

@@ -63,7 +63,7 @@ test('ZOOKEEPER-2959: a leader that has only observers left stops, and what it p
   expect(names(sim, 4)).toEqual(['before']);
 });
 
-test('ZOOKEEPER-4352: an empty server gets a snapshot from a leader that has begun with one, after a change of leader', async () => {
+test('ZOOKEEPER-4352: after a leader change, an empty server gets a snapshot from a leader that started from one', async () => {
   // A snapshot with every transaction, so that a restart begins with one.
   const { sim, seen } = stage({ seed: 4352, ensemble: { snapCount: 2 } });
   const all: string[] = [];
@@ -102,7 +102,7 @@ test('ZOOKEEPER-4352: an empty server gets a snapshot from a leader that has beg
   expect(names(sim, 3)).toEqual([...all, 'last'].sort());
 });
 
-test('ZOOKEEPER-4352: only a memory that reaches back to the very first transaction serves a server without any with a DIFF, of all of them', async () => {
+test('ZOOKEEPER-4352: an empty server gets a DIFF only if the leader’s memory reaches back to the very first transaction', async () => {
   const { sim, seen } = stage({ seed: 43520 });
   await bring(sim, 1, 2);
   await bring(sim, 3);

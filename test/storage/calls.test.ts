@@ -15,7 +15,7 @@ const log: Log = {
   stop: (_error, done) => done(),
 };
 
-it('a call that changes the history ends the jobs before it starts, and keeps new ones out', async () => {
+it('a call that changes the history cancels the jobs before it starts, and rejects new ones', async () => {
   const calls = new Calls(clock, log, () => false);
   calls.isRecovered = true;
   const seen: string[] = [];
@@ -44,7 +44,7 @@ it('a call that changes the history ends the jobs before it starts, and keeps ne
   ]);
 });
 
-it('only an accepted epoch is written beside a configuration', async () => {
+it('only an accepted epoch is written concurrently with a configuration', async () => {
   const seen: string[] = [];
   const append = (): null => {
     seen.push('append');
@@ -76,7 +76,7 @@ it('only an accepted epoch is written beside a configuration', async () => {
   expect(seen).toEqual(['config begins', 'accepted epoch', 'config is kept', 'append', 'current epoch']);
 });
 
-it('gives the log what has waited a part in each turn, in order', async () => {
+it('passes queued entries to the log in order, a part in each turn', async () => {
   const taken: LogEntry[] = [];
   const append = (entries: readonly LogEntry[]): null => {
     taken.push(...entries);

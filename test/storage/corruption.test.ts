@@ -64,7 +64,7 @@ describe.each(['stop', 'kill', 'power loss'])('after a %s', (ending) => {
 });
 
 describe('the watermark', () => {
-  it('accepts a truncation by ZooKeeper or an earlier release, and then counts again', async () => {
+  it('accepts a truncation by ZooKeeper or an earlier release, and then applies again', async () => {
     const { disk, calls } = await filled();
     await calls.close();
     cut(disk, NEWEST, endOfRecord(2));
@@ -159,7 +159,7 @@ it('a start deletes only its own temporary files', async () => {
   expect(disk.list().filter((path) => path.includes('tmp'))).toEqual(others);
 });
 
-it('gzip data with padding is unpacked to its end', async () => {
+it('gzip data with padding is fully decompressed', async () => {
   const chunks: Uint8Array[] = [];
   const gunzip = nodeGunzip((chunk) => chunks.push(chunk));
   for (const chunk of [Buffer.concat([gzipSync('data'), Buffer.alloc(100)]), Buffer.alloc(100), Buffer.alloc(100)]) {

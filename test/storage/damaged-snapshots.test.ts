@@ -62,7 +62,7 @@ const log = past.log(0, past.entries.length);
 it.each([
   ['an older one', [older]],
   ['the whole log', []],
-])('whichever byte of the newest snapshot is damaged, %s gives the same tree', async (_what, others) => {
+])('whichever byte of the newest snapshot is corrupt, %s gives the same tree', async (_what, others) => {
   const whole = await treeOf([newest, ...others, log]);
   expect(whole.znodes).toHaveLength(17);
   const [name, bytes] = newest;

@@ -67,7 +67,7 @@ describe('the end of the newest log', () => {
   const whole = logFile(sampleEntries(1, 1, 4));
   const lastAt = logFile(sampleEntries(1, 1, 3)).length;
 
-  it('is cut back to the last whole record, wherever it is torn, and goes on from there', async () => {
+  it('is truncated to the last intact record, wherever it is torn, and continues from there', async () => {
     for (let size = lastAt; size < whole.length; size++) {
       for (const zeros of [0, 4000]) {
         const disk = diskWith({ 'log.100000001': Buffer.concat([whole.subarray(0, size), Buffer.alloc(zeros)]) });
@@ -81,7 +81,7 @@ describe('the end of the newest log', () => {
     }
   });
 
-  it('may be a file that was only begun', async () => {
+  it('can be a file that was only just created', async () => {
     for (const size of [0, 1, 7, 8, 15, 16, 17, 40]) {
       const begun = Buffer.concat([
         logFile([sampleEntry(1, 5)]).subarray(0, size),
@@ -98,7 +98,7 @@ describe('the end of the newest log', () => {
   });
 });
 
-describe('damage anywhere else is refused with file and offset, and nothing is touched', () => {
+describe('corruption anywhere else is refused with file and offset, and nothing is changed', () => {
   const parts = {
     'log.100000001': logFile(sampleEntries(1, 1, 5)),
     'log.100000006': logFile(sampleEntries(1, 6, 9), 900),
@@ -140,7 +140,7 @@ describe('damage anywhere else is refused with file and offset, and nothing is t
     await refused({ 'log.200000001': logFile([...sampleEntries(2, 2, 3)]) }, /missing before 0x200000002/);
   });
 
-  it('an older file that is torn, if the history does not go on where it broke off', async () => {
+  it('an older file that is torn, if the history does not continue where it broke off', async () => {
     const torn = parts['log.100000001'].subarray(0, -20);
     await refused(
       { 'log.100000001': torn, 'log.200000001': logFile(sampleEntries(2, 1, 2)) },
@@ -161,13 +161,13 @@ describe('a history without its snapshot', () => {
     await expect(recovered(disk)).rejects.toThrow(/the log starts at 0x200000001, and no usable snapshot/);
   });
 
-  it('is complete for a server that came to an ensemble without transactions in a later epoch', async () => {
+  it('is complete for a server that joined an ensemble without transactions in a later epoch', async () => {
     const disk = await worked((calls) => calls.append(...sampleEntries(3, 1, 3)));
     expect(disk.list()).toContain(`${V2}/log.1`);
     expect((await recovered(disk)).entries).toEqual(shown(sampleEntries(3, 1, 3)));
   });
 
-  it('is refused when its only snapshot is damaged after an installation', async () => {
+  it('is refused when its only snapshot is corrupt after an installation', async () => {
     const disk = await worked(async (calls) => {
       await calls.append(...sampleEntries(1, 1, 9));
       await calls.saveSnapshot(new SampleSource(z(1, 5)));
@@ -184,7 +184,7 @@ describe('a history without its snapshot', () => {
     await expect(recovered(disk)).rejects.toThrow(/snapshot\.100000014/);
   });
 
-  it('does not jump over a hole between epochs that only a damaged snapshot covered', async () => {
+  it('does not skip a gap between epochs that only a corrupt snapshot covered', async () => {
     // As a ZooKeeper 3.8 follower leaves it after SNAP: the old log stays, ends at 1.5, and goes on at 2.1; the
     // snapshot stood at 1.9 (ZOOKEEPER-2846).
     const disk = await worked((calls) => calls.saveSnapshot(new SampleSource(z(1, 9))));
@@ -198,8 +198,8 @@ describe('a history without its snapshot', () => {
   });
 });
 
-describe('a snapshot that cannot be unpacked here', () => {
-  it('is named with the reason, and passed over where an older history leads to it', async () => {
+describe('a snapshot that cannot be decompressed here', () => {
+  it('is reported with the reason, and skipped if an older history leads to it', async () => {
     const packed = { 'snapshot.100000003.gz': Buffer.from([0x1f, 0x8b, 8, 0]) };
     await expect(recovered(diskWith(packed))).rejects.toThrow(
       /snapshot\.100000003\.gz.*compressed with gzip, and this storage has no/,
@@ -215,7 +215,7 @@ describe('records that ZooKeeper 3.8 has written twice (docs/internals/protocol/
     'log.100000006': logFile(sampleEntries(1, 6, 9), 100),
   };
 
-  it('are passed over', async () => {
+  it('are skipped', async () => {
     expect((await recovered(diskWith(twice))).entries).toEqual(shown(sampleEntries(1, 1, 9)));
     const calls = on(diskWith(twice));
     await calls.open();
@@ -224,7 +224,7 @@ describe('records that ZooKeeper 3.8 has written twice (docs/internals/protocol/
     await calls.close();
   });
 
-  it('all go when the log is cut before them (ZOOKEEPER-1156)', async () => {
+  it('are all removed when the log is truncated before them (ZOOKEEPER-1156)', async () => {
     for (let last = 1; last < 9; last++) {
       const disk = diskWith(twice);
       const calls = on(disk);
@@ -272,7 +272,7 @@ describe('the epoch files', () => {
     );
   });
 
-  it('are healed after a crash between a synchronisation and its last write (ZOOKEEPER-1653, ZOOKEEPER-2354)', async () => {
+  it('are repaired after a crash between a synchronisation and its last write (ZOOKEEPER-1653, ZOOKEEPER-2354)', async () => {
     const disk = diskWith({
       'log.1': logFile(sampleEntries(3, 1, 2)),
       acceptedEpoch: Buffer.from('4'),
@@ -282,7 +282,7 @@ describe('the epoch files', () => {
     expect(text(disk, 'currentEpoch')).toBe('3');
   });
 
-  it('lose their unfinished predecessors at the start (ZOOKEEPER-2307, ZOOKEEPER-4269)', async () => {
+  it('have their temporary files removed at startup (ZOOKEEPER-2307, ZOOKEEPER-4269)', async () => {
     const disk = diskWith({
       'acceptedEpoch.tmp': Buffer.from('9'),
       'tmp.100000001': Buffer.from('x'),
@@ -294,7 +294,7 @@ describe('the epoch files', () => {
 });
 
 describe('writing', () => {
-  it('gathers what arrives during a write into the next one', async () => {
+  it('batches what arrives during a write into the next one', async () => {
     const disk = new LabDisk();
     const calls = on(disk, { preAllocSize: 0 });
     await calls.open();
@@ -308,7 +308,7 @@ describe('writing', () => {
     await calls.close();
   });
 
-  it('reports nothing before it is durable, where writes alone are not', async () => {
+  it('reports nothing before it is durable, where writes need a sync', async () => {
     const disk = new LabDisk();
     disk.durableWrites = false;
     const calls = on(disk);
@@ -320,7 +320,7 @@ describe('writing', () => {
     await calls.close();
   });
 
-  it('splits and waits where very much comes at once', async () => {
+  it('splits and waits when a large amount arrives at one time', async () => {
     const large = sampleEntries(1, 1, 14, '', 1_000_000);
     const disk = new LabDisk();
     const calls = on(disk, { preAllocSize: 65536 });
@@ -332,7 +332,7 @@ describe('writing', () => {
     await calls.close();
   });
 
-  it('lets no snapshot count that holds more than the log', async () => {
+  it('lets no snapshot take effect that holds more than the log', async () => {
     const disk = new LabDisk();
     const calls = on(disk);
     await calls.open();
@@ -360,7 +360,7 @@ describe('writing', () => {
   });
 });
 
-describe('zeros ahead', () => {
+describe('preallocated zeros', () => {
   const small = sampleEntries(1, 1, 12);
   const large = sampleEntries(1, 13, 14, '', 100_000);
 
@@ -384,7 +384,7 @@ describe('zeros ahead', () => {
     return written;
   }
 
-  it('go with a small write that reaches into the hole, enough for many to come', async () => {
+  it('accompany a small write that reaches into the hole, enough for many later writes', async () => {
     const written = await bytesOfEach({ preAllocSize: 0x100000 });
     // The second large one would only write more; then the hole is reached again.
     expect(written.map((bytes) => bytes > 0x20000)).toEqual([
@@ -396,14 +396,14 @@ describe('zeros ahead', () => {
     ]);
   });
 
-  it('are not more than was allocated, and none where they spare nothing', async () => {
+  it('do not exceed the allocation, and are omitted where they save nothing', async () => {
     for (const options of [{ preAllocSize: 4096 }, { preAllocSize: 0 }, { preAllocSize: 0x100000, fsync: false }])
       expect(Math.max(...(await bytesOfEach(options)))).toBeLessThan(0x20000);
   });
 });
 
 describe('log files', () => {
-  it('start anew at the start, after a snapshot, after a truncation and at the size limit, named after their first zxid', async () => {
+  it('are created at startup, after a snapshot, after a truncation and at the size limit, named after their first zxid', async () => {
     const disk = await worked(
       async (calls) => {
         await calls.append(...sampleEntries(1, 1, 2));
@@ -438,7 +438,7 @@ describe('log files', () => {
   });
 });
 
-describe('what it takes on the disk', () => {
+describe('disk usage', () => {
   const usageOf = (disk: LabDisk, { storage }: StorageCalls) =>
     disk.kernel.keepRunning(
       new Promise((resolve, reject) =>
@@ -446,7 +446,7 @@ describe('what it takes on the disk', () => {
       ),
     );
 
-  it('is the bytes of all files, in one folder or in two', async () => {
+  it('is the size of all files, in one directory or in two', async () => {
     for (const dataLogDir of ['/d', '/l']) {
       const disk = new LabDisk();
       const calls = on(disk, { dataLogDir });
@@ -476,8 +476,8 @@ describe('what it takes on the disk', () => {
   });
 });
 
-describe('the end of a store', () => {
-  it('is for good: nothing of it reaches the disk after close (ZOOKEEPER-4712, ZOOKEEPER-4541, ZOOKEEPER-4502)', async () => {
+describe('closing a store', () => {
+  it('is final: nothing reaches the disk after close (ZOOKEEPER-4712, ZOOKEEPER-4541, ZOOKEEPER-4502)', async () => {
     for (let waits = 0; waits < 12; waits++) {
       const disk = new LabDisk();
       const calls = on(disk);

@@ -5,7 +5,7 @@ import { LabDisk } from '../testing/lab-disk.ts';
 
 const OPTIONS = { dataDir: '/d' };
 
-test('a large append is written in batches, and is refused or durable as a whole', async () => {
+test('a large append is written in batches, and is either refused or durable in its entirety', async () => {
   const disk = new LabDisk();
   const calls = disk.storage(OPTIONS);
   await calls.open();

@@ -97,7 +97,7 @@ const CHANGES: [string, Homes, Homes][] = [
 ];
 
 describe.each(CHANGES)('%s', (_how, before, after) => {
-  it('a start finds everything, goes on, and finds everything again after a change back', async () => {
+  it('a start finds everything, continues, and finds everything again after the change is reverted', async () => {
     const disk = new LabDisk();
     await lived(disk, before);
     const more = sampleEntries(2, 10, 12);
@@ -258,8 +258,8 @@ describe('after a start that had overlooked a part of the history', () => {
   });
 });
 
-describe('a log that is in none of the folders named', () => {
-  it('is asked for, and found under another path', async () => {
+describe('a log that is in none of the configured directories', () => {
+  it('is reported missing, and found under another path', async () => {
     const disk = new LabDisk();
     await lived(disk, TWO);
     const logs = new Map(disk.list('/l').map((path) => [path, disk.get(path) as Uint8Array]));
@@ -274,7 +274,7 @@ describe('a log that is in none of the folders named', () => {
     expectWhole(disk, OTHER, await visit(disk, OTHER));
   });
 
-  it('is asked for where no record tells of it, but several snapshots do', async () => {
+  it('is reported missing when no marker records it but several snapshots imply it', async () => {
     const disk = new LabDisk();
     await lived(disk, TWO);
     await visit(disk, TWO, (calls) => calls.saveSnapshot(new SampleSource(makeZxid(2, 9))));
@@ -304,7 +304,7 @@ describe('a log that is in none of the folders named', () => {
   });
 });
 
-it('an installation that a crash has interrupted ends with the folders of the next start', async () => {
+it('an installation interrupted by a crash is completed in the directories of the next start', async () => {
   for (const [, before, after] of CHANGES) {
     const disk = new LabDisk();
     await lived(disk, before);
@@ -324,13 +324,13 @@ it('an installation that a crash has interrupted ends with the folders of the ne
   }
 });
 
-it('a folder that was the dataDir of another server is refused', async () => {
+it('a directory that was the dataDir of another server is refused', async () => {
   const disk = new LabDisk();
   disk.put('/l/myid', Buffer.from('2'));
   await expect(start(disk, TWO)).rejects.toThrow(/\/l\/myid: the directory belongs to server 2/);
 });
 
-it('two names of one folder are one folder', async () => {
+it('two paths to one directory are treated as one directory', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'zab-placement-'));
   try {
     await symlink(join(folder, 'data'), join(folder, 'link'));

@@ -47,7 +47,7 @@ async function appendAndKill(lines: number): Promise<{ started: number; durable:
   return { started, durable };
 }
 
-it('kill -9 at any moment loses nothing that was reported durable, and leaves no lock in the way', async () => {
+it('kill -9 at any moment loses nothing that was reported durable, and leaves no stale lock', async () => {
   let durable = 0;
   for (const lines of [1, 37, 150, 500, 1111]) {
     const run = await appendAndKill(lines);
@@ -90,7 +90,7 @@ describe('the lock of a data directory', () => {
     await calls.close();
   });
 
-  it('of an early version counts while its process lives, and not when another has its number', async () => {
+  it('of an early version holds while its process is alive, and not when another process reuses its pid', async () => {
     const path = join(dataDir, 'zab-ensemble.lock');
     const unlock = await new Promise<(done: (error: Error | null) => void) => void>((resolve, reject) =>
       nodeFileSystem().lock(path, (error, value) => (value === undefined ? reject(error) : resolve(value))),
@@ -113,7 +113,7 @@ describe('the lock of a data directory', () => {
     await expect(storage().open()).rejects.toThrow(/in use/);
   });
 
-  it('never goes to two, however many want it at the same time', async () => {
+  it('has at most one holder, however many contend for it', async () => {
     for (let round = 0; round < 20; round++) {
       writeFileSync(join(dataDir, 'zab-ensemble.lock.999999999.1.0.aa'), '');
       const stores = Array.from({ length: 6 }, storage);
@@ -128,7 +128,7 @@ describe('the lock of a data directory', () => {
 });
 
 describe('a lock', () => {
-  it('that is lost ends the store', async () => {
+  it('that is lost fails the store', async () => {
     let lose: (error: Error) => void = () => {};
     const fs: FileSystem = {
       ...nodeFileSystem(),
@@ -146,7 +146,7 @@ describe('a lock', () => {
     await calls.close();
   });
 
-  it('that may be taken is waited for until the store is closed', async () => {
+  it('that might be held is waited for until the store is closed', async () => {
     const lock = vi.fn<FileSystem['lock']>((_, done, notes) =>
       notes?.waiting('another may have it', () => setImmediate(done, new Error('given up'))),
     );

@@ -36,7 +36,7 @@ async function live(image: DiskImage | undefined, epoch: number): Promise<{ byte
   return { bytes, image: disk.image('all') };
 }
 
-it('a start after many kills reads what was written, and what one life has allocated ahead', async () => {
+it('a start after many kills reads what was written, and what one run has preallocated', async () => {
   const read: number[] = [];
   let image: DiskImage | undefined;
   for (let epoch = 1; epoch <= 16; epoch++) {
@@ -50,7 +50,7 @@ it('a start after many kills reads what was written, and what one life has alloc
   expect(read[15] - read[1]).toBeLessThan(15 * record);
 });
 
-it('zeros that another program has allocated ahead are read once', async () => {
+it('zeros that another program has preallocated are read once', async () => {
   const disk = new CountingDisk();
   const allocated = 0x400000;
   for (let epoch = 1; epoch <= 3; epoch++) {

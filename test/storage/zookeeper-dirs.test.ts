@@ -90,7 +90,7 @@ describe.each(DIRECTORIES)('the data directory %s', (name) => {
   const all = records(name);
   const epoch = Number(BigInt(all[0].zxid) >> 32n);
 
-  it('opens: newest snapshot, then the records behind it', async () => {
+  it('opens: newest snapshot, then the records after it', async () => {
     const dataDir = directory(name);
     const { calls, found, sink } = await start(dataDir, await serverOf(dataDir));
     const newest = snapshots(name).at(-1);
@@ -121,7 +121,7 @@ describe.each(DIRECTORIES)('the data directory %s', (name) => {
     await again.calls.close();
   });
 
-  it('gives out any part of its log, and can be cut at any record that a snapshot stands before', async () => {
+  it('serves any part of its log, and can be truncated at any record after a snapshot', async () => {
     const dataDir = directory(name);
     const { calls, found } = await start(dataDir, await serverOf(dataDir));
     const from = parseZxidHex(all[3].zxid.slice(2));
@@ -138,33 +138,36 @@ describe.each(DIRECTORIES)('the data directory %s', (name) => {
   });
 });
 
-describe.each(DIRECTORIES.filter((name) => snapshots(name).length > 0))('damage in the data directory %s', (name) => {
-  const all = records(name);
+describe.each(DIRECTORIES.filter((name) => snapshots(name).length > 0))(
+  'corruption in the data directory %s',
+  (name) => {
+    const all = records(name);
 
-  it('opens with each older snapshot when the newer ones are bad (ZOOKEEPER-2325, ZOOKEEPER-3056)', async () => {
-    const names = snapshots(name);
-    for (let good = 0; good < names.length - 1; good++) {
-      for (const how of ['cut', 'changed'] as const) {
-        const bad = names.slice(good + 1);
-        const dataDir = directory(name);
-        const files = new Map<string, Buffer>();
-        for (const file of bad) {
-          const bytes = Buffer.from(await readFile(join(dataDir, 'version-2', file)));
-          if (how === 'changed') bytes[bytes.length >> 1] ^= 0x40;
-          files.set(`version-2/${file}`, how === 'cut' ? bytes.subarray(0, bytes.length - 40) : bytes);
+    it('opens with each older snapshot when the newer ones are bad (ZOOKEEPER-2325, ZOOKEEPER-3056)', async () => {
+      const names = snapshots(name);
+      for (let good = 0; good < names.length - 1; good++) {
+        for (const how of ['cut', 'changed'] as const) {
+          const bad = names.slice(good + 1);
+          const dataDir = directory(name);
+          const files = new Map<string, Buffer>();
+          for (const file of bad) {
+            const bytes = Buffer.from(await readFile(join(dataDir, 'version-2', file)));
+            if (how === 'changed') bytes[bytes.length >> 1] ^= 0x40;
+            files.set(`version-2/${file}`, how === 'cut' ? bytes.subarray(0, bytes.length - 40) : bytes);
+          }
+          writeFiles(dataDir, files);
+          const { calls, found, sink } = await start(dataDir, await serverOf(dataDir));
+          const base = `0x${names[good].split('.')[1]}`;
+          expect(formatZxid(found.snapshotZxid)).toBe(base);
+          expect(sink.zxids).toEqual(
+            all.filter((record) => BigInt(record.zxid) > BigInt(base)).map((record) => record.zxid),
+          );
+          await calls.close();
         }
-        writeFiles(dataDir, files);
-        const { calls, found, sink } = await start(dataDir, await serverOf(dataDir));
-        const base = `0x${names[good].split('.')[1]}`;
-        expect(formatZxid(found.snapshotZxid)).toBe(base);
-        expect(sink.zxids).toEqual(
-          all.filter((record) => BigInt(record.zxid) > BigInt(base)).map((record) => record.zxid),
-        );
-        await calls.close();
       }
-    }
-  });
-});
+    });
+  },
+);
 
 describe.each(DIRECTORIES)('the log of %s alone', (name) => {
   const all = records(name);
@@ -183,7 +186,7 @@ describe.each(DIRECTORIES)('the log of %s alone', (name) => {
   });
 });
 
-it('a snapshot in snappy is passed over if the log leads past it, and named if not', async () => {
+it('a snappy snapshot is skipped if the log leads past it, and reported if not', async () => {
   const name = 'standalone-snappy';
   const blank = directory(name, (file) => file === 'log.1');
   await expect(start(blank, 1)).rejects.toThrow(/snappy/);

@@ -55,7 +55,7 @@ test.each([
   ['CN="', 'a ', ''],
   ['CN=', '\\41', '<'],
   ['', ' ', ''],
-])('a name of %j, a million letters of %j and %j is judged', (begin, part, end) => {
+])('a name of %j, a million letters of %j and %j is validated', (begin, part, end) => {
   expect(isDistinguishedName(begin + part.repeat(1_000_000 / part.length) + end)).toBe(false);
 });
 

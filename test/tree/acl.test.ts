@@ -15,7 +15,7 @@ describe('digest ids', () => {
     expect(digestId('a:b:c').startsWith('a:')).toBe(true);
   });
 
-  it('come from a right SHA-1, at every length around a block', () => {
+  it('use a correct SHA-1, at every length around a block boundary', () => {
     for (let n = 0; n <= 200; n++) {
       const text = 'é'.repeat(n % 7) + 'x'.repeat(n);
       expect(Buffer.from(sha1(text)).toString('hex'), `${n}`).toBe(createHash('sha1').update(text).digest('hex'));
@@ -62,7 +62,7 @@ describe('ip', () => {
   ];
   it.each(cases)('%s in %s: %s', (address, network, matches) => expect(ipMatches(address, network)).toBe(matches));
 
-  it('refuses what is no address', () => {
+  it('refuses invalid addresses', () => {
     for (const bad of [
       '',
       '1.2.3',
@@ -104,7 +104,7 @@ describe('fixAcl', () => {
     expect(fixAcl([acl('world', 'anyone', 0)], [])).toHaveLength(1);
   });
 
-  it('puts the own identities in the place of auth and drops repetitions', () => {
+  it('replaces auth with the requester’s identities and drops duplicates', () => {
     const own: Id[] = [
       { scheme: 'ip', id: '1.1.1.1' },
       { scheme: 'digest', id: 'a:x' },
@@ -147,7 +147,7 @@ describe('fixAcl', () => {
     expect(room.bytes).toBeGreaterThan(-1000);
   });
 
-  it('hides secrets from those who may not administer', () => {
+  it('hides digests from clients without ADMIN', () => {
     expect(hideDigests([acl('digest', 'a:secret'), acl('ip', '1.1.1.1')])).toEqual([
       acl('digest', 'a:x'),
       acl('ip', '1.1.1.1'),
@@ -156,7 +156,7 @@ describe('fixAcl', () => {
 });
 
 describe('AclTable', () => {
-  it('numbers lists by value, counts uses and never gives a number twice', () => {
+  it('numbers lists by value, counts references and never reuses a number', () => {
     const table = new AclTable();
     const key = table.acquire([acl('ip', '1.1.1.1')]);
     expect(table.acquire([acl('ip', '1.1.1.1')])).toBe(key);
@@ -174,7 +174,7 @@ describe('AclTable', () => {
     expect(table.size).toBe(2);
   });
 
-  it('tells apart lists that look alike when joined', () => {
+  it('distinguishes lists that look alike when joined', () => {
     const table = new AclTable();
     expect(table.acquire([acl('digest', 'a:b', 1)])).not.toBe(table.acquire([acl('digesta', ':b', 1)]));
     expect(table.acquire([acl('ip', '1'), acl('ip', '2')])).not.toBe(table.acquire([acl('ip', '2'), acl('ip', '1')]));

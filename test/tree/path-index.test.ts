@@ -47,7 +47,7 @@ it.each([
   expect(index.find(pathOf(1))).toBe(0);
 });
 
-it('paths with equal hashes are kept apart, and do not split a page for ever', () => {
+it('paths with equal hashes stay distinct, and do not split a page forever', () => {
   vi.spyOn(hashes, 'textHash').mockImplementation((text) => (text.startsWith('/same') ? 0x12345678 : text.length));
   const { index, known, add, remove } = pair(0);
   for (let i = 0; i < 3000; i++) add(`/same-${i}`);

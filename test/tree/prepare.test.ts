@@ -150,7 +150,7 @@ describe('requests see what is outstanding', () => {
     expect(rig.tree.digestMismatches).toBe(0);
   });
 
-  it('counts sequences on, and a delete frees no number', () => {
+  it('continues sequence numbers, and a delete frees no number', () => {
     const rig = new Rig();
     rig.run(create('/p'));
     const name = () => (rig.propose(create('/p/s-', { flags: 2 })).body as { path: string }).path;
@@ -198,7 +198,7 @@ describe('a closing session', () => {
     expect(rig.tree.digestMismatches).toBe(0);
   });
 
-  it('cuts the list of a session with too many ephemerals; appliers delete the rest (ZOOKEEPER-3496, ZOOKEEPER-4306)', () => {
+  it('truncates the list of a session with too many ephemerals; appliers delete the rest (ZOOKEEPER-3496, ZOOKEEPER-4306)', () => {
     const rig = new Rig({ maxData: 60 });
     const id = rig.open(1);
     for (let i = 0; i < 20; i++) rig.run(create(`/e${i}`, { flags: 1 }), id);
@@ -212,7 +212,7 @@ describe('a closing session', () => {
 });
 
 describe('a multi that succeeds', () => {
-  it('makes all parts with one zxid and one time, each seeing those before', () => {
+  it('applies all parts with one zxid and one time, each seeing the earlier ones', () => {
     const rig = new Rig();
     const result = rig.run(
       multi(
@@ -244,7 +244,7 @@ describe('a multi that succeeds', () => {
     expect(rig.tree.owners.ttls.size).toBe(1);
   });
 
-  it('goes by flags, not by operation, as 3.8.0 does', () => {
+  it('decides by flags, not by operation, as 3.8.0 does', () => {
     const rig = new Rig();
     rig.propose(
       multi(
@@ -261,7 +261,7 @@ describe('a multi that succeeds', () => {
 });
 
 describe('a multi that fails', () => {
-  it('makes nothing when a part fails, and leaves outstanding changes as they were', () => {
+  it('has no effect when a part fails, and leaves outstanding changes as they were', () => {
     const rig = new Rig();
     rig.run(create('/m'));
     rig.propose(set('/m', 'first', 0));
@@ -301,7 +301,7 @@ describe('a multi that fails', () => {
     expect(rig.err(del('/m'))).toBe(0);
   });
 
-  it('is refused as a whole with an operation that may not stand in it', () => {
+  it('is refused entirely if it has an operation that is not allowed in it', () => {
     const rig = new Rig();
     rig.run(multi(create('/m'), { op: 3, path: '/' } as never));
     expect(rig.log[0].body).toEqual({ type: -1, err: Err.marshallingError });
@@ -310,7 +310,7 @@ describe('a multi that fails', () => {
 });
 
 describe('what a create writes', () => {
-  it('goes by the operation, not by the flag', () => {
+  it('depends on the operation, not on the flag', () => {
     const rig = new Rig();
     rig.run(create('/plain', { flags: 4 }));
     rig.run(create('/cont', { op: 19, flags: 0 }));
@@ -331,7 +331,7 @@ describe('what a create writes', () => {
     expect(rig.tree.exists('/ttl')?.ephemeralOwner.isZero()).toBe(true);
   });
 
-  it('takes a list that later changes of the request do not reach', () => {
+  it('copies the list, so that later changes to the request do not affect it', () => {
     const rig = new Rig();
     const mine: Acl[] = [
       { perms: 31, ...alice },
@@ -411,7 +411,7 @@ describe('quotas', () => {
     expect(stats(rig.tree)).toBe('count=2,bytes=4');
   });
 
-  it('enforces hard limits only, and only when told to', () => {
+  it('enforces hard limits only, and only when enabled', () => {
     const hard = withQuota('count=1,bytes=1=;byteHardLimit=10;countHardLimit=3');
     expect(hard.err(create('/q/c', { data: text('123456') }))).toBe(Err.quotaExceeded);
     expect(hard.err(create('/q/c', { data: text('12345') }))).toBe(0);
@@ -472,7 +472,7 @@ describe('hard quotas and proposed changes', () => {
   });
 });
 
-describe('the end of a session among outstanding changes', () => {
+describe('closing a session among outstanding changes', () => {
   it('deletes what the session owns by then, each znode once', () => {
     const rig = new Rig();
     const [one, other] = [rig.open(1), rig.open(2)];

@@ -195,7 +195,7 @@ describe('any history', () => {
     },
   );
 
-  it('is foreseen without digests as well', () => {
+  it('is also predicted without digests', () => {
     const random = mulberry(77);
     const rig = new Rig({}, new ZnodeTree());
     const twin = new ZnodeTree({ digest: true });

@@ -13,7 +13,7 @@ test('holds what a Set holds', () => {
   }
 });
 
-test('a walk leaves out what is deleted meanwhile, and goes on when the set grows', () => {
+test('an iteration skips what is deleted meanwhile, and continues when the set grows', () => {
   const slots = new SlotSet();
   for (const slot of [1, 2, 31]) slots.add(slot);
   const walk = slots[Symbol.iterator]();

@@ -34,7 +34,7 @@ describe('a comparison of trees', () => {
     expect(told(TreeComparison.of(before.table, after.table))).toEqual([]);
   });
 
-  it('tells of a parent first, also if it changes after the snapshot', () => {
+  it('reports a parent first, even if it changes after the snapshot', () => {
     const rig = new Rig();
     for (const path of ['/a', '/a/b']) rig.run(create(path));
     const before = reload(rig.tree);
@@ -44,7 +44,7 @@ describe('a comparison of trees', () => {
     expect(told(after.comparison!)).toEqual(['data /a', 'data /a/b', 'created /a/b/c']);
   });
 
-  it('tells of deletions from below, then of the rest from above', () => {
+  it('reports deletions bottom-up, then the rest top-down', () => {
     const [before, after] = pair((rig) => {
       for (const path of ['/a/b/c', '/a/b']) rig.run(del(path));
       rig.run(set('/a', 'x'));
@@ -110,7 +110,7 @@ describe('the difference of one znode', () => {
     expect(diff(after, before, '/a')).toEqual(['data /a', 'children /a']);
   });
 
-  it('knows a znode that was made anew', () => {
+  it('recognises a recreated znode', () => {
     const [before, after] = pair((rig) => {
       rig.run(del('/e'));
       rig.run(create('/e'));

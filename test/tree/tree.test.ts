@@ -68,8 +68,8 @@ describe('a fresh tree', () => {
   });
 });
 
-describe('what a read gives', () => {
-  it('stays as it was and leads nowhere into the tree', () => {
+describe('the result of a read', () => {
+  it('is an independent copy', () => {
     const rig = new Rig();
     rig.run(create('/n', { data: text('{"a":1}') }));
     const read = rig.tree.getData('/n');
@@ -84,7 +84,7 @@ describe('what a read gives', () => {
     expect(read?.text()).toBe('{"a":1}');
   });
 
-  it('tells null from empty and decodes UTF-8', () => {
+  it('distinguishes null from empty and decodes UTF-8', () => {
     const rig = new Rig();
     rig.run(create('/null', { data: null }));
     rig.run(create('/empty', { data: text('') }));
@@ -110,7 +110,7 @@ describe('what a read gives', () => {
 });
 
 describe('a replay', () => {
-  it('keeps the counter of a parent, and its pzxid, from going back (ZOOKEEPER-3249, ZOOKEEPER-3145)', () => {
+  it('never lowers a parent’s counter or pzxid (ZOOKEEPER-3249, ZOOKEEPER-3145)', () => {
     const tree = new ZnodeTree();
     const history = [
       txn(1, created('/p', 1)),
@@ -125,7 +125,7 @@ describe('a replay', () => {
     expect(tree.exists('/p')).toMatchObject({ cversion: 3, pzxid: makeZxid(1, 4) });
   });
 
-  it('counts a create of an old log on', () => {
+  it('increments the counter for a create from an old log', () => {
     const tree = new ZnodeTree();
     tree.apply(txn(1, created('/p', -1)), false);
     tree.apply(txn(2, created('/q', -1)), false);
@@ -187,7 +187,7 @@ describe('apply', () => {
     expect(tree.lastZxid).toEqual(makeZxid(1, 5));
   });
 
-  it('tells every change, in order, with the tree showing it already', () => {
+  it('reports every change in order, after the tree has applied it', () => {
     const rig = new Rig();
     const id = rig.open(1);
     const seen: string[] = [];
@@ -241,7 +241,7 @@ describe('walks', () => {
     return rig;
   };
 
-  it('meet each lasting znode once, parents first, whatever happens meanwhile', () => {
+  it('visit each surviving znode once, parents first, whatever happens meanwhile', () => {
     const rig = grown();
     const seen: string[] = [];
     for (const [path] of rig.tree.walk('/')) {
@@ -260,7 +260,7 @@ describe('walks', () => {
     expect(seen).toEqual(['/', '/a', '/a/1', '/zookeeper', '/zookeeper/config', '/zookeeper/quota']);
   });
 
-  it('end when their top goes, and cost nothing once left', () => {
+  it('end when their top is deleted, and cost nothing once closed', () => {
     const rig = grown();
     const walk = rig.tree.walk('/b');
     expect(walk.next().value?.[0]).toBe('/b');
@@ -326,7 +326,7 @@ describe('snapshots', () => {
     expect(tree.digestMismatches).toBe(1);
   });
 
-  it('with a digest block that says nothing are compared from the first digest that fits on', () => {
+  it('with an empty digest block are compared from the first matching digest on', () => {
     const rig = new Rig();
     rig.run(create('/a'));
     // ZooKeeper writes this into the snapshot of a first synchronisation.
@@ -340,7 +340,7 @@ describe('snapshots', () => {
     expect(tree.digestMismatches).toBe(1);
   });
 
-  it('with a digest that is not theirs are noticed', () => {
+  it('with a wrong digest are detected', () => {
     const rig = new Rig();
     rig.run(create('/a'));
     expect(loaded(rig.tree, rig.tree.lastZxid, Long.UONE).digestMismatches).toBe(1);
@@ -348,7 +348,7 @@ describe('snapshots', () => {
 });
 
 describe('snapshots from elsewhere', () => {
-  it('that are no trees are refused', () => {
+  it('that are not valid trees are refused', () => {
     expect(() => load([record('/a')])).toThrow(SnapshotError);
     expect(() => load([record(''), record('/a/b')])).toThrow(/\/a\/b/);
     expect(() => load([record(''), record('a')])).toThrow(SnapshotError);
@@ -363,7 +363,7 @@ describe('snapshots from elsewhere', () => {
     expect(loader.tree).toBeNull();
   });
 
-  it('get the built-in znodes that they lack, and take the last of two of one path', () => {
+  it('get the built-in znodes that they lack, and keep the last of two records for one path', () => {
     const tree = load([record(''), record('/a', { ephemeralOwner: session(1) }), record('/a', { version: 4 })]);
     expect(tree.getChildren('/')).toEqual(['a', 'zookeeper']);
     expect(tree.getData('/a')?.stat.version).toBe(4);
@@ -372,7 +372,7 @@ describe('snapshots from elsewhere', () => {
     expect(load([record(''), record('/a', { ephemeralOwner: session(1) })]).orphanedSessions()).toEqual([session(1)]);
   });
 
-  it('may refer to lists that come later, under numbers that nobody else gets', () => {
+  it('can refer to lists that come later, under numbers that are not reassigned', () => {
     const tree = load(
       [record(''), record('/a', { aclKey: 9 }), record('/b', { aclKey: 7 })],
       [{ key: 7, acl: READ_ACL }],

@@ -55,7 +55,7 @@ describe('which watches fire', () => {
     }
   });
 
-  it('a recursive one on the root hears of everything', () => {
+  it('a recursive one on the root receives everything', () => {
     table.addPersistent('/', one, true);
     expect(fired(nodeCreated, '/a/b/c')).toEqual(['1 created /a/b/c']);
     expect(fired(nodeDataChanged, '/')).toEqual(['1 data /']);
@@ -83,7 +83,7 @@ describe('which watches fire', () => {
     expect(table.hasAny).toBe(false);
   });
 
-  it('a watcher may set its watch again while it is told', () => {
+  it('a watcher can set its watch again while it is being notified', () => {
     table.addData('/p', one);
     const again: string[] = [];
     for (let i = 0; i < 2; i++) {
@@ -112,7 +112,7 @@ describe('checks and removals', () => {
     expect(table.hasAny).toBe(false);
   });
 
-  it('a watcher that goes takes all its watches along', () => {
+  it('removing a watcher removes all its watches', () => {
     for (const path of ['/a', '/b', '/c']) {
       table.addData(path, one);
       table.addPersistent(path, one, true);
@@ -134,7 +134,7 @@ describe('checks and removals', () => {
 });
 
 describe('setWatches', () => {
-  it('tells what was missed, in the order of the lists, and registers the rest', () => {
+  it('reports what was missed, in the order of the lists, and registers the rest', () => {
     const rig = new Rig();
     rig.run(create('/p'));
     rig.run(create('/par'));
@@ -157,7 +157,7 @@ describe('setWatches', () => {
 });
 
 describe('with a tree', () => {
-  it('a deletion tells the znode, then its parent', () => {
+  it('a deletion notifies the znode’s watchers, then its parent’s', () => {
     const rig = new Rig();
     rig.tree.onEvent = (type, path) => table.trigger(type, path, deliver);
     rig.run(create('/par'));

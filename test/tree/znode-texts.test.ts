@@ -55,7 +55,7 @@ describe('ZnodeTexts', () => {
 });
 
 describe('Slabs', () => {
-  it('give memory that has become free to blocks of any size', () => {
+  it('reuse freed memory for blocks of any size', () => {
     const slabs = new Slabs();
     const memory = new Set<unknown>();
     const fill = (size: number): number[] =>

@@ -26,7 +26,7 @@ function turn(): string {
   return handled;
 }
 
-test('works for a millisecond in a turn, and handles a light message at once if nothing waits', () => {
+test('works for a millisecond per turn, and handles a light message immediately if the queue is empty', () => {
   add('aBcDe');
   expect([handled, turn(), turn(), turn(), turn()]).toEqual(['a', 'aB', 'aBc', 'aBcD', 'aBcDe']);
   add('f');
@@ -41,7 +41,7 @@ test('takes its share of the time of a busy application', () => {
   expect([turn(), turn()]).toEqual(['ABCDEF', 'ABCDEFG']);
 });
 
-test('handles more light messages in a turn than have come', () => {
+test('handles more light messages in a turn than have arrived', () => {
   add('Abcd');
   expect(turn()).toBe('A');
   add('efg');

@@ -129,7 +129,7 @@ describe('messages', () => {
     expect(decode(encode([m])).messages).toEqual([m]);
   });
 
-  it('carries the basic election, where 28 bytes are an answer', () => {
+  it('carries the basic election, where 28 bytes are a response', () => {
     const messages: ElectionMessage[] = [
       { kind: 'voteRequest', xid: -17 },
       { kind: 'voteResponse', xid: -17, id: 3, leader: 2, zxid: makeZxid(9, 0xffffffff) },
@@ -140,7 +140,7 @@ describe('messages', () => {
     expect(fast.ignored).toBe(2);
   });
 
-  it('skips bodies that are no message and goes on (ZOOKEEPER-3769)', () => {
+  it('skips bodies that are not valid messages and continues (ZOOKEEPER-3769)', () => {
     const w = new JuteWriter();
     const full = encode([{ ...legacy, peerEpoch: 6, version: 2, config: 'c' }]);
     for (const size of [1, 4, 27, 29, 36, 39]) w.bytes(new Uint8Array(size));

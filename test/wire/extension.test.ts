@@ -43,7 +43,7 @@ test.each([
   ]);
 });
 
-test('a message with a malformed extension does not pass for one without', () => {
+test('a message with a malformed extension is not mistaken for one without', () => {
   expect(roundTrip({ ...vote, extension: { ensemble: 7 } })).toEqual([]);
   expect(() => roundTrip({ type: Packet.DIFF, zxid, extension: { ensemble: 7 } })).toThrow(JuteError);
 });

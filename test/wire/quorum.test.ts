@@ -196,7 +196,7 @@ describe('what captures do not hold', () => {
     }
   });
 
-  it('tells the identities of one request from those of the next', () => {
+  it('distinguishes the identities of one request from those of the next', () => {
     const request = (id: string): QuorumMessage => ({
       type: 1,
       request: {
@@ -227,7 +227,7 @@ describe('large input', () => {
     }
   });
 
-  it('takes a large packet in small chunks without looking at it again and again', () => {
+  it('accepts a large packet in small chunks without rescanning it', () => {
     const bytes = encode([{ type: Packet.PROPOSAL, entry: txnOf(makeZxid(1, 1), 'b'.repeat(1_000_000)) }]);
     const started = performance.now();
     expect(decode('learner', bytes, 16).length).toBe(1);
@@ -240,7 +240,7 @@ describe('bad bytes', () => {
     expect(() => decode(side, fromHex(hex), undefined, maxPacket)).toThrow(JuteError);
   const zxid = '0000000100000001';
 
-  it('refuses what is no packet', () => {
+  it('refuses an invalid packet', () => {
     bad('leader', `00000063${zxid}ffffffffffffffff`);
     bad('leader', `00000000${zxid}ffffffffffffffff`);
     bad('learner', `ffffffff${zxid}ffffffffffffffff`);
@@ -253,7 +253,7 @@ describe('bad bytes', () => {
     expect(decode('learner', fromHex(`00000002${zxid}00000400`), undefined, 1024)).toEqual([]);
   });
 
-  it('refuses an authinfo without end', () => {
+  it('refuses an unterminated authinfo', () => {
     bad('leader', `00000003${zxid}ffffffff7fffffff`);
     bad('leader', `00000003${zxid}ffffffff000000017fffffff`);
   });
@@ -305,8 +305,8 @@ describe('bad bytes', () => {
   });
 });
 
-describe('damaged captures', () => {
-  it('never fails otherwise than by JuteError on damaged captures, and never holds much', () => {
+describe('corrupt captures', () => {
+  it('fails only with JuteError on corrupt captures, and never buffers much', () => {
     let seed = 12345;
     const random = (n: number) => (seed = (Math.imul(seed, 1103515245) + 12345) >>> 0) % n;
     let errors = 0;

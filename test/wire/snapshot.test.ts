@@ -143,7 +143,7 @@ describe('a snapshot file', () => {
     expect(kept.all.map((node) => node.data?.length ?? 0)).toEqual([300_000, 300_000, 0, 300_000, 300_000, 0, 300_000]);
   });
 
-  it('is refused as incomplete wherever it is cut off, unless the end looks like a seal', () => {
+  it('is refused as incomplete wherever it is truncated, unless the end looks like a seal', () => {
     for (let size = 0; size < file.length; size += size > file.length - 300 ? 1 : 97) {
       const cut = file.subarray(0, size);
       const looksSealed = size >= 5 && cut.subarray(-5).equals(Buffer.from([0, 0, 0, 1, 0x2f]));
@@ -154,7 +154,7 @@ describe('a snapshot file', () => {
     }
   });
 
-  it('is refused as damaged when any byte has changed', () => {
+  it('is refused as corrupt when any byte has changed', () => {
     for (let at = 0; at < file.length; at += at > file.length - 60 ? 1 : 41) {
       // The dbid in the header means nothing, but the seal covers it as well.
       const damaged = Buffer.from(file);
@@ -163,7 +163,7 @@ describe('a snapshot file', () => {
     }
   });
 
-  it('may end without a digest block, and may have unknown things behind its last seal', () => {
+  it('can end without a digest block, and can have unknown data after its last seal', () => {
     const bare = source();
     const plain = write({
       zxid: bare.zxid,

@@ -81,7 +81,7 @@ describe('transactions', () => {
     expect(decodeTxnBody(new JuteReader(w.copy()), 14)).toEqual({ type: 14, txns: [expected, expected] });
   });
 
-  it('refuses bytes that are no transaction', () => {
+  it('refuses bytes that are not a valid transaction', () => {
     const good = bytesOf({ header: header(5), body: bodies[6], digest });
     for (let cut = 0; cut < good.length; cut++) {
       // Without the digest's 12 bytes it is a whole transaction again.
@@ -182,7 +182,7 @@ describe('request bodies', () => {
     expect(read).toBeGreaterThan(100);
   });
 
-  it('a multi with an operation that may not be there is invalid as a whole', () => {
+  it('a multi with a disallowed operation is invalid in its entirety', () => {
     const multi = (op: number) =>
       fromHex(`${(op >>> 0).toString(16).padStart(8, '0')}00ffffffff000000022f61${'00'.repeat(40)}`);
     for (const op of [7, 14, -10, -11, 9, 4, 16, -1, 99])
@@ -193,7 +193,7 @@ describe('request bodies', () => {
     expect(decodeRequestBody(13, bodyOf({ op: 13, path: '/a', version: 1 }))).toEqual({ op: -1, err: -6 });
   });
 
-  it('fails on null paths, cut bodies and operations that are no write', () => {
+  it('fails on null paths, truncated bodies and operations that are not writes', () => {
     for (const op of [1, 2, 9, 15, 19, 21])
       expect(() => decodeRequestBody(op, fromHex(`ffffffff${'00'.repeat(40)}`))).toThrow(JuteError);
     expect(() => decodeRequestBody(14, fromHex('0000000200ffffffffffffffff00000000'))).toThrow(JuteError);
@@ -205,7 +205,7 @@ describe('request bodies', () => {
     }
   });
 
-  it('takes a null path for one out of rule where ZooKeeper does', () => {
+  it('treats a null path as an invalid one where ZooKeeper does', () => {
     const nullPath = fromHex(`ffffffff${'00'.repeat(40)}`);
     for (const op of [5, 7]) expect(decodeRequestBody(op, nullPath)).toMatchObject({ op, path: '' });
     const multi = Uint8Array.from([

@@ -85,7 +85,7 @@ describe.each(DIRECTORIES)('the logs of %s', (directory) => {
 });
 
 describe('the end of a log', () => {
-  it('is told apart: end, padding, stopped', () => {
+  it('is classified as end, padding or stopped', () => {
     const { bytes, starts } = sampleLog(5);
     expect(read(bytes).end).toEqual({ kind: 'end', offset: bytes.length, reason: '' });
     expect(read(padded(bytes)).end).toEqual({ kind: 'padding', offset: bytes.length, reason: '' });
@@ -93,7 +93,7 @@ describe('the end of a log', () => {
     expect(read(bytes.subarray(0, LOG_HEADER_BYTES)).end).toEqual({ kind: 'end', offset: 16, reason: '' });
   });
 
-  it('is torn wherever the last record is cut off, with or without padding behind it', () => {
+  it('is torn wherever the last record is truncated, with or without padding after it', () => {
     const { bytes, starts } = sampleLog(3);
     for (let size = starts[2] + 1; size < bytes.length; size++) {
       for (const file of [bytes.subarray(0, size), padded(bytes.subarray(0, size))]) {
@@ -108,7 +108,7 @@ describe('the end of a log', () => {
     }
   });
 
-  it('is torn when a file was only begun', () => {
+  it('is torn when a file was only just created', () => {
     const { bytes } = sampleLog(1);
     for (let size = 0; size < LOG_HEADER_BYTES; size++) {
       expect(read(bytes.subarray(0, size)).end).toMatchObject({ kind: 'torn', offset: 0 });
@@ -122,7 +122,7 @@ describe('the end of a log', () => {
   });
 });
 
-describe('a damaged log', () => {
+describe('a corrupt log', () => {
   it('is corrupt when any bit before the last record has changed', () => {
     const { bytes, starts } = sampleLog(4);
     for (let at = starts[1]; at < starts[2]; at++) {
@@ -202,7 +202,7 @@ describe('a log with zeros in place of data', () => {
     }
   });
 
-  it('is corrupt when a damaged record begins just before the end of a sector', () => {
+  it('is corrupt when an invalid record starts just before the end of a sector', () => {
     for (const before of [1, 2, 3, 4]) {
       const sizes = Array.from({ length: 512 }, (_, size) => size);
       const size = sizes.find((bytes) => sampleLog(3, bytes).starts[1] % 512 === 512 - before);
@@ -212,7 +212,7 @@ describe('a log with zeros in place of data', () => {
     }
   });
 
-  it('is corrupt when more lies behind the damage than one write can have left', () => {
+  it('is corrupt when more follows the invalid record than one write can have left', () => {
     const { bytes, starts } = sampleLog(3);
     const far = Buffer.concat([bytes, Buffer.alloc(MAX_TORN_BYTES), Buffer.from([1])]);
     expect(read(far).end).toMatchObject({ kind: 'corrupt', offset: bytes.length });
@@ -221,7 +221,7 @@ describe('a log with zeros in place of data', () => {
     expect(starts.length).toBe(3);
   });
 
-  it('is not waited for in vain when a length is damaged', () => {
+  it('does not wait for more data when a length is corrupt', () => {
     const { bytes, starts } = sampleLog(200, 3000);
     const damaged = Buffer.from(bytes);
     damaged.writeInt32BE(0x0fffffff, starts[5] + 8);
@@ -231,7 +231,7 @@ describe('a log with zeros in place of data', () => {
   });
 });
 
-it('a payload is known to be of a zxid', () => {
+it('a payload is matched to its zxid', () => {
   const { bytes } = sampleEntry(3, 9);
   expect(payloadIsOf(bytes, makeZxid(3, 9))).toBe(true);
   expect(payloadIsOf(bytes, makeZxid(3, 8))).toBe(false);

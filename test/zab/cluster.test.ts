@@ -15,7 +15,7 @@ function tryOne(options: ClusterOptions): { healMs: number; committed: number; r
 }
 
 describe.each(['fast', 'basic'] as const)('ensembles under faults, %s election', (algorithm) => {
-  it.each([1, 2, 3, 4, 5])('keep every commit with %i voters, and come together again', (voters) => {
+  it.each([1, 2, 3, 4, 5])('keep every commit with %i voters, and converge again', (voters) => {
     let committed = 0;
     let restored = 0;
     for (let seed = 1; seed <= SEEDS; seed++) {

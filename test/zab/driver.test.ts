@@ -3,7 +3,7 @@ import { createEnsembleNode, memoryStorage } from '../../src/index.ts';
 import type { Transport, TransportHandler } from '../../src/seams/transport.ts';
 import type { ElectionMessage } from '../../src/zab/messages.ts';
 
-it('a step that breaks a rule of the protocol ends the node with its error, never the process', async () => {
+it('a step that violates a protocol invariant stops the node with its error, never the process', async () => {
   let handler: TransportHandler | undefined;
   const transport: Transport = {
     open: (_options, given, done) => {

@@ -64,39 +64,39 @@ class Fast {
 }
 
 describe('fast election: one round', () => {
-  it('begins a new round with its own vote, and tells all other voters', () => {
+  it('starts a new round with its own vote, and notifies all other voters', () => {
     expect(new Fast({}, [2, 3], 6).effects()).toEqual([
       'election 2: 0 1 1.1 round 7 epoch 1',
       'election 3: 0 1 1.1 round 7 epoch 1',
     ]);
   });
 
-  it('of one voter is decided at once', () => {
+  it('of one voter is decided immediately', () => {
     expect(new Fast({ voters: [1] }).leader).toBe(1);
   });
 
-  it('takes over a better vote and passes it on', () => {
+  it('adopts a better vote and relays it', () => {
     const e = new Fast({}, [2, 3]);
     e.effects();
     e.hear(2, vote(LOOKING, 2));
     expect(e.effects()).toEqual(['election 2: 0 2 1.1 round 1 epoch 1', 'election 3: 0 2 1.1 round 1 epoch 1']);
   });
 
-  it('keeps its own against a worse one, and tells that server', () => {
+  it('keeps its own against a worse one, and notifies that server', () => {
     const e = new Fast({}, [2, 3]);
     e.effects();
     e.hear(3, vote(LOOKING, 3, { zxid: ZXID_NONE }));
     expect(e.effects()).toEqual(['election 3: 0 1 1.1 round 1 epoch 1']);
   });
 
-  it('waits finalizeWait for a better vote while somebody could still send one', () => {
+  it('waits finalizeWait for a better vote while a server could still send one', () => {
     const e = new Fast({}, [2, 3]).hear(2, vote(LOOKING, 2));
     expect(e.wait(19).leader).toBeUndefined();
     expect(e.hear(3, vote(LOOKING, 3)).leader).toBe(3);
     expect(new Fast({}, [2, 3]).hear(2, vote(LOOKING, 2)).wait(20).leader).toBe(2);
   });
 
-  it('does not wait anew because it says the same again', () => {
+  it('does not restart the wait for a repeated vote', () => {
     const e = new Fast({}, [2, 3]).wait(190).hear(2, vote(LOOKING, 1));
     e.effects();
     expect(e.wait(10).effects()).toContain('reconnectElection');
@@ -108,7 +108,7 @@ describe('fast election: one round', () => {
     expect(new Fast({}, [2, 3]).hear(2, vote(LOOKING, 2)).down(3).leader).toBe(2);
   });
 
-  it('needs a quorum: half is none', () => {
+  it('needs a quorum: half is not enough', () => {
     const e = new Fast({ voters: [1, 2, 3, 4] }, [2]).hear(2, vote(LOOKING, 2)).wait(1000);
     expect(e.leader).toBeUndefined();
     expect(e.hear(3, vote(LOOKING, 2)).leader).toBe(2);
@@ -122,7 +122,7 @@ describe('fast election: one round', () => {
 });
 
 describe('fast election: other rounds, other states', () => {
-  it('goes over to a higher round with the better of the two votes, and forgets the votes of the lower', () => {
+  it('moves to a higher round with the better of the two votes, and forgets the votes of the lower', () => {
     const e = new Fast({}, [2, 3]).hear(2, vote(LOOKING, 1));
     e.effects();
     e.hear(3, vote(LOOKING, 3, { electionEpoch: 9, zxid: ZXID_NONE }));
@@ -181,25 +181,25 @@ describe('fast election: settled servers, silence, weights', () => {
     expect(e.leader).toBe(3);
   });
 
-  it('does not believe in a leader that does not say itself that it leads', () => {
+  it('does not accept a leader that does not announce itself as leading', () => {
     const e = new Fast({ voters: [1, 2, 3, 4, 5] }, [2, 3, 4, 5]);
     for (const id of [2, 3, 4]) e.hear(id, vote(FOLLOWING, 5, { electionEpoch: 40 }));
     expect(e.wait(1000).leader).toBeUndefined();
   });
 
-  it('does not take itself for the leader of an earlier round', () => {
+  it('does not consider itself the leader of an earlier round', () => {
     const e = new Fast({}, [2, 3], 7)
       .hear(2, vote(FOLLOWING, 1, { electionEpoch: 5 }))
       .hear(3, vote(FOLLOWING, 1, { electionEpoch: 5 }));
     expect(e.leader).toBeUndefined();
   });
 
-  it('gives its vote to who leads in this very round and may lack just that', () => {
+  it('votes for the server that leads in this round and might lack only that vote', () => {
     const e = new Fast({ voters: [1, 2, 3, 4] }, [2, 3, 4]).hear(2, vote(FOLLOWING, 3));
     expect(e.hear(3, vote(LEADING, 3)).wait(20).leader).toBe(3);
   });
 
-  it('resends when nothing is heard, with growing pauses', () => {
+  it('resends with backoff when nothing is heard', () => {
     const e = new Fast({}, []);
     e.effects();
     expect(e.wait(199).effects()).toEqual([]);
@@ -208,14 +208,14 @@ describe('fast election: settled servers, silence, weights', () => {
     expect(e.wait(1).effects()).toHaveLength(3);
   });
 
-  it('waits less long again in a new round, because the others may have a leader by then', () => {
+  it('resets the backoff in a new round, because the others might have a leader by then', () => {
     const e = new Fast({ voters: [1, 2, 3, 4, 5] }).wait(200).wait(400);
     e.hear(2, vote(LOOKING, 2, { electionEpoch: 2 })).effects();
     expect(e.wait(199).effects()).toEqual([]);
     expect(e.wait(1).effects()[0]).toBe('reconnectElection');
   });
 
-  it('tells a voter its vote when the link comes up', () => {
+  it('sends a voter its vote when the link comes up', () => {
     const e = new Fast({}, []);
     e.effects();
     e.election.linkChanged(3, true);
@@ -234,7 +234,7 @@ describe('fast election: settled servers, silence, weights', () => {
     expect(e.hear(2, vote(LOOKING, 4, { zxid: z(1, 9) })).election.proposal.leader).toBe(4);
   });
 
-  it('with a vote follows nobody without a quorum', () => {
+  it('with a vote follows no leader without a quorum', () => {
     const e = new Fast({ voters: [1, 2, 3, 4, 5] }, [2, 3]).hear(
       2,
       vote(LEADING, 2, { electionEpoch: 7, peerEpoch: 3 }),
@@ -334,7 +334,7 @@ describe('basic election', () => {
     expect(new Basic({ voters: [1] }).leader).toBe(1);
   });
 
-  it('takes over the best vote, and decides when it has a quorum', () => {
+  it('adopts the best vote, and decides when it has a quorum', () => {
     const e = new Basic().answer(2, 2).answer(3, 3);
     expect([e.leader, e.election.proposal.leader]).toEqual([undefined, 3]);
     expect(e.nextRound().answer(2, 3).answer(3, 3).leader).toBe(3);
@@ -345,7 +345,7 @@ describe('basic election', () => {
     expect(e.election.proposal.leader).toBe(2);
   });
 
-  it('says for a server what its epoch is worth: much of an old epoch loses against little of a new one', () => {
+  it('accounts for the epoch: a long history of an old epoch loses against a short one of a new epoch', () => {
     const old = new Basic({ committed: [z(4, 900)], currentEpoch: 4 });
     expect(old.election.proposal.zxid).toEqual(z(4, 900));
     const young = new Basic({ committed: [z(4, 7)], currentEpoch: 5 });
@@ -358,7 +358,7 @@ describe('basic election', () => {
     expect([e.leader, e.election.proposal.leader]).toEqual([undefined, 1]);
   });
 
-  it('counts only answers to the open question, of voters, about themselves', () => {
+  it('counts only voters’ responses to the current request, about themselves', () => {
     const e = new Basic({ observers: [4] });
     e.answer(2, 3, z(1, 1), e.xid - 1).answer(4, 3);
     e.election.message(2, { kind: 'voteResponse', xid: e.xid, id: 3, leader: 3, zxid: z(1, 1) });
@@ -371,7 +371,7 @@ describe('basic election', () => {
     expect(e.nextRound().answer(2, 2).leader).toBeUndefined();
   });
 
-  it('does not wait for who has no link, nor count who lost it', () => {
+  it('neither waits for a server without a link nor counts one that lost it', () => {
     expect(new Basic({}, [2]).answer(2, 2).nextRound().answer(2, 2).leader).toBe(2);
     const e = new Basic().answer(2, 1);
     e.ctx.up.clear();

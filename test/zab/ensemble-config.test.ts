@@ -29,7 +29,7 @@ const places = ({ servers }: EnsembleConfig): string[] =>
   );
 
 describe('the configuration that a server knows', () => {
-  it('is that of its options, of version 0 unless they say another', () => {
+  it('is that of its options, with version 0 unless they specify another', () => {
     const config = new EnsembleConfig(1, servers);
     expect(config.text).toContain('server.1=h:11:21:participant\n');
     expect(config.version).toEqual(ZXID_NONE);
@@ -40,7 +40,7 @@ describe('the configuration that a server knows', () => {
     expect(agreed.compare(theirs('100000013'))).toBe('changed');
   });
 
-  it('is the text with the latest version; who is known keeps the address that is known, until the ensemble tells another', () => {
+  it('is the text with the latest version; known servers keep their addresses until the ensemble reports others', () => {
     const config = new EnsembleConfig(1, servers);
     expect(config.compare(theirs('0'))).toBe('old');
     expect(config.compare(theirs('100000000'))).toBe('newer');
@@ -70,7 +70,7 @@ describe('the configuration that a server knows', () => {
     ['one without a role', `${at(4, 'x:1:2')}\n${theirs('100000000')}`, [1, 2, 3, 4], [4, 1, 2, 3]],
     ['a server less', theirs('100000000').replace(/server\.3.*\n/, ''), [1, 2], [1, 2]],
     ['groups', `${theirs('100000000')}\ngroup.1=1:2:3\nweight.1=2`, [1, 2, 3], [1, 2, 3]],
-  ])('has other members: %s', (_name, text, voters, all) => {
+  ])('has a different membership: %s', (_name, text, voters, all) => {
     const config = new EnsembleConfig(1, servers);
     expect(config.compare(text)).toBe('changed');
     expect(config.compare(text.replace('version=100000000', 'version=0'))).toBe('old');
@@ -94,11 +94,11 @@ describe('a configuration of an ensemble', () => {
       'with more voters than can be',
       `${Array.from({ length: 40 }, (_, i) => at(i + 4, 'h:1:2')).join('\n')}\n${theirs('100000000')}`,
     ],
-  ])('cannot be kept to %s', (_name, text) => {
+  ])('is unusable %s', (_name, text) => {
     expect(new EnsembleConfig(1, servers).compare(text)).toBe('unreadable');
   });
 
-  it('may lack this server, which then follows without a vote, or watches', () => {
+  it('can lack this server, which then follows without a vote, or observes', () => {
     const config = new EnsembleConfig(1, servers);
     const without = theirs('100000000').replace(/server\.1.*\n/, '');
     expect(config.compare(without)).toBe('changed');
@@ -108,7 +108,7 @@ describe('a configuration of an ensemble', () => {
     expect([config.quorum.isVoter(1), config.isObserver]).toEqual([false, true]);
   });
 
-  it('has the same members with groups, in whatever order they stand, and whatever is said of an observer', () => {
+  it('has the same membership with groups, in any order, whatever an observer’s settings', () => {
     const grouped = [1, 2, 3].map((id) => ({ ...servers[id - 1], group: id % 2, weight: 4 - id }));
     const watching = { id: 4, host: 'h', quorumPort: 14, electionPort: 24, role: 'observer' as const };
     const config = new EnsembleConfig(1, [...grouped, watching]);
@@ -123,7 +123,7 @@ describe('a configuration of an ensemble', () => {
     expect(config.compare([...text, 'weight.1=3', 'version=5'].join('\n'))).toBe('newer');
   });
 
-  it('keeps the rules that somebody may lead by as long as the members are the same, in whatever order a text names them', () => {
+  it('keeps the quorum rules while the membership is the same, in any order', () => {
     const config = new EnsembleConfig(1, servers);
     const [pending, ...newer] = ['500000000', '100000000', '200000000'].map((version) => theirs(version).split('\n'));
     const rules = config.quorum;
@@ -142,8 +142,8 @@ describe('a configuration of an ensemble', () => {
   });
 });
 
-describe('a change of members that may be committed', () => {
-  it('is told only to servers that know the agreed members, and in a way that no server takes for agreed', () => {
+describe('a reconfiguration that might be committed', () => {
+  it('is announced only to servers that know the agreed members, in a form that cannot be mistaken for agreed', () => {
     const config = new EnsembleConfig(1, servers, z(1, 0));
     config.pend(`${at(4, 'x:1:2')}\n${theirs('100000005')}`);
     expect(config.announcedTo(2)).toBe(config.text);
@@ -158,7 +158,7 @@ describe('a change of members that may be committed', () => {
     ]);
   });
 
-  it('makes a follower of an observer to which a later change gives a vote', () => {
+  it('turns an observer into a follower if a later reconfiguration promotes it', () => {
     const leader = new EnsembleConfig(1, servers, z(1, 0));
     const observing = new EnsembleConfig(
       4,
@@ -173,7 +173,7 @@ describe('a change of members that may be committed', () => {
     expect(observing.hear(1, leader.announcedTo(4))).toBe(false);
   });
 
-  it('is the last one of the log to its learners, with the same members too', () => {
+  it('is the last logged one for its learners, even with the same members', () => {
     const config = new EnsembleConfig(1, servers, z(1, 0));
     config.take(theirs('100000003'));
     const { quorum } = config;
@@ -185,7 +185,7 @@ describe('a change of members that may be committed', () => {
 });
 
 describe('the text of a configuration', () => {
-  it('changes nothing without a version, or with none that is a number', () => {
+  it('changes nothing without a numeric version', () => {
     const config = new EnsembleConfig(1, servers);
     for (const text of ['', 'version=', 'version=x', theirs('10000000000000000')])
       expect(config.compare(text)).toBe('old');
@@ -193,7 +193,7 @@ describe('the text of a configuration', () => {
 });
 
 describe('a learner', () => {
-  it('holds to the leader’s configuration when the leader is established, and not before', () => {
+  it('adopts the leader’s configuration when the leader is established, and not before', () => {
     const ctx = new FakeContext();
     const learner = new Follower(ctx, 3);
     const link = new FakeLink('L');
@@ -216,7 +216,7 @@ describe('a learner', () => {
     expect(ctx.out.committed).toHaveLength(2);
   });
 
-  it('says which version it knows, and a leader that knows it too takes it', () => {
+  it('reports its version, and a leader that has the same one accepts it', () => {
     const ctx = new FakeContext();
     ctx.config.ensemble.take(theirs('100000000'));
     const learner = new Follower(ctx, 3);
@@ -297,7 +297,7 @@ describe('an election', () => {
     expect(told).toMatchObject({ message: { config: theirs('100000000') } });
   });
 
-  it('hears nobody whose later members cannot be read, and says so once', () => {
+  it('ignores a server whose newer membership cannot be parsed, and logs that once', () => {
     const looking = new Looking();
     const unreadable = theirs('100000000').replace('server.1=127', 'server.1=|');
     expect(looking.vote(unreadable)).toEqual(['warn ignoring the votes of s']);
@@ -321,7 +321,7 @@ const following = (): Looking => {
 };
 
 describe('a server among other members', () => {
-  it('votes by later members as soon as another server knows them', () => {
+  it('votes with a newer membership as soon as another server announces it', () => {
     const looking = new Looking();
     expect(looking.vote(third('100000000')).slice(0, 3)).toEqual([
       'info the ensemble has the co',
@@ -342,14 +342,14 @@ describe('a server among other members', () => {
     expect(looking.vote(theirs('100000005'))).toContain('configChanged');
   });
 
-  it('hears nobody of later members while it follows: its leader will tell them', () => {
+  it('ignores votes with a newer membership while it follows, because its leader will send it', () => {
     const looking = following();
     expect(looking.vote(third('100000000'))).toEqual(['warn ignoring the votes of s']);
     expect([looking.peer.kind, looking.ensemble.quorum.ids]).toEqual(['following', [1, 2, 3]]);
   });
 });
 
-describe('a committed change of members', () => {
+describe('a committed reconfiguration', () => {
   it.each([
     ['another server joins or leaves', 2, without(3, '100000005')],
     ['nobody names a leader, and the old one still votes at the same address', null, without(3, '100000005')],
@@ -365,7 +365,7 @@ describe('a committed change of members', () => {
     ]);
   });
 
-  it('connects again in another role, to the leader that is named', () => {
+  it('reconnects in another role, to the designated leader', () => {
     const looking = following();
     looking.peer.activate(theirs('100000005').replace(/(server.1=.*)participant/, '$1observer'), 2);
     looking.peer.tick();
@@ -373,7 +373,7 @@ describe('a committed change of members', () => {
     expect(kinds(looking)).toEqual(['serversChanged', 'configChanged', 'closeLink', 'dial', 'election']);
   });
 
-  it('goes straight to another leader that is named, and has patience with it', () => {
+  it('connects straight to another designated leader, with a longer timeout', () => {
     const looking = following();
     looking.peer.electionLink(3, true);
     looking.peer.activate(without(2, '100000005'), 3);
@@ -396,7 +396,7 @@ describe('a committed change of members', () => {
 });
 
 describe('the next leader', () => {
-  it('leads at once when it is named, with those that came before it knew', () => {
+  it('leads immediately when it is designated, with the learners that connected earlier', () => {
     const looking = following();
     const { peer, state, out } = looking;
     const text = without(2, '100000005');
@@ -420,7 +420,7 @@ describe('the next leader', () => {
     expect(out.persist).toMatchObject([{ kind: 'acceptedEpoch' }]);
   });
 
-  it('looks for a leader when the old one has no vote or another address, and nobody is named', () => {
+  it('starts an election when the old leader has no vote or a new address, and none is designated', () => {
     for (const text of [without(2, '100000005'), theirs('100000005').replace('a:12:22', 'a:92:22')]) {
       const looking = following();
       // What the ensemble has told before are addresses of its own.
@@ -432,7 +432,7 @@ describe('the next leader', () => {
     }
   });
 
-  it('ends when it cannot read what the ensemble has agreed on', () => {
+  it('stops when it cannot parse the agreed configuration', () => {
     const looking = new Looking();
     expect(() => looking.peer.activate('server.1=x\nversion=100000005', null)).toThrow(
       /^cannot parse the ensemble's configuration/,
@@ -440,8 +440,8 @@ describe('the next leader', () => {
   });
 });
 
-describe('a server whose log has later members', () => {
-  it('needs a quorum of both while the log has later members that nobody knows to be committed', () => {
+describe('a server whose log has a newer membership', () => {
+  it('needs both quorums while the logged membership is not known to be committed', () => {
     const looking = new Looking();
     const { ensemble, peer, state } = looking;
     const again = (): string[] => {

@@ -7,7 +7,7 @@ const SYNC = 9;
 
 /** Server 1 leads. */
 describe('the leader’s ACK', () => {
-  it('tells a follower what is on the leader’s disk, once, and only if both are a quorum', () => {
+  it('reports to a follower what is on the leader’s disk, once, and only if the two form a quorum', () => {
     const e = new Ensemble({}, 2).establish();
     e.join('b', 3).ack('b');
     for (let i = 0; i < 2; i++) e.leader.request(request(WRITE), null);
@@ -27,7 +27,7 @@ describe('the leader’s ACK', () => {
     expect(five.effects()).toEqual([]);
   });
 
-  it('is not sent while a follower waits for the answer to a SYNC', () => {
+  it('is not sent while a follower waits for a SYNC response', () => {
     const e = new Ensemble({}, 2).establish();
     e.leader.request(request(SYNC), e.link('a'));
     e.leader.request(request(WRITE), null);

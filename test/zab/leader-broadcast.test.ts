@@ -18,7 +18,7 @@ describe('broadcast', () => {
     e.effects();
   });
 
-  it('sends and logs a proposal at once, and commits it with a quorum of disks', () => {
+  it('sends and logs a proposal immediately, and commits it with a quorum of disks', () => {
     e.leader.request(request(WRITE), null);
     expect(e.effects()).toEqual(['append 1.1', 'a <- PROPOSAL 1.1']);
     e.ack('a', z(1, 1));
@@ -34,7 +34,7 @@ describe('broadcast', () => {
     expect(e.effects()).toEqual([]);
   });
 
-  it('commits in order only: an ACK of a later one is one of all before it', () => {
+  it('commits only in order: an ACK of a later proposal covers all earlier ones', () => {
     for (let i = 0; i < 3; i++) e.leader.request(request(WRITE), null);
     e.disk().effects();
     e.ack('a', z(1, 2));
@@ -45,7 +45,7 @@ describe('broadcast', () => {
     expect(e.effects().at(-1)).toBe('commit 1.3');
   });
 
-  it('commits without its own disk, and takes late ACKs calmly', () => {
+  it('commits without its own disk, and tolerates late ACKs', () => {
     e.join('b', 3).ack('b');
     for (let i = 0; i < 2; i++) e.leader.request(request(WRITE), null);
     e.effects();
@@ -67,20 +67,20 @@ describe('invalid acknowledgements', () => {
     e.effects();
   });
 
-  it('closes the link of who acknowledges what was never proposed', () => {
+  it('closes the link of a learner that acknowledges what was never proposed', () => {
     e.leader.request(request(WRITE), null);
     e.effects();
     e.ack('a', z(1, 2));
     expect(e.effects()).toEqual(['close a']);
   });
 
-  it('closes the link of who acknowledges before it was sent anything', () => {
+  it('closes the link of a learner that acknowledges before it was sent anything', () => {
     e.info('b', 3).effects();
     e.ack('b', z(0, 1));
     expect(e.effects()).toEqual(['close b']);
   });
 
-  it('forgets the ACKs of a server that is about to be told to cut its log: what it cuts must not count', () => {
+  it('forgets the ACKs of a server that is about to truncate its log: truncated entries must not count', () => {
     e.leader.request(request(WRITE), null);
     e.disk().ack('a', z(1, 1));
     e.leader.request(request(WRITE), null);
@@ -144,7 +144,7 @@ describe('a late joiner (Zab.tla issues 1-3)', () => {
 });
 
 describe('a snapshot to a learner', () => {
-  it('carries the committed state; the leader that is not established sends its tail behind it (ZOOKEEPER-3104)', () => {
+  it('carries the committed state; a leader that is not established sends its tail after it (ZOOKEEPER-3104)', () => {
     e = new Ensemble({
       recentLimit: 1,
       committed: [z(1, 1), z(1, 2)],
@@ -159,7 +159,7 @@ describe('a snapshot to a learner', () => {
     expect(e.effects()).toEqual(['a <- PROPOSAL 2.1', 'a <- COMMIT 2.1', 'a <- NEWLEADER 3.0']);
   });
 
-  it('holds back what goes on meanwhile, in order', () => {
+  it('holds back concurrent messages, in order', () => {
     e = new Ensemble({ recentLimit: 1 }).establish();
     for (let i = 0; i < 4; i++) e.leader.request(request(WRITE), null);
     e.disk().ack('a', z(1, 3)).effects();
@@ -184,7 +184,7 @@ describe('a snapshot to a learner', () => {
     return entries;
   }
 
-  it('takes the place of a log that cannot be read, or has a hole (ZOOKEEPER-2846)', () => {
+  it('replaces a log that cannot be read or has a gap (ZOOKEEPER-2846)', () => {
     for (const entries of [null, packed(), packed(z(1, 2)), packed(z(1, 3))]) {
       e = new Ensemble({
         recentLimit: 1,
@@ -214,7 +214,7 @@ describe('a snapshot to a learner', () => {
     ]);
   });
 
-  it("to a learner that is gone is nobody's business", () => {
+  it('to a learner that has disconnected is ignored', () => {
     e = new Ensemble().establish();
     const gone = new FakeLink('gone');
     e.leader.snapshotStreamed(gone);
@@ -229,14 +229,14 @@ describe('SYNC (ZOOKEEPER-1675, ZOOKEEPER-2136)', () => {
     e = new Ensemble().establish();
   });
 
-  it('is answered only when a quorum has answered a PING sent after it came', () => {
+  it('is answered only when a quorum has answered a PING sent after it arrived', () => {
     e.leader.request(request(SYNC, 7), null);
     expect(e.effects()).toEqual(['a <- PING 1.0']);
     e.pong('a');
     expect(e.effects()).toEqual(['synced 7']);
   });
 
-  it('is not answered by the answer to an earlier PING', () => {
+  it('is not completed by the response to an earlier PING', () => {
     e.ctx.now += 50;
     e.leader.tick();
     expect(e.effects()).toEqual(['a <- PING 1.0']);
@@ -257,7 +257,7 @@ describe('SYNC (ZOOKEEPER-1675, ZOOKEEPER-2136)', () => {
     expect(e.effects()).toEqual(['a <- COMMIT 1.1', 'commit 1.1', 'synced 7']);
   });
 
-  it('of a learner is answered on its link, behind the COMMITs', () => {
+  it('of a learner is answered on its link, after the COMMITs', () => {
     e.leader.message(e.link('a'), { type: Packet.REQUEST, request: request(SYNC, 7) });
     e.effects();
     e.pong('a');
@@ -314,7 +314,7 @@ describe('SYNC of a learner', () => {
     expect(e.effects()).toEqual(['a <- COMMIT 1.4', 'b <- COMMIT 1.4', 'commit 1.4']);
   });
 
-  it('of an observer too; what waits behind it is counted', () => {
+  it('of an observer too; the messages queued after it are counted', () => {
     const o = new Ensemble({ observers: [4] }).establish();
     o.join('o', 4, ZXID_NONE, 0, true).ack('o');
     o.leader.message(o.link('o'), { type: Packet.REQUEST, request: request(SYNC, 7) });
@@ -358,7 +358,7 @@ describe('the end of a leader', () => {
     expect(e.ctx.left).not.toBeNull();
   });
 
-  it('comes when nobody follows within initLimit, or voters have gone on voting (ZOOKEEPER-3109)', () => {
+  it('comes when no server follows within initLimit, or voters have moved on to a later election (ZOOKEEPER-3109)', () => {
     e = new Ensemble();
     e.ctx.now += 1001;
     e.leader.tick();
@@ -371,7 +371,7 @@ describe('the end of a leader', () => {
     expect(followed.ctx.left).toBeNull();
   });
 
-  it('comes with the last counter: the request that would get 0xffffffff is not taken (ZOOKEEPER-1277, ZOOKEEPER-2789, ZOOKEEPER-4883)', () => {
+  it('comes with the last counter: the request that would get 0xffffffff is not accepted (ZOOKEEPER-1277, ZOOKEEPER-2789, ZOOKEEPER-4883)', () => {
     const single = new Ensemble({ voters: [1] });
     single.disk();
     single.disk();

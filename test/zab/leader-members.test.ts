@@ -39,7 +39,7 @@ describe('a follower without a vote', () => {
     expect(e.info('b', 3, 0, true).effects()).toEqual(['close b']);
   });
 
-  it('is no reason to resign, whatever its log holds', () => {
+  it('is not a reason to resign, whatever its log holds', () => {
     e = new Ensemble();
     e.ctx.config.ensemble.learnsFromVotes = true;
     e.info('c', 4).info('a', 2).disk().ackEpoch('c', z(7, 7), 7).ackEpoch('a');
@@ -57,7 +57,7 @@ describe('a follower without a vote', () => {
   });
 });
 
-describe('a change of members', () => {
+describe('a reconfiguration', () => {
   const five = config(2, line(1), line(2), line(3), line(4), line(5));
 
   it('needs a quorum of the old and of the new voters, and so does what follows it', () => {
@@ -109,7 +109,7 @@ describe('a change of members', () => {
     expect(e.ctx.left).toMatch(/lost the quorum of followers/);
   });
 
-  it('is told to observers in one message', () => {
+  it('is sent to observers in one message', () => {
     e.join('o', 6, undefined, 0, true).ack('o').effects();
     e.change(1, config(1, line(1), line(2)));
     e.disk().ack('a', z(1, 1));
@@ -157,11 +157,11 @@ describe('the next leader', () => {
     expect(named(text)).toBe(next);
   });
 
-  it('is none that still lacks the change', () => {
+  it('is never one that still lacks the reconfiguration', () => {
     expect(named(config(1, line(2), line(3), line(4)), { a: 1, b: 1 })).toBe(3);
   });
 
-  it('commits what follows the change: the old leader takes and commits nothing more', () => {
+  it('commits what follows the reconfiguration: the old leader accepts and commits nothing more', () => {
     expect(named(config(1, line(2), line(3)), { a: 2, b: 2 })).toBe(3);
     expect(e.effects().at(-1)).toBe('commit 1.1');
     expect(e.leader.request(request(WRITE), null)).toBe(false);
@@ -169,7 +169,7 @@ describe('the next leader', () => {
     expect(isCommitted()).toBe(false);
   });
 
-  it('must be there: the change waits for a voter that has it', () => {
+  it('must be connected: the reconfiguration waits for a voter that has it', () => {
     e.change(1, config(1, line(4))).ack('c', z(1, 1));
     e.leader.closed(e.link('c'));
     e.disk().ack('a', z(1, 1));
@@ -183,7 +183,7 @@ describe('the next leader', () => {
   });
 });
 
-describe('a leader that is new', () => {
+describe('a new leader', () => {
   const lead = (config: string | null, ...tail: ReturnType<typeof z>[]): Ensemble => leadAs(1, config, tail);
   const leadAs = (id: number, config: string | null, tail: readonly ReturnType<typeof z>[]): Ensemble => {
     return new Ensemble({ id, tail, acceptedEpoch: 1, currentEpoch: 1, pending: config });
@@ -205,7 +205,7 @@ describe('a leader that is new', () => {
     expect(e.ctx.activated).toEqual([[text, 1]]);
   });
 
-  it('goes on if it belongs to the new members alone', () => {
+  it('continues if it belongs only to the new membership', () => {
     const text = config(1, line(4), line(5));
     e = leadAs(4, text, [z(1, 1)]);
     for (const id of [2, 3, 5]) e.info(`${id}`, id);

@@ -28,7 +28,7 @@ function next(): string[] {
   return sent();
 }
 
-test('a DIFF leaves in slices, with what is committed meanwhile behind it, and NEWLEADER last', () => {
+test('a DIFF is sent in slices, followed by what is committed meanwhile, and NEWLEADER last', () => {
   commit(5);
   e.join('b', 3);
   expect(sent()).toEqual(['LEADERINFO 1.0', 'DIFF 1.5', ...pairs(1, 2), 'nextSlice']);
@@ -39,7 +39,7 @@ test('a DIFF leaves in slices, with what is committed meanwhile behind it, and N
   expect(next()).toEqual([...pairs(6), 'NEWLEADER 1.0']);
 });
 
-test('so does what has waited for a snapshot', () => {
+test('so are the messages that waited for a snapshot', () => {
   e.join('b', 3, z(1, 0));
   commit(3);
   expect(sent()).toEqual(['LEADERINFO 1.0', 'SNAP 0.0']);
@@ -48,7 +48,7 @@ test('so does what has waited for a snapshot', () => {
   expect(next()).toEqual([...pairs(3), 'NEWLEADER 1.0']);
 });
 
-test('so do the COMMITs that have waited for UPTODATE', () => {
+test('so are the COMMITs that waited for UPTODATE', () => {
   e.join('b', 3);
   commit(5);
   sent();
@@ -57,7 +57,7 @@ test('so do the COMMITs that have waited for UPTODATE', () => {
   expect(next()).toEqual(['COMMIT 1.5']);
 });
 
-test('a learner that takes its slices may need longer than initLimit, and one that does not is dropped', () => {
+test('a learner that reads its slices can take longer than initLimit, and one that does not is dropped', () => {
   commit(20);
   e.join('b', 3);
   const isKeptAfter = (ms: number): boolean => {
@@ -72,7 +72,7 @@ test('a learner that takes its slices may need longer than initLimit, and one th
   expect(next()).toEqual([]);
 });
 
-test('a leader that names another one sends all that is left', () => {
+test('a leader that designates a successor sends everything that is left', () => {
   e.join('b', 3);
   commit(20);
   e.change(21, 'server.2=h:12:22:participant\nserver.3=h:13:23:participant\nversion=100000015');

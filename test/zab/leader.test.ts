@@ -38,7 +38,7 @@ describe('discovery', () => {
     expect(e.leader.serving).toBe(true);
   });
 
-  it('takes an epoch that is still being written for accepted', () => {
+  it('treats an epoch that is still being written as accepted', () => {
     e.ctx.history.promise(9);
     e.info('a', 2);
     expect(e.effects()[0]).toBe('acceptedEpoch 10');
@@ -52,7 +52,7 @@ describe('discovery', () => {
     ['a newer configuration', { configVersion: z(0, 1) }],
     ['an epoch after which there is none', { zxid: z(LAST_EPOCH, 0) }],
     ['an epoch that nobody can have reached', { zxid: z(0x200000, 0) }],
-  ])('refuses %s, and nobody else suffers', (_name, odd) => {
+  ])('refuses %s, without affecting other learners', (_name, odd) => {
     const message = {
       type: Packet.FOLLOWERINFO,
       zxid: ZXID_NONE,
@@ -120,7 +120,7 @@ describe('the acknowledgements of the epoch', () => {
     ]);
   });
 
-  it('do not count as -1: that server has promised this epoch to somebody before', () => {
+  it('do not count as -1: that server has already promised this epoch to another leader', () => {
     e.ackEpoch('a', z(2, 1), -1);
     expect(e.effects()).toEqual([]);
     e.info('b', 3).ackEpoch('b', z(2, 1), 1);

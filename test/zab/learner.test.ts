@@ -66,13 +66,13 @@ describe('discovery', () => {
     expect(new Rig({ acceptedEpoch: 4 }, 'observer').ctx.effects()).toEqual(['L <- OBSERVERINFO 4.0', 'dial 3']);
   });
 
-  it('accepts a later epoch durably before it says so, with its last zxid and epoch', () => {
+  it('accepts a later epoch durably before it responds, with its last zxid and epoch', () => {
     rig = new Rig({ acceptedEpoch: 4, currentEpoch: 3, committed: [z(3, 1)], tail: [z(3, 2)] });
     rig.ctx.effects();
     expect(rig.get(leaderInfo(5))).toEqual(['acceptedEpoch 5', 'L <- durable ACKEPOCH 3.2 epoch 3']);
   });
 
-  it('says -1 for an epoch that it had accepted before', () => {
+  it('responds with -1 for an epoch that it had already accepted', () => {
     rig = new Rig({ acceptedEpoch: 5, currentEpoch: 3 });
     rig.ctx.effects();
     expect(rig.get(leaderInfo(5))).toEqual(['L <- durable ACKEPOCH 0.0 epoch -1']);
@@ -121,16 +121,17 @@ describe('discovery', () => {
 });
 
 describe('stale and invalid input', () => {
-  it('leaves a leader whose proposal or snapshot makes no sense, and logs nothing of it', () => {
+  it('leaves a leader whose proposal or snapshot is invalid, and logs none of it', () => {
     rig = new Rig().discover(5);
     rig.ctx.app.readableEntries = false;
     expect(rig.get(diff(ZXID_NONE), proposal(z(1, 1)))).toEqual(['close L']);
     const other = new Rig().discover(5);
     other.ctx.app.goodSnapshot = false;
     expect(other.get(...snap(z(1, 3)))).toEqual(['close L']);
+    expect(other.ctx.left).toContain('invalid snapshot: it has no root');
   });
 
-  it('does not lower an epoch whose write is still under way from an earlier role', () => {
+  it('does not lower an epoch whose write is still in flight from an earlier role', () => {
     rig = new Rig({ acceptedEpoch: 4 });
     rig.get(leaderInfo(7));
     const next = new Follower(rig.ctx, 2);
@@ -189,7 +190,7 @@ describe('NEWLEADER', () => {
     expect(rig.ctx.left).toBeNull();
   });
 
-  it('takes a proposal twice, or again after NEWLEADER, as one (Zab.tla issue 3)', () => {
+  it('ignores a duplicate proposal, also after NEWLEADER (Zab.tla issue 3)', () => {
     rig = new Rig().discover(5);
     rig.get(diff(ZXID_NONE), proposal(z(5, 1)), proposal(z(5, 1)), newLeader(5));
     expect(rig.get(proposal(z(5, 1)), proposal(z(5, 2)))).toEqual(['append 5.2', 'L <- durable ACK 5.2']);
@@ -248,7 +249,7 @@ describe('a link that dies inside the sync', () => {
     expect(next.get(diff(z(1, 2)), newLeader(6), upToDate).at(-1)).toBe('commit 1.2');
   });
 
-  it('leaves the cut of a TRUNC, in log and history alike (ZOOKEEPER-5094)', () => {
+  it('leaves the truncation of a TRUNC, in log and history alike (ZOOKEEPER-5094)', () => {
     rig = new Rig({ committed: [z(1, 1)], tail: [z(1, 2), z(1, 3)] }).discover(5);
     expect(rig.get(trunc(z(1, 2)))).toEqual(['truncate 1.2']);
     rig.learner.closed(rig.link, 'cut');
@@ -270,7 +271,7 @@ describe('a link that dies inside the sync', () => {
   });
 });
 
-describe('much that is committed at UPTODATE', () => {
+describe('a large backlog at UPTODATE', () => {
   const next = (link = rig.link): string[] => {
     rig.learner.nextSlice(link);
     return rig.ctx.effects();
@@ -294,7 +295,7 @@ describe('much that is committed at UPTODATE', () => {
     expect(rig.get(commit(z(5, 6)))).toEqual(['commit 5.3']);
   });
 
-  it('is applied at once when a change of members names the next leader', () => {
+  it('is applied immediately when a reconfiguration designates the next leader', () => {
     rig.ctx.app.changes.set(z(5, 4).toString(), 'earlier').set(z(5, 6).toString(), 'later');
     expect(rig.get({ type: Packet.COMMITANDACTIVATE, zxid: z(5, 6), designatedLeader: 2 })).toEqual([
       'commit 5.3 5.4 5.5 5.6',
@@ -311,7 +312,7 @@ describe('SNAP', () => {
     rig = new Rig({ committed: [z(1, 1)] }).discover(5);
   });
 
-  it('takes effect at NEWLEADER in one step with what is committed behind it; the rest goes to the log', () => {
+  it('takes effect at NEWLEADER in one step with what is committed after it; the rest goes to the log', () => {
     rig.get(...snap(z(3, 7)), proposal(z(3, 8)), commit(z(3, 8)), proposal(z(5, 1)));
     expect(rig.ctx.app.calls).toEqual(['begin 3.7', 'end', 'advance 3.8']);
     expect(rig.history()).toEqual([z(1, 1), z(1, 1)]);
@@ -333,14 +334,14 @@ describe('SNAP', () => {
     expect(rig.history()).toEqual([z(3, 7), z(3, 7)]);
   });
 
-  it('tells the state when it begins and ends', () => {
+  it('notifies the state machine when it starts and ends', () => {
     rig.get(...snap(z(3, 7)));
     expect(rig.ctx.app.calls).toEqual(['begin 3.7', 'end']);
   });
 });
 
 describe('TRUNC', () => {
-  it('reads the tree again when it has applied what goes: after a restart it has the whole log', () => {
+  it('reloads the tree when it has applied truncated entries: after a restart it has the whole log', () => {
     rig = new Rig({ committed: [z(1, 1), z(1, 2), z(1, 3)] }).discover(5);
     expect(rig.get(trunc(z(1, 1)))).toEqual(['truncate 1.1 reload']);
     expect(rig.history()).toEqual([z(1, 1), z(1, 1)]);
@@ -350,7 +351,7 @@ describe('TRUNC', () => {
     ['is not in the log', z(1, 9)],
     ['lies inside the snapshot that the log begins with', z(0, 5)],
     ['is beyond the end', z(9, 1)],
-  ])('to a point that %s is not carried out; the next leader is asked for a snapshot', (_name, zxid) => {
+  ])('to a point that %s is not executed; a snapshot is requested from the next leader', (_name, zxid) => {
     rig = new Rig({ committed: [z(1, 1), z(1, 2)], tail: [z(2, 1)], acceptedEpoch: 4, currentEpoch: 2 });
     rig.ctx.history.reset(z(1, 1));
     rig.discover(5);
@@ -440,7 +441,7 @@ describe('broadcast', () => {
     expect(rig.ctx.left).toContain('silent');
   });
 
-  it('ends at its deadline, whatever the sums round to: a timer that has run out must not run out again at the same time', () => {
+  it('ends at its deadline, however the sums round: an expired timer must not fire again at the same time', () => {
     for (let k = 1; k < 200; k++) {
       rig = new Rig().discover(5);
       rig.get(diff(ZXID_NONE), newLeader(5), upToDate);
@@ -461,7 +462,7 @@ describe('connecting', () => {
     expect(rig.learner.revalidate(ZXID_NONE, 1)).toBe(false);
   });
 
-  it('dials again while the leader lives, but not for ever', () => {
+  it('redials while the leader is alive, but not forever', () => {
     rig = new Rig();
     rig.ctx.up.add(3);
     rig.ctx.effects();
@@ -476,7 +477,7 @@ describe('connecting', () => {
     expect(rig.ctx.now).toBeLessThanOrEqual(2020);
   });
 
-  it('gives up at once on a leader that is dead, or has gone on voting (ZOOKEEPER-3109)', () => {
+  it('immediately abandons a leader that is dead or has moved on to a later election (ZOOKEEPER-3109)', () => {
     rig = new Rig();
     rig.learner.closed(rig.link, 'refused');
     expect(rig.ctx.left).toContain('reach');

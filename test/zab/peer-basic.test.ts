@@ -46,7 +46,7 @@ class Rig {
   }
 }
 
-describe('what a server answers that has voted', () => {
+describe('the response of a server that has voted', () => {
   it('names its leader to all, also to the leader as long as that has not led yet', () => {
     const rig = new Rig().follow3();
     expect(rig.peer.kind).toBe('following');
@@ -80,7 +80,7 @@ describe('connections while no leader is known', () => {
     expect(rig.closed()).toEqual(['no leader was found in time']);
   });
 
-  it('are only so many: the oldest makes room', () => {
+  it('are limited in number: the oldest is closed', () => {
     const rig = new Rig();
     // All in one turn: it must not cost more than the one.
     for (let k = 0; k < 256; k++) rig.peer.incoming(new FakeLink(`${k}`));

@@ -72,7 +72,7 @@ describe('zxids', () => {
 });
 
 describe('parsing zxids', () => {
-  it('come back from whatever a program has kept them in', () => {
+  it('accept any form in which a program has stored them', () => {
     for (const zxid of [z(0, 0), z(1, 0xffffffff), z(0xffffffff, 1), z(0x80000000, 0x80000000)]) {
       const json: unknown = JSON.parse(JSON.stringify(zxid));
       const kept = [
@@ -103,7 +103,7 @@ describe('parsing zxids', () => {
     expect(none.map(longOf)).toEqual(none.map(() => undefined));
   });
 
-  it('refuse text that is no zxid', () => {
+  it('refuse text that is not a valid zxid', () => {
     for (const text of ['', 'xyz', '0x1', '12345678901234567', '-1']) expect(parseZxidHex(text)).toBeUndefined();
   });
 });
@@ -127,7 +127,7 @@ describe('votes', () => {
     expect(sameLeader(vote(5, z(4, 1), 2), vote(5, z(4, 1), 3))).toBe(false);
   });
 
-  it('say nothing in the notification of a non-voter or a legacy one', () => {
+  it('are absent in the notification of a non-voter or a legacy server', () => {
     const n: Notification = {
       kind: 'notification',
       state: PeerState.LOOKING,
@@ -260,7 +260,7 @@ describe('the history', () => {
     expect(history.lastLogged).toEqual(z(2, 1));
   });
 
-  it('cuts its tail, but never below the commit line', () => {
+  it('truncates its tail, but never below the last commit', () => {
     const history = historyOf([z(1, 1), z(1, 2)], { tail: [z(1, 3), z(2, 1), z(2, 2)] });
     history.truncate(z(2, 1));
     expect([history.lastLogged, history.tail.length]).toEqual([z(2, 1), 2]);
@@ -291,7 +291,7 @@ describe('the history', () => {
 });
 
 describe('Fifo', () => {
-  it('behaves like an array through a long life of pushes, shifts and cuts', () => {
+  it('behaves like an array through many pushes, shifts and truncations', () => {
     const fifo = new Fifo<number>();
     const model: number[] = [];
     let next = 0;
@@ -326,7 +326,7 @@ describe('Fifo', () => {
 });
 
 describe('LongMap', () => {
-  it('tells keys apart by both halves', () => {
+  it('distinguishes keys by both halves', () => {
     const map = new LongMap<string>();
     const keys = [new Long(1, 0, true), new Long(0, 1, true), new Long(-1, -1, true), new Long(1, 1, false)];
     for (const [i, key] of keys.entries()) map.set(key, `v${i}`);
