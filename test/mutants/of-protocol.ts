@@ -292,7 +292,7 @@ export const protocolMutants: readonly Mutant[] = [
     name: 'a leader without followers continues',
     why: 'a leader without a quorum of live followers steps down within syncLimit',
     file: leader,
-    find: "if (!config.quorum.isQuorum(alive)) return this.#ctx.lookAgain('a quorum of followers is gone');",
+    find: "if (!config.quorum.isQuorum(alive)) return this.#ctx.lookAgain('lost the quorum of followers');",
     replace: '',
     seeds: 10,
     plan: 'isolated-leaders',

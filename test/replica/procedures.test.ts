@@ -80,7 +80,7 @@ test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
   [
     'returns a result that JSON has no form for',
     returner({ operations: [], result: () => 1 }),
-    /can't be written as JSON: it is a function$/,
+    /cannot be serialised as JSON: it is a function$/,
   ],
   ['returns a result that JSON refuses', returner({ operations: [], result: 1n }), /BigInt/],
   [

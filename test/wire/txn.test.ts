@@ -91,7 +91,7 @@ describe('transactions', () => {
     const unknown = Uint8Array.from(good);
     unknown[31] = 99;
     expect(() => decodeTxn(unknown)).toThrow(/unknown txn type 99/);
-    expect(() => decodeTxn(Uint8Array.from([...good, 0]))).toThrow(/too many/);
+    expect(() => decodeTxn(Uint8Array.from([...good, 0]))).toThrow(/trailing bytes/);
   });
 
   it('refuses a null path, a null ACL and a multi inside a multi', () => {

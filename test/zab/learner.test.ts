@@ -438,7 +438,7 @@ describe('broadcast', () => {
     expect(rig.ctx.left).toBeNull();
     rig.ctx.now += 1;
     rig.learner.tick();
-    expect(rig.ctx.left).toContain('silent');
+    expect(rig.ctx.left).toContain('no message from the leader');
   });
 
   it('ends at its deadline, however the sums round: an expired timer must not fire again at the same time', () => {
@@ -449,7 +449,7 @@ describe('broadcast', () => {
       rig.get(ping);
       rig.ctx.now = rig.learner.deadline;
       rig.learner.tick();
-      expect(rig.ctx.left).toContain('silent');
+      expect(rig.ctx.left).toContain('no message from the leader');
     }
   });
 });
