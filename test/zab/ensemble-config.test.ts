@@ -291,7 +291,7 @@ describe('an election', () => {
   it('spreads a later version', () => {
     const looking = new Looking();
     expect(looking.vote(theirs('100000000'))).toEqual(
-      expect.arrayContaining(['info the ensemble has the co', 'configChanged']),
+      expect.arrayContaining(['info adopted configuration v', 'configChanged']),
     );
     const told = looking.out.actions.find((action) => action.kind === 'election');
     expect(told).toMatchObject({ message: { config: theirs('100000000') } });
@@ -324,7 +324,7 @@ describe('a server among other members', () => {
   it('votes with a newer membership as soon as another server announces it', () => {
     const looking = new Looking();
     expect(looking.vote(third('100000000')).slice(0, 3)).toEqual([
-      'info the ensemble has the co',
+      'info adopted configuration v',
       'serversChanged',
       'configChanged',
     ]);
@@ -454,7 +454,7 @@ describe('a server whose log has a newer membership', () => {
     };
     // Servers 1, 4 and 5.
     state.config = theirs('100000000').replace('server.2=', 'server.4=').replace('server.3=', 'server.5=');
-    expect(again()).toEqual(['warn the log knows later members, ']);
+    expect(again()).toEqual(['warn pending reconfiguration in th']);
     expect([[...ensemble.ids], ensemble.version, ensemble.latest]).toEqual([[1, 2, 3, 4, 5], ZXID_NONE, state.config]);
     const isQuorum = (...ids: number[]) =>
       ensemble.quorum.isQuorum(ids.reduce((set, id) => set | ensemble.quorum.bit(id), 0));
@@ -481,7 +481,7 @@ describe('a server whose log has a newer membership', () => {
 
     // This server belongs to none of them any more: all the more it must not go by the old ones alone.
     state.config = theirs('100000005').replace('server.1=', 'server.4=');
-    expect(again()).toEqual(['warn the log knows later members, ']);
+    expect(again()).toEqual(['warn pending reconfiguration in th']);
     expect([isQuorum(1, 2), isQuorum(1, 2, 3)]).toEqual([false, true]);
   });
 });
