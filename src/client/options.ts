@@ -11,8 +11,9 @@ import { badArgument, checkedTimeout } from '../session/arguments.ts';
 import { copyOfData } from '../session/copies.ts';
 import { checkedDefaultAcl } from '../session/default-acl.ts';
 import { silent } from '../session/listeners.ts';
-import { MAX_INT, wholeOption } from '../session/options.ts';
+import { wholeOption } from '../session/options.ts';
 import { checkedSession } from '../session/saved-session.ts';
+import { MAX_INT } from '../util/whole.ts';
 import { type ConnectString, parseConnectString } from './address.ts';
 
 /** A credential to authenticate with, as passed to {@link Session.addAuth}. */

@@ -8,7 +8,7 @@ const RECENT = 300_000;
 type Instrument = Counter | Summary | Keyed<Counter> | Keyed<Summary>;
 
 /**
- * A server's metrics, under ZooKeeper's names (docs/operations/deployment.md#metrics). Times are in ms. Values that can
+ * A server's metrics, under ZooKeeper's names (docs/operations/monitoring.md#metrics). Times are in ms. Values that can
  * be looked up at any moment are not here: reports query them directly.
  */
 export class ServerMetrics {

@@ -58,9 +58,11 @@ export type TlsFault =
  * - `BAD_OPTIONS`: an option is invalid.
  * - `PORT_UNAVAILABLE`: a port could not be opened. `cause` is the system error.
  * - `DIRECTORY_LOCKED`: another server has the data directory open.
- * - `STORAGE_FAILED`: the storage failed; `cause` is the underlying error. A failed system call is instead reported
- *   with the system's `code`, such as `ENOSPC`.
+ * - `ENOSPC`, `EIO` and other system codes: a file operation of the storage failed. `cause` is the system error.
+ * - `STORAGE_FAILED`: the storage failed without a system code. `cause` is the underlying error.
  * - `CORRUPT`, `DIVERGED`, `FOREIGN`: see {@link DataError}.
+ *
+ * Later versions can add codes.
  */
 export type ErrorCode =
   | keyof typeof NUMBER_OF_CODE
@@ -73,7 +75,11 @@ export type ErrorCode =
   | 'STORAGE_FAILED'
   | 'CORRUPT'
   | 'DIVERGED'
-  | 'FOREIGN';
+  | 'FOREIGN'
+  | `E${Uppercase<string>}`;
+
+/** Whether a code is the operating system's, such as ENOSPC. */
+export const isSystemCode = (code: unknown): code is ErrorCode => typeof code === 'string' && /^E[A-Z\d]+$/.test(code);
 
 const CODE_OF_NUMBER = new Map<number, ErrorCode>(
   Object.entries(NUMBER_OF_CODE).map(([code, n]) => [n, code as ErrorCode]),
@@ -141,7 +147,7 @@ export class DataError extends ZabError {
 
 /** Whether an error concerns the server's own storage, as opposed to a request. Its message can name files. */
 export const isStorageError = ({ code }: ZabError): boolean =>
-  ['CORRUPT', 'DIVERGED', 'FOREIGN', 'DIRECTORY_LOCKED', 'STORAGE_FAILED'].includes(code);
+  isSystemCode(code) || ['CORRUPT', 'DIVERGED', 'FOREIGN', 'DIRECTORY_LOCKED', 'STORAGE_FAILED'].includes(code);
 
 /** Outside the class: esbuild renames a class that refers to itself, and `console.log` shows that name. */
 function errorOfNumber(err: number, path: string | undefined, chroot: string, why: string): ZabError {

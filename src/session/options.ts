@@ -1,13 +1,8 @@
 import { ZabError } from '../model/errors.ts';
+import { MAX_INT } from '../util/whole.ts';
 import { show } from './arguments.ts';
 
 /* Validation of node and connection options. It throws BAD_OPTIONS. */
-
-/**
- * The longest delay that the timers of every runtime support, in ms. It also keeps session timeouts within their 32
- * bits in the protocol.
- */
-export const MAX_INT = 0x7fffffff;
 
 export function badOption(option: string, rule: string, value: unknown): ZabError {
   return new ZabError('BAD_OPTIONS', `option ${option}: ${rule}, not ${show(value)}`);

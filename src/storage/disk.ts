@@ -1,23 +1,20 @@
+import { type ErrorCode, ZabError } from '../model/errors.ts';
 import type { FileSystem, LockNotes, OpenFile, OpenMode } from '../seams/file-system.ts';
 import type { NewGunzip } from '../seams/gunzip.ts';
 import { allocBytes, readUtf8 } from '../util/bytes.ts';
-import { setErrorName } from '../util/error-name.ts';
 import { readTextFile } from '../util/text-file.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import type { DescriptorWait } from './descriptor-wait.ts';
 import { type Call, Cancelled, release, type Steps, step } from './steps.ts';
 
-/** A failed file operation. The message names the operation, the path and the cause. */
-export class DiskError extends Error {
-  /** The system's error code (`ENOSPC`, `EIO` ...), or empty if there is none. */
-  readonly code: string;
-
+/** A failed file operation, with the system's code if it has one. The message names the operation, path and cause. */
+export class DiskError extends ZabError {
   constructor(operation: string, path: string, cause: Error) {
-    super(`${operation} ${path}: ${cause.message}`, { cause });
-    this.code = 'code' in cause && typeof cause.code === 'string' ? cause.code : '';
+    const code = 'code' in cause && typeof cause.code === 'string' ? cause.code : '';
+    const message = `${operation} ${path}: ${cause.message}`;
+    super((code || 'STORAGE_FAILED') as ErrorCode, message, 'unknown', undefined, { cause });
   }
 }
-setErrorName(DiskError, 'DiskError');
 
 /**
  * The size of a file's first read. Each later read doubles, up to `fileReadBytes`, because code that runs for the first

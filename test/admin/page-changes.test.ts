@@ -94,11 +94,11 @@ it('refuses what the page of another site could send', async () => {
 });
 
 it('refuses bad input with its reason', async () => {
-  expect(await post('{')).toMatchObject({ status: 400, answer: { error: 'This is no JSON.' } });
+  expect(await post('{')).toMatchObject({ status: 400, answer: { error: 'The body is not valid JSON.' } });
   expect(await post(' '.repeat(3 << 20))).toMatchObject({ status: 413 });
   for (const [change, why] of [
-    [null, 'no such change'],
-    [{ kind: 'constructor' }, 'no such change'],
+    [null, 'Unknown kind of change'],
+    [{ kind: 'constructor' }, 'Unknown kind of change'],
     [{ ...setApp(0), version: '0' }, 'version'],
     [{ ...setApp(0), data: 'no base64!' }, 'data'],
     [{ kind: 'setAcl', path: '/app', version: 0, acl: [{ scheme: 'world', id: 'anyone', perms: 99 }] }, 'acl'],
@@ -172,7 +172,7 @@ test('shows what somebody else has written meanwhile, and writes over it only wh
   await dialog().getByRole('button', { name: 'Save' }).click();
   await shows('dialog pre', 'theirs');
   expect(await stored('/app/made')).toBe('theirs');
-  await dialog().getByRole('button', { name: 'Save all the same' }).click();
+  await dialog().getByRole('button', { name: 'Save anyway' }).click();
   await closed();
   await shows('pre', 'mine');
 });

@@ -74,7 +74,7 @@ describe.runIf(has('chromium'))('in a browser', () => {
     await shows('#server', /server 1, (leader|follower), epoch \d/);
     await page.locator('canvas').nth(2).waitFor();
     await nodes[2].stop();
-    await shows('td', 'no answer');
+    await shows('td', 'no response');
     for (const colorScheme of ['light', 'dark'] as const) {
       await page.emulateMedia({ colorScheme });
       const picture = join(folder, `${colorScheme}.png`);
@@ -112,7 +112,7 @@ describe.runIf(has('chromium'))('in a browser', () => {
 
   it('shows what an ACL protects only to those who prove that they may read it', async () => {
     await page.goto(`${origin}#/tree/app/secret`);
-    await shows('p', 'The ACL does not let everybody read');
+    await shows('p', 'The ACL restricts who can read');
     expect(await page.content()).not.toContain('for ann only');
     expect(await page.content()).not.toContain('czxid');
     await page.getByLabel('user:password').fill('ann:pass');
@@ -142,15 +142,15 @@ describe.runIf(has('chromium'))('with credentials', () => {
     const tab = await browser.newPage();
     tab.on('pageerror', (error) => errors.push(error.message));
     await tab.goto(`http://127.0.0.1:${port}/#/tree/private`);
-    await tab.getByText('this server requires a login').waitFor();
+    await tab.getByText('this server requires authentication').waitFor();
     await tab.getByLabel('Scheme').selectOption('sasl');
     await tab.getByLabel('user:password').fill('zoë:pass €');
     await tab.getByRole('button', { name: 'Use these credentials' }).click();
     await tab.locator('pre', { hasText: 'for zoë' }).waitFor();
     await tab.getByRole('link', { name: 'Ensemble', exact: true }).click();
-    await tab.getByText('The metrics of this server are for super users').waitFor();
+    await tab.getByText('Only super users can see the metrics of this server').waitFor();
     await tab.getByRole('button', { name: 'Log out zoë' }).click();
-    await tab.getByText('this server requires a login').waitFor();
+    await tab.getByText('this server requires authentication').waitFor();
   });
 
   it('has made no error, and has asked nobody else', () => {

@@ -122,13 +122,13 @@ it('rejects a corrupt, truncated or invalid body, and changes nothing', async ()
   const damaged = saved.slice();
   damaged[damaged.length >> 1] ^= 1;
   for (const [body, why] of [
-    [damaged, /wrong seal at offset \d+|bad znode near offset \d+/],
+    [damaged, /checksum mismatch at offset \d+|invalid znode near offset \d+/],
     [saved.subarray(0, saved.length - 60), /the file ends/],
     [saved.subarray(0, 200), /the file ends inside the znodes/],
-    ['nonsense that is long enough', /no snapshot header/],
+    ['nonsense that is long enough', /missing snapshot header/],
     ['', /the file ends/],
     // It is refused long before its end.
-    [new Uint8Array(50_000_000), /no snapshot header/],
+    [new Uint8Array(50_000_000), /missing snapshot header/],
   ] as const) {
     const { status, body: answer } = await restoreAt(three, leader, body);
     expect([status, answer.command]).toEqual([500, 'restore']);
@@ -275,7 +275,7 @@ it('rejects a state whose zxids the ensemble cannot exceed', async () => {
   const tree = new ZnodeTree();
   write(tree, '/far', makeZxid(0x7ffffff0, 1), 1);
   const { status, body } = await restoreAt(one, 1, fileOf(tree));
-  expect([status, body.error]).toEqual([500, expect.stringContaining('of epoch 2147483632')]);
+  expect([status, body.error]).toEqual([500, expect.stringContaining('from epoch 2147483632')]);
   expect([one.nodes[0].serving, one.nodes[0].tree.exists('/far')]).toEqual([true, undefined]);
 });
 

@@ -183,7 +183,7 @@ describe('damaged and foreign files', () => {
     bytes[records[at].offset + 20] ^= 1;
     writeFileSync(file, bytes);
     const tree = await openAt(dataDir, { time: Date.now() });
-    expect(tree.damage).toMatch(/damaged at offset/);
+    expect(tree.damage).toMatch(/corrupt at offset/);
     expect(formatZxid(tree.lastZxid)).toBe(records[at - 1].decoded.hdr.zxid);
     const changes = history(dataDir, '/', { recursive: true });
     let last: ZnodeChange | undefined;
@@ -191,7 +191,7 @@ describe('damaged and foreign files', () => {
       (async () => {
         for await (last of changes);
       })(),
-    ).rejects.toThrow('damaged at offset');
+    ).rejects.toThrow('corrupt at offset');
     expect(last).toBeDefined();
   });
 

@@ -61,7 +61,7 @@ it('finds a log that is not in a new dataLogDir yet, and refuses that of another
   expect(await backup(at('data'), at('backups'), { dataLogDir: at('new') })).toMatchObject({ znodes: 5 });
   await check(at('data'), at('new'));
   await createEach({ dataDir: at('other'), dataLogDir: at('new') }, '/b');
-  await expect(backup(at('data'), at('backups'), { dataLogDir: at('new') })).rejects.toThrow('another log');
+  await expect(backup(at('data'), at('backups'), { dataLogDir: at('new') })).rejects.toThrow('does not belong to');
 });
 
 it('keeps a copy apart from the log that its original has continued', async () => {
@@ -73,7 +73,7 @@ it('keeps a copy apart from the log that its original has continued', async () =
   cpSync(live.dataLogDir, copy.dataLogDir, { recursive: true });
   await createEach(live, '/later');
   await expectRefused(copy.dataDir, /data-copy is a copy of \S+data, which has written to \S+log since/);
-  const refusal = { name: 'DataError', code: 'FOREIGN', message: expect.stringContaining('is a copy of') };
+  const refusal = { name: 'ZabError', code: 'FOREIGN', message: expect.stringContaining('is a copy of') };
   await expect(backup(copy.dataDir, at('none'))).rejects.toMatchObject(refusal);
   await expect(createEach({ dataDir: copy.dataDir }, '/b')).rejects.toMatchObject(refusal);
   const names = (options) => withServer(options, (node) => node.tree.getChildren('/').sort());

@@ -63,7 +63,7 @@ it('replays the log beside a snapshot, and refuses that snapshot alone', async (
       'zookeeper',
     ]);
   }
-  await expect(restore(at('copy/snapshot.0'), at('new'))).rejects.toThrow('the files beside it go on to 0x2');
+  await expect(restore(at('copy/snapshot.0'), at('new'))).rejects.toThrow('the files next to it continue to 0x2');
 });
 
 it('ends the sessions in the backup', async () => {

@@ -192,10 +192,7 @@ describe('files of ZooKeeper', () => {
     bytes.writeUInt32BE(adler32(bytes, offset + 12, offset + 12 + len), offset + 4);
     writeFileSync(file, bytes);
     const { code, stderr } = await run('backup', changed, join(folder, 'never'));
-    expect([code, stderr]).toEqual([
-      1,
-      expect.stringContaining('the digests in its files are not those of its znodes'),
-    ]);
+    expect([code, stderr]).toEqual([1, expect.stringContaining('the digests in its files do not match its znodes')]);
   });
 });
 
@@ -233,7 +230,7 @@ describe('a restore', () => {
     bytes[bytes.indexOf('version 4')] ^= 1;
     writeFileSync(file, bytes);
     const { code, stderr } = await run('restore', file, join(folder, 'clean'));
-    expect([code, stderr]).toEqual([1, expect.stringContaining('wrong seal')]);
+    expect([code, stderr]).toEqual([1, expect.stringContaining('checksum mismatch')]);
     // Now the directory can take another one.
     expect((await run('restore', target, join(folder, 'clean'))).code).toBe(0);
   });
@@ -246,6 +243,6 @@ describe('a restore', () => {
       join(other, 'version-2', 'snapshot.10000003d'),
       join(folder, 'fuzzy'),
     );
-    expect([code, stderr]).toEqual([1, expect.stringContaining('is no backup')]);
+    expect([code, stderr]).toEqual([1, expect.stringContaining('is not a valid backup')]);
   });
 });

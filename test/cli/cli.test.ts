@@ -256,8 +256,8 @@ describe('an invalid configuration is reported without a stack, with exit code 2
     const { code, stdout, stderr } = await run(file);
     expect([code, stdout]).toEqual([2, '']);
     expect(stderr).toBe(
-      `zab-ensemble: ${file}: line 1: tickTime=x: must be a whole number from 1 to 3600000\n` +
-        `${file}: line 3: secureClientPort=y: must be a whole number from 0 to 65535\n${file}: dataDir: must be set\n`,
+      `zab-ensemble: ${file}: line 1: tickTime=x: must be an integer from 1 to 3600000\n` +
+        `${file}: line 3: secureClientPort=y: must be an integer from 0 to 65535\n${file}: dataDir: must be set\n`,
     );
   });
 

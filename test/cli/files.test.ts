@@ -79,7 +79,7 @@ describe('history', () => {
     expect(lines.length).toBeGreaterThan(10);
     expect(lines.length).toBeLessThan(whole.length);
     expect(lines).toEqual(whole.slice(0, lines.length));
-    expect([code, stderr]).toEqual([1, expect.stringContaining(`damaged at offset ${records[2].offset}`)]);
+    expect([code, stderr]).toEqual([1, expect.stringContaining(`corrupt at offset ${records[2].offset}`)]);
   });
 
   it('reports errors in the command line and the files', async () => {
@@ -94,7 +94,7 @@ describe('history', () => {
     const { code, stderr } = await run('history', join(folder, 'nowhere'), '/');
     expect([code, stderr]).toEqual([
       1,
-      expect.stringMatching(/^zab-ensemble: \S+nowhere is no data directory of a server: .*\n$/),
+      expect.stringMatching(/^zab-ensemble: \S+nowhere is not a ZooKeeper data directory: .*\n$/),
     ]);
   });
 });
@@ -129,7 +129,7 @@ describe('show', () => {
     expect(linesOf(stdout)).toHaveLength(at);
     expect([code, stderr]).toEqual([
       1,
-      expect.stringContaining(`corrupt at offset ${records[at].offset}: a wrong checksum`),
+      expect.stringContaining(`corrupt at offset ${records[at].offset}: a checksum mismatch`),
     ]);
     const cut = await run('show', '--json', damaged(name, records[at].offset + 20, 'cut'));
     expect(linesOf(cut.stdout)).toHaveLength(at);
@@ -146,7 +146,7 @@ describe('show', () => {
     const at = bytes.indexOf(nodes[20].path) - 4;
     const { code, stdout, stderr } = await run('show', damaged(name, at, 'flip'));
     expect(linesOf(stdout).filter((line) => line.startsWith('znode '))).toHaveLength(20);
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/bad znode near offset \d+/)]);
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/invalid znode near offset \d+/)]);
     expect(await run('show', damaged(name, at, 'cut'))).toMatchObject({
       code: 3,
       stderr: expect.stringContaining('the file ends inside the znodes'),

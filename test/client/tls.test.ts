@@ -121,7 +121,7 @@ it('a server may compare a client’s certificate with its address', async () =>
     code: 'CONNECTION_LOSS',
   });
   expect(seen[0]).toEqual(['127.0.0.1', 'DNS:localhost, IP Address:127.0.0.1']);
-  expect(log.join('\n')).toContain('127.0.0.1: its certificate is refused: not today');
+  expect(log.join('\n')).toContain('127.0.0.1: its certificate was rejected: not today');
 });
 
 it('one port serves clients with TLS and without', async () => {
@@ -147,7 +147,7 @@ it('a session goes on when a certificate is replaced, and later connections get 
   tls = { cert: 'half a', key: 'file', clientAuth: 'none' };
   await write(secureClientPort, { tls: { ca: other.cert } });
   expect(log.join('\n')).toContain(
-    'the new certificates cannot be used, so the earlier ones stay: TLS options: cert cannot be used',
+    'the new certificates cannot be used, so the previous ones remain in use: TLS options: cert cannot be used',
   );
   await session.close();
 });

@@ -48,7 +48,7 @@ test('names the file in each line of an error', async () => {
   await expect(configFromZooCfg(path)).rejects.toMatchObject({
     code: 'BAD_OPTIONS',
     message:
-      `${path}: line 2: tickTime=x: must be a whole number from 1 to 3600000\n` +
+      `${path}: line 2: tickTime=x: must be an integer from 1 to 3600000\n` +
       `${path}: myid: the file does not exist in dataDir. It must contain the id of this server`,
   });
 });

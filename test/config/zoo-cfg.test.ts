@@ -106,10 +106,10 @@ describe('server lines', () => {
     ['[::1:2888:3888', FORM],
     ['[::1]2888:3888', FORM],
     ['h:2888:3888:leader', 'the role must be participant or observer'],
-    ['h:x:3888', 'quorumPort must be a whole number from 1 to 65535'],
-    ['h:2888:0', 'electionPort must be a whole number from 1 to 65535'],
-    ['h:2888:65536', 'electionPort must be a whole number from 1 to 65535'],
-    ['h:2888:3888;x', 'clientPort must be a whole number from 1 to 65535'],
+    ['h:x:3888', 'quorumPort must be an integer from 1 to 65535'],
+    ['h:2888:0', 'electionPort must be an integer from 1 to 65535'],
+    ['h:2888:65536', 'electionPort must be an integer from 1 to 65535'],
+    ['h:2888:3888;x', 'clientPort must be an integer from 1 to 65535'],
     ['h:2888:2888', 'the quorum port and the election port must differ'],
     [
       'h:2888:3888|i:2888:3888',
@@ -120,9 +120,9 @@ describe('server lines', () => {
   });
 
   test.each([
-    ['server.4294967296=a:1:2', 'line 4: server.4294967296=a:1:2: must be a whole number from 0 to 4294967295'],
-    ['server.-1=a:1:2', 'line 4: server.-1=a:1:2: the key must be server. and a number'],
-    ['server.x=a:1:2', 'line 4: server.x=a:1:2: the key must be server. and a number'],
+    ['server.4294967296=a:1:2', 'line 4: server.4294967296=a:1:2: must be an integer from 0 to 4294967295'],
+    ['server.-1=a:1:2', 'line 4: server.-1=a:1:2: the key must be server. followed by a number'],
+    ['server.x=a:1:2', 'line 4: server.x=a:1:2: the key must be server. followed by a number'],
     ['server.1=a:1:2:observer', 'server lines: at least one server must be a participant'],
     [
       'server.1=a:1:2\nserver.2=b:1:2:observer',
@@ -166,13 +166,13 @@ describe('groups and weights', () => {
   });
 
   test.each([
-    [`${THREE}group.1=1:2`, 'group lines: server 3 is in no group'],
+    [`${THREE}group.1=1:2`, 'group lines: server 3 is not in any group'],
     [`${GROUPS}group.3=3`, 'line 9: group.3=3: server 3 must be in one group only'],
     [`${GROUPS}group.3=9`, 'group lines: there is no line server.9'],
     [`${GROUPS}weight.9=1`, 'weight lines: there is no line server.9'],
-    [`${THREE}weight.1=1`, 'weight lines: need group lines'],
-    [`${GROUPS}weight.1=x`, 'line 9: weight.1=x: must be a whole number from 0 to 2147483647'],
-    [`${THREE}group.1=1:x`, 'line 7: group.1=1:x: must be a whole number from 0 to 4294967295'],
+    [`${THREE}weight.1=1`, 'weight lines: require group lines'],
+    [`${GROUPS}weight.1=x`, 'line 9: weight.1=x: must be an integer from 0 to 2147483647'],
+    [`${THREE}group.1=1:x`, 'line 7: group.1=1:x: must be an integer from 0 to 4294967295'],
   ])('%j is rejected', (lines, message) => {
     expect(errorsOf(BASE + lines, { myid: '1' })).toContain(message);
   });
@@ -320,16 +320,16 @@ describe('supported settings', () => {
 
 describe('invalid values', () => {
   test.each([
-    ['tickTime=0', 'must be a whole number from 1 to 3600000'],
-    ['tickTime=2s', 'must be a whole number from 1 to 3600000'],
-    ['tickTime=', 'must be a whole number from 1 to 3600000'],
-    ['tickTime=2000 # ms', 'must be a whole number from 1 to 3600000. A comment must be on its own line'],
-    ['tickTime="2000"', 'must be a whole number from 1 to 3600000. Quotation marks are part of the value'],
-    ['initLimit=-1', 'must be a whole number from 1 to 2147483647'],
-    ['clientPort=65536', 'must be a whole number from 0 to 65535'],
+    ['tickTime=0', 'must be an integer from 1 to 3600000'],
+    ['tickTime=2s', 'must be an integer from 1 to 3600000'],
+    ['tickTime=', 'must be an integer from 1 to 3600000'],
+    ['tickTime=2000 # ms', 'must be an integer from 1 to 3600000. A comment must be on its own line'],
+    ['tickTime="2000"', 'must be an integer from 1 to 3600000. Quotation marks are part of the value'],
+    ['initLimit=-1', 'must be an integer from 1 to 2147483647'],
+    ['clientPort=65536', 'must be an integer from 0 to 65535'],
     ['dataLogDir=', 'must not be empty'],
     ['electionAlg=1', 'must be 3, the fast election. UDP elections are not supported'],
-    ['electionAlg=4', 'must be a whole number from 0 to 3'],
+    ['electionAlg=4', 'must be an integer from 0 to 3'],
     ['peerType=leader', 'the role must be participant or observer'],
     ['standaloneEnabled=yes', 'must be true or false'],
     [
@@ -354,7 +354,7 @@ describe('invalid values', () => {
 
   test('all of them are reported together', () => {
     expect(errorsOf('tickTime=x\nsslQuorum=yes\nserver.1=a')).toEqual([
-      'line 1: tickTime=x: must be a whole number from 1 to 3600000',
+      'line 1: tickTime=x: must be an integer from 1 to 3600000',
       'line 2: sslQuorum=yes: must be true or false',
       'line 3: server.1=a: must be host:quorumPort:electionPort[:participant|observer][;[clientHost:]clientPort]',
       'dataDir: must be set',

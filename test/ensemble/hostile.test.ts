@@ -116,7 +116,7 @@ test.each(['leader', 'follower'] as const)('random, cut and oversized frames at 
 
 /** What a learner sends, and what the log says of it. */
 const RULES: [string, () => Uint8Array[], RegExp][] = [
-  ['is not in the ensemble', () => [introduction(9)], /server id 9 is not another one of ours/],
+  ['is not in the ensemble', () => [introduction(9)], /server id 9 is not in the configuration/],
   [
     'has no id',
     () => [
@@ -130,9 +130,13 @@ const RULES: [string, () => Uint8Array[], RegExp][] = [
     ],
     /server id -1/,
   ],
-  ["has the leader's own id", () => [introduction(leader.id)], /it has the id of this server/],
-  ['is an observer and says it follows', () => [introduction(4)], /another role/],
-  ['is a voter and says it observes', () => [introduction(follower.id, { type: Packet.OBSERVERINFO })], /another role/],
+  ["has the leader's own id", () => [introduction(leader.id)], /it has the same id as this server/],
+  ['is an observer and says it follows', () => [introduction(4)], /a different role/],
+  [
+    'is a voter and says it observes',
+    () => [introduction(follower.id, { type: Packet.OBSERVERINFO })],
+    /a different role/,
+  ],
   [
     'speaks an older protocol',
     () => [introduction(4, { type: Packet.OBSERVERINFO, protocolVersion: 1 })],
@@ -141,12 +145,12 @@ const RULES: [string, () => Uint8Array[], RegExp][] = [
   [
     'observes and has accepted an epoch that nobody can have reached',
     () => [introduction(4, { type: Packet.OBSERVERINFO, zxid: makeZxid(0x7ffffffe, 0) })],
-    /nobody accepts epoch 2147483646/,
+    /accepted epoch 2147483646 exceeds the limit/,
   ],
   [
     'follows and has accepted the last epoch of all',
     () => [introduction(follower.id, { zxid: makeZxid(0xffffffff, 0) })],
-    /nobody accepts epoch 4294967295/,
+    /accepted epoch 4294967295 exceeds the limit/,
   ],
   [
     'knows a newer configuration',
@@ -177,7 +181,7 @@ const RULES: [string, () => Uint8Array[], RegExp][] = [
       introduction(4, { type: Packet.OBSERVERINFO }),
       ...Array.from({ length: 2 }, () => frame({ type: Packet.ACKEPOCH, zxid: ZXID_NONE, currentEpoch: 0 })),
     ],
-    /ACKEPOCH out of turn/,
+    /unexpected ACKEPOCH/,
   ],
   [
     'acknowledges what was never proposed',
@@ -191,7 +195,7 @@ const RULES: [string, () => Uint8Array[], RegExp][] = [
   [
     'acknowledges before anything was sent to it',
     () => [introduction(4, { type: Packet.OBSERVERINFO }), frame({ type: Packet.ACK, zxid: makeZxid(1, 0) })],
-    /before anything was sent/,
+    /ACK before synchronisation started/,
   ],
   [
     'sends what only a leader sends',
@@ -206,7 +210,7 @@ const RULES: [string, () => Uint8Array[], RegExp][] = [
   [
     'sends its hello twice',
     () => [introduction(4, { type: Packet.OBSERVERINFO }), introduction(4, { type: Packet.OBSERVERINFO })],
-    /FOLLOWERINFO twice/,
+    /duplicate FOLLOWERINFO/,
   ],
 ];
 test('a learner that breaks a rule loses its link, for a reason that the log tells', async () => {

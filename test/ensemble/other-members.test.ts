@@ -68,7 +68,7 @@ test('a leader that finds it in its log commits it with a quorum of both, and al
   // Two of three would do by the options, but these two are two of the three new ones as well.
   let begin = rig.log.length;
   const lookForBereft = () =>
-    bereft.push(...rig.log.slice(begin).filter((line) => line.includes('a quorum of followers is gone')));
+    bereft.push(...rig.log.slice(begin).filter((line) => line.includes('lost the quorum of followers')));
   start(2);
   start(3);
   await eventually(

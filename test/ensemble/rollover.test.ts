@@ -102,6 +102,6 @@ test('epochs that end again and again under load', async () => {
   await mine.verify(writers);
   expect(mine.node(1).epoch).toBeGreaterThanOrEqual(13);
   expect(
-    mine.log.filter((line) => line.includes('the counter of this epoch is used up')).length,
+    mine.log.filter((line) => line.includes('the zxid counter of this epoch is exhausted')).length,
   ).toBeGreaterThanOrEqual(12);
 });

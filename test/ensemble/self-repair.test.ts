@@ -61,7 +61,7 @@ test.each([false, true])('a corrupt member waits for a healthy quorum and resume
   expect([node.serving, readFileSync(join(files, 'acceptedEpoch'))]).toEqual([false, promised]);
   await Promise.all([...starting, member(3).start()]);
   expect([node.tree.exists('/kept') !== undefined, node.ensembleId]).toEqual([true, ensembleId]);
-  expect(errors).toMatchObject([{ name: 'DataError', code: 'CORRUPT' }]);
+  expect(errors).toMatchObject([{ name: 'ZabError', code: 'CORRUPT' }]);
   expect(readdirSync(join(files, 'quarantine'))).toEqual(['corrupt-1']);
 });
 

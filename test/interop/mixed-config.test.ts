@@ -176,7 +176,7 @@ test('a replica that the old leader names leads at once, and the others go strai
   // The answer is often lost with the leader.
   await python('reconfig.py', String(second.clientPort), SUPER, '3').catch(() => {});
   expect(await ensemble.settled([first, second])).toBe(first);
-  expect(first.log()).toMatch(/following ends: .* server 1 leads\n/);
+  expect(first.log()).toMatch(/stopped following: .* server 1 leads\n/);
   expect(elections()).toBe(before);
 });
 

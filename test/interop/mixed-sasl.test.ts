@@ -26,7 +26,9 @@ test('a server with a wrong password stays out, and says why', async () => {
     const { apaches, ours, members } = ensemble;
     await Promise.all(members.map((m) => m.start()));
     await ensemble.settled(apaches);
-    const refused = [1, 2].map((id) => new RegExp(`Cannot open channel to ${id} .*the other server refuses the login`));
+    const refused = [1, 2].map(
+      (id) => new RegExp(`Cannot open channel to ${id} .*the other server rejected the authentication`),
+    );
     await eventually('the log has both refusals', () => refused.every((line) => line.test(ours[0].log())), 60_000);
     expect(await ours[0].mode()).toBeUndefined();
   } finally {

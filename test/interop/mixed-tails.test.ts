@@ -78,7 +78,7 @@ async function tailIsGone(made: MixedEnsemble): Promise<void> {
 
 test.each([
   ['Apache’s server rejoins our leader', 'aoa', /Truncating log to get in sync with the leader/],
-  ['our server rejoins Apache’s leader', 'oao', /cutting the log at 0x1/],
+  ['our server rejoins Apache’s leader', 'oao', /truncating the log at 0x1/],
 ])('%s, which has gone no further: it is truncated', async (_name, servers, says) => {
   ensemble = await tailOn3(servers);
   const third = ensemble.members[2];

@@ -35,7 +35,7 @@ async function mustRefuse(session: Session, who: string): Promise<void> {
   const error = await call;
   expect(error).toBeInstanceOf(ZabError);
   expect(error).toMatchObject({ code: 'UNIMPLEMENTED', outcome: 'not-done' });
-  expect((error as ZabError).message).toMatch(/procedure transfer can't be called: .* Apache ZooKeeper's/);
+  expect((error as ZabError).message).toMatch(/procedure transfer cannot be called: .* Apache ZooKeeper/);
   expect([session.state, ended]).toEqual(['connected', 0]);
 }
 
@@ -78,7 +78,7 @@ test('followers of Apache’s apply what procedures do, and read it from their l
     const [from, to] = round % 2 === 0 ? ['a', 'b'] : ['b', 'a'];
     await Promise.all(sessions.map((session) => session.call('transfer', { from, to, amount: 7 + round })));
     await expect(sessions[round % 4].call('missing')).rejects.toThrow(
-      `UNIMPLEMENTED: procedure missing is not among the procedures of server ${leader.id}, which leads`,
+      `UNIMPLEMENTED: procedure missing is not registered on the leader, server ${leader.id}`,
     );
     await expect(sessions[round % 4].call('transfer')).rejects.toMatchObject({
       code: 'SYSTEM_ERROR',

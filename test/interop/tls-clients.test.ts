@@ -86,9 +86,9 @@ test('the Java client', async () => {
 });
 
 test.each([
-  ['old', 'is out of date'],
+  ['old', 'is expired or not yet valid'],
   // It shows none that is of no authority which the server names.
-  ['foreign', 'it shows no certificate'],
+  ['foreign', 'it presented no certificate'],
 ] as const)('the Java client with the %s certificate is refused, and the log says why', async (certificate, reason) => {
   const client = java(files[certificate]);
   const told = logged(reason);

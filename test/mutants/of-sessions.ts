@@ -147,7 +147,7 @@ export const sessionMutants: readonly Mutant[] = [
     why: 'no client sees a change before its event (docs/internals/protocol/watches.md)',
     file: 'src/node/ensemble-node.ts',
     find: `    this.#watches.flush();
-    // While the replica catches up the events are held back, and the waits with them.
+    // While the replica catches up, events are buffered, and the zxid waiters wait too.
     if (this.#serving) this.#tree.advanced();
     if (result !== null) for (const holder of this.#holders) holder.applied(txn, result);`,
     replace: `    this.#tree.advanced();
@@ -199,15 +199,15 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'watches are lost with the leader',
     why: 'watches live as long as their session',
     file: 'src/node/session.ts',
-    find: '    this.#watches.hold();\n',
-    replace: '    this.#watches.end();\n',
+    find: '    this.watchOwner.hold();\n',
+    replace: '    this.watchOwner.end();\n',
     seeds: 10,
   },
   {
     name: 'events are not held back while a session is suspended',
     why: 'events are delivered once the leader confirms that the session is alive',
     file: 'src/node/session.ts',
-    find: '    this.#watches.hold();\n',
+    find: '    this.watchOwner.hold();\n',
     replace: '',
     seeds: 10,
   },

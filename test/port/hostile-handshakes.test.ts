@@ -69,7 +69,7 @@ async function send(bytes: Buffer): Promise<void> {
 }
 
 test.each<[what: string, bytes: Buffer, reason: string]>([
-  ['a plain request', Buffer.from('0000002c00000000', 'hex'), 'it does not speak TLS'],
+  ['a plain request', Buffer.from('0000002c00000000', 'hex'), 'it does not use TLS'],
   ['a record that is too long', Buffer.from('160301ffff0100', 'hex'), 'the TLS handshake failed: '],
   ['a record of a version that never was', Buffer.from('160901000501000001ff', 'hex'), 'the TLS handshake failed: '],
   ['no ClientHello', Buffer.from('1603010004ffffffff', 'hex'), 'the TLS handshake failed: '],
@@ -85,21 +85,21 @@ test('a handshake that is cut off', async () => {
   const socket = connectTcp(port, '127.0.0.1');
   socket.end(HALF_A_HELLO);
   await once(socket.resume(), 'close');
-  expect(log).toEqual([expect.stringContaining('it left during the TLS handshake')]);
+  expect(log).toEqual([expect.stringContaining('it disconnected during the TLS handshake')]);
   await othersNoticeNothing();
 });
 
 test.each<[what: string, certificate: TlsClientOptions, reason: string]>([
-  ['out of date', authority.sign({ days: [-3, -1] }), 'is out of date (CERT_HAS_EXPIRED)'],
-  ['not yet valid', authority.sign({ days: [1, 3] }), 'is out of date (CERT_NOT_YET_VALID)'],
-  ['of another authority', new Authority('other').sign(), 'is not from an authority that is trusted'],
+  ['out of date', authority.sign({ days: [-3, -1] }), 'is expired or not yet valid (CERT_HAS_EXPIRED)'],
+  ['not yet valid', authority.sign({ days: [1, 3] }), 'is expired or not yet valid (CERT_NOT_YET_VALID)'],
+  ['of another authority', new Authority('other').sign(), 'is not issued by a trusted CA'],
   ['for servers only', authority.sign({ use: 'serverAuth' }), 'cannot be used (INVALID_PURPOSE)'],
 ])('a client’s certificate that is %s', async (_what, certificate, reason) => {
   log.length = 0;
   // Node refuses it without a word to the client, so there is no code of its own.
   await expect(connect(`localhost:${port}`, { tls: { ...certificate, ca }, openTimeout: 500 })).rejects.toMatchObject({
     code: 'CONNECTION_LOSS',
-    message: expect.stringContaining("it may not accept this client's certificate"),
+    message: expect.stringContaining('it might have rejected the client certificate'),
   });
   expect(log.join('\n')).toContain(`127.0.0.1: its certificate ${reason}`);
   await othersNoticeNothing();

@@ -121,7 +121,7 @@ describe.each([
 test('a walk is refused at the first znode that the caller may not read', async () => {
   const alice = await open('alice');
   await expect(alice.call('walk', '/p31')).rejects.toThrow(
-    'NO_AUTH (-102): /p31/closed: the caller of procedure walk may not read it',
+    'NO_AUTH (-102): /p31/closed: the caller of procedure walk has no permission to read it',
   );
   expect((await root.call('walk', '/p31')).result).toEqual(['/p31', '/p31/closed']);
 });

@@ -193,10 +193,10 @@ describe.each(SEATS)('a session %s is refused', (seat) => {
 
   test('immediately for an invalid call', async () => {
     expect(await refusal(session.call('a/b'))).toMatch(
-      /^BAD_ARGUMENTS not-done .*a procedure's name has 1 to 100 letters/,
+      /^BAD_ARGUMENTS not-done .*a procedure name must have 1 to 100 letters/,
     );
     expect(await refusal(session.call(undefined as never))).toMatch(/^BAD_ARGUMENTS not-done/);
-    expect(await refusal(session.call('echo', 1n))).toMatch(/^BAD_ARGUMENTS not-done .*can't be written as JSON/);
+    expect(await refusal(session.call('echo', 1n))).toMatch(/^BAD_ARGUMENTS not-done .*cannot be serialised as JSON/);
     expect(await refusal(session.call('echo', () => 1))).toMatch(/^BAD_ARGUMENTS not-done .*they are a function/);
     expect(await refusal(session.call('echo', 1, 5 as never))).toMatch(
       /^BAD_ARGUMENTS not-done .*call\(procedure, args, \{ signal \}\)/,

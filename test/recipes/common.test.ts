@@ -114,7 +114,7 @@ describe.each(PLACES)('no quorum %s', (_place, open) => {
       code: 'OPERATION_TIMEOUT',
       path: '/lock',
       message: expect.stringMatching(
-        /^OPERATION_TIMEOUT \/lock: timed out after 500 ms: (the replica has no quorum|no server can be reached)/,
+        /^OPERATION_TIMEOUT \/lock: timed out after 500 ms: (the replica has no quorum|no server is reachable)/,
       ),
     });
   });

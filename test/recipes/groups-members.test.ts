@@ -235,7 +235,7 @@ it('refuses bad arguments at once', async () => {
     'curator, kazoo, kazoo-shallow, not "party"',
   );
   refused(() => new Membership(session, '/bad', 'a/b', options), 'must not contain a slash');
-  refused(() => new Membership(session, '/bad', '', options), 'no znode can have this path');
+  refused(() => new Membership(session, '/bad', '', options), 'invalid path');
   refused(() => new Membership(session, '/bad', 7 as unknown as string, options), 'must be a string');
   expect(sim.node(1).tree.exists('/bad')).toBeUndefined();
 });

@@ -103,7 +103,7 @@ describe('a worker', () => {
     const [stop, errors] = [new AbortController(), [] as string[]];
     queue.on('failed', (error) => errors.push(`${error}`));
     await run(queue.work(({ value }) => (value === 'small' ? stop.abort() : broken()), { signal: stop.signal }));
-    expect(errors).toEqual(['Error: broken', expect.stringContaining('over the limit of 2000')]);
+    expect(errors).toEqual(['Error: broken', expect.stringContaining('exceeds the limit of 2000')]);
     expect(await run(queue.counts())).toMatchObject({ entries: 1, taken: 0 });
   });
 

@@ -72,11 +72,7 @@ test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
     returner([{ type: 'setAcl', path: '/a' }]),
     /unknown operation "setAcl" in a multi$/,
   ],
-  [
-    'returns an impossible path',
-    returner([{ type: 'delete', path: 'a' }]),
-    /no znode can have this path: it does not begin with \/$/,
-  ],
+  ['returns an impossible path', returner([{ type: 'delete', path: 'a' }]), /invalid path: it does not begin with \/$/],
   [
     'returns a result that JSON has no form for',
     returner({ operations: [], result: () => 1 }),
@@ -86,12 +82,12 @@ test.each<[what: string, procedure: Procedure, message: string | RegExp]>([
   [
     'returns too much',
     returner([{ type: 'setData', path: '/a', data: 'x'.repeat(1_048_576) }]),
-    /over the limit of 1048575/,
+    /exceeds the limit of 1048575/,
   ],
   [
     'returns too large a result',
     returner({ operations: [], result: 'x'.repeat(1_048_576) }),
-    /over the limit of 1048575/,
+    /exceeds the limit of 1048575/,
   ],
   [
     'recurses for ever',

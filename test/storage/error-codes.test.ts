@@ -98,13 +98,13 @@ describe('file storage errors', () => {
     const appending = await expectCode(appendWith(cause), 'STORAGE_FAILED');
     for (const error of [opening, appending]) {
       expect(error.message).toContain(cause.message);
-      expect((error.cause as Error).cause).toBe(cause);
+      expect(error.cause).toBe(cause);
     }
   });
 
   it('the system code of a failed system call', async () => {
     const cause = Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' });
-    expect(await errorOf(appendWith(cause))).toMatchObject({ code: 'ENOSPC', cause });
+    expect(await expectCode(appendWith(cause), 'ENOSPC')).toMatchObject({ cause });
   });
 });
 

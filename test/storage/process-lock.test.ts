@@ -151,7 +151,7 @@ describe('a holder that only its heartbeat can tell of', () => {
   it('is waited for only as long as the lock is wanted', async () => {
     writeFileSync(foreign(), '');
     const waiting = (_: string, giveUp: () => void): void => giveUp();
-    await expect(take({ waiting }, { beat: 20, patience: 600_000 })).rejects.toThrow(/gave up/);
+    await expect(take({ waiting }, { beat: 20, patience: 600_000 })).rejects.toThrow(/aborted while waiting/);
   });
 });
 

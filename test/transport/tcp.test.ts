@@ -431,7 +431,7 @@ describe('name resolution', () => {
       await until(() => one.accepted[0]?.got.length === 1);
       expect(hung).toBe(1);
       expect(lines[0]).toMatch(
-        /^warn Cannot resolve one.invalid; using its last known address 127.0.0.2: no answer in time/,
+        /^warn Cannot resolve one.invalid; using its last known address 127.0.0.2: DNS lookup timed out/,
       );
       // The transport closes while this one waits for its address.
       two.dial(1);
@@ -488,7 +488,7 @@ describe('a port that cannot be opened yet', () => {
     const { lines, logger } = logOf();
     const opening = run({ ...server, host: 'own.invalid' }, [server], { lookup }, { logger, clock: hurried });
     await until(() => lines.length === 1);
-    expect(lines[0]).toMatch(/Couldn't bind to own.invalid.*no answer from DNS/);
+    expect(lines[0]).toMatch(/Couldn't bind to own.invalid.*no response from DNS/);
     isDown = false;
     await opening;
   });
@@ -503,7 +503,7 @@ describe('a port that cannot be opened yet', () => {
     opening.catch(() => {});
     await until(() => lines.length === 1);
     stop.abort();
-    await expect(opening).rejects.toThrow(/own\.invalid.*was stopped/);
+    await expect(opening).rejects.toThrow(/own\.invalid.*was cancelled/);
   });
 });
 

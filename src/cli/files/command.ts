@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { readProperties } from '../../config/properties.ts';
 import { type Moment, parseZxidHex, ZabError } from '../../index.ts';
+import { isStorageError } from '../../model/errors.ts';
 import { printable, printableLines } from '../../util/printable.ts';
 import { readTextFile } from '../../util/text-file.ts';
 import { jsonText } from '../shell/text.ts';
@@ -57,7 +58,7 @@ export async function runFileCommand(
       stderr.write(`zab-ensemble: ${error.message}\n\n${command.usage}`);
       return EXIT.misused;
     }
-    const code = error instanceof ZabError ? error.code : 'FAILED';
+    const code = error instanceof ZabError && !isStorageError(error) ? error.code : 'FAILED';
     // The code is for programs.
     output.report(
       code,

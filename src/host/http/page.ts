@@ -6,7 +6,7 @@ import { PageError } from '../../admin/page-error.ts';
 import { overview, sessions, watches } from '../../admin/page-server.ts';
 import { PageTree } from '../../admin/page-tree.ts';
 import { clients, everybody, operators, type Policy } from '../../admin/policy.ts';
-import { ZabError } from '../../model/errors.ts';
+import { isStorageError, ZabError } from '../../model/errors.ts';
 import { askMember } from './members.ts';
 import type { Exchange, Route } from './router.ts';
 import { bodyOf, type HttpAnswer } from './server.ts';
@@ -63,7 +63,8 @@ export function pageRoutes(archive: PageArchive | undefined, takesChanges: boole
 
 /** Archive errors contain the path of the data directory, which only callers with access to `conf` can see. */
 function withoutFileNames(error: unknown, { caller, host }: Exchange): unknown {
-  if (!(error instanceof ZabError) || operators('conf')(caller, host) === undefined) return error;
+  if (!(error instanceof ZabError) || isStorageError(error) || operators('conf')(caller, host) === undefined)
+    return error;
   return new PageError(400, `This path or time cannot be read from the files of this server (${error.code}).`);
 }
 
@@ -86,7 +87,7 @@ const apiRoute = (name: string, policy: Policy, answer: (exchange: Exchange) => 
       return json(200, await answer(exchange));
     } catch (error) {
       if (error instanceof PageError) return json(error.status, { error: error.message, znode: error.znode });
-      if (error instanceof ZabError) return json(400, { error: error.message });
+      if (error instanceof ZabError && !isStorageError(error)) return json(400, { error: error.message });
       throw error;
     }
   },

@@ -3,7 +3,7 @@ import { NOT_SERVING } from '../../admin/commands.ts';
 import { ownersOfAll } from '../../admin/policy.ts';
 import { readSnapshot, TooLarge } from '../../admin/restore-command.ts';
 import type { AuditEntry } from '../../api/audit.ts';
-import { ZabError } from '../../model/errors.ts';
+import { isStorageError, ZabError } from '../../model/errors.ts';
 import { formatZxid } from '../../model/zxid.ts';
 import type { ServiceHost } from '../../node/service.ts';
 import type { AdminOptions } from '../../seams/http.ts';
@@ -113,7 +113,7 @@ class RestoreCommand {
       logger('warn', `restore: ${message}`, fields);
       if (!isUnknown) audit(exchange, 'failure');
       if (error instanceof TooLarge) return failed(413, `The snapshot is too large: ${message}. Nothing was changed`);
-      if (!(error instanceof ZabError))
+      if (!(error instanceof ZabError) || isStorageError(error))
         return failed(500, `The snapshot cannot be used: ${message}. Nothing was changed`);
       return failed(isUnknown || error.code === 'BAD_ARGUMENTS' ? 500 : 503, message);
     }
