@@ -41,7 +41,7 @@ export class MemberLines {
       ['group', this.#groups.keys()],
       ['weight', this.#weights.keys()],
     ] as const) {
-      for (const id of ids) if (!this.servers.has(id)) problems.push(`${kind} lines: there is no server.${id} line`);
+      for (const id of ids) if (!this.servers.has(id)) problems.push(`${kind} lines: there is no line server.${id}`);
     }
     if (this.#groups.size === 0 && this.#weights.size > 0) problems.push('weight lines: require group lines');
     if (this.#groups.size === 0) return problems;

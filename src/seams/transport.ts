@@ -105,7 +105,7 @@ export interface TransportOptions {
   readonly signal?: AbortSignal;
   /**
    * The largest packet data that is accepted from a learner, in bytes. A larger packet closes the link. A leader's
-   * packets can be as large as any transaction.
+   * packets can be as large as the largest transaction.
    */
   readonly maxPacket: number;
 }
