@@ -47,10 +47,10 @@ async function replica({ id, servers, dataDir }: Setup): Promise<void> {
 /** Starts the three processes and checks that they succeed. */
 async function parent(): Promise<void> {
   const servers = await loopbackServers(3);
-  const folder = await mkdtemp(join(tmpdir(), 'zab-example-'));
+  const directory = await mkdtemp(join(tmpdir(), 'zab-example-'));
   const children: ChildProcess[] = servers.map(({ id }) =>
     fork(fileURLToPath(import.meta.url), [
-      JSON.stringify({ id, servers, dataDir: join(folder, String(id)) } satisfies Setup),
+      JSON.stringify({ id, servers, dataDir: join(directory, String(id)) } satisfies Setup),
     ]),
   );
   const exits = children.map((child) => once(child, 'exit'));
@@ -63,7 +63,7 @@ async function parent(): Promise<void> {
     (await Promise.all(exits)).map(([code]) => code),
     [0, 0, 0],
   );
-  await rm(folder, { recursive: true });
+  await rm(directory, { recursive: true });
   console.log('three processes, one tree');
 }
 

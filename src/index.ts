@@ -101,8 +101,8 @@ export type {
   TransportOptions,
 } from './seams/transport.ts';
 export { CREATOR_ALL_ACL } from './session/acl.ts';
-export { MultiError } from './session/answers.ts';
 export { ProcedureError } from './session/procedures.ts';
+export { MultiError } from './session/results.ts';
 export { memoryStorage } from './storage/memory-storage.ts';
 export type { ThreadOptions } from './thread/sendable-options.ts';
 export { type CutOptions, type DelayRule, MemoryNetwork } from './transport/memory.ts';

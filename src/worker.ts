@@ -4,7 +4,7 @@ import { markReplicaThread } from './host/file-storage.ts';
 import type { EnsembleNodeOptions } from './host/options.ts';
 import type { OptionWarning, ThreadStart } from './host/thread/replica-thread.ts';
 import { ZabError } from './model/errors.ts';
-import { MemberSearch, type SearchParts, type SearchTarget } from './node/member-search.ts';
+import { MemberSearch, type SearchDependencies, type SearchTarget } from './node/member-search.ts';
 import { resolveOptions } from './replica/options.ts';
 import { Replica } from './replica/replica.ts';
 import { errorRecord } from './thread/error-record.ts';
@@ -41,7 +41,7 @@ async function optionsOf({ options, module, exported }: ThreadStart): Promise<En
   return checkedNodeOptions({ ...options, ...own } as unknown as EnsembleNodeOptions, warn);
 }
 
-async function search(target: SearchTarget, parts: SearchParts): Promise<void> {
+async function search(target: SearchTarget, parts: SearchDependencies): Promise<void> {
   const { version, servers, ensembleId } = await new MemberSearch(target, parts).found;
   if (ensembleId !== undefined) post({ kind: 'identified', ensembleId });
   post({ kind: 'config', version, servers });

@@ -46,18 +46,18 @@ const exits = threads.map((thread) => once(thread, 'exit'));
 /** The next report of every thread. */
 const reports = async <T>(): Promise<T[]> =>
   (await Promise.all(threads.map((thread) => once(thread, 'message')))).map(([report]) => report as T);
-const goOn = (): void => {
+const resumeThreads = (): void => {
   for (const thread of threads) thread.postMessage('continue');
 };
 
 for (const { id, role } of await reports<{ id: number; role: string }>())
   console.log(`thread of replica ${id} (${role}) incremented ${INCREMENTS} times`);
 const totals = reports<{ id: number; total: number }>();
-goOn();
+resumeThreads();
 for (const { id, total } of await totals) {
   console.log(`replica ${id} has ${total}`);
   assert.equal(total, 3 * INCREMENTS);
 }
-goOn();
+resumeThreads();
 await Promise.all(exits);
 console.log('no increment was lost');

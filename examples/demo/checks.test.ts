@@ -13,8 +13,8 @@ const report = (writes: number): WriteReport => ({
 const rows = (writes: number): Row[] =>
   Array.from({ length: writes }, (_, i) => ({ name: nameOf(i), value: String(i), czxid: `0x10000000${i + 1}` }));
 
-const found = (told: WriteReport, ...lists: Row[][]): string[] =>
-  verify(5, told, new Map(lists.map((list, i) => [i + 1, list])))
+const found = (acknowledged: WriteReport, ...lists: Row[][]): string[] =>
+  verify(5, acknowledged, new Map(lists.map((list, i) => [i + 1, list])))
     .filter(({ wrong }) => wrong.length > 0)
     .map(({ what }) => what);
 

@@ -1,6 +1,6 @@
 import { createEnsembleNode, type EnsembleNode, type EnsembleNodeOptions, type JoinOptions } from 'zab-ensemble';
 import { answerCalls } from '../support/processes.ts';
-import { FOLDER } from './names.ts';
+import { PARENT } from './names.ts';
 
 /* One replica of the elastic demo, in a process of its own. */
 
@@ -27,7 +27,7 @@ const handlers = {
   stop: (): Promise<void> => node.stop(),
   names: async (): Promise<string[]> => {
     await node.sync();
-    return node.tree.getChildren(FOLDER) ?? [];
+    return node.tree.getChildren(PARENT) ?? [];
   },
 };
 export type ElasticHandlers = typeof handlers;

@@ -6,7 +6,7 @@ import { freePorts } from '../support/ports.ts';
 import { bold, count, cyan, green, red, say } from '../support/print.ts';
 import { Child } from '../support/processes.ts';
 import type { ElasticHandlers } from './elastic-replica.ts';
-import { FOLDER, nameOf } from './names.ts';
+import { nameOf, PARENT } from './names.ts';
 
 /*
  * While a client writes, an ensemble grows from one replica to three and five, moves to three other processes, restarts
@@ -49,7 +49,7 @@ class Load {
   async #write(): Promise<void> {
     while (!this.#isOver) {
       const name = nameOf(this.#next++);
-      while (!(await this.#create(`${FOLDER}/${name}`)));
+      while (!(await this.#create(`${PARENT}/${name}`)));
       const now = performance.now();
       this.#gap = Math.max(this.#gap, now - this.#last);
       this.#last = now;
@@ -84,12 +84,12 @@ class Elastic {
   readonly #members: Replica[] = [];
   readonly #all: Replica[] = [];
 
-  constructor(readonly folder: string) {}
+  constructor(readonly directory: string) {}
 
   async run(): Promise<boolean> {
     const [first] = await this.#start(1);
     const client = await connect(`127.0.0.1:${first.clientPort}`, { followMembers: true, timeout: 30_000 });
-    await client.create(FOLDER);
+    await client.create(PARENT);
     const load = new Load(client);
     say('A client writes continuously. Each line ends with the longest gap between its replies.');
     await this.#step(load, 'baseline', async () => {});
@@ -154,7 +154,7 @@ class Elastic {
       servers,
       reconfigEnabled: true,
       clientPort,
-      dataDir: join(this.folder, String(clientPort)),
+      dataDir: join(this.directory, String(clientPort)),
     });
     this.#members.push(replicas[0]);
     return replicas;
@@ -170,7 +170,12 @@ class Elastic {
     await Promise.all(
       replicas.map(async ({ process, electionPort, clientPort }) => {
         const self = await this.#address(electionPort);
-        await process.call('join', { join: member, self, clientPort, dataDir: join(this.folder, String(clientPort)) });
+        await process.call('join', {
+          join: member,
+          self,
+          clientPort,
+          dataDir: join(this.directory, String(clientPort)),
+        });
       }),
     );
     this.#members.push(...replicas);
@@ -181,11 +186,11 @@ class Elastic {
   }
 }
 
-const folder = await mkdtemp(join(tmpdir(), 'zab-elastic-'));
-const demo = new Elastic(folder);
+const directory = await mkdtemp(join(tmpdir(), 'zab-elastic-'));
+const demo = new Elastic(directory);
 try {
   process.exitCode = (await demo.run()) ? 0 : 1;
 } finally {
   await demo.close();
-  await rm(folder, { recursive: true, force: true });
+  await rm(directory, { recursive: true, force: true });
 }

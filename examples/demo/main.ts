@@ -25,12 +25,12 @@ class Demo {
 
   constructor(
     readonly servers: readonly ServerSpec[],
-    readonly folder: string,
+    readonly directory: string,
     readonly writes: number,
   ) {}
 
   async run(): Promise<boolean> {
-    say(`starting ${bold('three replicas')}, data in ${dim(this.folder)}`);
+    say(`starting ${bold('three replicas')}, data in ${dim(this.directory)}`);
     await Promise.all(this.servers.map(({ id }) => this.#start(id)));
     const { leaderId, epoch } = await this.#replica(1).call('status', undefined);
     if (leaderId === undefined) throw new Error('the ensemble is serving without a leader');
@@ -81,7 +81,7 @@ class Demo {
   async #start(id: number): Promise<void> {
     const replica: Replica = new Child(`replica ${id}`, new URL('replica.ts', import.meta.url));
     this.#replicas.set(id, replica);
-    await replica.call('start', { id, servers: this.servers, dataDir: join(this.folder, String(id)) });
+    await replica.call('start', { id, servers: this.servers, dataDir: join(this.directory, String(id)) });
   }
 
   #report(report: WriteReport, leaderless: number): void {
@@ -115,8 +115,8 @@ async function main(): Promise<void> {
   const { values } = parseArgs({ options: { writes: { type: 'string', default: '10000' } } });
   const writes = Number(values.writes);
   if (!Number.isInteger(writes) || writes < 100) throw new Error('--writes must be an integer of at least 100');
-  const folder = await mkdtemp(join(tmpdir(), 'zab-demo-'));
-  const demo = new Demo(await loopbackServers(3), folder, writes);
+  const directory = await mkdtemp(join(tmpdir(), 'zab-demo-'));
+  const demo = new Demo(await loopbackServers(3), directory, writes);
   try {
     const good = await demo.run();
     say(
@@ -127,7 +127,7 @@ async function main(): Promise<void> {
     process.exitCode = good ? 0 : 1;
   } finally {
     await demo.close();
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   }
 }
 

@@ -1,7 +1,7 @@
 import { type EnsembleNode, formatZxid, type Session } from 'zab-ensemble';
 import { answerCalls, sharedNow } from '../support/processes.ts';
 import { ReplicaProcess } from '../support/replica.ts';
-import { FOLDER, nameOf } from './names.ts';
+import { nameOf, PARENT } from './names.ts';
 
 /* One replica of the demo, in its own process. One of the replicas also runs the writer. */
 
@@ -62,7 +62,7 @@ class Writer {
 
   /** A failover only makes the call take longer, because the session has `transparentFailover`. */
   async #write(number: number): Promise<void> {
-    const { stat } = await this.session.create(`${FOLDER}/${nameOf(number)}`, String(number));
+    const { stat } = await this.session.create(`${PARENT}/${nameOf(number)}`, String(number));
     this.#zxids[number] = formatZxid(stat.czxid);
     this.#ackTimes.push(sharedNow());
     while (this.#watermarks.length > 0 && this.#watermarks[0].at <= this.done) this.#watermarks.shift()?.reached();
@@ -77,8 +77,8 @@ function longestGap(times: readonly number[]): number {
 
 /** The demo's znodes in creation order, read only from the local replica. */
 function listInOrder(node: EnsembleNode): Row[] {
-  const rows = (node.tree.getChildren(FOLDER) ?? []).map((name) => {
-    const znode = node.tree.getData(`${FOLDER}/${name}`);
+  const rows = (node.tree.getChildren(PARENT) ?? []).map((name) => {
+    const znode = node.tree.getData(`${PARENT}/${name}`);
     return { name, value: znode?.text() ?? '', zxid: znode?.stat.czxid };
   });
   const order = (zxid: Row['czxid']): bigint => BigInt(zxid);
@@ -95,7 +95,7 @@ const handlers = {
 
   prepareWriter: async ({ count }: { count: number }): Promise<void> => {
     const session = await replica.node.openSession({ timeout: 30_000, transparentFailover: true });
-    await session.create(FOLDER);
+    await session.create(PARENT);
     writer = new Writer(session, count);
   },
   write: ({ outstanding }: { outstanding: number }): Promise<WriteReport> | undefined => writer?.run(outstanding),

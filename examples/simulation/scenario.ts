@@ -25,14 +25,14 @@ export function deposits(isFenced: boolean): RunOptions {
       for (const id of sim.servers) sim.spawn(id, (program) => teller(program, ledger, isFenced));
       await sim.advance(control.duration);
       control.calm();
-      await goesOn(sim, ledger);
+      await checkLiveness(sim, ledger);
       return new Map([['deposits', ledger.deposited / AMOUNT]]);
     },
   };
 }
 
 /** Liveness: deposits must resume after the faults end. A lock that is never granted would not lose any either. */
-async function goesOn(sim: Simulation, ledger: Ledger): Promise<void> {
+async function checkLiveness(sim: Simulation, ledger: Ledger): Promise<void> {
   await sim.settled();
   const before = ledger.deposited;
   await sim.until(() => ledger.deposited >= before + 3 * AMOUNT);

@@ -16,14 +16,14 @@ interface Call {
   readonly name: string;
   readonly argument: unknown;
 }
-interface Answer {
+interface Reply {
   readonly call: number;
   readonly result?: unknown;
   readonly error?: string;
 }
 
 /** Sends an unsolicited note to the parent. It is delivered even if this process is killed right afterwards. */
-export function tellParent(note: unknown): void {
+export function notifyParent(note: unknown): void {
   process.send?.({ note });
 }
 
@@ -31,15 +31,15 @@ export function tellParent(note: unknown): void {
 export function answerCalls(handlers: Handlers): void {
   process.on('message', (message: Call) => {
     const handler = handlers[message.name] as ((argument: unknown) => unknown) | undefined;
-    const answer = (rest: Omit<Answer, 'call'>): void => void process.send?.({ call: message.call, ...rest });
+    const reply = (rest: Omit<Reply, 'call'>): void => void process.send?.({ call: message.call, ...rest });
     Promise.resolve()
       .then(() => {
         if (handler === undefined) throw new Error(`no handler ${message.name}`);
         return handler(message.argument);
       })
       .then(
-        (result) => answer({ result }),
-        (error) => answer({ error: error instanceof Error ? (error.stack ?? error.message) : String(error) }),
+        (result) => reply({ result }),
+        (error) => reply({ error: error instanceof Error ? (error.stack ?? error.message) : String(error) }),
       );
   });
   process.on('disconnect', () => process.exit(0));
@@ -62,7 +62,7 @@ export class Child<H extends Handlers> {
     this.#process = fork(fileURLToPath(module), { execArgv: [...process.execArgv, ...nodeOptions] });
     this.#process.on('message', (message) => {
       if ('note' in (message as object)) this.onNote?.((message as { note: unknown }).note);
-      else this.#answered(message as Answer);
+      else this.#answered(message as Reply);
     });
     this.#process.on('error', (error) => this.#failAll(error));
     this.#process.on('exit', (code, signal) => this.#failAll(new Error(`${name} exited (${signal ?? code})`)));
@@ -91,11 +91,11 @@ export class Child<H extends Handlers> {
     await gone;
   }
 
-  #answered(answer: Answer): void {
-    const waiting = this.#waiting.get(answer.call);
-    this.#waiting.delete(answer.call);
-    if (answer.error === undefined) waiting?.resolve(answer.result);
-    else waiting?.reject(new Error(`${this.name}: ${answer.error}`));
+  #answered(reply: Reply): void {
+    const waiting = this.#waiting.get(reply.call);
+    this.#waiting.delete(reply.call);
+    if (reply.error === undefined) waiting?.resolve(reply.result);
+    else waiting?.reject(new Error(`${this.name}: ${reply.error}`));
   }
 
   #failAll(error: Error): void {
@@ -110,8 +110,8 @@ export const sharedNow = (): number => performance.timeOrigin + performance.now(
 /** Polls every 5 ms until there is a result, and rejects after 30 s. */
 export async function until<T>(what: string, ask: () => Promise<T | undefined | false>): Promise<T> {
   for (const end = sharedNow() + 30_000; sharedNow() < end; await sleep(5)) {
-    const answer = await ask();
-    if (answer !== undefined && answer !== false) return answer;
+    const reply = await ask();
+    if (reply !== undefined && reply !== false) return reply;
   }
   throw new Error(`timed out after 30 s waiting for ${what}`);
 }

@@ -10,15 +10,15 @@ import { outer, parentOf } from '../tree/paths.ts';
 import type { Octets } from '../util/bytes.ts';
 
 /** The content of one `Authorization` header. */
-export interface Credential {
+export interface HttpCredential {
   readonly scheme: string;
   readonly secret: Octets | null;
 }
 
 /** What an HTTP request reveals about its sender. */
-export interface Evidence {
+export interface RequestCredentials {
   readonly client: ConnectedClient;
-  readonly credentials: readonly Credential[];
+  readonly credentials: readonly HttpCredential[];
 }
 
 /**
@@ -36,7 +36,7 @@ export class Caller {
   readonly #needsCertificate: boolean;
 
   /** `needsCertificate`: every client port requires a client certificate. */
-  constructor({ client, credentials }: Evidence, host: ServiceHost, needsCertificate: boolean) {
+  constructor({ client, credentials }: RequestCredentials, host: ServiceHost, needsCertificate: boolean) {
     const own = host.authentication.identitiesOf(client);
     const proven = credentials.reduce<readonly Id[] | null>(
       (ids, one) => ids && prove(host.authentication, one, ids, client),
@@ -70,7 +70,7 @@ export class Caller {
   }
 
   /** Whether the client port would serve it this four-letter word, which needs no authentication. */
-  mayAsk(word: string): boolean {
+  canUseWord(word: string): boolean {
     return !this.lacksCertificate && isAllowed(word, this.#host.fourLetterWords, false);
   }
 
@@ -90,7 +90,7 @@ export class Caller {
   }
 
   /** Whether it can read the znode, if that exists, and list every ancestor, because a name can be a secret too. */
-  maySee(path: string): boolean {
+  canSee(path: string): boolean {
     // The path of a watch is not validated.
     for (let at = path; at.lastIndexOf('/') >= 0; at = parentOf(at))
       if (this.permitsAt(outer(at), Perms.READ) === false) return false;
@@ -99,7 +99,7 @@ export class Caller {
 
   /** Omits the metrics that name top-level znodes, unless the caller can list those. */
   *visibleMetrics(families: Iterable<Family>): Generator<Family> {
-    const seesNames = this.mayAsk('mntr') || this.maySee('/');
+    const seesNames = this.canUseWord('mntr') || this.canSee('/');
     for (const family of families) if (seesNames || !family.name.endsWith('_per_namespace')) yield family;
   }
 }
@@ -109,7 +109,7 @@ const hasScheme = (ids: readonly Id[], wanted: string): boolean => ids.some(({ s
 /** `known` and the identity that a credential proves; null if it proves none. */
 function prove(
   authentication: Authentication,
-  { scheme, secret }: Credential,
+  { scheme, secret }: HttpCredential,
   known: readonly Id[],
   client: ConnectedClient,
 ): readonly Id[] | null {

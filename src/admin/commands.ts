@@ -1,6 +1,6 @@
 import type Long from 'long';
 import type { ServerSpec } from '../api/members.ts';
-import { monitored } from '../metrics/mntr.ts';
+import { mntrValues } from '../metrics/mntr.ts';
 import { counterOf, epochOf, formatZxid, zxidHex } from '../model/zxid.ts';
 import type { ServiceHost } from '../node/service.ts';
 import { fullVersion } from '../port/four-letter.ts';
@@ -14,7 +14,7 @@ import { visibleEphemerals, visibleWatches } from './visible-paths.ts';
 
 type Fields = Readonly<Record<string, Json>>;
 
-export interface Command {
+export interface AdminCommand {
   /** The name in the response, followed by its aliases. */
   readonly names: readonly string[];
   /** The equivalent or closest four-letter word. Null if the command reveals no more than `/readyz`. */
@@ -28,7 +28,7 @@ export interface Command {
 
 export const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests';
 
-const MONITORING: readonly Command[] = [
+const MONITORING: readonly AdminCommand[] = [
   { names: ['configuration', 'conf', 'config'], word: 'conf', answer: configuration },
   {
     names: ['dirs'],
@@ -52,17 +52,17 @@ const MONITORING: readonly Command[] = [
   {
     names: ['stats', 'stat'],
     word: 'stat',
-    answer: async ({ report }) => ({ ...(await serverStats(report)), ...connections(report, counted) }),
+    answer: async ({ report }) => ({ ...(await serverStats(report)), ...connections(report, briefConnection) }),
   },
   { names: ['voting_view'], word: 'conf', answer: votingView },
   { names: ['watch_summary', 'wchs'], word: 'wchs', answer: ({ report }) => watchSummary(report) },
   { names: ['zabstate'], word: 'mntr', always: true, answer: zabState },
 ];
 
-export const COMMANDS: readonly Command[] = [
+export const COMMANDS: readonly AdminCommand[] = [
   ...MONITORING.map((command) => ({ ...command, isMonitoring: true })),
   { names: ['connection_stat_reset', 'crst'], word: 'crst', answer: reset(({ report }) => report.resetConnections()) },
-  { names: ['connections', 'cons'], word: 'cons', answer: ({ report }) => connections(report, described) },
+  { names: ['connections', 'cons'], word: 'cons', answer: ({ report }) => connections(report, fullConnection) },
   { names: ['dump'], word: 'dump', answer: ({ report }, caller) => dump(report, caller) },
   { names: ['stat_reset', 'srst'], word: 'srst', answer: reset(({ report }) => report.resetServer()) },
   {
@@ -81,13 +81,13 @@ export const COMMANDS: readonly Command[] = [
   },
 ];
 
-export async function answerCommand(command: Command, host: ServiceHost, caller: Caller): Promise<Fields> {
+export async function runCommand(command: AdminCommand, host: ServiceHost, caller: Caller): Promise<Fields> {
   const [shown] = command.names;
   if (command.always !== true && host.report.mode === null) return { command: shown, error: NOT_SERVING };
   return { ...(await command.answer(host, caller)), command: shown, error: null };
 }
 
-function reset(act: (host: ServiceHost) => void): Command['answer'] {
+function reset(act: (host: ServiceHost) => void): AdminCommand['answer'] {
   return (host) => {
     act(host);
     return {};
@@ -138,13 +138,13 @@ function lastSnapshot(report: PortView): Fields {
 
 /** As in `mntr`, but as numbers. */
 function monitor(report: PortView, caller: Caller): Fields {
-  const measures = monitored(caller.visibleMetrics(report.families()));
+  const measures = mntrValues(caller.visibleMetrics(report.families()));
   return { version: fullVersion(report), server_state: report.mode, ...Object.fromEntries(measures) };
 }
 
 async function serverStats(report: PortView): Promise<Fields> {
   const { latency, proposals, mode } = report;
-  const measures = new Map(monitored(report.families()));
+  const measures = new Map(mntrValues(report.families()));
   const of = (name: string): number => measures.get(name) ?? 0;
   const answers = {
     last_buffer_size: of('last_client_response_size'),
@@ -243,7 +243,7 @@ const ZAB_STATES: Readonly<Record<string, string>> = {
 
 function zabState({ node, report }: ServiceHost): Fields {
   const self = node.members.servers.find(({ id }) => id === node.id);
-  const isAlone = report.mode === 'standalone';
+  const isStandalone = report.mode === 'standalone';
   const { lastZxid } = report;
   return {
     myid: node.id,
@@ -251,17 +251,17 @@ function zabState({ node, report }: ServiceHost): Fields {
     quorum_address: self === undefined ? null : addressView(self.host, self.quorumPort),
     election_address: self === undefined ? null : addressView(self.host, self.electionPort),
     client_address: self === undefined ? '' : clientAddress(self),
-    voting: !isAlone && self !== undefined && self.role !== 'observer',
+    voting: !isStandalone && self !== undefined && self.role !== 'observer',
     last_zxid: formatZxid(lastZxid),
     zab_epoch: epochOf(lastZxid),
     zab_counter: counterOf(lastZxid),
-    zabstate: isAlone ? '' : (ZAB_STATES[node.role] ?? ''),
+    zabstate: isStandalone ? '' : (ZAB_STATES[node.role] ?? ''),
   };
 }
 
 // ---- clients ----
 
-const counted = (connection: ConnectionView): Fields => ({
+const briefConnection = (connection: ConnectionView): Fields => ({
   remote_socket_address: connection.remote,
   interest_ops: connection.interest,
   outstanding_requests: connection.queued,
@@ -269,8 +269,8 @@ const counted = (connection: ConnectionView): Fields => ({
   packets_sent: connection.sent,
 });
 
-const described = (connection: ConnectionView): Fields => ({
-  ...counted(connection),
+const fullConnection = (connection: ConnectionView): Fields => ({
+  ...briefConnection(connection),
   session_id: connection.sessionId,
   last_operation: connection.lastOp,
   established: connection.established,

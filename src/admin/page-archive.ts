@@ -19,7 +19,7 @@ export interface PageArchive {
 }
 
 /** How many trees are cached: the one at the slider's position, and the previous one. */
-const KEPT = 2;
+const MAX_CACHED_TREES = 2;
 /** They are dropped after this time without a request, ms: each is as large as the replica's tree. */
 const IDLE_TIMEOUT = 60_000;
 
@@ -39,7 +39,7 @@ export class PastTrees {
     this.#trees.set(time, found);
     found.catch(() => this.#trees.delete(time));
     const [oldest] = this.#trees.keys();
-    if (this.#trees.size > KEPT) this.#trees.delete(oldest);
+    if (this.#trees.size > MAX_CACHED_TREES) this.#trees.delete(oldest);
     clearTimeout(this.#expiry);
     this.#expiry = setTimeout(() => this.#trees.clear(), IDLE_TIMEOUT);
     this.#expiry.unref?.();

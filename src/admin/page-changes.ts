@@ -44,31 +44,31 @@ const TEXT: Partial<Record<ErrorCode, string>> = {
  * Applies a change with the rights of `ids`, in a temporary session, and returns the path. The leader checks ACLs,
  * quotas and versions as for any client. Throws a {@link PageError}.
  */
-export async function makeChange(
+export async function submitChange(
   change: unknown,
   ids: readonly Id[],
   host: ServiceHost,
   signal: AbortSignal,
 ): Promise<string> {
-  const asked = readChange(change);
+  const requested = readChange(change);
   if (host.report.mode === null || host.report.mode === 'read-only')
     throw new PageError(503, 'The server has no quorum. Nothing was changed.');
   let session: Session | undefined;
   try {
     session = await host.openSession(ids, { signal });
-    return await carryOut(asked, session, signal);
+    return await applyChange(requested, session, signal);
   } catch (error) {
     if (!(error instanceof ZabError)) throw error;
     const { code, outcome, message } = error;
-    const fate = outcome === 'unknown' ? ' The outcome is unknown: check the znode.' : '';
-    throw new PageError(STATUS[code] ?? 400, (TEXT[code] ?? message) + fate, code);
+    const outcomeNote = outcome === 'unknown' ? ' The outcome is unknown: check the znode.' : '';
+    throw new PageError(STATUS[code] ?? 400, (TEXT[code] ?? message) + outcomeNote, code);
   } finally {
     // A session that cannot be closed is detached, and expires.
     session?.close().catch(() => session?.detach().catch(() => {}));
   }
 }
 
-async function carryOut(change: PageChange, session: Session, signal: AbortSignal): Promise<string> {
+async function applyChange(change: PageChange, session: Session, signal: AbortSignal): Promise<string> {
   const { path } = change;
   switch (change.kind) {
     case 'create': {
@@ -107,19 +107,19 @@ const isEntry = (value: unknown): boolean =>
   ((value.perms as number) & ~Perms.ALL) === 0;
 const isAcl = (value: unknown): boolean => Array.isArray(value) && value.length > 0 && value.every(isEntry);
 
-const NEEDED: Readonly<Record<PageChange['kind'], Readonly<Record<string, (value: unknown) => boolean>>>> = {
+const REQUIRED_FIELDS: Readonly<Record<PageChange['kind'], Readonly<Record<string, (value: unknown) => boolean>>>> = {
   create: { data: isBase64, acl: isAcl, isSequential: (value) => typeof value === 'boolean' },
   setData: { data: isBase64, version: isVersion },
   delete: { version: isVersion },
   setAcl: { acl: isAcl, version: isVersion },
 };
 
-function readChange(asked: unknown): PageChange {
-  if (!isFields(asked) || !isText(asked.kind) || !Object.hasOwn(NEEDED, asked.kind))
+function readChange(requested: unknown): PageChange {
+  if (!isFields(requested) || !isText(requested.kind) || !Object.hasOwn(REQUIRED_FIELDS, requested.kind))
     throw new PageError(400, 'Unknown kind of change.');
-  const needed = { path: isText, ...NEEDED[asked.kind as PageChange['kind']] };
-  for (const [name, isGood] of Object.entries(needed)) {
-    if (!isGood(asked[name])) throw new PageError(400, `The field ${name} is missing or invalid.`);
+  const needed = { path: isText, ...REQUIRED_FIELDS[requested.kind as PageChange['kind']] };
+  for (const [name, isValid] of Object.entries(needed)) {
+    if (!isValid(requested[name])) throw new PageError(400, `The field ${name} is missing or invalid.`);
   }
-  return asked as unknown as PageChange;
+  return requested as unknown as PageChange;
 }

@@ -1,5 +1,5 @@
 import type { ServerSpec } from '../api/members.ts';
-import { monitored } from '../metrics/mntr.ts';
+import { mntrValues } from '../metrics/mntr.ts';
 import { formatZxid } from '../model/zxid.ts';
 import type { ServiceHost } from '../node/service.ts';
 import type { Caller } from './caller.ts';
@@ -12,7 +12,7 @@ import { visibleEphemerals, visibleWatches } from './visible-paths.ts';
 const MAX_ROWS = 1000;
 
 /** Metrics that the page draws. */
-const DRAWN =
+const CHARTED_METRICS =
   `znode_count global_sessions num_alive_connections watch_count outstanding_requests commit_count learner_commit_received_count
   cnt_readlatency cnt_updatelatency p50_readlatency p99_readlatency p50_updatelatency p99_updatelatency avg_fsynctime max_fsynctime uptime
   approximate_data_size`.split(/\s+/);
@@ -22,16 +22,16 @@ export async function overview(
   host: ServiceHost,
   caller: Caller,
   hasPast: boolean,
-  askMember: (server: ServerSpec) => Promise<unknown>,
+  queryMember: (server: ServerSpec) => Promise<unknown>,
 ): Promise<unknown> {
   const { node, report } = host;
-  const mayMonitor = operators('mntr')(caller, host) === undefined;
-  const measures = new Map(mayMonitor ? monitored(report.families()) : []);
+  const canMonitor = operators('mntr')(caller, host) === undefined;
+  const measures = new Map(canMonitor ? mntrValues(report.families()) : []);
   const member = async (server: ServerSpec): Promise<unknown> => {
     const { id, host, role = 'participant' } = server;
-    return { id, host, role, isAsked: server.client !== undefined, state: await askMember(server) };
+    return { id, host, role, isAsked: server.client !== undefined, state: await queryMember(server) };
   };
-  const learners = mayMonitor ? report.learners : [];
+  const learners = canMonitor ? report.learners : [];
   return {
     id: node.id,
     role: node.role,
@@ -48,7 +48,7 @@ export async function overview(
       waiting,
       zxid: formatZxid(lastZxid),
     })),
-    metrics: mayMonitor ? Object.fromEntries(DRAWN.map((name) => [name, measures.get(name) ?? 0])) : null,
+    metrics: canMonitor ? Object.fromEntries(CHARTED_METRICS.map((name) => [name, measures.get(name) ?? 0])) : null,
     members: await Promise.all(node.members.servers.map(member)),
   };
 }

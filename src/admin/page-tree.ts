@@ -9,14 +9,14 @@ import { monotonicNow } from '../util/host-timers.ts';
 import type { Caller } from './caller.ts';
 import { nextTurn } from './pacing.ts';
 import { type PageArchive, PastTrees } from './page-archive.ts';
-import { makeChange } from './page-changes.ts';
+import { submitChange } from './page-changes.ts';
 import { PageError } from './page-error.ts';
 import { visibleHistory } from './page-history.ts';
 import { operators } from './policy.ts';
 import { currentRights, pastRights, type ReadRights, type Tree } from './read-rights.ts';
 
 /** The limits for one response. */
-const MOST = { children: 1000, found: 200, bytes: 1 << 20 } as const;
+const LIMITS = { children: 1000, found: 200, bytes: 1 << 20 } as const;
 
 /**
  * How long a search runs before it yields, in ms, because it shares the thread with the application and the replica.
@@ -33,7 +33,7 @@ export interface PageRequest {
 }
 
 /** The current tree or a past one, with the caller's read permissions on it. */
-interface View {
+interface ReadableTree {
   readonly tree: Tree;
   readonly rights: ReadRights;
 }
@@ -41,11 +41,11 @@ interface View {
 /** The page's API for the tree. The caller sees what the client port would return to the same identities. */
 export class PageTree {
   readonly #files: { readonly archive: PageArchive; readonly trees: PastTrees } | undefined;
-  readonly #takesChanges: boolean;
+  readonly #allowsChanges: boolean;
 
-  constructor(archive: PageArchive | undefined, takesChanges: boolean) {
+  constructor(archive: PageArchive | undefined, allowsChanges: boolean) {
     this.#files = archive && { archive, trees: new PastTrees(archive) };
-    this.#takesChanges = takesChanges;
+    this.#allowsChanges = allowsChanges;
   }
 
   async znode(request: PageRequest): Promise<unknown> {
@@ -59,10 +59,10 @@ export class PageTree {
     const view = await this.#viewOf(request, '/');
     const found: string[] = [];
     if (wanted === '') return { found, isAll: true };
-    const pause = new Pause();
+    const pause = new TimeSlice();
     for (const [path] of view.tree.walk('/')) {
       if (path.toLowerCase().includes(wanted) && (await isListed(path, view))) found.push(path);
-      if (found.length === MOST.found) return { found, isAll: false };
+      if (found.length === LIMITS.found) return { found, isAll: false };
       if (pause.isDue) await pause.take();
       if (request.signal.aborted) return { found, isAll: false };
     }
@@ -92,7 +92,7 @@ export class PageTree {
   async change(change: unknown, request: PageRequest): Promise<unknown> {
     const { host, caller, signal } = request;
     try {
-      return { path: await makeChange(change, caller.ids, host, signal) };
+      return { path: await submitChange(change, caller.ids, host, signal) };
     } catch (error) {
       if (!(error instanceof PageError && error.code === 'BAD_VERSION')) throw error;
       const { path } = change as { path: string };
@@ -114,7 +114,7 @@ export class PageTree {
   }
 
   /** The tree at the time that the request names, for reads at `root` and below. */
-  async #viewOf(request: PageRequest, root: string): Promise<View> {
+  async #viewOf(request: PageRequest, root: string): Promise<ReadableTree> {
     const { url, host, caller, signal } = request;
     const at = url.searchParams.get('at');
     if (at === null) return currentView(request);
@@ -125,13 +125,13 @@ export class PageTree {
   }
 
   /** What getAcl, getData, getChildren and exists would return. */
-  async #znode(path: string, { tree, rights }: View, { host, caller }: PageRequest): Promise<unknown> {
+  async #znode(path: string, { tree, rights }: ReadableTree, { host, caller }: PageRequest): Promise<unknown> {
     const found = tree.getAcl(path);
     if (found === undefined) return { path, exists: false };
-    const may = this.#takesChanges && tree === host.node.tree ? changeRights(path, caller) : undefined;
+    const may = this.#allowsChanges && tree === host.node.tree ? changeRights(path, caller) : undefined;
     // All reads come before the first await, so they belong to the ACL that is checked.
     const data = tree.getData(path)?.data ?? null;
-    const names = (tree.getChildren(path) ?? []).sort().slice(0, MOST.children);
+    const names = (tree.getChildren(path) ?? []).sort().slice(0, LIMITS.children);
     const children = names.map((name) => ({ name, znode: tree.getAcl(childOf(path, name))! }));
     const own = await rights(path, found);
     if (own === 0) return { path, exists: true, may, isHidden: true };
@@ -148,7 +148,7 @@ export class PageTree {
     );
     return {
       ...shown,
-      data: data === null ? null : base64(data.subarray(0, MOST.bytes)),
+      data: data === null ? null : base64(data.subarray(0, LIMITS.bytes)),
       children: await Promise.all(views),
     };
   }
@@ -158,10 +158,13 @@ const pathOf = ({ url }: PageRequest): string => url.searchParams.get('path') ??
 
 const childOf = (path: string, name: string): string => (path === '/' ? `/${name}` : `${path}/${name}`);
 
-const currentView = ({ host, caller }: PageRequest): View => ({ tree: host.node.tree, rights: currentRights(caller) });
+const currentView = ({ host, caller }: PageRequest): ReadableTree => ({
+  tree: host.node.tree,
+  rights: currentRights(caller),
+});
 
 /** Whether getChildren leads the caller from the root to this znode. */
-async function isListed(path: string, { tree, rights }: View): Promise<boolean> {
+async function isListed(path: string, { tree, rights }: ReadableTree): Promise<boolean> {
   let ancestor = path;
   do {
     ancestor = outer(parentOf(ancestor));
@@ -180,7 +183,7 @@ const changeRights = (path: string, caller: Caller): unknown => ({
 });
 
 /** Periodically yields to the event loop. */
-class Pause {
+class TimeSlice {
   #until = monotonicNow() + SLICE;
 
   get isDue(): boolean {

@@ -6,21 +6,21 @@ import type { Caller } from './caller.ts';
 /* Access policies for the routes of the HTTP ports (docs/operations/security.md#the-admin-port). */
 
 /** Why a request is rejected. */
-export interface Refusal {
+export interface HttpRejection {
   readonly status: number;
   readonly error: string;
 }
 
 /** Returns why a caller cannot use a route, or undefined if it can. */
-export type Policy = (caller: Caller, host: ServiceHost) => Refusal | undefined;
+export type Policy = (caller: Caller, host: ServiceHost) => HttpRejection | undefined;
 
 // Clients of ZooKeeper's admin server match the start of these three messages.
 const MISSING = 'Auth info is missing for the command';
-const REJECTED: Refusal = { status: 401, error: 'Not authenticated' };
-const forbidden = (why: string): Refusal => ({ status: 403, error: `Not authorized: ${why}` });
+const REJECTED: HttpRejection = { status: 401, error: 'Not authenticated' };
+const forbidden = (why: string): HttpRejection => ({ status: 403, error: `Not authorized: ${why}` });
 
 /** For routes that reveal nothing about the tree or its clients. */
-export const everybody: Policy = () => undefined;
+export const anyone: Policy = () => undefined;
 
 /** For callers that the client port would accept. The route must still check the ACL of each znode. */
 export const clients: Policy = (caller) => {
@@ -39,7 +39,7 @@ export const clients: Policy = (caller) => {
 export const operators =
   (word: string): Policy =>
   (caller, host) => {
-    if (caller.isServerOpen || caller.mayAsk(word)) return undefined;
+    if (caller.isServerOpen || caller.canUseWord(word)) return undefined;
     const refusal = clients(caller, host);
     if (refusal !== undefined || caller.isSuper) return refusal;
     return forbidden(

@@ -8,13 +8,13 @@ import type { PageArchive } from './page-archive.ts';
 export type Tree = Omit<TreeReader, 'reached'>;
 
 /** A znode's ACL and Stat, in the tree that is shown. */
-export interface Guarded {
+export interface ZnodeAcl {
   readonly acl: readonly Acl[];
   readonly stat: Stat;
 }
 
 /** Which of READ and ADMIN a caller has on a znode, as a mask. */
-export type ReadRights = (path: string, znode: Guarded) => Promise<number> | number;
+export type ReadRights = (path: string, znode: ZnodeAcl) => Promise<number> | number;
 
 const ALL = Perms.READ | Perms.ADMIN;
 

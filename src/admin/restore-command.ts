@@ -1,25 +1,25 @@
-import { type LoneSnapshot, StateSink } from '../archive/state-sink.ts';
+import { type StandaloneSnapshot, StateSink } from '../archive/state-sink.ts';
 import { ZXID_NONE } from '../model/zxid.ts';
 import { SnapshotFileReader } from '../wire/snapshot.ts';
 
 /** The snapshot does not fit into memory. */
-export class TooLarge extends Error {}
+export class SnapshotTooLargeError extends Error {}
 
 /**
  * Reads a snapshot file of at most `limit` bytes into a tree, with a digest if the server maintains one. Throws an
- * error that names what is corrupt or missing, or {@link TooLarge}.
+ * error that names what is corrupt or missing, or {@link SnapshotTooLargeError}.
  */
 export async function readSnapshot(
   file: AsyncIterable<Uint8Array>,
   digest: boolean,
   limit: number,
-): Promise<LoneSnapshot> {
+): Promise<StandaloneSnapshot> {
   const sink = new StateSink(digest);
   const reader = new SnapshotFileReader(ZXID_NONE, sink);
   let size = 0;
   for await (const piece of file) {
     size += piece.length;
-    if (size > limit) throw new TooLarge(`it exceeds the ${limit} bytes of available memory`);
+    if (size > limit) throw new SnapshotTooLargeError(`it exceeds the ${limit} bytes of available memory`);
     reader.push(piece);
   }
   reader.end();

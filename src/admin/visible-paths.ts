@@ -7,10 +7,10 @@ import type { Caller } from './caller.ts';
  */
 
 export function visibleEphemerals(report: PortView, caller: Caller): ReturnType<PortView['ephemerals']> {
-  if (caller.mayAsk('dump')) return report.ephemerals();
+  if (caller.canUseWord('dump')) return report.ephemerals();
   return report
     .ephemerals()
-    .map(([owner, paths]) => [owner, paths.filter((path) => caller.maySee(path))] as const)
+    .map(([owner, paths]) => [owner, paths.filter((path) => caller.canSee(path))] as const)
     .filter(([, paths]) => paths.length > 0);
 }
 
@@ -19,4 +19,4 @@ export const visibleWatches = (
   caller: Caller,
   word: 'wchc' | 'wchp',
 ): ReturnType<PortView['watches']> =>
-  caller.mayAsk(word) ? report.watches() : report.watches().filter(([path]) => caller.maySee(path));
+  caller.canUseWord(word) ? report.watches() : report.watches().filter(([path]) => caller.canSee(path));

@@ -11,7 +11,7 @@ import { octetsFromText } from '../util/bytes.ts';
 import { SnapshotError } from '../wire/snapshot.ts';
 import { type ArchiveOptions, type DataFiles, findFiles } from './data-files.ts';
 import { copyOfMoment, type Moment, readPast } from './past-tree.ts';
-import { finished, READ_ATTEMPTS } from './reading.ts';
+import { READ_ATTEMPTS, runToCompletion } from './run-steps.ts';
 import { StateSink } from './state-sink.ts';
 
 /*
@@ -47,37 +47,38 @@ export interface BackupOptions extends ArchiveOptions {
  */
 export async function backup(dataDir: string, target: string, options: BackupOptions): Promise<Backup> {
   const moment = options.moment && copyOfMoment(options.moment);
-  return finished(options.clock, save(dataDir, target, { ...options, moment }), options.signal);
+  return runToCompletion(options.clock, save(dataDir, target, { ...options, moment }), options.signal);
 }
 
-const OF_SERVER = /^(?:log\.[\da-f]+|(?:accepted|current)Epoch|zab-ensemble\.(?:log-dir|watermark))$/;
+const SERVER_FILE = /^(?:log\.[\da-f]+|(?:accepted|current)Epoch|zab-ensemble\.(?:log-dir|watermark))$/;
 
 /** Whether the snapshots in a directory with these entries belong to a log. */
-export const isOfServer = (folder: string, names: readonly string[]): boolean =>
-  nameOf(folder) === 'version-2' || names.some((name) => OF_SERVER.test(name));
+export const isServerDirectory = (directory: string, names: readonly string[]): boolean =>
+  nameOf(directory) === 'version-2' || names.some((name) => SERVER_FILE.test(name));
 
 function* save(dataDir: string, target: string, options: BackupOptions): Steps<Backup> {
   const disk = new Disk(options.fs, true, options.gunzip);
   yield* disk.mkdir(target);
-  if (isOfServer(target, yield* disk.readdir(target))) throw badArgument(`${target} is a server's data directory`);
+  if (isServerDirectory(target, yield* disk.readdir(target)))
+    throw badArgument(`${target} is a server's data directory`);
   return yield* store(
     disk,
     target,
-    readSteady(() => findFiles(dataDir, options), options),
+    readWithRetry(() => findFiles(dataDir, options), options),
   );
 }
 
 /** Writes a state to a directory and reads it back. The file gets its final name once it is verified. */
-export function* store(disk: Disk, folder: string, reading: Steps<ZnodeTree>): Steps<Backup> {
-  const { temporary, zxid, digest } = yield* write(disk, folder, reading);
+export function* store(disk: Disk, directory: string, reading: Steps<ZnodeTree>): Steps<Backup> {
+  const { temporary, zxid, digest } = yield* write(disk, directory, reading);
   try {
     const written = yield* check(disk, { path: temporary, zxid, compression: 'none' });
     if (!written.digest.equals(digest))
       throw new Error(`${temporary}: its digest does not match the state that was written`);
-    const file = snapshotPath({ snapshots: folder, logs: folder }, zxid);
-    yield* refuseOther(disk, { path: file, zxid, compression: 'none' }, digest);
+    const file = snapshotPath({ snapshots: directory, logs: directory }, zxid);
+    yield* rejectForeignBackup(disk, { path: file, zxid, compression: 'none' }, digest);
     yield* disk.rename(temporary, file);
-    yield* disk.syncDir(folder);
+    yield* disk.syncDir(directory);
     return { ...written, file };
   } catch (error) {
     yield* discard(disk, temporary);
@@ -88,14 +89,14 @@ export function* store(disk: Disk, folder: string, reading: Steps<ZnodeTree>): S
 /** The tree is no longer referenced when this returns, so its memory can be reclaimed. */
 function* write(
   disk: Disk,
-  folder: string,
+  directory: string,
   reading: Steps<ZnodeTree>,
 ): Steps<{ temporary: string; zxid: Long; digest: Long }> {
   const tree = yield* reading;
   // The membership is the old ensemble's. A new ensemble would adopt it as its own.
   tree.setConfig(octetsFromText(''), ZXID_NONE, 0);
   const source = tree.openSnapshot();
-  const temporary = temporaryPath({ snapshots: folder, logs: folder }, source.zxid);
+  const temporary = temporaryPath({ snapshots: directory, logs: directory }, source.zxid);
   try {
     yield* writeSnapshot(disk, temporary, source);
   } catch (error) {
@@ -108,28 +109,32 @@ function* write(
 }
 
 /** Reads the entire state and verifies its digests, retrying if a running server changes the files. */
-export function* readSteady(find: () => Steps<DataFiles>, options: BackupOptions): Steps<ZnodeTree> {
+export function* readWithRetry(find: () => Steps<DataFiles>, options: BackupOptions): Steps<ZnodeTree> {
   for (let attempt = 1; ; attempt++) {
     try {
       const files = yield* find();
-      const { tree, damage } = yield* readPast(files, options.moment ?? { zxid: Long.MAX_UNSIGNED_VALUE }, true);
-      if (damage !== undefined) {
+      const { tree, damage: corruption } = yield* readPast(
+        files,
+        options.moment ?? { zxid: Long.MAX_UNSIGNED_VALUE },
+        true,
+      );
+      if (corruption !== undefined) {
         throw corrupt(
-          `${damage}. Nothing was written. The readable state ends at ${formatZxid(tree.lastZxid)}: \`backup --to\` saves it`,
+          `${corruption}. Nothing was written. The readable state ends at ${formatZxid(tree.lastZxid)}: \`backup --to\` saves it`,
         );
       }
       if (tree.digestMismatches > 0)
-        throw corrupt(`${files.folders.snapshots}: the digests in its files do not match its znodes`);
+        throw corrupt(`${files.dirs.snapshots}: the digests in its files do not match its znodes`);
       return tree;
     } catch (error) {
-      const mayPass = !(error instanceof DiskError) || error.code === 'ENOENT';
-      if (!mayPass || attempt === READ_ATTEMPTS || options.signal?.aborted) throw error;
+      const isTransient = !(error instanceof DiskError) || error.code === 'ENOENT';
+      if (!isTransient || attempt === READ_ATTEMPTS || options.signal?.aborted) throw error;
     }
   }
 }
 
 /** Two ensembles can have the same zxids. */
-function* refuseOther(disk: Disk, file: SnapshotFile, digest: Long): Steps<void> {
+function* rejectForeignBackup(disk: Disk, file: SnapshotFile, digest: Long): Steps<void> {
   if ((yield* disk.size(file.path)) < 0) return;
   const other = yield* check(disk, file);
   if (!other.digest.equals(digest)) throw badArgument(`${file.path} is the backup of another ensemble`);

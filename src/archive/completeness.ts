@@ -17,7 +17,7 @@ export function* replayComplete(
   limit: Long,
   sink: (payload: Uint8Array) => void,
 ): Steps<void> {
-  const { disk, folders, watermark } = files;
+  const { disk, dirs, watermark } = files;
   const isLater = (zxid: Long): boolean => compareZxid(zxid, base) > 0;
   // ZooKeeper also names snapshots after the start of an epoch, which is not a transaction.
   const expected = files.snapshots.filter(({ zxid }) => isLater(zxid) && counterOf(zxid) > 0).reverse();
@@ -30,13 +30,13 @@ export function* replayComplete(
     const snapshot = expected.find(({ zxid }) => isPassed(zxid));
     if (snapshot !== undefined)
       throw corrupt(
-        `${folders.logs}: the log lacks the transactions between ${formatZxid(last)} and ${nameOf(snapshot.path)}`,
+        `${dirs.logs}: the log lacks the transactions between ${formatZxid(last)} and ${nameOf(snapshot.path)}`,
       );
-    checkEnds(folders, { ...watermark.marks, ends: ends.filter(isPassed) }, last, []);
+    checkEnds(dirs, { ...watermark.marks, ends: ends.filter(isPassed) }, last, []);
   };
   let isReached = zxidEquals(base, limit);
   if (isReached) return;
-  const { met } = yield* replay(disk, folders, base, [base], (zxid, payload) => {
+  const { met } = yield* replay(disk, dirs, base, [base], (zxid, payload) => {
     if (zxid.high !== last.high) checkUpTo(zxid);
     const order = compareZxid(zxid, limit);
     if (order <= 0) sink(payload);
@@ -50,15 +50,15 @@ export function* replayComplete(
   if (isInLog) return;
   checkLogless(files, base);
   if (base.isZero() && watermark.marks.currentEpoch === 0)
-    throw corrupt(`${folders.snapshots}: the server is empty and has not synchronised yet`);
+    throw corrupt(`${dirs.snapshots}: the server is empty and has not synchronised yet`);
 }
 
 /**
  * A history that ends with the snapshot `base` is complete only if the watermark says so. Its log might be elsewhere.
  */
-export function checkLogless({ folders, watermark }: DataFiles, base: Long): void {
+export function checkLogless({ dirs, watermark }: DataFiles, base: Long): void {
   if (watermark.state === 'valid' && zxidEquals(watermark.marks.ends.at(-1) ?? ZXID_NONE, base)) return;
   throw corrupt(
-    `${folders.logs}: no transaction log continues the snapshot ${formatZxid(base)}, so later writes may be missing. If the log is elsewhere, set dataLogDir in a zoo.cfg`,
+    `${dirs.logs}: no transaction log continues the snapshot ${formatZxid(base)}, so later writes may be missing. If the log is elsewhere, set dataLogDir in a zoo.cfg`,
   );
 }

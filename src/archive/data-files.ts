@@ -7,15 +7,15 @@ import { badArgument } from '../session/arguments.ts';
 import { corrupt } from '../storage/checksums.ts';
 import { Disk } from '../storage/disk.ts';
 import {
-  type Folders,
-  folderOf,
   type LogFile,
   listLogs,
   listSnapshots,
+  parentDirOf,
   type SnapshotFile,
+  type StoreDirs,
   WAIT_FILE,
 } from '../storage/layout.ts';
-import { ownsRecordedLog, readLogId, readRecord } from '../storage/log-dir-marker.ts';
+import { ownsRecordedLog, readLogId, readMarker } from '../storage/log-dir-marker.ts';
 import { isMarker } from '../storage/quarantine.ts';
 import type { Steps } from '../storage/steps.ts';
 import { readWatermark, type Watermark } from '../storage/watermark.ts';
@@ -37,7 +37,7 @@ export interface ArchiveOptions {
 /** The files of a data directory. They are only read, so a server can be using them. */
 export interface DataFiles {
   readonly disk: Disk;
-  readonly folders: Folders;
+  readonly dirs: StoreDirs;
   /** Newest first. */
   readonly snapshots: readonly SnapshotFile[];
   /** Oldest first. */
@@ -50,11 +50,14 @@ export interface DataFiles {
  * its previous location.
  */
 export function* locateLog(disk: Disk, dataDir: string, given: string | undefined): Steps<string> {
-  const record = yield* readRecord(disk, `${dataDir}/version-2`);
-  const hasLogs = function* (folder: string): Steps<boolean> {
-    return (yield* disk.size(`${folder}/version-2`)) >= 0 && (yield* listLogs(disk, `${folder}/version-2`)).length > 0;
+  const record = yield* readMarker(disk, `${dataDir}/version-2`);
+  const hasLogs = function* (directory: string): Steps<boolean> {
+    return (
+      (yield* disk.size(`${directory}/version-2`)) >= 0 && (yield* listLogs(disk, `${directory}/version-2`)).length > 0
+    );
   };
-  for (const folder of [given, dataDir]) if (folder !== undefined && (yield* hasLogs(folder))) return folder;
+  for (const directory of [given, dataDir])
+    if (directory !== undefined && (yield* hasLogs(directory))) return directory;
   if (record === undefined) return given ?? dataDir;
   const isRecorded = (yield* readLogId(disk, record.dataLogDir)) === record.id && (yield* hasLogs(record.dataLogDir));
   if (isRecorded && (yield* ownsRecordedLog(disk, dataDir, given ?? dataDir, record))) return record.dataLogDir;
@@ -82,21 +85,21 @@ export function* findFiles(
   const watermark = yield* readWatermark(disk, snapshots);
   const marker = (yield* disk.readdir(snapshots)).find(marksReplacement);
   if (marker !== undefined) throw corrupt(`${snapshots}/${marker}: the server has not finished replacing its history`);
-  const folders: Folders = { snapshots, logs: yield* logFolderOf(disk, snapshots, options.dataLogDir) };
+  const dirs: StoreDirs = { snapshots, logs: yield* logDirOf(disk, snapshots, options.dataLogDir) };
   return {
     disk,
-    folders,
+    dirs,
     watermark,
     snapshots: yield* listSnapshots(disk, snapshots),
-    logs: yield* listLogs(disk, folders.logs),
+    logs: yield* listLogs(disk, dirs.logs),
   };
 }
 
-function* logFolderOf(disk: Disk, snapshots: string, given: string | undefined): Steps<string> {
+function* logDirOf(disk: Disk, snapshots: string, given: string | undefined): Steps<string> {
   if (!snapshots.endsWith('/version-2')) return snapshots;
-  const dataLogDir = yield* locateLog(disk, folderOf(snapshots), given);
+  const dataLogDir = yield* locateLog(disk, parentDirOf(snapshots), given);
   const logs = `${dataLogDir}/version-2`;
-  const [record, id] = [yield* readRecord(disk, snapshots), yield* readLogId(disk, dataLogDir)];
+  const [record, id] = [yield* readMarker(disk, snapshots), yield* readLogId(disk, dataLogDir)];
   if (record !== undefined && id !== undefined && id !== record.id)
     throw corrupt(`${logs} holds a log that does not belong to ${snapshots}`);
   if ((yield* disk.size(logs)) >= 0) return logs;
@@ -106,7 +109,7 @@ function* logFolderOf(disk: Disk, snapshots: string, given: string | undefined):
 }
 
 /** The zxid that precedes `zxid`: none if it is the very first transaction (see `beginsHistory`). */
-export function before(zxid: Long): Long {
+export function precedingZxid(zxid: Long): Long {
   const [epoch, counter] = [epochOf(zxid), counterOf(zxid)];
   return epoch <= 1 && counter <= 1 ? ZXID_NONE : makeZxid(epoch, counter - 1);
 }

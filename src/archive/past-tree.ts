@@ -16,8 +16,8 @@ import { SnapshotError } from '../wire/snapshot.ts';
 import { decodeTxn } from '../wire/txn.ts';
 import { payloadTime } from '../wire/txnlog.ts';
 import { replayComplete } from './completeness.ts';
-import { type ArchiveOptions, before, type DataFiles, findFiles } from './data-files.ts';
-import { finished } from './reading.ts';
+import { type ArchiveOptions, type DataFiles, findFiles, precedingZxid } from './data-files.ts';
+import { runToCompletion } from './run-steps.ts';
 
 /** A point in time in the history: after a transaction, or at a time on the leader's clock. */
 export type Moment = { readonly zxid: LongInput } | { readonly time: Date | number };
@@ -44,7 +44,7 @@ export class PastTree extends TreeView {
  * Rejects with BAD_ARGUMENTS if the files start later, or if `dataDir` is not a data directory.
  */
 export async function openAt(dataDir: string, moment: Moment, options: ArchiveOptions): Promise<PastTree> {
-  return finished(options.clock, read(dataDir, copyOfMoment(moment), options), options.signal);
+  return runToCompletion(options.clock, read(dataDir, copyOfMoment(moment), options), options.signal);
 }
 
 /** A validated copy, because the moment is used only after the files have been listed. */
@@ -57,34 +57,34 @@ function* read(dataDir: string, moment: Moment, options: ArchiveOptions): Steps<
 }
 
 /** A past tree, and why it is older than requested. */
-export interface Past {
+export interface PastState {
   readonly tree: ZnodeTree;
   readonly damage: string | undefined;
 }
 
 /** Reads the tree at a point in time. With `digest`, it verifies the digests in the files. */
-export function* readPast(files: DataFiles, moment: Moment, digest: boolean): Steps<Past> {
+export function* readPast(files: DataFiles, moment: Moment, digest: boolean): Steps<PastState> {
   const limit =
     'zxid' in moment ? checkedLong('the zxid', moment.zxid) : yield* lastAt(files, checkedTime(moment.time));
   const faults: string[] = [];
-  let start: Start | null = null;
+  let start: BaseSnapshot | null = null;
   for (const snapshot of files.snapshots) {
     if (compareZxid(snapshot.zxid, limit) <= 0) start ??= yield* load(files, snapshot, limit, digest, faults);
   }
   const [first] = files.logs;
-  if (start === null && (first === undefined || !zxidEquals(before(first.zxid), ZXID_NONE))) {
-    const folder = files.folders.snapshots;
+  if (start === null && (first === undefined || !zxidEquals(precedingZxid(first.zxid), ZXID_NONE))) {
+    const directory = files.dirs.snapshots;
     if (faults.length > 0) throw corrupt(`no snapshot can be read: ${faults.join('; ')}`);
-    if (first === undefined && files.snapshots.length === 0) throw badArgument(`${folder} holds no data yet`);
-    throw badArgument(`the files in ${folder} do not go back to ${formatZxid(limit)}`);
+    if (first === undefined && files.snapshots.length === 0) throw badArgument(`${directory} holds no data yet`);
+    throw badArgument(`the files in ${directory} do not go back to ${formatZxid(limit)}`);
   }
   start ??= { tree: new ZnodeTree({ digest }), reach: ZXID_NONE };
-  const damage = yield* upToDamage(complete(files, start, limit));
+  const damage = yield* untilCorruption(complete(files, start, limit));
   return { tree: start.tree, damage: damage === undefined ? undefined : [damage, ...faults].join('; ') };
 }
 
 /** The tree of a fuzzy snapshot, and the last transaction that it partly contains. */
-interface Start {
+interface BaseSnapshot {
   readonly tree: ZnodeTree;
   readonly reach: Long;
 }
@@ -96,36 +96,42 @@ function checkedTime(time: Date | number): number {
 }
 
 /** The last transaction before the first one that is later than `time`. */
-function* lastAt({ disk, folders, logs }: DataFiles, time: number): Steps<Long> {
+function* lastAt({ disk, dirs, logs }: DataFiles, time: number): Steps<Long> {
   let begin = 0;
   for (let i = logs.length - 1; i > 0 && begin === 0; i--) {
     const first = yield* firstRecord(disk, logs[i]);
     if (first !== undefined && payloadTime(first.payload) <= time) begin = i;
   }
   let last = Long.MAX_UNSIGNED_VALUE;
-  const look = replay(disk, folders, logs.length === 0 ? ZXID_NONE : before(logs[begin].zxid), [], (zxid, payload) => {
-    if (payloadTime(payload) <= time) return true;
-    last = before(zxid);
-    return false;
-  });
+  const look = replay(
+    disk,
+    dirs,
+    logs.length === 0 ? ZXID_NONE : precedingZxid(logs[begin].zxid),
+    [],
+    (zxid, payload) => {
+      if (payloadTime(payload) <= time) return true;
+      last = precedingZxid(zxid);
+      return false;
+    },
+  );
   // Corruption is reported when the tree is built.
-  yield* upToDamage(look);
+  yield* untilCorruption(look);
   return last;
 }
 
 /** Runs steps that read the log. Returns the corruption at which they had to stop, if any. */
-function* upToDamage(steps: Steps<unknown>): Steps<string | undefined> {
+function* untilCorruption(steps: Steps<unknown>): Steps<string | undefined> {
   try {
     yield* steps;
     return undefined;
   } catch (error) {
-    if (!isDamage(error)) throw error;
+    if (!isCorruption(error)) throw error;
     return error.message;
   }
 }
 
 /** Anything else is an I/O failure. */
-const isDamage = (error: unknown): error is Error =>
+const isCorruption = (error: unknown): error is Error =>
   error instanceof Error && !(error instanceof DiskError) && !(error instanceof Cancelled);
 
 /**
@@ -138,7 +144,7 @@ function* load(
   limit: Long,
   digest: boolean,
   faults: string[],
-): Steps<Start | null> {
+): Steps<BaseSnapshot | null> {
   const loader = new TreeLoader({ digest });
   let reach = snapshot.zxid;
   const refuseLater = (zxid: Long): void => {
@@ -166,18 +172,18 @@ function* load(
     yield* loadSnapshot(disk, snapshot, sink);
     return { tree: loader.tree!, reach };
   } catch (error) {
-    if (!isDamage(error)) throw error;
+    if (!isCorruption(error)) throw error;
     if (compareZxid(reach, limit) <= 0) faults.push(`${snapshot.path}: ${error.message}`);
     return null;
   }
 }
 
 /** Applies the log's transactions up to `limit`. */
-function* complete(files: DataFiles, { tree, reach }: Start, limit: Long): Steps<void> {
+function* complete(files: DataFiles, { tree, reach }: BaseSnapshot, limit: Long): Steps<void> {
   yield* replayComplete(files, tree.lastZxid, limit, (payload) => tree.apply(decodeTxn(payload), false));
   if (compareZxid(tree.lastZxid, reach) < 0) {
     throw corrupt(
-      `${files.folders.logs}: the log ends at ${formatZxid(tree.lastZxid)}, but the snapshot contains parts of ${formatZxid(reach)}`,
+      `${files.dirs.logs}: the log ends at ${formatZxid(tree.lastZxid)}, but the snapshot contains parts of ${formatZxid(reach)}`,
     );
   }
 }

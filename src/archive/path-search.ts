@@ -42,24 +42,24 @@ export class PathSearch {
   readonly #isRecursive: boolean;
   /** The path as transactions encode it. */
   readonly #bytes: Uint8Array;
-  readonly #tell: (change: ZnodeChange) => void;
+  readonly #emit: (change: ZnodeChange) => void;
   /** Each session's ephemeral znodes: old logs do not list those that are deleted with their session. */
   readonly #ephemerals = new LongMap<Set<string>>();
 
-  constructor(path: string, isRecursive: boolean, tell: (change: ZnodeChange) => void) {
+  constructor(path: string, isRecursive: boolean, emit: (change: ZnodeChange) => void) {
     this.#path = inner(path);
     this.#isRecursive = isRecursive;
     this.#bytes = octetsToBytes(octetsFromText(path));
     // The changes of one transaction share its header.
-    this.#tell = (change) =>
-      tell({ ...change, zxid: copyOfLong(change.zxid), session: change.session && copyOfLong(change.session) });
+    this.#emit = (change) =>
+      emit({ ...change, zxid: copyOfLong(change.zxid), session: change.session && copyOfLong(change.session) });
   }
 
   /** Processes a znode from a snapshot. */
   record({ path, mzxid, mtime, ephemeralOwner, data }: ZnodeRecord): void {
     if (!this.#isWanted(path)) return;
     if (!ephemeralOwner.isZero()) this.#own(ephemeralOwner, path);
-    this.#tell({ type: 'found', path: outer(path), zxid: mzxid, time: mtime, session: undefined, data: bytesOf(data) });
+    this.#emit({ type: 'found', path: outer(path), zxid: mzxid, time: mtime, session: undefined, data: bytesOf(data) });
   }
 
   /** Whether a transaction is worth decoding. Most are not, and this takes a tenth of the time. */
@@ -94,7 +94,7 @@ export class PathSearch {
     if (body.type === Op.closeSession) {
       const paths = new Set([...(body.paths ?? []), ...(this.#ephemerals.get(session) ?? [])]);
       this.#ephemerals.delete(session);
-      for (const path of paths) if (this.#isWanted(path)) this.#tell({ type: 'deleted', path, zxid, time, session });
+      for (const path of paths) if (this.#isWanted(path)) this.#emit({ type: 'deleted', path, zxid, time, session });
       return;
     }
     if (!('path' in body) || !this.#isWanted(inner(body.path))) return;
@@ -105,16 +105,16 @@ export class PathSearch {
       case Op.createContainer:
       case Op.createTtl:
         if (body.ephemeral) this.#own(session, body.path);
-        return this.#tell({ type: 'created', ...change, data: bytesOf(body.data), acl: copyOfAcl(body.acl) });
+        return this.#emit({ type: 'created', ...change, data: bytesOf(body.data), acl: copyOfAcl(body.acl) });
       case Op.delete:
       case Op.deleteContainer:
         for (const owned of this.#ephemerals.values()) owned.delete(body.path);
-        return this.#tell({ type: 'deleted', ...change });
+        return this.#emit({ type: 'deleted', ...change });
       case Op.setData:
       case Op.reconfig:
-        return this.#tell({ type: 'dataChanged', ...change, data: bytesOf(body.data) });
+        return this.#emit({ type: 'dataChanged', ...change, data: bytesOf(body.data) });
       case Op.setAcl:
-        return this.#tell({ type: 'aclChanged', ...change, acl: copyOfAcl(body.acl) });
+        return this.#emit({ type: 'aclChanged', ...change, acl: copyOfAcl(body.acl) });
       default:
         body.type satisfies typeof Op.check;
     }

@@ -1,24 +1,24 @@
 import type Long from 'long';
 import { counterOf, formatZxid, makeZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
-import { EPOCH_TIME, epochAfterBackup, LAST_RESTORED_EPOCH, markRestored } from '../replica/restored-state.ts';
+import { EPOCH_TIME, epochAfterBackup, MAX_RESTORED_EPOCH, markRestored } from '../replica/restored-state.ts';
 import { badArgument } from '../session/arguments.ts';
 import { Disk, DiskError } from '../storage/disk.ts';
-import { folderOf, listSnapshots, type SnapshotFile, snapshotAt, WATERMARK_FILE } from '../storage/layout.ts';
-import { foldersOf, openHomes } from '../storage/placement.ts';
+import { listSnapshots, parentDirOf, type SnapshotFile, snapshotAt, WATERMARK_FILE } from '../storage/layout.ts';
+import { openDirs, storeDirsOf } from '../storage/placement.ts';
 import { type Steps, step } from '../storage/steps.ts';
-import { encodeSlot, NO_MARKS, SLOT_BYTES } from '../storage/watermark.ts';
+import { EMPTY_WATERMARK, encodeSlot, SLOT_BYTES } from '../storage/watermark.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import { JuteWriter } from '../wire/jute.ts';
-import { type Backup, isOfServer, loadBackup, readSteady, store, summaryOf } from './backup.ts';
+import { type Backup, isServerDirectory, loadBackup, readWithRetry, store, summaryOf } from './backup.ts';
 import { type ArchiveOptions, findFiles } from './data-files.ts';
-import { finished } from './reading.ts';
+import { runToCompletion } from './run-steps.ts';
 
 /**
  * Restores a backup into a new server's empty data directory. The output depends only on the backup, so the directories
  * of all servers agree, whenever each is restored.
  */
 export function restore(source: string, dataDir: string, options: ArchiveOptions): Promise<Backup> {
-  return finished(options.clock, put(source, dataDir, options), options.signal);
+  return runToCompletion(options.clock, put(source, dataDir, options), options.signal);
 }
 
 /** What the data directory of a server that has never run can contain. */
@@ -30,14 +30,14 @@ function* put(source: string, dataDir: string, options: ArchiveOptions): Steps<B
   const { dataLogDir = dataDir, clock } = options;
   const disk = new Disk(options.fs, true, options.gunzip);
   const reading = yield* findSource(disk, source, { ...options, dataLogDir: undefined });
-  for (const folder of new Set([dataDir, dataLogDir])) yield* refuseFull(disk, folder, NO_DATA);
+  for (const directory of new Set([dataDir, dataLogDir])) yield* requireEmpty(disk, directory, NO_DATA);
   const unlocks: Steps<void>[] = [];
   try {
-    const homes = yield* openHomes(disk, { dataDir, dataLogDir }, function* (folder) {
-      unlocks.push(yield* disk.lock(`${folder}/zab-ensemble.lock`, { waiting() {}, lost() {} }));
+    const configured = yield* openDirs(disk, { dataDir, dataLogDir }, function* (directory) {
+      unlocks.push(yield* disk.lock(`${directory}/zab-ensemble.lock`, { waiting() {}, lost() {} }));
     });
-    const { snapshots, logs } = foldersOf(homes);
-    for (const folder of new Set([snapshots, logs])) yield* refuseFull(disk, folder, NO_HISTORY);
+    const { snapshots, logs } = storeDirsOf(configured);
+    for (const directory of new Set([snapshots, logs])) yield* requireEmpty(disk, directory, NO_HISTORY);
     // The new ensemble must not derive the same epoch from the clock as one that has just stopped.
     yield* step((done) => clock.setTimer(EPOCH_TIME - (clock.wall() % EPOCH_TIME), () => done(null)));
     let restored!: Backup;
@@ -58,34 +58,34 @@ function* put(source: string, dataDir: string, options: ArchiveOptions): Steps<B
 /** The counter is kept, so that different backups never result in the same zxid. */
 function zxidAfter(zxid: Long): Long {
   const epoch = epochAfterBackup(zxid);
-  if (epoch > LAST_RESTORED_EPOCH)
+  if (epoch > MAX_RESTORED_EPOCH)
     throw badArgument(`too few epochs are left after ${formatZxid(zxid)}: nothing was restored`);
   return makeZxid(epoch, counterOf(zxid));
 }
 
 /** Records that the snapshot is the entire history, although it has no log. */
-function* writeWatermark(disk: Disk, folder: string, zxid: Long): Steps<void> {
+function* writeWatermark(disk: Disk, directory: string, zxid: Long): Steps<void> {
   const slot = new JuteWriter(SLOT_BYTES);
-  encodeSlot(slot, 0, { ...NO_MARKS, ends: [zxid] });
+  encodeSlot(slot, 0, { ...EMPTY_WATERMARK, ends: [zxid] });
   const bytes = new Uint8Array(2 * SLOT_BYTES);
   for (const at of [0, SLOT_BYTES]) bytes.set(slot.view(), at);
-  yield* disk.replace(folder, WATERMARK_FILE, bytes);
+  yield* disk.replace(directory, WATERMARK_FILE, bytes);
 }
 
 /** Determines what kind of source `source` is. Returns the steps that read its state. */
 function* findSource(disk: Disk, source: string, options: ArchiveOptions): Steps<Steps<ZnodeTree>> {
   if ((yield* disk.size(source)) < 0) throw badArgument(`${source} does not exist`);
-  const names = yield* namesIfFolder(disk, source);
+  const names = yield* namesIfDirectory(disk, source);
   if (names === undefined) return readFile(disk, source, options);
-  if (isOfServer(source, names)) return readSteady(() => findFiles(source, options, source), options);
-  if (names.includes('version-2')) return readSteady(() => findFiles(source, options), options);
+  if (isServerDirectory(source, names)) return readWithRetry(() => findFiles(source, options, source), options);
+  if (names.includes('version-2')) return readWithRetry(() => findFiles(source, options), options);
   const [newest] = yield* listSnapshots(disk, source);
   if (newest === undefined)
     throw badArgument(`${source} holds no backup named snapshot.<zxid>: specify the file itself`);
   return loadBackup(disk, newest);
 }
 
-function* namesIfFolder(disk: Disk, path: string): Steps<readonly string[] | undefined> {
+function* namesIfDirectory(disk: Disk, path: string): Steps<readonly string[] | undefined> {
   try {
     return yield* disk.readdir(path);
   } catch (error) {
@@ -96,14 +96,14 @@ function* namesIfFolder(disk: Disk, path: string): Steps<readonly string[] | und
 
 function* readFile(disk: Disk, path: string, options: ArchiveOptions): Steps<ZnodeTree> {
   const named = snapshotAt(path);
-  const folder = path.includes('/') ? folderOf(path) || '/' : '.';
-  if (named === undefined || !isOfServer(folder, yield* disk.readdir(folder))) {
+  const directory = path.includes('/') ? parentDirOf(path) || '/' : '.';
+  if (named === undefined || !isServerDirectory(directory, yield* disk.readdir(directory))) {
     return yield* loadBackup(disk, { path, zxid: ZXID_NONE, compression: yield* compressionOf(disk, path) });
   }
-  const tree = yield* readSteady(() => findFiles(folder, options, folder), options);
+  const tree = yield* readWithRetry(() => findFiles(directory, options, directory), options);
   if (zxidEquals(tree.lastZxid, named.zxid)) return tree;
   throw badArgument(
-    `${path} is not a valid backup: the files next to it continue to ${formatZxid(tree.lastZxid)}. Restore ${folder} to include them`,
+    `${path} is not a valid backup: the files next to it continue to ${formatZxid(tree.lastZxid)}. Restore ${directory} to include them`,
   );
 }
 
@@ -113,10 +113,10 @@ function* compressionOf(disk: Disk, path: string): Steps<SnapshotFile['compressi
   return first === 0x82 && second === 0x53 ? 'snappy' : 'none';
 }
 
-function* refuseFull(disk: Disk, folder: string, allowed: RegExp): Steps<void> {
-  if ((yield* disk.size(folder)) < 0) return;
-  const found = (yield* disk.readdir(folder)).filter((name) => !allowed.test(name)).sort();
+function* requireEmpty(disk: Disk, directory: string, allowed: RegExp): Steps<void> {
+  if ((yield* disk.size(directory)) < 0) return;
+  const found = (yield* disk.readdir(directory)).filter((name) => !allowed.test(name)).sort();
   if (found.length === 0) return;
   const more = found.length > 3 ? ` and ${found.length - 3} more` : '';
-  throw badArgument(`${folder} is not empty: it holds ${found.slice(0, 3).join(', ')}${more}`);
+  throw badArgument(`${directory} is not empty: it holds ${found.slice(0, 3).join(', ')}${more}`);
 }

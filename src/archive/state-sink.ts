@@ -7,7 +7,7 @@ import { outer } from '../tree/paths.ts';
 import { TreeLoader } from '../tree/tree-loader.ts';
 
 /** A snapshot file that is read without its name and without a log. */
-export interface LoneSnapshot extends SavedState {
+export interface StandaloneSnapshot extends SavedState {
   /** Whether its digest matches its znodes; undefined if there is no digest to compare. */
   readonly isExact: boolean | undefined;
   /** A znode whose ACL is not in the file, because it was set while the file was written. */
@@ -44,7 +44,7 @@ export class StateSink implements SnapshotSink {
     this.#loader.end(null);
   }
 
-  state(): LoneSnapshot {
+  state(): StandaloneSnapshot {
     const tree = this.#loader.tree!;
     const digest = this.#digest;
     const highest = maxZxid(this.#highest, digest?.zxid ?? ZXID_NONE);

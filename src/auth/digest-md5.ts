@@ -24,7 +24,7 @@ export const QUORUM_SERVICE: SaslService = {
 export const FIRST_USE = octetsFromText('00000001');
 
 /** What both sides mix into their proofs. */
-export interface Exchange {
+export interface DigestExchange {
   readonly username: string;
   readonly password: string;
   readonly realm: string;
@@ -39,7 +39,7 @@ export interface Exchange {
  * The proof that its sender knows the password: of the client (`response`) or of the server
  * (`rspauth`). See docs/internals/protocol/client-port.md#sasl.
  */
-export function proofOf(exchange: Exchange, side: 'client' | 'server'): Octets {
+export function proofOf(exchange: DigestExchange, side: 'client' | 'server'): Octets {
   const { username, password, realm, digestUri, nonce, cnonce, authzid } = exchange;
   const secret = md5(join(hashed(username), hashed(realm), hashed(password)));
   const key = md5Hex(authzid === undefined ? join(secret, nonce, cnonce) : join(secret, nonce, cnonce, authzid));

@@ -1,7 +1,7 @@
 import type { Random } from '../seams/random.ts';
 import { octetsFromText, octetsToText } from '../util/bytes.ts';
 import { isSameSecret } from '../util/same-secret.ts';
-import { type Exchange, FIRST_USE, newNonce, proofOf, type SaslService } from './digest-md5.ts';
+import { type DigestExchange, FIRST_USE, newNonce, proofOf, type SaslService } from './digest-md5.ts';
 import { quote, readDirectives, SaslError, writeDirectives } from './sasl-message.ts';
 
 /** The credentials for SASL authentication (DIGEST-MD5). */
@@ -22,7 +22,7 @@ export class SaslClient {
   readonly #login: SaslLogin;
   readonly #random: Random;
   /** Null before the server's challenge. */
-  #exchange: Exchange | null = null;
+  #exchange: DigestExchange | null = null;
 
   constructor(service: SaslService, login: SaslLogin, random: Random) {
     this.#service = service;

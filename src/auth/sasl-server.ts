@@ -1,7 +1,7 @@
 import type { Random } from '../seams/random.ts';
 import { type Octets, octetsToText } from '../util/bytes.ts';
 import { isSameSecret } from '../util/same-secret.ts';
-import { type Exchange, FIRST_USE, newNonce, proofOf, type SaslService } from './digest-md5.ts';
+import { type DigestExchange, FIRST_USE, newNonce, proofOf, type SaslService } from './digest-md5.ts';
 import { type Directives, quote, readDirectives, SaslError, writeDirectives } from './sasl-message.ts';
 
 /**
@@ -24,7 +24,7 @@ export class SaslServer {
   /** Null before the challenge. */
   #nonce: Octets | null = null;
   /** Whether the exchange has ended, successfully or not. */
-  isOver = false;
+  isFinished = false;
 
   constructor(service: SaslService, users: SaslUsers, random: Random) {
     this.#service = service;
@@ -37,25 +37,25 @@ export class SaslServer {
    * meant for the log, and the client cannot retry on this connection.
    */
   answer(message: Uint8Array): Uint8Array {
-    if (this.isOver) throw new SaslError('the SASL exchange has already ended');
+    if (this.isFinished) throw new SaslError('the SASL exchange has already ended');
     if (this.#nonce === null) {
       this.#nonce = newNonce(this.#random);
       const realm = quote(this.#service.realm);
       return writeDirectives({ realm, nonce: quote(this.#nonce), charset: 'utf-8', algorithm: 'md5-sess' });
     }
-    this.isOver = true;
+    this.isFinished = true;
     const directives = readDirectives(message);
     const exchange = this.#exchange(directives, this.#nonce);
     const { username } = exchange;
     // An unknown user takes as long as a wrong password.
-    const isRight = isSameSecret(proofOf(exchange, 'client'), required(directives, 'response'));
+    const isCorrect = isSameSecret(proofOf(exchange, 'client'), required(directives, 'response'));
     if (!this.#users.has(username)) throw new SaslError(`unknown user ${JSON.stringify(username)}`);
-    if (!isRight) throw new SaslError(`wrong password for user ${JSON.stringify(username)}`);
+    if (!isCorrect) throw new SaslError(`wrong password for user ${JSON.stringify(username)}`);
     this.user = username;
     return writeDirectives({ rspauth: proofOf(exchange, 'server') });
   }
 
-  #exchange(directives: Directives, nonce: Octets): Exchange {
+  #exchange(directives: Directives, nonce: Octets): DigestExchange {
     const { realm, digestUri } = this.#service;
     const expected = { realm, 'digest-uri': digestUri, nonce, nc: FIRST_USE };
     for (const [name, value] of Object.entries(expected)) {

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { checkLogless } from '../archive/completeness.ts';
 import { findFiles, locateLog, marksReplacement } from '../archive/data-files.ts';
-import { finished, READ_ATTEMPTS } from '../archive/reading.ts';
+import { READ_ATTEMPTS, runToCompletion } from '../archive/run-steps.ts';
 import { DryRunFileSystem } from '../host/config/dry-run.ts';
 import { type EnsembleNodeOptions, fileStorage, systemClock } from '../index.ts';
 import type { Logger } from '../seams/logger.ts';
@@ -14,7 +14,7 @@ import { Disk } from '../storage/disk.ts';
 export async function dryRunStorage({ dataDir = '', dataLogDir = dataDir }: EnsembleNodeOptions): Promise<Storage> {
   const fs = new DryRunFileSystem();
   // A start would copy the log to a new dataLogDir, and this one would copy it to memory.
-  const present = await finished(systemClock(), locateLog(new Disk(fs, false), dataDir, dataLogDir), undefined);
+  const present = await runToCompletion(systemClock(), locateLog(new Disk(fs, false), dataDir, dataLogDir), undefined);
   return fileStorage({ dataDir, dataLogDir: present, fsync: false, fs });
 }
 
@@ -36,15 +36,15 @@ export async function checkData(options: EnsembleNodeOptions, logger: Logger): P
 async function checkOnce(options: EnsembleNodeOptions, logger: Logger): Promise<void> {
   const { dataDir = '', dataLogDir, standalone } = options;
   const { lastZxid, currentEpoch, logFiles } = await recover(await dryRunStorage(options), options.id, logger);
-  const folder = `${dataDir}/version-2`;
-  if (!existsSync(folder)) return;
-  const marker = readdirSync(folder).find(marksReplacement);
+  const directory = `${dataDir}/version-2`;
+  if (!existsSync(directory)) return;
+  const marker = readdirSync(directory).find(marksReplacement);
   if (marker !== undefined)
-    return logger('warn', `${folder}/${marker}: the history is being replaced, and the next start will resume that`);
+    return logger('warn', `${directory}/${marker}: the history is being replaced, and the next start will resume that`);
   // A member that has never been part of a quorum has no log.
   if (logFiles !== 0 || (!standalone && currentEpoch === 0)) return;
   const parts = { fs: new DryRunFileSystem(), clock: systemClock() };
-  const files = await finished(parts.clock, findFiles(dataDir, { dataLogDir, ...parts }), undefined);
+  const files = await runToCompletion(parts.clock, findFiles(dataDir, { dataLogDir, ...parts }), undefined);
   if (files.snapshots.length > 0) checkLogless(files, lastZxid);
   else if (currentEpoch > 0) throw new Error(`${dataDir} is at epoch ${currentEpoch} but has no log and no snapshot`);
 }

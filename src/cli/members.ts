@@ -14,7 +14,7 @@ export async function members({ command, options, log }: ConfiguredServer): Prom
       storage,
       clock: systemClock(),
       logger: force ? log : dryRunLogger(log),
-      mayRun: !force && hasLockFile(dataDir),
+      mightBeRunning: !force && hasLockFile(dataDir),
     };
     process.stdout.write(`${await forceMembers(server, ids, force)}\n`);
   } catch (error) {

@@ -19,7 +19,7 @@ export interface ConnectString {
 
 const DEFAULT_PORT = 2181;
 
-function bad(what: string, text: string): ZabError {
+function invalid(what: string, text: string): ZabError {
   return new ZabError('BAD_OPTIONS', `servers: ${what} in ${JSON.stringify(text)}`);
 }
 
@@ -33,10 +33,10 @@ const LATER_SERVER = /,\s*(?:\[[^\]]*\]|[^\s:,/[\]]+):\d+\s*(?:[,/]|$)/;
 export function parseConnectString(text: string): ConnectString {
   if (typeof text !== 'string')
     throw new ZabError('BAD_OPTIONS', `servers: must be a string such as "host:2181", not ${typeof text}`);
-  if (text.includes('?')) throw bad('unexpected query (pass options as the second argument)', text);
+  if (text.includes('?')) throw invalid('unexpected query (pass options as the second argument)', text);
   const [list, path] = splitChroot(text);
   const servers = partsOf(list).map((part) => parseAddress(part, text));
-  if (servers.length === 0) throw bad('no server', text);
+  if (servers.length === 0) throw invalid('no server', text);
   return { servers, chroot: parseChroot(path, text) };
 }
 
@@ -53,7 +53,7 @@ function splitChroot(text: string): [list: string, path: string] {
   if (path !== '' && parts.every((part) => part[1] === path)) return [parts.map(([server]) => server).join(), path];
   const whole = splitAtSlash(text.trim());
   if (LATER_SERVER.test(whole[1]))
-    throw bad('the chroot must follow the last server only, or be the same after every server', text);
+    throw invalid('the chroot must follow the last server only, or be the same after every server', text);
   return whole;
 }
 
@@ -64,15 +64,15 @@ function splitAtSlash(text: string): [before: string, path: string] {
 
 function parseAddress(part: string, text: string): ClientAddress {
   const match = /^(?:\[([^\]]+)\]|([^:[\]]+))(?::(\d+))?$/.exec(part);
-  if (match === null) throw bad(`${JSON.stringify(part)} is not host:port (an IPv6 address needs brackets)`, text);
+  if (match === null) throw invalid(`${JSON.stringify(part)} is not host:port (an IPv6 address needs brackets)`, text);
   const port = match[3] === undefined ? DEFAULT_PORT : Number(match[3]);
-  if (port < 1 || port > 65535) throw bad(`port ${match[3]} is out of range`, text);
+  if (port < 1 || port > 65535) throw invalid(`port ${match[3]} is out of range`, text);
   return { host: match[1] ?? match[2], port };
 }
 
 function parseChroot(path: string, text: string): string {
   if (path === '' || path === '/') return '';
   const problem = pathProblem(path);
-  if (problem !== null) throw bad(`the chroot ${JSON.stringify(path)} is not a valid path (${problem})`, text);
+  if (problem !== null) throw invalid(`the chroot ${JSON.stringify(path)} is not a valid path (${problem})`, text);
   return path;
 }

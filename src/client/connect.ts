@@ -1,6 +1,6 @@
 import type { Session } from '../api/session.ts';
 import { type Outcome, TlsError, ZabError } from '../model/errors.ts';
-import { type Abortable, forgetAbort, listenToAbort } from '../session/abort.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from '../session/abort.ts';
 import { checkOptions } from '../session/arguments.ts';
 import { abortError } from '../session/calls.ts';
 import { fail } from '../session/settling.ts';
@@ -18,31 +18,31 @@ export function connectSession(servers: string, options: ConnectOptions): Promis
     const resolved = resolveConnectOptions(servers, options);
     const { signal } = options;
     if (signal?.aborted) throw abortError(signal, undefined, 'not-done');
-    const patience = new Timer(resolved.clock);
+    const openTimer = new Timer(resolved.clock);
     const settled = (): void => {
-      patience.clear();
-      forgetAbort(signal, abort);
+      openTimer.clear();
+      unlistenToAbort(signal, abort);
     };
     const session = new RemoteSession(resolved, (error) => {
       settled();
       if (error === null) resolve(session);
       else fail(resolve, reject, error);
     });
-    const outcome = (): Outcome => (session.hasAsked ? 'unknown' : 'not-done');
-    const giveUp = (error: ZabError): void => {
+    const outcome = (): Outcome => (session.hasSentHandshake ? 'unknown' : 'not-done');
+    const abandon = (error: ZabError): void => {
       settled();
       session.abandon();
       fail(resolve, reject, error);
     };
-    const abort: Abortable = { aborted: () => giveUp(abortError(signal!, undefined, outcome())) };
+    const abort: Abortable = { aborted: () => abandon(abortError(signal!, undefined, outcome())) };
     listenToAbort(signal, abort);
     if (resolved.openTimeout !== Number.POSITIVE_INFINITY) {
-      patience.set(resolved.openTimeout, () => {
-        const trouble = session.trouble === '' ? 'no server responded' : session.trouble;
-        const rest = session.hasAsked ? '; if a server created the session, it will expire' : '';
-        const problem = `no session within ${resolved.openTimeout} ms (${trouble})${rest}`;
+      openTimer.set(resolved.openTimeout, () => {
+        const reason = session.failureReasons === '' ? 'no server responded' : session.failureReasons;
+        const rest = session.hasSentHandshake ? '; if a server created the session, it will expire' : '';
+        const problem = `no session within ${resolved.openTimeout} ms (${reason})${rest}`;
         const { fault } = session;
-        giveUp(
+        abandon(
           fault
             ? new TlsError(fault, problem, outcome())
             : new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: ${problem}`, outcome()),

@@ -8,7 +8,7 @@ import { notSent } from './remote-calls.ts';
 import type { ServerConnection } from './server-connection.ts';
 
 /** A credential that was sent and awaits the server's response. */
-interface Proof {
+interface PendingAuth {
   readonly credential: Credential;
   /** The pending `addAuth` call. Null for a credential that the session had before this connection. */
   readonly call: { resolve(): void; reject(error: unknown): void } | null;
@@ -18,22 +18,22 @@ interface Proof {
 export class Identities {
   readonly #known: Credential[];
   /** In the order sent, which is also the order of the responses. */
-  #proofs: Proof[] = [];
+  #pending: PendingAuth[] = [];
 
   constructor(known: readonly Credential[]) {
     this.#known = [...known];
   }
 
   /** Whether the server has accepted all credentials that the session had before the connection. */
-  get isProven(): boolean {
-    return this.#proofs.every(({ call }) => call !== null);
+  get isAuthenticated(): boolean {
+    return this.#pending.every(({ call }) => call !== null);
   }
 
   /** Sends the known credentials on a new connection. */
-  prove(connection: ServerConnection): void {
+  authenticate(connection: ServerConnection): void {
     for (const credential of this.#known) {
       connection.send(Xid.auth, request(credential));
-      this.#proofs.push({ credential, call: null });
+      this.#pending.push({ credential, call: null });
     }
   }
 
@@ -45,7 +45,7 @@ export class Identities {
     return new Promise((resolve, reject) => {
       const credential = checkedCredential({ scheme, credential: secret });
       connection.send(Xid.auth, request(credential));
-      this.#proofs.push({ credential, call: { resolve, reject } });
+      this.#pending.push({ credential, call: { resolve, reject } });
     });
   }
 
@@ -53,8 +53,8 @@ export class Identities {
    * Handles the server's response to the oldest pending credential. Returns why the session must end, or null if it can
    * continue.
    */
-  answered(err: number): string | null {
-    const proof = this.#proofs.shift();
+  onResponse(err: number): string | null {
+    const proof = this.#pending.shift();
     if (proof === undefined) return null;
     const { credential, call } = proof;
     if (err === Err.ok) {
@@ -80,8 +80,8 @@ export class Identities {
   }
 
   end(error: ZabError): void {
-    const proofs = this.#proofs;
-    this.#proofs = [];
+    const proofs = this.#pending;
+    this.#pending = [];
     for (const { call } of proofs) if (call !== null) fail(call.resolve, call.reject, error);
   }
 }

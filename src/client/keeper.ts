@@ -12,7 +12,7 @@ import { Liveness } from './liveness.ts';
 import type { ResolvedConnectOptions } from './options.ts';
 import { QuorumSearch } from './quorum-search.ts';
 import { type ConnectionOwner, ServerConnection } from './server-connection.ts';
-import { type Server, ServerList } from './server-list.ts';
+import { type ServerEndpoint, ServerList } from './server-list.ts';
 import { Timer } from './timer.ts';
 
 /** Receives the events of a {@link SessionKeeper}. */
@@ -29,11 +29,11 @@ export interface KeeperHost {
   /** The connection reported by `connected` has ended. The keeper looks for another server. */
   lost(connection: ServerConnection, reason: string): void;
   /** TLS verification failed for every server, or every server rejected the client certificate. */
-  distrusted(fault: TlsFault): void;
+  tlsFailed(fault: TlsFault): void;
   /** The session has expired or was refused. This is the last event. */
   expired(reason: string): void;
   /** A server rejected the authentication. This is the last event. */
-  loginFailed(reason: string): void;
+  authFailed(reason: string): void;
 }
 
 /** The zxid -1, which no transaction has. ZooKeeper 3.8.0 puts it into events and refusals. */
@@ -43,14 +43,14 @@ const PASSWORD_BYTES = 16;
  * The minimum connect timeout, in ms, unless `connectTimeout` is set. A session can request a short timeout and be
  * granted a longer one.
  */
-const LEAST_PATIENCE = 1000;
+const MIN_CONNECT_TIMEOUT = 1000;
 /** A connection that lasts less than this many ms increases the backoff. */
-const SHORT_LIFE = 100;
+const SHORT_LIVED_MS = 100;
 /**
  * How many short-lived connections in a row it takes to reach the backoff between rounds. A rolling restart closes one
  * connection per server, which is no reason to back off.
  */
-const QUICK_RETURNS = 8;
+const FAST_RECONNECTS = 8;
 /** How long a round waits for slow DNS lookups while it has other addresses to try, in ms. */
 const LOOKUP_WAIT = 500;
 
@@ -78,27 +78,27 @@ export class SessionKeeper implements ConnectionOwner {
   readonly #expiry: Timer;
   #connection: ServerConnection | null = null;
   /** The server of the current connection, or of the last one. */
-  #server: Server | null = null;
+  #server: ServerEndpoint | null = null;
   #isConnected = false;
-  #hasAsked = false;
-  #over = false;
+  #hasSentHandshake = false;
+  #isStopped = false;
   /** Rounds in a row in which no server has accepted the session. */
   #failedRounds = 0;
   /** Connections in a row that ended soon after they were accepted. */
-  #shortLives = 0;
+  #shortLivedCount = 0;
   #connectedAt = 0;
   /** Whether servers with a quorum know the session. A read-only server issues ids that only it knows. */
-  #isReal: boolean;
+  #isKnownToQuorum: boolean;
   /**
    * Whether the connection was opened without the session's id: ZooKeeper servers without a quorum
    * refuse sessions that a quorum has created.
    */
-  #isGuest = false;
+  #isWithoutSessionId = false;
 
   constructor(options: ResolvedConnectOptions, host: KeeperHost) {
     this.#options = options;
     this.#host = host;
-    this.#isReal = options.resume !== null;
+    this.#isKnownToQuorum = options.resume !== null;
     this.id = options.resume?.id ?? Long.UZERO;
     this.password = options.resume?.password ?? noPassword();
     this.timeout = options.timeout;
@@ -110,13 +110,13 @@ export class SessionKeeper implements ConnectionOwner {
   }
 
   /** Whether a server might have created a session. */
-  get hasAsked(): boolean {
-    return this.#hasAsked || this.#connection?.hasAsked === true;
+  get hasSentHandshake(): boolean {
+    return this.#hasSentHandshake || this.#connection?.hasSentHandshake === true;
   }
 
   /** The known reasons why there is no connection. */
-  get trouble(): string {
-    return this.#servers.trouble;
+  get failureReasons(): string {
+    return this.#servers.failure;
   }
 
   /** Why TLS fails at every server. */
@@ -135,7 +135,7 @@ export class SessionKeeper implements ConnectionOwner {
 
   /** Abandons the session. Unless it was closed, it stays on the servers until it expires. No event follows. */
   stop(): void {
-    this.#over = true;
+    this.#isStopped = true;
     this.#attempt.clear();
     this.#expiry.clear();
     this.#liveness.stop();
@@ -150,53 +150,53 @@ export class SessionKeeper implements ConnectionOwner {
   #dial(): void {
     this.#servers.next(Math.min(LOOKUP_WAIT, this.timeout / 6), (server) => {
       if (server !== null) return this.#connect(server);
-      this.#options.logger('debug', `no server address is known: ${this.#servers.trouble}`);
+      this.#options.logger('debug', `no server address is known: ${this.#servers.failure}`);
       this.#attemptFailed();
     });
   }
 
-  #connect(server: Server): void {
+  #connect(server: ServerEndpoint): void {
     const round = this.#failedRounds;
     // Requests read-only mode only after a whole round has found no server with a quorum. Until then, a server without
     // a quorum rejects the connection and the round continues.
     const readOnly = this.#options.readOnly && round > 0;
-    this.#isGuest = !this.#isReal || (readOnly && round % 2 === 0);
-    const hello = {
+    this.#isWithoutSessionId = !this.#isKnownToQuorum || (readOnly && round % 2 === 0);
+    const connectRequest = {
       protocolVersion: 0,
       lastZxidSeen: this.lastZxid,
       timeout: this.#options.timeout,
-      sessionId: this.#isGuest ? Long.UZERO : this.id,
-      password: this.#isGuest ? noPassword() : this.password,
+      sessionId: this.#isWithoutSessionId ? Long.UZERO : this.id,
+      password: this.#isWithoutSessionId ? noPassword() : this.password,
       readOnly,
     };
-    const connection = new ServerConnection(this.#options, server, hello, this);
+    const connection = new ServerConnection(this.#options, server, connectRequest, this);
     this.#connection = connection;
     this.#server = server;
     // After a silent server times out, two thirds of the session timeout remain. Every other server must be tried in
     // that time, and twice with `readOnly`.
-    const patience =
-      this.#options.connectTimeout ?? Math.max(LEAST_PATIENCE, Math.ceil(this.timeout / (3 * this.#servers.size)));
-    this.#attempt.set(patience, () => connection.end(`no response within ${patience} ms`));
+    const connectTimeout =
+      this.#options.connectTimeout ?? Math.max(MIN_CONNECT_TIMEOUT, Math.ceil(this.timeout / (3 * this.#servers.size)));
+    this.#attempt.set(connectTimeout, () => connection.end(`no response within ${connectTimeout} ms`));
   }
 
   accepted(response: ConnectResponse): void {
     const connection = this.#connection!;
     if (response.timeout <= 0) return this.#refused(connection, response);
     const readOnly = response.readOnly ?? false;
-    if (this.#isReal && this.#isGuest && !readOnly) return this.#returnTo(connection);
+    if (this.#isKnownToQuorum && this.#isWithoutSessionId && !readOnly) return this.#returnTo(connection);
     this.#attempt.clear();
     this.#expiry.clear();
     this.#failedRounds = 0;
     this.#isConnected = true;
     this.#connectedAt = this.#options.clock.now();
-    if (!this.#isReal || !this.#isGuest) {
+    if (!this.#isKnownToQuorum || !this.#isWithoutSessionId) {
       this.id = response.sessionId;
       this.password = new Uint8Array(response.password);
     }
     this.timeout = response.timeout;
     this.readOnly = readOnly;
     if (this.readOnly) this.#search.start();
-    else this.#isReal = true;
+    else this.#isKnownToQuorum = true;
     this.#liveness.start(connection, this.timeout);
     const terms = `session id = 0x${this.id.toString(16)}, negotiated timeout = ${this.timeout}`;
     this.#options.logger('info', `Session establishment complete on server ${connection.name}, ${terms}`, { readOnly });
@@ -215,20 +215,20 @@ export class SessionKeeper implements ConnectionOwner {
 
   /** Only a rejection by a server with a quorum ends the session, because one without might not know it yet. */
   #refused(connection: ServerConnection, response: ConnectResponse): void {
-    if (this.#isGuest || response.readOnly === true) return connection.end('it refused the session');
+    if (this.#isWithoutSessionId || response.readOnly === true) return connection.end('it refused the session');
     this.#expire('the session is unknown to the ensemble: it has expired or was closed');
   }
 
-  loginFailed(reason: string): void {
-    this.#hasAsked = true;
+  authFailed(reason: string): void {
+    this.#hasSentHandshake = true;
     this.stop();
     this.#options.logger('warn', reason);
-    this.#host.loginFailed(reason);
+    this.#host.authFailed(reason);
   }
 
   received(header: ReplyHeader, body: JuteReader): void {
     if (header.err === Err.sessionClosedRequireSaslAuth)
-      return this.loginFailed(`${this.#connection!.name} requires authentication`);
+      return this.authFailed(`${this.#connection!.name} requires authentication`);
     if (header.xid !== Xid.ping) this.#host.received(header, body);
     // The zxid of an event is ignored, because more events of its transaction might follow.
     if (header.xid !== Xid.notification) this.#seen(header.zxid);
@@ -247,11 +247,11 @@ export class SessionKeeper implements ConnectionOwner {
 
   ended(reason: string, fault?: TlsFault): void {
     const connection = this.#connection;
-    if (this.#over || connection === null) return;
+    if (this.#isStopped || connection === null) return;
     this.#connection = null;
     this.#attempt.clear();
-    this.#hasAsked ||= connection.hasAsked;
-    this.#server!.trouble = reason;
+    this.#hasSentHandshake ||= connection.hasSentHandshake;
+    this.#server!.failure = reason;
     this.#server!.fault = fault;
     if (!this.#isConnected) {
       this.#options.logger('debug', `no session at ${connection.name}: ${reason}`);
@@ -266,9 +266,10 @@ export class SessionKeeper implements ConnectionOwner {
       'warn',
       `Session 0x${this.id.toString(16)} for server ${connection.name}: ${reason}. Attempting reconnect`,
     );
-    if (this.#isReal) this.#armExpiry(connection.lastHeard);
-    this.#shortLives = this.#options.clock.now() - this.#connectedAt < SHORT_LIFE ? this.#shortLives + 1 : 0;
-    this.#attempt.set(this.#options.random.below(this.#backoff(this.#shortLives - QUICK_RETURNS) + 1), () =>
+    if (this.#isKnownToQuorum) this.#armExpiry(connection.lastReceived);
+    this.#shortLivedCount =
+      this.#options.clock.now() - this.#connectedAt < SHORT_LIVED_MS ? this.#shortLivedCount + 1 : 0;
+    this.#attempt.set(this.#options.random.below(this.#backoff(this.#shortLivedCount - FAST_RECONNECTS) + 1), () =>
       this.#dial(),
     );
     this.#host.lost(connection, reason);
@@ -276,16 +277,16 @@ export class SessionKeeper implements ConnectionOwner {
 
   /** Schedules the next attempt: immediately within a round, with exponential backoff between rounds. */
   #attemptFailed(): void {
-    let pause = 0;
+    let delay = 0;
     if (this.#servers.isRoundOver) {
       const { fault } = this.#servers;
-      if (fault !== undefined && fault !== 'TLS_PLAIN_PORT') this.#host.distrusted(fault);
-      if (this.#over) return;
-      const most = this.#backoff(this.#failedRounds++);
-      this.#servers.widen();
-      pause = most - this.#options.random.below(Math.floor(most / 2) + 1);
+      if (fault !== undefined && fault !== 'TLS_PLAIN_PORT') this.#host.tlsFailed(fault);
+      if (this.#isStopped) return;
+      const maxDelay = this.#backoff(this.#failedRounds++);
+      this.#servers.includeInitialHosts();
+      delay = maxDelay - this.#options.random.below(Math.floor(maxDelay / 2) + 1);
     }
-    this.#attempt.set(pause, () => this.#dial());
+    this.#attempt.set(delay, () => this.#dial());
   }
 
   /** The maximum backoff after this many delays, in ms. */
@@ -296,8 +297,8 @@ export class SessionKeeper implements ConnectionOwner {
     );
   }
 
-  #armExpiry(lastHeard: number): void {
-    const left = lastHeard + expiryTime(this.timeout) - this.#options.clock.now();
+  #armExpiry(lastReceived: number): void {
+    const left = lastReceived + expiryTime(this.timeout) - this.#options.clock.now();
     // If this process was suspended, the session gets time to contact a server before it expires.
     this.#expiry.set(Math.max(left, this.timeout / 3), () => {
       this.#expire(`no server could be reached for ${Math.round(expiryTime(this.timeout))} ms`);
@@ -311,7 +312,7 @@ export class SessionKeeper implements ConnectionOwner {
   }
 
   /** Moves the session to a server with a quorum. */
-  #moveTo(server: Server): void {
+  #moveTo(server: ServerEndpoint): void {
     if (!this.#isConnected || !this.readOnly) return;
     this.#connection?.end('another server has a quorum');
     this.#servers.startWith(server);

@@ -27,20 +27,20 @@ export class Liveness {
   }
 
   #arm(connection: ServerConnection, timeout: number, lastSent = connection.lastSent): void {
-    const due = Math.min(lastSent + timeout / 3, connection.lastHeard + (2 * timeout) / 3);
+    const due = Math.min(lastSent + timeout / 3, connection.lastReceived + (2 * timeout) / 3);
     this.#wait(connection, timeout, Math.max(due - this.#clock.now(), 1));
   }
 
   #wait(connection: ServerConnection, timeout: number, ms: number): void {
     const due = this.#clock.now() + ms;
-    this.#timer.set(ms, () => this.#look(connection, timeout, due));
+    this.#timer.set(ms, () => this.#check(connection, timeout, due));
   }
 
-  #look(connection: ServerConnection, timeout: number, due: number): void {
+  #check(connection: ServerConnection, timeout: number, due: number): void {
     const now = this.#clock.now();
     const isIdle = now - connection.lastSent >= timeout / 3;
     if (isIdle) connection.send(Xid.ping, { op: Op.ping });
-    const silence = now - connection.lastHeard;
+    const silence = now - connection.lastReceived;
     if (silence < (2 * timeout) / 3) {
       // The ping is only written at the end of this turn, so `lastSent` is still the old time.
       this.#arm(connection, timeout, isIdle ? now : connection.lastSent);

@@ -11,9 +11,9 @@ import { badArgument, checkedTimeout } from '../session/arguments.ts';
 import { copyOfData } from '../session/copies.ts';
 import { checkedDefaultAcl } from '../session/default-acl.ts';
 import { silent } from '../session/listeners.ts';
-import { wholeOption } from '../session/options.ts';
+import { integerOption } from '../session/options.ts';
 import { checkedSession } from '../session/saved-session.ts';
-import { MAX_INT } from '../util/whole.ts';
+import { MAX_INT } from '../util/integer.ts';
 import { type ConnectString, parseConnectString } from './address.ts';
 
 /** A credential to authenticate with, as passed to {@link Session.addAuth}. */
@@ -110,9 +110,9 @@ export function resolveConnectOptions(servers: string, options: ConnectOptions):
     const why = 'only an in-process session can resolve lost calls from the transaction log; use node.openSession';
     throw new ZabError('BAD_OPTIONS', `option transparentFailover: not available over the network, because ${why}`);
   }
-  const minBackoff = wholeOption('backoff.min', options.backoff?.min ?? 50, 1);
+  const minBackoff = integerOption('backoff.min', options.backoff?.min ?? 50, 1);
   const { openTimeout = 30_000, connectTimeout } = options;
-  if (openTimeout !== Number.POSITIVE_INFINITY) wholeOption('openTimeout', openTimeout, 1);
+  if (openTimeout !== Number.POSITIVE_INFINITY) integerOption('openTimeout', openTimeout, 1);
   return {
     ...parseConnectString(servers),
     sockets: options.sockets,
@@ -127,12 +127,12 @@ export function resolveConnectOptions(servers: string, options: ConnectOptions):
     defaultAcl: checkedDefaultAcl(options.defaultAcl, null),
     resume: options.resume === undefined ? null : checkedSession(options.resume),
     openTimeout,
-    connectTimeout: connectTimeout === undefined ? null : wholeOption('connectTimeout', connectTimeout, 1),
+    connectTimeout: connectTimeout === undefined ? null : integerOption('connectTimeout', connectTimeout, 1),
     minBackoff,
-    maxBackoff: wholeOption('backoff.max', options.backoff?.max ?? Math.max(2000, minBackoff), minBackoff),
-    maxRequestBytes: wholeOption('maxRequestBytes', options.maxRequestBytes ?? 0xfffff, 1024),
-    maxReplyBytes: wholeOption('maxReplyBytes', options.maxReplyBytes ?? 1 << 24, 1024),
-    maxOutstanding: wholeOption('maxOutstanding', options.maxOutstanding ?? 100_000, 1),
+    maxBackoff: integerOption('backoff.max', options.backoff?.max ?? Math.max(2000, minBackoff), minBackoff),
+    maxRequestBytes: integerOption('maxRequestBytes', options.maxRequestBytes ?? 0xfffff, 1024),
+    maxReplyBytes: integerOption('maxReplyBytes', options.maxReplyBytes ?? 1 << 24, 1024),
+    maxOutstanding: integerOption('maxOutstanding', options.maxOutstanding ?? 100_000, 1),
   };
 }
 

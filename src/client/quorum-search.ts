@@ -1,56 +1,56 @@
 import type { ByteSocket, SocketHandler } from '../seams/sockets.ts';
 import { asBytes, readUtf8 } from '../util/bytes.ts';
 import type { ResolvedConnectOptions } from './options.ts';
-import type { Server, ServerList } from './server-list.ts';
+import type { ServerEndpoint, ServerList } from './server-list.ts';
 import { Timer } from './timer.ts';
 
 /** The four-letter word `isro`. A server responds with `rw` if it has a quorum, otherwise with `ro`. */
-const QUESTION = new Uint8Array([0x69, 0x73, 0x72, 0x6f]);
+const ISRO = new Uint8Array([0x69, 0x73, 0x72, 0x6f]);
 /** The timeout for one server's response, in ms. */
-const PATIENCE = 2000;
+const PROBE_TIMEOUT = 2000;
 /** The maximum delay between two probes, in ms. */
-const MAX_PAUSE = 10_000;
+const MAX_DELAY = 10_000;
 
 /** Checks whether one server has a quorum. */
-class Question implements SocketHandler {
+class QuorumProbe implements SocketHandler {
   readonly #socket: ByteSocket;
-  readonly #answered: (answer: string) => void;
-  #over = false;
+  readonly #onResponse: (answer: string) => void;
+  #isFinished = false;
   #text = '';
 
-  constructor(options: ResolvedConnectOptions, { address, port }: Server, answered: (answer: string) => void) {
-    this.#answered = answered;
+  constructor(options: ResolvedConnectOptions, { address, port }: ServerEndpoint, answered: (answer: string) => void) {
+    this.#onResponse = answered;
     this.#socket = options.sockets.connect(address, port, this);
   }
 
   end(): void {
-    if (this.#over) return;
-    this.#over = true;
+    if (this.#isFinished) return;
+    this.#isFinished = true;
     this.#socket.destroy();
   }
 
   opened(): void {
-    if (!this.#over) this.#socket.write(QUESTION);
+    if (!this.#isFinished) this.#socket.write(ISRO);
   }
 
   data(chunk: Uint8Array): void {
-    if (this.#over) return;
+    if (this.#isFinished) return;
     this.#text += readUtf8(asBytes(chunk), 0, Math.min(chunk.length, 2));
-    if (this.#text.length >= 2) this.#answer();
+    if (this.#text.length >= 2) this.#finish();
   }
 
   ended(): void {
-    this.#answer();
+    this.#finish();
   }
 
   closed(): void {
-    this.#answer();
+    this.#finish();
   }
 
-  #answer(): void {
-    if (this.#over) return;
+  #finish(): void {
+    if (this.#isFinished) return;
     this.end();
-    this.#answered(this.#text.slice(0, 2));
+    this.#onResponse(this.#text.slice(0, 2));
   }
 }
 
@@ -61,13 +61,13 @@ class Question implements SocketHandler {
 export class QuorumSearch {
   readonly #options: ResolvedConnectOptions;
   readonly #servers: ServerList;
-  readonly #found: (server: Server) => void;
+  readonly #found: (server: ServerEndpoint) => void;
   readonly #timer: Timer;
-  #question: Question | null = null;
-  #pause = 0;
+  #probe: QuorumProbe | null = null;
+  #delay = 0;
 
   /** `found` is called with a server that has a quorum. */
-  constructor(options: ResolvedConnectOptions, servers: ServerList, found: (server: Server) => void) {
+  constructor(options: ResolvedConnectOptions, servers: ServerList, found: (server: ServerEndpoint) => void) {
     this.#options = options;
     this.#servers = servers;
     this.#found = found;
@@ -75,32 +75,32 @@ export class QuorumSearch {
   }
 
   start(): void {
-    this.#pause = this.#options.minBackoff;
+    this.#delay = this.#options.minBackoff;
     this.#wait();
   }
 
   stop(): void {
     this.#timer.clear();
     this.#servers.stop();
-    this.#question?.end();
-    this.#question = null;
+    this.#probe?.end();
+    this.#probe = null;
   }
 
   #wait(): void {
-    this.#timer.set(this.#pause, () => this.#ask());
-    this.#pause = Math.min(2 * this.#pause, MAX_PAUSE);
+    this.#timer.set(this.#delay, () => this.#probeNext());
+    this.#delay = Math.min(2 * this.#delay, MAX_DELAY);
   }
 
-  #ask(): void {
-    this.#servers.next(PATIENCE, (server) => {
+  #probeNext(): void {
+    this.#servers.next(PROBE_TIMEOUT, (server) => {
       if (server === null) return this.#wait();
       const answered = (answer: string) => {
         this.stop();
         if (answer === 'rw') this.#found(server);
         else this.#wait();
       };
-      this.#question = new Question(this.#options, server, answered);
-      this.#timer.set(PATIENCE, () => {
+      this.#probe = new QuorumProbe(this.#options, server, answered);
+      this.#timer.set(PROBE_TIMEOUT, () => {
         this.stop();
         this.#wait();
       });

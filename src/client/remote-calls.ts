@@ -1,16 +1,16 @@
 import type { Watcher } from '../api/watches.ts';
 import { Err, Op } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
-import { refusal } from '../session/answers.ts';
-import type { Answers } from '../session/call-settler.ts';
+import type { CallSettler } from '../session/call-settler.ts';
 import { Call, CallKind, type CallKindCode, lostError } from '../session/calls.ts';
+import { rejectionError } from '../session/results.ts';
 import { Fifo } from '../util/fifo.ts';
 import type { ReplyHeader } from '../wire/client-replies.ts';
 import { JuteError, type JuteReader } from '../wire/jute.ts';
 import type { ServerConnection } from './server-connection.ts';
 
 /** The one-shot watch that a read requests. `path` is relative to the chroot. */
-export interface WantedWatch {
+export interface RequestedWatch {
   readonly table: 'data' | 'child';
   readonly path: string;
   readonly callback: Watcher;
@@ -26,7 +26,7 @@ export type ReadReply = (body: JuteReader, header: ReplyHeader) => unknown;
 export class RemoteCall extends Call {
   /** The number of its request on the connection, from 0. */
   index = -1;
-  watch: WantedWatch | null = null;
+  watch: RequestedWatch | null = null;
 
   constructor(
     kind: CallKindCode,
@@ -36,9 +36,9 @@ export class RemoteCall extends Call {
     readonly reply: ReadReply,
     resolve: (value: never) => void,
     reject: (error: unknown) => void,
-    answers: Answers | null,
+    settler: CallSettler | null,
   ) {
-    super(kind, cxid, path, null, resolve, reject, answers);
+    super(kind, cxid, path, null, resolve, reject, settler);
   }
 }
 
@@ -61,7 +61,7 @@ export class RemoteCalls {
    * The call that a reply belongs to, which is always the first. The caller must then {@link settle} it. Throws
    * JuteError if the xid does not match, because a ZooKeeper server replies in order.
    */
-  answered({ xid }: ReplyHeader): RemoteCall {
+  callFor({ xid }: ReplyHeader): RemoteCall {
     const call = this.#calls.peek();
     if (call instanceof RemoteCall && call.cxid === xid) return call;
     throw new JuteError(`Xid out of order: got ${xid}, expected ${call === undefined ? 'no reply' : call.cxid}`, 0);
@@ -101,7 +101,7 @@ export function resultOf(call: RemoteCall, header: ReplyHeader, body: JuteReader
   if (call.settled) return undefined;
   if (err === Err.ok) return call.reply(body, header);
   if (err === Err.noNode && call.op === Op.exists) return null;
-  return refusal(err, call.path, call.kind === CallKind.create, chroot);
+  return rejectionError(err, call.path, call.kind === CallKind.create, chroot);
 }
 
 /** The error for a call whose connection has closed. A request that was never written certainly was not applied. */

@@ -35,9 +35,9 @@ import {
   type ReadReply,
   RemoteCall,
   RemoteCalls,
+  type RequestedWatch,
   replyTooLong,
   resultOf,
-  type WantedWatch,
 } from './remote-calls.ts';
 import { RemoteWatches, type WatchHost } from './remote-watches.ts';
 import * as replies from './replies.ts';
@@ -118,8 +118,8 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   }
 
   /** The known reasons why there is no connection. */
-  get trouble(): string {
-    return this.#keeper.trouble;
+  get failureReasons(): string {
+    return this.#keeper.failureReasons;
   }
 
   /** Why TLS fails on every server. */
@@ -128,8 +128,8 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   }
 
   /** Whether a server might have created the session although none has responded. */
-  get hasAsked(): boolean {
-    return this.#keeper.hasAsked;
+  get hasSentHandshake(): boolean {
+    return this.#keeper.hasSentHandshake;
   }
 
   /** Abandons a session that is not open yet. */
@@ -208,7 +208,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   }
 
   getAllChildrenNumber(path: string, options?: CallOptions): Promise<number> {
-    const request = (): ClientRequest => ({ op: Op.getAllChildrenNumber, path: this.#onWire(path) });
+    const request = (): ClientRequest => ({ op: Op.getAllChildrenNumber, path: this.#serverPath(path) });
     return this.#read('getAllChildrenNumber', path, options, request, replies.number);
   }
 
@@ -221,7 +221,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   }
 
   getAcl(path: string, options?: CallOptions): Promise<{ acl: readonly Acl[]; stat: Stat }> {
-    return this.#read('getAcl', path, options, () => ({ op: Op.getAcl, path: this.#onWire(path) }), replies.acl);
+    return this.#read('getAcl', path, options, () => ({ op: Op.getAcl, path: this.#serverPath(path) }), replies.acl);
   }
 
   multiRead(operations: readonly ReadOperation[], options?: CallOptions): Promise<ReadResult[]> {
@@ -232,14 +232,14 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
         path,
         error: pathError(path),
       }));
-      const asked = parts.filter(({ error }) => error === null);
-      if (asked.length === 0)
+      const validParts = parts.filter(({ error }) => error === null);
+      if (validParts.length === 0)
         return this.runLocally('multiRead', '', options, () =>
           parts.map(({ error }) => ({ type: 'error', error: error! })),
         );
-      const ops = asked.map(({ type, path }) => ({
+      const ops = validParts.map(({ type, path }) => ({
         op: type === 'getData' ? Op.getData : Op.getChildren,
-        path: this.#onWire(path),
+        path: this.#serverPath(path),
       }));
       return this.#read(
         'multiRead',
@@ -259,7 +259,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     return this.#read('getConfig', CONFIG_PATH, options, request, replies.data);
   }
 
-  #onWire(path: string): string {
+  #serverPath(path: string): string {
     return this.chroot.toServer(checkedPath(path));
   }
 
@@ -287,10 +287,10 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   ): Promise<T> {
     const callback = options?.watch;
     if (!callback)
-      return this.#read(name, path, options, () => ({ op, path: this.#onWire(path), watch: false }), reply);
+      return this.#read(name, path, options, () => ({ op, path: this.#serverPath(path), watch: false }), reply);
     const request = (): ClientRequest => {
       checkOptions(name, options, path);
-      return { op, path: this.#onWire(path), watch: !this.#remoteWatches.isRegistered(outer(path)) };
+      return { op, path: this.#serverPath(path), watch: !this.#remoteWatches.isRegistered(outer(path)) };
     };
     return this.#submit(CallKind.read, path, request, reply, options, { table, path, callback });
   }
@@ -313,7 +313,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     return this.isFinal || this.ending !== null ? this.endError('not-done', path) : null;
   }
 
-  ask(record: ClientRequest, done: (answer: Long | Error) => void): void {
+  sendRequest(record: ClientRequest, done: (answer: Long | Error) => void): void {
     const connection = this.#connection;
     if (connection === null) return;
     // Ignore the end of the connection: `lost` reports that to the watches.
@@ -349,7 +349,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     request: () => ClientRequest,
     reply: ReadReply,
     options: CallOptions | undefined,
-    watch: WantedWatch | null,
+    watch: RequestedWatch | null,
   ): Promise<T> {
     return new Promise<T>((resolve, reject) => {
       const record = request();
@@ -393,7 +393,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
   }
 
   protected suspensionReason(): string {
-    return `no server is reachable (${this.trouble})`;
+    return `no server is reachable (${this.failureReasons})`;
   }
 
   #overload(path: string): ZabError | null {
@@ -404,9 +404,9 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
 
   connected(connection: ServerConnection): void {
     this.#connection = connection;
-    this.#identities.prove(connection);
+    this.#identities.authenticate(connection);
     this.#remoteWatches.restore();
-    if (this.#identities.isProven) this.#announce();
+    if (this.#identities.isAuthenticated) this.#becomeConnected();
   }
 
   received(header: ReplyHeader, body: JuteReader): void {
@@ -416,46 +416,46 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
       return this.#remoteWatches.event(type, path, header.zxid);
     }
     this.#remoteWatches.noEvent();
-    if (header.xid === Xid.auth) this.#authAnswered(header.err);
-    else this.#answered(header, body);
+    if (header.xid === Xid.auth) this.#onAuthReply(header.err);
+    else this.#onReply(header, body);
   }
 
   dropped(header: ReplyHeader, bytes: number): void {
-    const call = this.#calls.answered(header);
+    const call = this.#calls.callFor(header);
     this.#remoteWatches.noEvent();
     // The server has set the watch, but a failed call leaves none.
     if (call.watch !== null) this.#remoteWatches.hasRead(outer(call.watch.path), false);
     this.#calls.settle(replyTooLong(call, bytes, this.#options.maxReplyBytes));
   }
 
-  #authAnswered(err: number): void {
-    const failure = this.#identities.answered(err);
+  #onAuthReply(err: number): void {
+    const failure = this.#identities.onResponse(err);
     if (failure !== null) this.#finish('closed', { code: 'AUTH_FAILED', why: failure });
-    else if (this.#identities.isProven) this.#announce();
+    else if (this.#identities.isAuthenticated) this.#becomeConnected();
   }
 
-  #answered(header: ReplyHeader, body: JuteReader): void {
-    const call = this.#calls.answered(header);
+  #onReply(header: ReplyHeader, body: JuteReader): void {
+    const call = this.#calls.callFor(header);
     const result = resultOf(call, header, body, this.chroot.root);
-    if (call.watch !== null) this.#enterWatch(call, call.watch, header.err);
+    if (call.watch !== null) this.#registerWatch(call, call.watch, header.err);
     if (call.kind === CallKind.close) return this.#finish('closed', CLOSED);
     this.#calls.settle(result);
     if (header.err === Err.sessionMoved) this.#finish('closed', TAKEN_OVER);
   }
 
   /** As in ZooKeeper, a failed read leaves no watch, except an `exists` for a missing znode. */
-  #enterWatch(call: RemoteCall, { table, path, callback }: WantedWatch, err: number): void {
+  #registerWatch(call: RemoteCall, { table, path, callback }: RequestedWatch, err: number): void {
     const isAbsent = err === Err.noNode && call.op === Op.exists;
     if (!call.settled && (err === Err.ok || isAbsent)) this.watchOwner.once(table, path, callback);
     this.#remoteWatches.hasRead(outer(path), isAbsent || (err === Err.ok ? false : null));
   }
 
   /** Enters the state `connected`. */
-  #announce(): void {
+  #becomeConnected(): void {
     if (this.currentState === 'connected') return;
     const opened = this.#opened;
     this.#opened = null;
-    this.#become('connected');
+    this.#setState('connected');
     this.readyCalls.succeed();
     opened?.(null);
     if (this.#options.followMembers) this.#followMembers();
@@ -484,14 +484,14 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     if (isClosing) this.#calls.succeed(CallKind.close);
     this.#calls.failAll((call) => lostCall(call, connection, reason));
     if (isClosing) this.#finish('closed', CLOSED);
-    else this.#become('suspended');
+    else this.#setState('suspended');
   }
 
   /** Fails a session that is still opening. An open one keeps retrying, because certificates might be in rotation. */
-  distrusted(fault: TlsFault): void {
+  tlsFailed(fault: TlsFault): void {
     const opened = this.#opened;
     if (opened === null) return;
-    const error = new TlsError(fault, `no server can be used (${this.trouble})`);
+    const error = new TlsError(fault, `no server can be used (${this.failureReasons})`);
     this.abandon();
     opened(error);
   }
@@ -500,7 +500,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     this.#finish('expired', { code: 'SESSION_EXPIRED', why: reason });
   }
 
-  loginFailed(reason: string): void {
+  authFailed(reason: string): void {
     this.#finish('closed', { code: 'AUTH_FAILED', why: reason });
   }
 
@@ -522,12 +522,12 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     this.readyCalls.fail(() => this.endError('not-done', ''));
     const opened = this.#opened;
     this.#opened = null;
-    this.#become(state);
+    this.#setState(state);
     if (isLost) this.watchOwner.release();
     opened?.(this.endError('not-done', ''));
   }
 
-  #become(state: SessionState): void {
+  #setState(state: SessionState): void {
     if (this.currentState === state) return;
     if (state === 'suspended') this.suspendedAt = this.#options.clock.now();
     this.currentState = state;

@@ -4,8 +4,8 @@ import { EventType, type EventTypeCode, Op } from '../model/codes.ts';
 import { compareZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import type { Logger } from '../seams/logger.ts';
 import {
+  type EventGate,
   type EventSink,
-  type Gate,
   type OneShotWatches,
   type PersistentWatch,
   typeName,
@@ -34,13 +34,16 @@ export interface WatchHost {
    * Sends a request if there is a connection. `done` gets the reply's zxid or an error. It is not
    * called when the connection ends before the reply.
    */
-  ask(record: AddWatchRequest | WatchKindRequest | SetWatchesRequest, done: (answer: Long | Error) => void): void;
+  sendRequest(
+    record: AddWatchRequest | WatchKindRequest | SetWatchesRequest,
+    done: (answer: Long | Error) => void,
+  ): void;
   /** The server does not support persistent watches. */
   unsupported(path: string, error: Error): void;
 }
 
 /** The persistent watches on one path. */
-interface Persistent {
+interface PersistentWatchSets {
   readonly plain: Set<PersistentWatch>;
   readonly recursive: Set<PersistentWatch>;
 }
@@ -62,20 +65,20 @@ interface Persistent {
 export class RemoteWatches implements WatchRegistry {
   readonly #host: WatchHost;
   #isConnected = false;
-  #shots: OneShotWatches | null = null;
+  #oneShots: OneShotWatches | null = null;
   /** Paths of one-shot watches on znodes that do not exist yet. */
   readonly #absent = new Set<string>();
-  readonly #persistent = new Map<string, Persistent>();
+  readonly #persistent = new Map<string, PersistentWatchSets>();
   /** Modes that were requested on this connection. */
   readonly #registered = new Map<string, PersistentMode>();
   /** Modes that the server has confirmed. Events before the confirmation follow the old mode. */
-  readonly #inForce = new Map<string, PersistentMode>();
+  readonly #confirmed = new Map<string, PersistentMode>();
   /** The number of reads in flight that set a one-shot watch, by path. */
   readonly #reading = new Map<string, number>();
   /** The path whose watches are being ended because the server has refused them. */
   #ending: string | null = null;
   /** The znode whose child event was derived from the last event. */
-  #told: string | null = null;
+  #derivedParent: string | null = null;
   /** The zxid up to which no event was missed. Null while the connection cannot have missed any. */
   #since: Long | null = null;
   /**
@@ -111,14 +114,14 @@ export class RemoteWatches implements WatchRegistry {
     if (left === 0) this.#reading.delete(path);
     else this.#reading.set(path, left);
     if (absent === false) this.#absent.delete(path);
-    else if (absent && this.#shots?.data.has(path)) this.#absent.add(path);
+    else if (absent && this.#oneShots?.data.has(path)) this.#absent.add(path);
     this.#adjust(path);
   }
 
   // ---- the registry ----
 
   addOneShot(shots: OneShotWatches, table: 'data' | 'child', path: string, callback: Watcher): void {
-    this.#shots = shots;
+    this.#oneShots = shots;
     shots.add(table, outer(path), callback);
   }
 
@@ -145,20 +148,20 @@ export class RemoteWatches implements WatchRegistry {
 
   addPersistent(watch: PersistentWatch): void {
     const { path } = watch;
-    const there = getOrAdd(this.#persistent, path, () => ({
+    const watchSets = getOrAdd(this.#persistent, path, () => ({
       plain: new Set<PersistentWatch>(),
       recursive: new Set<PersistentWatch>(),
     }));
-    there[watch.recursive ? 'recursive' : 'plain'].add(watch);
+    watchSets[watch.recursive ? 'recursive' : 'plain'].add(watch);
     this.#adjust(path);
   }
 
   removePersistent(watch: PersistentWatch): void {
     const { path } = watch;
-    const there = this.#persistent.get(path);
-    if (there === undefined) return;
-    there[watch.recursive ? 'recursive' : 'plain'].delete(watch);
-    if (there.plain.size + there.recursive.size === 0) this.#persistent.delete(path);
+    const watchSets = this.#persistent.get(path);
+    if (watchSets === undefined) return;
+    watchSets[watch.recursive ? 'recursive' : 'plain'].delete(watch);
+    if (watchSets.plain.size + watchSets.recursive.size === 0) this.#persistent.delete(path);
     this.#missed.delete(watch);
     this.#adjust(path);
   }
@@ -166,7 +169,7 @@ export class RemoteWatches implements WatchRegistry {
   /**
    * The gate buffers only the last events of a session that has ended, because no events arrive without a connection.
    */
-  open(gate: Gate): void {
+  open(gate: EventGate): void {
     for (const { sink, event } of gate.open()) this.#deliver(sink, event);
   }
 
@@ -174,9 +177,9 @@ export class RemoteWatches implements WatchRegistry {
 
   /** The mode that covers all persistent watches on the path; undefined if there are none. */
   #wanted(path: string): PersistentMode | undefined {
-    const there = this.#persistent.get(path);
-    if (there === undefined) return undefined;
-    return there.recursive.size > 0 ? WatchMode.persistentRecursive : WatchMode.persistent;
+    const watchSets = this.#persistent.get(path);
+    if (watchSets === undefined) return undefined;
+    return watchSets.recursive.size > 0 ? WatchMode.persistentRecursive : WatchMode.persistent;
   }
 
   /** Changes the registration on a path to the mode that is needed. */
@@ -188,13 +191,13 @@ export class RemoteWatches implements WatchRegistry {
     if (wanted === registered) return;
     if (wanted === undefined) {
       this.#registered.delete(path);
-      this.#inForce.delete(path);
+      this.#confirmed.delete(path);
       return this.#remove(path, WatchKind.any);
     }
     this.#registered.set(path, wanted);
-    this.#host.ask({ op: Op.addWatch, path: this.#host.chroot.toServer(path), mode: wanted }, (answer) => {
+    this.#host.sendRequest({ op: Op.addWatch, path: this.#host.chroot.toServer(path), mode: wanted }, (answer) => {
       if (answer instanceof Error) this.#refused(path, answer);
-      else this.#inForce.set(path, wanted);
+      else this.#confirmed.set(path, wanted);
     });
     // Servers since 3.9 keep both modes and would continue to report the whole subtree. Earlier servers reject this
     // watch kind, which is harmless.
@@ -203,7 +206,7 @@ export class RemoteWatches implements WatchRegistry {
 
   /** Removes a watch from the server. The response is ignored, because the server might not have had the watch. */
   #remove(path: string, kind: WatchKindCode): void {
-    this.#host.ask({ op: Op.removeWatches, path: this.#host.chroot.toServer(path), kind }, () => {});
+    this.#host.sendRequest({ op: Op.removeWatches, path: this.#host.chroot.toServer(path), kind }, () => {});
   }
 
   /** Ends the watches on a path whose registration the server has refused. */
@@ -212,12 +215,14 @@ export class RemoteWatches implements WatchRegistry {
     this.#host.unsupported(path, error);
     this.#ending = null;
     this.#registered.delete(path);
-    this.#inForce.delete(path);
+    this.#confirmed.delete(path);
   }
 
   /** Whether one-shot watches depend on the registration of a path. */
   #isNeeded(path: string): boolean {
-    return this.#reading.has(path) || (this.#shots?.data.has(path) ?? false) || (this.#shots?.child.has(path) ?? false);
+    return (
+      this.#reading.has(path) || (this.#oneShots?.data.has(path) ?? false) || (this.#oneShots?.child.has(path) ?? false)
+    );
   }
 
   /** The connection has ended, and the server has dropped its watches. */
@@ -229,7 +234,7 @@ export class RemoteWatches implements WatchRegistry {
     for (const { plain, recursive } of this.#persistent.values())
       for (const watch of [...plain, ...recursive]) this.#missed.add(watch);
     this.#registered.clear();
-    this.#inForce.clear();
+    this.#confirmed.clear();
     this.#reading.clear();
   }
 
@@ -242,18 +247,18 @@ export class RemoteWatches implements WatchRegistry {
     this.#isConnected = true;
     const since = this.#since ?? this.#host.lastZxid;
     for (const path of this.#persistent.keys()) this.#registered.set(path, this.#wanted(path)!);
-    const asked = new Map(this.#registered);
-    const requests = watchRequests(since, this.#lists(), asked, (path) => this.#host.chroot.toServer(path));
+    const requested = new Map(this.#registered);
+    const requests = watchRequests(since, this.#lists(), requested, (path) => this.#host.chroot.toServer(path));
     // `#since` is kept until all requests have completed. If the connection breaks first, the next one restores the
     // watches from the same zxid.
     let open = requests.length;
-    this.#restoring = open > 0 ? asked : null;
+    this.#restoring = open > 0 ? requested : null;
     if (open === 0) this.#since = null;
     for (const request of requests) {
-      this.#host.ask(request, (answer) => {
+      this.#host.sendRequest(request, (answer) => {
         if (answer instanceof Error)
           this.#host.logger('error', 'the server refused to restore watches', { error: answer });
-        else if (--open === 0) this.#restored(since, answer, asked);
+        else if (--open === 0) this.#restored(since, answer, requested);
       });
     }
   }
@@ -261,12 +266,12 @@ export class RemoteWatches implements WatchRegistry {
   #lists(): { data: string[]; exist: string[]; child: string[] } {
     const data: string[] = [];
     const exist: string[] = [];
-    for (const path of this.#shots?.data.keys() ?? []) (this.#absent.has(path) ? exist : data).push(path);
-    return { data, exist, child: [...(this.#shots?.child.keys() ?? [])] };
+    for (const path of this.#oneShots?.data.keys() ?? []) (this.#absent.has(path) ? exist : data).push(path);
+    return { data, exist, child: [...(this.#oneShots?.child.keys() ?? [])] };
   }
 
   #restored(since: Long, zxid: Long, modes: ReadonlyMap<string, PersistentMode>): void {
-    for (const [path, mode] of modes) if (this.#registered.has(path)) this.#inForce.set(path, mode);
+    for (const [path, mode] of modes) if (this.#registered.has(path)) this.#confirmed.set(path, mode);
     this.#since = null;
     this.#restoring = null;
     const missed = [...this.#missed];
@@ -282,27 +287,27 @@ export class RemoteWatches implements WatchRegistry {
     const path = this.#host.chroot.toClient(serverPath);
     if (path === undefined || !isEventType(type)) return;
     const known = zxidEquals(zxid, NO_ZXID) ? ZXID_NONE : zxid;
-    const told = this.#told;
-    this.#told = null;
-    if (type === EventType.nodeChildrenChanged && path === told) return;
+    const derivedParent = this.#derivedParent;
+    this.#derivedParent = null;
+    if (type === EventType.nodeChildrenChanged && path === derivedParent) return;
     this.#fire({ type: typeName(type), path, zxid: known });
     if (path === '/' || (type !== EventType.nodeCreated && type !== EventType.nodeDeleted)) return;
     const parent = outer(parentOf(path));
-    if (this.#inForce.get(parent) !== WatchMode.persistentRecursive) return;
-    this.#told = parent;
+    if (this.#confirmed.get(parent) !== WatchMode.persistentRecursive) return;
+    this.#derivedParent = parent;
     this.#fire({ type: 'childrenChanged', path: parent, zxid: known });
   }
 
   /** A message other than an event has arrived from the server. */
   noEvent(): void {
-    this.#told = null;
+    this.#derivedParent = null;
   }
 
   #fire(event: WatchEvent): void {
     const sinks: EventSink[] = [];
     const out = (sink: EventSink): void => void sinks.push(sink);
-    this.#shots?.fired(event, out);
-    for (const watch of this.#staying(event)) {
+    this.#oneShots?.fired(event, out);
+    for (const watch of this.#persistentWatchesFor(event)) {
       // An event during the restoration might describe a change that never happened in that form, or one of several. So
       // persistent watches get an `overflow` event instead.
       if (this.#restoring === null) watch.fired(event, out);
@@ -321,7 +326,7 @@ export class RemoteWatches implements WatchRegistry {
   }
 
   /** The persistent watches that get an event. */
-  *#staying({ type, path }: WatchEvent): Generator<PersistentWatch> {
+  *#persistentWatchesFor({ type, path }: WatchEvent): Generator<PersistentWatch> {
     yield* this.#persistent.get(path)?.plain ?? [];
     if (type === 'childrenChanged') return;
     for (let at = path; ; at = outer(parentOf(at))) {

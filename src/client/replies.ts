@@ -2,8 +2,8 @@ import type { ReadOperation, ReadResult } from '../api/operations.ts';
 import { Err, Op } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
 import type { MultiOp } from '../model/records.ts';
-import { multiError, multiResults } from '../session/answers.ts';
 import { procedureResult } from '../session/procedures.ts';
+import { multiError, multiResults } from '../session/results.ts';
 import { copyOfAcl } from '../tree/acl.ts';
 import { ZnodeData } from '../tree/znode-data.ts';
 import {

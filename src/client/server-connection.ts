@@ -14,19 +14,19 @@ import {
 } from '../wire/client-connect.ts';
 import { type ReplyHeader, readReplyHeader } from '../wire/client-replies.ts';
 import { encodeReadRequest, isReadOp, type ReadRequest, writeRequestHeader } from '../wire/client-requests.ts';
-import { Input } from '../wire/frame-input.ts';
+import { FrameInput } from '../wire/frame-input.ts';
 import { JuteReader, JuteWriter } from '../wire/jute.ts';
 import { encodeRequestBody } from '../wire/requests.ts';
 import type { ClientRequest } from './chroot.ts';
-import { Login, LoginFailed } from './login.ts';
-import type { Server } from './server-list.ts';
+import { SaslFailure, SaslHandshake } from './sasl-handshake.ts';
+import type { ServerEndpoint } from './server-list.ts';
 
 /** Receives the events of a {@link ServerConnection}. */
 export interface ConnectionOwner {
   /** The handshake and any SASL authentication have completed. */
   accepted(response: ConnectResponse): void;
   /** SASL authentication failed. The connection is closed, and `ended` does not follow. */
-  loginFailed(reason: string): void;
+  authFailed(reason: string): void;
   /** A reply or an event arrived. An exception thrown here closes the connection. */
   received(header: ReplyHeader, body: JuteReader): void;
   /**
@@ -42,7 +42,7 @@ export interface ConnectionOwner {
 }
 
 /** The dependencies and limits of a connection. */
-export interface ConnectionParts {
+export interface ConnectionDependencies {
   readonly sockets: Sockets;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -68,39 +68,39 @@ export class ServerConnection implements SocketHandler {
   /** The server's name for messages. */
   readonly name: string;
   /** When data was last received and sent, by the clock's `now`. */
-  lastHeard: number;
+  lastReceived: number;
   lastSent: number;
-  readonly #parts: ConnectionParts;
+  readonly #parts: ConnectionDependencies;
   readonly #owner: ConnectionOwner;
-  readonly #hello: ConnectRequest;
+  readonly #connectRequest: ConnectRequest;
   readonly #socket: ByteSocket;
-  readonly #input = new Input();
+  readonly #input = new FrameInput();
   readonly #reader: JuteReader;
   #batch = new JuteWriter();
   /** Whether the handshake was written. From then on, the server might have created a session. */
-  hasAsked = false;
+  hasSentHandshake = false;
   #accepted = false;
   /** The handshake response, held while SASL authentication is in progress. */
   #response: ConnectResponse | null = null;
-  #login: Login | null = null;
-  #over = false;
-  #flushPlanned = false;
+  #sasl: SaslHandshake | null = null;
+  #isClosed = false;
+  #flushScheduled = false;
   #requests = 0;
   #written = 0;
 
   /** Starts to connect; `hello` is the handshake. */
-  constructor(parts: ConnectionParts, server: Server, hello: ConnectRequest, owner: ConnectionOwner) {
+  constructor(parts: ConnectionDependencies, server: ServerEndpoint, hello: ConnectRequest, owner: ConnectionOwner) {
     this.#parts = parts;
     this.name = server.name;
-    this.#hello = hello;
+    this.#connectRequest = hello;
     this.#owner = owner;
     this.#reader = new JuteReader(new Uint8Array(0), 0, 0, parts.maxReplyBytes);
-    this.lastHeard = this.lastSent = parts.clock.now();
+    this.lastReceived = this.lastSent = parts.clock.now();
     this.#socket = parts.sockets.connect(server.address, server.port, this, server.host);
   }
 
-  get isOver(): boolean {
-    return this.#over;
+  get isClosed(): boolean {
+    return this.#isClosed;
   }
 
   /** Whether the request with this index was written to the socket. If not, it certainly was not applied. */
@@ -127,16 +127,16 @@ export class ServerConnection implements SocketHandler {
         `a request of ${bytes} bytes exceeds the limit of ${this.#parts.maxRequestBytes} (maxRequestBytes)`,
       );
     }
-    if (!this.#flushPlanned) {
-      this.#flushPlanned = true;
+    if (!this.#flushScheduled) {
+      this.#flushScheduled = true;
       this.#parts.clock.defer(this.#flush);
     }
     return this.#requests++;
   }
 
   readonly #flush = (): void => {
-    this.#flushPlanned = false;
-    if (this.#over) return;
+    this.#flushScheduled = false;
+    if (this.#isClosed) return;
     this.#written = this.#requests;
     this.#write(this.#batch);
     if (this.#batch.buf.length > THRESHOLDS.clientKeptBytes) this.#batch = new JuteWriter();
@@ -150,8 +150,8 @@ export class ServerConnection implements SocketHandler {
 
   /** Closes the connection immediately. */
   end(reason: string, fault?: TlsFault): void {
-    if (this.#over) return;
-    this.#over = true;
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#socket.destroy();
     this.#owner.ended(reason, fault);
   }
@@ -159,21 +159,21 @@ export class ServerConnection implements SocketHandler {
   // ---- socket events ----
 
   opened(): void {
-    if (this.#over) return;
-    this.hasAsked = true;
+    if (this.#isClosed) return;
+    this.hasSentHandshake = true;
     const w = new JuteWriter(64);
     w.int(0);
-    encodeConnectRequest(w, this.#hello);
+    encodeConnectRequest(w, this.#connectRequest);
     w.setInt(0, w.pos - 4);
     this.#write(w);
   }
 
   data(chunk: Uint8Array): void {
-    if (this.#over) return;
-    this.lastHeard = this.#parts.clock.now();
+    if (this.#isClosed) return;
+    this.lastReceived = this.#parts.clock.now();
     const input = this.#input;
     input.push(chunk);
-    while (!this.#over && input.length >= 4) {
+    while (!this.#isClosed && input.length >= 4) {
       const length = input.peekInt(0);
       const isTooLong = length > this.#parts.maxReplyBytes;
       if (length <= 0 || (isTooLong && !this.#accepted))
@@ -197,21 +197,21 @@ export class ServerConnection implements SocketHandler {
     try {
       if (tooLong > 0) this.#owner.dropped(readReplyHeader(reader), tooLong);
       else if (this.#accepted) this.#owner.received(readReplyHeader(reader), reader);
-      else if (this.#login === null) this.#answered(decodeConnectResponse(reader));
-      else if (this.#login.answered(readReplyHeader(reader), reader)) this.#accept(this.#response!);
+      else if (this.#sasl === null) this.#onConnectResponse(decodeConnectResponse(reader));
+      else if (this.#sasl.onResponse(readReplyHeader(reader), reader)) this.#accept(this.#response!);
     } catch (error) {
-      if (error instanceof LoginFailed) return this.#loginFailed(error.message);
+      if (error instanceof SaslFailure) return this.#authFailed(error.message);
       this.#parts.logger('warn', `${this.name} sent a malformed frame; closing the connection`, { error });
       this.end(`it sent a malformed frame: ${error instanceof Error ? error.message : String(error)}`);
     }
   }
 
-  #answered(response: ConnectResponse): void {
+  #onConnectResponse(response: ConnectResponse): void {
     const { sasl, random } = this.#parts;
     // A server that refuses the session closes the connection.
     if (sasl === null || response.timeout <= 0) return this.#accept(response);
     this.#response = response;
-    this.#login = new Login(sasl, random, (xid, request) => this.send(xid, request));
+    this.#sasl = new SaslHandshake(sasl, random, (xid, request) => this.send(xid, request));
   }
 
   #accept(response: ConnectResponse): void {
@@ -219,10 +219,10 @@ export class ServerConnection implements SocketHandler {
     this.#owner.accepted(response);
   }
 
-  #loginFailed(reason: string): void {
-    this.#over = true;
+  #authFailed(reason: string): void {
+    this.#isClosed = true;
     this.#socket.destroy();
-    this.#owner.loginFailed(`${this.name}: ${reason}`);
+    this.#owner.authFailed(`${this.name}: ${reason}`);
   }
 
   ended(): void {
@@ -232,7 +232,11 @@ export class ServerConnection implements SocketHandler {
   closed(reason: string, fault?: TlsFault): void {
     const why = reason === '' ? 'the server closed the connection' : reason;
     // Many servers reject a certificate without sending an alert.
-    const isMute = this.#socket.isSecure === true && fault === undefined && this.hasAsked && !this.#accepted;
-    this.end(isMute ? `${why} after the TLS handshake: it might have rejected the client certificate` : why, fault);
+    const isSilentRejection =
+      this.#socket.isSecure === true && fault === undefined && this.hasSentHandshake && !this.#accepted;
+    this.end(
+      isSilentRejection ? `${why} after the TLS handshake: it might have rejected the client certificate` : why,
+      fault,
+    );
   }
 }

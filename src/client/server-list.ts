@@ -7,10 +7,10 @@ import type { ClientAddress } from './address.ts';
 import { Timer } from './timer.ts';
 
 /** The DNS lookup timeout, in ms. After it, the lookup counts as failed and the next round repeats it. */
-const LOOKUP_PATIENCE = 10_000;
+const LOOKUP_TIMEOUT = 10_000;
 
 /** The dependencies of the list, and the hosts of the connect string. */
-export interface ServerListParts {
+export interface ServerListDependencies {
   readonly servers: readonly ClientAddress[];
   readonly sockets: Sockets;
   readonly clock: Clock;
@@ -18,9 +18,9 @@ export interface ServerListParts {
 }
 
 /** One server: one address of a host of the connect string. */
-export class Server {
+export class ServerEndpoint {
   /** Why the last attempt to open or resume a session there has failed. */
-  trouble = '';
+  failure = '';
   /** The TLS fault of that attempt. */
   fault: TlsFault | undefined;
 
@@ -43,11 +43,11 @@ export class Server {
 }
 
 /** A host of the connect string, and the addresses from its last successful lookup. */
-class Host {
+class HostEntry {
   addresses: readonly string[] = [];
-  trouble = '';
+  failure = '';
   /** When the current lookup started. Null if none is in flight. */
-  askedAt: number | null = null;
+  lookupStartedAt: number | null = null;
   readonly isAddress: boolean;
 
   constructor(
@@ -67,13 +67,13 @@ class Host {
  * elect a leader, and the session must survive that.
  */
 export class ServerList {
-  readonly #parts: ServerListParts;
+  readonly #parts: ServerListDependencies;
   /** The hosts of the connect string. */
-  readonly #given: readonly Host[];
-  #hosts: readonly Host[];
+  readonly #initialHosts: readonly HostEntry[];
+  #hosts: readonly HostEntry[];
   readonly #timer: Timer;
   /** The next server first. A server that was tried moves to the end. */
-  #servers: Server[] = [];
+  #servers: ServerEndpoint[] = [];
   /** How many servers are still to be tried in this round. */
   #left = 0;
   /** Called when enough lookups have completed. */
@@ -81,10 +81,10 @@ export class ServerList {
   /** Whether the wait for all lookups has timed out. One address is then enough to start the round. */
   #isLate = false;
 
-  constructor(parts: ServerListParts) {
+  constructor(parts: ServerListDependencies) {
     this.#parts = parts;
-    this.#given = parts.servers.map(({ host, port }) => new Host(host, port));
-    this.#hosts = this.#given;
+    this.#initialHosts = parts.servers.map(({ host, port }) => new HostEntry(host, port));
+    this.#hosts = this.#initialHosts;
     this.#timer = new Timer(parts.clock);
   }
 
@@ -98,12 +98,12 @@ export class ServerList {
   }
 
   /** The known reasons why there is no session. */
-  get trouble(): string {
-    const hosts = this.#hosts.map(({ host, trouble, askedAt }) => {
-      return [host, trouble === '' && askedAt !== null ? 'DNS lookup still in progress' : trouble];
+  get failure(): string {
+    const hosts = this.#hosts.map(({ host, failure, lookupStartedAt }) => {
+      return [host, failure === '' && lookupStartedAt !== null ? 'DNS lookup still in progress' : failure];
     });
-    return [...hosts, ...this.#servers.map(({ name, trouble }) => [name, trouble])]
-      .filter(([, trouble]) => trouble !== '')
+    return [...hosts, ...this.#servers.map(({ name, failure }) => [name, failure])]
+      .filter(([, failure]) => failure !== '')
       .map((parts) => parts.join(': '))
       .join('; ');
   }
@@ -120,7 +120,7 @@ export class ServerList {
    * Passes the next server to `found`, or null if a new round has no address. Before a new round it waits for the
    * lookups, but at most `wait` ms if an address is known. A new call cancels the previous one.
    */
-  next(wait: number, found: (server: Server | null) => void): void {
+  next(wait: number, found: (server: ServerEndpoint | null) => void): void {
     this.stop();
     if (this.#left > 0) return found(this.#take());
     this.#lookUp(wait, () => {
@@ -140,13 +140,13 @@ export class ServerList {
   follow(servers: readonly ClientAddress[]): void {
     this.#hosts = servers.map(
       ({ host, port }) =>
-        this.#hosts.find((known) => known.host === host && known.port === port) ?? new Host(host, port),
+        this.#hosts.find((known) => known.host === host && known.port === port) ?? new HostEntry(host, port),
     );
   }
 
   /** No server responded, so the next rounds include the hosts of the connect string again. */
-  widen(): void {
-    this.#hosts = [...new Set([...this.#hosts, ...this.#given])];
+  includeInitialHosts(): void {
+    this.#hosts = [...new Set([...this.#hosts, ...this.#initialHosts])];
   }
 
   /** Ends the round: the next call of {@link next} looks the names up again. */
@@ -155,12 +155,12 @@ export class ServerList {
   }
 
   /** Starts a round with this server, without a DNS lookup. */
-  startWith(server: Server): void {
+  startWith(server: ServerEndpoint): void {
     this.#servers = [server, ...this.#servers.filter((other) => other !== server)];
     this.#left = this.#servers.length;
   }
 
-  #take(): Server {
+  #take(): ServerEndpoint {
     const server = this.#servers.shift()!;
     this.#servers.push(server);
     this.#left--;
@@ -174,24 +174,24 @@ export class ServerList {
     this.#isLate = false;
     this.#timer.set(wait, () => {
       this.#isLate = true;
-      this.#timer.set(LOOKUP_PATIENCE, () => this.#begin());
+      this.#timer.set(LOOKUP_TIMEOUT, () => this.#begin());
       this.#check();
     });
     const now = this.#parts.clock.now();
     for (const host of this.#hosts) {
       // The resolver would only queue a second lookup after the first.
-      const isAsked = host.askedAt !== null && now - host.askedAt < LOOKUP_PATIENCE;
-      if (!host.isAddress && !isAsked) this.#ask(host, now);
+      const isInFlight = host.lookupStartedAt !== null && now - host.lookupStartedAt < LOOKUP_TIMEOUT;
+      if (!host.isAddress && !isInFlight) this.#resolve(host, now);
     }
     this.#check();
   }
 
-  #ask(host: Host, now: number): void {
-    host.askedAt = now;
+  #resolve(host: HostEntry, now: number): void {
+    host.lookupStartedAt = now;
     this.#parts.sockets.lookup(host.host, (error, address, all) => {
       // A late result of a lookup that timed out is still used.
-      host.askedAt = null;
-      host.trouble = error?.message ?? '';
+      host.lookupStartedAt = null;
+      host.failure = error?.message ?? '';
       if (address !== undefined) host.addresses = all ?? [address];
       this.#check();
     });
@@ -199,7 +199,7 @@ export class ServerList {
 
   #check(): void {
     if (this.#ready === null) return;
-    const isComplete = this.#hosts.every(({ askedAt }) => askedAt === null);
+    const isComplete = this.#hosts.every(({ lookupStartedAt }) => lookupStartedAt === null);
     if (isComplete || (this.#isLate && this.#hosts.some(({ addresses }) => addresses.length > 0))) this.#begin();
   }
 
@@ -211,10 +211,10 @@ export class ServerList {
 
   /** Removes addresses that are gone, and inserts new ones at random places. */
   #update(): void {
-    const found = new Map<string, Server>();
+    const found = new Map<string, ServerEndpoint>();
     for (const { host, port, addresses } of this.#hosts) {
       for (const address of addresses) {
-        const server = new Server(host, port, address);
+        const server = new ServerEndpoint(host, port, address);
         if (!found.has(server.key)) found.set(server.key, server);
       }
     }

@@ -3,7 +3,7 @@ import { Op } from '../model/codes.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import { type SetWatchesRequest, WatchMode } from '../wire/client-requests.ts';
 
-type List = keyof SetWatchesRequest['lists'];
+type WatchListName = keyof SetWatchesRequest['lists'];
 
 export type PersistentMode = (typeof WatchMode)[keyof typeof WatchMode];
 
@@ -21,9 +21,9 @@ export function watchRequests(
 ): SetWatchesRequest[] {
   const op = persistent.size > 0 ? Op.setWatches2 : Op.setWatches;
   const requests: SetWatchesRequest[] = [];
-  let lists: Record<List, string[]> | null = null;
+  let lists: Record<WatchListName, string[]> | null = null;
   let bytes = 0;
-  const add = (list: List, path: string): void => {
+  const add = (list: WatchListName, path: string): void => {
     const onWire = toServer(path);
     const size = 4 + 3 * onWire.length;
     if (lists === null || bytes + size > THRESHOLDS.setWatchesBytes) {

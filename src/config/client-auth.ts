@@ -1,9 +1,9 @@
 import type { Id } from '../model/records.ts';
 import { algorithmOf, hashLengthOf } from '../tree/digest-id.ts';
-import type { ClientAuthSettings, Draft, Setting } from './draft.ts';
+import type { ClientAuthSettings, ConfigDraft, Setting } from './draft.ts';
 import { sets, systemFlag } from './flags.ts';
 import type { JaasFile } from './jaas.ts';
-import { filled, isTrue } from './values.ts';
+import { isTrue, nonEmpty } from './values.ts';
 
 export const newClientAuth = (): ClientAuthSettings => ({
   section: 'Server',
@@ -17,7 +17,7 @@ const superUser =
   (scheme: 'sasl' | 'x509'): Setting =>
   (id, { options }) => {
     const { superUsers = [] }: { superUsers?: readonly Id[] } = options;
-    options.superUsers = [...superUsers, { scheme, id: filled(id) }];
+    options.superUsers = [...superUsers, { scheme, id: nonEmpty(id) }];
   };
 
 /** Schemes that this server always supports. In ZooKeeper, ACLs can use them only if these classes are configured. */
@@ -36,7 +36,7 @@ const authProvider =
   };
 
 const SETTINGS: ReadonlyMap<string, Setting> = new Map([
-  ['sasl.serverconfig', (value, { auth }) => void (auth.section = filled(value))],
+  ['sasl.serverconfig', (value, { auth }) => void (auth.section = nonEmpty(value))],
   ['SASLAuthenticationProvider.superPassword', (value, { auth }) => void (auth.superPassword = value)],
   ['X509AuthenticationProvider.superUser', superUser('x509')],
   ['superUser', superUser('sasl')],
@@ -62,7 +62,10 @@ export function clientAuthSetting(key: string): Setting | undefined {
 }
 
 /** Applies the authentication requirements to the options. Returns an error if the keys contradict each other. */
-export function finishClientAuth({ options, auth, sasl }: Draft, warn: (text: string) => void): string | undefined {
+export function finishClientAuth(
+  { options, auth, sasl }: ConfigDraft,
+  warn: (text: string) => void,
+): string | undefined {
   const { superDigest, digestAlg = 'SHA1' } = options;
   if (superDigest !== undefined && hashLengthOf(superDigest) !== algorithmOf(digestAlg)?.length) {
     delete options.superDigest;
@@ -75,8 +78,8 @@ export function finishClientAuth({ options, auth, sasl }: Draft, warn: (text: st
   else if (isEnforced) options.enforceAuthSchemes = schemes;
   if (isEnforced && !requiresSasl && schemes.length === 0)
     return 'enforce.auth.enabled=true: requires enforce.auth.schemes';
-  const demandsLogin = options.enforceAuthSchemes?.join() === 'sasl';
-  if (!demandsLogin || sasl.jaasFile !== undefined) return undefined;
+  const requiresSaslOnly = options.enforceAuthSchemes?.join() === 'sasl';
+  if (!requiresSaslOnly || sasl.jaasFile !== undefined) return undefined;
   return 'mandatory SASL authentication of clients requires java.security.auth.login.config=FILE, the file with their passwords';
 }
 

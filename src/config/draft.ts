@@ -93,19 +93,19 @@ export type TlsVersion = NonNullable<TlsOptions['minVersion']>;
 
 /** The settings of the admin server and of the metrics provider, whether or not they are enabled. */
 export interface AdminSettings {
-  isOn: boolean;
+  isEnabled: boolean;
   forceHttps: boolean;
   portUnification: boolean;
   needClientAuth: boolean;
   readonly admin: Partial<Mutable<AdminOptions>>;
-  isMeasured: boolean;
+  hasPrometheus: boolean;
   readonly prometheus: Partial<Mutable<PrometheusOptions>>;
 }
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 /** The settings parsed so far. */
-export interface Draft {
+export interface ConfigDraft {
   readonly options: Partial<Mutable<ZooCfgOptions>>;
   readonly tls: { readonly client: TlsSettings; readonly quorum: TlsSettings };
   readonly admin: AdminSettings;
@@ -122,7 +122,7 @@ export interface Draft {
 }
 
 /** Applies the value of one key. Throws a RangeError that states the rule that the value violates. */
-export type Setting = (value: string, draft: Draft, warn: (text: string) => void) => void;
+export type Setting = (value: string, draft: ConfigDraft, warn: (text: string) => void) => void;
 
 /** The options whose values are of type T. */
 export type KeysOf<T> = {

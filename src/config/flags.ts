@@ -1,8 +1,8 @@
-import type { Draft, KeysOf, Setting } from './draft.ts';
+import type { ConfigDraft, KeysOf, Setting } from './draft.ts';
 import { isTrue } from './values.ts';
 
 /** Applies a key that turns something on or off. */
-export type Flag = (on: boolean, draft: Draft, warn: (text: string) => void) => void;
+export type Flag = (on: boolean, draft: ConfigDraft, warn: (text: string) => void) => void;
 
 export const sets =
   (option: KeysOf<boolean>): Flag =>

@@ -14,7 +14,7 @@ export interface StoppedServer extends Pick<PortableNodeOptions, 'id' | 'servers
   readonly clock: Clock;
   readonly logger: Logger;
   /** The storage takes no lock, and the directory has a lock file. */
-  readonly mayRun?: boolean;
+  readonly mightBeRunning?: boolean;
 }
 
 const NOTHING: RecoverySink = { begin() {}, nodes() {}, end() {}, entry() {} };
@@ -29,15 +29,15 @@ export async function forceMembers(server: StoppedServer, ids: readonly number[]
   const call = <T>(start: (done: (error: Error | null, value?: T) => void) => void): Promise<T | undefined> =>
     new Promise((resolve, reject) => start((error, value) => (error === null ? resolve(value) : reject(error))));
 
-  const kept = await call<string>((done) => storage.open({ serverId: id, clock, logger }, done));
+  const stored = await call<string>((done) => storage.open({ serverId: id, clock, logger }, done));
   try {
     const ensemble = new EnsembleConfig(id, server.servers, longOf(server.configVersion));
-    const hasStoredMembers = kept !== undefined && ensemble.restore(kept);
+    const hasStoredMembers = stored !== undefined && ensemble.restore(stored);
     if (server.standalone && !hasStoredMembers)
       throw new Error(`server ${id} is standalone: it does not depend on other members`);
     const found = (await call<Recovered>((done) => storage.recover(NOTHING, done)))!;
     const { lastZxid } = found;
-    const state = `Server ${id} ${server.mayRun ? 'is running or was killed' : 'is stopped'}. Its last transaction is ${formatZxid(lastZxid)}, and its members are:\n${linesOf(ensemble.text)}`;
+    const state = `Server ${id} ${server.mightBeRunning ? 'is running or was killed' : 'is stopped'}. Its last transaction is ${formatZxid(lastZxid)}, and its members are:\n${linesOf(ensemble.text)}`;
     if (ids.length === 0) return state;
     const others = ids.filter((other) => other !== id);
     if (lastZxid.isZero() && others.length === 0)
@@ -48,13 +48,13 @@ export async function forceMembers(server: StoppedServer, ids: readonly number[]
       pendingForce(found) === undefined ? [] : server.servers.filter((member) => !ensemble.ids.has(member.id));
     const members = [...ensemble.servers, ...leftOut].sort((a, b) => a.id - b.id);
     const known = members.map((member) => member.id);
-    const stranger = ids.find((other) => !known.includes(other));
-    if (stranger !== undefined)
-      throw new Error(`server ${stranger} is not a member: the members are ${known.join(', ')}`);
+    const nonMember = ids.find((other) => !known.includes(other));
+    if (nonMember !== undefined)
+      throw new Error(`server ${nonMember} is not a member: the members are ${known.join(', ')}`);
     if (!ids.includes(id)) throw new Error(`server ${id} itself must be among the surviving members`);
-    const left = members.filter((member) => ids.includes(member.id));
+    const survivors = members.filter((member) => ids.includes(member.id));
     // Groups and roles were chosen for an ensemble that no longer exists.
-    const voters = left.map(({ group, weight, ...member }) => ({ ...member, role: 'participant' as const }));
+    const voters = survivors.map(({ group, weight, ...member }) => ({ ...member, role: 'participant' as const }));
     // A version above everything that this server knows, so that it wins on the next start and on the other servers.
     const text = configText(voters, nextZxid(maxZxid(lastZxid, ensemble.version)));
     const lost = known.filter((other) => !ids.includes(other));

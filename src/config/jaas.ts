@@ -16,7 +16,7 @@ const unescaped = (text: string): string =>
       : (ESCAPED[escaped] ?? escaped),
   );
 
-type Token = { readonly text: string; readonly isSign: boolean };
+type Token = { readonly text: string; readonly isPunctuation: boolean };
 
 /** The tokens of a file, with one token of lookahead. */
 class Tokens {
@@ -31,7 +31,7 @@ class Tokens {
   }
 
   get isEnd(): boolean {
-    return this.next.text === '' && this.next.isSign;
+    return this.next.text === '' && this.next.isPunctuation;
   }
 
   fail(rule: string): never {
@@ -41,21 +41,21 @@ class Tokens {
 
   /** Consumes a word or a quoted string. */
   word(what: string): string {
-    const { text, isSign } = this.next;
-    if (isSign) this.fail(`${what} is expected${text === '' ? '' : ` before ${text}`}`);
+    const { text, isPunctuation } = this.next;
+    if (isPunctuation) this.fail(`${what} is expected${text === '' ? '' : ` before ${text}`}`);
     this.#read();
     return text;
   }
 
   /** Consumes `sign`, or returns false if the next token is something else. */
-  takes(sign: string): boolean {
-    const isNext = this.next.isSign && this.next.text === sign;
+  accept(sign: string): boolean {
+    const isNext = this.next.isPunctuation && this.next.text === sign;
     if (isNext) this.#read();
     return isNext;
   }
 
   sign(sign: string, place: string): void {
-    if (!this.takes(sign)) this.fail(`${sign} is missing ${place}`);
+    if (!this.accept(sign)) this.fail(`${sign} is missing ${place}`);
   }
 
   #read(): void {
@@ -69,7 +69,7 @@ class Tokens {
     this.#end = TOKEN.lastIndex;
     const [, quoted, bare, sign] = match;
     const text = quoted === undefined ? bare : unescaped(quoted);
-    this.next = text === undefined ? { text: sign, isSign: true } : { text, isSign: false };
+    this.next = text === undefined ? { text: sign, isPunctuation: true } : { text, isPunctuation: false };
   }
 }
 
@@ -88,7 +88,7 @@ export class JaasFile {
       tokens.sign('{', 'after the name of a section');
       const modules: string[] = [];
       const options = new Map<string, string>();
-      while (!tokens.takes('}')) modules.push(readModule(tokens, options));
+      while (!tokens.accept('}')) modules.push(readModule(tokens, options));
       tokens.sign(';', 'after the } of a section');
       this.#sections.set(name, { modules, options });
     }
@@ -138,7 +138,7 @@ function readModule(tokens: Tokens, options: Map<string, string>): string {
   const flag = tokens.word('required');
   if (!/^(?:required|requisite|sufficient|optional)$/i.test(flag))
     tokens.fail('required, requisite, sufficient or optional must follow the login module');
-  while (!tokens.takes(';')) {
+  while (!tokens.accept(';')) {
     const key = tokens.word('an option or ;');
     tokens.sign('=', 'after the name of an option');
     options.set(key, tokens.word('the value of an option'));

@@ -1,7 +1,7 @@
 import { readRole } from '../membership/server-line.ts';
 import { parseZxidHex } from '../model/zxid.ts';
 import { closest } from '../util/closest.ts';
-import { MAX_INT, whole } from '../util/whole.ts';
+import { MAX_INT, parseInteger } from '../util/integer.ts';
 import { ADMIN_SETTINGS } from './admin-settings.ts';
 import { CLIENT_AUTH_KEYS, clientAuthSetting } from './client-auth.ts';
 import type { KeysOf, Setting } from './draft.ts';
@@ -9,12 +9,12 @@ import { type Flag, onlyIf, sets } from './flags.ts';
 import { reasonWithoutEffect } from './no-effect.ts';
 import { SYSTEM_PROPERTIES } from './system-properties.ts';
 import { TLS_KEYS, tlsSetting } from './tls-settings.ts';
-import { filled, hours, trueOrFalse } from './values.ts';
+import { hours, nonEmpty, trueOrFalse } from './values.ts';
 
 const number =
   (option: KeysOf<number>, min: number, max = MAX_INT): Setting =>
   (value, { options }) => {
-    options[option] = whole(value, min, max);
+    options[option] = parseInteger(value, min, max);
   };
 
 const flag =
@@ -26,15 +26,15 @@ const flag =
 const sessionTimeout =
   (option: 'minSessionTimeout' | 'maxSessionTimeout'): Setting =>
   (value, { options }) => {
-    const given = whole(value, -1);
+    const given = parseInteger(value, -1);
     if (given === -1) delete options[option];
     else options[option] = Math.max(given, 1);
   };
 
-const folder =
+const directory =
   (option: 'dataDir' | 'dataLogDir'): Setting =>
   (value, { options }, warn) => {
-    options[option] = filled(value);
+    options[option] = nonEmpty(value);
     if (/^["']|\s#/.test(value)) warn('is used verbatim: quotation marks and trailing comments are part of the path');
     else if (!/^(?:\.{0,2}\/|[A-Za-z]:[\\/])/.test(value))
       warn('is relative to the working directory. Prepend ./ if that is intended');
@@ -51,7 +51,7 @@ const refused =
  * its own version.
  */
 const electionAlg: Setting = (value, { options }, warn) => {
-  const algorithm = whole(value, 0, 3);
+  const algorithm = parseInteger(value, 0, 3);
   if (algorithm !== 0 && algorithm !== 3)
     throw new RangeError('must be 3, the fast election. UDP elections are not supported');
   options.election = algorithm === 3 ? 'fast' : 'basic';
@@ -59,7 +59,7 @@ const electionAlg: Setting = (value, { options }, warn) => {
 };
 
 const snapRetainCount: Setting = (value, { options }, warn) => {
-  const count = whole(value, -MAX_INT);
+  const count = parseInteger(value, -MAX_INT);
   options.snapRetainCount = Math.max(count, 3);
   if (count < 3) warn('is treated as 3, the minimum');
 };
@@ -68,20 +68,26 @@ const snapRetainCount: Setting = (value, { options }, warn) => {
 export const VERSION_SUFFIX = /\.([0-9a-f]{1,16})$/i;
 
 const dynamicConfigFile: Setting = (value, draft) => {
-  draft.dynamicConfigFile = filled(value);
+  draft.dynamicConfigFile = nonEmpty(value);
   const version = VERSION_SUFFIX.exec(value);
   if (version !== null) draft.options.configVersion = parseZxidHex(version[1]);
 };
 
 /** Keys that ZooKeeper reads itself. It refuses a file with an invalid value. */
 const FILE_KEYS = new Map<string, Setting>([
-  ['dataDir', folder('dataDir')],
-  ['dataLogDir', folder('dataLogDir')],
-  ['clientPort', (value, { options }) => void (options.clientPort = whole(value, 0, 65535) || undefined)],
-  ['clientPortAddress', (value, draft) => void (draft.clientPortAddress = filled(value))],
-  ['secureClientPort', (value, { options }) => void (options.secureClientPort = whole(value, 0, 65535) || undefined)],
-  ['secureClientPortAddress', (value, draft) => void (draft.secureClientPortAddress = filled(value))],
-  ['maxClientCnxns', (value, { options }) => void (options.maxClientCnxns = Math.max(whole(value, -MAX_INT), 0))],
+  ['dataDir', directory('dataDir')],
+  ['dataLogDir', directory('dataLogDir')],
+  ['clientPort', (value, { options }) => void (options.clientPort = parseInteger(value, 0, 65535) || undefined)],
+  ['clientPortAddress', (value, draft) => void (draft.clientPortAddress = nonEmpty(value))],
+  [
+    'secureClientPort',
+    (value, { options }) => void (options.secureClientPort = parseInteger(value, 0, 65535) || undefined),
+  ],
+  ['secureClientPortAddress', (value, draft) => void (draft.secureClientPortAddress = nonEmpty(value))],
+  [
+    'maxClientCnxns',
+    (value, { options }) => void (options.maxClientCnxns = Math.max(parseInteger(value, -MAX_INT), 0)),
+  ],
   ['tickTime', number('tickTime', 1, 3_600_000)],
   ['initLimit', number('initLimit', 1)],
   ['syncLimit', number('syncLimit', 1)],
@@ -110,8 +116,8 @@ const FILE_KEYS = new Map<string, Setting>([
   ['quorum.auth.enableSasl', flag((on, { sasl }) => void (sasl.quorum.enableSasl = on))],
   ['quorum.auth.learnerRequireSasl', flag((on, { sasl }) => void (sasl.quorum.learnerRequireSasl = on))],
   ['quorum.auth.serverRequireSasl', flag((on, { sasl }) => void (sasl.quorum.serverRequireSasl = on))],
-  ['quorum.auth.learner.saslLoginContext', (value, { sasl }) => void (sasl.quorum.learnerSection = filled(value))],
-  ['quorum.auth.server.saslLoginContext', (value, { sasl }) => void (sasl.quorum.serverSection = filled(value))],
+  ['quorum.auth.learner.saslLoginContext', (value, { sasl }) => void (sasl.quorum.learnerSection = nonEmpty(value))],
+  ['quorum.auth.server.saslLoginContext', (value, { sasl }) => void (sasl.quorum.serverSection = nonEmpty(value))],
   ['oraclePath', refused('a quorum oracle is not supported')],
 ]);
 

@@ -2,7 +2,7 @@ import { parseWord } from '../port/four-letter.ts';
 import { ALGORITHM_RULE, algorithmOf, hashLengthOf } from '../tree/digest-id.ts';
 import type { KeysOf, Setting } from './draft.ts';
 import { systemFlag as flag, onlyIf, refusedIf, sets } from './flags.ts';
-import { filled, systemNumber } from './values.ts';
+import { nonEmpty, systemNumber } from './values.ts';
 
 /*
  * Keys that ZooKeeper turns into system properties. ZooKeeper refuses no value there: each property
@@ -115,7 +115,7 @@ export const SYSTEM_PROPERTIES: ReadonlyMap<string, Setting> = new Map<string, S
   ['client.portUnification', flag(sets('clientPortUnification'))],
   ['client.certReload', flag((on, { tls }) => void (tls.client.reload = on))],
   // ZooKeeper also accepts this only on the JVM command line.
-  ['java.security.auth.login.config', (value, { sasl }) => void (sasl.jaasFile = filled(value))],
+  ['java.security.auth.login.config', (value, { sasl }) => void (sasl.jaasFile = nonEmpty(value))],
   ['DigestAuthenticationProvider.digestAlg', digestAlg],
   // Warnings: the server behaves differently, but gives no weaker guarantee.
   ['forceSync', unlessNo('a change is always on disk before it is acknowledged')],

@@ -1,8 +1,8 @@
 import { opensslName } from './cipher-suites.ts';
 import type { Setting, TlsSettings, TlsVersion } from './draft.ts';
-import { filled, isTrue } from './values.ts';
+import { isTrue, nonEmpty } from './values.ts';
 
-type Take = (value: string, settings: TlsSettings, warn: (text: string) => void) => void;
+type TlsSetter = (value: string, settings: TlsSettings, warn: (text: string) => void) => void;
 
 const VERSIONS: readonly TlsVersion[] = ['TLSv1.2', 'TLSv1.3'];
 
@@ -13,7 +13,7 @@ const listOf = (value: string): string[] =>
     .filter((item) => item !== '');
 
 const versions =
-  (key: 'protocol' | 'enabledProtocols'): Take =>
+  (key: 'protocol' | 'enabledProtocols'): TlsSetter =>
   (value, settings, warn) => {
     const names = listOf(value.toUpperCase());
     // Java's name for a context with every version that is enabled by default.
@@ -34,38 +34,38 @@ function suites(value: string): string {
   return names.map(opensslName).join(':');
 }
 
-function store(name: 'keyStore' | 'trustStore'): [string, Take][] {
+function store(name: 'keyStore' | 'trustStore'): [string, TlsSetter][] {
   return [
-    [`${name}.location`, (value, settings) => void (settings[name].location = filled(value))],
+    [`${name}.location`, (value, settings) => void (settings[name].location = nonEmpty(value))],
     [`${name}.password`, (value, settings) => void (settings[name].password = value)],
-    [`${name}.passwordPath`, (value, settings) => void (settings[name].passwordPath = filled(value))],
+    [`${name}.passwordPath`, (value, settings) => void (settings[name].passwordPath = nonEmpty(value))],
     [`${name}.type`, storeType],
   ];
 }
 
 /** Only validated: the format is detected from the content. */
-const storeType: Take = (value) => {
+const storeType: TlsSetter = (value) => {
   const type = value.toUpperCase();
   if (type === 'BCFKS') throw new RangeError('is not supported; keytool -importkeystore converts it to PKCS12');
   if (!['', 'JKS', 'PEM', 'PKCS12'].includes(type)) throw new RangeError('must be JKS, PEM or PKCS12');
 };
 
-const clientAuth: Take = (value, settings) => {
+const clientAuth: TlsSetter = (value, settings) => {
   const given = value.toLowerCase();
   if (given !== 'none' && given !== 'want' && given !== 'need') throw new RangeError('must be none, want or need');
   settings.clientAuth = given;
 };
 
-const revocation: Take = (value) => {
+const revocation: TlsSetter = (value) => {
   if (isTrue(value)) throw new RangeError('is not supported: certificate revocation is not checked');
 };
 
-const foreign: Take = () => {
+const foreign: TlsSetter = () => {
   throw new RangeError('is a Java class, which this server cannot run');
 };
 
 /** By the part of the key after its prefix. */
-const KEYS = new Map<string, Take>([
+const KEYS = new Map<string, TlsSetter>([
   ...store('keyStore'),
   ...store('trustStore'),
   ['clientAuth', clientAuth],

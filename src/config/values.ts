@@ -1,4 +1,4 @@
-import { MAX_INT } from '../util/whole.ts';
+import { MAX_INT } from '../util/integer.ts';
 
 /*
  * Formats of the values in a ZooKeeper configuration file. ZooKeeper reads some keys itself and
@@ -13,7 +13,7 @@ export function trueOrFalse(value: string): boolean {
   throw new RangeError('must be true or false');
 }
 
-export function filled(value: string): string {
+export function nonEmpty(value: string): string {
   if (value === '') throw new RangeError('must not be empty');
   return value;
 }

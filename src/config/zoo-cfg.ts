@@ -5,7 +5,7 @@ import { MAX_SERVER_ID } from '../session/session-id.ts';
 import { readServerId } from '../storage/layout.ts';
 import { finishAdmin, newAdminSettings } from './admin-settings.ts';
 import { finishClientAuth, newClientAuth } from './client-auth.ts';
-import type { Draft, ZooCfgOptions } from './draft.ts';
+import type { ConfigDraft, ZooCfgOptions } from './draft.ts';
 import { type Property, readProperties } from './properties.ts';
 import { NO_QUORUM_SASL, quorumSaslProblems } from './quorum-sasl.ts';
 import { closestKey, settingOf } from './settings.ts';
@@ -27,17 +27,17 @@ export interface ZooCfg {
   /** If false (`datadir.autocreate=false`), the directories must exist when the server starts. */
   readonly autocreate: boolean;
   /** From the keys `ssl.*` and `ssl.quorum.*`. */
-  readonly tls: Draft['tls'];
+  readonly tls: ConfigDraft['tls'];
   /** The SASL settings. */
-  readonly sasl: Draft['sasl'];
+  readonly sasl: ConfigDraft['sasl'];
   /** The settings for client authentication. */
-  readonly auth: Draft['auth'];
+  readonly auth: ConfigDraft['auth'];
   /** From the keys `admin.*`. */
-  readonly admin: Draft['admin'];
+  readonly admin: ConfigDraft['admin'];
 }
 
 /** A setting and its location in a file, for messages. */
-interface Located extends Property {
+interface LocatedProperty extends Property {
   readonly where: string;
 }
 
@@ -48,12 +48,12 @@ function hint(value: string): string {
 }
 
 /** Collects the warnings and errors of a file, so that one run reports all of them. */
-class Findings {
+class Diagnostics {
   readonly warnings: string[] = [];
   readonly errors: string[] = [];
 
   /** Runs `take`, and records an error if the value is invalid. */
-  check(property: Located, take: () => void): void {
+  check(property: LocatedProperty, take: () => void): void {
     try {
       take();
     } catch (error) {
@@ -62,7 +62,7 @@ class Findings {
     }
   }
 
-  warn(property: Located, text: string): void {
+  warn(property: LocatedProperty, text: string): void {
     this.warnings.push(`${shown(property)} ${text}`);
   }
 }
@@ -74,7 +74,7 @@ const SECRET = /(?:^|\.)sasl\.|pass|pwd|digest$|secret|credential|private/i;
  * Keeps secrets out of messages and logs. The value of an unknown key can be a secret too: the key might be misspelt,
  * or the line might be the continuation of another.
  */
-function shown({ where, key, value }: Located): string {
+function shown({ where, key, value }: LocatedProperty): string {
   const isKnown = MemberLines.has(key) || settingOf(withoutPrefix(key)) !== undefined;
   if (!isKnown) return value === '' ? where : `${where}: ${key}`;
   return `${where}: ${key}=${SECRET.test(key) && value !== '' ? '(not shown)' : value}`;
@@ -96,8 +96,8 @@ const MAX_ID_WITH_TTLS = 254;
  * whose message has one line per error, with the line number, key, value and rule.
  */
 export function parseZooCfg(text: string, { myid, dynamicText }: ZooCfgContext = {}): ZooCfg {
-  const found = new Findings();
-  const draft: Draft = {
+  const found = new Diagnostics();
+  const draft: ConfigDraft = {
     options: { tickTime: 3000, digest: true, extendedTypes: false, standaloneEnabled: true },
     tls: { client: { keyStore: {}, trustStore: {} }, quorum: { keyStore: {}, trustStore: {} } },
     admin: newAdminSettings(),
@@ -110,11 +110,11 @@ export function parseZooCfg(text: string, { myid, dynamicText }: ZooCfgContext =
   const properties = propertiesOf(text, '', found);
   const isDynamic = properties.some(({ key }) => key === 'dynamicConfigFile');
   for (const property of properties) {
-    if (!MemberLines.has(property.key)) takeSetting(property, draft, found);
+    if (!MemberLines.has(property.key)) applySetting(property, draft, found);
     else if (isDynamic) found.check(property, () => refuse('must be in the file that dynamicConfigFile names'));
-    else found.check(property, () => members.take(property.key, property.value));
+    else found.check(property, () => members.add(property.key, property.value));
   }
-  if (isDynamic) takeDynamic(dynamicText, members, found);
+  if (isDynamic) applyDynamicFile(dynamicText, members, found);
   finish(draft, members, myid, found);
   if (found.errors.length > 0) throw new ZabError('BAD_OPTIONS', found.errors.join('\n'));
   const { options, autocreate, tls, sasl, auth, admin } = draft;
@@ -126,15 +126,15 @@ function refuse(rule: string): never {
 }
 
 /** The settings of a file. As in Java, the last occurrence of a repeated key wins. */
-function propertiesOf(text: string, file: string, found: Findings): Located[] {
-  let all: Located[] = [];
+function propertiesOf(text: string, file: string, found: Diagnostics): LocatedProperty[] {
+  let all: LocatedProperty[] = [];
   try {
     all = readProperties(text).map((property) => ({ ...property, where: `${file}line ${property.line}` }));
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
     found.errors.push(`${file}${error.message}`);
   }
-  const last = new Map<string, Located>();
+  const last = new Map<string, LocatedProperty>();
   for (const property of all) {
     const before = last.get(property.key);
     if (before !== undefined) found.warn(before, `is overridden by line ${property.line}`);
@@ -143,7 +143,7 @@ function propertiesOf(text: string, file: string, found: Findings): Located[] {
   return [...last.values()];
 }
 
-function takeSetting(property: Located, draft: Draft, found: Findings): void {
+function applySetting(property: LocatedProperty, draft: ConfigDraft, found: Diagnostics): void {
   const setting = settingOf(property.key);
   const meant = withoutPrefix(property.key);
   if (setting === undefined && meant !== property.key && settingOf(meant) !== undefined) {
@@ -160,10 +160,10 @@ function takeSetting(property: Located, draft: Draft, found: Findings): void {
   found.check(property, () => setting(property.value, draft, (text) => found.warn(property, text)));
 }
 
-function takeDynamic(text: string | undefined, members: MemberLines, found: Findings): void {
+function applyDynamicFile(text: string | undefined, members: MemberLines, found: Diagnostics): void {
   if (text === undefined) return void found.errors.push('dynamicConfigFile: no such file');
   for (const property of propertiesOf(text, 'dynamic file, ', found)) {
-    if (MemberLines.has(property.key)) found.check(property, () => members.take(property.key, property.value));
+    if (MemberLines.has(property.key)) found.check(property, () => members.add(property.key, property.value));
     else
       found.check(property, () => refuse('is not allowed in a dynamic file: only server, group and weight lines are'));
   }
@@ -171,7 +171,7 @@ function takeDynamic(text: string | undefined, members: MemberLines, found: Find
 
 // ---- settings that depend on several lines ----
 
-function finish(draft: Draft, members: MemberLines, myid: string | undefined, found: Findings): void {
+function finish(draft: ConfigDraft, members: MemberLines, myid: string | undefined, found: Diagnostics): void {
   const { options } = draft;
   if (options.dataDir === undefined) found.errors.push('dataDir: must be set');
   if (options.minSessionTimeout !== undefined && options.maxSessionTimeout !== undefined) {
@@ -187,9 +187,9 @@ function finish(draft: Draft, members: MemberLines, myid: string | undefined, fo
     ...[finishAdmin(draft, warn), finishClientAuth(draft, warn)].filter((error) => error !== undefined),
   );
   found.errors.push(...quorumSaslProblems(draft.sasl));
-  takeServers(draft, members, myid, found);
+  applyServers(draft, members, myid, found);
   if (options.standalone) dropQuorumTls(options, found);
-  takeClientPorts(draft, members, found);
+  applyClientPorts(draft, members, found);
   if (options.extendedTypes && (options.id ?? 0) > MAX_ID_WITH_TTLS) {
     found.warnings.push(
       `extendedTypesEnabled: with this setting, ZooKeeper does not start a server with an id above ${MAX_ID_WITH_TTLS}`,
@@ -197,7 +197,7 @@ function finish(draft: Draft, members: MemberLines, myid: string | undefined, fo
   }
 }
 
-function takeServers(draft: Draft, members: MemberLines, myid: string | undefined, found: Findings): void {
+function applyServers(draft: ConfigDraft, members: MemberLines, myid: string | undefined, found: Diagnostics): void {
   const { options, peerType } = draft;
   const { standaloneEnabled } = options;
   const servers = members.specs();
@@ -233,7 +233,7 @@ function takeServers(draft: Draft, members: MemberLines, myid: string | undefine
   }
 }
 
-function dropQuorumTls(options: Draft['options'], found: Findings): void {
+function dropQuorumTls(options: ConfigDraft['options'], found: Diagnostics): void {
   for (const key of ['sslQuorum', 'portUnification'] as const) {
     if (!options[key]) continue;
     options[key] = false;
@@ -242,7 +242,7 @@ function dropQuorumTls(options: Draft['options'], found: Findings): void {
 }
 
 /** The server id in `myid`; undefined if the file does not exist or is not valid. */
-function ownId(myid: string | undefined, found: Findings): number | undefined {
+function ownId(myid: string | undefined, found: Diagnostics): number | undefined {
   if (myid === undefined) return undefined;
   const id = readServerId(myid);
   if (id !== undefined && id <= MAX_SERVER_ID) return id;
@@ -253,11 +253,11 @@ function ownId(myid: string | undefined, found: Findings): number | undefined {
 }
 
 /** Applies the client port keys, and the client ports in this server's own server line. */
-function takeClientPorts(draft: Draft, { servers }: MemberLines, found: Findings): void {
+function applyClientPorts(draft: ConfigDraft, { servers }: MemberLines, found: Diagnostics): void {
   const { options, clientPortAddress, secureClientPortAddress } = draft;
   const own = options.id === undefined ? undefined : servers.get(options.id);
-  takeClientPort(options, ['clientPort', 'clientHost'], clientPortAddress, own?.client, found);
-  takeClientPort(options, ['secureClientPort', 'secureClientHost'], secureClientPortAddress, own?.secure, found);
+  applyClientPort(options, ['clientPort', 'clientHost'], clientPortAddress, own?.client, found);
+  applyClientPort(options, ['secureClientPort', 'secureClientHost'], secureClientPortAddress, own?.secure, found);
   if (options.clientPortUnification && options.clientPort === undefined) {
     options.clientPortUnification = false;
     found.warnings.push('client.portUnification has no effect: clientPort is not set');
@@ -268,12 +268,12 @@ function takeClientPorts(draft: Draft, { servers }: MemberLines, found: Findings
 }
 
 /** The port of the server line must not contradict the keys. */
-function takeClientPort(
-  options: Draft['options'],
+function applyClientPort(
+  options: ConfigDraft['options'],
   [port, host]: ['clientPort', 'clientHost'] | ['secureClientPort', 'secureClientHost'],
   address: string | undefined,
   line: ServerLine['client'] | undefined,
-  found: Findings,
+  found: Diagnostics,
 ): void {
   if (address !== undefined && options[port] === undefined) found.errors.push(`${port}Address: requires ${port}`);
   if (address !== undefined) options[host] = listenAddress(address);

@@ -4,12 +4,12 @@ import {
   type BackupOptions as PortableBackupOptions,
   backup as portableBackup,
 } from '../archive/backup.ts';
-import { type HistoryOptions as PortableHistoryOptions, history as portableHistory } from '../archive/changes.ts';
 import type { ArchiveOptions as PortableArchiveOptions } from '../archive/data-files.ts';
+import { type HistoryOptions as PortableHistoryOptions, history as portableHistory } from '../archive/history.ts';
+import { historyStartOf } from '../archive/history-start.ts';
 import { type Moment, type PastTree, openAt as portableOpenAt } from '../archive/past-tree.ts';
 import type { ZnodeChange } from '../archive/path-search.ts';
 import { restore as portableRestore } from '../archive/restore.ts';
-import { beginningOf } from '../archive/span.ts';
 import { systemClock } from '../seams/system-clock.ts';
 import { nodeFileSystem } from './disk/file-system.ts';
 import { nodeGunzip } from './disk/gunzip.ts';
@@ -92,5 +92,5 @@ export const pageArchive = (dataDir: string, dataLogDir: string | undefined): Pa
   openAt: (moment) => portableOpenAt(dataDir, moment, { dataLogDir, ...hostParts() }),
   history: (path, { onFirstAcl, ...query }) =>
     portableHistory(dataDir, path, { dataLogDir, ...query, ...hostParts() }, onFirstAcl),
-  beginning: () => beginningOf(dataDir, { dataLogDir, ...hostParts() }),
+  beginning: () => historyStartOf(dataDir, { dataLogDir, ...hostParts() }),
 });

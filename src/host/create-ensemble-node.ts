@@ -2,20 +2,20 @@ import type { EnsembleNode } from '../api/node.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import { createServedNode } from '../node/create.ts';
 import { LocalNode } from '../node/ensemble-node.ts';
-import { type JoinPlace, joinEnsemble, type LearntOptions } from '../node/join.ts';
+import { type DiscoveredOptions, type JoinSettings, joinEnsemble } from '../node/join.ts';
 import { type FoundEnsemble, MemberSearch, type SearchTarget } from '../node/member-search.ts';
 import { resolveOptions } from '../replica/options.ts';
 import { type Warn, warnerOf } from '../session/option-rules.ts';
 import { applicationOptions } from '../thread/application-options.ts';
 import { RemoteReplica } from '../thread/remote-replica.ts';
-import { keptMembers } from './config/stored-members.ts';
+import { membershipStore } from './config/stored-members.ts';
 import { checkedNodeOptions, servicesOf, withDefaults, withoutModuleParts } from './defaults.ts';
 import type { EnsembleNodeOptions } from './options.ts';
 import { startThread, threadStart } from './thread/replica-thread.ts';
 import { searchInThread } from './thread/search-thread.ts';
 
 /** Options of {@link createEnsembleNode} for a server that joins a running ensemble. */
-export interface JoinOptions extends Omit<EnsembleNodeOptions, LearntOptions>, JoinPlace {}
+export interface JoinOptions extends Omit<EnsembleNodeOptions, DiscoveredOptions>, JoinSettings {}
 
 /**
  * Creates a replica of an ensemble in this process. It does nothing until `start()` is called. Throws a ZabError with
@@ -74,5 +74,5 @@ async function join(given: JoinOptions, warn: Warn): Promise<EnsembleNode> {
     if (thread === false) return createServedNode(learnt, services);
     return threadedNode({ ...own, id, servers, configVersion, reconfigEnabled, ensembleId }, warn);
   };
-  return joinEnsemble(parts, { memory: dataDir === undefined ? null : keptMembers(dataDir), search, create });
+  return joinEnsemble(parts, { memory: dataDir === undefined ? null : membershipStore(dataDir), search, create });
 }

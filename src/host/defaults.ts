@@ -1,6 +1,6 @@
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import { ZabError } from '../model/errors.ts';
-import type { JoinPlace, LearntOptions } from '../node/join.ts';
+import type { DiscoveredOptions, JoinSettings } from '../node/join.ts';
 import { ENSEMBLE_NODE_RULES } from '../node/option-tables.ts';
 import type { Service } from '../node/service.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
@@ -10,12 +10,12 @@ import { soloTransport } from '../transport/solo.ts';
 import { pageArchive } from './archive.ts';
 import { hashOf } from './digest.ts';
 import { withAbsolutePaths } from './disk/absolute-path.ts';
-import { nodeEnvironment } from './environment.ts';
+import { hostEnvironment } from './environment.ts';
 import { fileStorage } from './file-storage.ts';
-import { adminService, prometheusService, type Surroundings } from './http/services.ts';
+import { adminService, prometheusService, type ServiceContext } from './http/services.ts';
 import { nodeSockets as uncheckedSockets } from './net/sockets.ts';
 import type { EnsembleNodeOptions } from './options.ts';
-import { nodeProcessMeter } from './process-meter.ts';
+import { hostProcessMeter } from './process-meter.ts';
 import { QUORUM_TLS, uncheckedTransport } from './tcp-transport.ts';
 
 /* Turns the options of `createEnsembleNode` into those of the portable node, with Node.js implementations. */
@@ -24,9 +24,14 @@ import { QUORUM_TLS, uncheckedTransport } from './tcp-transport.ts';
  * Returns a validated copy of the options of `createEnsembleNode`, with absolute paths. Throws BAD_OPTIONS for a value
  * of the wrong type, and warns about options that are unknown or have no effect.
  */
-export function checkedNodeOptions<T extends Partial<EnsembleNodeOptions & JoinPlace>>(given: T, warn: Warn): T {
+export function checkedNodeOptions<T extends Partial<EnsembleNodeOptions & JoinSettings>>(given: T, warn: Warn): T {
   const required = given?.join === undefined ? [] : (['self'] as const);
-  const options = checkedOptions<Partial<EnsembleNodeOptions & JoinPlace>>(given, ENSEMBLE_NODE_RULES, warn, required);
+  const options = checkedOptions<Partial<EnsembleNodeOptions & JoinSettings>>(
+    given,
+    ENSEMBLE_NODE_RULES,
+    warn,
+    required,
+  );
   const { transport, standalone, join, reconfigEnabled } = options;
   const security = [...QUORUM_TLS, 'quorumSasl'] as const;
   if (transport)
@@ -44,7 +49,7 @@ export function checkedNodeOptions<T extends Partial<EnsembleNodeOptions & JoinP
 export function servicesOf(options: Partial<EnsembleNodeOptions>): Service[] {
   const { admin, prometheus, dataDir, dataLogDir } = options;
   const archive = dataDir === undefined ? undefined : pageArchive(dataDir, dataLogDir);
-  const surroundings: Surroundings = { archive, needsCertificate: () => needsCertificate(options) };
+  const surroundings: ServiceContext = { archive, needsCertificate: () => needsCertificate(options) };
   const services: Service[] = [];
   if (admin !== undefined) services.push(adminService(admin, surroundings));
   if (prometheus !== undefined) services.push(prometheusService(prometheus, surroundings));
@@ -63,7 +68,10 @@ function needsCertificate({ clientPort, clientTls }: Partial<EnsembleNodeOptions
 }
 
 /** Adds the Node.js implementations as defaults to validated options. */
-export function withDefaults<T extends Omit<EnsembleNodeOptions, LearntOptions>>(options: T, isStandalone: boolean) {
+export function withDefaults<T extends Omit<EnsembleNodeOptions, DiscoveredOptions>>(
+  options: T,
+  isStandalone: boolean,
+) {
   const {
     dataDir,
     dataLogDir,
@@ -95,8 +103,8 @@ export function withDefaults<T extends Omit<EnsembleNodeOptions, LearntOptions>>
     sockets:
       options.sockets ?? uncheckedSockets(clientPortUnification ? { listenTls: clientTls, portUnification: true } : {}),
     secureSockets: clientTls && uncheckedSockets({ listenTls: clientTls }),
-    environment: options.environment ?? nodeEnvironment,
-    processMeter: options.processMeter ?? nodeProcessMeter(),
+    environment: options.environment ?? hostEnvironment,
+    processMeter: options.processMeter ?? hostProcessMeter(),
   };
 }
 
@@ -130,8 +138,8 @@ function checkClientTls(options: Partial<EnsembleNodeOptions>): void {
 }
 
 function dataStorage(dataDir: string | undefined, dataLogDir = dataDir): PortableNodeOptions['storage'] {
-  for (const [name, folder] of Object.entries({ dataDir, dataLogDir })) {
-    if (typeof folder !== 'string' || folder === '') {
+  for (const [name, directory] of Object.entries({ dataDir, dataLogDir })) {
+    if (typeof directory !== 'string' || directory === '') {
       throw new ZabError('BAD_OPTIONS', `option ${name}: must be the path of a directory, unless storage is given`);
     }
   }

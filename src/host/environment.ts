@@ -4,8 +4,8 @@ import { freemem, homedir, hostname, release, totalmem, type, userInfo } from 'n
  * Properties of the machine and the user for the four-letter word `envi`. They use ZooKeeper's names where the meaning
  * is the same.
  */
-export function nodeEnvironment(): [name: string, value: string][] {
-  const facts: [string, () => string][] = [
+export function hostEnvironment(): [name: string, value: string][] {
+  const properties: [string, () => string][] = [
     ['host.name', hostname],
     ['node.version', () => process.versions.node],
     ['node.home', () => process.execPath],
@@ -18,15 +18,15 @@ export function nodeEnvironment(): [name: string, value: string][] {
     ['os.memory.free', () => megabytes(freemem())],
     ['os.memory.total', () => megabytes(totalmem())],
   ];
-  return facts.map(([name, look]) => [name, known(look)]);
+  return properties.map(([name, read]) => [name, orUnavailable(read)]);
 }
 
 const megabytes = (bytes: number): string => `${Math.floor(bytes / 0x100000)}MB`;
 
 /** Returns `<NA>`, as ZooKeeper does, if the user has no name or the directory no longer exists. */
-function known(look: () => string): string {
+function orUnavailable(read: () => string): string {
   try {
-    return look();
+    return read();
   } catch {
     return '<NA>';
   }

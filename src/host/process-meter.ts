@@ -10,7 +10,7 @@ const RESOLUTION = 20;
 const PERIOD = 1000;
 
 /** Measures the Node.js process. On systems without `/proc`, some gauges are missing. */
-export function nodeProcessMeter(): ProcessMeter {
+export function hostProcessMeter(): ProcessMeter {
   let histogram: IntervalHistogram | null = null;
   let timer: ReturnType<typeof setTimeout> | undefined;
   return {
@@ -18,17 +18,17 @@ export function nodeProcessMeter(): ProcessMeter {
       const delays = monitorEventLoopDelay({ resolution: RESOLUTION });
       histogram = delays;
       delays.enable();
-      const look = (): void => {
+      const sample = (): void => {
         const longest = delays.max / 1e6 - RESOLUTION;
         delays.reset();
         if (longest > RESOLUTION) blocked(longest);
-        lookLater();
+        scheduleSample();
       };
-      const lookLater = (): void => {
-        timer = setTimeout(look, PERIOD);
+      const scheduleSample = (): void => {
+        timer = setTimeout(sample, PERIOD);
         timer.unref();
       };
-      lookLater();
+      scheduleSample();
     },
     stop() {
       histogram?.disable();
@@ -36,9 +36,9 @@ export function nodeProcessMeter(): ProcessMeter {
     },
     *gauges() {
       const open = openFiles();
-      const most = limitOfFiles();
+      const limit = maxOpenFiles();
       if (open !== undefined) yield gauge('open_file_descriptor_count', open);
-      if (most !== undefined) yield gauge('max_file_descriptor_count', most);
+      if (limit !== undefined) yield gauge('max_file_descriptor_count', limit);
     },
     families: processFamilies,
   };
@@ -51,12 +51,12 @@ function* processFamilies(): Generator<Family> {
   const area = { area: 'heap' };
   const pools = getHeapSpaceStatistics();
   const open = openFiles();
-  const most = limitOfFiles();
+  const limit = maxOpenFiles();
   yield counter('process_cpu_seconds_total', (user + system) / 1e6);
   yield gauge('process_start_time_seconds', Math.round(Date.now() / 1000 - process.uptime()));
   yield gauge('process_resident_memory_bytes', rss);
   if (open !== undefined) yield gauge('process_open_fds', open);
-  if (most !== undefined) yield gauge('process_max_fds', most);
+  if (limit !== undefined) yield gauge('process_max_fds', limit);
   yield labelled('jvm_memory_bytes_used', [[area, heap.used_heap_size]]);
   yield labelled('jvm_memory_bytes_committed', [[area, heap.total_heap_size]]);
   yield labelled('jvm_memory_bytes_max', [[area, heap.heap_size_limit]]);
@@ -73,15 +73,15 @@ const labelled = (name: string, values: readonly (readonly [Labels, number])[]):
 });
 
 function openFiles(): number | undefined {
-  return known(() => readdirSync('/proc/self/fd').length);
+  return tryRead(() => readdirSync('/proc/self/fd').length);
 }
 
-function limitOfFiles(): number | undefined {
-  const [, most] = known(() => /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))) ?? [];
-  return most === undefined ? undefined : Number(most);
+function maxOpenFiles(): number | undefined {
+  const [, limit] = tryRead(() => /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))) ?? [];
+  return limit === undefined ? undefined : Number(limit);
 }
 
-function known<T>(read: () => T): T | undefined {
+function tryRead<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch {

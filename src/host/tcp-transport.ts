@@ -4,7 +4,7 @@ import type { Sockets } from '../seams/sockets.ts';
 import { systemRandom } from '../seams/system-clock.ts';
 import type { Transport } from '../seams/transport.ts';
 import { checkedOptions, warnerOf, warnIneffective } from '../session/option-rules.ts';
-import { quorumLogins } from '../transport/quorum-login.ts';
+import { resolveQuorumAuth } from '../transport/quorum-handshake.ts';
 import {
   type TcpTransportOptions as PortableTcpOptions,
   tcpTransport as portableTcpTransport,
@@ -43,7 +43,7 @@ export function tcpTransport(options: TcpTransportOptions = {}): Transport {
 
 export function uncheckedTransport(options: TcpTransportOptions): Transport {
   const { listenHost, sockets, lookup, quorumSasl } = options;
-  const logins = quorumSasl === undefined ? null : quorumLogins(quorumSasl, systemRandom());
+  const logins = quorumSasl === undefined ? null : resolveQuorumAuth(quorumSasl, systemRandom());
   return portableTcpTransport({
     listenHost,
     logins,

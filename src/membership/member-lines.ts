@@ -1,6 +1,6 @@
 import type { ServerSpec } from '../api/members.ts';
 import { MAX_SERVER_ID } from '../session/session-id.ts';
-import { whole } from '../util/whole.ts';
+import { parseInteger } from '../util/integer.ts';
 import { readServerLine, type ServerLine } from './server-line.ts';
 
 const KEY = /^(server|group|weight)\.(.*)$/;
@@ -19,15 +19,15 @@ export class MemberLines {
   }
 
   /** Adds a line. Throws a RangeError with the rule that it violates. */
-  take(key: string, value: string): void {
+  add(key: string, value: string): void {
     const [, kind, name] = KEY.exec(key) as RegExpExecArray;
     if (!/^\d{1,15}$/.test(name)) throw new RangeError(`the key must be ${kind}. followed by a number`);
     const id = Number(name);
-    if (kind === 'weight') this.#weights.set(id, whole(value, 0));
-    else if (kind === 'server') this.servers.set(whole(name, 0, MAX_SERVER_ID), readServerLine(id, value));
+    if (kind === 'weight') this.#weights.set(id, parseInteger(value, 0));
+    else if (kind === 'server') this.servers.set(parseInteger(name, 0, MAX_SERVER_ID), readServerLine(id, value));
     else {
       for (const member of value.split(':')) {
-        const server = whole(member.trim(), 0, MAX_SERVER_ID);
+        const server = parseInteger(member.trim(), 0, MAX_SERVER_ID);
         if (this.#groups.has(server)) throw new RangeError(`server ${server} must be in one group only`);
         this.#groups.set(server, id);
       }

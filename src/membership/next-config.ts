@@ -5,7 +5,7 @@ import { ZabError } from '../model/errors.ts';
 import type { ReconfigRequest } from '../model/records.ts';
 import { formatZxid, zxidEquals } from '../model/zxid.ts';
 import { MAX_SERVER_ID } from '../session/session-id.ts';
-import { whole } from '../util/whole.ts';
+import { parseInteger } from '../util/integer.ts';
 import { configText, serversIn } from '../zab/ensemble-config.ts';
 import { MAX_PARTICIPANTS, QuorumRules } from '../zab/quorum.ts';
 import { MemberLines } from './member-lines.ts';
@@ -13,15 +13,15 @@ import { resolveServers } from './resolve-servers.ts';
 import { readServerLine } from './server-line.ts';
 
 /** The ensemble state that decides whether a reconfiguration is allowed. */
-export interface ChangeTerms {
+export interface ReconfigContext {
   readonly reconfigEnabled: boolean;
   readonly standalone: boolean;
   /** The last reconfiguration is proposed but not yet committed. */
-  readonly isUnderWay: boolean;
+  readonly isInProgress: boolean;
   /** The current configuration. */
   readonly text: string;
   readonly version: Long;
-  readonly fewestParticipants: number;
+  readonly minParticipants: number;
   /** This server, and the followers that are synchronised, whether they have a vote or not. */
   readonly present: readonly number[];
 }
@@ -34,10 +34,10 @@ export type NextConfig = { readonly text: string } | { readonly err: number; rea
  * version. The checks run in ZooKeeper's order (docs/internals/protocol/configuration.md#changing-the-members); only
  * the requester's permissions are checked later, where the znode is changed.
  */
-export function nextConfig(request: ReconfigRequest, terms: ChangeTerms, zxid: Long): NextConfig {
+export function nextConfig(request: ReconfigRequest, terms: ReconfigContext, zxid: Long): NextConfig {
   if (!terms.reconfigEnabled) return { err: Err.reconfigDisabled, cause: 'reconfigEnabled is off' };
   if (terms.standalone) return { err: Err.unimplemented, cause: 'this server is standalone' };
-  if (terms.isUnderWay) return { err: Err.reconfigInProgress, cause: 'another reconfiguration is in progress' };
+  if (terms.isInProgress) return { err: Err.reconfigInProgress, cause: 'another reconfiguration is in progress' };
   if (!isAny(request.version) && !zxidEquals(request.version, terms.version)) {
     return {
       err: Err.badVersion,
@@ -54,8 +54,8 @@ export function nextConfig(request: ReconfigRequest, terms: ChangeTerms, zxid: L
     return { err: Err.badArguments, cause: error.message };
   }
   const voters = servers.filter(isVoter);
-  if (voters.length < terms.fewestParticipants) {
-    return { err: Err.badArguments, cause: `at least ${terms.fewestParticipants} participants must remain` };
+  if (voters.length < terms.minParticipants) {
+    return { err: Err.badArguments, cause: `at least ${terms.minParticipants} participants must remain` };
   }
   if (new Set([...before.filter(isVoter), ...voters].map(({ id }) => id)).size > MAX_PARTICIPANTS) {
     return {
@@ -84,7 +84,7 @@ function changed(before: readonly ServerSpec[], { joining, leaving }: ReconfigRe
   if (before.some(({ group }) => group !== undefined))
     throw new RangeError('groups can only be changed by a full membership list');
   const servers = new Map(before.map((server) => [server.id, server]));
-  for (const id of partsOf(leaving)) servers.delete(whole(id.trim(), 0, MAX_SERVER_ID));
+  for (const id of partsOf(leaving)) servers.delete(parseInteger(id.trim(), 0, MAX_SERVER_ID));
   for (const line of partsOf(joining)) {
     const server = joiner(line);
     servers.set(server.id, server);
@@ -96,7 +96,7 @@ function changed(before: readonly ServerSpec[], { joining, leaving }: ReconfigRe
 function joiner(line: string): ServerSpec {
   const [, id, value] = /^(?:[^=]*\.)?([^.=]*)=([^=]*)$/.exec(line) ?? [];
   if (value === undefined) throw new RangeError(`${line.trim()}: must be server.N=address`);
-  const { server, client, secure } = readServerLine(whole(id.trim(), 0, MAX_SERVER_ID), value);
+  const { server, client, secure } = readServerLine(parseInteger(id.trim(), 0, MAX_SERVER_ID), value);
   if (client === null || secure !== null) throw new RangeError(`${line.trim()}: must have one client port`);
   return { ...server, client };
 }
@@ -110,7 +110,7 @@ function membersIn(list: string): readonly ServerSpec[] {
     if (key === 'version' && /^\s*[0-9a-f]{1,16}\s*$/i.test(value)) continue;
     if (key === undefined || !MemberLines.has(key))
       throw new RangeError(`${line.trim()}: must be a server, group or weight line`);
-    members.take(key, value.trim());
+    members.add(key, value.trim());
   }
   const [problem] = members.problems();
   if (problem !== undefined) throw new RangeError(problem);
@@ -118,14 +118,14 @@ function membersIn(list: string): readonly ServerSpec[] {
 }
 
 /** These addresses refer to a different machine on each server, so several servers can share them. */
-const OWN_MACHINE = /^(?:0\.0\.0\.0|::|127\.[\d.]+|::1|localhost)$/i;
+const LOCAL_ADDRESS = /^(?:0\.0\.0\.0|::|127\.[\d.]+|::1|localhost)$/i;
 
 function checkClientAddresses(servers: readonly ServerSpec[]): void {
   const taken = new Set(
     servers.flatMap(({ host, quorumPort, electionPort }) => [`${host} ${quorumPort}`, `${host} ${electionPort}`]),
   );
   for (const { id, client } of servers) {
-    if (client === undefined || OWN_MACHINE.test(client.host)) continue;
+    if (client === undefined || LOCAL_ADDRESS.test(client.host)) continue;
     const address = `${client.host} ${client.port}`;
     if (taken.has(address)) throw new RangeError(`server ${id}: its client address is already in use`);
     taken.add(address);

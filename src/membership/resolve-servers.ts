@@ -1,6 +1,6 @@
 import type { ServerSpec } from '../api/members.ts';
 import { ZabError } from '../model/errors.ts';
-import { badOption, wholeOption } from '../session/options.ts';
+import { badOption, integerOption } from '../session/options.ts';
 import { MAX_SERVER_ID } from '../session/session-id.ts';
 import { MAX_PARTICIPANTS } from '../zab/quorum.ts';
 
@@ -48,13 +48,13 @@ export function resolveServer(server: ServerSpec, at: string): ResolvedServer {
   if (server.weight !== undefined && server.group === undefined)
     throw badOption(`${at}.weight`, 'is allowed only for servers with a group', server.weight);
   return {
-    id: wholeOption(`${at}.id`, server.id, 0, MAX_SERVER_ID),
+    id: integerOption(`${at}.id`, server.id, 0, MAX_SERVER_ID),
     host: server.host,
-    quorumPort: wholeOption(`${at}.quorumPort`, server.quorumPort, 1, 65535),
-    electionPort: wholeOption(`${at}.electionPort`, server.electionPort, 1, 65535),
+    quorumPort: integerOption(`${at}.quorumPort`, server.quorumPort, 1, 65535),
+    electionPort: integerOption(`${at}.electionPort`, server.electionPort, 1, 65535),
     role,
-    weight: wholeOption(`${at}.weight`, server.weight ?? 1, 0),
-    group: server.group === undefined ? undefined : wholeOption(`${at}.group`, server.group, 0),
+    weight: integerOption(`${at}.weight`, server.weight ?? 1, 0),
+    group: server.group === undefined ? undefined : integerOption(`${at}.group`, server.group, 0),
     client: server.client === undefined ? undefined : resolveClient(`${at}.client`, server.client),
   };
 }
@@ -62,7 +62,7 @@ export function resolveServer(server: ServerSpec, at: string): ResolvedServer {
 function resolveClient(at: string, { host, port }: NonNullable<ServerSpec['client']>): ServerSpec['client'] {
   if (typeof host !== 'string' || host === '')
     throw badOption(`${at}.host`, 'must be a host name or an IP address', host);
-  return { host, port: wholeOption(`${at}.port`, port, 1, 65535) };
+  return { host, port: integerOption(`${at}.port`, port, 1, 65535) };
 }
 
 /**

@@ -108,24 +108,24 @@ export class Distribution extends Summary {
 }
 
 /** The maximum number of distinct keys. Values under further keys are not measured. */
-const MOST_KEYS = 1000;
+const MAX_KEYS = 1000;
 
 /** One instrument for each key, such as a server or a part of the tree. */
 export class Keyed<T extends { reset(): void }> {
   readonly byKey = new Map<string, T>();
-  readonly #make: () => T;
+  readonly #create: () => T;
 
   constructor(make: () => T) {
-    this.#make = make;
+    this.#create = make;
   }
 
   /** The instrument of `key`; undefined if there are too many keys. */
   of(key: string): T | undefined {
     const found = this.byKey.get(key);
-    if (found !== undefined || this.byKey.size >= MOST_KEYS) return found;
-    const made = this.#make();
-    this.byKey.set(key, made);
-    return made;
+    if (found !== undefined || this.byKey.size >= MAX_KEYS) return found;
+    const created = this.#create();
+    this.byKey.set(key, created);
+    return created;
   }
 
   reset(): void {

@@ -10,7 +10,7 @@ const QUANTILES = [
 ] as const;
 
 /** The metrics as the four-letter word `mntr` names them, without `zk_`. */
-export function* monitored(families: Iterable<Family>): Generator<[name: string, value: number]> {
+export function* mntrValues(families: Iterable<Family>): Generator<[name: string, value: number]> {
   for (const { name, kind, values } of families) {
     if (kind === 'summary') for (const [labels, value] of values) yield* spread(fullName(name, labels), value);
     else for (const [labels, value] of values) yield [fullName(name, labels), value];

@@ -1,9 +1,9 @@
 import { counter, type Family, summary } from './families.ts';
 import { Counter, Distribution, Keyed, Summary } from './instruments.ts';
-import { UNUSED_COUNTERS, UNUSED_DISTRIBUTIONS, UNUSED_SUMMARIES } from './unused.ts';
+import { UNUSED_COUNTERS, UNUSED_DISTRIBUTIONS, UNUSED_SUMMARIES } from './placeholders.ts';
 
 /** Quantiles cover the last one or two periods of this length, in ms. */
-const RECENT = 300_000;
+const QUANTILE_PERIOD = 300_000;
 
 type Instrument = Counter | Summary | Keyed<Counter> | Keyed<Summary>;
 
@@ -100,7 +100,7 @@ export class ServerMetrics {
 
   /** All families, which must be read immediately. `now`: monotonic ms. */
   *families(now: number): Generator<Family> {
-    if (now - this.#rotatedAt >= RECENT) this.#rotate(now);
+    if (now - this.#rotatedAt >= QUANTILE_PERIOD) this.#rotate(now);
     for (const [name, instrument] of this.#all) yield familyOf(name, instrument);
     for (const name of UNUSED_COUNTERS) yield counter(name, 0);
     for (const name of UNUSED_SUMMARIES) yield summary(name, NO_VALUES);

@@ -1,9 +1,9 @@
 import { Err } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Txn, TxnBody } from '../model/records.ts';
-import { multiError, multiResults, refusal } from '../session/answers.ts';
 import { type Call, CallKind, type CallKindCode } from '../session/calls.ts';
 import { procedureResult } from '../session/procedures.ts';
+import { multiError, multiResults, rejectionError } from '../session/results.ts';
 import type { TxnResult } from '../tree/tree.ts';
 import { ZnodeData } from '../tree/znode-data.ts';
 import { Fifo } from '../util/fifo.ts';
@@ -20,11 +20,11 @@ import { Fifo } from '../util/fifo.ts';
  */
 export class CallQueue {
   readonly #calls = new Fifo<Call>();
-  readonly #left: (call: Call) => void;
+  readonly #onRemove: (call: Call) => void;
 
   /** `left` is called for every call that leaves the queue. */
   constructor(left: (call: Call) => void) {
-    this.#left = left;
+    this.#onRemove = left;
   }
 
   get length(): number {
@@ -37,9 +37,9 @@ export class CallQueue {
 
   /**
    * Settles the calls before the write with this cxid, which is about to be applied. Does nothing if that is not the
-   * first write in the queue, see {@link answerWrite}.
+   * first write in the queue, see {@link settleWrite}.
    */
-  answerBefore(cxid: number): void {
+  settleBefore(cxid: number): void {
     const calls = this.#calls;
     let index = 0;
     while (index < calls.length && !calls.at(index).isWrite) index++;
@@ -51,17 +51,17 @@ export class CallQueue {
    * Settles the first write and the reads that waited for it, and returns the write. Returns null if the cxid does not
    * match: the call was abandoned when the replica lost its quorum, or another handle of the session sent the request.
    */
-  answerWrite({ header, body }: Txn, result: TxnResult): Call | null {
+  settleWrite({ header, body }: Txn, result: TxnResult): Call | null {
     const first = this.#calls.peek();
     if (first === undefined || !first.isWrite || first.cxid !== header.cxid) return null;
     const call = this.#shift();
-    answer(call, body, result);
+    settleWithResult(call, body, result);
     this.#runReady();
     return call;
   }
 
   /** Settles a completed sync, or marks it as done if earlier calls are still pending. */
-  answerSync(cxid: number): void {
+  settleSync(cxid: number): void {
     for (let index = 0; index < this.#calls.length; index++) {
       const call = this.#calls.at(index);
       if (call.kind !== CallKind.sync || call.cxid !== cxid) continue;
@@ -119,12 +119,12 @@ export class CallQueue {
 
   #shift(): Call {
     const call = this.#calls.shift()!;
-    this.#left(call);
+    this.#onRemove(call);
     return call;
   }
 }
 
-function answer(call: Call, body: TxnBody, result: TxnResult): void {
+function settleWithResult(call: Call, body: TxnBody, result: TxnResult): void {
   if (call.kind === CallKind.procedure && result.results !== null) {
     const value = procedureResult(call.path, result.results);
     return value instanceof ZabError ? call.fail(value) : call.succeed(value);
@@ -133,7 +133,7 @@ function answer(call: Call, body: TxnBody, result: TxnResult): void {
     const { ops } = call;
     const isMulti = ops !== null && result.results !== null;
     return call.fail(
-      isMulti ? multiError(result.results, ops) : refusal(result.err, call.path, call.kind === CallKind.create),
+      isMulti ? multiError(result.results, ops) : rejectionError(result.err, call.path, call.kind === CallKind.create),
     );
   }
   switch (call.kind) {

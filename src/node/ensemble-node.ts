@@ -15,7 +15,7 @@ import type { ResolvedOptions } from '../replica/options.ts';
 import type { SavedState } from '../replica/restore.ts';
 import { Access } from '../session/access.ts';
 import { Authentication } from '../session/authentication.ts';
-import { Answers } from '../session/call-settler.ts';
+import { CallSettler } from '../session/call-settler.ts';
 import { abortError, Call, CallKind, lostError, nextCxid, notServing, stoppedError } from '../session/calls.ts';
 import { copyOfServers } from '../session/copies.ts';
 import { GuardedEmitter, logListenerErrors } from '../session/listeners.ts';
@@ -30,12 +30,12 @@ import { Watches } from '../session/watches.ts';
 import type { TxnResult, ZnodeTree } from '../tree/tree.ts';
 import { configText, serversIn } from '../zab/ensemble-config.ts';
 import type { SessionTouch } from '../zab/messages.ts';
-import { changeMembers, leaveEnsemble } from './members.ts';
+import { leaveEnsemble, reconfigureWithRetry } from './reconfiguration.ts';
 import type { Service, ServiceHost } from './service.ts';
 import { Sessions } from './sessions.ts';
 
 /** Event loop stalls of at least this length are logged, in ms. */
-const LONG_PAUSE = 1000;
+const LONG_STALL = 1000;
 
 /** How long a stop waits for ports and storage to be released, in ms, or two ticks if that is longer. */
 const STOP_TIMEOUT = 5000;
@@ -69,7 +69,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   readonly #engine: Engine;
   readonly #events = new TreeEvents();
   readonly #watches: Watches;
-  readonly #ownWatches: WatchOwner;
+  readonly #nodeWatches: WatchOwner;
   readonly #sessions: Sessions;
   /** Serves network clients, if a client port is configured. */
   readonly #port: ClientPort;
@@ -83,7 +83,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   readonly #tree: LocalTree;
   /** The node's own syncs, by cxid. Each waits for the leader's response and for all earlier calls to settle. */
   readonly #syncs = new Map<number, { readonly call: Call; awaited: number }>();
-  readonly #answers = new Answers();
+  readonly #settler = new CallSettler();
   readonly #ready = new ReadyCalls();
   #lastCxid = 0;
   #starting: Promise<void> | null = null;
@@ -116,7 +116,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#options = options;
     this.#members = { version: options.configVersion, servers: serversIn(configText(options.servers)) ?? [] };
     this.#watches = new Watches(this.#events);
-    this.#ownWatches = new WatchOwner(this.#watches, this.listenerFailed);
+    this.#nodeWatches = new WatchOwner(this.#watches, this.listenerFailed);
     this.#engine = engine(this.#hooks());
     const access = new Access(() => this.#engine.tree, options.skipAcl, options.auth);
     const authentication = new Authentication(options.auth, options.random);
@@ -129,7 +129,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       this.emit('session', id, state),
     );
     this.#port = new ClientPort(options, host, this.#events);
-    this.#servesClients = this.#port.isWanted;
+    this.#servesClients = this.#port.isEnabled;
     this.#guests = guests?.(host) ?? null;
     this.#holders = [this.#port.sessions, ...(this.#guests === null ? [] : [this.#guests]), this.#sessions];
     const restore = (state: SavedState): Promise<Long> =>
@@ -214,14 +214,14 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   #blocked(ms: number): void {
     const { metrics, logger } = this.#options;
     metrics.pauses.add(ms);
-    if (ms < LONG_PAUSE) return;
+    if (ms < LONG_STALL) return;
     logger('warn', `the event loop was blocked for ${Math.round(ms)} ms, which stalled this server`, {
       server: this.id,
     });
   }
 
   ready(options?: CallOptions): Promise<void> {
-    return this.#ready.ask(options, () => {
+    return this.#ready.wait(options, () => {
       if (this.#ended !== null) return stoppedError('not-done', this.#ended.cause);
       return this.#serving ? null : notServing();
     });
@@ -246,7 +246,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   #handOver(): void {
     if (this.#sessions.stopped !== null) return;
     const committed = this.sync();
-    this.#ownWatches.end();
+    this.#nodeWatches.end();
     this.#sessions.finish();
     const { clock, tickTime } = this.#options;
     const end = (): void => {
@@ -275,12 +275,12 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     if (this.#hasServed) this.#options.audit?.server('serverStop', 'invoked');
     else if (cause !== null) this.#options.audit?.server('serverStart', 'failure');
     this.#rejectStart(cause ?? stoppedError('not-done', null));
-    this.#ownWatches.end();
+    this.#nodeWatches.end();
     this.#sessions.stop(cause);
     this.#tree.stop(() => stoppedError('not-done', cause));
     this.#failSyncs(() => stoppedError('unknown', cause));
     this.#ready.fail(() => stoppedError('not-done', cause));
-    this.#serves(false);
+    this.#setServing(false);
     const released = () => {
       this.#changeRole('stopped', undefined, this.#epoch);
       this.#resolveReleased();
@@ -338,7 +338,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     if (!this.#engine.submit(request)) return this.#sessions.refuse(undefined, signal);
     this.#lastCxid = cxid;
     return new Promise<Long>((resolve, reject) => {
-      const call = new Call(CallKind.sync, cxid, '/', null, resolve as (value: never) => void, reject, this.#answers);
+      const call = new Call(CallKind.sync, cxid, '/', null, resolve as (value: never) => void, reject, this.#settler);
       if (signal !== undefined) call.listen(signal);
       this.#syncs.set(cxid, { call, awaited: 2 });
       // Under backpressure, the request can overtake earlier session writes that it must reflect.
@@ -381,10 +381,10 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   reconfigure(change: MembersChange, options?: ReconfigureOptions): Promise<Members> {
-    const openOwnSession = (call: CallOptions | undefined): Promise<Session> => this.#openSessionAs([SUPER], call);
+    const openSuperSession = (call: CallOptions | undefined): Promise<Session> => this.#openSessionAs([SUPER], call);
     try {
-      return changeMembers(
-        { ready: (call) => this.ready(call), openOwnSession },
+      return reconfigureWithRetry(
+        { ready: (call) => this.ready(call), openSuperSession: openSuperSession },
         copyOfChange(change),
         copyOfOptions(options),
       );
@@ -418,7 +418,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     options?: WatchOptions,
   ): (() => void) | AsyncIterableIterator<WatchEvent> {
     if (this.#ended !== null) throw stoppedError('not-done', this.#ended.cause, path);
-    return watchOf(this.#ownWatches, path, listener, options);
+    return watchOf(this.#nodeWatches, path, listener, options);
   }
 
   metrics(): Readonly<Record<string, number>> {
@@ -427,7 +427,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       znodes: this.#engine.tree.nodeCount,
       localSessions: this.#sessions.size,
       ...(this.#servesClients && this.#port.metrics()),
-      callsUnderWay: this.#sessions.underWay,
+      callsUnderWay: this.#sessions.inFlight,
       watches: this.#watches.size,
       watchEvents: this.#watches.delivered,
     };
@@ -441,13 +441,14 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
         if (this.#ended === null) this.#changeRole(role, leaderId, epoch);
       },
       servingChanged: (serving) => {
-        if (this.#ended === null) this.#serves(serving);
+        if (this.#ended === null) this.#setServing(serving);
       },
       applying: (header) => {
         this.#guests?.applying(header);
         // The port goes first, because one of its clients might be resuming an in-process session.
-        const isOwn = (this.#servesClients && this.#port.sessions.applying(header)) || this.#sessions.applying(header);
-        return isOwn || this.#options.audit?.awaits(header) === true;
+        const isLocalSession =
+          (this.#servesClients && this.#port.sessions.applying(header)) || this.#sessions.applying(header);
+        return isLocalSession || this.#options.audit?.awaits(header) === true;
       },
       applied: (txn, result) => this.#applied(txn, result),
       treeReplaced: (oldTree, newTree) => this.#treeReplaced(oldTree, newTree),
@@ -497,7 +498,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     if (leaderIsNew) this.emit('leader', leaderId, epoch);
   }
 
-  #serves(serving: boolean): void {
+  #setServing(serving: boolean): void {
     if (serving === this.#serving) return;
     this.#serving = serving;
     if (serving) {
@@ -507,14 +508,14 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       this.#hasServed = true;
       // Any write that was in flight and survived has been applied by now.
       this.#options.audit?.clear();
-      this.#ownWatches.release();
+      this.#nodeWatches.release();
       this.#tree.advanced();
       for (const holder of this.#holders) holder.resume();
       this.#resolveStart();
       this.#ready.succeed();
     } else {
       this.#watches.flush();
-      this.#ownWatches.hold();
+      this.#nodeWatches.hold();
       for (const holder of this.#holders) holder.suspend();
       this.#failSyncs(lostError);
     }

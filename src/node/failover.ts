@@ -4,26 +4,26 @@ import { ZabError } from '../model/errors.ts';
 import type { MultiOp, Request } from '../model/records.ts';
 import { zxidEquals } from '../model/zxid.ts';
 import type { ReplicaControl } from '../replica/hooks.ts';
-import type { Answers } from '../session/call-settler.ts';
+import type { CallSettler } from '../session/call-settler.ts';
 import { Call, CallKind, type CallKindCode, lostError } from '../session/calls.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import type { CallQueue } from './call-queue.ts';
 
 /** A request of a session that has no cxid yet. */
-export type Draft = Omit<Request, 'sessionId' | 'cxid'>;
+export type RequestDraft = Omit<Request, 'sessionId' | 'cxid'>;
 
 /** What the caller requested: a read with `run`, or a request with `draft`. */
 export interface CallSpec {
   readonly kind: CallKindCode;
   readonly path: string;
   readonly run: (() => unknown) | null;
-  readonly draft: Draft | null;
+  readonly draft: RequestDraft | null;
   readonly ops: readonly MultiOp[] | null;
   readonly bytes: number;
   readonly signal: AbortSignal | undefined;
 }
 
-const BARRIER: Draft = Object.freeze({ op: Op.sync, auth: [], record: { op: Op.sync, path: '/' }, body: null });
+const BARRIER: RequestDraft = Object.freeze({ op: Op.sync, auth: [], record: { op: Op.sync, path: '/' }, body: null });
 
 /** Every leader accepts a packet of this size, whatever its `maxRequestBytes`. */
 const SMALL_REQUEST_BYTES = 65_536;
@@ -42,9 +42,9 @@ export interface FailoverSession {
   readonly control: ReplicaControl;
   /** The calls in flight, and the reads queued after them. */
   readonly calls: CallQueue;
-  readonly answers: Answers;
+  readonly settler: CallSettler;
   /** Sends a request under the next cxid and returns that; 0 if the replica has not accepted it. */
-  send(draft: Draft): number;
+  send(draft: RequestDraft): number;
   /** Called when a call starts. */
   admit(call: Call): void;
   /** A call that is not in `calls` has ended. */
@@ -64,9 +64,9 @@ class RetainedCall extends Call {
     readonly spec: CallSpec,
     resolve: (value: never) => void,
     reject: (error: unknown) => void,
-    answers: Answers,
+    settler: CallSettler,
   ) {
-    super(spec.kind, 0, spec.path, spec.run, resolve, reject, answers);
+    super(spec.kind, 0, spec.path, spec.run, resolve, reject, settler);
     this.ops = spec.ops;
     this.bytes = spec.bytes;
     if (spec.signal !== undefined) this.listen(spec.signal);
@@ -139,7 +139,7 @@ export class Failover {
   /** Sends a new call, or queues it. */
   add<T>(spec: CallSpec): Promise<T> {
     return new Promise<T>((resolve, reject) => {
-      const call = new RetainedCall(this, spec, resolve as (value: never) => void, reject, this.#session.answers);
+      const call = new RetainedCall(this, spec, resolve as (value: never) => void, reject, this.#session.settler);
       this.#session.admit(call);
       if (this.isBlocked || !this.#dispatch(call)) this.#waiting.add(call);
     });
@@ -166,7 +166,7 @@ export class Failover {
     if (call.losses >= sendLimitOf(call.spec)) {
       // Errors keep the order of the calls too.
       if (calls.length !== 0) return false;
-      this.#end(call).fail(lostRepeatedly(call));
+      this.#end(call).fail(repeatedLossError(call));
       return true;
     }
     // The leader accepts a close from any link, so it could overtake earlier writes that the leader rejects because
@@ -174,7 +174,7 @@ export class Failover {
     if (call.kind === CallKind.close && calls.length !== 0) return false;
     call.cxid = this.#session.send(draft);
     if (call.cxid !== 0) calls.push(call);
-    else if (control.serving && !control.isWithdrawing) this.#end(call).fail(fromProcedure(call.path));
+    else if (control.serving && !control.isWithdrawing) this.#end(call).fail(sessionInProcedureError(call.path));
     else this.#isRefused = true;
     return !this.#isRefused;
   }
@@ -262,7 +262,7 @@ export class Failover {
 
   /** The barrier has completed: releases the buffered results and resends the other calls. */
   resume(): void {
-    this.#releaseAnswers();
+    this.#releaseResults();
     const unanswered = this.#session.calls.takeAll() as RetainedCall[];
     for (const call of unanswered) {
       call.cxid = 0;
@@ -274,7 +274,7 @@ export class Failover {
     this.flush();
   }
 
-  #releaseAnswers(): void {
+  #releaseResults(): void {
     const held = this.#held ?? [];
     this.#held = null;
     this.#tree = null;
@@ -287,14 +287,14 @@ export class Failover {
    * that they fail with the others.
    */
   end(): void {
-    this.#releaseAnswers();
+    this.#releaseResults();
     for (const call of this.#waiting) this.#session.calls.push(call);
     this.#waiting.clear();
   }
 }
 
 /** A serving replica rejects a request only while a procedure runs. */
-const fromProcedure = (path: string): ZabError =>
+const sessionInProcedureError = (path: string): ZabError =>
   new ZabError(
     'CONNECTION_LOSS',
     'CONNECTION_LOSS: a procedure must not use a session; nothing was sent',
@@ -302,7 +302,7 @@ const fromProcedure = (path: string): ZabError =>
     path,
   );
 
-function lostRepeatedly({ kind, path, losses }: RetainedCall): ZabError {
+function repeatedLossError({ kind, path, losses }: RetainedCall): ZabError {
   const cause =
     kind === CallKind.procedure
       ? 'the procedure might be blocking the leader'

@@ -7,25 +7,25 @@ import { resolveServer } from '../membership/resolve-servers.ts';
 import { ZabError } from '../model/errors.ts';
 import { resolveOptions } from '../replica/options.ts';
 import { silent } from '../session/listeners.ts';
-import { isDone } from '../session/members.ts';
+import { isApplied } from '../session/members.ts';
 import { badOption } from '../session/options.ts';
-import { SEARCH_IDS } from './member-query.ts';
+import { MIN_QUERY_ID } from './member-query.ts';
 import type { FoundEnsemble, SearchTarget } from './member-search.ts';
 
 /** The lowest randomly chosen server id. Lower ids are left for manual assignment. */
-const FIRST_ID = 1000;
+const MIN_RANDOM_ID = 1000;
 /** The delay before retrying the reconfiguration that adds this server, in ms. */
-const PAUSE = 200;
+const RETRY_DELAY = 200;
 
 /** The id and membership that an earlier run stored in the data directory. */
-export interface JoinMemory {
-  read(): Promise<KeptMembership>;
+export interface MembershipStore {
+  read(): Promise<StoredMembership>;
   /** Lets the server run under a new id, which replaces the stored one only on `commitId`. */
   proposeId(id: number): Promise<void>;
   commitId(id: number): Promise<void>;
 }
 
-export interface KeptMembership {
+export interface StoredMembership {
   readonly id?: number;
   /** An id under which the server has requested membership, with an unknown outcome. */
   readonly proposedId?: number;
@@ -38,7 +38,7 @@ export interface KeptMembership {
  *
  * @internal
  */
-export type LearntOptions =
+export type DiscoveredOptions =
   | 'id'
   | 'servers'
   | 'configVersion'
@@ -52,7 +52,7 @@ export type LearntOptions =
  *
  * @internal
  */
-export interface JoinPlace {
+export interface JoinSettings {
   /**
    * The election addresses of one or more members, such as `host:3888,host2:3888`. Every IP address of a host name is
    * tried.
@@ -69,11 +69,11 @@ export interface JoinPlace {
   readonly signal?: AbortSignal;
 }
 
-export interface JoiningNodeOptions extends Omit<PortableNodeOptions, LearntOptions>, JoinPlace {}
+export interface JoiningNodeOptions extends Omit<PortableNodeOptions, DiscoveredOptions>, JoinSettings {}
 
 /** What joining needs from the host. */
 export interface JoinHost {
-  readonly memory: JoinMemory | null;
+  readonly memory: MembershipStore | null;
   search(target: SearchTarget): Promise<FoundEnsemble>;
   create(options: PortableNodeOptions): EnsembleNode;
 }
@@ -92,22 +92,22 @@ export async function joinEnsemble(
   if (chroot !== '') throw badOption('join', 'must be a list of host:electionPort', join);
   if ('standalone' in rest && rest.standalone === true) throw badOption('standalone', 'must be false with join', true);
   // Reports invalid options before the search.
-  const alone: ServerSpec = {
-    ...resolveServer({ ...self, id: FIRST_ID }, 'self'),
+  const placeholder: ServerSpec = {
+    ...resolveServer({ ...self, id: MIN_RANDOM_ID }, 'self'),
     role: 'participant',
     weight: undefined,
-    id: id ?? FIRST_ID,
+    id: id ?? MIN_RANDOM_ID,
   };
-  resolveOptions({ ...rest, id: alone.id, servers: [alone] });
+  resolveOptions({ ...rest, id: placeholder.id, servers: [placeholder] });
 
-  const kept = (await memory?.read()) ?? {};
-  const ownIds = id === undefined ? [kept.id, kept.proposedId] : [id];
-  const isMember = kept.members?.servers.some((server) => ownIds.includes(server.id));
-  const members: FoundEnsemble = isMember ? (kept.members as Members) : await search({ servers, self });
-  const ownId = chooseId(options, kept, members);
+  const stored = (await memory?.read()) ?? {};
+  const ownIds = id === undefined ? [stored.id, stored.proposedId] : [id];
+  const isMember = stored.members?.servers.some((server) => ownIds.includes(server.id));
+  const members: FoundEnsemble = isMember ? (stored.members as Members) : await search({ servers, self });
+  const ownId = chooseId(options, stored, members);
   // The first id is stored by the storage itself.
-  const isProposed = kept.id !== undefined && (ownId !== kept.id || kept.proposedId !== undefined);
-  if (isProposed && ownId !== kept.id) await memory?.proposeId(ownId);
+  const isProposed = stored.id !== undefined && (ownId !== stored.id || stored.proposedId !== undefined);
+  if (isProposed && ownId !== stored.id) await memory?.proposeId(ownId);
   const own: ServerSpec = { client: clientOf(rest), ...self, id: ownId };
 
   const ensembleId = rest.ensembleId ?? members.ensembleId;
@@ -133,12 +133,12 @@ export async function joinEnsemble(
 }
 
 /** A member whose address has changed needs a new id, because the others expect the old id at the old address. */
-function chooseId({ id, self, random }: JoiningNodeOptions, kept: KeptMembership, members: Members): number {
-  const stored = [kept.id, kept.proposedId];
+function chooseId({ id, self, random }: JoiningNodeOptions, stored: StoredMembership, members: Members): number {
+  const storedIds = [stored.id, stored.proposedId];
   if (id === undefined) {
-    const present = members.servers.find((server) => stored.includes(server.id) && isAt(server, self));
-    const unused = stored.find((one) => one !== undefined && memberOf(members, one) === undefined);
-    return present?.id ?? unused ?? FIRST_ID + random.below(SEARCH_IDS - FIRST_ID);
+    const present = members.servers.find((server) => storedIds.includes(server.id) && isAt(server, self));
+    const unused = storedIds.find((one) => one !== undefined && memberOf(members, one) === undefined);
+    return present?.id ?? unused ?? MIN_RANDOM_ID + random.below(MIN_QUERY_ID - MIN_RANDOM_ID);
   }
   const member = memberOf(members, id);
   if (member === undefined) return id;
@@ -148,8 +148,8 @@ function chooseId({ id, self, random }: JoiningNodeOptions, kept: KeptMembership
       `option id: ${id} is already used by the member at ${member.host}:${member.electionPort}`,
     );
   // It would vote with a history that lacks what this member has acknowledged.
-  if (kept.id !== undefined && !stored.includes(id))
-    throw badOption('id', `must be ${kept.id}, the server that dataDir belongs to`, id);
+  if (stored.id !== undefined && !storedIds.includes(id))
+    throw badOption('id', `must be ${stored.id}, the server that dataDir belongs to`, id);
   return id;
 }
 
@@ -180,12 +180,12 @@ const clientOf = ({ clientPort: port, clientHost = '::' }: Partial<PortableNodeO
 
 /** Retries the reconfiguration until enough of the new members are synchronised. */
 async function add(node: EnsembleNode, change: MembersChange, { clock, signal }: JoiningNodeOptions): Promise<void> {
-  while (!isDone(node.members, change)) {
+  while (!isApplied(node.members, change)) {
     try {
       await node.reconfigure(change, { signal });
     } catch (error) {
       if (!(error instanceof ZabError && error.code === 'NEW_CONFIG_NO_QUORUM')) throw error;
-      await new Promise<void>((resolve) => new Timer(clock).set(PAUSE, resolve));
+      await new Promise<void>((resolve) => new Timer(clock).set(RETRY_DELAY, resolve));
     }
   }
 }

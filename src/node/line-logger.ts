@@ -2,7 +2,12 @@ import type { Logger, LogLevel } from '../seams/logger.ts';
 import { printable } from '../util/printable.ts';
 
 const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error'];
-const SHOWN: Readonly<Record<LogLevel, string>> = { debug: 'DEBUG', info: 'INFO ', warn: 'WARN ', error: 'ERROR' };
+const LEVEL_LABELS: Readonly<Record<LogLevel, string>> = {
+  debug: 'DEBUG',
+  info: 'INFO ',
+  warn: 'WARN ',
+  error: 'ERROR',
+};
 
 /** Options of {@link lineLogger}. */
 export interface LineLoggerOptions {
@@ -24,10 +29,10 @@ export function lineLogger({
   format = 'text',
   write = toConsole,
 }: LineLoggerOptions = {}): Logger {
-  const least = LEVELS.indexOf(lowest);
+  const minLevelIndex = LEVELS.indexOf(lowest);
   const lineOf = format === 'json' ? jsonLine : textLine;
   return (level, message, fields = {}) => {
-    if (LEVELS.indexOf(level) >= least) write(lineOf(new Date().toISOString(), level, message, fields), level);
+    if (LEVELS.indexOf(level) >= minLevelIndex) write(lineOf(new Date().toISOString(), level, message, fields), level);
   };
 }
 
@@ -37,7 +42,7 @@ const textLine: LineOf = (time, level, message, fields) => {
   const rest = Object.entries(fields).map(([name, value]) => ` ${name}=${plain(value)}`);
   const text = `${message}${rest.join('')}`.replaceAll(/\s*\n\s*/g, ' ');
   // Tabs separate the fields of an audit line.
-  return `${time} ${SHOWN[level]} ${printable(text, '\t')}`;
+  return `${time} ${LEVEL_LABELS[level]} ${printable(text, '\t')}`;
 };
 
 const jsonLine: LineOf = (time, level, message, fields) => {

@@ -1,14 +1,14 @@
 import type { ServerSpec } from '../api/members.ts';
-import type { Server } from '../client/server-list.ts';
+import type { ServerEndpoint } from '../client/server-list.ts';
 import type { TlsFault } from '../model/errors.ts';
 import type { Random } from '../seams/random.ts';
 import type { ByteSocket, SocketHandler } from '../seams/sockets.ts';
-import { NO_ANSWER, QuorumLogin } from '../transport/quorum-login.ts';
+import { NO_SASL_RESPONSE, QuorumHandshake } from '../transport/quorum-handshake.ts';
 import type { Dialer } from '../transport/tcp.ts';
 import { headerOf } from '../transport/tcp-election.ts';
 import { ElectionDecoder, encodeElectionMessage } from '../wire/election.ts';
 import { JuteWriter } from '../wire/jute.ts';
-import { startsLogin } from '../wire/quorum-auth.ts';
+import { startsAuthentication } from '../wire/quorum-auth.ts';
 import { configText } from '../zab/ensemble-config.ts';
 import { type ElectionMessage, type Notification, PeerState } from '../zab/messages.ts';
 import { NO_VOTE } from '../zab/vote.ts';
@@ -17,7 +17,7 @@ import { NO_VOTE } from '../zab/vote.ts';
  * A query uses a server id above this one, because a server connects back to peers with a smaller id, and nothing
  * listens here.
  */
-export const SEARCH_IDS = 0x80000000;
+export const MIN_QUERY_ID = 0x80000000;
 
 /** Why a query failed. */
 export interface QueryFailure {
@@ -27,7 +27,7 @@ export interface QueryFailure {
   readonly fault?: TlsFault;
 }
 
-export interface QueryParts {
+export interface QueryDependencies {
   /** The addresses of this server. */
   readonly self: Omit<ServerSpec, 'id'>;
   readonly dialer: Dialer;
@@ -42,16 +42,16 @@ export class MemberQuery implements SocketHandler {
   readonly #decoder = new ElectionDecoder({ header: false, algorithm: 'fast' });
   readonly #done: (result: Notification | QueryFailure) => void;
   /** The SASL exchange in progress. */
-  #login: QuorumLogin | null = null;
+  #sasl: QuorumHandshake | null = null;
   #isOpen = false;
-  #isOver = false;
+  #isFinished = false;
 
   constructor(
-    { self, dialer, random }: QueryParts,
-    server: Server,
+    { self, dialer, random }: QueryDependencies,
+    server: ServerEndpoint,
     done: (result: Notification | QueryFailure) => void,
   ) {
-    this.#self = { ...self, id: SEARCH_IDS + random.below(0x7fffffff) };
+    this.#self = { ...self, id: MIN_QUERY_ID + random.below(0x7fffffff) };
     this.#dialer = dialer;
     this.#done = done;
     this.#socket = dialer.sockets.connect(server.address, server.port, this, server.host);
@@ -59,28 +59,28 @@ export class MemberQuery implements SocketHandler {
 
   /** Closes the connection without a result. */
   end(): void {
-    this.#isOver = true;
+    this.#isFinished = true;
     this.#socket.destroy();
   }
 
   timeOut(): void {
-    this.#finish({ reason: this.#login === null ? 'no response' : NO_ANSWER });
+    this.#finish({ reason: this.#sasl === null ? 'no response' : NO_SASL_RESPONSE });
   }
 
   opened(): void {
     this.#isOpen = true;
     this.#socket.write(headerOf(this.#self));
     const { logins } = this.#dialer;
-    if (logins === null || logins.login === null) return this.#ask();
-    this.#login = QuorumLogin.dial(this.#socket, logins.login, logins.random, (error, rest) => {
+    if (logins === null || logins.login === null) return this.#sendQuery();
+    this.#sasl = QuorumHandshake.dial(this.#socket, logins.login, logins.random, (error, rest) => {
       if (error !== null) return this.#finish({ reason: error, rejected: 'login' });
-      this.#login = null;
-      this.#ask();
+      this.#sasl = null;
+      this.#sendQuery();
       this.data(rest);
     });
   }
 
-  #ask(): void {
+  #sendQuery(): void {
     const w = new JuteWriter(1024);
     const config = configText([this.#self]);
     encodeElectionMessage(w, {
@@ -95,13 +95,13 @@ export class MemberQuery implements SocketHandler {
   }
 
   data(chunk: Uint8Array): void {
-    if (this.#isOver) return;
-    if (this.#login !== null) return this.#login.data(chunk);
+    if (this.#isFinished) return;
+    if (this.#sasl !== null) return this.#sasl.data(chunk);
     const messages: ElectionMessage[] = [];
     try {
       this.#decoder.push(chunk, messages);
     } catch (error) {
-      if (startsLogin(chunk))
+      if (startsAuthentication(chunk))
         return this.#finish({ reason: 'it requires SASL authentication (option quorumSasl)', rejected: 'login' });
       return this.#finish({ reason: (error as Error).message });
     }
@@ -121,14 +121,14 @@ export class MemberQuery implements SocketHandler {
 
   /** A server that closes the connection gives no reason, so this lists the possible causes. */
   #rejection(): QueryFailure {
-    const failure = this.#login?.failure ?? null;
+    const failure = this.#sasl?.failure ?? null;
     if (failure !== null) return { reason: failure, rejected: 'login' };
     const causes = [
       this.#socket.isSecure ? "does not accept this server's certificate" : 'requires TLS (option quorumTls)',
     ];
     // Apache ZooKeeper does not indicate that it requires authentication.
     if (!this.#dialer.logins?.login) causes.push('requires SASL authentication (option quorumSasl)');
-    causes.push(this.#login === null ? 'runs without reconfigEnabled' : 'runs without quorumSasl');
+    causes.push(this.#sasl === null ? 'runs without reconfigEnabled' : 'runs without quorumSasl');
     return {
       reason: `it closed the connection: it ${causes.join(', or ')}; its log has the cause`,
       rejected: 'unexplained',
@@ -136,7 +136,7 @@ export class MemberQuery implements SocketHandler {
   }
 
   #finish(result: Notification | QueryFailure): void {
-    if (this.#isOver) return;
+    if (this.#isFinished) return;
     this.end();
     this.#done(result);
   }

@@ -1,6 +1,6 @@
 import type { Members, ServerSpec } from '../api/members.ts';
 import type { ClientAddress } from '../client/address.ts';
-import { type Server, ServerList } from '../client/server-list.ts';
+import { type ServerEndpoint, ServerList } from '../client/server-list.ts';
 import { Timer } from '../client/timer.ts';
 import { TlsError, ZabError } from '../model/errors.ts';
 import { ZXID_NONE } from '../model/zxid.ts';
@@ -9,19 +9,19 @@ import type { Logger } from '../seams/logger.ts';
 import type { Random } from '../seams/random.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import type { Transport } from '../seams/transport.ts';
-import { type Abortable, forgetAbort, listenToAbort } from '../session/abort.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from '../session/abort.ts';
 import { abortError } from '../session/calls.ts';
 import { dialerOf } from '../transport/tcp.ts';
 import { emitHostWarning } from '../util/host-warning.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
 import { serversIn, versionOf } from '../zab/ensemble-config.ts';
 import type { Notification } from '../zab/messages.ts';
-import { MemberQuery, type QueryFailure, type QueryParts } from './member-query.ts';
+import { MemberQuery, type QueryDependencies, type QueryFailure } from './member-query.ts';
 
 /** The timeout for one server, in ms. A server that is in an election responds after that election. */
-const PATIENCE = 2000;
+const QUERY_TIMEOUT = 2000;
 /** The delay between passes over the server list, in ms. */
-const PAUSE = 500;
+const ROUND_DELAY = 500;
 
 /** The servers to query, and the server that wants to join. */
 export interface SearchTarget {
@@ -32,7 +32,7 @@ export interface SearchTarget {
 }
 
 /** The options of a node that the search uses. */
-export interface SearchParts {
+export interface SearchDependencies {
   /** The search uses the TLS and SASL settings of this transport. */
   readonly transport: Transport;
   /** Used to resolve names, and to connect if the transport is not a `tcpTransport`. */
@@ -54,18 +54,18 @@ export interface FoundEnsemble extends Members {
  */
 export class MemberSearch implements Abortable {
   readonly found: Promise<FoundEnsemble>;
-  readonly #parts: SearchParts;
-  readonly #queryParts: QueryParts;
+  readonly #parts: SearchDependencies;
+  readonly #queryParts: QueryDependencies;
   readonly #servers: ServerList;
   readonly #timer: Timer;
-  readonly #lines = new LogThrottle();
+  readonly #logThrottle = new LogThrottle();
   /** The failures of the current pass. */
   #failures: QueryFailure[] = [];
   #query: MemberQuery | null = null;
   #resolve!: (found: FoundEnsemble) => void;
   #reject!: (error: ZabError) => void;
 
-  constructor({ servers, self }: SearchTarget, parts: SearchParts) {
+  constructor({ servers, self }: SearchTarget, parts: SearchDependencies) {
     const { transport, sockets, clock, random, signal } = parts;
     this.#parts = parts;
     this.#queryParts = { self, random, dialer: dialerOf(transport) ?? { sockets, logins: null } };
@@ -78,7 +78,7 @@ export class MemberSearch implements Abortable {
     if (signal?.aborted) this.aborted();
     else {
       listenToAbort(signal, this);
-      this.#ask();
+      this.#queryNext();
     }
   }
 
@@ -92,60 +92,60 @@ export class MemberSearch implements Abortable {
   }
 
   #end(): void {
-    forgetAbort(this.#parts.signal, this);
+    unlistenToAbort(this.#parts.signal, this);
     this.#servers.stop();
     this.#timer.clear();
     this.#query?.end();
   }
 
-  #ask(): void {
-    this.#servers.next(PATIENCE, (server) => {
+  #queryNext(): void {
+    this.#servers.next(QUERY_TIMEOUT, (server) => {
       if (server === null) return this.#endRound();
       const query = new MemberQuery(this.#queryParts, server, (result) => {
         this.#timer.clear();
         if ('reason' in result) this.#failed(server, result);
-        else this.#answered(server, result);
+        else this.#onResponse(server, result);
       });
       this.#query = query;
-      this.#timer.set(PATIENCE, () => query.timeOut());
+      this.#timer.set(QUERY_TIMEOUT, () => query.timeOut());
     });
   }
 
-  #answered(server: Server, { config, extension }: Notification): void {
+  #onResponse(server: ServerEndpoint, { config, extension }: Notification): void {
     const servers = serversIn(config ?? '');
     if (servers === null) return this.#failed(server, { reason: 'its configuration cannot be read' });
     this.#end();
     this.#resolve({ version: versionOf(config ?? '') ?? ZXID_NONE, servers, ensembleId: extension?.ensemble });
   }
 
-  #failed(server: Server, failure: QueryFailure): void {
-    server.trouble = failure.reason;
+  #failed(server: ServerEndpoint, failure: QueryFailure): void {
+    server.failure = failure.reason;
     server.fault = failure.fault;
     this.#failures.push(failure);
     if (this.#servers.isRoundOver) this.#endRound();
-    else this.#ask();
+    else this.#queryNext();
   }
 
   #endRound(): void {
     const failures = this.#failures;
     this.#failures = [];
-    const { fault, trouble } = this.#servers;
+    const { fault, failure } = this.#servers;
     // A server that is starting or stopping looks like a port without TLS.
     if (fault !== undefined && fault !== 'TLS_PLAIN_PORT')
-      return this.#fail(new TlsError(fault, `cannot join the ensemble: ${trouble}`));
+      return this.#fail(new TlsError(fault, `cannot join the ensemble: ${failure}`));
     if (failures.length > 0 && failures.every(({ rejected }) => rejected === 'login')) {
-      return this.#fail(new ZabError('AUTH_FAILED', `AUTH_FAILED: cannot join the ensemble: ${trouble}`));
+      return this.#fail(new ZabError('AUTH_FAILED', `AUTH_FAILED: cannot join the ensemble: ${failure}`));
     }
     // Before the report, because a logger might abort the search.
-    this.#timer.set(PAUSE, () => this.#ask());
+    this.#timer.set(ROUND_DELAY, () => this.#queryNext());
     const isRejected = failures.some(({ rejected }) => rejected !== undefined);
-    this.#report(`no member of the ensemble responded: ${trouble}`, isRejected);
+    this.#report(`no member of the ensemble responded: ${failure}`, isRejected);
   }
 
   /** A rejection needs an operator's attention, so neither an earlier log line nor a missing logger suppresses it. */
   #report(text: string, isRejected: boolean): void {
     const { clock, logger } = this.#parts;
-    if (!this.#lines.admits(isRejected ? 'rejected' : 'unreachable', clock.now())) return;
+    if (!this.#logThrottle.admits(isRejected ? 'rejected' : 'unreachable', clock.now())) return;
     if (logger) logger('warn', text);
     else if (isRejected) emitHostWarning(text);
   }

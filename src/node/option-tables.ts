@@ -14,9 +14,9 @@ import {
   fields,
   listOf,
   number,
+  type OptionRule,
+  type OptionRules,
   orNull,
-  type Rule,
-  type Rules,
   record,
   renewable,
   string,
@@ -34,7 +34,7 @@ import {
 const isPem = (value: unknown): boolean => typeof value === 'string' || ArrayBuffer.isView(value);
 const isPems = (value: unknown): boolean => (Array.isArray(value) ? value.every(isPem) : isPem(value));
 /** Node.js also accepts lists of keys, each with its passphrase. */
-const keyMaterial: Rule = orNull(typed('a string or bytes', (value) => isPem(value) || Array.isArray(value)));
+const keyMaterial: OptionRule = orNull(typed('a string or bytes', (value) => isPem(value) || Array.isArray(value)));
 
 const TLS = {
   cert: keyMaterial,
@@ -47,10 +47,10 @@ const TLS = {
   ciphers: orNull(string),
   minVersion: orNull(string),
   maxVersion: orNull(string),
-} satisfies Rules<TlsOptions>;
+} satisfies OptionRules<TlsOptions>;
 
 /** Options that are passed through to the `tls` module. */
-const NODE_TLS = {
+const PASSTHROUGH_TLS = {
   allowPartialTrustChain: boolean,
   dhparam: checkedOnUse,
   ecdhCurve: checkedOnUse,
@@ -66,18 +66,18 @@ const TLS_CLIENT = {
   servername: string,
   checkServerIdentity: callback,
   rejectUnauthorized: orNull(boolean),
-} satisfies Rules<TlsClientOptions>;
+} satisfies OptionRules<TlsClientOptions>;
 
 const TLS_SERVER = {
   ...TLS,
   clientAuth: checkedOnUse,
   checkClientIdentity: orNull(callback),
-} satisfies Rules<TlsServerOptions>;
+} satisfies OptionRules<TlsServerOptions>;
 
-const tlsFields = <Options>(rules: Rules<Options>): Rule =>
-  renewable(fields({ ...NODE_TLS, ...rules }, { keepsUnknown: true }));
-const clientSideTls: Rule = tlsFields<TlsClientOptions>(TLS_CLIENT);
-const serverSideTls: Rule = tlsFields<TlsServerOptions>(TLS_SERVER);
+const tlsFields = <Options>(rules: OptionRules<Options>): OptionRule =>
+  renewable(fields({ ...PASSTHROUGH_TLS, ...rules }, { keepsUnknown: true }));
+const clientSideTls: OptionRule = tlsFields<TlsClientOptions>(TLS_CLIENT);
+const serverSideTls: OptionRule = tlsFields<TlsServerOptions>(TLS_SERVER);
 
 const QUORUM_SECURITY = {
   quorumTls: tlsFields<QuorumTlsOptions>({ ...TLS_CLIENT, ...TLS_SERVER }),
@@ -90,7 +90,7 @@ const QUORUM_SECURITY = {
     learnerRequireSasl: boolean,
     serverRequireSasl: boolean,
   }),
-} satisfies Rules<QuorumSecurity>;
+} satisfies OptionRules<QuorumSecurity>;
 
 // ---- nodes ----
 
@@ -102,10 +102,10 @@ const SERVER = {
   weight: checkedOnUse,
   group: checkedOnUse,
   client: fields<NonNullable<ServerSpec['client']>>({ host: checkedOnUse, port: checkedOnUse }),
-} satisfies Rules<Omit<ServerSpec, 'id'>>;
+} satisfies OptionRules<Omit<ServerSpec, 'id'>>;
 
 /** An empty password is most often an empty file or an unset variable. */
-const passwords: Rule = (value, name, warn) => {
+const passwords: OptionRule = (value, name, warn) => {
   for (const [user, password] of Object.entries(record(value, name, warn) as object)) {
     if (password === '')
       warn(`option ${name}: the password of ${JSON.stringify(user)} is empty, so anyone can authenticate as this user`);
@@ -113,7 +113,7 @@ const passwords: Rule = (value, name, warn) => {
   return value;
 };
 
-const sockets: Rule = withMethods('connect', 'listen', 'lookup');
+const sockets: OptionRule = withMethods('connect', 'listen', 'lookup');
 
 /** The options of `createNode`. */
 export const NODE_RULES = {
@@ -179,7 +179,7 @@ export const NODE_RULES = {
   environment: checkedOnUse,
   processMeter: checkedOnUse,
   readOnlyMode: checkedOnUse,
-} satisfies Rules<PortableNodeOptions>;
+} satisfies OptionRules<PortableNodeOptions>;
 
 const HTTP = {
   port: checkedOnUse,
@@ -187,12 +187,12 @@ const HTTP = {
   idleTimeout: checkedOnUse,
   tls: serverSideTls,
   portUnification: boolean,
-} satisfies Rules<HttpAddress>;
+} satisfies OptionRules<HttpAddress>;
 
 const isHostName = (value: unknown): boolean =>
   typeof value === 'string' && /^[\w.:-]+$/.test(value) && value.split(':').length !== 2;
 
-const threadFields: Rule = fields({ module: checkedOnUse, hangTimeout: checkedOnUse });
+const threadFields: OptionRule = fields({ module: checkedOnUse, hangTimeout: checkedOnUse });
 const { secureSockets: _, ...HOSTED_NODE } = NODE_RULES;
 
 /** The options of `createEnsembleNode`, with or without `join`. */
@@ -218,7 +218,7 @@ export const ENSEMBLE_NODE_RULES = {
   join: string,
   self: fields(SERVER),
   signal: orNull(withMethods('addEventListener')),
-} satisfies Record<string, Rule>;
+} satisfies Record<string, OptionRule>;
 
 // ---- sessions ----
 
@@ -229,7 +229,7 @@ export const SESSION_RULES = {
   defaultAcl: checkedOnUse,
   transparentFailover: orNull(boolean),
   signal: checkedOnUse,
-} satisfies Rules<SessionOptions>;
+} satisfies OptionRules<SessionOptions>;
 
 /** The options of `connectSession`. */
 export const CONNECT_SESSION_RULES = {
@@ -248,7 +248,7 @@ export const CONNECT_SESSION_RULES = {
   maxRequestBytes: checkedOnUse,
   maxReplyBytes: checkedOnUse,
   maxOutstanding: checkedOnUse,
-} satisfies Rules<ConnectOptions>;
+} satisfies OptionRules<ConnectOptions>;
 
 /** The options of `connect`. */
 export const CONNECT_RULES = {

@@ -14,7 +14,7 @@ import {
   checkedList,
   checkedPath,
   checkedPrefix,
-  checkedText,
+  checkedString,
   checkOptions,
   signalOf,
 } from '../session/arguments.ts';
@@ -35,7 +35,7 @@ import type { ZnodeData } from '../tree/znode-data.ts';
 import { octetsFromBytes, octetsFromText } from '../util/bytes.ts';
 import { requestBody } from '../wire/requests.ts';
 import { CallQueue } from './call-queue.ts';
-import { type Draft, Failover } from './failover.ts';
+import { Failover, type RequestDraft } from './failover.ts';
 import type { OutstandingCalls } from './outstanding-calls.ts';
 
 /** The parts of this process that a session uses. */
@@ -109,9 +109,9 @@ export class LocalSession extends BaseSession {
     const release = (call: Call): void => host.outstanding.remove(call);
     const admit = (call: Call): void => host.outstanding.add(call);
     this.#calls = new CallQueue(release);
-    const send = ({ op, auth, record, body }: Draft): number => this.#send(op, auth, record, body);
+    const send = ({ op, auth, record, body }: RequestDraft): number => this.#send(op, auth, record, body);
     this.#failover = transparentFailover
-      ? new Failover({ control: host.control, calls: this.#calls, answers: this.settler, send, admit, release })
+      ? new Failover({ control: host.control, calls: this.#calls, settler: this.settler, send, admit, release })
       : null;
   }
 
@@ -148,20 +148,20 @@ export class LocalSession extends BaseSession {
     if (excess !== null) return Promise.reject(excess);
     this.endReason = DETACHED;
     if (isIdle) {
-      this.#leave();
+      this.#completeDetach();
       return this.settler.now(undefined);
     }
     const answered = this.#queueRead('', () => undefined, undefined);
     // The earlier calls have also settled if the replica lost its quorum.
-    const leave = (): void => this.#leave();
+    const leave = (): void => this.#completeDetach();
     this.ending = answered.then(leave, leave);
     return this.ending;
   }
 
-  #leave(): void {
+  #completeDetach(): void {
     if (this.isFinal) return;
     this.watchOwner.end();
-    this.#become('closed', (call) => this.endError('not-done', call.path));
+    this.#setState('closed', (call) => this.endError('not-done', call.path));
   }
 
   // ---- writes ----
@@ -279,7 +279,7 @@ export class LocalSession extends BaseSession {
   getChildren(path: string, options?: ReadOptions): Promise<{ children: string[]; stat: Stat }> {
     const watch = options?.watch;
     return this.runLocally('getChildren', path, options, () => {
-      this.#demand(path, Perms.READ);
+      this.#requirePermission(path, Perms.READ);
       const { tree } = this.#host.control;
       const result = { children: tree.getChildren(path)!, stat: tree.exists(path)! };
       this.#watch('child', path, watch);
@@ -289,7 +289,7 @@ export class LocalSession extends BaseSession {
 
   getAllChildrenNumber(path: string, options?: CallOptions): Promise<number> {
     return this.runLocally('getAllChildrenNumber', path, options, () => {
-      this.#demand(path, Perms.READ);
+      this.#requirePermission(path, Perms.READ);
       return this.#host.control.tree.getAllChildrenNumber(path)!;
     });
   }
@@ -302,7 +302,7 @@ export class LocalSession extends BaseSession {
 
   getAcl(path: string, options?: CallOptions): Promise<{ acl: readonly Acl[]; stat: Stat }> {
     return this.runLocally('getAcl', path, options, () => {
-      this.#demand(path, Perms.READ | Perms.ADMIN);
+      this.#requirePermission(path, Perms.READ | Perms.ADMIN);
       const { tree } = this.#host.control;
       const slot = tree.table.find(inner(path));
       return { acl: copyOfAcl(this.#host.access.shownAcl(slot, this.#auth)), stat: tree.stat(slot) };
@@ -311,7 +311,7 @@ export class LocalSession extends BaseSession {
 
   multiRead(operations: readonly ReadOperation[], options?: CallOptions): Promise<ReadResult[]> {
     try {
-      const copy = checkedList('multiRead', operations).map(({ type, path }) => ({ type, path: checkedText(path) }));
+      const copy = checkedList('multiRead', operations).map(({ type, path }) => ({ type, path: checkedString(path) }));
       return this.runLocally('multiRead', '', options, () => copy.map((operation) => this.#readOne(operation)));
     } catch (error) {
       return Promise.reject(error);
@@ -325,7 +325,7 @@ export class LocalSession extends BaseSession {
   #readOne({ type, path }: ReadOperation): ReadResult {
     try {
       if (type === 'getData') return { type, value: this.#dataOf(path) };
-      this.#demand(path, Perms.READ);
+      this.#requirePermission(path, Perms.READ);
       return { type, children: this.#host.control.tree.getChildren(path)! };
     } catch (error) {
       if (error instanceof ZabError) return { type: 'error', error };
@@ -334,7 +334,7 @@ export class LocalSession extends BaseSession {
   }
 
   #dataOf(path: string): ZnodeData {
-    this.#demand(path, Perms.READ);
+    this.#requirePermission(path, Perms.READ);
     return this.#host.control.tree.getData(path)!;
   }
 
@@ -344,7 +344,7 @@ export class LocalSession extends BaseSession {
   }
 
   /** Throws unless the znode exists and the session has a permission of `perm` on it. */
-  #demand(path: string, perm: number): void {
+  #requirePermission(path: string, perm: number): void {
     const allowed = this.#host.access.permits(path, perm, this.#auth);
     if (allowed === undefined) throw ZabError.fromNumber(Err.noNode, checkedPath(path));
     if (!allowed) throw ZabError.fromNumber(Err.noAuth, path);
@@ -411,7 +411,7 @@ export class LocalSession extends BaseSession {
   /** A transaction of this session is about to be applied. */
   applying(cxid: number): void {
     this.#failover?.checkTree();
-    this.#calls.answerBefore(cxid);
+    this.#calls.settleBefore(cxid);
   }
 
   endWatches(): void {
@@ -421,7 +421,7 @@ export class LocalSession extends BaseSession {
   /** A transaction of this session was applied, and all its events are delivered. */
   applied(txn: Txn, result: TxnResult): void {
     if (this.#failover?.isStale(result.err)) return;
-    const answered = this.#calls.answerWrite(txn, result);
+    const answered = this.#calls.settleWrite(txn, result);
     if (answered?.kind === CallKind.close) this.ending = null;
     if (txn.header.type === Op.closeSession) this.#wasClosed(answered !== null);
     else if (answered !== null && result.err === Err.sessionMoved) this.moved();
@@ -432,7 +432,7 @@ export class LocalSession extends BaseSession {
   /** A sync of this session has completed. */
   synced(cxid: number): void {
     if (this.#failover?.isBarrier(cxid)) return this.#passedBarrier(this.#failover.isValid);
-    this.#calls.answerSync(cxid);
+    this.#calls.settleSync(cxid);
     this.#failover?.flush();
   }
 
@@ -451,7 +451,7 @@ export class LocalSession extends BaseSession {
     this.#failover?.suspend();
     if (this.isFinal || this.currentState === 'suspended') return;
     this.watchOwner.hold();
-    this.#become('suspended', this.#failover === null ? lostError : null);
+    this.#setState('suspended', this.#failover === null ? lostError : null);
   }
 
   /** The replica serves again. The session stays suspended until the leader has revalidated it. */
@@ -485,7 +485,7 @@ export class LocalSession extends BaseSession {
     this.watchOwner.lose(this.#host.control.tree.lastZxid);
     // The leader received all earlier requests before it decided to close the session, and it rejects later ones. So
     // the calls that are still pending were not applied.
-    this.#become('expired', (call) => this.endError('not-done', call.path));
+    this.#setState('expired', (call) => this.endError('not-done', call.path));
     this.watchOwner.release();
   }
 
@@ -497,22 +497,22 @@ export class LocalSession extends BaseSession {
     if (this.isFinal) return;
     this.endReason = TAKEN_OVER;
     this.watchOwner.lose(this.#host.control.tree.lastZxid);
-    this.#become('closed', (call) => this.endError(call.outcome, call.path));
+    this.#setState('closed', (call) => this.endError(call.outcome, call.path));
     this.watchOwner.release();
   }
 
   /**
    * The session's closeSession transaction was applied. Either it is the response to this handle's `close`
-   * (`isAnswer`), or the leader has expired the session, or another handle has closed it. A `close` in flight succeeds
+   * (`isOwnClose`), or the leader has expired the session, or another handle has closed it. A `close` in flight succeeds
    * in any case.
    */
-  #wasClosed(isAnswer: boolean): void {
+  #wasClosed(isOwnClose: boolean): void {
     if (this.isFinal) return;
-    if (!isAnswer && this.ending === null) return this.#expired();
+    if (!isOwnClose && this.ending === null) return this.#expired();
     this.#failover?.end();
     this.#calls.succeed(CallKind.close);
     this.watchOwner.end();
-    this.#become('closed', (call) => this.endError('not-done', call.path));
+    this.#setState('closed', (call) => this.endError('not-done', call.path));
   }
 
   /** The node has stopped. The session is not closed: it stays open until it expires or another handle resumes it. */
@@ -520,11 +520,11 @@ export class LocalSession extends BaseSession {
     if (this.isFinal) return;
     this.watchOwner.end();
     this.readyCalls.fail(() => stoppedError('not-done', cause));
-    this.#become('suspended', (call) => stoppedError(call.outcome, cause, call.path));
+    this.#setState('suspended', (call) => stoppedError(call.outcome, cause, call.path));
   }
 
   /** Changes the state and fails all pending calls, or leaves them pending if `errorOf` is null. */
-  #become(state: SessionState, errorOf: ((call: Call) => Error) | null): void {
+  #setState(state: SessionState, errorOf: ((call: Call) => Error) | null): void {
     const before = this.currentState;
     if (before === 'connected') this.suspendedAt = this.#host.clock.now();
     this.currentState = state;

@@ -6,7 +6,7 @@ import type { Request, Txn, TxnHeader } from '../model/records.ts';
 import type { HolderHost, ReplicaControl, SessionHolder } from '../replica/hooks.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import type { Clock } from '../seams/clock.ts';
-import { type Abortable, forgetAbort, listenToAbort } from '../session/abort.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from '../session/abort.ts';
 import type { Access } from '../session/access.ts';
 import { checkedTimeout, checkOptions } from '../session/arguments.ts';
 import type { Audit } from '../session/audit.ts';
@@ -32,7 +32,7 @@ import { LocalSession, type SessionHost, type SessionSettings } from './session.
  * An `openSession` in progress. It waits for its createSession transaction, or for the leader's verdict on a session to
  * resume.
  */
-class Opening implements Abortable {
+class PendingOpen implements Abortable {
   wasAborted = false;
   /** The leader's verdict on a session to resume. */
   valid = false;
@@ -53,12 +53,12 @@ class Opening implements Abortable {
   }
 
   succeed(session: LocalSession): void {
-    forgetAbort(this.signal, this);
+    unlistenToAbort(this.signal, this);
     this.resolve(session);
   }
 
   fail(error: unknown): void {
-    forgetAbort(this.signal, this);
+    unlistenToAbort(this.signal, this);
     fail(this.resolve, this.reject, error);
   }
 }
@@ -83,8 +83,8 @@ export class Sessions implements SessionHost, SessionHolder {
   readonly #host: HolderHost;
   readonly #onState: (sessionId: Long, state: SessionState) => void;
   readonly #sessions = new LongMap<LocalSession>();
-  readonly #creating = new LongMap<Opening>();
-  readonly #resuming = new LongMap<Opening[]>();
+  readonly #creating = new LongMap<PendingOpen>();
+  readonly #resuming = new LongMap<PendingOpen[]>();
   /** Rejected calls that wait until the replica has reported that it is not serving. */
   readonly #refused = new ReadyCalls();
   /** Calls of `openSession` that wait until the replica serves. */
@@ -120,7 +120,7 @@ export class Sessions implements SessionHost, SessionHolder {
   }
 
   /** The number of pending calls. */
-  get underWay(): number {
+  get inFlight(): number {
     return this.outstanding.count;
   }
 
@@ -129,7 +129,7 @@ export class Sessions implements SessionHost, SessionHolder {
    * `ready()` resolves immediately, so a retry loop would never yield to the event loop.
    */
   async refuse(path: string | undefined, signal: AbortSignal | undefined): Promise<never> {
-    if (this.control.isWithdrawing) await this.#refused.ask({ signal }, () => notServing(path));
+    if (this.control.isWithdrawing) await this.#refused.wait({ signal }, () => notServing(path));
     throw notServing(path);
   }
 
@@ -161,7 +161,7 @@ export class Sessions implements SessionHost, SessionHolder {
     if (this.#transparentOpens >= this.#options.maxOutstanding) return Promise.reject(overloaded());
     const steps: OpenSteps<LocalSession> = {
       refusal: () => this.#refusal(signal),
-      ready: () => this.#ready.ask({ signal }, () => this.#refusal(signal)),
+      ready: () => this.#ready.wait({ signal }, () => this.#refusal(signal)),
       newId: () => this.#newId(),
       create: (id) => this.#create(id, settings, signal),
       resume: (id) => this.#resume(id, settings, signal),
@@ -186,7 +186,9 @@ export class Sessions implements SessionHost, SessionHolder {
     const record = { op: Op.createSession, timeout: settings.timeout } as const;
     const request: Request = { sessionId: id, cxid: OPENING_CXID, op: Op.createSession, auth: [], record, body: null };
     if (!this.control.submit(request)) return this.refuse(undefined, signal);
-    return new Promise((resolve, reject) => this.#creating.set(id, new Opening(id, settings, signal, resolve, reject)));
+    return new Promise((resolve, reject) =>
+      this.#creating.set(id, new PendingOpen(id, settings, signal, resolve, reject)),
+    );
   }
 
   #resume(id: Long, settings: SessionSettings, signal: AbortSignal | undefined): Promise<LocalSession> {
@@ -204,19 +206,19 @@ export class Sessions implements SessionHost, SessionHolder {
       return this.refuse(undefined, signal);
     return new Promise((resolve, reject) => {
       const waiting = this.#resuming.get(id) ?? [];
-      waiting.push(new Opening(id, settings, signal, resolve, reject));
+      waiting.push(new PendingOpen(id, settings, signal, resolve, reject));
       this.#resuming.set(id, waiting);
     });
   }
 
-  #add(opening: Opening, lastCxid: number): void {
+  #add(opening: PendingOpen, lastCxid: number): void {
     const session = new LocalSession(this, opening.id, opening.settings, lastCxid);
     this.#sessions.set(session.id, session);
     this.control.holds?.(session.id, session.timeout);
     opening.succeed(session);
   }
 
-  #created(opening: Opening, result: TxnResult): void {
+  #created(opening: PendingOpen, result: TxnResult): void {
     this.#creating.delete(opening.id);
     if (result.err !== Err.ok) return opening.fail(ZabError.fromNumber(result.err));
     if (!opening.wasAborted) return this.#add(opening, OPENING_CXID);

@@ -13,7 +13,7 @@ import {
 } from '../wire/client-connect.ts';
 import { encodeWatcherEvent, writeReplyHeader } from '../wire/client-replies.ts';
 import { isReadOp, Xid } from '../wire/client-requests.ts';
-import { Input } from '../wire/frame-input.ts';
+import { FrameInput } from '../wire/frame-input.ts';
 import { JuteReader } from '../wire/jute.ts';
 import { shownAddress } from './address.ts';
 import type { ClientState, ConnectionHost } from './client.ts';
@@ -26,7 +26,7 @@ import { ConnectionStats } from './stats.ts';
  * A request larger than `maxFrame` but within this many bytes is skipped and gets an error reply. A larger frame closes
  * the connection.
  */
-const MAX_SKIPPED = 64 << 20;
+const MAX_SKIPPED_FRAME = 64 << 20;
 /** The state in every event of a server (docs/internals/protocol/encoding.md#events-and-states). */
 const SYNC_CONNECTED = 3;
 const NO_PASSWORD = new Uint8Array(16);
@@ -42,7 +42,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   readonly stats: ConnectionStats;
   readonly #host: ConnectionHost;
   readonly #socket: ByteSocket;
-  readonly #input = new Input();
+  readonly #input = new FrameInput();
   readonly #out: Output;
   readonly #requests: RequestQueue;
   readonly #reader = new JuteReader(NO_PASSWORD);
@@ -50,9 +50,9 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   #oldClient = false;
   /** Reading pauses while the port is at capacity, the client is not reading, or its session is being opened. */
   #paused = false;
-  /** Whether the client has sent anything since the last {@link takeHeard}. */
-  #heard = false;
-  wanted: ConnectRequest | null = null;
+  /** Whether the client has sent anything since the last {@link takeActivity}. */
+  #hasReceived = false;
+  connectRequest: ConnectRequest | null = null;
   sessionId = Long.UZERO;
   timeout = 0;
   since = 0;
@@ -101,7 +101,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
 
   data(chunk: Uint8Array): void {
     if (this.#state === 'closed' || this.#state === 'ending') return;
-    this.#lives();
+    this.#markActive();
     this.#host.stats.bytesReceived += chunk.length;
     this.#input.push(chunk);
     this.#advance();
@@ -118,14 +118,14 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     this.close(this.sessionId.isZero() ? '' : reason);
   }
 
-  #lives(): void {
-    this.#heard = true;
+  #markActive(): void {
+    this.#hasReceived = true;
     this.silent = 0;
   }
 
-  takeHeard(): boolean {
-    const heard = this.#heard;
-    this.#heard = false;
+  takeActivity(): boolean {
+    const heard = this.#hasReceived;
+    this.#hasReceived = false;
     return heard;
   }
 
@@ -136,7 +136,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     const corked = this.#out.cork();
     this.since = this.#host.clock.now();
     try {
-      while (this.#mayRead() && this.#next() && this.#hasTime());
+      while (this.#canRead() && this.#next() && this.#hasTime());
     } catch (error) {
       // This client's input caused the error, so it closes this connection instead of crashing the process.
       this.close(`bad input: ${(error as Error).message}`);
@@ -147,10 +147,10 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   }
 
   /** Whether the next frame can be processed. Pauses reading if not. */
-  #mayRead(): boolean {
+  #canRead(): boolean {
     const state = this.#state;
     if (state === 'closed' || state === 'ending') return false;
-    return state === 'new' || (state === 'open' && this.#out.hasRoom) || this.#pause();
+    return state === 'new' || (state === 'open' && this.#out.hasCapacity) || this.#pause();
   }
 
   /** Whether this client's requests can use more of the current turn. If not, they continue in the next one. */
@@ -178,11 +178,11 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
    * Whether a request must wait until others complete. Pings and reads that can be served immediately never wait, so
    * the writes of other clients do not delay them.
    */
-  #waitsForRoom(op: number): boolean {
-    const { room } = this.#host;
-    const isFull = room.isFull || this.#requests.listings >= THRESHOLDS.queuedListings;
+  #waitsForCapacity(op: number): boolean {
+    const { limiter } = this.#host;
+    const isFull = limiter.isFull || this.#requests.listings >= THRESHOLDS.queuedListings;
     if (!isFull || (this.#requests.length === 0 && isReadOp(op))) return false;
-    room.wait(this);
+    limiter.wait(this);
     return !this.#pause();
   }
 
@@ -194,11 +194,11 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     if (this.#state === 'new' && this.#isWord()) return false;
     if (length <= 0 || length > this.#host.maxFrame) return this.#oversized(length);
     if (input.length < 4 + length) return false;
-    if (this.#state === 'open' && this.#waitsForRoom(input.peekInt(8))) return false;
+    if (this.#state === 'open' && this.#waitsForCapacity(input.peekInt(8))) return false;
     const start = input.pos + 4;
     input.pos = start + length;
     // The frame might have been queued for a long time, which must not count as silence.
-    this.#lives();
+    this.#markActive();
     this.#reader.buf = input.buf;
     this.#reader.pos = start;
     this.#reader.end = start + length;
@@ -225,14 +225,14 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
    */
   #oversized(length: number): boolean {
     const input = this.#input;
-    if (this.#state !== 'open' || length <= 0 || length > MAX_SKIPPED) {
+    if (this.#state !== 'open' || length <= 0 || length > MAX_SKIPPED_FRAME) {
       this.close(
         `Len error: a frame of ${length} bytes is not within the limit of ${this.#host.maxFrame} (maxRequestBytes)`,
       );
       return false;
     }
     // Like a ping, the request needs no leader.
-    if (input.length < 12 || this.#waitsForRoom(Op.ping)) return false;
+    if (input.length < 12 || this.#waitsForCapacity(Op.ping)) return false;
     input.pos += 4;
     this.#reader.buf = input.buf;
     this.#reader.pos = input.pos;
@@ -249,7 +249,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     const request = decodeConnectRequest(this.#reader);
     this.#oldClient = request.readOnly === null;
     this.#state = 'opening';
-    this.wanted = request;
+    this.connectRequest = request;
     this.#host.sessions.connect(this, request);
   }
 
@@ -274,7 +274,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     if (this.#state !== 'opening') return;
     this.#host.log(
       'info',
-      `Invalid session ${formatZxid(this.wanted!.sessionId)} for client ${shownAddress(this.remote)}: ${reason}`,
+      `Invalid session ${formatZxid(this.connectRequest!.sessionId)} for client ${shownAddress(this.remote)}: ${reason}`,
     );
     const { readOnly } = this.#host.sessions;
     this.#respond({ protocolVersion: 0, timeout: 0, sessionId: Long.UZERO, password: NO_PASSWORD, readOnly });
@@ -282,7 +282,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
   }
 
   #respond(response: ConnectResponse): void {
-    this.wanted = null;
+    this.connectRequest = null;
     encodeConnectResponse(this.#out.begin(), this.#oldClient ? { ...response, readOnly: null } : response);
     this.#out.end();
   }
@@ -309,7 +309,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     this.#host.stats.eventBytes += this.#out.end();
   }
 
-  answerText(bytes: Uint8Array): void {
+  respondWithText(bytes: Uint8Array): void {
     if (this.#state === 'closed') return;
     this.stats.sent++;
     this.#host.stats.sent++;
@@ -344,7 +344,7 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
     this.#drop();
     this.#out.close();
     this.#socket.destroy();
-    this.#host.over(this, reason);
+    this.#host.connectionClosed(this, reason);
   }
 
   #drop(): void {

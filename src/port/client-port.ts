@@ -15,14 +15,14 @@ import { ClientSessions, type SessionsHost } from './client-sessions.ts';
 import { ListeningPort } from './listening-port.ts';
 import { OutputPool } from './output.ts';
 import { PortReport, type ReportedPort } from './report.ts';
-import { RequestRoom } from './request-room.ts';
+import { RequestLimiter } from './request-limiter.ts';
 import { PortStats } from './stats.ts';
 import { Turn } from './turn.ts';
 
 /** How long a connection without an open session can be silent, in ms. */
-const HANDSHAKE_TIME = 10_000;
+const HANDSHAKE_TIMEOUT = 10_000;
 /** How often all connections are checked for silence, ms. */
-const SWEEP_TIME = 1000;
+const SWEEP_INTERVAL = 1000;
 
 /**
  * Serves ZooKeeper clients: accepts their connections within the limits and closes idle ones. {@link ClientSessions}
@@ -32,7 +32,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
   readonly clock: Clock;
   readonly turn: Turn;
   readonly pool = new OutputPool();
-  readonly room: RequestRoom;
+  readonly limiter: RequestLimiter;
   readonly stats: PortStats;
   readonly authentication: Authentication;
   readonly sessions: ClientSessions;
@@ -54,7 +54,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
   readonly #plain: ListeningPort | null;
   readonly #secure: ListeningPort | null;
   /** This server's client address according to the ensemble's configuration. */
-  #told: ServerSpec['client'];
+  #configuredAddress: ServerSpec['client'];
   #sweeper: TimerHandle | null = null;
   #isClosed = false;
 
@@ -66,7 +66,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
       address === null ? null : new ListeningPort(options, address, setting, (socket) => this.#accept(socket));
     this.#plain = listening(port.plain, 'clientPortAddress (option clientHost)');
     this.#secure = listening(port.secure, 'secureClientPortAddress (option secureClientHost)');
-    this.#told = options.self.client;
+    this.#configuredAddress = options.self.client;
     this.#replica = replica;
     this.authentication = replica.authentication;
     this.#events = events;
@@ -74,7 +74,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     this.stats = new PortStats(options.metrics);
     this.maxFrame = options.maxRequestBytes;
     this.turn = new Turn(options.clock, () => this.reads.update());
-    this.room = new RequestRoom(options.clock, port.globalOutstandingLimit);
+    this.limiter = new RequestLimiter(options.clock, port.globalOutstandingLimit);
     this.reads = new ClientReads(replica.control, replica.access, events, options.metrics);
     this.sessions = new ClientSessions(options, this, replica);
     this.report = new PortReport(options, replica.control, this);
@@ -85,13 +85,13 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
   }
 
   /** Whether any client port is configured. */
-  get isWanted(): boolean {
+  get isEnabled(): boolean {
     return this.#ports.length > 0;
   }
 
   /** Opens the ports. `failed` is called if that is not possible. */
   open(failed: (error: Error) => void): void {
-    if (!this.isWanted) return;
+    if (!this.isEnabled) return;
     this.sessions.begin();
     this.#sweepLater();
     for (const port of this.#ports) port.open(failed);
@@ -99,9 +99,9 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
 
   /** Moves the plaintext port to the client address in the configuration. */
   follow(client: ServerSpec['client']): void {
-    const before = this.#told;
+    const before = this.#configuredAddress;
     if (client === undefined || (client.host === before?.host && client.port === before.port)) return;
-    this.#told = client;
+    this.#configuredAddress = client;
     // The first configured address might only be another spelling of the current one.
     if (before === undefined && client.port === this.clientPort) return;
     this.#plain?.move(client.host === '0.0.0.0' ? '::' : client.host, client.port);
@@ -152,17 +152,17 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     return client;
   }
 
-  over(client: ClientConnection, reason: string): void {
+  connectionClosed(client: ClientConnection, reason: string): void {
     this.clients.delete(client);
-    this.room.forget(client);
+    this.limiter.forget(client);
     this.stats.dropped++;
     const address = addressOf(client.remote);
     const left = (this.#counts.get(address) ?? 1) - 1;
     if (left === 0) this.#counts.delete(address);
     else this.#counts.set(address, left);
     this.reads.watches.removeAll(client);
-    this.turn.plan();
-    this.sessions.over(client);
+    this.turn.scheduleEnd();
+    this.sessions.connectionClosed(client);
     if (reason === '') return;
     const session = client.sessionId.isZero()
       ? ' (no session established for client)'
@@ -171,7 +171,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
   }
 
   #sweepLater(): void {
-    this.#sweeper = this.clock.setTimer(SWEEP_TIME, () => {
+    this.#sweeper = this.clock.setTimer(SWEEP_INTERVAL, () => {
       this.#sweepLater();
       this.#sweep();
     });
@@ -184,16 +184,16 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
   #sweep(): void {
     for (const client of [...this.clients]) {
       // Nothing is read from a connection under backpressure, so its silence does not count.
-      if (!this.room.isWaiting(client)) client.silent += SWEEP_TIME;
-      if (client.silent <= this.longestSilence(client)) continue;
+      if (!this.limiter.isWaiting(client)) client.silent += SWEEP_INTERVAL;
+      if (client.silent <= this.idleTimeout(client)) continue;
       this.#options.metrics.silentConnections.add();
       client.close(`no data received for ${client.silent} ms`);
     }
-    this.sessions.waited(SWEEP_TIME, this.#port.readOnlyMode);
+    this.sessions.waited(SWEEP_INTERVAL, this.#port.readOnlyMode);
   }
 
-  longestSilence(client: Client): number {
-    return client.state === 'open' ? Math.max(client.timeout, SWEEP_TIME) : HANDSHAKE_TIME;
+  idleTimeout(client: Client): number {
+    return client.state === 'open' ? Math.max(client.timeout, SWEEP_INTERVAL) : HANDSHAKE_TIMEOUT;
   }
 
   readOnlyChanged(readOnly: boolean): void {
@@ -220,12 +220,12 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
       clientBytesToSend: this.pool.waiting,
       clientConnections: this.clients.size,
       clientSessions: this.sessions.count,
-      clientRequestsUnderWay: this.room.requests,
+      clientRequestsUnderWay: this.limiter.requests,
       clientWatches: this.reads.watches.watchCount,
     };
   }
 
-  get allowsFailedLogins(): boolean {
+  get allowsFailedSasl(): boolean {
     return this.#options.auth.allowSaslFailedClients;
   }
 

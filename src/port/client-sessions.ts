@@ -14,7 +14,7 @@ import { readRequestBody } from '../wire/requests.ts';
 import type { SessionTouch } from '../zab/messages.ts';
 import type { Client, SessionService } from './client.ts';
 import { HeldHandshakes } from './held-handshakes.ts';
-import type { RequestRoom } from './request-room.ts';
+import type { RequestLimiter } from './request-limiter.ts';
 import type { PortStats } from './stats.ts';
 import type { Turn } from './turn.ts';
 
@@ -24,7 +24,7 @@ const NO_BYTES = new Uint8Array(0);
 const NOT_SERVING = 'ZooKeeperServer not running: there is no leader';
 
 /** A client that is resuming a session and waits for the leader to revalidate it. */
-interface Resuming {
+interface PendingResume {
   readonly client: Client;
   readonly timeout: number;
 }
@@ -33,7 +33,7 @@ interface Resuming {
 export interface SessionsHost {
   readonly turn: Turn;
   readonly stats: PortStats;
-  readonly room: RequestRoom;
+  readonly limiter: RequestLimiter;
   readonly clients: ReadonlySet<Client>;
   /** The port enters or leaves read-only mode. */
   readOnlyChanged(readOnly: boolean): void;
@@ -54,12 +54,12 @@ export class ClientSessions implements SessionHolder, SessionService {
   /** Connections that have a session of the ensemble, by session id. */
   readonly #sessions = new LongMap<Client>();
   readonly #creating = new LongMap<Client>();
-  readonly #resuming = new LongMap<Resuming[]>();
+  readonly #resuming = new LongMap<PendingResume[]>();
   readonly #syncs = new Map<Request, Client>();
   readonly #blocks = new ByteBlocks();
   readonly #held: HeldHandshakes<Client>;
   /** How long there has been no quorum, ms. */
-  #alone = 0;
+  #timeWithoutQuorum = 0;
 
   constructor(options: ResolvedOptions, port: SessionsHost, replica: HolderHost) {
     this.#options = options;
@@ -89,11 +89,11 @@ export class ClientSessions implements SessionHolder, SessionService {
    * Counts the time without a quorum. After {@link READ_ONLY_DELAY}, the server enters read-only mode if that is
    * enabled.
    */
-  waited(ms: number, mayServeReads: boolean): void {
+  waited(ms: number, allowsReadOnly: boolean): void {
     const { control } = this.#replica;
     if (control.serving || control.role !== 'looking') return;
-    this.#alone += ms;
-    if (mayServeReads && this.#alone >= Math.max(READ_ONLY_DELAY, this.#options.tickTime))
+    this.#timeWithoutQuorum += ms;
+    if (allowsReadOnly && this.#timeWithoutQuorum >= Math.max(READ_ONLY_DELAY, this.#options.tickTime))
       this.#setReadOnly(control.awaitsTree !== true);
   }
 
@@ -186,7 +186,7 @@ export class ClientSessions implements SessionHolder, SessionService {
     // A deposed leader might report a live session as expired. So a sync comes first: it completes only once a quorum
     // has confirmed this leader.
     const record = { op: Op.sync, path: '/' } as const;
-    if (this.#ask(client, { sessionId: id, cxid: 0, op: Op.sync, auth: [], record, body: null }) === null)
+    if (this.#submitSync(client, { sessionId: id, cxid: 0, op: Op.sync, auth: [], record, body: null }) === null)
       client.close(NOT_SERVING);
   }
 
@@ -208,10 +208,17 @@ export class ClientSessions implements SessionHolder, SessionService {
 
   sync(client: Client, xid: number, path: string): Request | null {
     const { sessionId, auth } = client;
-    return this.#ask(client, { sessionId, cxid: xid, op: Op.sync, auth, record: { op: Op.sync, path }, body: null });
+    return this.#submitSync(client, {
+      sessionId,
+      cxid: xid,
+      op: Op.sync,
+      auth,
+      record: { op: Op.sync, path },
+      body: null,
+    });
   }
 
-  #ask(client: Client, request: Request): Request | null {
+  #submitSync(client: Client, request: Request): Request | null {
     if (!this.#replica.control.submit(request)) return null;
     this.#syncs.set(request, client);
     return request;
@@ -259,19 +266,19 @@ export class ClientSessions implements SessionHolder, SessionService {
   live(touches: SessionTouch[]): void {
     for (const client of this.#sessions.values()) {
       // Nothing is read from a client under backpressure, so it counts as alive.
-      if (client.takeHeard() || this.#port.room.isWaiting(client))
+      if (client.takeActivity() || this.#port.limiter.isWaiting(client))
         touches.push({ sessionId: client.sessionId, timeout: client.timeout });
     }
   }
 
   resume(): void {
-    this.#alone = 0;
+    this.#timeWithoutQuorum = 0;
     this.servingSince = this.#options.clock.now();
     if (this.readOnly) {
       for (const client of [...this.#port.clients]) client.close('the quorum is restored');
       this.#setReadOnly(false);
     }
-    for (const client of this.#held.takeAll()) this.connect(client, client.wanted!);
+    for (const client of this.#held.takeAll()) this.connect(client, client.connectRequest!);
   }
 
   suspend(): void {
@@ -286,7 +293,7 @@ export class ClientSessions implements SessionHolder, SessionService {
     this.#syncs.clear();
   }
 
-  over(client: Client): void {
+  connectionClosed(client: Client): void {
     this.#held.forget(client);
     if (this.#sessions.get(client.sessionId) !== client) return;
     this.#sessions.delete(client.sessionId);

@@ -7,7 +7,7 @@ import type { ConnectRequest } from '../wire/client-connect.ts';
 import type { ReadRequest, SetWatchesRequest } from '../wire/client-requests.ts';
 import type { JuteReader, JuteWriter } from '../wire/jute.ts';
 import type { OutputPool } from './output.ts';
-import type { RequestRoom } from './request-room.ts';
+import type { RequestLimiter } from './request-limiter.ts';
 import type { ConnectionStats, PortStats } from './stats.ts';
 import type { Turn } from './turn.ts';
 
@@ -33,10 +33,10 @@ export interface Client {
   /** When the bytes that are being read arrived, in monotonic ms. */
   readonly since: number;
   /** The connect request, until it has a response. */
-  readonly wanted: ConnectRequest | null;
+  readonly connectRequest: ConnectRequest | null;
   readonly stats: ConnectionStats;
   /** Whether the client has sent anything since the last call. */
-  takeHeard(): boolean;
+  takeActivity(): boolean;
   /** Completes the handshake: the session belongs to this connection. */
   open(sessionId: Long, timeout: number, password: Uint8Array): void;
   /** Rejects the handshake because the session does not exist. `reason` is for the log. */
@@ -55,7 +55,7 @@ export interface Client {
   /** Sends an event. `zxid` is that of the change, and null if the watch missed it. */
   event(type: number, path: string, zxid: Long | null): void;
   /** Sends the response to a four-letter word, and closes the connection. */
-  answerText(bytes: Uint8Array): void;
+  respondWithText(bytes: Uint8Array): void;
   /** Closes the connection immediately. `reason` is for the log, and is empty if the client disconnected. */
   close(reason: string): void;
 }
@@ -88,7 +88,7 @@ export interface ConnectionHost {
   readonly clock: Clock;
   readonly turn: Turn;
   readonly pool: OutputPool;
-  readonly room: RequestRoom;
+  readonly limiter: RequestLimiter;
   readonly stats: PortStats;
   readonly sessions: SessionService;
   readonly reads: ReadService;
@@ -98,8 +98,8 @@ export interface ConnectionHost {
   answerWord(client: Client, word: string): void;
   readonly authentication: Authentication;
   /** Whether a client can continue after its SASL authentication has failed. */
-  readonly allowsFailedLogins: boolean;
+  readonly allowsFailedSasl: boolean;
   log(level: 'info' | 'warn', text: string): void;
   /** Called once, when the connection has ended. */
-  over(client: Client, reason: string): void;
+  connectionClosed(client: Client, reason: string): void;
 }

@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { monitored } from '../metrics/mntr.ts';
+import { mntrValues } from '../metrics/mntr.ts';
 import { formatZxid, zxidHex } from '../model/zxid.ts';
 import type { DiskUsage } from '../seams/storage.ts';
 import type { ConnectionView, PortView, SettingsView } from './port-view.ts';
@@ -10,12 +10,12 @@ import type { ConnectionView, PortView, SettingsView } from './port-view.ts';
  */
 
 /** The ZooKeeper release whose client protocol this server implements. Programs read it to detect features. */
-const SPOKEN_RELEASE = '3.8.0';
+const PROTOCOL_RELEASE = '3.8.0';
 
 const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests';
 
 /** A response computed from memory, or one that needs the disk usage. */
-type Answer =
+type WordHandler =
   | ((view: PortView) => string)
   | { readonly withUsage: (view: PortView, usage: DiskUsage | null) => string };
 
@@ -26,15 +26,15 @@ const ALWAYS: Readonly<Record<string, (view: PortView) => string>> = {
   isro: ({ mode }) => (mode === null ? 'null' : mode === 'read-only' ? 'ro' : 'rw'),
 };
 
-const WHILE_SERVING: Readonly<Record<string, Answer>> = {
+const WHILE_SERVING: Readonly<Record<string, WordHandler>> = {
   srvr: (view) => `${greeting(view)}${serverText(view)}`,
-  stat: (view) => `${greeting(view)}Clients:\n${connectionLines(view, briefly)}\n${serverText(view)}`,
+  stat: (view) => `${greeting(view)}Clients:\n${connectionLines(view, briefConnection)}\n${serverText(view)}`,
   mntr: (view) => pairs(measures(view), '\t', 'zk_'),
   conf: {
     withUsage: (view, usage) =>
       `${settingsText(view.settings, usage)}${view.mode === 'standalone' ? '' : ensembleText(view)}`,
   },
-  cons: (view) => `${connectionLines(view, fully)}\n`,
+  cons: (view) => `${connectionLines(view, fullConnection)}\n`,
   crst: (view) => {
     view.resetConnections();
     return 'Connection stats reset.\n';
@@ -81,18 +81,18 @@ export const refusedText = (word: string): string => `${word} is not executed be
 /**
  * Passes the response to an allowed word to the callback, exactly once: synchronously, unless it needs the disk usage.
  */
-export function answerWord(word: string, view: PortView, tell: (text: string) => void): void {
+export function answerWord(word: string, view: PortView, respond: (text: string) => void): void {
   const always = ALWAYS[word];
-  if (always !== undefined) return tell(always(view));
+  if (always !== undefined) return respond(always(view));
   // In ZooKeeper, this message has no trailing newline for `hash`.
-  if (view.mode === null) return tell(word === 'hash' ? NOT_SERVING : `${NOT_SERVING}\n`);
+  if (view.mode === null) return respond(word === 'hash' ? NOT_SERVING : `${NOT_SERVING}\n`);
   const answer = WHILE_SERVING[word];
-  if (typeof answer === 'function') return tell(answer(view));
-  view.usage((usage) => tell(view.mode === null ? `${NOT_SERVING}\n` : answer.withUsage(view, usage)));
+  if (typeof answer === 'function') return respond(answer(view));
+  view.usage((usage) => respond(view.mode === null ? `${NOT_SERVING}\n` : answer.withUsage(view, usage)));
 }
 
 /** The implemented ZooKeeper release, followed by this server's own version. */
-export const fullVersion = ({ version }: PortView): string => `${SPOKEN_RELEASE}-${version}`;
+export const fullVersion = ({ version }: PortView): string => `${PROTOCOL_RELEASE}-${version}`;
 
 // ---- srvr, stat, cons ----
 
@@ -130,12 +130,12 @@ const connectionLines = (view: PortView, line: (connection: ConnectionView) => s
     .map((connection) => ` /${connection.remote}[${connection.interest.toString(16)}](${line(connection)})\n`)
     .join('');
 
-const briefly = ({ queued, received, sent }: ConnectionView): string =>
+const briefConnection = ({ queued, received, sent }: ConnectionView): string =>
   `queued=${queued},recved=${received},sent=${sent}`;
 
-function fully(connection: ConnectionView): string {
+function fullConnection(connection: ConnectionView): string {
   const { sessionId, latency } = connection;
-  if (sessionId.isZero()) return briefly(connection);
+  if (sessionId.isZero()) return briefConnection(connection);
   const fields: [string, string | number][] = [
     ['sid', formatZxid(sessionId)],
     ['lop', connection.lastOp],
@@ -151,13 +151,13 @@ function fully(connection: ConnectionView): string {
     ['avglat', Math.floor(latency.average)],
     ['maxlat', latency.max],
   );
-  return `${briefly(connection)},${fields.map(([name, value]) => `${name}=${value}`).join(',')}`;
+  return `${briefConnection(connection)},${fields.map(([name, value]) => `${name}=${value}`).join(',')}`;
 }
 
 // ---- conf ----
 
 function settingsText(settings: SettingsView, usage: DiskUsage | null): string {
-  const folders: [string, string | number][] =
+  const directories: [string, string | number][] =
     usage === null
       ? []
       : [
@@ -170,7 +170,7 @@ function settingsText(settings: SettingsView, usage: DiskUsage | null): string {
     [
       ['clientPort', settings.clientPort],
       ['secureClientPort', settings.secureClientPort],
-      ...folders,
+      ...directories,
       ['tickTime', settings.tickTime],
       ['maxClientCnxns', settings.maxClientCnxns],
       ['minSessionTimeout', settings.minSessionTimeout],
@@ -206,7 +206,7 @@ function* measures(view: PortView): Generator<[string, string | number]> {
   const activity = PEER_STATES[mode ?? ''];
   if (activity !== undefined) yield ['peer_state', `${activity} - broadcast`];
   // Monitoring agents expect integers wherever ZooKeeper reports them.
-  for (const [name, value] of monitored(view.families()))
+  for (const [name, value] of mntrValues(view.families()))
     yield [name, FRACTIONS.test(name) ? decimal(value) : Math.round(value)];
 }
 

@@ -13,7 +13,7 @@ export class ListeningPort {
   #failed: ((error: Error) => void) | null = null;
   #listener: Listener | null = null;
   /** Cancels opening the port. Null if no attempt is in progress. */
-  #giveUp: (() => void) | null = null;
+  #cancelOpen: (() => void) | null = null;
   #closed: (() => void) | null = null;
 
   constructor(
@@ -42,7 +42,7 @@ export class ListeningPort {
   move(host: string, port: number): void {
     this.#address = { ...this.#address, host, port };
     if (this.#failed === null || this.#closed !== null) return;
-    this.#giveUp?.();
+    this.#cancelOpen?.();
     this.#listen();
   }
 
@@ -54,7 +54,7 @@ export class ListeningPort {
     const opened = (error: Error | null, listener?: Listener) => {
       // The address has changed again.
       if (address !== this.#address) return listener?.close(() => {});
-      this.#giveUp = null;
+      this.#cancelOpen = null;
       if (listener !== undefined) {
         this.#listener?.close(() => {});
         this.#listener = listener;
@@ -74,14 +74,14 @@ export class ListeningPort {
       settingForAll: `a server without ${this.#setting}`,
       accept: this.#accept,
     };
-    this.#giveUp = openPort(settings, opened);
+    this.#cancelOpen = openPort(settings, opened);
   }
 
   /** Stops accepting connections. `done` is called when the port is released. */
   close(done: () => void): void {
     this.#closed = done;
-    if (this.#giveUp === null) this.#closeListener(done);
-    else this.#giveUp();
+    if (this.#cancelOpen === null) this.#closeListener(done);
+    else this.#cancelOpen();
   }
 
   #closeListener(done: () => void): void {

@@ -17,7 +17,7 @@ export class OutputPool {
   /** The unsent bytes of all connections. */
   waiting = 0;
 
-  get isCrowded(): boolean {
+  get isCongested(): boolean {
     return this.waiting > THRESHOLDS.portTotalBacklog;
   }
 
@@ -27,7 +27,7 @@ export class OutputPool {
     return writer ?? new JuteWriter(OUT_BYTES);
   }
 
-  give(writer: JuteWriter): void {
+  release(writer: JuteWriter): void {
     const { length } = writer.buf;
     if (length > THRESHOLDS.portKeptBytes || this.#idleBytes + length > THRESHOLDS.portIdleBytes) return;
     this.#idleBytes += length;
@@ -62,7 +62,7 @@ export class Output implements Flushable {
   #waiting = 0;
   #closed = false;
   /** Whether the turn, or the caller of {@link cork}, will flush this output. */
-  #flushPlanned = false;
+  #flushScheduled = false;
 
   constructor(pool: OutputPool, turn: Turn, socket: ByteSocket, stats: ConnectionStats, owner: OutputOwner) {
     this.#pool = pool;
@@ -78,13 +78,13 @@ export class Output implements Flushable {
   }
 
   /** Whether more requests can be read from the client. */
-  get hasRoom(): boolean {
-    return this.#pool.isCrowded ? this.isEmpty : this.buffered < THRESHOLDS.portHighWater;
+  get hasCapacity(): boolean {
+    return this.#pool.isCongested ? this.isEmpty : this.buffered < THRESHOLDS.portHighWater;
   }
 
   /** Whether the backlog is so large that the connection must be closed. */
-  get isTooMuch(): boolean {
-    return this.buffered > (this.#pool.isCrowded ? THRESHOLDS.portHighWater : THRESHOLDS.portBacklog);
+  get isOverLimit(): boolean {
+    return this.buffered > (this.#pool.isCongested ? THRESHOLDS.portHighWater : THRESHOLDS.portBacklog);
   }
 
   get isEmpty(): boolean {
@@ -104,13 +104,13 @@ export class Output implements Flushable {
     const w = this.#writer!;
     const length = w.pos - this.#frame - 4;
     w.setInt(this.#frame, length);
-    this.#waits(length + 4);
+    this.#addPending(length + 4);
     this.#stats.packetOut(length);
-    if (!this.#flushPlanned) {
-      this.#flushPlanned = true;
+    if (!this.#flushScheduled) {
+      this.#flushScheduled = true;
       this.#turn.flushLater(this);
     }
-    if (this.isTooMuch) this.#owner.overflowed();
+    if (this.isOverLimit) this.#owner.overflowed();
     return length;
   }
 
@@ -123,10 +123,10 @@ export class Output implements Flushable {
   raw(bytes: Uint8Array): void {
     this.#writer ??= this.#pool.take();
     this.#writer.raw(bytes);
-    this.#waits(bytes.length);
+    this.#addPending(bytes.length);
   }
 
-  #waits(bytes: number): void {
+  #addPending(bytes: number): void {
     if (this.#closed) return;
     this.#waiting += bytes;
     this.#pool.waiting += bytes;
@@ -134,21 +134,21 @@ export class Output implements Flushable {
 
   /** Buffers frames until {@link uncork}, which takes the return value. */
   cork(): boolean {
-    const wasPlanned = this.#flushPlanned;
-    this.#flushPlanned = true;
-    return wasPlanned;
+    const wasScheduled = this.#flushScheduled;
+    this.#flushScheduled = true;
+    return wasScheduled;
   }
 
-  uncork(wasPlanned: boolean): void {
+  uncork(wasScheduled: boolean): void {
     // TLS delivers each record separately. Sending each reply separately too would keep the client's next batches just
     // as small, indefinitely.
-    if (this.#socket.isSecure && !wasPlanned && this.#writer !== null) return this.#turn.flushLater(this);
+    if (this.#socket.isSecure && !wasScheduled && this.#writer !== null) return this.#turn.flushLater(this);
     this.#send();
-    this.#flushPlanned = wasPlanned;
+    this.#flushScheduled = wasScheduled;
   }
 
   flush(): void {
-    this.#flushPlanned = false;
+    this.#flushScheduled = false;
     this.#send();
   }
 
@@ -156,15 +156,15 @@ export class Output implements Flushable {
     const out = this.#writer;
     if (out === null || this.#inFlight !== null || this.#closed) return;
     this.#writer = null;
-    if (out.pos === 0) return this.#pool.give(out);
+    if (out.pos === 0) return this.#pool.release(out);
     this.#inFlight = out;
     this.#socket.write(out.view(), this.#taken);
   }
 
   readonly #taken = (): void => {
     if (this.#inFlight !== null) {
-      this.#waits(-this.#inFlight.pos);
-      this.#pool.give(this.#inFlight);
+      this.#addPending(-this.#inFlight.pos);
+      this.#pool.release(this.#inFlight);
     }
     this.#inFlight = null;
     if (this.#writer !== null) this.#send();
@@ -174,9 +174,9 @@ export class Output implements Flushable {
   /** Discards all unsent output. */
   close(): void {
     if (this.#closed) return;
-    this.#waits(-this.#waiting);
+    this.#addPending(-this.#waiting);
     this.#closed = true;
-    if (this.#writer !== null) this.#pool.give(this.#writer);
+    if (this.#writer !== null) this.#pool.release(this.#writer);
     this.#writer = null;
     // The socket might still read from this buffer, so it must not be reused.
     this.#inFlight = null;

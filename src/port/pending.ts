@@ -10,7 +10,7 @@ export const PendingKind = { write: 0, sync: 1, read: 2, fixed: 3 } as const;
 const NO_PARTS: readonly number[] = [];
 
 /** A client request that has no reply yet. */
-export class Pending {
+export class PendingRequest {
   /** The leader has confirmed the sync, but earlier requests are still pending. */
   done = false;
   /** The operations of a multi's parts, if the reply depends on them. */

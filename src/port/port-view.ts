@@ -9,7 +9,7 @@ import type { DiskUsage } from '../seams/storage.ts';
 export type ServerMode = 'standalone' | 'leader' | 'follower' | 'observer' | 'read-only';
 
 /** All 0 if nothing was measured. */
-export interface Spread {
+export interface LatencySummary {
   readonly min: number;
   readonly average: number;
   readonly max: number;
@@ -42,7 +42,7 @@ export interface ConnectionView {
   /** When the last reply was sent, by the monotonic clock. */
   readonly lastResponse: number;
   readonly lastLatency: number;
-  readonly latency: Spread;
+  readonly latency: LatencySummary;
 }
 
 /** The sessions of the ensemble. Only the leader knows when each expires. */
@@ -88,7 +88,7 @@ export interface PortView {
   /** Since the start or the last `srst`: packet counts, and request latency in ms. */
   readonly received: number;
   readonly sent: number;
-  readonly latency: Spread;
+  readonly latency: LatencySummary;
   /** Sizes of the leader's proposals. */
   readonly proposals: Sizes;
   /** While this server leads, its learners. */

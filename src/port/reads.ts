@@ -32,7 +32,7 @@ function sizeOf(result: MultiReadResult): number {
 }
 
 /** The session that reads. */
-export interface Reader {
+export interface ReadingSession {
   readonly sessionId: Long;
 }
 
@@ -40,7 +40,7 @@ export interface Reader {
  * Serves reads from the local tree, with the checks of docs/internals/protocol/znodes.md#checks-of-a-request. Paths are
  * not validated, because no znode has an invalid one.
  */
-export class Reads<W extends Reader> {
+export class Reads<W extends ReadingSession> {
   readonly #tree: () => ZnodeTree;
   readonly #access: Access;
   readonly #watches: WatchTable<W>;

@@ -16,7 +16,7 @@ import { shownAddress } from './address.ts';
 import type { Client } from './client.ts';
 import type { ClientConnection } from './client-connection.ts';
 import { answerWord, isAllowed, refusedText } from './four-letter.ts';
-import type { ConnectionView, PortView, ServerMode, SessionsView, SettingsView, Spread } from './port-view.ts';
+import type { ConnectionView, LatencySummary, PortView, ServerMode, SessionsView, SettingsView } from './port-view.ts';
 import type { PortStats } from './stats.ts';
 import { VERSION, VERSION_DATE } from './version.ts';
 
@@ -27,14 +27,14 @@ export interface ReportedPort {
   readonly clients: ReadonlySet<ClientConnection>;
   readonly sessions: { readonly readOnly: boolean; readonly lastZxid: Long; readonly servingSince: number };
   readonly reads: { readonly watches: WatchTable<Client> };
-  readonly room: { readonly requests: number };
+  readonly limiter: { readonly requests: number };
   readonly stats: PortStats;
   /** How long the connection can be silent, in ms. */
-  longestSilence(client: Client): number;
+  idleTimeout(client: Client): number;
 }
 
 /** The interval of the port's idle check, in ms. Expiry times are rounded up to it. */
-const GRAIN = 1000;
+const SWEEP_INTERVAL = 1000;
 
 /**
  * The view of the client port, the replica and its tree for the four-letter words. Everything is computed on demand.
@@ -54,9 +54,9 @@ export class PortReport implements PortView {
 
   /** Responds to a four-letter word, and closes the connection. */
   answer(client: Client, word: string): void {
-    const tell = (text: string): void => client.answerText(octetsToBytes(octetsFromText(text)));
-    if (isAllowed(word, this.#settings.fourLetterWords, this.#settings.readOnlyMode)) answerWord(word, this, tell);
-    else tell(refusedText(word));
+    const respond = (text: string): void => client.respondWithText(octetsToBytes(octetsFromText(text)));
+    if (isAllowed(word, this.#settings.fourLetterWords, this.#settings.readOnlyMode)) answerWord(word, this, respond);
+    else respond(refusedText(word));
   }
 
   // ---- the server ----
@@ -90,7 +90,7 @@ export class PortReport implements PortView {
   }
 
   get outstanding(): number {
-    return this.#port.room.requests;
+    return this.#port.limiter.requests;
   }
 
   get received(): number {
@@ -101,7 +101,7 @@ export class PortReport implements PortView {
     return this.#port.stats.sent;
   }
 
-  get latency(): Spread {
+  get latency(): LatencySummary {
     return this.#port.stats.latency.spread();
   }
 
@@ -166,7 +166,7 @@ export class PortReport implements PortView {
     const now = this.#options.clock.wall();
     return [...this.#port.clients].map((connection) => {
       const { stats } = connection;
-      const left = Math.max(0, this.#port.longestSilence(connection) - connection.silent);
+      const left = Math.max(0, this.#port.idleTimeout(connection) - connection.silent);
       return {
         remote: shownAddress(connection.remote),
         isSecure: connection.isSecure,
@@ -174,7 +174,7 @@ export class PortReport implements PortView {
         queued: connection.queued,
         received: stats.received,
         sent: stats.sent,
-        expires: Math.ceil((now + left) / GRAIN) * GRAIN,
+        expires: Math.ceil((now + left) / SWEEP_INTERVAL) * SWEEP_INTERVAL,
         sessionId: connection.sessionId,
         timeout: connection.timeout,
         established: stats.established,
@@ -235,7 +235,7 @@ export class PortReport implements PortView {
 
   *#gauges(): Generator<Family> {
     const { latency } = this;
-    const { answers } = this.#port.stats;
+    const { responseSizes } = this.#port.stats;
     yield gauge('avg_latency', latency.average);
     yield gauge('min_latency', latency.min);
     yield gauge('max_latency', latency.max);
@@ -244,9 +244,9 @@ export class PortReport implements PortView {
     yield gauge('num_alive_connections', this.connectionCount);
     yield gauge('outstanding_requests', this.outstanding);
     yield gauge('connection_drop_probability', 0);
-    yield gauge('last_client_response_size', answers.last);
-    yield gauge('max_client_response_size', answers.max);
-    yield gauge('min_client_response_size', answers.min);
+    yield gauge('last_client_response_size', responseSizes.last);
+    yield gauge('max_client_response_size', responseSizes.max);
+    yield gauge('min_client_response_size', responseSizes.min);
   }
 
   *#handshakeGauges(): Generator<Family> {

@@ -21,7 +21,7 @@ import { shownAddress } from './address.ts';
 import { checkedWrite, plainMulti, syncPathOf } from './bodies.ts';
 import type { Client, ConnectionHost } from './client.ts';
 import type { Output } from './output.ts';
-import { Pending, PendingKind } from './pending.ts';
+import { PendingKind, PendingRequest } from './pending.ts';
 import { isWriteOp, writeResult } from './results.ts';
 
 /** The zxid -1, for replies that show no state of the tree. */
@@ -30,7 +30,7 @@ const MINUS_ONE = Long.MAX_UNSIGNED_VALUE;
 const REPLY_HEADER = 20;
 
 /** Reads whose work grows with the tree. */
-const isListing = ({ kind, op }: Pending): boolean =>
+const isListing = ({ kind, op }: PendingRequest): boolean =>
   kind === PendingKind.read &&
   (op === Op.getChildren || op === Op.getChildren2 || op === Op.getEphemerals || op === Op.multiRead);
 
@@ -52,16 +52,16 @@ export class RequestQueue {
   readonly #client: RequestingClient;
   readonly #host: ConnectionHost;
   readonly #out: Output;
-  readonly #facts: ConnectedClient;
-  readonly #queue = new Fifo<Pending>();
+  readonly #connection: ConnectedClient;
+  readonly #queue = new Fifo<PendingRequest>();
   /** Null until the client's first SASL message. */
-  #login: SaslServer | null = null;
+  #sasl: SaslServer | null = null;
 
   constructor(client: RequestingClient, host: ConnectionHost, out: Output, facts: ConnectedClient) {
     this.#client = client;
     this.#host = host;
     this.#out = out;
-    this.#facts = facts;
+    this.#connection = facts;
     this.auth = host.authentication.identitiesOf(facts);
   }
 
@@ -83,8 +83,8 @@ export class RequestQueue {
     const xid = r.int();
     const op = r.int();
     if (op === Op.auth) return this.#authenticate(xid, r);
-    if (op === Op.sasl) return this.#logIn(xid, r);
-    if (!this.#host.authentication.admits(this.auth)) return this.#turnAway(xid);
+    if (op === Op.sasl) return this.#handleSasl(xid, r);
+    if (!this.#host.authentication.admits(this.auth)) return this.#rejectUnauthenticated(xid);
     if (isReadOp(op)) return this.#read(xid, op, r);
     if (isWriteOp(op)) return this.#write(xid, op, r, end);
     if (op === Op.sync) return this.#sync(xid, r);
@@ -107,9 +107,9 @@ export class RequestQueue {
     if (this.#queue.length === 0) {
       const { stats, since } = this.#client;
       stats.answered(op, xid, this.#host.sessions.lastZxid, since, since);
-      return this.#answerRead(xid, record, this.auth);
+      return this.#replyToRead(xid, record, this.auth);
     }
-    this.#push(new Pending(PendingKind.read, xid, op, r.pos - from, record, this.auth, null));
+    this.#push(new PendingRequest(PendingKind.read, xid, op, r.pos - from, record, this.auth, null));
   }
 
   #write(xid: number, op: number, r: JuteReader, end: number): void {
@@ -118,8 +118,8 @@ export class RequestQueue {
     const { buf, pos } = r;
     const checked = checkedWrite(op, r);
     if (checked === null) return this.fixed(xid, Err.marshallingError);
-    const { parts, isOdd } = checked;
-    const body = isOdd ? new JuteReader(plainMulti(buf.subarray(pos, end))) : new JuteReader(buf, pos, end);
+    const { parts, isIrregular } = checked;
+    const body = isIrregular ? new JuteReader(plainMulti(buf.subarray(pos, end))) : new JuteReader(buf, pos, end);
     const request = sessions.write(this.#client, xid, op, body);
     this.#submitted(PendingKind.write, xid, op, end - pos, request, parts.includes(Op.create2) ? parts : undefined);
   }
@@ -141,7 +141,7 @@ export class RequestQueue {
     parts?: readonly number[],
   ): void {
     if (request === null) return this.#client.close('the server has stopped serving');
-    const pending = new Pending(kind, xid, op, bytes, null, this.auth, request);
+    const pending = new PendingRequest(kind, xid, op, bytes, null, this.auth, request);
     if (parts !== undefined) pending.parts = parts;
     this.#push(pending);
   }
@@ -154,14 +154,14 @@ export class RequestQueue {
   #authenticate(xid: number, r: JuteReader): void {
     const { scheme, auth } = decodeReadRequest(Op.auth, r) as AuthRequest;
     const credential = auth === null ? null : octetsFromBytes(auth);
-    const proven = this.#host.authentication.prove(scheme, credential, this.auth, this.#facts);
+    const proven = this.#host.authentication.prove(scheme, credential, this.auth, this.#connection);
     this.#header(xid, Long.UZERO, proven === null ? Err.authFailed : Err.ok);
     if (proven === null) this.#client.finish();
     else this.auth = proven;
   }
 
   /** Rejects a request from a client that must authenticate first. */
-  #turnAway(xid: number): void {
+  #rejectUnauthenticated(xid: number): void {
     const client = shownAddress(this.#client.remote);
     this.#host.log(
       'warn',
@@ -172,21 +172,21 @@ export class RequestQueue {
   }
 
   /** Handles one message of a SASL exchange (docs/internals/protocol/client-port.md#sasl). */
-  #logIn(xid: number, r: JuteReader): void {
+  #handleSasl(xid: number, r: JuteReader): void {
     const { token } = decodeReadRequest(Op.sasl, r) as SaslRequest;
-    this.#login ??= this.#host.authentication.login();
-    if (this.#login === null) return this.#withoutSasl(xid);
+    this.#sasl ??= this.#host.authentication.startSasl();
+    if (this.#sasl === null) return this.#withoutSasl(xid);
     if (token === null) throw new SaslError('a SASL request without a token');
     // Only the first failure is tolerated, because kazoo would retry forever.
-    const mayGoOn = this.#host.allowsFailedLogins && !this.#login.isOver;
+    const canContinue = this.#host.allowsFailedSasl && !this.#sasl.isFinished;
     try {
-      const answer = this.#login.answer(token);
-      const { user } = this.#login;
+      const answer = this.#sasl.answer(token);
+      const { user } = this.#sasl;
       if (user !== null) this.#identify({ scheme: 'sasl', id: user });
       this.#token(xid, Err.ok, answer);
     } catch (error) {
       if (!(error instanceof SaslError)) throw error;
-      this.#loginFailed(xid, error.message, mayGoOn);
+      this.#saslFailed(xid, error.message, canContinue);
     }
   }
 
@@ -196,11 +196,13 @@ export class RequestQueue {
     this.auth = proven;
   }
 
-  #loginFailed(xid: number, reason: string, mayGoOn: boolean): void {
-    const refusal = this.#host.authentication.needs('sasl') ? Err.sessionClosedRequireSaslAuth : Err.authFailed;
+  #saslFailed(xid: number, reason: string, canContinue: boolean): void {
+    const refusal = this.#host.authentication.requiresScheme('sasl')
+      ? Err.sessionClosedRequireSaslAuth
+      : Err.authFailed;
     this.#host.log('warn', `SASL authentication failed for client ${shownAddress(this.#client.remote)}: ${reason}`);
-    this.#token(xid, mayGoOn ? Err.ok : refusal, null);
-    if (!mayGoOn) this.#client.finish();
+    this.#token(xid, canContinue ? Err.ok : refusal, null);
+    if (!canContinue) this.#client.finish();
   }
 
   #token(xid: number, err: number, token: Uint8Array | null): void {
@@ -223,20 +225,20 @@ export class RequestQueue {
   /** Replies with the error `err` once all earlier requests have their replies. */
   fixed(xid: number, err: number): void {
     if (this.#queue.length === 0) return this.#header(xid, this.#host.sessions.lastZxid, err);
-    this.#push(new Pending(PendingKind.fixed, xid, err, 0, null, this.auth, null));
+    this.#push(new PendingRequest(PendingKind.fixed, xid, err, 0, null, this.auth, null));
   }
 
-  #push(pending: Pending): void {
+  #push(pending: PendingRequest): void {
     pending.since = this.#client.since;
     this.#queue.push(pending);
     if (isListing(pending)) this.listings++;
-    this.#host.room.enter(pending.bytes);
+    this.#host.limiter.enter(pending.bytes);
   }
 
-  #shift(): Pending {
+  #shift(): PendingRequest {
     const pending = this.#queue.shift()!;
     if (isListing(pending)) this.listings--;
-    this.#host.room.leave(pending.bytes);
+    this.#host.limiter.leave(pending.bytes);
     return pending;
   }
 
@@ -251,7 +253,7 @@ export class RequestQueue {
     let index = 0;
     while (index < queue.length && queue.at(index).kind !== PendingKind.write) index++;
     if (index === queue.length || queue.at(index).xid !== cxid) return;
-    for (; index > 0 && queue.length > 0; index--) this.#answerFirst();
+    for (; index > 0 && queue.length > 0; index--) this.#replyToFirst();
   }
 
   /** Replies to the write whose transaction was applied. Returns whether it ends the session. */
@@ -269,10 +271,10 @@ export class RequestQueue {
       this.#client.close('the session has moved');
       return false;
     }
-    this.#answerWrite(write, txn.body, result);
+    this.#replyToWrite(write, txn.body, result);
     // Requests after the end of the session are dropped.
     if (ends) this.#client.finish();
-    else this.#answerReady();
+    else this.#replyToReady();
     return ends;
   }
 
@@ -280,13 +282,13 @@ export class RequestQueue {
    * Removes and returns the write at the front if the transaction belongs to it, otherwise returns null. The leader
    * closes expired sessions with cxid 0, which a client's write can have too.
    */
-  #firstWrite(cxid: number, ends: boolean): Pending | null {
+  #firstWrite(cxid: number, ends: boolean): PendingRequest | null {
     const first = this.#queue.peek();
     if (first?.kind !== PendingKind.write || first.xid !== cxid) return null;
     return ends && first.op !== Op.closeSession ? null : this.#shift();
   }
 
-  #answerWrite({ xid, op, since, parts }: Pending, body: TxnBody, result: TxnResult): void {
+  #replyToWrite({ xid, op, since, parts }: PendingRequest, body: TxnBody, result: TxnResult): void {
     this.#client.stats.answered(op, xid, result.zxid, since, this.#host.turn.now);
     const isMulti = op === Op.multi && result.results !== null;
     const err = isMulti ? Err.ok : result.err;
@@ -302,23 +304,23 @@ export class RequestQueue {
       pending.done = true;
       break;
     }
-    this.#answerReady();
+    this.#replyToReady();
   }
 
   /** Replies to the requests at the front, up to the first that still waits for the leader. */
-  #answerReady(): void {
+  #replyToReady(): void {
     for (let first = this.#queue.peek(); first !== undefined; first = this.#queue.peek()) {
       if (!first.done && (first.kind === PendingKind.write || first.kind === PendingKind.sync)) return;
-      this.#answerFirst();
+      this.#replyToFirst();
     }
   }
 
-  #answerFirst(): void {
+  #replyToFirst(): void {
     const { kind, xid, op, record, request, auth, since } = this.#shift();
     const { lastZxid } = this.#host.sessions;
     if (kind === PendingKind.fixed) return this.#header(xid, lastZxid, op);
     this.#client.stats.answered(op, xid, lastZxid, since, this.#host.turn.now);
-    if (kind === PendingKind.read) return this.#answerRead(xid, record!, auth);
+    if (kind === PendingKind.read) return this.#replyToRead(xid, record!, auth);
     const w = this.#out.begin();
     writeReplyHeader(w, xid, lastZxid, Err.ok);
     // The reply to a sync repeats its path.
@@ -326,7 +328,7 @@ export class RequestQueue {
     this.#out.end();
   }
 
-  #answerRead(xid: number, record: ReadRequest, auth: readonly Id[]): void {
+  #replyToRead(xid: number, record: ReadRequest, auth: readonly Id[]): void {
     const { sessions, reads } = this.#host;
     const zxid = sessions.lastZxid;
     if (record.op === Op.ping) return this.#header(Xid.ping, zxid, Err.ok);

@@ -47,7 +47,7 @@ export function writeResult(
     case Op.multi:
       return writeMultiResults(
         w,
-        parts.length === 0 ? results! : results!.map((result, i) => asAsked(result, parts[i])),
+        parts.length === 0 ? results! : results!.map((result, i) => withRequestedOp(result, parts[i])),
       );
   }
 }
@@ -56,5 +56,5 @@ export function writeResult(
  * A create2 in a multi is logged as a create, because 3.8.0 servers cannot read anything else there. Its result still
  * includes the Stat (ZOOKEEPER-4026).
  */
-const asAsked = (result: OpResult, op: number): OpResult =>
+const withRequestedOp = (result: OpResult, op: number): OpResult =>
   op === Op.create2 && result.type === Op.create ? { ...result, type: op } : result;

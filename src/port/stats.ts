@@ -2,7 +2,7 @@ import Long from 'long';
 import { ServerMetrics } from '../metrics/server-metrics.ts';
 import { Op } from '../model/codes.ts';
 import { SizeRange } from '../replica/size-range.ts';
-import type { Spread } from './port-view.ts';
+import type { LatencySummary } from './port-view.ts';
 import { isWriteOp } from './results.ts';
 
 /* Counters on the hot path of every request: plain fields, no allocation. */
@@ -26,7 +26,7 @@ export class Latencies {
     this.#max = this.#sum = this.#count = 0;
   }
 
-  spread(): Spread {
+  spread(): LatencySummary {
     if (this.#count === 0) return { min: 0, average: 0, max: 0 };
     return { min: this.#min, average: this.#sum / this.#count, max: this.#max };
   }
@@ -39,7 +39,7 @@ export class PortStats {
   sent = 0;
   readonly latency = new Latencies();
   /** Sizes of the frames to clients. */
-  readonly answers = new SizeRange();
+  readonly responseSizes = new SizeRange();
   bytesReceived = 0;
   bytesSent = 0;
   /** Bytes of events, which `bytesSent` includes. */
@@ -58,7 +58,7 @@ export class PortStats {
   reset(): void {
     this.received = this.sent = 0;
     this.latency.reset();
-    this.answers.reset();
+    this.responseSizes.reset();
     this.bytesReceived = this.bytesSent = this.eventBytes = 0;
     this.rejected = this.dropped = this.handshakes = 0;
   }
@@ -99,7 +99,7 @@ export class ConnectionStats {
     const port = this.#port;
     port.sent++;
     port.bytesSent += bytes;
-    port.answers.add(bytes);
+    port.responseSizes.add(bytes);
   }
 
   /** Records a request that arrived at `since` and completed at `now`. */

@@ -11,7 +11,7 @@ export class Turn {
   readonly #ended: () => void;
   /** -1 until {@link now} is called in this turn. */
   #now = -1;
-  #planned = false;
+  #isScheduled = false;
   #due: Flushable[] = [];
 
   /** `ended` is called at the end of each turn in which something happened. */
@@ -27,7 +27,7 @@ export class Turn {
   get now(): number {
     if (this.#now === -1) {
       this.#now = this.#clock.now();
-      this.plan();
+      this.scheduleEnd();
     }
     return this.#now;
   }
@@ -35,18 +35,18 @@ export class Turn {
   /** Flushes `output` at the end of this turn. */
   flushLater(output: Flushable): void {
     this.#due.push(output);
-    this.plan();
+    this.scheduleEnd();
   }
 
   /** Schedules the end of this turn, at which `ended` is called. */
-  plan(): void {
-    if (this.#planned) return;
-    this.#planned = true;
+  scheduleEnd(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
     this.#clock.defer(this.#end);
   }
 
   readonly #end = (): void => {
-    this.#planned = false;
+    this.#isScheduled = false;
     this.#now = -1;
     const due = this.#due;
     this.#due = [];

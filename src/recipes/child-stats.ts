@@ -1,7 +1,7 @@
 import type { Session } from '../api/session.ts';
 import type { Stat } from '../model/records.ts';
-import { inFolder } from './own-znode.ts';
-import { steadily } from './waits.ts';
+import { childPath } from './own-znode.ts';
+import { retryOnConnectionLoss } from './waits.ts';
 
 /** The maximum number of reads that one search has in flight. */
 const MAX_BATCH = 256;
@@ -15,13 +15,13 @@ export const isEphemeral = (stat: Stat | null): boolean => stat !== null && !sta
  */
 export async function* childStats<T extends { readonly name: string }>(
   session: Session,
-  folder: string,
+  parent: string,
   children: Iterable<T>,
   signal?: AbortSignal,
 ): AsyncGenerator<readonly [child: T, stat: Stat | null]> {
   const read = async (child: T): Promise<readonly [T, Stat | null]> => [
     child,
-    await steadily(session, signal, () => session.exists(inFolder(folder, child.name), { signal })),
+    await retryOnConnectionLoss(session, signal, () => session.exists(childPath(parent, child.name), { signal })),
   ];
   let batch: T[] = [];
   let size = 1;

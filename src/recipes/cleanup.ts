@@ -1,6 +1,6 @@
 import type { Session } from '../api/session.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
-import { forgetAbort, listenToAbort } from '../session/abort.ts';
+import { listenToAbort, unlistenToAbort } from '../session/abort.ts';
 import { internalsOf } from '../session/internals.ts';
 import { abortable, clockOf, onState } from './waits.ts';
 
@@ -32,13 +32,13 @@ export function awaitCleanup(session: Session, cleanup: Promise<unknown>, stop?:
       timer = clock.setTimer(since + limit - clock.now(), () => resolve());
     };
     const stopped = { aborted: check };
-    const forget = onState(session, check);
+    const unsubscribe = onState(session, check);
     listenToAbort(stop, stopped);
     check();
     cleanup.then(() => resolve(), reject);
     return () => {
-      forget();
-      forgetAbort(stop, stopped);
+      unsubscribe();
+      unlistenToAbort(stop, stopped);
       clear();
     };
   });
@@ -61,7 +61,7 @@ export function awaitCleanupBriefly(
     else listenToAbort(signal, listener);
     cleanup.then(() => resolve(), reject);
     return () => {
-      forgetAbort(signal, listener);
+      unlistenToAbort(signal, listener);
       if (timer !== null) clock.clearTimer(timer);
     };
   });

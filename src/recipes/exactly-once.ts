@@ -4,10 +4,10 @@ import { ZabError } from '../model/errors.ts';
 import type { Stat } from '../model/records.ts';
 import { compareZxid } from '../model/zxid.ts';
 import type { Clock } from '../seams/clock.ts';
-import { MultiError } from '../session/answers.ts';
+import { MultiError } from '../session/results.ts';
 import { confirming } from './lease.ts';
-import { type Mark, type MarkPlace, Marks } from './marks.ts';
-import { connected, steadily, unlessGivenUp } from './waits.ts';
+import { type Marker, type MarkerLocation, Markers } from './markers.ts';
+import { connected, retryOnConnectionLoss, unlessAbandoned } from './waits.ts';
 
 /** Identifies the parent of the markers at the time of a read. */
 export type Incarnation = Pick<Stat, 'czxid' | 'pzxid'>;
@@ -21,18 +21,18 @@ const LAST_VERSION = 2 ** 31 - 1;
  */
 export class ExactlyOnce {
   readonly #session: Session;
-  readonly #marks: Marks;
-  readonly #place: MarkPlace;
+  readonly #marks: Markers;
+  readonly #location: MarkerLocation;
 
-  private constructor(session: Session, place: MarkPlace) {
+  private constructor(session: Session, location: MarkerLocation) {
     this.#session = session;
-    this.#marks = Marks.of(session);
-    this.#place = place;
+    this.#marks = Markers.of(session);
+    this.#location = location;
   }
 
   /** A session's markers are ephemeral children of `parent`, which is created with `data` if it is missing. */
-  static of(session: Session, folder: string, clock: Clock, data: DataInput = ''): ExactlyOnce {
-    return new ExactlyOnce(session, { folder, data, clock });
+  static of(session: Session, parent: string, clock: Clock, data: DataInput = ''): ExactlyOnce {
+    return new ExactlyOnce(session, { parent, data, clock });
   }
 
   /**
@@ -47,11 +47,11 @@ export class ExactlyOnce {
     only?: Incarnation,
   ): Promise<readonly MultiResult[] | null> {
     for (;;) {
-      const mark = await this.#marks.take(this.#place, signal);
+      const mark = await this.#marks.take(this.#location, signal);
       try {
         // A marker that existed at the read is deleted with its parent, which makes the transaction fail.
-        if (only !== undefined && compareZxid(mark.czxid, only.pzxid) > 0) await this.#demand(only, signal);
-        const results = await this.#carryOut(mark, operations, signal);
+        if (only !== undefined && compareZxid(mark.czxid, only.pzxid) > 0) await this.#checkIncarnation(only, signal);
+        const results = await this.#execute(mark, operations, signal);
         if (++mark.version === LAST_VERSION) this.#marks.discard(mark);
         else this.#marks.giveBack(mark);
         return results;
@@ -65,20 +65,20 @@ export class ExactlyOnce {
     }
   }
 
-  async #demand({ czxid }: Incarnation, signal?: AbortSignal): Promise<void> {
-    const { folder } = this.#place;
-    const stat = await steadily(this.#session, signal, () => this.#session.exists(folder, { signal }));
+  async #checkIncarnation({ czxid }: Incarnation, signal?: AbortSignal): Promise<void> {
+    const { parent } = this.#location;
+    const stat = await retryOnConnectionLoss(this.#session, signal, () => this.#session.exists(parent, { signal }));
     if (!stat?.czxid.equals(czxid))
       throw new ZabError(
         'BAD_VERSION',
-        `BAD_VERSION ${folder}: the znode was deleted and recreated`,
+        `BAD_VERSION ${parent}: the znode was deleted and recreated`,
         'not-done',
-        folder,
+        parent,
       );
   }
 
-  async #carryOut(
-    mark: Mark,
+  async #execute(
+    mark: Marker,
     operations: readonly MultiOperation[],
     signal?: AbortSignal,
   ): Promise<readonly MultiResult[] | null> {
@@ -87,7 +87,7 @@ export class ExactlyOnce {
         await connected(this.#session, signal);
         const count: MultiOperation = { type: 'setData', path: mark.path, data: null, version: mark.version };
         const write = confirming(this.#session, this.#session.multi([count, ...operations], { signal }));
-        const [, ...results] = await unlessGivenUp(this.#session, undefined, write);
+        const [, ...results] = await unlessAbandoned(this.#session, undefined, write);
         return results;
       } catch (error) {
         if (!(error instanceof ZabError)) throw error;

@@ -11,14 +11,14 @@ export async function inSession<T>(
   source: Session | KeptSession,
   signal: AbortSignal | undefined,
   work: (session: Session) => Promise<T>,
-  canRepeat = false,
+  isIdempotent = false,
 ): Promise<T> {
   for (;;) {
     const session = await sessionOf(source, signal);
     try {
       return await work(session);
     } catch (error) {
-      const isUnknown = !canRepeat && error instanceof ZabError && error.outcome === 'unknown';
+      const isUnknown = !isIdempotent && error instanceof ZabError && error.outcome === 'unknown';
       if (session === source || !isUnusable(session) || isUnknown) throw error;
     }
   }

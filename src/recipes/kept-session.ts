@@ -3,13 +3,13 @@ import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Clock } from '../seams/clock.ts';
 import { systemClock } from '../seams/system-clock.ts';
-import { forgetAbort, listenToAbort } from '../session/abort.ts';
+import { listenToAbort, unlistenToAbort } from '../session/abort.ts';
 import { badArgument, show } from '../session/arguments.ts';
-import { INTERNALS, internalsOf } from '../session/internals.ts';
+import { INTERNALS, internalsOf, type SessionInternals } from '../session/internals.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../session/listeners.ts';
 import { awaitCleanup } from './cleanup.ts';
 import { checkedOptions } from './options.ts';
-import { abortable, isUnusable, onEnd, sleep, until, type WaitOptions, within } from './waits.ts';
+import { abortable, isUnusable, onEnd, sleep, until, type WaitOptions, withWaitOptions } from './waits.ts';
 
 /** Events of a {@link KeptSession}. */
 export interface KeptSessionEvents {
@@ -71,9 +71,9 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
   readonly #done: Promise<void>;
   /** Why the last attempt to open a session failed. */
   #failure: unknown;
-  readonly [INTERNALS] = {
-    trouble: (): unknown =>
-      this.current ? internalsOf(this.current).trouble?.() : (this.#failure ?? 'no session is open yet'),
+  readonly [INTERNALS]: Partial<SessionInternals> = {
+    unavailableReason: (): unknown =>
+      this.current ? internalsOf(this.current).unavailableReason?.() : (this.#failure ?? 'no session is open yet'),
   };
 
   constructor(open: (signal: AbortSignal) => Promise<Session>, { backoff = {}, clock = systemClock() }: KeepOptions) {
@@ -89,7 +89,7 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
   }
 
   ready(options?: WaitOptions): Promise<Session> {
-    return within({ clock: this.#clock, source: this }, options, ({ signal }) =>
+    return withWaitOptions({ clock: this.#clock, source: this }, options, ({ signal }) =>
       abortable<Session>(signal, (resolve, reject) => {
         const closed = {
           aborted: () => reject(new ZabError('SESSION_EXPIRED', 'SESSION_EXPIRED: the kept session was closed')),
@@ -100,7 +100,7 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
         else if (this.current !== undefined && !isUnusable(this.current)) resolve(this.current);
         return () => {
           this.off('session', resolve);
-          forgetAbort(this.#closing.signal, closed);
+          unlistenToAbort(this.#closing.signal, closed);
         };
       }),
     );

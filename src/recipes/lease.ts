@@ -2,7 +2,7 @@ import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
-import { clockOf, connected, endOf, isUnusable, onState, unlessGivenUp, until } from './waits.ts';
+import { clockOf, connected, isUnusable, onState, sessionEndedError, unlessAbandoned, until } from './waits.ts';
 
 /*
  * The leader expires sessions, but a client can be connected to any server. A partitioned follower keeps answering
@@ -123,7 +123,7 @@ export async function confirmed(session: Session, signal?: AbortSignal): Promise
   for (let oldest = FRESH; ; oldest = DURATION) {
     await connected(session, signal);
     if (lease.age < oldest) return;
-    await until(signal, unlessGivenUp(session, undefined, lease.renew())).catch((error: unknown) => {
+    await until(signal, unlessAbandoned(session, undefined, lease.renew())).catch((error: unknown) => {
       if (!(error instanceof ZabError) || error.code !== 'CONNECTION_LOSS') throw error;
     });
   }
@@ -149,7 +149,7 @@ export function onDoubt(session: Session, path: string, listener: (reason: ZabEr
   const mayBeLost = (why: string): void =>
     doubt(new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: ${path} may be lost: ${why}`, 'not-done', path));
   const check = (): void => {
-    if (isUnusable(session)) doubt(endOf(session));
+    if (isUnusable(session)) doubt(sessionEndedError(session));
     else if (session.state === 'suspended') mayBeLost('the session is suspended');
   };
   stops.push(onState(session, check));

@@ -4,7 +4,7 @@ import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Stat } from '../model/records.ts';
 import { confirming } from './lease.ts';
-import { connected, isOver, steadily, unlessGivenUp } from './waits.ts';
+import { connected, isOver, retryOnConnectionLoss, unlessAbandoned } from './waits.ts';
 
 /** A znode that a recipe has created. */
 export interface OwnZnode {
@@ -24,13 +24,13 @@ export function uniqueId(session: Session, wallTime: number): string {
 }
 
 /** Splits a path into its parent and its name. */
-export function split(path: string): readonly [folder: string, name: string] {
+export function split(path: string): readonly [parent: string, name: string] {
   const at = path.lastIndexOf('/');
   return [path.slice(0, at) || '/', path.slice(at + 1)];
 }
 
 /** The path of a child znode. */
-export const inFolder = (folder: string, name: string): string => (folder === '/' ? `/${name}` : `${folder}/${name}`);
+export const childPath = (parent: string, name: string): string => (parent === '/' ? `/${name}` : `${parent}/${name}`);
 
 export interface CreateOnceOptions extends CreateOptions {
   /** Operations that create its parents in the same transaction. */
@@ -55,8 +55,8 @@ export async function createOnce(
       await connected(session, signal);
       const creating = confirming(session, create(session, path, data, options, signal));
       sent?.();
-      const { path: made, stat } = await unlessGivenUp(session, undefined, creating);
-      if (stat !== null) return { path: made, czxid: stat.czxid };
+      const { path: createdPath, stat } = await unlessAbandoned(session, undefined, creating);
+      if (stat !== null) return { path: createdPath, czxid: stat.czxid };
     } catch (error) {
       if (!(error instanceof ZabError)) throw error;
       const isLost = error.outcome === 'unknown';
@@ -98,12 +98,12 @@ async function find(
   { mode }: CreateOptions,
   signal?: AbortSignal,
 ): Promise<OwnZnode | undefined> {
-  return steadily(session, signal, async () => {
+  return retryOnConnectionLoss(session, signal, async () => {
     await session.sync(split(path)[0], { signal });
-    const made = mode?.includes('Sequential') ? await numbered(session, path, mode, signal) : path;
-    if (made === undefined) return undefined;
-    const stat = await session.exists(made, { signal });
-    return stat === null ? undefined : { path: made, czxid: stat.czxid };
+    const createdPath = mode?.includes('Sequential') ? await numbered(session, path, mode, signal) : path;
+    if (createdPath === undefined) return undefined;
+    const stat = await session.exists(createdPath, { signal });
+    return stat === null ? undefined : { path: createdPath, czxid: stat.czxid };
   });
 }
 
@@ -114,10 +114,10 @@ async function numbered(
   mode: CreateMode,
   signal: AbortSignal | undefined,
 ): Promise<string | undefined> {
-  const [folder, prefix] = split(path);
+  const [parent, prefix] = split(path);
   try {
-    const name = (await session.getChildren(folder, { signal })).children.find((child) => child.startsWith(prefix));
-    return name && inFolder(folder, name);
+    const name = (await session.getChildren(parent, { signal })).children.find((child) => child.startsWith(prefix));
+    return name && childPath(parent, name);
   } catch (error) {
     if (error instanceof ZabError && error.code === 'NO_NODE') return undefined;
     if (!(error instanceof ZabError) || error.code !== 'MARSHALLING_ERROR' || mode !== 'ephemeralSequential')
@@ -140,7 +140,7 @@ function removeLater(session: Session, path: string, options: CreateOptions): vo
  */
 export async function remove(session: Session, path: string): Promise<void> {
   try {
-    await steadily(session, undefined, () => session.delete(path));
+    await retryOnConnectionLoss(session, undefined, () => session.delete(path));
   } catch (error) {
     if (error instanceof ZabError && (error.code === 'NO_NODE' || isOver(session))) return;
     throw error;

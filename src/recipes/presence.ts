@@ -1,8 +1,8 @@
 import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
-import { znodeWhen } from './changes.ts';
 import { confirmed } from './lease.ts';
-import { firstOf, onState, steadily } from './waits.ts';
+import { anySignal, onState, retryOnConnectionLoss } from './waits.ts';
+import { znodeWhen } from './watched-state.ts';
 
 /** A waiter's znode was deleted by another client. The waiter must start over. */
 export class DeletedError extends ZabError {
@@ -53,14 +53,14 @@ export class Presence implements Disposable {
 
   /** Runs a wait that is aborted with a {@link DeletedError} when the znode is deleted. */
   async during<T>(signal: AbortSignal | undefined, wait: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    const either = firstOf([signal, this.#deletion.signal]);
+    const either = anySignal([signal, this.#deletion.signal]);
     try {
       return await wait(either.signal);
     } catch (error) {
       if (!signal?.aborted) this.#deletion.signal.throwIfAborted();
       throw error;
     } finally {
-      either.forget();
+      either.unsubscribe();
     }
   }
 
@@ -71,7 +71,7 @@ export class Presence implements Disposable {
       await confirmed(session, signal);
       this.#deletion.signal.throwIfAborted();
       if (!this.#mustRead) return;
-      const stat = await steadily(session, signal, async () => {
+      const stat = await retryOnConnectionLoss(session, signal, async () => {
         const mustSync = this.#mustSync;
         this.#mustSync = this.#mustRead = false;
         // The new server might lag behind the events that the old one sent.

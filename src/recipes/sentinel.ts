@@ -2,8 +2,8 @@ import type { Session } from '../api/session.ts';
 import type { Watcher } from '../api/watches.ts';
 import type { Stat } from '../model/records.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
-import type { EventType } from './changed.ts';
-import { abortable, endOf, onEnd, steadily } from './waits.ts';
+import type { EventType } from './change-detector.ts';
+import { abortable, onEnd, retryOnConnectionLoss, sessionEndedError } from './waits.ts';
 
 /** The one-shot watch that all of a session's sentinels on one path share. */
 class SharedWatch {
@@ -24,7 +24,7 @@ class SharedWatch {
 
   readonly watcher: Watcher = (event) => {
     if (this.#paths.get(this.#path) === this) this.#paths.delete(this.#path);
-    for (const hear of [...this.sentinels]) hear(event);
+    for (const onEvent of [...this.sentinels]) onEvent(event);
   };
 }
 
@@ -36,19 +36,19 @@ export class Sentinel implements Disposable {
   readonly #path: string;
   readonly #watch: SharedWatch;
   #event: EventType | undefined;
-  #tell: ((type: EventType) => void) | undefined;
+  #notify: ((type: EventType) => void) | undefined;
 
   constructor(session: Session, path: string) {
     this.#session = session;
     this.#path = path;
     this.#watch = SharedWatch.of(session, path);
-    this.#watch.sentinels.add(this.#hear);
+    this.#watch.sentinels.add(this.#onEvent);
   }
 
   /** Reads the Stat, or null if the znode is missing. `next` reports the first event after this read. */
-  look(signal: AbortSignal): Promise<Stat | null> {
+  stat(signal: AbortSignal): Promise<Stat | null> {
     this.#event = undefined;
-    return steadily(this.#session, signal, () =>
+    return retryOnConnectionLoss(this.#session, signal, () =>
       this.#session.exists(this.#path, { watch: this.#watch.watcher, signal }),
     );
   }
@@ -56,19 +56,19 @@ export class Sentinel implements Disposable {
   /** Resolves to the first event since `stat`. Rejects with SESSION_EXPIRED when the session ends. */
   next(signal: AbortSignal): Promise<EventType> {
     return abortable<EventType>(signal, (resolve, reject) => {
-      this.#tell = resolve;
-      const forget = onEnd(this.#session, () => reject(endOf(this.#session)));
+      this.#notify = resolve;
+      const unsubscribe = onEnd(this.#session, () => reject(sessionEndedError(this.#session)));
       if (this.#event !== undefined) resolve(this.#event);
-      return forget;
+      return unsubscribe;
     });
   }
 
   [Symbol.dispose](): void {
-    this.#watch.sentinels.delete(this.#hear);
+    this.#watch.sentinels.delete(this.#onEvent);
   }
 
-  readonly #hear: Watcher = ({ type }) => {
+  readonly #onEvent: Watcher = ({ type }) => {
     this.#event ??= type;
-    this.#tell?.(type);
+    this.#notify?.(type);
   };
 }

@@ -2,7 +2,7 @@ import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import { systemClock } from '../seams/system-clock.ts';
-import { type Abortable, forgetAbort, listenToAbort } from '../session/abort.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from '../session/abort.ts';
 import { badArgument, isSignal, show } from '../session/arguments.ts';
 import { internalsOf } from '../session/internals.ts';
 import { checkedOptions, refuseLookalikes } from './options.ts';
@@ -16,7 +16,7 @@ export interface WaitOptions {
 }
 
 /** Describes a wait. Its timeout error names the path and the cause, if one is known. */
-export interface Subject {
+export interface WaitSubject {
   readonly clock: Clock;
   /** The session or kept session. */
   readonly source?: object;
@@ -40,8 +40,8 @@ export function checkedWait<O extends WaitOptions>(options: O | undefined, path?
   return checked;
 }
 
-function timeoutError({ source, path, cause: causeOf }: Subject, timeout: number): ZabError {
-  const cause = (source && internalsOf(source).trouble?.()) ?? causeOf?.();
+function timeoutError({ source, path, cause: causeOf }: WaitSubject, timeout: number): ZabError {
+  const cause = (source && internalsOf(source).unavailableReason?.()) ?? causeOf?.();
   const why = cause === undefined ? '' : `: ${cause instanceof Error ? cause.message : String(cause)}`;
   const message = `OPERATION_TIMEOUT${path === undefined ? '' : ` ${path}`}: timed out after ${timeout} ms${why}`;
   return new ZabError('OPERATION_TIMEOUT', message, 'not-done', path, cause instanceof Error ? { cause } : undefined);
@@ -54,7 +54,7 @@ export class Wait implements Abortable {
   readonly #caller: AbortSignal | undefined;
   #timer: TimerHandle | null = null;
 
-  constructor(subject: Subject, options?: WaitOptions) {
+  constructor(subject: WaitSubject, options?: WaitOptions) {
     const { signal, timeout } = checkedWait(options, subject.path);
     this.#clock = subject.clock;
     this.#caller = signal;
@@ -92,15 +92,15 @@ export class Wait implements Abortable {
   }
 
   end(): void {
-    forgetAbort(this.#caller, this);
+    unlistenToAbort(this.#caller, this);
     if (this.#timer !== null) this.#clock.clearTimer(this.#timer);
     this.#timer = null;
   }
 }
 
 /** Runs `work` with the signal and timeout of a wait. */
-export async function within<T>(
-  subject: Subject,
+export async function withWaitOptions<T>(
+  subject: WaitSubject,
   options: WaitOptions | undefined,
   work: (wait: Wait) => Promise<T>,
 ): Promise<T> {
@@ -123,27 +123,27 @@ export function abortable<T>(
   begin: (resolve: (value: T) => void, reject: (error: unknown) => void) => () => void,
 ): Promise<T> {
   return new Promise<T>((resolve, reject) => {
-    if (signal?.aborted) return reject(givenUp(signal));
+    if (signal?.aborted) return reject(abortError(signal));
     let undo = (): void => {};
     let isOver = false;
     const settle =
-      <A>(tell: (value: A) => void) =>
+      <A>(notify: (value: A) => void) =>
       (value: A): void => {
         if (isOver) return;
         isOver = true;
-        forgetAbort(signal, giveUp);
+        unlistenToAbort(signal, onAbort);
         undo();
-        tell(value);
+        notify(value);
       };
-    const giveUp: Abortable = { aborted: () => settle(reject)(givenUp(signal)) };
-    listenToAbort(signal, giveUp);
+    const onAbort: Abortable = { aborted: () => settle(reject)(abortError(signal)) };
+    listenToAbort(signal, onAbort);
     const undoing = begin(settle(resolve), settle(reject));
     if (isOver) undoing();
     else undo = undoing;
   });
 }
 
-const givenUp = (signal: AbortSignal | undefined): ZabError =>
+const abortError = (signal: AbortSignal | undefined): ZabError =>
   new ZabError('ABORTED', 'ABORTED: the wait was aborted', 'not-done', undefined, { cause: signal?.reason });
 
 /** Waits for a promise until `signal` aborts. A later result is ignored. */
@@ -156,9 +156,9 @@ export function until<T>(signal: AbortSignal | undefined, promise: Promise<T>): 
 }
 
 /** A signal that aborts when any of these does. `unsubscribe` detaches it from them. */
-export function firstOf(signals: readonly (AbortSignal | undefined)[]): {
+export function anySignal(signals: readonly (AbortSignal | undefined)[]): {
   readonly signal: AbortSignal;
-  readonly forget: () => void;
+  readonly unsubscribe: () => void;
 } {
   const first = new AbortController();
   const listeners = signals.map((signal) => ({ signal, aborted: () => first.abort(signal?.reason) }));
@@ -166,10 +166,10 @@ export function firstOf(signals: readonly (AbortSignal | undefined)[]): {
     if (one.signal?.aborted) one.aborted();
     else listenToAbort(one.signal, one);
   }
-  const forget = (): void => {
-    for (const one of listeners) forgetAbort(one.signal, one);
+  const unsubscribe = (): void => {
+    for (const one of listeners) unlistenToAbort(one.signal, one);
   };
-  return { signal: first.signal, forget };
+  return { signal: first.signal, unsubscribe };
 }
 
 export function sleep(clock: Clock, ms: number, signal?: AbortSignal): Promise<void> {
@@ -195,7 +195,7 @@ export const isOver = (session: Session): boolean =>
 export const isUnusable = (session: Session): boolean => isFinal(session) || isClosing(session);
 
 /** The error for a session that has ended. */
-export function endOf(session: Session): ZabError {
+export function sessionEndedError(session: Session): ZabError {
   const state = isFinal(session) ? session.state : 'being closed';
   return new ZabError(
     'SESSION_EXPIRED',
@@ -215,7 +215,7 @@ export function onState(session: Session, listener: () => void): () => void {
   if (listeners === undefined) {
     const all = new Set<() => void>();
     const changed = (): void => {
-      for (const tell of [...all]) if (all.has(tell)) tell();
+      for (const notify of [...all]) if (all.has(notify)) notify();
     };
     session.on('state', changed);
     listenToAbort(internalsOf(session).closing, { aborted: changed });
@@ -241,13 +241,13 @@ export function onEnd(session: Session, listener: () => void): () => void {
  */
 export async function connected(session: Session, signal?: AbortSignal): Promise<void> {
   if (session.state === 'connected' && !signal?.aborted) return;
-  const either = firstOf([signal, internalsOf(session).closing]);
+  const either = anySignal([signal, internalsOf(session).closing]);
   try {
     await session.ready({ signal: either.signal });
   } catch (error) {
-    throw isOver(session) ? endOf(session) : error;
+    throw isOver(session) ? sessionEndedError(session) : error;
   } finally {
-    either.forget();
+    either.unsubscribe();
   }
 }
 
@@ -256,8 +256,8 @@ export async function connected(session: Session, signal?: AbortSignal): Promise
  * then closed or `signal` is aborted, this rejects with CONNECTION_LOSS, as a call in any other session would. The call
  * continues in the background.
  */
-export function unlessGivenUp<T>(session: Session, signal: AbortSignal | undefined, call: Promise<T>): Promise<T> {
-  if (!internalsOf(session).keepsCalls) return call;
+export function unlessAbandoned<T>(session: Session, signal: AbortSignal | undefined, call: Promise<T>): Promise<T> {
+  if (!internalsOf(session).retainsCalls) return call;
   return new Promise<T>((resolve, reject) => {
     const check = (): void => {
       if (session.state !== 'suspended' || !(isClosing(session) || signal?.aborted)) return;
@@ -270,18 +270,18 @@ export function unlessGivenUp<T>(session: Session, signal: AbortSignal | undefin
       );
     };
     const listener: Abortable = { aborted: check };
-    const forget = onState(session, check);
+    const unsubscribe = onState(session, check);
     listenToAbort(signal, listener);
     check();
     void call.then(resolve, reject).finally(() => {
-      forget();
-      forgetAbort(signal, listener);
+      unsubscribe();
+      unlistenToAbort(signal, listener);
     });
   });
 }
 
 /** Retries a call after each connection loss until it gets a reply. Only for reads and idempotent writes. */
-export async function steadily<T>(
+export async function retryOnConnectionLoss<T>(
   session: Session,
   signal: AbortSignal | undefined,
   call: () => Promise<T>,
@@ -289,7 +289,7 @@ export async function steadily<T>(
   for (;;) {
     await connected(session, signal);
     try {
-      return await unlessGivenUp(session, signal, call());
+      return await unlessAbandoned(session, signal, call());
     } catch (error) {
       if (!(error instanceof ZabError) || error.code !== 'CONNECTION_LOSS') throw error;
     }

@@ -4,19 +4,19 @@ import { ZabError } from '../model/errors.ts';
 import type { Id } from '../model/records.ts';
 import type { Logger } from '../seams/logger.ts';
 import type { AuthenticationOptions } from '../session/authentication.ts';
+import { CustomScheme } from '../session/custom-scheme.ts';
 import { badOption, flag } from '../session/options.ts';
-import { OwnScheme } from '../session/own-scheme.ts';
 import type { AclRules } from '../tree/acl-schemes.ts';
 import { type Hash, hashLengthOf, SHA1_LENGTH } from '../tree/digest-id.ts';
 
 /** Who may connect and what they may do. */
 export interface ResolvedAuth extends AclRules, AuthenticationOptions {
-  readonly schemes: ReadonlyMap<string, OwnScheme>;
+  readonly schemes: ReadonlyMap<string, CustomScheme>;
   readonly allowSaslFailedClients: boolean;
 }
 
 /** Schemes that ZooKeeper reserves. */
-const TAKEN: readonly string[] = ['world', 'auth', 'ip', 'super', 'digest', 'sasl', 'x509'];
+const RESERVED_SCHEMES: readonly string[] = ['world', 'auth', 'ip', 'super', 'digest', 'sasl', 'x509'];
 
 /** Error messages never include secret values. */
 export function resolveAuth(options: PortableNodeOptions, logger: Logger): ResolvedAuth {
@@ -77,12 +77,12 @@ function resolveSuperUsers(users: unknown): readonly Id[] {
   );
 }
 
-function resolveProviders(providers: unknown, logger: Logger): ReadonlyMap<string, OwnScheme> {
+function resolveProviders(providers: unknown, logger: Logger): ReadonlyMap<string, CustomScheme> {
   if (typeof providers !== 'object' || providers === null)
     throw badOption('authProviders', 'must be an object that maps schemes to providers', providers);
   return new Map(
     Object.entries(providers).map(([scheme, provider]) => {
-      if (scheme === '' || TAKEN.includes(scheme))
+      if (scheme === '' || RESERVED_SCHEMES.includes(scheme))
         throw badOption('authProviders', `must not redefine a built-in ZooKeeper scheme`, scheme);
       const bad = (rule: string): ZabError => new ZabError('BAD_OPTIONS', `option authProviders.${scheme}: ${rule}`);
       if (typeof provider?.authenticate !== 'function') throw bad('must have an authenticate method');
@@ -90,12 +90,12 @@ function resolveProviders(providers: unknown, logger: Logger): ReadonlyMap<strin
         (name) => provider[name] !== undefined && typeof provider[name] !== 'function',
       );
       if (wrong !== undefined) throw bad(`${wrong} must be a function`);
-      return [scheme, new OwnScheme(scheme, provider, logger)] as const;
+      return [scheme, new CustomScheme(scheme, provider, logger)] as const;
     }),
   );
 }
 
-function resolveEnforced(schemes: unknown, own: ReadonlyMap<string, OwnScheme>): readonly string[] {
+function resolveEnforced(schemes: unknown, own: ReadonlyMap<string, CustomScheme>): readonly string[] {
   const known = ['sasl', 'x509', 'digest', ...own.keys()];
   if (Array.isArray(schemes) && schemes.every((scheme) => known.includes(scheme))) return [...schemes];
   const wrong = Array.isArray(schemes) ? schemes.find((scheme) => !known.includes(scheme)) : schemes;

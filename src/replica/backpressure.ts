@@ -8,7 +8,7 @@ import { Packet, type QuorumMessage, type SessionTouch } from '../zab/messages.t
 import type { LinkToken } from '../zab/outbox.ts';
 import type { Peer } from '../zab/peer.ts';
 import { type SessionMessage, sessionOf } from './fair-queue.ts';
-import { type GateHost, LEADERS_OWN, ProposalGate } from './proposal-gate.ts';
+import { type GateHost, LEADER_FLOW, ProposalGate } from './proposal-gate.ts';
 import { RequestWindow } from './request-window.ts';
 
 export interface BackpressureHost extends Omit<GateHost, 'pass'> {
@@ -52,10 +52,10 @@ export class Backpressure {
   /**
    * Accepts one of the leader's own requests. A deletion is not queued, because it might no longer be justified later.
    */
-  duty(request: Request): void {
+  submitMaintenance(request: Request): void {
     if (request.op !== Op.closeSession) return void this.#peer.request(request);
     this.#expiries.set(request.sessionId, { request, isProposed: false });
-    this.#gate.add(LEADERS_OWN, { type: Packet.REQUEST, request }, null);
+    this.#gate.add(LEADER_FLOW, { type: Packet.REQUEST, request }, null);
   }
 
   /** Accepts a message from a link. Everything except an active learner's requests goes straight to the protocol. */

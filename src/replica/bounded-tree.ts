@@ -14,7 +14,7 @@ import type { ZnodeData } from '../tree/znode-data.ts';
 const MAX_READS = 100_000;
 
 /** The caller on whose behalf a procedure reads. */
-export interface Reader {
+export interface ProcedureCaller {
   readonly access: Access;
   readonly identities: readonly Id[];
 }
@@ -27,16 +27,16 @@ export class BoundedTree implements ProcedureTree {
   /** Why reads are no longer allowed. A procedure that continues regardless has failed. */
   problem: string | null = null;
   readonly #tree: PendingTree;
-  readonly #reader: Reader;
+  readonly #reader: ProcedureCaller;
   /** The path of each NO_AUTH error that a read has thrown. */
   readonly #refusals = new Map<unknown, string>();
   readonly #clock: Clock;
   readonly #until: number;
   #reads = 0;
-  #isOver = false;
+  #hasReturned = false;
 
   /** `until` is on the monotonic clock, ms. */
-  constructor(tree: PendingTree, reader: Reader, clock: Clock, until: number) {
+  constructor(tree: PendingTree, reader: ProcedureCaller, clock: Clock, until: number) {
     this.#tree = tree;
     this.#reader = reader;
     this.#clock = clock;
@@ -45,7 +45,7 @@ export class BoundedTree implements ProcedureTree {
 
   /** The procedure has returned: a reference that it retained must not expose the tree of later calls. */
   end(): void {
-    this.#isOver = true;
+    this.#hasReturned = true;
   }
 
   /** The path that the caller is not allowed to read, if `error` is a denied read. */
@@ -93,14 +93,14 @@ export class BoundedTree implements ProcedureTree {
     const left = [top === '' ? '/' : top];
     for (let path = left.pop(); path !== undefined; path = left.pop()) {
       yield path;
-      this.#look(1);
+      this.#countRead(1);
       for (const name of this.#namesIn(path)) left.push(`${inner(path)}/${name}`);
     }
   }
 
   #namesIn(path: string): string[] {
     const names = this.#tree.getChildren(path) ?? [];
-    this.#look(names.length);
+    this.#countRead(names.length);
     return names;
   }
 
@@ -109,7 +109,7 @@ export class BoundedTree implements ProcedureTree {
    * BAD_ARGUMENTS for an invalid path.
    */
   #finds(path: string, perm: number): boolean {
-    this.#look(1);
+    this.#countRead(1);
     const acl = this.#tree.aclOf(path);
     if (acl === undefined) {
       checkedPath(path);
@@ -125,8 +125,8 @@ export class BoundedTree implements ProcedureTree {
     return this.#reader.access.permitsBy(acl, perm, this.#reader.identities);
   }
 
-  #look(count: number): void {
-    if (this.#isOver) throw new Error('a procedure can read its tree only until it returns');
+  #countRead(count: number): void {
+    if (this.#hasReturned) throw new Error('a procedure can read its tree only until it returns');
     this.#reads += count;
     if (this.#reads > MAX_READS) this.problem ??= `it read more than ${MAX_READS} znodes`;
     else if (this.#clock.now() > this.#until) this.problem ??= 'it exceeded its time limit';

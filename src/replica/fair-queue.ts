@@ -44,18 +44,18 @@ interface Flow {
   length: number;
 }
 
-interface Queued<T> {
+interface QueuedItem<T> {
   readonly item: T;
   readonly flow: Flow;
   readonly size: number;
   /** How many quick items had entered its round before it. */
-  readonly behind: number;
+  readonly quickBefore: number;
 }
 
 /** A slow item uses up its flow's share, so it is the last item of that flow in its round. */
-class Round<T> {
-  readonly quick = new Fifo<Queued<T>>();
-  readonly slow = new Fifo<Queued<T>>();
+class QueueRound<T> {
+  readonly quick = new Fifo<QueuedItem<T>>();
+  readonly slow = new Fifo<QueuedItem<T>>();
   /** How many quick items have entered it. */
   entered = 0;
   /** Bytes of quick items dequeued since the last slow one. */
@@ -66,11 +66,11 @@ class Round<T> {
   }
 
   /** Later quick items overtake a slow one, but only for one share, so that they cannot starve it. */
-  shift(): Queued<T> | undefined {
+  shift(): QueuedItem<T> | undefined {
     const [quick, slow] = [this.quick.peek(), this.slow.peek()];
     if (
       quick !== undefined &&
-      (slow === undefined || quick.behind < slow.behind || this.#run < THRESHOLDS.fairShareBytes)
+      (slow === undefined || quick.quickBefore < slow.quickBefore || this.#run < THRESHOLDS.fairShareBytes)
     ) {
       this.#run += quick.size;
       return this.quick.shift();
@@ -89,7 +89,7 @@ export class FairQueue<T extends { readonly message: SessionMessage }> {
   length = 0;
   bytes = 0;
   readonly #flows = new LongMap<Flow>();
-  readonly #rounds = new Fifo<Round<T>>();
+  readonly #rounds = new Fifo<QueueRound<T>>();
   /** The number of the first of `#rounds`. */
   #round = 0;
 
@@ -101,11 +101,16 @@ export class FairQueue<T extends { readonly message: SessionMessage }> {
   push(key: Long, item: T): void {
     const flow = this.#flowOf(key);
     if (flow.round < this.#round) Object.assign(flow, { round: this.#round, used: 0 });
-    while (this.#rounds.length <= flow.round - this.#round) this.#rounds.push(new Round());
+    while (this.#rounds.length <= flow.round - this.#round) this.#rounds.push(new QueueRound());
     const size = sizeOfMessage(item.message);
     const isSlow = mayBeSlow(item.message);
     const round = this.#rounds.at(flow.round - this.#round);
-    (isSlow ? round.slow : round.quick).push({ item, flow, size, behind: isSlow ? round.entered : round.entered++ });
+    (isSlow ? round.slow : round.quick).push({
+      item,
+      flow,
+      size,
+      quickBefore: isSlow ? round.entered : round.entered++,
+    });
     this.length++;
     this.bytes += size;
     flow.length++;
@@ -132,7 +137,7 @@ export class FairQueue<T extends { readonly message: SessionMessage }> {
   remove(matches: (item: T) => boolean): void {
     for (const fifo of [...this.#rounds].flatMap(({ quick, slow }) => [quick, slow])) {
       for (let left = fifo.length; left > 0; left--) {
-        const queued = fifo.shift() as Queued<T>;
+        const queued = fifo.shift() as QueuedItem<T>;
         if (matches(queued.item)) this.#left(queued);
         else fifo.push(queued);
       }
@@ -154,7 +159,7 @@ export class FairQueue<T extends { readonly message: SessionMessage }> {
     return flow;
   }
 
-  #left({ flow, size }: Queued<T>): void {
+  #left({ flow, size }: QueuedItem<T>): void {
     this.length--;
     this.bytes -= size;
     if (--flow.length === 0) this.#flows.delete(flow.key);

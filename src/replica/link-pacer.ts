@@ -11,7 +11,7 @@ export interface Slicing {
 }
 
 /** One slice in each turn. */
-export const usualSlicing = (clock: Clock): Slicing => ({
+export const defaultSlicing = (clock: Clock): Slicing => ({
   bytes: THRESHOLDS.syncSliceBytes,
   later: (next) => clock.defer(next),
 });

@@ -15,10 +15,10 @@ import type { Storage } from '../seams/storage.ts';
 import type { Transport } from '../seams/transport.ts';
 import { Audit } from '../session/audit.ts';
 import { silent } from '../session/listeners.ts';
-import { badOption, flag, wholeOption } from '../session/options.ts';
+import { badOption, flag, integerOption } from '../session/options.ts';
 import { isProcedureName } from '../session/procedures.ts';
 import { MAX_SERVER_ID, type SessionIdShare } from '../session/session-id.ts';
-import { MAX_INT } from '../util/whole.ts';
+import { MAX_INT } from '../util/integer.ts';
 import { isEnsembleId } from '../zab/identity.ts';
 import { type ResolvedAuth, resolveAuth } from './auth-options.ts';
 
@@ -123,7 +123,7 @@ function seam<T extends object>(option: string, value: T | undefined, methods: r
  * rule and the value.
  */
 export function resolveOptions(options: PortableNodeOptions): ResolvedOptions {
-  const id = wholeOption('id', options.id, 0, MAX_SERVER_ID);
+  const id = integerOption('id', options.id, 0, MAX_SERVER_ID);
   const servers = resolveServers(options.servers);
   const self = servers.find((server) => server.id === id);
   if (self === undefined)
@@ -205,9 +205,9 @@ function resolvePort(options: PortableNodeOptions): ResolvedPort {
   return {
     plain: resolveAddress(options, 'clientPort', 'clientHost', 'sockets'),
     secure: resolveAddress(options, 'secureClientPort', 'secureClientHost', 'secureSockets'),
-    maxClientCnxns: wholeOption('maxClientCnxns', options.maxClientCnxns ?? 60, 0) || Number.POSITIVE_INFINITY,
-    maxCnxns: wholeOption('maxCnxns', options.maxCnxns ?? 0, 0) || Number.POSITIVE_INFINITY,
-    globalOutstandingLimit: wholeOption('globalOutstandingLimit', options.globalOutstandingLimit ?? 10_000, 1),
+    maxClientCnxns: integerOption('maxClientCnxns', options.maxClientCnxns ?? 60, 0) || Number.POSITIVE_INFINITY,
+    maxCnxns: integerOption('maxCnxns', options.maxCnxns ?? 0, 0) || Number.POSITIVE_INFINITY,
+    globalOutstandingLimit: integerOption('globalOutstandingLimit', options.globalOutstandingLimit ?? 10_000, 1),
     fourLetterWords: new Set(words),
     environment,
     readOnlyMode: flag('readOnlyMode', options.readOnlyMode ?? false),
@@ -226,19 +226,19 @@ function resolveAddress(
   if (options[port] === undefined) return null;
   return {
     host: address,
-    port: wholeOption(port, options[port], 1, 65535),
+    port: integerOption(port, options[port], 1, 65535),
     sockets: seam(sockets, options[sockets], ['connect', 'listen', 'lookup']),
   };
 }
 
 function resolveTimes(options: PortableNodeOptions) {
-  const tickTime = wholeOption('tickTime', options.tickTime ?? 2000, 1, 3_600_000);
+  const tickTime = integerOption('tickTime', options.tickTime ?? 2000, 1, 3_600_000);
   const ticks = (name: 'initLimit' | 'syncLimit', fallback: number) =>
-    wholeOption(name, options[name] ?? fallback, 1, Math.floor(MAX_INT / tickTime));
+    integerOption(name, options[name] ?? fallback, 1, Math.floor(MAX_INT / tickTime));
   const initLimit = ticks('initLimit', 10);
   const syncLimit = ticks('syncLimit', 5);
-  const minSessionTimeout = wholeOption('minSessionTimeout', options.minSessionTimeout ?? 2 * tickTime, 1);
-  const maxSessionTimeout = wholeOption(
+  const minSessionTimeout = integerOption('minSessionTimeout', options.minSessionTimeout ?? 2 * tickTime, 1);
+  const maxSessionTimeout = integerOption(
     'maxSessionTimeout',
     options.maxSessionTimeout ?? Math.max(20 * tickTime, minSessionTimeout),
     1,
@@ -259,35 +259,37 @@ function resolveTimes(options: PortableNodeOptions) {
     leaderTimeout: leaderTimeoutOf(options.leaderTimeout ?? 0),
     minSessionTimeout,
     maxSessionTimeout,
-    finalizeWait: wholeOption('finalizeWait', options.finalizeWait ?? 200, 0),
-    electionPortBindRetry: wholeOption('electionPortBindRetry', options.electionPortBindRetry ?? 3, 0),
-    containerCheckInterval: wholeOption('containerCheckInterval', options.containerCheckInterval ?? 60_000, 1),
+    finalizeWait: integerOption('finalizeWait', options.finalizeWait ?? 200, 0),
+    electionPortBindRetry: integerOption('electionPortBindRetry', options.electionPortBindRetry ?? 3, 0),
+    containerCheckInterval: integerOption('containerCheckInterval', options.containerCheckInterval ?? 60_000, 1),
   };
 }
 
 function resolveLimits(options: PortableNodeOptions) {
   return {
-    snapCount: wholeOption('snapCount', options.snapCount ?? 100_000, 2),
-    snapSizeLimitInKb: wholeOption('snapSizeLimitInKb', options.snapSizeLimitInKb ?? 262_144, 0),
+    snapCount: integerOption('snapCount', options.snapCount ?? 100_000, 2),
+    snapSizeLimitInKb: integerOption('snapSizeLimitInKb', options.snapSizeLimitInKb ?? 262_144, 0),
     snapRetainCount:
-      options.snapRetainCount === Infinity ? Infinity : wholeOption('snapRetainCount', options.snapRetainCount ?? 3, 3),
-    commitLogCount: wholeOption('commitLogCount', options.commitLogCount ?? 500, 1),
-    maxRequestBytes: wholeOption('maxRequestBytes', options.maxRequestBytes ?? 0xfffff, 1024),
-    maxOutstanding: wholeOption('maxOutstanding', options.maxOutstanding ?? 100_000, 1),
-    maxOutstandingBytes: wholeOption(
+      options.snapRetainCount === Infinity
+        ? Infinity
+        : integerOption('snapRetainCount', options.snapRetainCount ?? 3, 3),
+    commitLogCount: integerOption('commitLogCount', options.commitLogCount ?? 500, 1),
+    maxRequestBytes: integerOption('maxRequestBytes', options.maxRequestBytes ?? 0xfffff, 1024),
+    maxOutstanding: integerOption('maxOutstanding', options.maxOutstanding ?? 100_000, 1),
+    maxOutstandingBytes: integerOption(
       'maxOutstandingBytes',
       options.maxOutstandingBytes ?? 536_870_912,
       1,
       Number.MAX_SAFE_INTEGER,
     ),
-    maxLearnerBacklog: wholeOption(
+    maxLearnerBacklog: integerOption(
       'maxLearnerBacklog',
       options.maxLearnerBacklog ?? 268_435_456,
       1,
       Number.MAX_SAFE_INTEGER,
     ),
-    fsyncWarningThreshold: wholeOption('fsyncWarningThreshold', options.fsyncWarningThreshold ?? 1000, 1),
-    snapshotConcurrency: wholeOption('snapshotConcurrency', options.snapshotConcurrency ?? 2, 1),
+    fsyncWarningThreshold: integerOption('fsyncWarningThreshold', options.fsyncWarningThreshold ?? 1000, 1),
+    snapshotConcurrency: integerOption('snapshotConcurrency', options.snapshotConcurrency ?? 2, 1),
   };
 }
 
@@ -331,7 +333,7 @@ function resolveStandalone(value: unknown, servers: readonly ServerSpec[]): bool
 const MIN_LEADER_TIMEOUT = 50;
 
 function leaderTimeoutOf(given: number): number {
-  const timeout = wholeOption('leaderTimeout', given, 0);
+  const timeout = integerOption('leaderTimeout', given, 0);
   if (timeout > 0 && timeout < MIN_LEADER_TIMEOUT)
     throw badOption('leaderTimeout', `must be 0 or at least ${MIN_LEADER_TIMEOUT} ms`, given);
   return timeout;

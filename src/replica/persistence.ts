@@ -2,13 +2,13 @@ import { sizeOfEntry } from '../zab/backlog.ts';
 import type { LogEntry } from '../zab/entry.ts';
 import type { History } from '../zab/history.ts';
 import type { PersistOp } from '../zab/outbox.ts';
-import type { DiskWatch } from './disk-watch.ts';
-import type { Measures } from './measures.ts';
+import type { DiskMonitor } from './disk-monitor.ts';
 import type { ResolvedOptions } from './options.ts';
+import type { ReplicaMetrics } from './replica-metrics.ts';
 import type { ReplicaState } from './replica-state.ts';
 import { TreeRecovery } from './tree-recovery.ts';
 
-const NAMES: Readonly<Record<PersistOp['kind'], string>> = {
+const OP_DESCRIPTIONS: Readonly<Record<PersistOp['kind'], string>> = {
   append: 'a log write',
   truncate: 'a log truncation',
   acceptedEpoch: 'the acceptedEpoch write',
@@ -26,16 +26,16 @@ export class Persistence {
     readonly options: ResolvedOptions,
     readonly history: History,
     readonly state: ReplicaState,
-    readonly measures: Measures,
-    readonly watch: DiskWatch,
+    readonly measures: ReplicaMetrics,
+    readonly watch: DiskMonitor,
     readonly durable: (error: Error | null, seq: number) => void,
   ) {}
 
-  carryOut(op: PersistOp): void {
+  execute(op: PersistOp): void {
     const { history, state, watch } = this;
     const { storage } = this.options;
     watch.begin(
-      NAMES[op.kind],
+      OP_DESCRIPTIONS[op.kind],
       op.kind === 'append' ? op.entries.reduce((sum, entry) => sum + sizeOfEntry(entry), 0) : 0,
     );
     const done = (error: Error | null): void => {

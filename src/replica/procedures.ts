@@ -7,7 +7,7 @@ import { Access } from '../session/access.ts';
 import { show } from '../session/arguments.ts';
 import { checkSize, multiOps } from '../session/operations.ts';
 import type { PendingTree } from '../tree/pending-tree.ts';
-import { answerPart, type ProcedureCall } from '../tree/procedure-call.ts';
+import { type ProcedureCall, responsePart } from '../tree/procedure-call.ts';
 import type { ProcedureOutcome, ProcedureRunner } from '../tree/procedure-runner.ts';
 import { octetsToText } from '../util/bytes.ts';
 import { BoundedTree } from './bounded-tree.ts';
@@ -22,7 +22,7 @@ const MAX_REASON = 1000;
 export class Procedures implements ProcedureRunner {
   readonly #options: ResolvedOptions;
   #isRunning = false;
-  #hasAsked = false;
+  #hasSentRequest = false;
 
   constructor(options: ResolvedOptions) {
     this.#options = options;
@@ -33,13 +33,13 @@ export class Procedures implements ProcedureRunner {
    * proposal.
    */
   refuses(): boolean {
-    if (this.#isRunning) this.#hasAsked = true;
+    if (this.#isRunning) this.#hasSentRequest = true;
     return this.#isRunning;
   }
 
   run(call: ProcedureCall, caller: ProcedureCaller, pending: PendingTree): ProcedureOutcome {
     this.#isRunning = true;
-    this.#hasAsked = false;
+    this.#hasSentRequest = false;
     try {
       return this.#attempt(call, caller, pending);
     } catch (error) {
@@ -60,9 +60,9 @@ export class Procedures implements ProcedureRunner {
         failure: { problem: `is not registered on the leader, server ${id}` },
       };
     const args: unknown = call.args === null ? undefined : JSON.parse(octetsToText(call.args));
-    const begun = clock.now();
+    const startedAt = clock.now();
     const access = new Access(() => pending.applied, skipAcl || procedureReads === 'all', auth);
-    const tree = new BoundedTree(pending, { access, identities: caller.identities }, clock, begun + MAX_TIME);
+    const tree = new BoundedTree(pending, { access, identities: caller.identities }, clock, startedAt + MAX_TIME);
     let value: unknown;
     try {
       const identities = caller.identities.map((one) => ({ ...one }));
@@ -73,16 +73,17 @@ export class Procedures implements ProcedureRunner {
       return { err: Err.noAuth, failure: { refused: { path, isCreate: false, isRead: true } } };
     } finally {
       tree.end();
-      this.#warn(call.name, clock.now() - begun);
+      this.#warn(call.name, clock.now() - startedAt);
     }
-    if (clock.now() - begun > MAX_TIME) throw new Error(`it took longer than ${MAX_TIME} ms`);
+    if (clock.now() - startedAt > MAX_TIME) throw new Error(`it took longer than ${MAX_TIME} ms`);
     if (tree.problem !== null) throw new Error(tree.problem);
-    const { operations, result } = returned(value);
+    const { operations, result } = checkReturned(value);
     const ops = multiOps(operations, undefined, call.defaultAcl);
-    const answer = answerOf(result);
-    const parts: readonly MultiOp[] = [answerPart(answer), ...ops];
+    const answer = responseOf(result);
+    const parts: readonly MultiOp[] = [responsePart(answer), ...ops];
     checkSize({ op: Op.multi, ops: parts }, '', maxRequestBytes);
-    if (this.#hasAsked) throw new Error('it used its node or a session, but may only read the tree that it is given');
+    if (this.#hasSentRequest)
+      throw new Error('it used its node or a session, but may only read the tree that it is given');
     return { ops, answer };
   }
 
@@ -95,7 +96,7 @@ export class Procedures implements ProcedureRunner {
 }
 
 /** Validates a procedure's return value. */
-function returned(value: unknown): { readonly operations: readonly MultiOperation[]; readonly result?: unknown } {
+function checkReturned(value: unknown): { readonly operations: readonly MultiOperation[]; readonly result?: unknown } {
   if (value instanceof Promise) {
     // Nothing else would handle its rejection.
     value.catch(() => {});
@@ -109,7 +110,7 @@ function returned(value: unknown): { readonly operations: readonly MultiOperatio
 }
 
 /** The JSON that is returned to the caller. */
-function answerOf(result: unknown): string {
+function responseOf(result: unknown): string {
   if (result === undefined) return '{}';
   const json = JSON.stringify(result) as string | undefined;
   if (json === undefined) throw new Error(`its result cannot be serialised as JSON: it is ${show(result)}`);

@@ -14,7 +14,7 @@ export interface GateHost {
   wake(): void;
 }
 
-interface Waiting {
+interface WaitingRequest {
   readonly message: SessionMessage;
   readonly from: LinkToken | null;
   /** For a sync: the earlier requests of its session have passed. */
@@ -22,14 +22,14 @@ interface Waiting {
 }
 
 /** One learner's queued requests. */
-interface Source {
+interface LearnerQueue {
   bytes: number;
   /** A sync response does not identify its request, so a link's syncs pass in order of arrival. */
-  readonly syncs: Fifo<Waiting>;
+  readonly syncs: Fifo<WaitingRequest>;
 }
 
 /** The flow of the leader's own requests, so that mass expiry gets the share of one session. */
-export const LEADERS_OWN = Long.UZERO;
+export const LEADER_FLOW = Long.UZERO;
 
 /**
  * Backpressure at the leader. Requests are proposed while the uncommitted transactions fit into a window and this turn
@@ -37,10 +37,10 @@ export const LEADERS_OWN = Long.UZERO;
  * rest waits in a {@link FairQueue}.
  */
 export class ProposalGate {
-  readonly queue = new FairQueue<Waiting>();
+  readonly queue = new FairQueue<WaitingRequest>();
   readonly #clock: Clock;
   readonly #host: GateHost;
-  readonly #sources = new Map<LinkToken, Source>();
+  readonly #sources = new Map<LinkToken, LearnerQueue>();
   /** Time spent on requests since the last pause, ms. */
   #spent = 0;
   #isPaused = false;
@@ -64,7 +64,7 @@ export class ProposalGate {
 
   /** Forwards as many requests as capacity and time allow. */
   advance(): void {
-    while (this.queue.length > 0 && this.#isOpen) this.#release(this.queue.shift() as Waiting);
+    while (this.queue.length > 0 && this.#isOpen) this.#release(this.queue.shift() as WaitingRequest);
   }
 
   /** The size of a learner's queued requests. */
@@ -88,7 +88,7 @@ export class ProposalGate {
     return !this.#isPaused && this.#host.uncommittedBytes() < THRESHOLDS.proposalWindowBytes;
   }
 
-  #release(waiting: Waiting): void {
+  #release(waiting: WaitingRequest): void {
     const { message, from } = waiting;
     const source = from === null ? undefined : this.#sources.get(from);
     if (source !== undefined) source.bytes -= sizeOfMessage(message);

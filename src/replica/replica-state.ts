@@ -77,7 +77,7 @@ export class ReplicaState implements StateMachine {
   readonly #stalls: StallEstimate;
   readonly procedures: Procedures;
   /** Represents this process as the server through which a session sends its requests. */
-  readonly #here: LinkToken = {};
+  readonly #localOwner: LinkToken = {};
   readonly #writer = new JuteWriter(4096);
   readonly #blocks = new ByteBlocks();
   readonly #options: ResolvedOptions;
@@ -130,8 +130,8 @@ export class ReplicaState implements StateMachine {
   }
 
   /** Makes the incoming tree visible and returns the one that it replaces; null if there is no incoming tree. */
-  showIncoming(): ZnodeTree | null {
-    this.showConfig();
+  publishIncoming(): ZnodeTree | null {
+    this.publishConfig();
     // An interrupted snapshot can be as large as the tree.
     this.#loader = null;
     this.#received = null;
@@ -146,7 +146,7 @@ export class ReplicaState implements StateMachine {
    * Writes the ensemble's configuration into the znode where clients read it. It sets no time, because each server's
    * own would make the trees differ. A standalone server has no configuration there.
    */
-  showConfig(): void {
+  publishConfig(): void {
     if (this.#options.standalone) return;
     const { text, version } = this.#ensemble;
     const shown = versionOf(this.configInTree);
@@ -219,7 +219,7 @@ export class ReplicaState implements StateMachine {
   }
 
   /** Stages a state from a backup like a received snapshot, as the change `zxid`. The current membership is kept. */
-  offer(tree: ZnodeTree, zxid: Long): void {
+  stageRestored(tree: ZnodeTree, zxid: Long): void {
     markRestored(tree, zxid);
     const text = this.configInTree;
     tree.setConfig(octetsFromText(text), versionOf(text) ?? ZXID_NONE, 0);
@@ -326,9 +326,9 @@ export class ReplicaState implements StateMachine {
     for (const { serverId, isParticipant, phase } of this.#host.learners()) {
       if (isParticipant && phase === 'active' && !observers.has(serverId as number)) present.push(serverId as number);
     }
-    const isUnderWay = compareZxid(this.#lastReconfig, this.tree.lastZxid) > 0;
-    const fewestParticipants = standaloneEnabled ? 2 : 1;
-    const terms = { reconfigEnabled, standalone, isUnderWay, text, version, fewestParticipants, present };
+    const isInProgress = compareZxid(this.#lastReconfig, this.tree.lastZxid) > 0;
+    const minParticipants = standaloneEnabled ? 2 : 1;
+    const terms = { reconfigEnabled, standalone, isInProgress, text, version, minParticipants, present };
     const next = nextConfig(request, terms, zxid);
     if ('text' in next) return next.text;
     logger('info', `reconfiguration rejected: ${next.cause}`, { server: id });
@@ -341,8 +341,8 @@ export class ReplicaState implements StateMachine {
     const record = recordOf(request);
     if (record.op === Op.createSession) {
       tracker.touch(request.sessionId, record.timeout, this.#host.now());
-      tracker.setOwner(request.sessionId, from ?? this.#here);
-    } else if (mustOwn(request) && !tracker.checkOwner(request.sessionId, from ?? this.#here)) {
+      tracker.setOwner(request.sessionId, from ?? this.#localOwner);
+    } else if (mustOwn(request) && !tracker.checkOwner(request.sessionId, from ?? this.#localOwner)) {
       return { op: Op.error, err: Err.sessionMoved };
     }
     return record;
@@ -356,7 +356,7 @@ export class ReplicaState implements StateMachine {
   revalidate(sessionId: Long, timeout: number, from: LinkToken | null): boolean {
     if (from !== null) this.#options.metrics.revalidations.add();
     if (!this.#touchKnown(sessionId, timeout, this.#host.now())) return false;
-    this.#tracker?.setOwner(sessionId, from ?? this.#here);
+    this.#tracker?.setOwner(sessionId, from ?? this.#localOwner);
     return true;
   }
 
@@ -381,7 +381,7 @@ export class ReplicaState implements StateMachine {
    * The leader's own requests that are due: closing expired sessions, and removing empty containers
    * and expired TTL znodes.
    */
-  duties(): Request[] {
+  maintenanceRequests(): Request[] {
     const tracker = this.#tracker;
     if (tracker === null) return [];
     const now = this.#host.now();

@@ -15,26 +15,26 @@ import { type ElectionMessage, Packet, type QuorumMessage } from '../zab/message
 import { type Action, Outbox } from '../zab/outbox.ts';
 import { Peer } from '../zab/peer.ts';
 import { Backpressure } from './backpressure.ts';
-import { DiskWatch } from './disk-watch.ts';
+import { DiskMonitor } from './disk-monitor.ts';
 import { DurableSends } from './durable-sends.ts';
 import type { SessionMessage } from './fair-queue.ts';
 import type { ReplicaControl, ReplicaHooks, ReplicaReport } from './hooks.ts';
 import { Integrity } from './integrity.ts';
-import { LinkPacer, type Slicing, usualSlicing } from './link-pacer.ts';
-import { type LinkOwner, LinkPort } from './link-port.ts';
-import { LoneWrites } from './lone-writes.ts';
-import { Measures } from './measures.ts';
+import { LinkHandler, type LinkOwner } from './link-handler.ts';
+import { defaultSlicing, LinkPacer, type Slicing } from './link-pacer.ts';
 import type { ResolvedOptions } from './options.ts';
 import { PackedEntries } from './packed-entries.ts';
 import { Persistence } from './persistence.ts';
 import { ProtocolTime } from './protocol-time.ts';
+import { ReplicaMetrics } from './replica-metrics.ts';
 import { ReplicaState } from './replica-state.ts';
 import { Restore, type RestoreDone, type SavedState } from './restore.ts';
 import { clockEpoch, epochAfterBackup } from './restored-state.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 import { SnapshotStreams, type StreamHost } from './snapshot-streams.ts';
 import { recoverStore } from './store-recovery.ts';
-import { TransportKeeper } from './transport-keeper.ts';
+import { TransportManager } from './transport-manager.ts';
+import { UnbatchedWrites } from './unbatched-writes.ts';
 import { identityOf, zabConfigOf } from './zab-config.ts';
 
 /** Limit on queued request bytes from a learner that has no request window: Apache ZooKeeper or an earlier release. */
@@ -59,41 +59,41 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   readonly #persistence: Persistence;
   readonly #warnings = new LogThrottle();
   /** The writes that the protocol waits for. */
-  readonly #writes: DiskWatch;
+  readonly #writes: DiskMonitor;
   /** Snapshots, which are written concurrently with them. */
-  readonly #snapshots: DiskWatch;
+  readonly #snapshots: DiskMonitor;
   readonly #time: ProtocolTime;
   readonly #durableSends = new DurableSends();
-  readonly #measures: Measures;
+  readonly #replicaMetrics: ReplicaMetrics;
   readonly #links = new Set<QuorumLink>();
   readonly #ensemble: EnsembleConfig;
-  readonly #transport: TransportKeeper;
+  readonly #transport: TransportManager;
   readonly #integrity: Integrity;
   #isRepairing = false;
   #restore: Restore | null = null;
-  readonly #loneWrites = new LoneWrites();
+  readonly #unbatchedWrites = new UnbatchedWrites();
   #draining = false;
-  #drainPlanned = false;
+  #drainScheduled = false;
   #stopped = false;
   #failed = false;
   /** The callbacks of `stop`. */
   #stopping: (() => void)[] | 'done' | null = null;
-  #nextDuties = 0;
-  #shownRole: Role = 'stopped';
-  #shownLeader: number | undefined;
-  #shownEpoch = 0;
+  #nextMaintenance = 0;
+  #publishedRole: Role = 'stopped';
+  #publishedLeader: number | undefined;
+  #publishedEpoch = 0;
   #serving = false;
   readonly #counts = { committed: 0, elections: 0, snapshotsSent: 0, linksClosed: 0 };
 
-  constructor(options: ResolvedOptions, hooks: ReplicaHooks, slicing: Slicing = usualSlicing(options.clock)) {
+  constructor(options: ResolvedOptions, hooks: ReplicaHooks, slicing: Slicing = defaultSlicing(options.clock)) {
     this.#options = options;
     this.#hooks = hooks;
     this.#history = new History(options.commitLogCount);
-    this.#measures = new Measures(options);
+    this.#replicaMetrics = new ReplicaMetrics(options);
     const ensemble = new EnsembleConfig(options.id, options.servers, options.configVersion, options.reconfigEnabled);
     this.#ensemble = ensemble;
     this.#integrity = new Integrity(options, ensemble, (error) => hooks.dataError(error));
-    this.#transport = new TransportKeeper(options, ensemble, this);
+    this.#transport = new TransportManager(options, ensemble, this);
     this.#time = new ProtocolTime(options.clock, options.tickTime / 2, () => this.#tick());
     this.#state = new ReplicaState(options, ensemble, {
       now: () => this.#time.now(),
@@ -117,14 +117,14 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     });
     this.#pacer = new LinkPacer(slicing);
     this.#streams = new SnapshotStreams(options.snapshotConcurrency, this.#pacer, this);
-    this.#writes = new DiskWatch(options, () => this.#peer.now);
-    this.#snapshots = new DiskWatch(options, () => this.#peer.now);
+    this.#writes = new DiskMonitor(options, () => this.#peer.now);
+    this.#snapshots = new DiskMonitor(options, () => this.#peer.now);
     this.#schedule = new SnapshotSchedule(options, () => this.#openSavedSnapshot(), this.#state);
     this.#persistence = new Persistence(
       options,
       this.#history,
       this.#state,
-      this.#measures,
+      this.#replicaMetrics,
       this.#writes,
       this.#durable,
     );
@@ -133,13 +133,13 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   // ---- ReplicaControl ----
 
   get role(): Role {
-    return this.#shownRole;
+    return this.#publishedRole;
   }
   get leaderId(): number | undefined {
-    return this.#shownLeader;
+    return this.#publishedLeader;
   }
   get epoch(): number {
-    return this.#shownEpoch;
+    return this.#publishedEpoch;
   }
   get serving(): boolean {
     return this.#serving;
@@ -151,7 +151,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     return this.#state.tree;
   }
   get awaitsTree(): boolean {
-    return this.#shownEpoch === 0 && (this.#peer.screen.knowsOfHistory || this.#history.empty === 'wait');
+    return this.#publishedEpoch === 0 && (this.#peer.screen.knowsOfHistory || this.#history.empty === 'wait');
   }
   get servers() {
     return this.#ensemble.servers;
@@ -176,7 +176,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     } catch (error) {
       this.#fail(error);
     }
-    this.#planDrain();
+    this.#scheduleDrain();
     return taken;
   }
 
@@ -205,7 +205,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     this.#history.heardEpoch = Math.max(this.#history.heardEpoch, epoch, epochAfterBackup(highest));
     this.#step((peer) => {
       restore.zxid = peer.replace(highest);
-      if (restore.zxid !== null) this.#state.offer(tree, restore.zxid);
+      if (restore.zxid !== null) this.#state.stageRestored(tree, restore.zxid);
     });
   }
 
@@ -236,7 +236,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   start(done: (error: Error | null) => void): void {
     const { storage, clock, logger, id } = this.#options;
     const failed = (error: Error) => this.stop(() => done(error));
-    const flushed = (ms: number): void => this.#measures.flushed(ms);
+    const flushed = (ms: number): void => this.#replicaMetrics.flushed(ms);
     storage.open({ serverId: id, clock, logger, flushed }, (error, config) => {
       if (error !== null) return failed(error);
       if (this.#stopped) return;
@@ -275,7 +275,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     this.#time.stop();
     const released = () => {
       this.#stopping = 'done';
-      for (const tell of waiting) tell();
+      for (const notify of waiting) notify();
     };
     this.#transport.close(() => this.#options.storage.close(released));
   }
@@ -284,7 +284,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     this.#load((error) => {
       if (error instanceof DataError) this.#integrity.report(error);
       if (this.#stopped || !this.#integrity.isRepairable(error)) return done(error);
-      this.#startOver(error, done);
+      this.#quarantineAndReload(error, done);
     });
   }
 
@@ -296,13 +296,13 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       identity,
       state: this.#state,
       schedule: this.#schedule,
-      measures: this.#measures,
+      measures: this.#replicaMetrics,
     };
     recoverStore(this.#options, parts, done);
   }
 
   /** Continues without history. Such a server has no vote until a healthy quorum has synchronised it. */
-  #startOver(cause: DataError, done: Done): void {
+  #quarantineAndReload(cause: DataError, done: Done): void {
     this.#integrity.quarantine(cause, (error) => (error === null ? this.#load(done) : done(error)));
   }
 
@@ -312,12 +312,12 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     if (!this.#integrity.isRepairable(cause)) return this.#fail(cause);
     this.#isRepairing = true;
     this.#step((peer) => peer.stop());
-    this.#startOver(cause, (error) => {
+    this.#quarantineAndReload(cause, (error) => {
       if (error !== null) return this.#fail(error);
       if (this.#stopped) return;
       this.#isRepairing = false;
       this.#durableSends.durable(this.#out.seq, false);
-      this.#move();
+      this.#reopenTransport();
     });
   }
 
@@ -365,10 +365,10 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   }
 
   incoming(link: QuorumLink): QuorumLinkHandler {
-    const port = new LinkPort(this);
+    const port = new LinkHandler(this);
     port.link = link;
     this.#links.add(link);
-    if (this.#input((peer) => peer.incoming(link))) this.#planDrain();
+    if (this.#input((peer) => peer.incoming(link))) this.#scheduleDrain();
     return port;
   }
 
@@ -432,7 +432,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     if (error !== null) return this.#fail(error);
     if (!this.#enter()) return;
     try {
-      this.#durableSends.durable(seq, this.#loneWrites.areExpected(this.#underWay));
+      this.#durableSends.durable(seq, this.#unbatchedWrites.areExpected(this.#inFlight));
       this.#peer.persisted(seq);
     } catch (failure) {
       return this.#fail(failure);
@@ -444,12 +444,13 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   #tick(): void {
     this.#step((peer) => {
       peer.tick();
-      if (peer.now < this.#nextDuties) return;
-      this.#nextDuties = peer.now + Math.min(this.#options.tickTime / 2, this.#options.containerCheckInterval);
+      if (peer.now < this.#nextMaintenance) return;
+      this.#nextMaintenance = peer.now + Math.min(this.#options.tickTime / 2, this.#options.containerCheckInterval);
       this.#dropSlow();
       this.#checkDisk();
       this.#markCommitted();
-      if (this.#serving) for (const request of this.#state.duties()) this.#backpressure.duty(request);
+      if (this.#serving)
+        for (const request of this.#state.maintenanceRequests()) this.#backpressure.submitMaintenance(request);
     });
   }
 
@@ -492,11 +493,11 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   // ---- effects ----
 
   /** Requests from one turn share one drain, and so one disk write (group commit) and one write to each server. */
-  #planDrain(): void {
-    if (this.#drainPlanned || this.#draining) return;
-    this.#drainPlanned = true;
+  #scheduleDrain(): void {
+    if (this.#drainScheduled || this.#draining) return;
+    this.#drainScheduled = true;
     this.#options.clock.defer(() => {
-      this.#drainPlanned = false;
+      this.#drainScheduled = false;
       if (!this.#stopped) this.#drain();
     });
   }
@@ -511,7 +512,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
         this.#send();
         this.#apply();
         this.#act();
-        this.#show();
+        this.#publish();
         if (this.#serving && !this.#stopped) this.#backpressure.advance();
       } while (!this.#out.empty && !this.#stopped);
     } catch (error) {
@@ -519,40 +520,40 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       return this.#fail(error);
     }
     this.#draining = false;
-    if (!this.#stopped) this.#time.arm(Math.min(this.#peer.deadline, Math.max(this.#nextDuties, this.#peer.now)));
+    if (!this.#stopped) this.#time.arm(Math.min(this.#peer.deadline, Math.max(this.#nextMaintenance, this.#peer.now)));
   }
 
   /** Transactions that this server has logged and not applied. */
-  get #underWay(): number {
+  get #inFlight(): number {
     return this.#history.tail.length + this.#out.committed.length;
   }
 
   #persist(): void {
     const ops = this.#out.persist;
-    for (let i = 0; i < ops.length; i++) this.#persistence.carryOut(ops[i]);
+    for (let i = 0; i < ops.length; i++) this.#persistence.execute(ops[i]);
     ops.length = 0;
   }
 
   #send(): void {
     const { sendLinks, sendMessages, durableSends } = this.#out;
-    const isLone = this.#loneWrites.areExpected(this.#underWay);
+    const isUnbatched = this.#unbatchedWrites.areExpected(this.#inFlight);
     // The last of several messages to a link flushes the others too.
     for (let i = 0; i < sendLinks.length; i++) {
-      (sendLinks[i] as QuorumLink).send(sendMessages[i], isLone && sendLinks[i + 1] !== sendLinks[i]);
+      (sendLinks[i] as QuorumLink).send(sendMessages[i], isUnbatched && sendLinks[i + 1] !== sendLinks[i]);
     }
     sendLinks.length = 0;
     sendMessages.length = 0;
-    this.#durableSends.add(durableSends, isLone);
+    this.#durableSends.add(durableSends, isUnbatched);
     durableSends.length = 0;
   }
 
   #apply(): void {
     const { committed } = this.#out;
     if (committed.length === 0) return;
-    this.#loneWrites.committed(this.#underWay);
-    this.#measures.committed(committed.length);
+    this.#unbatchedWrites.committed(this.#inFlight);
+    this.#replicaMetrics.committed(committed.length);
     for (let i = 0; i < committed.length; i++) this.#applyOne(committed[i]);
-    this.#measures.batchApplied();
+    this.#replicaMetrics.batchApplied();
     this.#counts.committed += committed.length;
     this.#schedule.logged(committed.length);
     committed.length = 0;
@@ -562,7 +563,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   #applyOne(entry: LogEntry): void {
     const hidden = this.#state.incoming !== null;
     const { txn, result } = this.#state.apply(entry, this.#applying);
-    this.#measures.applied(txn);
+    this.#replicaMetrics.applied(txn);
     this.#backpressure.applied(txn.header);
     if (!hidden) this.#hooks.applied(txn, result);
   }
@@ -606,11 +607,11 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       case 'revalidated':
         return this.#hooks.revalidated(action.sessionId, action.valid);
       case 'serversChanged':
-        if (!this.#transport.change()) this.#move();
+        if (!this.#transport.change()) this.#reopenTransport();
         return;
       case 'configChanged':
         // Otherwise it becomes visible when serving resumes, together with the watch events for the znode.
-        if (this.#serving) this.#state.showConfig();
+        if (this.#serving) this.#state.publishConfig();
         this.#keepConfig();
         return this.#hooks.configChanged(this.#ensemble.version, this.#ensemble.servers);
       case 'log':
@@ -636,7 +637,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
    * Closes every link and starts the next role on a reopened transport: after a repair, or because this transport
    * cannot change its members while it is open.
    */
-  #move(): void {
+  #reopenTransport(): void {
     this.#peer.stop();
     for (const link of this.#links) this.#forget(link);
     this.#transport.reopen((error) => (error === null ? this.#step((peer) => peer.start()) : this.#fail(error)));
@@ -645,7 +646,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   #dial(peer: number): void {
     const transport = this.#transport.current;
     if (transport === null) return;
-    const port = new LinkPort(this);
+    const port = new LinkHandler(this);
     port.link = transport.dial(peer, port);
     this.#links.add(port.link);
     this.#peer.dialled(port.link);
@@ -677,37 +678,41 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
 
   // ---- externally visible state ----
 
-  #show(): void {
+  #publish(): void {
     const peer = this.#peer;
     const serving = peer.serving;
-    this.#measures.role(peer);
+    this.#replicaMetrics.role(peer);
     if (serving && !this.#serving) this.#beginServing();
     const role: Role = serving ? (peer.kind as Role) : this.#stopping === null ? 'looking' : 'stopped';
     const leader = serving ? peer.leaderId : undefined;
-    if (role !== this.#shownRole || leader !== this.#shownLeader || (serving && peer.epoch !== this.#shownEpoch)) {
-      if (role === 'looking' && this.#shownRole !== 'looking') this.#counts.elections++;
-      this.#shownRole = role;
-      this.#shownLeader = leader;
-      if (serving) this.#shownEpoch = peer.epoch;
+    if (
+      role !== this.#publishedRole ||
+      leader !== this.#publishedLeader ||
+      (serving && peer.epoch !== this.#publishedEpoch)
+    ) {
+      if (role === 'looking' && this.#publishedRole !== 'looking') this.#counts.elections++;
+      this.#publishedRole = role;
+      this.#publishedLeader = leader;
+      if (serving) this.#publishedEpoch = peer.epoch;
       if (role !== 'leading') this.#state.stopLeading();
       if (!serving) this.#setServing(false);
-      this.#hooks.roleChanged(role, leader, this.#shownEpoch);
+      this.#hooks.roleChanged(role, leader, this.#publishedEpoch);
     }
     if (serving) this.#setServing(true);
   }
 
   #beginServing(): void {
-    const old = this.#state.showIncoming();
+    const old = this.#state.publishIncoming();
     if (this.#peer.kind === 'leading') this.#state.startLeading();
     if (old !== null) this.#hooks.treeReplaced(old, this.#state.tree);
     if (old !== null) this.#integrity.watchDigests(this.#state.tree, () => this.#step((peer) => peer.digestMismatch()));
-    if (this.#restore !== null) this.#options.clock.defer(() => this.#goOnRestoring());
+    if (this.#restore !== null) this.#options.clock.defer(() => this.#continueRestore());
   }
 
   /** Serving has resumed: with the restored state, or in an epoch that is high enough for it. */
-  #goOnRestoring(): void {
+  #continueRestore(): void {
     if (this.#restore?.zxid === null) this.#replace();
-    else this.#restore?.shown(this.#state.tree);
+    else this.#restore?.established(this.#state.tree);
   }
 
   #setServing(serving: boolean): void {

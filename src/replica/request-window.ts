@@ -7,7 +7,7 @@ import { Packet } from '../zab/messages.ts';
 import { FairQueue, isSync, type SessionMessage, sessionOf, sizeOfMessage } from './fair-queue.ts';
 
 /** A write that was sent and whose transaction has not been applied. */
-interface Write {
+interface InFlightWrite {
   readonly cxid: number;
   readonly size: number;
   /** Syncs of its session that are sent when it has been applied. */
@@ -15,7 +15,7 @@ interface Write {
 }
 
 /** The writes of one session that are in flight. */
-class Writes extends Fifo<Write> {
+class SessionWrites extends Fifo<InFlightWrite> {
   heldSyncs = 0;
 }
 
@@ -27,7 +27,7 @@ class Writes extends Fifo<Write> {
 export class RequestWindow {
   readonly queue = new FairQueue<{ readonly message: SessionMessage }>();
   readonly #send: (message: SessionMessage) => void;
-  readonly #inFlight = new LongMap<Writes>();
+  readonly #inFlight = new LongMap<SessionWrites>();
   #bytes = 0;
 
   constructor(send: (message: SessionMessage) => void) {
@@ -35,7 +35,7 @@ export class RequestWindow {
   }
 
   add(message: SessionMessage): void {
-    if (this.queue.length === 0 && this.#hasRoom) this.#pass(message);
+    if (this.queue.length === 0 && this.#hasCapacity) this.#pass(message);
     else this.queue.push(sessionOf(message), { message });
   }
 
@@ -43,7 +43,7 @@ export class RequestWindow {
   applied({ clientId, cxid }: TxnHeader): void {
     const writes = this.#inFlight.get(clientId);
     if (writes === undefined || writes.peek()?.cxid !== cxid) return;
-    const { size, syncs } = writes.shift() as Write;
+    const { size, syncs } = writes.shift() as InFlightWrite;
     this.#bytes -= size;
     if (writes.length === 0) this.#inFlight.delete(clientId);
     if (syncs === null) return;
@@ -54,7 +54,7 @@ export class RequestWindow {
 
   /** Sends as many requests as there is capacity for. */
   advance(): void {
-    while (this.queue.length > 0 && this.#hasRoom) this.#pass(this.queue.shift()!.message);
+    while (this.queue.length > 0 && this.#hasCapacity) this.#pass(this.queue.shift()!.message);
   }
 
   /** The link is gone, and all requests with it. */
@@ -64,7 +64,7 @@ export class RequestWindow {
     this.#bytes = 0;
   }
 
-  get #hasRoom(): boolean {
+  get #hasCapacity(): boolean {
     return this.#bytes < THRESHOLDS.requestWindowBytes;
   }
 
@@ -77,10 +77,10 @@ export class RequestWindow {
     this.#send(message);
   }
 
-  #track(sessionId: Long, write: Write): void {
+  #track(sessionId: Long, write: InFlightWrite): void {
     let writes = this.#inFlight.get(sessionId);
     if (writes === undefined) {
-      writes = new Writes();
+      writes = new SessionWrites();
       this.#inFlight.set(sessionId, writes);
     }
     writes.push(write);

@@ -2,8 +2,8 @@ import type Long from 'long';
 import { ZabError } from '../model/errors.ts';
 import { epochOf } from '../model/zxid.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
-import { EPOCH_LEAP } from '../zab/messages.ts';
-import { epochAfterBackup, LAST_RESTORED_EPOCH } from './restored-state.ts';
+import { MAX_EPOCH_JUMP } from '../zab/messages.ts';
+import { epochAfterBackup, MAX_RESTORED_EPOCH } from './restored-state.ts';
 
 /** A state from a backup. */
 export interface SavedState {
@@ -31,7 +31,7 @@ export class Restore {
   /** Why it cannot start on a server that would lead in `epoch`; null if it can. */
   refusal(mayReplace: boolean, epoch: number): ZabError | null {
     const last = epochOf(this.state.highest);
-    if (epochAfterBackup(this.state.highest) >= Math.min(epoch + EPOCH_LEAP, LAST_RESTORED_EPOCH)) {
+    if (epochAfterBackup(this.state.highest) >= Math.min(epoch + MAX_EPOCH_JUMP, MAX_RESTORED_EPOCH)) {
       return new ZabError(
         'BAD_ARGUMENTS',
         `BAD_ARGUMENTS: the state is from epoch ${last}, which the ensemble cannot reach: nothing was restored`,
@@ -45,7 +45,7 @@ export class Restore {
   }
 
   /** A quorum has adopted the state that this server now serves. */
-  shown(tree: ZnodeTree): void {
+  established(tree: ZnodeTree): void {
     if (tree === this.state.tree) return this.end(null, this.zxid as Long);
     const text = 'another server became the leader during the restore; check there which state the ensemble has';
     this.end(new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: ${text}`, 'unknown'));

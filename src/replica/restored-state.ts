@@ -5,7 +5,7 @@ import { CONFIG_PATH } from '../tree/paths.ts';
 import { PZXID } from '../tree/store/row.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import { restorePoint } from '../tree/tree-diff.ts';
-import { EPOCH_LEAP, LAST_EPOCH } from '../zab/messages.ts';
+import { MAX_EPOCH, MAX_EPOCH_JUMP } from '../zab/messages.ts';
 
 /*
  * Logic shared by offline and live restores (docs/operations/backups.md#zxids-and-fencing-tokens). A backup cannot know
@@ -17,7 +17,7 @@ const CLOCK_ORIGIN = Date.UTC(2019, 0);
 /** The clock epoch advances by one in this time, in ms. */
 export const EPOCH_TIME = 1000;
 /** No restore goes beyond this epoch, so that enough are left for elections. */
-export const LAST_RESTORED_EPOCH = LAST_EPOCH - 2 * EPOCH_LEAP;
+export const MAX_RESTORED_EPOCH = MAX_EPOCH - 2 * MAX_EPOCH_JUMP;
 /** Epochs from here on come from the clock: elections do not get that far. */
 const FIRST_CLOCK_EPOCH = 0x1000000;
 const SKIPPED_EPOCHS = 0x10000;
@@ -25,7 +25,7 @@ const SKIPPED_EPOCHS = 0x10000;
 /** The epoch of a wall clock time; 0 if the clock is obviously wrong. */
 export function clockEpoch(wall: number): number {
   const epoch = Math.floor((wall - CLOCK_ORIGIN) / EPOCH_TIME);
-  return epoch < FIRST_CLOCK_EPOCH || epoch > LAST_RESTORED_EPOCH ? 0 : epoch;
+  return epoch < FIRST_CLOCK_EPOCH || epoch > MAX_RESTORED_EPOCH ? 0 : epoch;
 }
 
 /**

@@ -1,7 +1,7 @@
 import type Long from 'long';
 import { LongMap } from '../util/long-map.ts';
 
-interface Tracked {
+interface TrackedSession {
   readonly id: Long;
   timeout: number;
   /** The deadline of the bucket that it is in. */
@@ -18,8 +18,8 @@ interface Tracked {
  */
 export class SessionTracker {
   readonly #tick: number;
-  readonly #sessions = new LongMap<Tracked>();
-  readonly #buckets = new Map<number, Set<Tracked>>();
+  readonly #sessions = new LongMap<TrackedSession>();
+  readonly #buckets = new Map<number, Set<TrackedSession>>();
 
   constructor(tick: number) {
     this.#tick = tick;
@@ -55,7 +55,7 @@ export class SessionTracker {
     return true;
   }
 
-  #leaveBucket(session: Tracked): void {
+  #leaveBucket(session: TrackedSession): void {
     const bucket = this.#buckets.get(session.deadline);
     if (bucket?.delete(session) && bucket.size === 0) this.#buckets.delete(session.deadline);
   }
@@ -72,8 +72,8 @@ export class SessionTracker {
    * The sessions that have expired, the earliest first, each reported once. They stay known as
    * expired until {@link remove}.
    */
-  expired(now: number): Pick<Tracked, 'id' | 'timeout'>[] {
-    const out: Tracked[] = [];
+  expired(now: number): Pick<TrackedSession, 'id' | 'timeout'>[] {
+    const out: TrackedSession[] = [];
     const due = [...this.#buckets.keys()].filter((deadline) => deadline <= now).sort((a, b) => a - b);
     for (const deadline of due) {
       for (const session of this.#buckets.get(deadline) ?? []) {

@@ -30,7 +30,7 @@ export class SnapshotSchedule {
     this.#options = options;
     this.#open = open;
     this.#state = state;
-    this.#due = this.#draw();
+    this.#due = this.#randomThresholds();
   }
 
   /** Counts transactions that were added to the log. */
@@ -56,7 +56,7 @@ export class SnapshotSchedule {
     const since = clock.now();
     this.#running = true;
     this.#since = 0;
-    this.#due = this.#draw();
+    this.#due = this.#randomThresholds();
     const end = (what: string) => (error: Error | null) => {
       if (error !== null) logger('warn', `${what} failed: ${error.message}`, { server: id });
       return error === null;
@@ -89,7 +89,7 @@ export class SnapshotSchedule {
     return logged >= table.bytes + ZNODE_OVERHEAD * nodeCount;
   }
 
-  #draw(): number {
+  #randomThresholds(): number {
     const half = Math.max(1, Math.floor(this.#options.snapCount / 2));
     return half + this.#options.random.below(half);
   }

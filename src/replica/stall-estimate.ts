@@ -24,17 +24,17 @@ export class StallEstimate {
   /** The close of this session is about to be applied. */
   closing(tree: ZnodeTree, session: Long, now: number): void {
     const ephemerals = tree.owners.of(session)?.size ?? 0;
-    if (ephemerals >= this.#lately(now)) this.#ended = { ephemerals, until: now + this.#memory };
+    if (ephemerals >= this.#recentlyClosed(now)) this.#ended = { ephemerals, until: now + this.#memory };
   }
 
   /** In ms. Takes time in proportion to the number of sessions. */
   longest(tree: ZnodeTree, now: number): number {
-    let most = this.#lately(now);
-    for (const owned of tree.owners.sets()) most = Math.max(most, owned.size);
-    return Math.max(most * TIME_PER_EPHEMERAL, tree.table.mostChildren * TIME_PER_CHILD);
+    let largest = this.#recentlyClosed(now);
+    for (const owned of tree.owners.sets()) largest = Math.max(largest, owned.size);
+    return Math.max(largest * TIME_PER_EPHEMERAL, tree.table.maxChildren * TIME_PER_CHILD);
   }
 
-  #lately(now: number): number {
+  #recentlyClosed(now: number): number {
     return now < this.#ended.until ? this.#ended.ephemerals : 0;
   }
 }

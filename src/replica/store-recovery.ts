@@ -4,8 +4,8 @@ import type { Done, Recovered } from '../seams/storage.ts';
 import type { EnsembleConfig } from '../zab/ensemble-config.ts';
 import type { History } from '../zab/history.ts';
 import { type Identity, parseIdentity } from '../zab/identity.ts';
-import type { Measures } from './measures.ts';
 import type { ResolvedOptions } from './options.ts';
+import type { ReplicaMetrics } from './replica-metrics.ts';
 import type { ReplicaState } from './replica-state.ts';
 import { clockEpoch, endsInRestore } from './restored-state.ts';
 import type { SnapshotSchedule } from './snapshot-schedule.ts';
@@ -18,7 +18,7 @@ export interface RecoveredParts {
   readonly identity: Identity;
   readonly state: ReplicaState;
   readonly schedule: SnapshotSchedule;
-  readonly measures: Measures;
+  readonly measures: ReplicaMetrics;
 }
 
 /** Reads the open store into `parts`: at startup, and again after a quarantine. */

@@ -43,8 +43,8 @@ export interface OpenFile {
 
 /** Notifications about a lock, in addition to the result of acquiring it. */
 export interface LockNotes {
-  /** Determining whether the current holder is alive takes time. `giveUp` aborts the wait with an error. */
-  waiting(reason: string, giveUp: () => void): void;
+  /** Determining whether the current holder is alive takes time. `abort` aborts the wait with an error. */
+  waiting(reason: string, abort: () => void): void;
   /** The lock was lost without being released, so another process might hold it. */
   lost(error: Error): void;
 }

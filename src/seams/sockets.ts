@@ -77,7 +77,7 @@ export interface Sockets {
   /**
    * Listens on an address. `accept` returns the handler of each new connection. `done` is called once, never
    * synchronously, with the listener or an error (port in use, no such address, invalid port). An error with the `code`
-   * EADDRINUSE or EADDRNOTAVAIL might be transient, and a server can retry. `trouble` reports that a connection could
+   * EADDRINUSE or EADDRNOTAVAIL might be transient, and a server can retry. `onError` reports that a connection could
    * not be accepted, for example for lack of file descriptors or because of its certificate; listening continues.
    */
   listen(
@@ -85,7 +85,7 @@ export interface Sockets {
     port: number,
     accept: (socket: ByteSocket) => SocketHandler,
     done: (error: Error | null, listener?: Listener) => void,
-    trouble: (reason: string) => void,
+    onError: (reason: string) => void,
   ): void;
   /**
    * Resolves a host name; an address resolves to itself. `done` is called once, never synchronously. `all` lists all

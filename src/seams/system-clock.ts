@@ -3,7 +3,7 @@ import type { Clock, TimerHandle } from './clock.ts';
 import type { Random } from './random.ts';
 
 /** The longest delay that the host's timers support, in ms. A longer one would fire immediately. */
-const LONGEST = 0x7fffffff;
+const MAX_DELAY = 0x7fffffff;
 
 /**
  * The host's clock. Functions deferred in one turn share one wake-up and run in order. Functions that they defer run
@@ -38,7 +38,7 @@ export function systemClock(): Clock {
     // Look up `Date` at each call, so that a test's fake date appears in its Stats.
     wall: () => Date.now(),
     // Add 1, because the host counts from the last full millisecond and can fire up to 1 ms early.
-    setTimer: (ms, fn): TimerHandle => setTimeout(fn, ms > 0 ? Math.min(Math.ceil(ms) + 1, LONGEST) : 0),
+    setTimer: (ms, fn): TimerHandle => setTimeout(fn, ms > 0 ? Math.min(Math.ceil(ms) + 1, MAX_DELAY) : 0),
     clearTimer: (handle) => clearTimeout(handle as ReturnType<typeof setTimeout>),
     defer(fn) {
       queue.push(fn);

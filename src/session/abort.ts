@@ -5,34 +5,34 @@ export interface Abortable {
 }
 
 /** The only listener of a signal, shared by all calls in this process that wait with it. */
-class SignalWatch {
+class SignalListener {
   readonly waiting = new Set<Abortable>();
 
   handleEvent(): void {
-    for (const one of [...this.waiting]) one.aborted();
+    for (const abortable of [...this.waiting]) abortable.aborted();
   }
 }
 
-const watches = new WeakMap<AbortSignal, SignalWatch>();
+const watches = new WeakMap<AbortSignal, SignalListener>();
 
 /**
  * Calls `one.aborted()` when `signal` aborts. Does nothing without a signal. All calls with the same signal share one
  * listener, because Node.js warns about a leak above ten.
  */
-export function listenToAbort(signal: AbortSignal | null | undefined, one: Abortable): void {
+export function listenToAbort(signal: AbortSignal | null | undefined, abortable: Abortable): void {
   if (!signal) return;
   let watch = watches.get(signal);
   if (watch === undefined) {
-    watch = new SignalWatch();
+    watch = new SignalListener();
     watches.set(signal, watch);
   }
   if (watch.waiting.size === 0) signal.addEventListener('abort', watch);
-  watch.waiting.add(one);
+  watch.waiting.add(abortable);
 }
 
 /** Undoes {@link listenToAbort}. */
-export function forgetAbort(signal: AbortSignal | null | undefined, one: Abortable): void {
+export function unlistenToAbort(signal: AbortSignal | null | undefined, abortable: Abortable): void {
   if (!signal) return;
   const watch = watches.get(signal);
-  if (watch?.waiting.delete(one) && watch.waiting.size === 0) signal.removeEventListener('abort', watch);
+  if (watch?.waiting.delete(abortable) && watch.waiting.size === 0) signal.removeEventListener('abort', watch);
 }

@@ -14,7 +14,7 @@ import { detached } from '../util/bytes.ts';
  */
 
 /** The correct usage of each call, for error messages. */
-const FORMS = {
+const USAGES = {
   create: "create(path, data, { mode: 'ephemeral' })",
   delete: 'delete(path, { version: 3 })',
   deleteTree: 'deleteTree(path, { signal })',
@@ -40,7 +40,7 @@ const FORMS = {
   connect: "connect('host:2181', { timeout: 10_000 })",
 } as const;
 
-export type CallName = keyof typeof FORMS;
+export type CallName = keyof typeof USAGES;
 
 export function badArgument(what: string, path?: string): ZabError {
   const about = path === undefined ? '' : ` ${path}`;
@@ -49,7 +49,7 @@ export function badArgument(what: string, path?: string): ZabError {
 
 /** The error for an invalid path, or null for a valid one. In reads and watches, the empty path means the root. */
 export function pathError(path: string): ZabError | null {
-  const problem = checkedText(path) === '' ? null : pathProblem(path);
+  const problem = checkedString(path) === '' ? null : pathProblem(path);
   return problem === null ? null : badArgument(`invalid path: ${problem}`, path);
 }
 
@@ -62,20 +62,20 @@ export function checkedPath(path: string): string {
 
 /** Checks the path of a znode to write, and returns it. `suffix` is what the server will append. */
 export function checkedTarget(path: string, suffix = ''): string {
-  const problem = pathProblem(checkedText(path) + suffix);
+  const problem = pathProblem(checkedString(path) + suffix);
   if (problem !== null) throw badArgument(`invalid path: ${problem}`, path);
   return path;
 }
 
 /** Checks a prefix of paths, and returns it; blank or "/" means all paths. */
 export function checkedPrefix(prefix: string): string {
-  const problem = checkedText(prefix).trim() === '' ? null : pathProblem(`${prefix}x`);
+  const problem = checkedString(prefix).trim() === '' ? null : pathProblem(`${prefix}x`);
   if (problem !== null) throw badArgument(`invalid path prefix: ${problem}`, prefix);
   return prefix;
 }
 
 /** Checks only that a path is a string, and returns it. */
-export function checkedText(path: string): string {
+export function checkedString(path: string): string {
   if (typeof path !== 'string') throw badArgument(`the path must be a string, not ${show(path)}`);
   return path;
 }
@@ -97,7 +97,7 @@ export function checkedTimeout(timeout: number, max = Number.POSITIVE_INFINITY):
 /** Checks a list of operations, and returns it. */
 export function checkedList<T extends object>(call: 'multi' | 'multiRead', operations: readonly T[]): readonly T[] {
   if (!Array.isArray(operations))
-    throw badArgument(`${FORMS[call]} takes a list of operations, not ${show(operations)}`);
+    throw badArgument(`${USAGES[call]} takes a list of operations, not ${show(operations)}`);
   for (const operation of operations) {
     if (typeof operation !== 'object' || operation === null)
       throw badArgument(`an operation must be an object, not ${show(operation)}`);
@@ -112,7 +112,7 @@ export function checkedList<T extends object>(call: 'multi' | 'multiRead', opera
 export function checkOptions(call: CallName, options: object | undefined, path?: string): void {
   if (options === undefined || options === null) return;
   if (typeof options !== 'object' || Array.isArray(options) || isSignal(options)) {
-    throw badArgument(`the options must be an object, not ${show(options)}: ${FORMS[call]}`, path);
+    throw badArgument(`the options must be an object, not ${show(options)}: ${USAGES[call]}`, path);
   }
   const { signal } = options as CallOptions;
   if (signal && !isSignal(signal)) throw badArgument(`the signal must be an AbortSignal, not ${show(signal)}`, path);
@@ -120,9 +120,9 @@ export function checkOptions(call: CallName, options: object | undefined, path?:
 }
 
 function checkWatch(call: CallName, options: ReadOptions, path: string | undefined): void {
-  refuseForeign(call, options, 'watch', ['watcher'], path);
+  rejectForeignOptions(call, options, 'watch', ['watcher'], path);
   if (options.watch && typeof options.watch !== 'function') {
-    throw badArgument(`the watch must be a function, not ${show(options.watch)}: ${FORMS[call]}`, path);
+    throw badArgument(`the watch must be a function, not ${show(options.watch)}: ${USAGES[call]}`, path);
   }
 }
 
@@ -136,7 +136,7 @@ export const isSignal = (value: object): boolean => typeof (value as Partial<Abo
  * requests something. Options can carry fields for other libraries, but an effect that the caller expects must not be
  * dropped silently.
  */
-export function refuseForeign(
+export function rejectForeignOptions(
   call: CallName,
   options: object,
   own: string,
@@ -148,7 +148,7 @@ export function refuseForeign(
   for (const name of names) {
     const value = given[name];
     if (value === true || typeof value === 'function' || (typeof value === 'number' && value !== 0)) {
-      throw badArgument(`${name} is not a valid option, use ${own}: ${FORMS[call]}`, path);
+      throw badArgument(`${name} is not a valid option, use ${own}: ${USAGES[call]}`, path);
     }
   }
 }

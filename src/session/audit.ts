@@ -11,7 +11,7 @@ import { decodeRequestBody } from '../wire/requests.ts';
 import { aclText, auditLine, usersIn, znodeType } from './audit-entry.ts';
 
 /** The fields of an audit entry that describe the operation. */
-type Deed = Pick<AuditEntry, 'operation' | 'znode' | 'znode_type' | 'acl'>;
+type AuditedOperation = Pick<AuditEntry, 'operation' | 'znode' | 'znode_type' | 'acl'>;
 
 /**
  * Writes the audit log (docs/operations/security.md#audit-log). It records the changes of this server's sessions and
@@ -97,19 +97,20 @@ export class Audit {
     const queue = table.get(clientId)!;
     const request = queue.shift()!;
     if (queue.length === 0) table.delete(clientId);
-    this.#answered(request, result);
+    this.#completed(request, result);
   }
 
-  #answered(request: Request, { err, path, results }: TxnResult): void {
+  #completed(request: Request, { err, path, results }: TxnResult): void {
     const record = recordOf(request);
-    const who = {
+    const actor = {
       session: formatZxid(request.sessionId),
       user: usersIn(request.auth),
       ip: request.auth.find(isAddress)?.id,
     };
-    const done: Deed[] = err === Err.ok && results !== null ? partsOf(record, results) : deedOf(record, path);
+    const done: AuditedOperation[] =
+      err === Err.ok && results !== null ? partsOf(record, results) : operationOf(record, path);
     for (const { operation, ...what } of done)
-      this.#add({ ...who, operation, ...what, result: err === Err.ok ? 'success' : 'failure' });
+      this.#add({ ...actor, operation, ...what, result: err === Err.ok ? 'success' : 'failure' });
   }
 
   #add(entry: AuditEntry): void {
@@ -131,7 +132,7 @@ function recordOf({ record, op, body }: Request): LeaderRequest | SyncRequest | 
 }
 
 /** `path` comes from the result and includes any sequence number. It is null if the request failed. */
-function deedOf(record: LeaderRequest | SyncRequest | null, path: string | null): Deed[] {
+function operationOf(record: LeaderRequest | SyncRequest | null, path: string | null): AuditedOperation[] {
   switch (record?.op) {
     case Op.create:
     case Op.create2:
@@ -154,9 +155,9 @@ function deedOf(record: LeaderRequest | SyncRequest | null, path: string | null)
 }
 
 /** One entry for each change of a multi or of a procedure. A procedure's changes are not in its request. */
-function partsOf(record: LeaderRequest | SyncRequest | null, results: readonly OpResult[]): Deed[] {
+function partsOf(record: LeaderRequest | SyncRequest | null, results: readonly OpResult[]): AuditedOperation[] {
   const ops = record?.op === Op.multi && record.ops.length === results.length ? record.ops : [];
-  return results.flatMap(({ type, path }, i): Deed[] => {
+  return results.flatMap(({ type, path }, i): AuditedOperation[] => {
     const part = ops[i];
     const znode = path ?? part?.path;
     switch (type) {

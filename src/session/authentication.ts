@@ -7,7 +7,7 @@ import type { Random } from '../seams/random.ts';
 import { digestIdBy, type Hash } from '../tree/digest-id.ts';
 import { type Octets, octetsToText } from '../util/bytes.ts';
 import { isSameSecret } from '../util/same-secret.ts';
-import type { OwnScheme } from './own-scheme.ts';
+import type { CustomScheme } from './custom-scheme.ts';
 
 /** Limits on the identities of one client: their number and their total length. */
 const MAX_IDENTITIES = 100;
@@ -22,7 +22,7 @@ export interface AuthenticationOptions {
   /** Identities that bypass all ACLs. */
   readonly superUsers: readonly Id[];
   /** Custom schemes, by name. */
-  readonly schemes: ReadonlyMap<string, OwnScheme>;
+  readonly schemes: ReadonlyMap<string, CustomScheme>;
   /** A client needs an identity of one of these schemes. If empty, authentication is optional. */
   readonly enforceAuthSchemes: readonly string[];
 }
@@ -50,7 +50,7 @@ export class Authentication {
   }
 
   /** Starts a SASL exchange. Null if SASL is disabled. */
-  login(): SaslServer | null {
+  startSasl(): SaslServer | null {
     const { saslUsers } = this.#options;
     return saslUsers.size === 0 ? null : new SaslServer(CLIENT_SERVICE, saslUsers, this.#random);
   }
@@ -101,7 +101,7 @@ export class Authentication {
   }
 
   /** Whether this scheme is among `enforceAuthSchemes`. */
-  needs(scheme: string): boolean {
+  requiresScheme(scheme: string): boolean {
     return this.#options.enforceAuthSchemes.includes(scheme);
   }
 

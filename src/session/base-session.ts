@@ -21,7 +21,7 @@ import type { Clock } from '../seams/clock.ts';
 import { CONFIG_PATH } from '../tree/paths.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
 import { type CallName, checkedKind, checkedPath, signalOf } from './arguments.ts';
-import { Answers } from './call-settler.ts';
+import { CallSettler } from './call-settler.ts';
 import { abortError, CallKind, type CallKindCode, untilAborted } from './calls.ts';
 import { INTERNALS, type SessionInternals } from './internals.ts';
 import { GuardedEmitter, type ListenerErrors } from './listeners.ts';
@@ -65,7 +65,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   abstract readonly readOnly: boolean;
   abstract readonly lastZxid: Long;
   readonly [INTERNALS]: SessionInternals;
-  protected readonly settler = new Answers();
+  protected readonly settler = new CallSettler();
   protected readonly readyCalls = new ReadyCalls();
   protected readonly closeCalled = new AbortController();
   protected currentState: SessionState;
@@ -84,9 +84,9 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
     this[INTERNALS] = {
       clock: options.clock,
       closing: this.closeCalled.signal,
-      keepsCalls: options.transparentFailover,
+      retainsCalls: options.transparentFailover,
       suspendedAt: () => this.suspendedAt,
-      trouble: () => (this.currentState === 'suspended' ? this.suspensionReason() : undefined),
+      unavailableReason: () => (this.currentState === 'suspended' ? this.suspensionReason() : undefined),
     };
   }
 
@@ -99,7 +99,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   }
 
   ready(options?: CallOptions): Promise<void> {
-    return this.readyCalls.ask(options, (signal) => this.refusal('', signal, false));
+    return this.readyCalls.wait(options, (signal) => this.refusal('', signal, false));
   }
 
   toJSON(): object {

@@ -3,7 +3,7 @@ import { fail } from './settling.ts';
 /**
  * Settles the calls of one session in their order, although failed calls take a microtask longer.
  */
-export class Answers {
+export class CallSettler {
   /**
    * Calls that are settled in the next microtask. While there are any, later calls are delayed too.
    */
@@ -20,11 +20,11 @@ export class Answers {
 
   fail(resolve: (value: never) => void, reject: (error: unknown) => void, error: unknown): void {
     this.#delayed++;
-    const inTurn = (reason: unknown): void => {
+    const rejectInOrder = (reason: unknown): void => {
       this.#delayed--;
       reject(reason);
     };
-    fail(resolve, inTurn, error);
+    fail(resolve, rejectInOrder, error);
   }
 
   /** A promise for a result that is already known. */

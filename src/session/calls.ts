@@ -1,7 +1,7 @@
 import { ZabError } from '../model/errors.ts';
 import type { MultiOp } from '../model/records.ts';
-import { type Abortable, forgetAbort, listenToAbort } from './abort.ts';
-import type { Answers } from './call-settler.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from './abort.ts';
+import type { CallSettler } from './call-settler.ts';
 
 /**
  * The request number after `cxid`. It wraps to 1, because 0 and negative numbers are reserved
@@ -52,7 +52,7 @@ export class Call implements Abortable {
      * Settles the promise of the call. Null if `resolve` and `reject` are callbacks of this
      * library.
      */
-    readonly answers: Answers | null,
+    readonly settler: CallSettler | null,
   ) {}
 
   /** Whether its response is a transaction. */
@@ -80,14 +80,14 @@ export class Call implements Abortable {
 
   succeed(value: unknown): void {
     if (!this.#settle()) return;
-    if (this.answers === null) this.resolve(value as never);
-    else this.answers.succeed(this.resolve, value as never);
+    if (this.settler === null) this.resolve(value as never);
+    else this.settler.succeed(this.resolve, value as never);
   }
 
   fail(error: unknown): void {
     if (!this.#settle()) return;
-    if (this.answers === null) this.reject(error);
-    else this.answers.fail(this.resolve, this.reject, error);
+    if (this.settler === null) this.reject(error);
+    else this.settler.fail(this.resolve, this.reject, error);
   }
 
   /** Settles a call that needs no server with the result of `run`, if it has one. */
@@ -104,7 +104,7 @@ export class Call implements Abortable {
     if (this.settled) return false;
     this.settled = true;
     if (this.#signal !== null) {
-      forgetAbort(this.#signal, this);
+      unlistenToAbort(this.#signal, this);
       this.#signal = null;
     }
     return true;
@@ -138,7 +138,7 @@ export const overloaded = (path?: string): ZabError =>
     path,
   );
 
-const ADVICE: Readonly<Record<CallKindCode, string>> = {
+const RECOVERY_ADVICE: Readonly<Record<CallKindCode, string>> = {
   [CallKind.create]:
     "the znode may or may not have been created; after reconnecting, check whether it exists (if it is sequential, among the parent's children) before retrying",
   [CallKind.delete]: 'the znode may or may not have been deleted; a retry either succeeds or fails with NO_NODE',
@@ -160,7 +160,7 @@ const ADVICE: Readonly<Record<CallKindCode, string>> = {
 export function lostError(call: Call, what = 'the replica lost its quorum before the response arrived'): ZabError {
   return new ZabError(
     'CONNECTION_LOSS',
-    `CONNECTION_LOSS ${call.path}: ${what}: ${ADVICE[call.kind]}`,
+    `CONNECTION_LOSS ${call.path}: ${what}: ${RECOVERY_ADVICE[call.kind]}`,
     call.outcome,
     call.path,
   );
@@ -172,10 +172,10 @@ export function lostError(call: Call, what = 'the replica lost its quorum before
  */
 export function stoppedError(outcome: 'not-done' | 'unknown', cause: Error | null, path?: string): ZabError {
   const why = cause === null ? 'the node was stopped' : `the node stopped because of an error: ${cause.message}`;
-  const fate = outcome === 'unknown' ? '; the outcome of the call is unknown' : '';
+  const outcomeNote = outcome === 'unknown' ? '; the outcome of the call is unknown' : '';
   return new ZabError(
     'NODE_STOPPED',
-    `NODE_STOPPED: ${why}${fate}`,
+    `NODE_STOPPED: ${why}${outcomeNote}`,
     outcome,
     path,
     cause === null ? undefined : { cause },
@@ -187,7 +187,7 @@ export function untilAborted(ending: Promise<void>, signal: AbortSignal | undefi
   if (signal === undefined) return ending;
   return new Promise((resolve, reject) => {
     const wait = { aborted: (): void => reject(abortError(signal, undefined, 'unknown')) };
-    ending.then(resolve, reject).finally(() => forgetAbort(signal, wait));
+    ending.then(resolve, reject).finally(() => unlistenToAbort(signal, wait));
     if (signal.aborted) wait.aborted();
     else listenToAbort(signal, wait);
   });

@@ -8,11 +8,11 @@ export interface SessionInternals {
   /** Aborted when `close()` is called, which is before any other client can see its effect. */
   readonly closing: AbortSignal;
   /** Whether calls wait while the session is suspended (`transparentFailover`). */
-  readonly keepsCalls?: boolean;
+  readonly retainsCalls?: boolean;
   /** When the session was last suspended, by `clock.now()`. */
   suspendedAt(): number;
   /** Why calls cannot be served now; undefined if no reason is known. */
-  trouble(): unknown;
+  unavailableReason(): unknown;
 }
 
 /** Empty for a session that this library did not create. */

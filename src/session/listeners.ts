@@ -68,15 +68,15 @@ type Listener<Events extends object, Event extends Name<Events>> = EventEmitter.
  * @internal
  */
 export class GuardedEmitter<Events extends GuardedEvents> extends EventEmitter<Events> {
-  readonly #unheard: ListenerErrors;
+  readonly #unhandled: ListenerErrors;
   /** The wrapper that is registered in place of each listener, by event and listener. */
   readonly #guards = new Map<unknown, WeakMap<object, unknown>>();
   /** The listener of each guard. */
   readonly #guarded = new WeakMap<object, unknown>();
 
-  constructor(unheard: ListenerErrors) {
+  constructor(unhandled: ListenerErrors) {
     super();
-    this.#unheard = unheard;
+    this.#unhandled = unhandled;
   }
 
   /**
@@ -85,8 +85,8 @@ export class GuardedEmitter<Events extends GuardedEvents> extends EventEmitter<E
    * @internal
    */
   readonly listenerFailed: ListenerErrors = (error, listener) => {
-    const isHeard = (this as unknown as EventEmitter<GuardedEvents>).emit('listenerError', error, listener);
-    if (!isHeard) this.#unheard(error, listener);
+    const isHandled = (this as unknown as EventEmitter<GuardedEvents>).emit('listenerError', error, listener);
+    if (!isHandled) this.#unhandled(error, listener);
   };
 
   override on<Event extends Name<Events>>(event: Event, fn: Listener<Events, Event>, context?: unknown): this {
@@ -133,7 +133,7 @@ export class GuardedEmitter<Events extends GuardedEvents> extends EventEmitter<E
     const known = guards.get(listener);
     if (known !== undefined) return known as Listener<Events, Event>;
     // An error in a listener of `listenerError` must not call these listeners again.
-    const failed = event === 'listenerError' ? this.#unheard : this.listenerFailed;
+    const failed = event === 'listenerError' ? this.#unhandled : this.listenerFailed;
     const guard = function (this: unknown, ...args: unknown[]): void {
       callListener(
         () => listener.apply(this, args),

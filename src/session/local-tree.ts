@@ -3,13 +3,13 @@ import type { TreeReader } from '../api/tree.ts';
 import { compareZxid, frozenLong, type LongInput } from '../model/zxid.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
-import { type Abortable, forgetAbort, listenToAbort } from './abort.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from './abort.ts';
 import { checkedLong, checkedPath } from './arguments.ts';
 import { abortError } from './calls.ts';
 import { fail } from './settling.ts';
 import { type ZxidWaiter, ZxidWaiters } from './zxid-waiters.ts';
 
-class Reached implements ZxidWaiter, Abortable {
+class ReachedWaiter implements ZxidWaiter, Abortable {
   constructor(
     readonly zxid: Long,
     readonly signal: AbortSignal | undefined,
@@ -21,12 +21,12 @@ class Reached implements ZxidWaiter, Abortable {
   }
 
   reached(): void {
-    forgetAbort(this.signal, this);
+    unlistenToAbort(this.signal, this);
     this.resolve();
   }
 
   fail(error: unknown): void {
-    forgetAbort(this.signal, this);
+    unlistenToAbort(this.signal, this);
     fail(this.resolve, this.reject, error);
   }
 
@@ -37,7 +37,7 @@ class Reached implements ZxidWaiter, Abortable {
 }
 
 /** Throws BAD_ARGUMENTS if the path is invalid. */
-function nothingAt(path: string): undefined {
+function undefinedIfValid(path: string): undefined {
   checkedPath(path);
 }
 
@@ -64,28 +64,28 @@ export class TreeView implements Omit<TreeReader, 'reached'> {
   // A path is validated only if the lookup misses, because an existing znode always has a valid path.
 
   getData(path: string): ZnodeData | undefined {
-    return this.#source.tree.getData(path) ?? nothingAt(path);
+    return this.#source.tree.getData(path) ?? undefinedIfValid(path);
   }
 
   exists(path: string): ReturnType<ZnodeTree['exists']> {
-    return this.#source.tree.exists(path) ?? nothingAt(path);
+    return this.#source.tree.exists(path) ?? undefinedIfValid(path);
   }
 
   getChildren(path: string): string[] | undefined {
-    return this.#source.tree.getChildren(path) ?? nothingAt(path);
+    return this.#source.tree.getChildren(path) ?? undefinedIfValid(path);
   }
 
   getAcl(path: string): ReturnType<ZnodeTree['getAcl']> {
-    return this.#source.tree.getAcl(path) ?? nothingAt(path);
+    return this.#source.tree.getAcl(path) ?? undefinedIfValid(path);
   }
 
   getAllChildrenNumber(path: string): number | undefined {
-    return this.#source.tree.getAllChildrenNumber(path) ?? nothingAt(path);
+    return this.#source.tree.getAllChildrenNumber(path) ?? undefinedIfValid(path);
   }
 
   walk(path: string): Iterable<[path: string, node: ZnodeData]> {
     const { tree } = this.#source;
-    if (!tree.has(path)) nothingAt(path);
+    if (!tree.has(path)) undefinedIfValid(path);
     return tree.walk(path);
   }
 }
@@ -103,7 +103,7 @@ export class LocalTree extends TreeView implements TreeReader {
     return new Promise((resolve, reject) => {
       const zxid = checkedLong('the zxid', wanted);
       if (compareZxid(this.lastZxid, zxid) >= 0) return resolve();
-      this.#waiters.add(new Reached(zxid, signal, this.#waiters, resolve, reject));
+      this.#waiters.add(new ReachedWaiter(zxid, signal, this.#waiters, resolve, reject));
     });
   }
 
@@ -115,6 +115,6 @@ export class LocalTree extends TreeView implements TreeReader {
   /** Fails all current and future waits, because the node has stopped. */
   stop(errorOf: () => Error): void {
     this.#stopped = errorOf;
-    for (const waiter of this.#waiters.drain()) (waiter as Reached).fail(errorOf());
+    for (const waiter of this.#waiters.drain()) (waiter as ReachedWaiter).fail(errorOf());
   }
 }

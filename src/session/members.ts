@@ -36,7 +36,7 @@ export function membersAfter(
 }
 
 /** Whether the membership already reflects the change. */
-export const isDone = ({ servers }: Members, change: MembersChange): boolean =>
+export const isApplied = ({ servers }: Members, change: MembersChange): boolean =>
   configText(membersAfter(servers, change)) === configText(membersAfter(servers, {}));
 
 /** Returns a validated copy, because a reconfiguration spans several requests. */

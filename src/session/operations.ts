@@ -25,10 +25,10 @@ import { requestBody } from '../wire/requests.ts';
 import {
   badArgument,
   checkedList,
+  checkedString,
   checkedTarget,
-  checkedText,
   checkOptions,
-  refuseForeign,
+  rejectForeignOptions,
   show,
 } from './arguments.ts';
 
@@ -100,7 +100,7 @@ export function createRequest(
   defaultAcl: readonly Acl[],
 ): CreateRequest {
   checkOptions('create', options, path);
-  if (options) refuseForeign('create', options, 'mode', FOREIGN_MODES, path);
+  if (options) rejectForeignOptions('create', options, 'mode', FOREIGN_MODES, path);
   if (options && options.acl === undefined) warnOfMisspeltAcl(options);
   const mode = options?.mode ?? 'persistent';
   const flags = FLAGS[mode];
@@ -175,7 +175,7 @@ function multiOp(operation: MultiOperation, defaultAcl: readonly Acl[]): MultiOp
 
 export function syncRequest(path: string, options: CallOptions | undefined): SyncRequest {
   checkOptions('sync', options, path);
-  return { op: Op.sync, path: checkedText(path) };
+  return { op: Op.sync, path: checkedString(path) };
 }
 
 /**

@@ -12,10 +12,10 @@ import { emitHostWarning } from '../util/host-warning.ts';
 export type Warn = (message: string) => void;
 
 /** Checks the value of the option `name`, and returns the value to use. Throws BAD_OPTIONS. */
-export type Rule = (value: unknown, name: string, warn: Warn) => unknown;
+export type OptionRule = (value: unknown, name: string, warn: Warn) => unknown;
 
 /** A rule for every option of `Options`: the compiler rejects a table that lacks one. */
-export type Rules<Options> = Readonly<Record<keyof Options, Rule>>;
+export type OptionRules<Options> = Readonly<Record<keyof Options, OptionRule>>;
 
 /** Emits each distinct warning once, as a process warning and to the logger in `options`. */
 export function warnerOf(options?: { readonly logger?: Logger }): Warn {
@@ -32,7 +32,7 @@ export function warnerOf(options?: { readonly logger?: Logger }): Warn {
 /** A checked copy of `options`, without those that are unknown or undefined. */
 export function checkedOptions<Options extends object>(
   options: Options,
-  rules: Rules<Options>,
+  rules: OptionRules<Options>,
   warn: Warn,
   required: readonly (keyof Options)[] = [],
 ): Options {
@@ -47,9 +47,9 @@ interface FieldsSettings<Options> {
 
 /** An object of options. */
 export function fields<Options>(
-  rules: Rules<Options>,
+  rules: OptionRules<Options>,
   { required = [], keepsUnknown = false }: FieldsSettings<Options> = {},
-): Rule {
+): OptionRule {
   const known = Object.keys(rules) as (keyof Options & string)[];
   return (value, name, warn) => {
     const given = record(value, name || '(all)', warn) as Readonly<Record<string, unknown>>;
@@ -70,7 +70,7 @@ export function fields<Options>(
 }
 
 /** A value for which `accepts` returns true. `expected` completes the phrase "must be". */
-export function typed(expected: string, accepts: (value: unknown) => boolean): Rule {
+export function typed(expected: string, accepts: (value: unknown) => boolean): OptionRule {
   return (value, name) => {
     if (accepts(value)) return value;
     throw new ZabError('BAD_OPTIONS', `option ${name}: must be ${expected}, not ${typeName(value)}`);
@@ -90,36 +90,36 @@ const isRecord = (value: unknown): boolean =>
   typeof value === 'object' && value !== null && !(Symbol.iterator in value) && !(value instanceof Promise);
 
 /** The code that uses the option checks its value, together with its range and its default. */
-export const checkedOnUse: Rule = (value) => value;
+export const checkedOnUse: OptionRule = (value) => value;
 
-export const boolean: Rule = typed('true or false', (value) => typeof value === 'boolean');
-export const number: Rule = typed('a number', (value) => typeof value === 'number');
-export const string: Rule = typed('a string', (value) => typeof value === 'string');
-export const callback: Rule = typed('a function', (value) => typeof value === 'function');
+export const boolean: OptionRule = typed('true or false', (value) => typeof value === 'boolean');
+export const number: OptionRule = typed('a number', (value) => typeof value === 'number');
+export const string: OptionRule = typed('a string', (value) => typeof value === 'string');
+export const callback: OptionRule = typed('a function', (value) => typeof value === 'function');
 /** An object whose keys the application chooses. */
-export const record: Rule = typed('an object', isRecord);
+export const record: OptionRule = typed('an object', isRecord);
 
 /** An implementation of a seam. */
-export function withMethods(...methods: readonly string[]): Rule {
+export function withMethods(...methods: readonly string[]): OptionRule {
   const has = (value: unknown, method: string): boolean =>
     typeof (value as Record<string, unknown> | null)?.[method] === 'function';
   return typed(`an object with ${methods.join(', ')}`, (value) => methods.every((method) => has(value, method)));
 }
 
-const list: Rule = typed('a list', Array.isArray);
+const list: OptionRule = typed('a list', Array.isArray);
 
-export function listOf(rule: Rule): Rule {
+export function listOf(rule: OptionRule): OptionRule {
   return (value, name, warn) =>
     Array.from(list(value, name, warn) as unknown[], (item, i) => rule(item, `${name}[${i}]`, warn));
 }
 
 /** Null counts as absent. */
-export function orNull(rule: Rule): Rule {
+export function orNull(rule: OptionRule): OptionRule {
   return (value, name, warn) => (value === null ? undefined : rule(value, name, warn));
 }
 
 /** A value, or a function whose results are validated. As long as it returns the same object, so does the wrapper. */
-export function renewable(rule: Rule): Rule {
+export function renewable(rule: OptionRule): OptionRule {
   return (source, name, warn) => {
     if (typeof source !== 'function') return rule(source, name, warn);
     let last: { readonly given: unknown; readonly checked: unknown } | null = null;

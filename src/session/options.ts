@@ -1,5 +1,5 @@
 import { ZabError } from '../model/errors.ts';
-import { MAX_INT } from '../util/whole.ts';
+import { MAX_INT } from '../util/integer.ts';
 import { show } from './arguments.ts';
 
 /* Validation of node and connection options. It throws BAD_OPTIONS. */
@@ -9,7 +9,7 @@ export function badOption(option: string, rule: string, value: unknown): ZabErro
 }
 
 /** Validates an integer option, and returns it. */
-export function wholeOption(option: string, value: unknown, min: number, max = MAX_INT): number {
+export function integerOption(option: string, value: unknown, min: number, max = MAX_INT): number {
   if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return value;
   throw badOption(option, `must be an integer from ${min} to ${max}`, value);
 }

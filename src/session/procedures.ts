@@ -4,11 +4,11 @@ import { Err } from '../model/codes.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Acl, MultiRequest } from '../model/records.ts';
 import { OPEN_ACL } from '../tree/acl.ts';
-import { answerIn, callRequest, isAnswer } from '../tree/procedure-call.ts';
+import { callRequest, isResponsePath, parseResponse } from '../tree/procedure-call.ts';
 import type { OpResult } from '../tree/tree.ts';
 import { octetsFromText } from '../util/bytes.ts';
-import { MultiError, multiResults, refusal } from './answers.ts';
 import { badArgument, checkOptions, show } from './arguments.ts';
+import { MultiError, multiResults, rejectionError } from './results.ts';
 
 /* Encodes procedure calls as requests, and decodes their results. */
 
@@ -63,8 +63,8 @@ function jsonOf(name: string, args: unknown): string {
 /** The result of a call that became a transaction, or its error. */
 export function procedureResult(name: string, results: readonly OpResult[]): ProcedureResult | ZabError {
   const head = results[0]?.path ?? null;
-  if (!isAnswer(head)) return notRun(name, results[0]?.err ?? Err.ok);
-  const answer = answerIn(head);
+  if (!isResponsePath(head)) return notRunError(name, results[0]?.err ?? Err.ok);
+  const answer = parseResponse(head);
   if (answer === null)
     return new ZabError(
       'MARSHALLING_ERROR',
@@ -87,14 +87,16 @@ export function procedureResult(name: string, results: readonly OpResult[]): Pro
     );
   const errors = parts.map(({ err }, part) => {
     if (err === Err.ok) return null;
-    return part === at ? refusal(err, refused?.path, refused?.isCreate === true) : refusal(err, undefined, false);
+    return part === at
+      ? rejectionError(err, refused?.path, refused?.isCreate === true)
+      : rejectionError(err, undefined, false);
   });
   return new MultiError(errors[at]!, at, errors, `procedure ${name}`);
 }
 
 /** The error for a leader that treated the request as an ordinary multi and rejected it. */
-function notRun(name: string, err: number): ZabError {
-  if (err !== Err.badArguments) return refusal(err, undefined, false);
+function notRunError(name: string, err: number): ZabError {
+  if (err !== Err.badArguments) return rejectionError(err, undefined, false);
   const why =
     "the leader or the session's server is Apache ZooKeeper or a replica without procedures, or the leader is too old to support defaultAcl";
   return new ProcedureError('UNIMPLEMENTED', name, `cannot be called: ${why}`);

@@ -1,12 +1,12 @@
 import type { CallOptions } from '../api/operations.ts';
 import type { ZabError } from '../model/errors.ts';
 import { checkOptions, signalOf } from './arguments.ts';
-import { Answers } from './call-settler.ts';
+import { CallSettler } from './call-settler.ts';
 import { abortError, Call, CallKind } from './calls.ts';
 
 /** Pending `ready` calls, which wait until a session or a node serves. */
 export class ReadyCalls {
-  readonly #answers = new Answers();
+  readonly #answers = new CallSettler();
   #waiting: Call[] = [];
   /** The length at which aborted calls are dropped next. It doubles, so each call costs constant time. */
   #pruneAt = 0;
@@ -15,7 +15,7 @@ export class ReadyCalls {
    * Waits until calls are accepted. Settles immediately if they are, or if they never will be again. `refusalOf`
    * returns the error that any other call would get.
    */
-  async ask(
+  async wait(
     options: CallOptions | undefined,
     refusalOf: (signal: AbortSignal | undefined) => ZabError | null,
   ): Promise<void> {

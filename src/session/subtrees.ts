@@ -14,10 +14,10 @@ import { copyOfOperation } from './copies.ts';
  * The maximum number of znodes that {@link deleteTree} deletes in one transaction. A larger one would stall the
  * servers.
  */
-const BATCH = 1000;
+const MAX_BATCH_SIZE = 1000;
 
 /** The maximum number of `getChildren` requests in flight. */
-const LISTINGS = 100;
+const MAX_CONCURRENT_LISTINGS = 100;
 
 const codeOf = (error: unknown): string => (error instanceof ZabError ? error.code : '');
 
@@ -42,9 +42,9 @@ export async function createPath(
       const results = await session.multi([...parts, create], { signal });
       return { path: (results.at(-1) as { path: string }).path };
     } catch (error) {
-      const isOfParent = error instanceof ZabError && error.path !== path;
+      const isAboutParent = error instanceof ZabError && error.path !== path;
       // Another client has created one of the parents, or deleted one.
-      if (!(codeOf(error) === 'NO_NODE' || (codeOf(error) === 'NODE_EXISTS' && isOfParent))) throw error;
+      if (!(codeOf(error) === 'NO_NODE' || (codeOf(error) === 'NODE_EXISTS' && isAboutParent))) throw error;
     }
   }
 }
@@ -111,7 +111,7 @@ async function subtree(session: Session, top: string, signal: AbortSignal | unde
   if (!(await exists(session, top, signal))) return [];
   const paths = [top];
   for (let next = 0; next < paths.length; ) {
-    const parents = paths.slice(next, next + LISTINGS);
+    const parents = paths.slice(next, next + MAX_CONCURRENT_LISTINGS);
     next += parents.length;
     const lists = await Promise.all(parents.map((parent) => childrenOf(session, parent, signal)));
     lists.forEach((names, index) => {
@@ -138,10 +138,10 @@ async function childrenOf(session: Session, path: string, signal: AbortSignal | 
 function takeBatch(paths: string[], maxBytes: number): MultiOperation[] {
   const batch: MultiOperation[] = [];
   // Reserves half of the size for a chroot prefix on each path.
-  for (let room = maxBytes / 2; paths.length > 0 && batch.length < BATCH; ) {
+  for (let remainingBytes = maxBytes / 2; paths.length > 0 && batch.length < MAX_BATCH_SIZE; ) {
     const path = paths[paths.length - 1];
-    room -= 3 * path.length + 32;
-    if (room < 0 && batch.length > 0) break;
+    remainingBytes -= 3 * path.length + 32;
+    if (remainingBytes < 0 && batch.length > 0) break;
     batch.push({ type: 'delete', path });
     paths.pop();
   }

@@ -1,14 +1,14 @@
 import type Long from 'long';
 import type { WatchEvent, Watcher, WatchKind, WatchOptions } from '../api/watches.ts';
 import { outer } from '../tree/paths.ts';
-import { type Abortable, forgetAbort, listenToAbort } from './abort.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from './abort.ts';
 import { badArgument, checkedPath, checkOptions, show } from './arguments.ts';
 import type { ListenerErrors } from './listeners.ts';
 import { DEFAULT_CAPACITY, WatchStream } from './watch-stream.ts';
 import {
-  type Delivery,
+  type EventDelivery,
+  EventGate,
   type EventSink,
-  Gate,
   ListenerSink,
   OneShotWatches,
   PersistentWatch,
@@ -19,8 +19,8 @@ import {
 export class WatchOwner {
   readonly #watches: WatchRegistry;
   readonly #failed: ListenerErrors;
-  readonly #gate = new Gate();
-  readonly #shots: OneShotWatches;
+  readonly #gate = new EventGate();
+  readonly #oneShots: OneShotWatches;
   /** The function that ends each persistent watch. */
   readonly #persistent = new Map<PersistentWatch, () => void>();
   #hasEnded = false;
@@ -29,12 +29,12 @@ export class WatchOwner {
   constructor(watches: WatchRegistry, failed: ListenerErrors) {
     this.#watches = watches;
     this.#failed = failed;
-    this.#shots = new OneShotWatches(this.#gate, failed);
+    this.#oneShots = new OneShotWatches(this.#gate, failed);
   }
 
   /** Adds a one-shot watch if there is a callback. */
   once(table: 'data' | 'child', path: string, callback: Watcher | undefined): void {
-    if (callback !== undefined && !this.#hasEnded) this.#watches.addOneShot(this.#shots, table, path, callback);
+    if (callback !== undefined && !this.#hasEnded) this.#watches.addOneShot(this.#oneShots, table, path, callback);
   }
 
   /** Calls `listener` until the returned function is called, `signal` aborts or the owner ends. */
@@ -45,7 +45,7 @@ export class WatchOwner {
     const end = () => {
       if (sink.ended) return;
       sink.ended = true;
-      forgetAbort(signal, abort);
+      unlistenToAbort(signal, abort);
       this.#drop(watch);
     };
     const abort: Abortable = { aborted: end };
@@ -63,7 +63,7 @@ export class WatchOwner {
     const signal = options?.signal;
     const abort: Abortable = { aborted: () => void stream.return() };
     const stream = new WatchStream(checkedPath(path), capacity, () => {
-      forgetAbort(signal, abort);
+      unlistenToAbort(signal, abort);
       this.#drop(watch);
     });
     const watch = new PersistentWatch(outer(path), options?.recursive ?? false, stream, this.#gate);
@@ -93,8 +93,8 @@ export class WatchOwner {
    */
   remove(path: string, kind: WatchKind): boolean {
     let found = false;
-    if (kind !== 'children') found = this.#watches.removeOneShot(this.#shots, 'data', path) || found;
-    if (kind !== 'data') found = this.#watches.removeOneShot(this.#shots, 'child', path) || found;
+    if (kind !== 'children') found = this.#watches.removeOneShot(this.#oneShots, 'data', path) || found;
+    if (kind !== 'data') found = this.#watches.removeOneShot(this.#oneShots, 'child', path) || found;
     if (kind === 'any') found = this.endPersistent(path) || found;
     return found;
   }
@@ -112,7 +112,7 @@ export class WatchOwner {
 
   /** Buffers events until {@link release}. */
   hold(): void {
-    this.#gate.shut();
+    this.#gate.close();
   }
 
   release(): void {
@@ -125,14 +125,14 @@ export class WatchOwner {
    */
   lose(zxid: Long): void {
     for (const end of [...this.#persistent.values()]) end();
-    const deliveries: Delivery[] = [];
+    const deliveries: EventDelivery[] = [];
     const add = (sink: EventSink, path: string): void =>
       void deliveries.push({ sink, event: { type: 'overflow', path, zxid } });
-    // Watches with buffered events have already fired, so they are no longer in `#shots`.
+    // Watches with buffered events have already fired, so they are no longer in `#oneShots`.
     for (const { sink, event } of this.#gate.open()) add(sink, event.path);
-    this.#shots.each(add);
-    this.#watches.removeOneShots(this.#shots);
-    this.#gate.shut();
+    this.#oneShots.each(add);
+    this.#watches.removeOneShots(this.#oneShots);
+    this.#gate.close();
     for (const delivery of deliveries) this.#gate.hold(delivery);
   }
 
@@ -143,7 +143,7 @@ export class WatchOwner {
   end(): void {
     this.#hasEnded = true;
     this.#gate.clear();
-    this.#watches.removeOneShots(this.#shots);
+    this.#watches.removeOneShots(this.#oneShots);
     for (const end of [...this.#persistent.values()]) end();
   }
 }

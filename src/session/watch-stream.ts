@@ -46,13 +46,13 @@ export class WatchStream implements AsyncIterableIterator<WatchEvent, undefined>
     if (this.#ended) return;
     const waiting = this.#waiting.shift();
     if (waiting !== undefined) return waiting({ done: false, value: copyOfEvent(event) });
-    const hasRoom = this.#characters <= Math.max(this.#capacity, DEFAULT_CAPACITY) * CHARACTERS_PER_EVENT;
-    if (hasRoom && this.#events.length - this.#taken < this.#capacity) return this.#keep(event);
+    const hasCapacity = this.#characters <= Math.max(this.#capacity, DEFAULT_CAPACITY) * CHARACTERS_PER_EVENT;
+    if (hasCapacity && this.#events.length - this.#taken < this.#capacity) return this.#buffer(event);
     this.#clear();
-    this.#keep({ type: 'overflow', path: this.#path, zxid: event.zxid });
+    this.#buffer({ type: 'overflow', path: this.#path, zxid: event.zxid });
   }
 
-  #keep(event: WatchEvent): void {
+  #buffer(event: WatchEvent): void {
     this.#events.push(event);
     this.#characters += event.path.length;
   }

@@ -19,30 +19,30 @@ export interface EventSink {
   readonly ended: boolean;
 }
 
-export interface Delivery {
+export interface EventDelivery {
   readonly sink: EventSink;
   readonly event: WatchEvent;
 }
 
 /** Buffers the events of a session, or of the node itself, while it is disconnected and must not expose new state. */
-export class Gate {
+export class EventGate {
   #open = true;
-  #held: Delivery[] = [];
+  #held: EventDelivery[] = [];
 
   get isOpen(): boolean {
     return this.#open;
   }
 
-  shut(): void {
+  close(): void {
     this.#open = false;
   }
 
-  hold(delivery: Delivery): void {
+  hold(delivery: EventDelivery): void {
     this.#held.push(delivery);
   }
 
   /** Opens the gate and returns the buffered events. */
-  open(): readonly Delivery[] {
+  open(): readonly EventDelivery[] {
     const held = this.#held;
     this.#held = [];
     this.#open = true;
@@ -56,8 +56,8 @@ export class Gate {
 }
 
 /** An entry of the watch table: finds the sinks that get an event. */
-export abstract class Watching {
-  constructor(readonly gate: Gate) {}
+export abstract class WatchEntry {
+  constructor(readonly gate: EventGate) {}
 
   /** Calls `out` for each sink that gets the event. */
   abstract fired(event: WatchEvent, out: (sink: EventSink, event: WatchEvent) => void): void;
@@ -70,21 +70,21 @@ export abstract class Watching {
 export interface WatchRegistry {
   addPersistent(watch: PersistentWatch): void;
   removePersistent(watch: PersistentWatch): void;
-  addOneShot(shots: OneShotWatches, table: 'data' | 'child', path: string, callback: Watcher): void;
+  addOneShot(oneShots: OneShotWatches, table: 'data' | 'child', path: string, callback: Watcher): void;
   /** Returns whether there was one. */
-  removeOneShot(shots: OneShotWatches, table: 'data' | 'child', path: string): boolean;
-  removeOneShots(shots: OneShotWatches): void;
+  removeOneShot(oneShots: OneShotWatches, table: 'data' | 'child', path: string): boolean;
+  removeOneShots(oneShots: OneShotWatches): void;
   /** Opens a gate and delivers its buffered events. */
-  open(gate: Gate): void;
+  open(gate: EventGate): void;
 }
 
 /** A persistent watch on one path or subtree, with one sink. */
-export class PersistentWatch extends Watching {
+export class PersistentWatch extends WatchEntry {
   constructor(
     readonly path: string,
     readonly recursive: boolean,
     readonly sink: EventSink,
-    gate: Gate,
+    gate: EventGate,
   ) {
     super(gate);
   }
@@ -118,12 +118,12 @@ export class ListenerSink implements EventSink {
  * The one-shot watches of one session. As in ZooKeeper's client, an event removes all matching callbacks of its path
  * and calls each once, however often it was registered.
  */
-export class OneShotWatches extends Watching {
+export class OneShotWatches extends WatchEntry {
   readonly data = new Map<string, Watcher[]>();
   readonly child = new Map<string, Watcher[]>();
   readonly #failed: ListenerErrors;
 
-  constructor(gate: Gate, failed: ListenerErrors) {
+  constructor(gate: EventGate, failed: ListenerErrors) {
     super(gate);
     this.#failed = failed;
   }
@@ -187,10 +187,10 @@ export function typeName(type: EventTypeCode): WatchEvent['type'] {
  */
 export class Watches implements TreeWatcher, WatchRegistry {
   readonly #events: TreeEvents;
-  readonly #table = new WatchTable<Watching>();
+  readonly #table = new WatchTable<WatchEntry>();
   readonly #persistent = new Set<PersistentWatch>();
   readonly #oneShots = new Set<OneShotWatches>();
-  #queue: Delivery[] = [];
+  #queue: EventDelivery[] = [];
   delivered = 0;
 
   constructor(events: TreeEvents) {
@@ -209,7 +209,7 @@ export class Watches implements TreeWatcher, WatchRegistry {
   /** Number of persistent watches, plus that of paths with one-shot watches. */
   get size(): number {
     let size = this.#persistent.size;
-    for (const shots of this.#oneShots) size += shots.data.size + shots.child.size;
+    for (const oneShots of this.#oneShots) size += oneShots.data.size + oneShots.child.size;
     return size;
   }
 
@@ -221,7 +221,7 @@ export class Watches implements TreeWatcher, WatchRegistry {
     });
   };
 
-  #fire(watching: Watching, event: WatchEvent): void {
+  #fire(watching: WatchEntry, event: WatchEvent): void {
     watching.fired(event, (sink, what) => {
       const delivery = { sink, event: what };
       if (watching.gate.isOpen) this.#queue.push(delivery);
@@ -241,28 +241,28 @@ export class Watches implements TreeWatcher, WatchRegistry {
     this.#events.changed();
   }
 
-  addOneShot(shots: OneShotWatches, table: 'data' | 'child', path: string, callback: Watcher): void {
+  addOneShot(oneShots: OneShotWatches, table: 'data' | 'child', path: string, callback: Watcher): void {
     const at = detached(outer(path));
-    shots.add(table, at, callback);
-    this.#oneShots.add(shots);
-    if (table === 'data') this.#table.addData(at, shots);
-    else this.#table.addChild(at, shots);
+    oneShots.add(table, at, callback);
+    this.#oneShots.add(oneShots);
+    if (table === 'data') this.#table.addData(at, oneShots);
+    else this.#table.addChild(at, oneShots);
     this.#events.changed();
   }
 
   /** Returns whether there was one. */
-  removeOneShot(shots: OneShotWatches, table: 'data' | 'child', path: string): boolean {
+  removeOneShot(oneShots: OneShotWatches, table: 'data' | 'child', path: string): boolean {
     const at = outer(path);
-    if (!shots[table].delete(at)) return false;
-    this.#table.remove(at, table === 'data' ? WatchKind.data : WatchKind.children, shots);
+    if (!oneShots[table].delete(at)) return false;
+    this.#table.remove(at, table === 'data' ? WatchKind.data : WatchKind.children, oneShots);
     this.#events.changed();
     return true;
   }
 
-  removeOneShots(shots: OneShotWatches): void {
-    if (!this.#oneShots.delete(shots)) return;
-    shots.clear();
-    this.#table.removeAll(shots);
+  removeOneShots(oneShots: OneShotWatches): void {
+    if (!this.#oneShots.delete(oneShots)) return;
+    oneShots.clear();
+    this.#table.removeAll(oneShots);
     this.#events.changed();
   }
 
@@ -284,11 +284,11 @@ export class Watches implements TreeWatcher, WatchRegistry {
       if (!watch.recursive)
         diffZnode(before, after, watch.path, (type, path) => this.#fire(watch, { type: typeName(type), path, zxid }));
     }
-    for (const shots of this.#oneShots) {
-      for (const watched of new Set([...shots.data.keys(), ...shots.child.keys()])) {
-        diffZnode(before, after, watched, (type, path) => this.#fire(shots, { type: typeName(type), path, zxid }));
-        if (!shots.data.has(watched)) this.#table.remove(watched, WatchKind.data, shots);
-        if (!shots.child.has(watched)) this.#table.remove(watched, WatchKind.children, shots);
+    for (const oneShots of this.#oneShots) {
+      for (const watched of new Set([...oneShots.data.keys(), ...oneShots.child.keys()])) {
+        diffZnode(before, after, watched, (type, path) => this.#fire(oneShots, { type: typeName(type), path, zxid }));
+        if (!oneShots.data.has(watched)) this.#table.remove(watched, WatchKind.data, oneShots);
+        if (!oneShots.child.has(watched)) this.#table.remove(watched, WatchKind.children, oneShots);
       }
     }
   }
@@ -304,11 +304,11 @@ export class Watches implements TreeWatcher, WatchRegistry {
   }
 
   /** Opens a gate and delivers its buffered events. */
-  open(gate: Gate): void {
+  open(gate: EventGate): void {
     for (const delivery of gate.open()) this.#deliver(delivery);
   }
 
-  #deliver({ sink, event }: Delivery): void {
+  #deliver({ sink, event }: EventDelivery): void {
     if (sink.ended) return;
     this.delivered++;
     sink.deliver(event);

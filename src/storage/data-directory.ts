@@ -6,7 +6,6 @@ import type { FileSystem, LockNotes } from '../seams/file-system.ts';
 import type { NewGunzip } from '../seams/gunzip.ts';
 import type { DiskUsage, Recovered, RecoverySink, StorageOptions } from '../seams/storage.ts';
 import type { LogEntry } from '../zab/entry.ts';
-import { Calls } from './calls.ts';
 import { bytesOf, unlessCorrupt } from './checksums.ts';
 import { DescriptorWait } from './descriptor-wait.ts';
 import { Disk, DiskError } from './disk.ts';
@@ -15,22 +14,23 @@ import { checkEpoch, type EpochName, type Epochs, readEpochs, writeEpoch } from 
 import {
   bytesIn,
   CONFIG_FILE,
-  type Folders,
   PROPOSED_ID_FILE,
   readServerId,
   removeLeftovers,
+  type StoreDirs,
   snapshotPath,
   temporaryPath,
 } from './layout.ts';
 import { readRange } from './log-files.ts';
 import { type LogOptions, LogWriter } from './log-writer.ts';
 import type { Store } from './openable-storage.ts';
-import { claimLog, foldersOf, type Homes, openHomes, placeFiles } from './placement.ts';
-import { beginQuarantine, endQuarantine, pendingQuarantines, placeOf } from './quarantine.ts';
-import { planTruncation, purgeHistory, readHistory, settleHistory, truncateHistory } from './recovery.ts';
+import { type ConfiguredDirs, claimLog, openDirs, placeFiles, storeDirsOf } from './placement.ts';
+import { beginQuarantine, endQuarantine, pendingQuarantines, quarantineDirOf } from './quarantine.ts';
+import { planTruncation, purgeHistory, readHistory, repairHistory, truncateHistory } from './recovery.ts';
 import { findWhenEmpty, initializePath, reset, waitPath } from './reset.ts';
 import { discard, install, writeSnapshot } from './snapshots.ts';
 import { run, type Steps } from './steps.ts';
+import { StorageQueue } from './storage-queue.ts';
 import { type ConfigMark, checkEpochs, endingAt } from './watermark.ts';
 import { WatermarkWriter } from './watermark-writer.ts';
 
@@ -49,14 +49,14 @@ export class DataDirectory implements Store {
   readonly #disk: Disk;
   /** Does not wait for a file descriptor: for reads whose result is optional. */
   readonly #failFastDisk: Disk;
-  #homes: Homes;
-  #folders: Folders;
+  #configuredDirs: ConfiguredDirs;
+  #dirs: StoreDirs;
   readonly #log: LogWriter;
   readonly #watermark: WatermarkWriter;
-  readonly calls: Calls;
+  readonly calls: StorageQueue;
   #unlocks: Steps<void>[] = [];
   /** Aborts the wait for a lock. */
-  #giveUpLock: () => void = () => {};
+  #abortLock: () => void = () => {};
   #epochs: Epochs = { acceptedEpoch: 0, currentEpoch: 0 };
   /** The configuration that the watermark is known to hold durably. */
   #syncedConfig: ConfigMark | undefined;
@@ -74,23 +74,23 @@ export class DataDirectory implements Store {
       new DescriptorWait(options, () => this.calls.ended !== null),
     );
     this.#failFastDisk = new Disk(settings.fs, settings.fsync, settings.gunzip);
-    this.#homes = settings;
-    this.#folders = foldersOf(settings);
+    this.#configuredDirs = settings;
+    this.#dirs = storeDirsOf(settings);
     this.#watermark = new WatermarkWriter(this.#disk, options.clock, (error) => this.#fatal(error));
-    this.#log = new LogWriter(this.#disk, () => this.#folders, options.clock, settings, {
+    this.#log = new LogWriter(this.#disk, () => this.#dirs, options.clock, settings, {
       progress: () => this.calls.pump(),
       reached: (ends) =>
         this.#watermark.raise({ ends: ends.reduce<readonly Long[]>(endingAt, this.#watermark.marks.ends) }),
       failed: (error) => this.#fatal(error),
       flushed: options.flushed,
     });
-    this.calls = new Calls(options.clock, this.#log, (error) => this.#isFatal(error));
+    this.calls = new StorageQueue(options.clock, this.#log, (error) => this.#isFatal(error));
   }
 
   close(reason: Error, done: () => void): void {
     this.calls.end(reason);
-    this.#giveUpLock();
-    this.calls.whenQuiet(() => run(this.#options.clock, this.#release(), () => done()));
+    this.#abortLock();
+    this.calls.whenIdle(() => run(this.#options.clock, this.#release(), () => done()));
   }
 
   /**
@@ -114,9 +114,9 @@ export class DataDirectory implements Store {
   }
 
   readonly #lockNotes: LockNotes = {
-    waiting: (reason, giveUp) => {
-      if (this.calls.ended !== null) return giveUp();
-      this.#giveUpLock = giveUp;
+    waiting: (reason, abort) => {
+      if (this.calls.ended !== null) return abort();
+      this.#abortLock = abort;
       this.#options.logger('warn', reason);
     },
     lost: (error) => this.#fatal(new DiskError('lock', this.#settings.dataDir, error)),
@@ -132,16 +132,16 @@ export class DataDirectory implements Store {
   *open(): Steps<string | undefined> {
     const disk = this.#disk;
     try {
-      const homes = yield* openHomes(disk, this.#settings, (folder) => this.#lock(folder));
-      const { dataDir, dataLogDir } = homes;
-      this.#homes = homes;
-      this.#folders = foldersOf(homes);
-      const { snapshots, logs } = this.#folders;
-      for (const folder of new Set([dataDir, dataLogDir])) yield* disk.syncDir(folder);
-      for (const folder of new Set([snapshots, logs])) yield* removeLeftovers(disk, folder);
-      for (const folder of new Set([dataDir, dataLogDir])) yield* this.#checkId(folder);
+      const configuredDirs = yield* openDirs(disk, this.#settings, (directory) => this.#lock(directory));
+      const { dataDir, dataLogDir } = configuredDirs;
+      this.#configuredDirs = configuredDirs;
+      this.#dirs = storeDirsOf(configuredDirs);
+      const { snapshots, logs } = this.#dirs;
+      for (const directory of new Set([dataDir, dataLogDir])) yield* disk.syncDir(directory);
+      for (const directory of new Set([snapshots, logs])) yield* removeLeftovers(disk, directory);
+      for (const directory of new Set([dataDir, dataLogDir])) yield* this.#checkId(directory);
       const { logger } = this.#options;
-      yield* placeFiles(disk, homes, this.#newLogId(), logger);
+      yield* placeFiles(disk, configuredDirs, this.#newLogId(), logger);
       if ((yield* this.#watermark.load(snapshots)) === 'unreadable') {
         logger('warn', 'the watermark is unreadable: this start cannot detect missing files', { dataDir });
       }
@@ -159,37 +159,37 @@ export class DataDirectory implements Store {
   }
 
   *#finishQuarantines(): Steps<void> {
-    for (const quarantine of yield* pendingQuarantines(this.#disk, this.#folders)) {
+    for (const quarantine of yield* pendingQuarantines(this.#disk, this.#dirs)) {
       // An installation is complete by now. Its marker remains if an earlier release completed it.
-      if (quarantine.reason === 'replaced') yield* endQuarantine(this.#disk, this.#folders, quarantine);
+      if (quarantine.reason === 'replaced') yield* endQuarantine(this.#disk, this.#dirs, quarantine);
       else {
-        yield* reset(this.#disk, this.#folders, this.#watermark, quarantine);
+        yield* reset(this.#disk, this.#dirs, this.#watermark, quarantine);
         this.#options.logger('warn', 'completed an interrupted quarantine', {
-          place: placeOf(this.#folders.snapshots, quarantine),
+          place: quarantineDirOf(this.#dirs.snapshots, quarantine),
         });
       }
     }
   }
 
-  *#lock(folder: string): Steps<void> {
-    this.#unlocks.push(yield* this.#disk.lock(`${folder}/zab-ensemble.lock`, this.#lockNotes));
+  *#lock(directory: string): Steps<void> {
+    this.#unlocks.push(yield* this.#disk.lock(`${directory}/zab-ensemble.lock`, this.#lockNotes));
   }
 
   /** Rejects a directory that was the `dataDir` of another server. */
-  *#checkId(folder: string): Steps<void> {
+  *#checkId(directory: string): Steps<void> {
     const own = this.#options.serverId;
-    const stored = yield* this.#disk.readText(`${folder}/myid`);
+    const stored = yield* this.#disk.readText(`${directory}/myid`);
     if (stored !== undefined && readServerId(stored) !== own) {
-      if (stored.trim() === '') throw new Error(`${folder}/myid is empty: it must contain the id of this server`);
-      const proposed = yield* this.#disk.readText(`${folder}/${PROPOSED_ID_FILE}`);
+      if (stored.trim() === '') throw new Error(`${directory}/myid is empty: it must contain the id of this server`);
+      const proposed = yield* this.#disk.readText(`${directory}/${PROPOSED_ID_FILE}`);
       if (readServerId(proposed ?? '') !== own)
         throw new DataError(
           'FOREIGN',
-          `${folder}/myid: the directory belongs to server ${stored.trim()}, not to ${own}`,
+          `${directory}/myid: the directory belongs to server ${stored.trim()}, not to ${own}`,
         );
     }
-    if (stored === undefined && folder === this.#settings.dataDir) {
-      yield* this.#disk.replace(folder, 'myid', bytesOf(String(own)));
+    if (stored === undefined && directory === this.#settings.dataDir) {
+      yield* this.#disk.replace(directory, 'myid', bytesOf(String(own)));
     }
   }
 
@@ -215,18 +215,18 @@ export class DataDirectory implements Store {
 
   *recover(sink: RecoverySink): Steps<Recovered> {
     yield* this.#log.closeFile(true);
-    const [disk, folders, { marks }, { logger }] = [this.#disk, this.#folders, this.#watermark, this.#options];
-    yield* claimLog(disk, this.#homes, this.#newLogId());
-    const identity = yield* readIdentity(disk, folders.snapshots, marks);
+    const [disk, dirs, { marks }, { logger }] = [this.#disk, this.#dirs, this.#watermark, this.#options];
+    yield* claimLog(disk, this.#configuredDirs, this.#newLogId());
+    const identity = yield* readIdentity(disk, dirs.snapshots, marks);
     const config = yield* readConfig(disk, this.#settings.dataDir, marks);
-    const { found, base = ZXID_NONE, fresh } = yield* readHistory(disk, folders, marks, sink, logger);
-    const { epochs, stored, outdated } = yield* readEpochs(disk, folders.snapshots, found.last);
-    checkEpochs(folders.snapshots, marks, epochs);
+    const { found, base = ZXID_NONE, fresh } = yield* readHistory(disk, dirs, marks, sink, logger);
+    const { epochs, stored, outdated } = yield* readEpochs(disk, dirs.snapshots, found.last);
+    checkEpochs(dirs.snapshots, marks, epochs);
 
-    yield* settleHistory(disk, folders, found, logger);
+    yield* repairHistory(disk, dirs, found, logger);
     // Once the epoch files have checksums, a stale watermark would be trusted again, so it is replaced first.
     if (outdated.length > 0) yield* this.#watermark.store({});
-    for (const name of outdated) yield* writeEpoch(disk, folders.snapshots, name, epochs[name]);
+    for (const name of outdated) yield* writeEpoch(disk, dirs.snapshots, name, epochs[name]);
     if (!fresh || stored.acceptedEpoch > 0) {
       const ends = found.ends.reduce<readonly Long[]>(endingAt, marks.ends);
       this.#watermark.raise({
@@ -236,7 +236,7 @@ export class DataDirectory implements Store {
         config: config === undefined ? undefined : markOfConfig(config),
       });
     }
-    this.#whenEmpty = yield* findWhenEmpty(disk, folders, !found.last.isZero(), stored.currentEpoch > 0);
+    this.#whenEmpty = yield* findWhenEmpty(disk, dirs, !found.last.isZero(), stored.currentEpoch > 0);
     this.#epochs = epochs;
     this.#log.reset(found.last, fresh, found.bytes);
     // A committed marker before the snapshot might belong to a history that the snapshot has replaced.
@@ -255,18 +255,18 @@ export class DataDirectory implements Store {
   *quarantine(reason: 'corrupt' | 'diverged'): Steps<string> {
     yield* this.#log.closeFile(true);
     // The operator did not create this file with this data loss in mind.
-    yield* this.#disk.remove(initializePath(this.#folders));
-    const quarantine = yield* beginQuarantine(this.#disk, this.#folders, reason);
-    yield* reset(this.#disk, this.#folders, this.#watermark, quarantine);
+    yield* this.#disk.remove(initializePath(this.#dirs));
+    const quarantine = yield* beginQuarantine(this.#disk, this.#dirs, reason);
+    yield* reset(this.#disk, this.#dirs, this.#watermark, quarantine);
     this.#epochs = { acceptedEpoch: this.#watermark.marks.acceptedEpoch, currentEpoch: 0 };
     this.#whenEmpty = 'wait';
     this.#log.reset(ZXID_NONE, true, 0);
-    return placeOf(this.#folders.snapshots, quarantine);
+    return quarantineDirOf(this.#dirs.snapshots, quarantine);
   }
 
   *truncate(zxid: Long): Steps<void> {
     yield* this.#log.closeFile(true);
-    const plan = yield* planTruncation(this.#disk, this.#folders, zxid);
+    const plan = yield* planTruncation(this.#disk, this.#dirs, zxid);
     if (compareZxid(zxid, this.#log.durable) < 0) {
       this.#options.logger('info', 'truncating the log', {
         lastKept: formatZxid(zxid),
@@ -275,17 +275,17 @@ export class DataDirectory implements Store {
       const { ends, committed } = this.#watermark.marks;
       yield* this.#watermark.store({ ends: endingAt(ends, zxid), committed: minZxid(committed, zxid) });
     }
-    yield* truncateHistory(this.#disk, this.#folders, plan);
+    yield* truncateHistory(this.#disk, this.#dirs, plan);
     this.#log.reset(zxid, plan.fresh, this.#log.bytesSinceSnapshot);
   }
 
   *setEpoch(name: EpochName, epoch: number): Steps<void> {
     checkEpoch(this.#epochs, name, epoch);
-    yield* writeEpoch(this.#disk, this.#folders.snapshots, name, epoch);
+    yield* writeEpoch(this.#disk, this.#dirs.snapshots, name, epoch);
     this.#epochs = { ...this.#epochs, [name]: epoch };
     this.#watermark.raise({ [name]: epoch });
     if (name === 'currentEpoch' && this.#whenEmpty !== undefined) {
-      for (const pathOf of [initializePath, waitPath]) yield* this.#disk.remove(pathOf(this.#folders));
+      for (const pathOf of [initializePath, waitPath]) yield* this.#disk.remove(pathOf(this.#dirs));
       this.#whenEmpty = undefined;
     }
   }
@@ -309,7 +309,7 @@ export class DataDirectory implements Store {
   }
 
   *keepIdentity(text: string): Steps<void> {
-    yield* writeIdentity(this.#disk, this.#folders.snapshots, text);
+    yield* writeIdentity(this.#disk, this.#dirs.snapshots, text);
     this.#watermark.raise({ hasIdentity: true });
   }
 
@@ -326,9 +326,9 @@ export class DataDirectory implements Store {
     const { ends } = this.#watermark.marks;
     const kept = ends.filter((end) => compareZxid(end, source.zxid) <= 0);
     if (kept.length < ends.length) yield* this.#watermark.store({ ends: kept, committed: ZXID_NONE });
-    yield* install(this.#disk, this.#folders, temporary, source.zxid, this.#options.logger);
+    yield* install(this.#disk, this.#dirs, temporary, source.zxid, this.#options.logger);
     this.#watermark.raise({ ends: endingAt([], source.zxid) });
-    if (this.#whenEmpty !== undefined) yield* this.#disk.remove(waitPath(this.#folders));
+    if (this.#whenEmpty !== undefined) yield* this.#disk.remove(waitPath(this.#dirs));
     this.#log.reset(source.zxid, false, 0);
   }
 
@@ -339,8 +339,8 @@ export class DataDirectory implements Store {
   *saveSnapshot(source: SnapshotSource, logged: Steps<void>): Steps<void> {
     const temporary = yield* this.#write(source, logged);
     try {
-      yield* this.#disk.rename(temporary, snapshotPath(this.#folders, source.zxid));
-      yield* this.#disk.syncDir(this.#folders.snapshots);
+      yield* this.#disk.rename(temporary, snapshotPath(this.#dirs, source.zxid));
+      yield* this.#disk.syncDir(this.#dirs.snapshots);
     } catch (error) {
       if (error instanceof DiskError) this.#fatal(error);
       throw error;
@@ -352,7 +352,7 @@ export class DataDirectory implements Store {
    * `logged`. If the store has ended, the next start removes it.
    */
   *#write(source: SnapshotSource, logged?: Steps<void>): Steps<string> {
-    const path = temporaryPath(this.#folders, source.zxid);
+    const path = temporaryPath(this.#dirs, source.zxid);
     try {
       yield* writeSnapshot(this.#disk, path, source);
       if (logged !== undefined) yield* logged;
@@ -368,7 +368,7 @@ export class DataDirectory implements Store {
     const end = compareZxid(upTo, durable) > 0 ? durable : upTo;
     yield* readRange(
       this.#failFastDisk,
-      this.#folders,
+      this.#dirs,
       { path, position, ends: this.#watermark.marks.ends },
       after,
       end,
@@ -378,11 +378,11 @@ export class DataDirectory implements Store {
   }
 
   purge(keep: number): Steps<void> {
-    return purgeHistory(this.#disk, this.#folders, keep, () => this.#log.path);
+    return purgeHistory(this.#disk, this.#dirs, keep, () => this.#log.path);
   }
 
   *usage(): Steps<DiskUsage> {
-    const { snapshots, logs } = this.#folders;
+    const { snapshots, logs } = this.#dirs;
     const dataBytes = yield* bytesIn(this.#failFastDisk, snapshots);
     const logBytes = logs === snapshots ? dataBytes : yield* bytesIn(this.#failFastDisk, logs);
     return { dataDir: snapshots, dataBytes, logDir: logs, logBytes };

@@ -5,7 +5,7 @@ import { allocBytes, readUtf8 } from '../util/bytes.ts';
 import { readTextFile } from '../util/text-file.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import type { DescriptorWait } from './descriptor-wait.ts';
-import { type Call, Cancelled, release, type Steps, step } from './steps.ts';
+import { type AsyncCall, Cancelled, release, type Steps, step } from './steps.ts';
 
 /** A failed file operation, with the system's code if it has one. The message names the operation, path and cause. */
 export class DiskError extends ZabError {
@@ -40,13 +40,13 @@ export class Disk {
   }
 
   /** A call that needs a file descriptor. */
-  #opening<T = void>(call: Call<T>): Steps<T> {
+  #opening<T = void>(call: AsyncCall<T>): Steps<T> {
     return this.#wait?.retry(() => step(call)) ?? step(call);
   }
 
   *open(path: string, mode: OpenMode): Steps<DiskFile> {
     const effective = mode === 'createDurable' && !this.fsync ? 'create' : mode;
-    const file = yield* named(
+    const file = yield* withDiskError(
       'open',
       path,
       this.#opening<OpenFile>((done) => this.#fs.open(path, effective, done)),
@@ -55,7 +55,7 @@ export class Disk {
   }
 
   *readdir(path: string): Steps<readonly string[]> {
-    return yield* named(
+    return yield* withDiskError(
       'list',
       path,
       this.#opening<readonly string[]>((done) => this.#fs.readdir(path, done)),
@@ -74,7 +74,7 @@ export class Disk {
 
   /** The size of a file in bytes; -1 if it does not exist. */
   *size(path: string): Steps<number> {
-    return yield* named(
+    return yield* withDiskError(
       'stat',
       path,
       step<number>((done) => this.#fs.stat(path, done)),
@@ -82,7 +82,7 @@ export class Disk {
   }
 
   *rename(from: string, to: string): Steps<void> {
-    yield* named(
+    yield* withDiskError(
       'rename',
       from,
       step((done) => this.#fs.rename(from, to, done)),
@@ -90,7 +90,7 @@ export class Disk {
   }
 
   *unlink(path: string): Steps<void> {
-    yield* named(
+    yield* withDiskError(
       'delete',
       path,
       step((done) => this.#fs.unlink(path, done)),
@@ -118,7 +118,7 @@ export class Disk {
   *removeIfEmpty(path: string): Steps<void> {
     if (this.#fs.rmdir === undefined) return;
     try {
-      yield* named(
+      yield* withDiskError(
         'delete',
         path,
         step((done) => this.#fs.rmdir?.(path, done)),
@@ -129,7 +129,7 @@ export class Disk {
   }
 
   *mkdir(path: string): Steps<void> {
-    yield* named(
+    yield* withDiskError(
       'create',
       path,
       this.#opening((done) => this.#fs.mkdir(path, done)),
@@ -138,7 +138,7 @@ export class Disk {
 
   *syncDir(path: string): Steps<void> {
     if (this.fsync)
-      yield* named(
+      yield* withDiskError(
         'sync',
         path,
         this.#opening((done) => this.#fs.fsyncDir(path, done)),
@@ -149,7 +149,7 @@ export class Disk {
     const unlock = yield* this.#opening<(done: (error: Error | null) => void) => void>((done) =>
       this.#fs.lock(path, done, notes),
     );
-    return named('unlock', path, release(unlock));
+    return withDiskError('unlock', path, release(unlock));
   }
 
   /** The first 4096 bytes of a hand-written file, as text; undefined if it does not exist. */
@@ -183,8 +183,8 @@ export class Disk {
    * ZOOKEEPER-4269). The temporary file is `name.tmp`, as in ZooKeeper. Any leftover from an interrupted write was
    * removed when the store was opened.
    */
-  *replace(folder: string, name: string, content: Uint8Array): Steps<void> {
-    const temporary = `${folder}/${name}.tmp`;
+  *replace(directory: string, name: string, content: Uint8Array): Steps<void> {
+    const temporary = `${directory}/${name}.tmp`;
     const file = yield* this.open(temporary, 'createDurable');
     try {
       yield* file.write(content, content.length, 0);
@@ -192,8 +192,8 @@ export class Disk {
     } finally {
       yield* file.close();
     }
-    yield* this.rename(temporary, `${folder}/${name}`);
-    yield* this.syncDir(folder);
+    yield* this.rename(temporary, `${directory}/${name}`);
+    yield* this.syncDir(directory);
   }
 
   /**
@@ -246,7 +246,7 @@ class ReadAhead {
   /** The next chunk; null at the end. */
   *next(): Steps<Uint8Array | null> {
     if (!this.#isReading) return null;
-    const count = yield* named(
+    const count = yield* withDiskError(
       'read',
       this.#file.path,
       step<number>((done) => {
@@ -281,7 +281,7 @@ export class DiskFile {
   }
 
   *read(into: Uint8Array, at: number, length: number, position: number): Steps<number> {
-    return yield* named(
+    return yield* withDiskError(
       'read',
       this.path,
       step<number>((done) => this.file.read(into, at, length, position, done)),
@@ -289,7 +289,7 @@ export class DiskFile {
   }
 
   *write(bytes: Uint8Array, length: number, position: number): Steps<void> {
-    yield* named(
+    yield* withDiskError(
       'write',
       this.path,
       step((done) => this.file.write(bytes, length, position, done)),
@@ -297,7 +297,7 @@ export class DiskFile {
   }
 
   *truncate(size: number): Steps<void> {
-    yield* named(
+    yield* withDiskError(
       'truncate',
       this.path,
       step((done) => this.file.truncate(size, done)),
@@ -306,7 +306,7 @@ export class DiskFile {
 
   *sync(): Steps<void> {
     if (this.#fsync)
-      yield* named(
+      yield* withDiskError(
         'sync',
         this.path,
         step((done) => this.file.datasync(done)),
@@ -314,7 +314,7 @@ export class DiskFile {
   }
 
   *close(): Steps<void> {
-    yield* named(
+    yield* withDiskError(
       'close',
       this.path,
       release((done) => this.file.close(done)),
@@ -322,7 +322,7 @@ export class DiskFile {
   }
 }
 
-function* named<T>(operation: string, path: string, steps: Steps<T>): Steps<T> {
+function* withDiskError<T>(operation: string, path: string, steps: Steps<T>): Steps<T> {
   try {
     return yield* steps;
   } catch (error) {

@@ -4,7 +4,7 @@ import { bytesOf, checksumOf, corrupt } from './checksums.ts';
 import type { Disk } from './disk.ts';
 import { CONFIG_FILE, IDENTITY_FILE } from './layout.ts';
 import type { Steps } from './steps.ts';
-import { type ConfigMark, lossOf, type Marks } from './watermark.ts';
+import { type ConfigMark, dataLossError, type WatermarkValues } from './watermark.ts';
 
 /*
  * The files that describe the ensemble: its identity and its configuration (docs/internals/protocol/files.md).
@@ -13,15 +13,15 @@ import { type ConfigMark, lossOf, type Marks } from './watermark.ts';
 const identityText = (identity: string): string =>
   `${identity}\n${checksumOf(identity).toString(16).padStart(8, '0')}\n`;
 
-export const writeIdentity = (disk: Disk, folder: string, identity: string): Steps<void> =>
-  disk.replace(folder, IDENTITY_FILE, bytesOf(identityText(identity)));
+export const writeIdentity = (disk: Disk, directory: string, identity: string): Steps<void> =>
+  disk.replace(directory, IDENTITY_FILE, bytesOf(identityText(identity)));
 
 /** The identity stored in `directory`; undefined if there has never been one. */
-export function* readIdentity(disk: Disk, folder: string, marks: Marks): Steps<string | undefined> {
-  const path = `${folder}/${IDENTITY_FILE}`;
+export function* readIdentity(disk: Disk, directory: string, marks: WatermarkValues): Steps<string | undefined> {
+  const path = `${directory}/${IDENTITY_FILE}`;
   const text = yield* disk.readUtf8(path);
   if (text === undefined) {
-    if (marks.hasIdentity) throw lossOf(`${path} is missing`);
+    if (marks.hasIdentity) throw dataLossError(`${path} is missing`);
     return undefined;
   }
   const [identity] = text.split('\n');
@@ -47,10 +47,10 @@ export function fitsMark(text: string, mark: ConfigMark | undefined): boolean {
 }
 
 /** The configuration in `dataDir`; undefined if there has never been one. */
-export function* readConfig(disk: Disk, dataDir: string, marks: Marks): Steps<string | undefined> {
+export function* readConfig(disk: Disk, dataDir: string, marks: WatermarkValues): Steps<string | undefined> {
   const path = `${dataDir}/${CONFIG_FILE}`;
   const text = yield* disk.readUtf8(path);
   if (text === undefined ? marks.config === undefined : fitsMark(text, marks.config)) return text;
   if (marks.config === undefined) throw corrupt(`${path} is not a valid configuration`);
-  throw lossOf(`${path} is ${text === undefined ? 'missing' : 'not the configuration that was stored'}`);
+  throw dataLossError(`${path} is ${text === undefined ? 'missing' : 'not the configuration that was stored'}`);
 }

@@ -36,8 +36,8 @@ const checksumLine = (digits: string): string =>
   checksumOf(digits).toString(2).padStart(32, '0').replaceAll('0', ' ').replaceAll('1', '\t');
 
 /** Replaces an epoch file durably. */
-export function* writeEpoch(disk: Disk, folder: string, name: EpochName, epoch: number): Steps<void> {
-  yield* disk.replace(folder, name, bytesOf(`${epoch}\n${checksumLine(String(epoch))}`));
+export function* writeEpoch(disk: Disk, directory: string, name: EpochName, epoch: number): Steps<void> {
+  yield* disk.replace(directory, name, bytesOf(`${epoch}\n${checksumLine(String(epoch))}`));
 }
 
 interface EpochFile {
@@ -62,20 +62,20 @@ export interface FoundEpochs {
  * leader's entire initial history, so a server that has one of them has that history. `acceptedEpoch` is written before
  * the synchronisation, so a lower one is an error.
  */
-export function* readEpochs(disk: Disk, folder: string, lastZxid: Long): Steps<FoundEpochs> {
+export function* readEpochs(disk: Disk, directory: string, lastZxid: Long): Steps<FoundEpochs> {
   const reached = epochOf(lastZxid);
-  const accepted = yield* readEpoch(disk, folder, 'acceptedEpoch');
-  const current = yield* readEpoch(disk, folder, 'currentEpoch');
+  const accepted = yield* readEpoch(disk, directory, 'acceptedEpoch');
+  const current = yield* readEpoch(disk, directory, 'currentEpoch');
   const acceptedEpoch = accepted?.epoch ?? reached;
   const currentEpoch = Math.max(current?.epoch ?? reached, reached);
   if (acceptedEpoch < reached) {
     throw corrupt(
-      `${folder}/acceptedEpoch: ${acceptedEpoch} is lower than the epoch of the last transaction, ${formatZxid(lastZxid)}`,
+      `${directory}/acceptedEpoch: ${acceptedEpoch} is lower than the epoch of the last transaction, ${formatZxid(lastZxid)}`,
     );
   }
   if (acceptedEpoch < currentEpoch) {
     const shown = accepted === undefined ? `missing, so ${acceptedEpoch}` : String(acceptedEpoch);
-    throw corrupt(`${folder}/acceptedEpoch: ${shown} is lower than currentEpoch, ${currentEpoch}`);
+    throw corrupt(`${directory}/acceptedEpoch: ${shown} is lower than currentEpoch, ${currentEpoch}`);
   }
   const outdated: EpochName[] = [];
   if (accepted?.hasChecksum === false) outdated.push('acceptedEpoch');
@@ -88,15 +88,15 @@ export function* readEpochs(disk: Disk, folder: string, lastZxid: Long): Steps<F
 }
 
 /** The epoch in a file; undefined if the file does not exist. */
-export function* readEpoch(disk: Disk, folder: string, name: EpochName): Steps<EpochFile | undefined> {
-  const text = yield* disk.readText(`${folder}/${name}`);
+export function* readEpoch(disk: Disk, directory: string, name: EpochName): Steps<EpochFile | undefined> {
+  const text = yield* disk.readText(`${directory}/${name}`);
   if (text === undefined) return undefined;
   const digits = text.trim();
   const epoch = Number(digits);
   if (!/^\d{1,10}$/.test(digits) || epoch > 0xffffffff)
-    throw corrupt(`${folder}/${name}: ${JSON.stringify(digits)} is not a valid epoch`);
+    throw corrupt(`${directory}/${name}: ${JSON.stringify(digits)} is not a valid epoch`);
   const hasChecksum = /\s{33}$/.test(text);
   if (hasChecksum && !text.endsWith(checksumLine(digits)))
-    throw corrupt(`${folder}/${name}: checksum mismatch for epoch ${digits}`);
+    throw corrupt(`${directory}/${name}: checksum mismatch for epoch ${digits}`);
   return { epoch, hasChecksum };
 }

@@ -17,7 +17,7 @@ const INSTALL = /^install\.([0-9a-f]{1,16})$/;
 const LEFTOVER =
   /^tmp\.(?:folder|(?:log\.|snapshot\.)?[0-9a-f]{1,16}(?:\.gz|\.snappy)?|(?:accepted|current)Epoch|zab-ensemble\..+)$|^(?:(?:accepted|current)Epoch|zab-ensemble\.(?:log-dir|log-copies|identity))\.tmp$/;
 /** The same in the parent directory, which the application might use too. */
-const LEFTOVER_ABOVE = /^(?:myid|zab-ensemble\.(?:config|log-id|log-owner))\.tmp$/;
+const PARENT_LEFTOVER = /^(?:myid|zab-ensemble\.(?:config|log-id|log-owner))\.tmp$/;
 
 /** In `dataDir`: the configuration text that the ensemble has agreed on. */
 export const CONFIG_FILE = 'zab-ensemble.config';
@@ -49,20 +49,20 @@ export function readServerId(text: string): number | undefined {
 }
 
 /** The directories of one store. Both can be the same directory. */
-export interface Folders {
+export interface StoreDirs {
   /** `<dataDir>/version-2` */
   readonly snapshots: string;
   /** `<dataLogDir>/version-2` */
   readonly logs: string;
 }
 
-export const snapshotPath = (folders: Folders, zxid: Long): string => `${folders.snapshots}/snapshot.${zxidHex(zxid)}`;
-export const installPath = (folders: Folders, zxid: Long): string => `${folders.snapshots}/install.${zxidHex(zxid)}`;
-export const temporaryPath = (folders: Folders, zxid: Long): string => `${folders.snapshots}/tmp.${zxidHex(zxid)}`;
-export const logPath = (folders: Folders, zxid: Long): string => `${folders.logs}/log.${zxidHex(zxid)}`;
+export const snapshotPath = (dirs: StoreDirs, zxid: Long): string => `${dirs.snapshots}/snapshot.${zxidHex(zxid)}`;
+export const installPath = (dirs: StoreDirs, zxid: Long): string => `${dirs.snapshots}/install.${zxidHex(zxid)}`;
+export const temporaryPath = (dirs: StoreDirs, zxid: Long): string => `${dirs.snapshots}/tmp.${zxidHex(zxid)}`;
+export const logPath = (dirs: StoreDirs, zxid: Long): string => `${dirs.logs}/log.${zxidHex(zxid)}`;
 
 export const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
-export const folderOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
+export const parentDirOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
 
 /** The snapshot at a path; undefined if the name is not a snapshot name. */
 export function snapshotAt(path: string): SnapshotFile | undefined {
@@ -73,21 +73,21 @@ export function snapshotAt(path: string): SnapshotFile | undefined {
 }
 
 /** All snapshots in a directory, newest first. */
-export function* listSnapshots(disk: Disk, folder: string): Steps<SnapshotFile[]> {
+export function* listSnapshots(disk: Disk, directory: string): Steps<SnapshotFile[]> {
   const found: SnapshotFile[] = [];
-  for (const name of yield* disk.readdir(folder)) {
-    const file = snapshotAt(`${folder}/${name}`);
+  for (const name of yield* disk.readdir(directory)) {
+    const file = snapshotAt(`${directory}/${name}`);
     if (file !== undefined) found.push(file);
   }
   return found.sort((a, b) => compareZxid(b.zxid, a.zxid));
 }
 
 /** All log files in a directory, oldest first. */
-export function* listLogs(disk: Disk, folder: string): Steps<LogFile[]> {
+export function* listLogs(disk: Disk, directory: string): Steps<LogFile[]> {
   const found: LogFile[] = [];
-  for (const name of yield* disk.readdir(folder)) {
+  for (const name of yield* disk.readdir(directory)) {
     const zxid = parseZxidHex(LOG.exec(name)?.[1] ?? '');
-    if (zxid !== undefined) found.push({ path: `${folder}/${name}`, zxid });
+    if (zxid !== undefined) found.push({ path: `${directory}/${name}`, zxid });
   }
   return found.sort((a, b) => compareZxid(a.zxid, b.zxid));
 }
@@ -96,11 +96,11 @@ export function* listLogs(disk: Disk, folder: string): Steps<LogFile[]> {
  * The snapshots whose installation was interrupted. There is at most one, unless files were copied
  * by hand.
  */
-export function* listInstalls(disk: Disk, folder: string): Steps<SnapshotFile[]> {
+export function* listInstalls(disk: Disk, directory: string): Steps<SnapshotFile[]> {
   const found: SnapshotFile[] = [];
-  for (const name of yield* disk.readdir(folder)) {
+  for (const name of yield* disk.readdir(directory)) {
     const zxid = parseZxidHex(INSTALL.exec(name)?.[1] ?? '');
-    if (zxid !== undefined) found.push({ path: `${folder}/${name}`, zxid, compression: 'none' });
+    if (zxid !== undefined) found.push({ path: `${directory}/${name}`, zxid, compression: 'none' });
   }
   return found;
 }
@@ -116,18 +116,18 @@ export function firstLogFor(logs: readonly LogFile[], zxid: Long): number {
 }
 
 /** The total size of all files in a directory, in bytes. */
-export function* bytesIn(disk: Disk, folder: string): Steps<number> {
+export function* bytesIn(disk: Disk, directory: string): Steps<number> {
   let bytes = 0;
   // A file that was deleted since `readdir` has the size -1.
-  for (const name of yield* disk.readdir(folder)) bytes += Math.max(0, yield* disk.size(`${folder}/${name}`));
+  for (const name of yield* disk.readdir(directory)) bytes += Math.max(0, yield* disk.size(`${directory}/${name}`));
   return bytes;
 }
 
 /** Removes the leftovers of interrupted writes from a `version-2` directory and from its parent. */
-export function* removeLeftovers(disk: Disk, folder: string): Steps<void> {
+export function* removeLeftovers(disk: Disk, directory: string): Steps<void> {
   for (const [where, pattern] of [
-    [folderOf(folder), LEFTOVER_ABOVE],
-    [folder, LEFTOVER],
+    [parentDirOf(directory), PARENT_LEFTOVER],
+    [directory, LEFTOVER],
   ] as const) {
     for (const name of yield* disk.readdir(where)) if (pattern.test(name)) yield* disk.unlink(`${where}/${name}`);
   }

@@ -16,22 +16,22 @@ import { readWatermark } from './watermark.ts';
 
 const ID = 'zab-ensemble.log-id';
 const OWNER = 'zab-ensemble.log-owner';
-const RECORD = 'zab-ensemble.log-dir';
+const MARKER = 'zab-ensemble.log-dir';
 /** Next to the marker: one line for each former log directory, with the last zxid of the copy there and the path. */
 const COPIES = 'zab-ensemble.log-copies';
 
-export interface LogRecord {
+export interface LogDirMarker {
   readonly id: string;
   /** The `dataLogDir` of the last start. */
   readonly dataLogDir: string;
 }
 
-export const recordPath = (snapshots: string): string => `${snapshots}/${RECORD}`;
+export const markerPath = (snapshots: string): string => `${snapshots}/${MARKER}`;
 export const logIdPath = (dataLogDir: string): string => `${dataLogDir}/${ID}`;
 
 /** The log directory at the last start; undefined if that was the data directory itself or is unknown. */
-export function* readRecord(disk: Disk, snapshots: string): Steps<LogRecord | undefined> {
-  const path = recordPath(snapshots);
+export function* readMarker(disk: Disk, snapshots: string): Steps<LogDirMarker | undefined> {
+  const path = markerPath(snapshots);
   const text = yield* disk.readText(path);
   if (text === undefined) return undefined;
   const space = text.indexOf(' ');
@@ -48,15 +48,15 @@ export const readLogId = (disk: Disk, dataLogDir: string): Steps<string | undefi
  * Records the log directory; undefined means the data directory itself. The id is written first, so that a marker
  * always names a directory that has the id.
  */
-export function* writeRecord(disk: Disk, snapshots: string, record: LogRecord | undefined): Steps<void> {
-  if (record === undefined) {
-    yield* disk.unlink(recordPath(snapshots));
+export function* writeMarker(disk: Disk, snapshots: string, marker: LogDirMarker | undefined): Steps<void> {
+  if (marker === undefined) {
+    yield* disk.unlink(markerPath(snapshots));
     yield* disk.syncDir(snapshots);
     return;
   }
-  const { id, dataLogDir } = record;
+  const { id, dataLogDir } = marker;
   if ((yield* readLogId(disk, dataLogDir)) !== id) yield* disk.replace(dataLogDir, ID, bytesOf(id));
-  yield* disk.replace(snapshots, RECORD, bytesOf(`${id} ${dataLogDir}`));
+  yield* disk.replace(snapshots, MARKER, bytesOf(`${id} ${dataLogDir}`));
 }
 
 /** Records which data directory writes to the log in `dataLogDir`. */
@@ -69,9 +69,14 @@ export function* writeOwner(disk: Disk, dataLogDir: string, dataDir: string): St
  * Whether the recorded log continues the history of `dataDir`. It does not if `dataDir` is a copy and the original has
  * written since. The copy then needs its own copy of the log in `dataLogDir`, or this throws.
  */
-export function* ownsRecordedLog(disk: Disk, dataDir: string, dataLogDir: string, record: LogRecord): Steps<boolean> {
-  const owner = yield* disk.readText(`${record.dataLogDir}/${OWNER}`);
-  if (owner === undefined || owner === dataDir || (yield* readRecord(disk, `${owner}/version-2`))?.id !== record.id)
+export function* ownsRecordedLog(
+  disk: Disk,
+  dataDir: string,
+  dataLogDir: string,
+  marker: LogDirMarker,
+): Steps<boolean> {
+  const owner = yield* disk.readText(`${marker.dataLogDir}/${OWNER}`);
+  if (owner === undefined || owner === dataDir || (yield* readMarker(disk, `${owner}/version-2`))?.id !== marker.id)
     return true;
   // Read the owner first: it might be this directory under another name, with a running server.
   const [original, own] = [
@@ -79,10 +84,10 @@ export function* ownsRecordedLog(disk: Disk, dataDir: string, dataLogDir: string
     yield* readWatermark(disk, `${dataDir}/version-2`),
   ];
   if (compareZxid(original.marks.ends.at(-1) ?? ZXID_NONE, own.marks.ends.at(-1) ?? ZXID_NONE) <= 0) return true;
-  if ((yield* readLogId(disk, dataLogDir)) === record.id) return false;
+  if ((yield* readLogId(disk, dataLogDir)) === marker.id) return false;
   throw new DataError(
     'FOREIGN',
-    `${dataDir} is a copy of ${owner}, which has written to ${record.dataLogDir} since. Set dataLogDir to the copy of that directory`,
+    `${dataDir} is a copy of ${owner}, which has written to ${marker.dataLogDir} since. Set dataLogDir to the copy of that directory`,
   );
 }
 

@@ -13,7 +13,7 @@ import {
 import { LogEntry } from '../zab/entry.ts';
 import { corrupt } from './checksums.ts';
 import type { Disk } from './disk.ts';
-import { type Folders, firstLogFor, type LogFile, listLogs, listSnapshots } from './layout.ts';
+import { firstLogFor, type LogFile, listLogs, listSnapshots, type StoreDirs } from './layout.ts';
 import type { Steps } from './steps.ts';
 
 /** Reads one file up to byte `limit`. Errors name the file. */
@@ -32,7 +32,7 @@ function* readLogFile(
   return { end: reader.end(), records: reader.records };
 }
 
-const damage = (file: LogFile, end: LogEnd): Error =>
+const corruptionError = (file: LogFile, end: LogEnd): Error =>
   corrupt(`${file.path}: corrupt at offset ${end.offset}: ${end.reason}`);
 
 /** A record found in a log. */
@@ -59,7 +59,7 @@ export function* lastRecord(disk: Disk, logs: readonly LogFile[]): Steps<FoundRe
       found[0] = { zxid, payload };
       return true;
     });
-    if (end.kind === 'corrupt') throw damage(file, end);
+    if (end.kind === 'corrupt') throw corruptionError(file, end);
     if (found.length > 0) return found[0];
   }
   return undefined;
@@ -115,15 +115,15 @@ export interface Replay {
   /** For each zxid of `meet`: whether the logs hold it. */
   readonly met: readonly boolean[];
   /** The truncations that make the newest file end with its last record. */
-  readonly repairs: readonly Place[];
+  readonly repairs: readonly LogPosition[];
   /** Files with zeros after their last record, which a killed process had preallocated. */
-  readonly padded: readonly Place[];
+  readonly padded: readonly LogPosition[];
   /** Where the last record ends; undefined if there is no record. */
-  readonly end: Place | undefined;
+  readonly end: LogPosition | undefined;
 }
 
 /** A position in a log file. Truncating a file at offset 0 means deleting it. */
-interface Place {
+interface LogPosition {
   readonly file: LogFile;
   readonly offset: number;
 }
@@ -136,12 +136,12 @@ interface Place {
  */
 export function* replay(
   disk: Disk,
-  folders: Folders,
+  dirs: StoreDirs,
   base: Long,
   meet: readonly Long[],
   sink: (zxid: Long, payload: Uint8Array) => boolean,
 ): Steps<Replay> {
-  const logs = yield* listLogs(disk, folders.logs);
+  const logs = yield* listLogs(disk, dirs.logs);
   const start = firstLogFor(logs, base);
   const met = meet.map(() => false);
   const ends: Long[] = [];
@@ -149,10 +149,10 @@ export function* replay(
   let first: Long | undefined;
   let bytes = 0;
   let count = 0;
-  let repairs: Place[] = [];
+  let repairs: LogPosition[] = [];
   let torn: { file: LogFile; end: LogEnd } | undefined;
-  let ending: Place | undefined;
-  const padded: Place[] = [];
+  let ending: LogPosition | undefined;
+  const padded: LogPosition[] = [];
   for (const file of logs.slice(start)) {
     let error: Error | undefined;
     const { end, records } = yield* readLogFile(disk, file, Number.MAX_SAFE_INTEGER, (zxid, payload, offset) => {
@@ -161,7 +161,7 @@ export function* replay(
       if (compareZxid(zxid, last) <= 0) return true;
       // If the history continues with the next zxid, the torn record was never acknowledged.
       const follows = followsInHistory(last, zxid);
-      if (torn !== undefined && !(follows && zxid.high === last.high)) error = damage(torn.file, torn.end);
+      if (torn !== undefined && !(follows && zxid.high === last.high)) error = corruptionError(torn.file, torn.end);
       else if (!follows) error = gap(file, offset, last, zxid);
       if (error !== undefined) return false;
       torn = undefined;
@@ -171,7 +171,7 @@ export function* replay(
       return sink(zxid, payload);
     });
     if (error !== undefined) throw error;
-    if (end.kind === 'corrupt') throw damage(file, end);
+    if (end.kind === 'corrupt') throw corruptionError(file, end);
     if (end.kind === 'stopped') break;
     if (records > 0) {
       count++;
@@ -213,15 +213,15 @@ export const beginsHistory = (first: Long, firstFile: Long): boolean =>
   followsInHistory(ZXID_NONE, first) && (epochOf(first) <= 1 || (firstFile.high === 0 && firstFile.low >>> 0 <= 1));
 
 /** Truncates a torn write, newest file first. Nothing must be appended until this is durable. */
-export function* repair(disk: Disk, folders: Folders, repairs: readonly Place[]): Steps<void> {
-  for (const { file, offset } of [...repairs].reverse()) yield* cut(disk, folders, file, offset);
+export function* repair(disk: Disk, dirs: StoreDirs, repairs: readonly LogPosition[]): Steps<void> {
+  for (const { file, offset } of [...repairs].reverse()) yield* truncateFile(disk, dirs, file, offset);
 }
 
 /**
  * Truncates the preallocated zeros, so that no later start reads them. This need not be durable, because the zeros are
  * harmless.
  */
-export function* trim(disk: Disk, padded: readonly Place[]): Steps<void> {
+export function* trim(disk: Disk, padded: readonly LogPosition[]): Steps<void> {
   for (const { file, offset } of padded) {
     const open = yield* disk.open(file.path, 'modify');
     try {
@@ -239,7 +239,7 @@ export function* trim(disk: Disk, padded: readonly Place[]): Steps<void> {
  * The last part is rewritten, because Linux marks pages as clean after a failed sync, and another sync alone would do
  * nothing. Everything before the last write is already durable.
  */
-export function* secure(disk: Disk, end: Place): Steps<void> {
+export function* makeDurable(disk: Disk, end: LogPosition): Steps<void> {
   if (!disk.fsync) return;
   const open = yield* disk.open(end.file.path, 'modify');
   try {
@@ -256,11 +256,11 @@ export function* secure(disk: Disk, end: Place): Steps<void> {
   }
 }
 
-function* cut(disk: Disk, folders: Folders, file: LogFile, offset: number): Steps<void> {
+function* truncateFile(disk: Disk, dirs: StoreDirs, file: LogFile, offset: number): Steps<void> {
   if (offset === 0) {
     yield* disk.unlink(file.path);
     // Sync after each file: a later file that outlived an earlier one would leave a gap.
-    yield* disk.syncDir(folders.logs);
+    yield* disk.syncDir(dirs.logs);
     return;
   }
   const open = yield* disk.open(file.path, 'modify');
@@ -273,9 +273,9 @@ function* cut(disk: Disk, folders: Folders, file: LogFile, offset: number): Step
 }
 
 /** How to truncate the log so that it ends at `zxid`. */
-export interface Cut {
+export interface LogTruncation {
   /** The file to truncate, then the files after it. Empty if nothing has to be truncated. */
-  readonly repairs: readonly Place[];
+  readonly repairs: readonly LogPosition[];
   /** Whether the truncation leaves no record in the files that were read. */
   readonly empty: boolean;
 }
@@ -285,27 +285,27 @@ export interface Cut {
  * Changes no file. The position is the first record beyond `zxid`, so that duplicate records after it are removed too
  * (ZOOKEEPER-1156). Undefined if `zxid` is neither `base` nor in the log.
  */
-export function* findCut(disk: Disk, folders: Folders, base: Long, zxid: Long): Steps<Cut | undefined> {
-  const logs = yield* listLogs(disk, folders.logs);
+export function* findTruncation(disk: Disk, dirs: StoreDirs, base: Long, zxid: Long): Steps<LogTruncation | undefined> {
+  const logs = yield* listLogs(disk, dirs.logs);
   let met = zxidEquals(base, zxid);
-  let cutAt: Place | undefined;
+  let truncateAt: LogPosition | undefined;
   let empty = true;
   const files = logs.slice(firstLogFor(logs, base));
   for (const [index, file] of files.entries()) {
     const { end, records } = yield* readLogFile(disk, file, Number.MAX_SAFE_INTEGER, (found, _payload, offset) => {
       if (compareZxid(found, zxid) > 0) {
-        cutAt = { file, offset: offset === LOG_HEADER_BYTES ? 0 : offset };
+        truncateAt = { file, offset: offset === LOG_HEADER_BYTES ? 0 : offset };
         return false;
       }
       met ||= zxidEquals(found, zxid);
       empty = false;
       return true;
     });
-    if (end.kind === 'corrupt' || end.kind === 'torn') throw damage(file, end);
+    if (end.kind === 'corrupt' || end.kind === 'torn') throw corruptionError(file, end);
     if (records === 0) continue;
-    if (cutAt !== undefined) {
-      const later = files.slice(index + 1).map((behind) => ({ file: behind, offset: 0 }));
-      return met ? { repairs: [cutAt, ...later], empty } : undefined;
+    if (truncateAt !== undefined) {
+      const later = files.slice(index + 1).map((laterFile) => ({ file: laterFile, offset: 0 }));
+      return met ? { repairs: [truncateAt, ...later], empty } : undefined;
     }
   }
   return met ? { repairs: [], empty } : undefined;
@@ -327,15 +327,15 @@ export interface DurablePart {
  */
 export function* readRange(
   disk: Disk,
-  folders: Folders,
+  dirs: StoreDirs,
   durable: DurablePart,
   after: Long,
   upTo: Long,
   maxBytes: number,
   sink: (entry: LogEntry) => boolean,
 ): Steps<void> {
-  const logs = yield* listLogs(disk, folders.logs);
-  const snapshots = yield* listSnapshots(disk, folders.snapshots);
+  const logs = yield* listLogs(disk, dirs.logs);
+  const snapshots = yield* listSnapshots(disk, dirs.snapshots);
   const known = [...snapshots.map(({ zxid }) => zxid), ...durable.ends];
   /** Whether the history is known to have a zxid between `from` and `to`. */
   const passesOver = (from: Long, to: Long): boolean =>
@@ -363,7 +363,7 @@ export function* readRange(
       return !isEnough;
     });
     if (error !== undefined) throw error;
-    if (end.kind === 'corrupt' || end.kind === 'torn') throw damage(file, end);
+    if (end.kind === 'corrupt' || end.kind === 'torn') throw corruptionError(file, end);
     if (end.kind === 'stopped' || file.path === durable.path) break;
   }
   if (last === undefined) throw new Error(`readLog: ${formatZxid(after)} is not in the log`);

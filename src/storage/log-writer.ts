@@ -6,11 +6,11 @@ import { THRESHOLDS } from '../util/thresholds.ts';
 import { JuteWriter } from '../wire/jute.ts';
 import { appendRecord, LOG_HEADER_BYTES, payloadIsOf, SECTOR, writeLogHeader } from '../wire/txnlog.ts';
 import type { LogEntry } from '../zab/entry.ts';
-import type { Log } from './calls.ts';
 import { type Disk, DiskError, type DiskFile } from './disk.ts';
-import { type Folders, logPath } from './layout.ts';
-import { Cancelled, type Running, run, type Steps } from './steps.ts';
+import { logPath, type StoreDirs } from './layout.ts';
+import { Cancelled, type RunningChain, run, type Steps } from './steps.ts';
 import { storageError } from './storage-error.ts';
+import type { Log } from './storage-queue.ts';
 
 /**
  * ZooKeeper extends a file when less than this is left in it
@@ -56,7 +56,7 @@ export interface LogWriterHost {
  */
 export class LogWriter implements Log {
   readonly #disk: Disk;
-  readonly #folders: () => Folders;
+  readonly #dirs: () => StoreDirs;
   readonly #clock: Clock;
   readonly #options: LogOptions;
   readonly #host: LogWriterHost;
@@ -87,14 +87,14 @@ export class LogWriter implements Log {
   #writeAt = 0;
   #scheduled = false;
   #stopped: Error | null = null;
-  #preparing: Running | null = null;
+  #preparing: RunningChain | null = null;
   #onStopped: (() => void) | null = null;
   /** Bytes appended since the last snapshot started. */
   bytesSinceSnapshot = 0;
 
-  constructor(disk: Disk, folders: () => Folders, clock: Clock, options: LogOptions, host: LogWriterHost) {
+  constructor(disk: Disk, dirs: () => StoreDirs, clock: Clock, options: LogOptions, host: LogWriterHost) {
     this.#disk = disk;
-    this.#folders = folders;
+    this.#dirs = dirs;
     this.#clock = clock;
     this.#options = options;
     this.#host = host;
@@ -245,7 +245,7 @@ export class LogWriter implements Log {
       yield* this.closeFile(true);
       this.#startNewFile = false;
       const fromStart = this.#fresh && (first.high >>> 0 > 1 || first.low !== 1);
-      const file = yield* this.#disk.open(logPath(this.#folders(), fromStart ? FIRST_OF_ALL : first), 'createDurable');
+      const file = yield* this.#disk.open(logPath(this.#dirs(), fromStart ? FIRST_OF_ALL : first), 'createDurable');
       this.#file = file;
       this.#fresh = false;
       this.#position = LOG_HEADER_BYTES;
@@ -256,7 +256,7 @@ export class LogWriter implements Log {
       writeLogHeader(header);
       yield* file.write(header.buf, LOG_HEADER_BYTES, 0);
       if (!file.file.durableWrites) yield* file.sync();
-      yield* this.#disk.syncDir(this.#folders().logs);
+      yield* this.#disk.syncDir(this.#dirs().logs);
     } else yield* this.#allocate(this.#file, bytes);
   }
 

@@ -5,10 +5,10 @@ import { compareZxid, epochOf, followsInHistory, formatZxid, ZXID_NONE, zxidEqua
 import type { Clock } from '../seams/clock.ts';
 import type { Done, Recovered, RecoverySink, Storage, StorageOptions } from '../seams/storage.ts';
 import { LogEntry } from '../zab/entry.ts';
-import { Calls, type Log } from './calls.ts';
 import { checkEpoch, type EpochName, type Epochs } from './epochs.ts';
 import { OpenableStorage, type Store } from './openable-storage.ts';
 import { type Steps, step } from './steps.ts';
+import { type Log, StorageQueue } from './storage-queue.ts';
 
 /** Log entries or znodes processed at a time before the event loop gets a turn. */
 const SLICE = 1024;
@@ -21,7 +21,7 @@ interface StoredSnapshot {
 }
 
 /** The data that survives a restart, like the content of a disk. */
-interface Kept {
+interface StoredData {
   serverId: number | undefined;
   /** Oldest first. `log` continues the first of them, or starts at the first transaction. */
   snapshots: StoredSnapshot[];
@@ -38,7 +38,12 @@ interface Kept {
  * lost.
  */
 export function memoryStorage(): Storage {
-  const kept: Kept = { serverId: undefined, snapshots: [], log: [], epochs: { acceptedEpoch: 0, currentEpoch: 0 } };
+  const kept: StoredData = {
+    serverId: undefined,
+    snapshots: [],
+    log: [],
+    epochs: { acceptedEpoch: 0, currentEpoch: 0 },
+  };
   return new MemoryStorage('memory storage', (options) => new MemoryStore(kept, options));
 }
 
@@ -48,36 +53,36 @@ class MemoryStorage extends OpenableStorage<MemoryStore> {
 
 /** The store from `open` to `close`. After `close` it changes nothing in `StoredData`. */
 class MemoryStore implements Store {
-  readonly #kept: Kept;
+  readonly #stored: StoredData;
   readonly #serverId: number;
   readonly #clock: Clock;
   readonly #log: MemoryLog;
-  readonly calls: Calls;
+  readonly calls: StorageQueue;
 
-  constructor(kept: Kept, { serverId, clock }: StorageOptions) {
-    this.#kept = kept;
+  constructor(kept: StoredData, { serverId, clock }: StorageOptions) {
+    this.#stored = kept;
     this.#serverId = serverId;
     this.#clock = clock;
     this.#log = new MemoryLog(kept, clock, () => this.calls.pump());
-    this.calls = new Calls(clock, this.#log, () => false);
+    this.calls = new StorageQueue(clock, this.#log, () => false);
   }
 
   *open(): Steps<string | undefined> {
     yield* this.#turn();
-    this.#kept.serverId ??= this.#serverId;
-    const { serverId } = this.#kept;
+    this.#stored.serverId ??= this.#serverId;
+    const { serverId } = this.#stored;
     if (serverId !== this.#serverId)
       throw new DataError('FOREIGN', `memory storage: it belongs to server ${serverId}, not to ${this.#serverId}`);
-    return this.#kept.config;
+    return this.#stored.config;
   }
 
   close(reason: Error, done: () => void): void {
     this.calls.end(reason);
-    this.calls.whenQuiet(() => this.#clock.defer(done));
+    this.calls.whenIdle(() => this.#clock.defer(done));
   }
 
   *recover(sink: RecoverySink): Steps<Recovered> {
-    const { snapshots, log } = this.#kept;
+    const { snapshots, log } = this.#stored;
     const base = snapshots.at(-1);
     if (base !== undefined) {
       sink.begin(base.zxid, base.head);
@@ -97,55 +102,55 @@ class MemoryStore implements Store {
       bytes += payload.length;
       if ((at - from) % SLICE === SLICE - 1) yield* this.#pause();
     }
-    const last = endOf(this.#kept);
+    const last = endOf(this.#stored);
     this.#log.reset(last, bytes);
     // Like the file storage after a crash between the end of a synchronisation and setCurrentEpoch
     // (ZOOKEEPER-1653, ZOOKEEPER-2354).
-    const { acceptedEpoch, currentEpoch } = this.#kept.epochs;
+    const { acceptedEpoch, currentEpoch } = this.#stored.epochs;
     const reached = epochOf(last);
-    this.#kept.epochs = {
+    this.#stored.epochs = {
       acceptedEpoch: Math.max(acceptedEpoch, reached),
       currentEpoch: Math.max(currentEpoch, reached),
     };
-    const { epochs, identity, whenEmpty } = this.#kept;
+    const { epochs, identity, whenEmpty } = this.#stored;
     return { lastZxid: last, snapshotZxid: base?.zxid ?? ZXID_NONE, ...epochs, identity, whenEmpty };
   }
 
   *truncate(zxid: Long): Steps<void> {
     yield* this.#turn();
-    const { snapshots, log } = this.#kept;
+    const { snapshots, log } = this.#stored;
     const kept = snapshots.filter((snapshot) => compareZxid(snapshot.zxid, zxid) <= 0);
     const end = firstAfter(log, zxid);
     const isEntry = end > 0 && zxidEquals(log[end - 1].zxid, zxid);
     const isBase = kept.length > 0 ? zxidEquals(kept[kept.length - 1].zxid, zxid) : zxidEquals(zxid, ZXID_NONE);
     const rebuildable = kept.length > 0 || log.length === 0 || followsInHistory(ZXID_NONE, log[0].zxid);
     if (!rebuildable || !(isEntry || isBase)) throw new Error(`truncate: ${formatZxid(zxid)} is not in the log`);
-    this.#kept.snapshots = kept;
-    this.#kept.log = log.slice(0, end);
+    this.#stored.snapshots = kept;
+    this.#stored.log = log.slice(0, end);
     this.#log.reset(zxid, this.#log.bytesSinceSnapshot);
   }
 
   *setEpoch(name: EpochName, epoch: number): Steps<void> {
     yield* this.#turn();
-    checkEpoch(this.#kept.epochs, name, epoch);
-    this.#kept.epochs = { ...this.#kept.epochs, [name]: epoch };
-    if (name === 'currentEpoch') this.#kept.whenEmpty = undefined;
+    checkEpoch(this.#stored.epochs, name, epoch);
+    this.#stored.epochs = { ...this.#stored.epochs, [name]: epoch };
+    if (name === 'currentEpoch') this.#stored.whenEmpty = undefined;
   }
 
   *keepConfig(text: string): Steps<void> {
     yield* this.#turn();
-    this.#kept.config = text;
+    this.#stored.config = text;
   }
 
   *keepIdentity(text: string): Steps<void> {
     yield* this.#turn();
-    this.#kept.identity = text;
+    this.#stored.identity = text;
   }
 
   /** Drops the history: no operator could inspect it in memory. */
   *quarantine(): Steps<undefined> {
     yield* this.#turn();
-    const kept = this.#kept;
+    const kept = this.#stored;
     kept.epochs = { acceptedEpoch: Math.max(kept.epochs.acceptedEpoch, epochOf(endOf(kept))), currentEpoch: 0 };
     kept.snapshots = [];
     kept.log = [];
@@ -155,17 +160,17 @@ class MemoryStore implements Store {
 
   *installSnapshot(source: SnapshotSource): Steps<void> {
     const snapshot = yield* this.#pull(source);
-    this.#kept.snapshots = [snapshot];
-    this.#kept.log = [];
-    this.#kept.whenEmpty = undefined;
+    this.#stored.snapshots = [snapshot];
+    this.#stored.log = [];
+    this.#stored.whenEmpty = undefined;
     this.#log.reset(source.zxid, 0);
   }
 
   *saveSnapshot(source: SnapshotSource, logged: Steps<void>): Steps<void> {
     const snapshot = yield* this.#pull(source);
     yield* logged;
-    const others = this.#kept.snapshots.filter((other) => !zxidEquals(other.zxid, snapshot.zxid));
-    this.#kept.snapshots = [...others, snapshot].sort((a, b) => compareZxid(a.zxid, b.zxid));
+    const others = this.#stored.snapshots.filter((other) => !zxidEquals(other.zxid, snapshot.zxid));
+    this.#stored.snapshots = [...others, snapshot].sort((a, b) => compareZxid(a.zxid, b.zxid));
   }
 
   *#pull(source: SnapshotSource): Steps<StoredSnapshot> {
@@ -178,7 +183,7 @@ class MemoryStore implements Store {
   }
 
   *readLog(after: Long, upTo: Long, maxBytes: number, sink: (entry: LogEntry) => boolean): Steps<void> {
-    const log = this.#kept.log;
+    const log = this.#stored.log;
     const from = firstAfter(log, after);
     if (from === 0 || !zxidEquals(log[from - 1].zxid, after))
       throw new Error(`readLog: ${formatZxid(after)} is not in the log`);
@@ -195,11 +200,11 @@ class MemoryStore implements Store {
 
   *purge(keep: number): Steps<void> {
     yield* this.#pause();
-    const kept = this.#kept.snapshots.slice(-keep);
-    this.#kept.snapshots = kept;
+    const kept = this.#stored.snapshots.slice(-keep);
+    this.#stored.snapshots = kept;
     // Keep the entry at the oldest snapshot's zxid, so that readLog can start after it.
     if (kept.length > 0)
-      this.#kept.log = this.#kept.log.slice(Math.max(0, firstAfter(this.#kept.log, kept[0].zxid) - 1));
+      this.#stored.log = this.#stored.log.slice(Math.max(0, firstAfter(this.#stored.log, kept[0].zxid) - 1));
   }
 
   /** Waits for the end of the turn: like a disk, the store changes nothing within the turn of the call. */
@@ -225,7 +230,7 @@ function firstAfter(log: readonly LogEntry[], zxid: Long): number {
   return low;
 }
 
-function endOf({ snapshots, log }: Kept): Long {
+function endOf({ snapshots, log }: StoredData): Long {
   const snapshot = snapshots.at(-1)?.zxid ?? ZXID_NONE;
   const entry = log.at(-1)?.zxid ?? ZXID_NONE;
   return compareZxid(entry, snapshot) > 0 ? entry : snapshot;
@@ -233,7 +238,7 @@ function endOf({ snapshots, log }: Kept): Long {
 
 /** Gathers the entries appended in one turn and makes them durable at the end of the turn. */
 class MemoryLog implements Log {
-  readonly #kept: Kept;
+  readonly #stored: StoredData;
   readonly #clock: Clock;
   readonly #progress: () => void;
   #last: Long = ZXID_NONE;
@@ -243,8 +248,8 @@ class MemoryLog implements Log {
   bytesSinceSnapshot = 0;
   readonly full = false;
 
-  constructor(kept: Kept, clock: Clock, progress: () => void) {
-    this.#kept = kept;
+  constructor(kept: StoredData, clock: Clock, progress: () => void) {
+    this.#stored = kept;
     this.#clock = clock;
     this.#progress = progress;
   }
@@ -287,7 +292,7 @@ class MemoryLog implements Log {
 
   #flush = (): void => {
     if (this.#stopped !== null) return;
-    for (const entry of this.#entries) this.#kept.log.push(entry);
+    for (const entry of this.#entries) this.#stored.log.push(entry);
     this.#entries = [];
     const waiting = this.#waiting;
     this.#waiting = [];

@@ -4,10 +4,10 @@ import type { SnapshotSource } from '../model/records.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Done, Recovered, RecoverySink, Storage, StorageOptions } from '../seams/storage.ts';
 import type { LogEntry } from '../zab/entry.ts';
-import type { Calls } from './calls.ts';
 import type { EpochName } from './epochs.ts';
 import type { Steps } from './steps.ts';
 import { storageError } from './storage-error.ts';
+import type { StorageQueue } from './storage-queue.ts';
 
 /**
  * What a {@link Storage} does between `open` and `close`. A method is called only when it is allowed to run: all but
@@ -15,7 +15,7 @@ import { storageError } from './storage-error.ts';
  * they receive.
  */
 export interface Store {
-  readonly calls: Calls;
+  readonly calls: StorageQueue;
   /** Returns the stored configuration. After a failure the store holds no resources. */
   open(): Steps<string | undefined>;
   recover(sink: RecoverySink): Steps<Recovered>;
@@ -127,7 +127,7 @@ export class OpenableStorage<S extends Store> implements Storage {
     store?.calls.queue({
       name: 'keepConfig',
       isEarly: true,
-      isBeside: true,
+      isConcurrent: true,
       steps: () => store.keepConfig(text),
       done,
     });

@@ -10,34 +10,34 @@ import { markOfConfig } from './ensemble-files.ts';
 import { EPOCH_NAMES, readEpoch } from './epochs.ts';
 import {
   CONFIG_FILE,
-  type Folders,
-  folderOf,
   IDENTITY_FILE,
   type LogFile,
   listInstalls,
   listLogs,
   listSnapshots,
   nameOf,
+  parentDirOf,
+  type StoreDirs,
   WAIT_FILE,
   WATERMARK_FILE,
 } from './layout.ts';
 import {
   endOfCopy,
-  type LogRecord,
+  type LogDirMarker,
   logIdPath,
+  markerPath,
   noteCopy,
   ownsRecordedLog,
   readLogId,
-  readRecord,
-  recordPath,
+  readMarker,
+  writeMarker,
   writeOwner,
-  writeRecord,
 } from './log-dir-marker.ts';
 import { holdsRecord, lastRecord } from './log-files.ts';
 import { isMarker } from './quarantine.ts';
 import { finishInstall } from './snapshots.ts';
 import type { Steps } from './steps.ts';
-import { REFILL_ADVICE } from './watermark.ts';
+import { RESYNC_ADVICE } from './watermark.ts';
 
 /*
  * Moves a store's files to the directories that the options name. `dataLogDir` might have been added, changed, removed
@@ -50,30 +50,30 @@ import { REFILL_ADVICE } from './watermark.ts';
  */
 
 /** The two configured directories. They are equal if both paths lead to the same directory. */
-export interface Homes {
+export interface ConfiguredDirs {
   readonly dataDir: string;
   readonly dataLogDir: string;
 }
 
-const versionOf = (folder: string): string => `${folder}/version-2`;
+const versionDirOf = (directory: string): string => `${directory}/version-2`;
 
-export const foldersOf = ({ dataDir, dataLogDir }: Homes): Folders => ({
-  snapshots: versionOf(dataDir),
-  logs: versionOf(dataLogDir),
+export const storeDirsOf = ({ dataDir, dataLogDir }: ConfiguredDirs): StoreDirs => ({
+  snapshots: versionDirOf(dataDir),
+  logs: versionDirOf(dataLogDir),
 });
 
 /** Creates and locks both directories. */
-export function* openHomes(
+export function* openDirs(
   disk: Disk,
-  { dataDir, dataLogDir }: Homes,
-  lock: (folder: string) => Steps<void>,
-): Steps<Homes> {
-  const { snapshots, logs } = foldersOf({ dataDir, dataLogDir });
+  { dataDir, dataLogDir }: ConfiguredDirs,
+  lock: (directory: string) => Steps<void>,
+): Steps<ConfiguredDirs> {
+  const { snapshots, logs } = storeDirsOf({ dataDir, dataLogDir });
   yield* disk.mkdir(snapshots);
   yield* lock(dataDir);
   if (dataLogDir === dataDir) return { dataDir, dataLogDir };
   yield* disk.mkdir(logs);
-  if (yield* isSameFolder(disk, snapshots, logs)) return { dataDir, dataLogDir: dataDir };
+  if (yield* isSameDirectory(disk, snapshots, logs)) return { dataDir, dataLogDir: dataDir };
   yield* lock(dataLogDir);
   return { dataDir, dataLogDir };
 }
@@ -81,14 +81,14 @@ export function* openHomes(
 /**
  * Whether both paths lead to the same directory, through links or mounts: a file created in one appears in the other.
  */
-function* isSameFolder(disk: Disk, folder: string, other: string): Steps<boolean> {
+function* isSameDirectory(disk: Disk, directory: string, other: string): Steps<boolean> {
   const name = 'tmp.folder';
-  for (const path of new Set([`${folder}/${name}`, `${other}/${name}`]))
+  for (const path of new Set([`${directory}/${name}`, `${other}/${name}`]))
     if ((yield* disk.size(path)) >= 0) yield* disk.unlink(path);
-  const file = yield* disk.open(`${folder}/${name}`, 'create');
+  const file = yield* disk.open(`${directory}/${name}`, 'create');
   yield* file.close();
   const isSeen = (yield* disk.size(`${other}/${name}`)) >= 0;
-  yield* disk.unlink(`${folder}/${name}`);
+  yield* disk.unlink(`${directory}/${name}`);
   return isSeen;
 }
 
@@ -96,27 +96,27 @@ function* isSameFolder(disk: Disk, folder: string, other: string): Steps<boolean
  * Gathers a store's files in the given directories. Throws, without losing any file, if files are missing or do not
  * form one history. `newId` identifies a directory that holds a log for the first time.
  */
-export function* placeFiles(disk: Disk, homes: Homes, newId: string, logger: Logger): Steps<void> {
+export function* placeFiles(disk: Disk, configured: ConfiguredDirs, newId: string, logger: Logger): Steps<void> {
   const report = (from: string, to: string): void =>
     logger('info', 'dataDir or dataLogDir has changed: copied the files of the server', { from, to });
-  const folders = foldersOf(homes);
-  const { snapshots, logs } = folders;
+  const dirs = storeDirsOf(configured);
+  const { snapshots, logs } = dirs;
   const own = [...new Set([snapshots, logs])];
   // A killed process might have left directory entries only in the page cache.
-  for (const folder of own) yield* disk.syncDir(folder);
+  for (const directory of own) yield* disk.syncDir(directory);
   // This is reported by the recovery, so that the store is open for a quarantine.
-  if (yield* isLogOrphaned(disk, homes)) return;
-  const record = yield* readRecord(disk, snapshots);
+  if (yield* isLogOrphaned(disk, configured)) return;
+  const record = yield* readMarker(disk, snapshots);
   const installs: unknown[] = [];
-  for (const folder of own) installs.push(...(yield* listInstalls(disk, folder)));
-  const sources = own.filter((folder) => folder !== logs);
+  for (const directory of own) installs.push(...(yield* listInstalls(disk, directory)));
+  const sources = own.filter((directory) => directory !== logs);
   if (installs.length > 0) {
     // A snapshot whose installation was interrupted replaces the whole history, so the former log
     // is not needed.
-    yield* remember(disk, homes, record, newId);
-    yield* finishInstall(disk, folders, logger);
+    yield* recordLogDir(disk, configured, record, newId);
+    yield* finishInstall(disk, dirs, logger);
   } else if (record !== undefined) {
-    const former = yield* formerLogs(disk, homes, record);
+    const former = yield* formerLogs(disk, configured, record);
     if (former !== undefined) {
       sources.push(former);
       const last = yield* lastRecord(disk, yield* listLogs(disk, former));
@@ -125,59 +125,59 @@ export function* placeFiles(disk: Disk, homes: Homes, newId: string, logger: Log
   }
   const misplaced: string[] = [];
   const copyEnd =
-    record?.dataLogDir === homes.dataLogDir ? undefined : yield* endOfCopy(disk, snapshots, homes.dataLogDir);
-  for (const folder of sources) {
-    const found = yield* gatherLogs(disk, folder, logs, snapshots, copyEnd);
-    if (found.length > 0) report(folder, logs);
-    if (folder === snapshots) misplaced.push(...found);
+    record?.dataLogDir === configured.dataLogDir ? undefined : yield* endOfCopy(disk, snapshots, configured.dataLogDir);
+  for (const directory of sources) {
+    const found = yield* gatherLogs(disk, directory, logs, snapshots, copyEnd);
+    if (found.length > 0) report(directory, logs);
+    if (directory === snapshots) misplaced.push(...found);
   }
   if (logs !== snapshots) {
     const found = yield* gatherState(disk, logs, snapshots);
     if (found.length > 0) report(logs, snapshots);
     misplaced.push(...found);
   }
-  yield* remember(disk, homes, record, newId);
+  yield* recordLogDir(disk, configured, record, newId);
   for (const path of misplaced) yield* disk.unlink(path);
-  for (const folder of new Set(misplaced.map(folderOf))) yield* disk.syncDir(folder);
+  for (const directory of new Set(misplaced.map(parentDirOf))) yield* disk.syncDir(directory);
 }
 
 /** Whether `dataLogDir` holds the log of some data directory, while `dataDir` is a different, empty one. */
-function* isLogOrphaned(disk: Disk, homes: Homes): Steps<boolean> {
-  const { snapshots, logs } = foldersOf(homes);
-  if (logs === snapshots || (yield* readRecord(disk, snapshots)) !== undefined) return false;
-  for (const folder of [snapshots, logs]) if ((yield* listSnapshots(disk, folder)).length > 0) return false;
+function* isLogOrphaned(disk: Disk, configured: ConfiguredDirs): Steps<boolean> {
+  const { snapshots, logs } = storeDirsOf(configured);
+  if (logs === snapshots || (yield* readMarker(disk, snapshots)) !== undefined) return false;
+  for (const directory of [snapshots, logs]) if ((yield* listSnapshots(disk, directory)).length > 0) return false;
   if ((yield* listLogs(disk, snapshots)).length > 0) return false;
-  return (yield* readLogId(disk, homes.dataLogDir)) !== undefined && (yield* listLogs(disk, logs)).length > 0;
+  return (yield* readLogId(disk, configured.dataLogDir)) !== undefined && (yield* listLogs(disk, logs)).length > 0;
 }
 
 /**
  * Binds `dataLogDir` to `dataDir`, where {@link placeFiles} could not. Throws if its log has lost its data
  * directory: nothing shows that such a log is this server's, or that it is complete.
  */
-export function* claimLog(disk: Disk, homes: Homes, newId: string): Steps<void> {
-  const { dataDir, dataLogDir } = homes;
+export function* claimLog(disk: Disk, configured: ConfiguredDirs, newId: string): Steps<void> {
+  const { dataDir, dataLogDir } = configured;
   if (dataLogDir === dataDir) return;
-  if (yield* isLogOrphaned(disk, homes)) {
+  if (yield* isLogOrphaned(disk, configured)) {
     const problem = `${dataDir} is empty, but ${dataLogDir} holds the log of a data directory. Mount the correct volumes`;
-    throw corrupt(`${problem}. ${REFILL_ADVICE} delete ${logIdPath(dataLogDir)} to start from this log`);
+    throw corrupt(`${problem}. ${RESYNC_ADVICE} delete ${logIdPath(dataLogDir)} to start from this log`);
   }
-  yield* remember(disk, homes, yield* readRecord(disk, versionOf(dataDir)), newId);
+  yield* recordLogDir(disk, configured, yield* readMarker(disk, versionDirOf(dataDir)), newId);
 }
 
-function* remember(
+function* recordLogDir(
   disk: Disk,
-  { dataDir, dataLogDir }: Homes,
-  record: LogRecord | undefined,
+  { dataDir, dataLogDir }: ConfiguredDirs,
+  record: LogDirMarker | undefined,
   newId: string,
 ): Steps<void> {
-  const snapshots = versionOf(dataDir);
+  const snapshots = versionDirOf(dataDir);
   if (dataLogDir === dataDir) {
-    if (record !== undefined && (yield* disk.size(recordPath(snapshots))) >= 0)
-      yield* writeRecord(disk, snapshots, undefined);
+    if (record !== undefined && (yield* disk.size(markerPath(snapshots))) >= 0)
+      yield* writeMarker(disk, snapshots, undefined);
     return;
   }
   const id = (yield* readLogId(disk, dataLogDir)) ?? (record?.dataLogDir === dataLogDir ? record.id : newId);
-  if (record?.id !== id || record.dataLogDir !== dataLogDir) yield* writeRecord(disk, snapshots, { id, dataLogDir });
+  if (record?.id !== id || record.dataLogDir !== dataLogDir) yield* writeMarker(disk, snapshots, { id, dataLogDir });
   yield* writeOwner(disk, dataLogDir, dataDir);
 }
 
@@ -185,26 +185,26 @@ function* remember(
  * The directory that held the log at the last start, if the options name a different one and it still exists. Throws if
  * the log cannot be found. Only a directory that holds log files, or the id of the recorded log, is accepted.
  */
-function* formerLogs(disk: Disk, homes: Homes, record: LogRecord): Steps<string | undefined> {
-  const folders = foldersOf(homes);
-  const former = versionOf(record.dataLogDir);
-  if (former !== folders.logs && (yield* readLogId(disk, record.dataLogDir)) === record.id) {
-    if (!(yield* ownsRecordedLog(disk, homes.dataDir, homes.dataLogDir, record))) return undefined;
-    if (!(yield* isSameFolder(disk, folders.logs, former))) return former === folders.snapshots ? undefined : former;
+function* formerLogs(disk: Disk, configured: ConfiguredDirs, record: LogDirMarker): Steps<string | undefined> {
+  const dirs = storeDirsOf(configured);
+  const former = versionDirOf(record.dataLogDir);
+  if (former !== dirs.logs && (yield* readLogId(disk, record.dataLogDir)) === record.id) {
+    if (!(yield* ownsRecordedLog(disk, configured.dataDir, configured.dataLogDir, record))) return undefined;
+    if (!(yield* isSameDirectory(disk, dirs.logs, former))) return former === dirs.snapshots ? undefined : former;
   }
-  const id = yield* readLogId(disk, homes.dataLogDir);
-  if (former === folders.logs && id !== undefined && id !== record.id) {
-    const ids = `its zab-ensemble.log-id is ${id}, and the log of ${homes.dataDir} has ${record.id}`;
+  const id = yield* readLogId(disk, configured.dataLogDir);
+  if (former === dirs.logs && id !== undefined && id !== record.id) {
+    const ids = `its zab-ensemble.log-id is ${id}, and the log of ${configured.dataDir} has ${record.id}`;
     throw new DataError(
       'FOREIGN',
-      `${homes.dataLogDir} holds the log of another server: ${ids}. Nothing was changed: mount the correct volume`,
+      `${configured.dataLogDir} holds the log of another server: ${ids}. Nothing was changed: mount the correct volume`,
     );
   }
-  if (id === record.id || (yield* listLogs(disk, folders.logs)).length > 0) return undefined;
+  if (id === record.id || (yield* listLogs(disk, dirs.logs)).length > 0) return undefined;
   throw new Error(
-    `${former}: this directory held the log of ${homes.dataDir}. The log is neither here nor in ${folders.logs}, and acknowledged writes would be lost without it. ` +
-      `Set dataLogDir to the directory with the log, or copy its log.* files to ${folders.logs}. ` +
-      `${REFILL_ADVICE} \`rm -f ${quote(recordPath(folders.snapshots))} ${quote(`${folders.snapshots}/${WATERMARK_FILE}`)}\` lets the server start from its newest snapshot`,
+    `${former}: this directory held the log of ${configured.dataDir}. The log is neither here nor in ${dirs.logs}, and acknowledged writes would be lost without it. ` +
+      `Set dataLogDir to the directory with the log, or copy its log.* files to ${dirs.logs}. ` +
+      `${RESYNC_ADVICE} \`rm -f ${quote(markerPath(dirs.snapshots))} ${quote(`${dirs.snapshots}/${WATERMARK_FILE}`)}\` lets the server start from its newest snapshot`,
   );
 }
 
@@ -235,7 +235,7 @@ function* gatherLogs(
       for (const file of older.reverse()) yield* copyFile(disk, file.path, to);
     } else {
       if (end !== undefined && !isOldCopy && !(yield* holdsRecord(disk, found, end)))
-        throw yield* divided(disk, found, present, last.zxid, snapshots);
+        throw yield* divergedLogsError(disk, found, present, last.zxid, snapshots);
       // Oldest first and one by one: after a crash the rest still ends with a record that `from`
       // holds.
       for (const file of present) {
@@ -250,23 +250,23 @@ function* gatherLogs(
 
 /** The log was truncated to `last` after it left the copy, and the discarded transactions must not come back. */
 function* repeatTruncation(disk: Disk, log: readonly LogFile[], copy: readonly LogFile[], last: Long): Steps<void> {
-  const folder = folderOf(copy[0].path);
+  const directory = parentDirOf(copy[0].path);
   for (const file of copy.filter(({ zxid }) => compareZxid(zxid, last) > 0).reverse()) {
     yield* disk.unlink(file.path);
-    yield* disk.syncDir(folder);
+    yield* disk.syncDir(directory);
   }
-  yield* copyFile(disk, log.findLast(({ zxid }) => compareZxid(zxid, last) <= 0)!.path, folder);
+  yield* copyFile(disk, log.findLast(({ zxid }) => compareZxid(zxid, last) <= 0)!.path, directory);
 }
 
 /** The error for two logs with different histories. It explains to the operator how to choose one. */
-function* divided(
+function* divergedLogsError(
   disk: Disk,
   found: readonly LogFile[],
   present: readonly LogFile[],
   last: Long,
   snapshots: string,
 ): Steps<Error> {
-  const [from, to] = [folderOf(found[0].path), folderOf(present[0].path)];
+  const [from, to] = [parentDirOf(found[0].path), parentDirOf(present[0].path)];
   const end = yield* lastRecord(disk, present);
   const here = yield* listSnapshots(disk, snapshots);
   const there = to === snapshots ? [] : yield* listSnapshots(disk, to);
@@ -276,14 +276,14 @@ function* divided(
   return new Error(
     `${from} and ${to} hold logs that do not continue each other: ${nameOf(found[0].path)} and the files after it end at ${formatZxid(last)}, ` +
       `${nameOf(present[0].path)} and the files after it at ${end === undefined ? 'nothing' : formatZxid(end.zxid)}. Both may hold acknowledged writes, and the server can continue with only one. ` +
-      `To keep the log in ${to}: \`${setAside(snapshots, [...found, ...there])}\`. ` +
-      `To keep the log in ${from}: \`${setAside(snapshots, [...present, ...newer])}\``,
+      `To keep the log in ${to}: \`${moveAwayCommand(snapshots, [...found, ...there])}\`. ` +
+      `To keep the log in ${from}: \`${moveAwayCommand(snapshots, [...present, ...newer])}\``,
   );
 }
 
-const setAside = (snapshots: string, files: readonly { readonly path: string }[]): string => {
-  const folder = quote(`${snapshots}/unused`);
-  return `mkdir -p ${folder} && mv ${files.map((file) => quote(file.path)).join(' ')} ${folder}/ && rm -f ${quote(`${snapshots}/${WATERMARK_FILE}`)}`;
+const moveAwayCommand = (snapshots: string, files: readonly { readonly path: string }[]): string => {
+  const directory = quote(`${snapshots}/unused`);
+  return `mkdir -p ${directory} && mv ${files.map((file) => quote(file.path)).join(' ')} ${directory}/ && rm -f ${quote(`${snapshots}/${WATERMARK_FILE}`)}`;
 };
 
 /** Quotes a path for a shell. */
@@ -311,23 +311,23 @@ function* gatherState(disk: Disk, from: string, to: string): Steps<string[]> {
     if ((yield* disk.size(`${to}/${name}`)) < 0) yield* copyFile(disk, `${from}/${name}`, to);
     found.push(`${from}/${name}`);
   }
-  const config = yield* disk.readUtf8(`${folderOf(from)}/${CONFIG_FILE}`);
+  const config = yield* disk.readUtf8(`${parentDirOf(from)}/${CONFIG_FILE}`);
   if (config !== undefined) {
-    const other = yield* disk.readUtf8(`${folderOf(to)}/${CONFIG_FILE}`);
+    const other = yield* disk.readUtf8(`${parentDirOf(to)}/${CONFIG_FILE}`);
     if (other === undefined || compareZxid(markOfConfig(config).version, markOfConfig(other).version) > 0) {
-      yield* disk.replace(folderOf(to), CONFIG_FILE, bytesOf(config));
+      yield* disk.replace(parentDirOf(to), CONFIG_FILE, bytesOf(config));
     }
-    found.push(`${folderOf(from)}/${CONFIG_FILE}`);
+    found.push(`${parentDirOf(from)}/${CONFIG_FILE}`);
   }
   // Left over from when `from` held the snapshots.
-  if ((yield* disk.size(recordPath(from))) >= 0) found.push(recordPath(from));
+  if ((yield* disk.size(markerPath(from))) >= 0) found.push(markerPath(from));
   return found;
 }
 
 /** Copies a file to another directory, durably and atomically. Holes in sparse files are preserved. */
-export function* copyFile(disk: Disk, path: string, folder: string): Steps<void> {
+export function* copyFile(disk: Disk, path: string, directory: string): Steps<void> {
   const name = nameOf(path);
-  const temporary = `${folder}/tmp.${name}`;
+  const temporary = `${directory}/tmp.${name}`;
   if ((yield* disk.size(temporary)) >= 0) yield* disk.unlink(temporary);
   const source = yield* disk.open(path, 'read');
   try {
@@ -349,8 +349,8 @@ export function* copyFile(disk: Disk, path: string, folder: string): Steps<void>
   } finally {
     yield* source.close();
   }
-  yield* disk.rename(temporary, `${folder}/${name}`);
-  yield* disk.syncDir(folder);
+  yield* disk.rename(temporary, `${directory}/${name}`);
+  yield* disk.syncDir(directory);
 }
 
 function isZero(bytes: Uint8Array, length: number): boolean {

@@ -9,19 +9,28 @@ import { SnapshotError } from '../wire/snapshot.ts';
 import { LogEntry } from '../zab/entry.ts';
 import { corrupt } from './checksums.ts';
 import { type Disk, DiskError } from './disk.ts';
-import { type Folders, firstLogFor, listLogs, listSnapshots, nameOf, type SnapshotFile } from './layout.ts';
-import { beginsHistory, type Cut, findCut, type Replay, repair, replay, secure, trim } from './log-files.ts';
+import { firstLogFor, listLogs, listSnapshots, nameOf, type SnapshotFile, type StoreDirs } from './layout.ts';
+import {
+  beginsHistory,
+  findTruncation,
+  type LogTruncation,
+  makeDurable,
+  type Replay,
+  repair,
+  replay,
+  trim,
+} from './log-files.ts';
 import { describeFault, findFault, loadSnapshot } from './snapshots.ts';
 import { Cancelled, type Steps } from './steps.ts';
-import { checkEnds, type Marks } from './watermark.ts';
+import { checkEnds, type WatermarkValues } from './watermark.ts';
 
-interface Rejected {
+interface RejectedSnapshot {
   readonly file: SnapshotFile;
   readonly fault: SnapshotError;
 }
 
 /** The history as it is on disk. */
-export interface RecoveredHistory {
+export interface HistoryOnDisk {
   readonly found: Replay;
   /** zxid of the snapshot that it starts with; undefined if it starts without one. */
   readonly base: Long | undefined;
@@ -30,8 +39,8 @@ export interface RecoveredHistory {
 }
 
 /** The newest intact snapshot that is not newer than `upTo`. */
-function* newestSound(disk: Disk, folders: Folders, upTo: Long): Steps<SnapshotFile | undefined> {
-  for (const file of yield* listSnapshots(disk, folders.snapshots)) {
+function* newestIntact(disk: Disk, dirs: StoreDirs, upTo: Long): Steps<SnapshotFile | undefined> {
+  for (const file of yield* listSnapshots(disk, dirs.snapshots)) {
     if (compareZxid(file.zxid, upTo) <= 0 && (yield* findFault(disk, file)) === null) return file;
   }
   return undefined;
@@ -43,14 +52,14 @@ function* newestSound(disk: Disk, folders: Folders, upTo: Long): Steps<SnapshotF
  */
 function* loadNewest(
   disk: Disk,
-  folders: Folders,
+  dirs: StoreDirs,
   sink: SnapshotSink,
-): Steps<{ file: SnapshotFile | undefined; rejected: Rejected[] }> {
-  const rejected: Rejected[] = [];
-  let hasBegun = false;
+): Steps<{ file: SnapshotFile | undefined; rejected: RejectedSnapshot[] }> {
+  const rejected: RejectedSnapshot[] = [];
+  let hasStarted = false;
   const noted: SnapshotSink = {
     begin(zxid, head) {
-      hasBegun = true;
+      hasStarted = true;
       sink.begin(zxid, head);
     },
     expect: (znodes) => sink.expect?.(znodes),
@@ -58,12 +67,12 @@ function* loadNewest(
     encoded: (znode) => sink.encoded?.(znode) === true,
     end: (digest) => sink.end(digest),
   };
-  for (const file of yield* listSnapshots(disk, folders.snapshots)) {
+  for (const file of yield* listSnapshots(disk, dirs.snapshots)) {
     const fault = yield* tryToLoad(disk, file, noted);
     if (fault === null) return { file, rejected };
     rejected.push({ file, fault });
   }
-  if (hasBegun) passNewTree(sink);
+  if (hasStarted) passNewTree(sink);
   return { file: undefined, rejected };
 }
 
@@ -94,33 +103,33 @@ function* tryToLoad(disk: Disk, file: SnapshotFile, sink: SnapshotSink): Steps<S
 /** Passes the history to `sink`, and checks that it is complete and reaches `marks`. Changes no file. */
 export function* readHistory(
   disk: Disk,
-  folders: Folders,
-  marks: Marks,
+  dirs: StoreDirs,
+  marks: WatermarkValues,
   sink: RecoverySink,
   logger: Logger,
-): Steps<RecoveredHistory> {
-  const { file, rejected } = yield* loadNewest(disk, folders, sink);
+): Steps<HistoryOnDisk> {
+  const { file, rejected } = yield* loadNewest(disk, dirs, sink);
   for (const bad of rejected) logger('warn', `skipped an unusable snapshot: ${describeFault(bad.file, bad.fault)}`);
   const base = file?.zxid;
   const meet = rejected.map((bad) => bad.file.zxid);
-  const steps = replay(disk, folders, base ?? ZXID_NONE, meet, (zxid, payload) => {
+  const steps = replay(disk, dirs, base ?? ZXID_NONE, meet, (zxid, payload) => {
     sink.entry(new LogEntry(zxid, payload));
     return true;
   });
   try {
     const found = yield* steps;
-    if (base === undefined) checkComplete(folders, found, rejected);
-    if (found.firstFile === undefined) yield* checkLogless(disk, folders, marks);
-    for (const [i, bad] of rejected.entries()) checkPassedOver(bad, found, found.met[i]);
-    checkEnds(folders, marks, base ?? ZXID_NONE, found.ends);
+    if (base === undefined) checkComplete(dirs, found, rejected);
+    if (found.firstFile === undefined) yield* checkLogless(disk, dirs, marks);
+    for (const [i, bad] of rejected.entries()) checkSkipped(bad, found, found.met[i]);
+    checkEnds(dirs, marks, base ?? ZXID_NONE, found.ends);
     return { found, base, fresh: base === undefined && found.first === undefined };
   } catch (error) {
-    throw blaming(disk, rejected, error);
+    throw withSkippedSnapshots(disk, rejected, error);
   }
 }
 
 /** Makes the log end with its last record, durably, because the server reports that record to its peers. */
-export function* settleHistory(disk: Disk, folders: Folders, found: Replay, logger: Logger): Steps<void> {
+export function* repairHistory(disk: Disk, dirs: StoreDirs, found: Replay, logger: Logger): Steps<void> {
   if (found.torn !== undefined) {
     const { file, end } = found.torn;
     const dropped =
@@ -135,8 +144,8 @@ export function* settleHistory(disk: Disk, folders: Folders, found: Replay, logg
       ...dropped,
     });
   }
-  yield* repair(disk, folders, found.repairs);
-  if (found.end !== undefined) yield* secure(disk, found.end);
+  yield* repair(disk, dirs, found.repairs);
+  if (found.end !== undefined) yield* makeDurable(disk, found.end);
   yield* trim(disk, found.padded);
 }
 
@@ -144,7 +153,7 @@ export function* settleHistory(disk: Disk, folders: Folders, found: Replay, logg
  * Adds the skipped snapshots to an error, because one of them might be the cause. If one has an unsupported format,
  * nothing shows that the data is corrupt.
  */
-function blaming(disk: Disk, rejected: readonly Rejected[], error: unknown): unknown {
+function withSkippedSnapshots(disk: Disk, rejected: readonly RejectedSnapshot[], error: unknown): unknown {
   if (rejected.length === 0 || !(error instanceof Error) || error instanceof DiskError || error instanceof Cancelled)
     return error;
   const faults = rejected
@@ -161,16 +170,16 @@ function blaming(disk: Disk, rejected: readonly Rejected[], error: unknown): unk
  * Without a snapshot the log must start with the very first transaction. An incomplete history must
  * never pass for an empty or complete one (ZOOKEEPER-2325, ZOOKEEPER-3056).
  */
-function checkComplete(folders: Folders, found: Replay, rejected: readonly Rejected[]): void {
+function checkComplete(dirs: StoreDirs, found: Replay, rejected: readonly RejectedSnapshot[]): void {
   const { first, firstFile } = found;
   const bad = rejected.map(({ file, fault }) => `; ${describeFault(file, fault)}`).join('');
   if (first === undefined || firstFile === undefined) {
-    if (bad !== '') throw corrupt(`${folders.snapshots}: there is no usable snapshot and no log${bad}`);
+    if (bad !== '') throw corrupt(`${dirs.snapshots}: there is no usable snapshot and no log${bad}`);
     return;
   }
   if (!beginsHistory(first, firstFile)) {
     throw corrupt(
-      `${folders.logs}: the log starts at ${formatZxid(first)}, and no usable snapshot covers the transactions before it${bad}`,
+      `${dirs.logs}: the log starts at ${formatZxid(first)}, and no usable snapshot covers the transactions before it${bad}`,
     );
   }
 }
@@ -180,7 +189,7 @@ function checkComplete(folders: Folders, found: Replay, rejected: readonly Rejec
  * log exists, so in that case the log is missing, with the writes after the newest snapshot. Without a watermark this
  * library has not used the directory before, and a wrong `dataLogDir` is the likely cause.
  */
-function* checkLogless(disk: Disk, { snapshots, logs }: Folders, marks: Marks): Steps<void> {
+function* checkLogless(disk: Disk, { snapshots, logs }: StoreDirs, marks: WatermarkValues): Steps<void> {
   const files = (yield* listSnapshots(disk, snapshots)).filter((file) => !zxidEquals(file.zxid, ZXID_NONE));
   if (files.length < 2) return;
   const message =
@@ -194,7 +203,7 @@ function* checkLogless(disk: Disk, { snapshots, logs }: Folders, marks: Marks): 
  * a gap that only that snapshot covered, which the zxids do not reveal between epochs. An incomplete snapshot beyond
  * the end of the log is harmless: it was never finished, so nothing depends on it.
  */
-function checkPassedOver({ file, fault }: Rejected, found: Replay, met: boolean): void {
+function checkSkipped({ file, fault }: RejectedSnapshot, found: Replay, met: boolean): void {
   if (met || zxidEquals(file.zxid, ZXID_NONE)) return;
   if (fault.incomplete && compareZxid(found.last, file.zxid) < 0) return;
   throw corrupt(`${describeFault(file, fault)}; the older snapshots and logs cannot replace it`);
@@ -204,25 +213,25 @@ function checkPassedOver({ file, fault }: Rejected, found: Replay, met: boolean)
 export interface Truncation {
   /** Snapshots after the new end. */
   readonly snapshots: readonly SnapshotFile[];
-  readonly cut: Cut;
+  readonly cut: LogTruncation;
   readonly fresh: boolean;
 }
 
 /** Plans to end the history at `zxid`. Throws if `zxid` is not in the history. Changes no file. */
-export function* planTruncation(disk: Disk, folders: Folders, zxid: Long): Steps<Truncation> {
-  const file = yield* newestSound(disk, folders, zxid);
-  const all = yield* listSnapshots(disk, folders.snapshots);
+export function* planTruncation(disk: Disk, dirs: StoreDirs, zxid: Long): Steps<Truncation> {
+  const file = yield* newestIntact(disk, dirs, zxid);
+  const all = yield* listSnapshots(disk, dirs.snapshots);
   const snapshots = all.filter((snapshot) => compareZxid(snapshot.zxid, zxid) > 0);
   const base = file?.zxid ?? ZXID_NONE;
   if (file === undefined) {
     // Without a snapshot before the truncation point, the log must be complete to rebuild the state.
-    const found = yield* replay(disk, folders, ZXID_NONE, [], () => true);
+    const found = yield* replay(disk, dirs, ZXID_NONE, [], () => true);
     const { first, firstFile } = found;
     if (first !== undefined && firstFile !== undefined && !beginsHistory(first, firstFile)) {
       throw new Error(`truncate: there is no snapshot before ${formatZxid(zxid)}`);
     }
   }
-  const cut = yield* findCut(disk, folders, base, zxid);
+  const cut = yield* findTruncation(disk, dirs, base, zxid);
   if (cut === undefined) throw new Error(`truncate: ${formatZxid(zxid)} is not in the log`);
   return { snapshots, cut, fresh: file === undefined && cut.empty };
 }
@@ -232,10 +241,10 @@ export function* planTruncation(disk: Disk, folders: Folders, zxid: Long): Steps
  * snapshots are deleted, newest first, then the later log files, newest first, and then the file with the last record
  * is truncated (ZOOKEEPER-1156).
  */
-export function* truncateHistory(disk: Disk, folders: Folders, plan: Truncation): Steps<void> {
+export function* truncateHistory(disk: Disk, dirs: StoreDirs, plan: Truncation): Steps<void> {
   for (const snapshot of plan.snapshots) yield* disk.unlink(snapshot.path);
-  if (plan.snapshots.length > 0) yield* disk.syncDir(folders.snapshots);
-  yield* repair(disk, folders, plan.cut.repairs);
+  if (plan.snapshots.length > 0) yield* disk.syncDir(dirs.snapshots);
+  yield* repair(disk, dirs, plan.cut.repairs);
 }
 
 /**
@@ -244,29 +253,29 @@ export function* truncateHistory(disk: Disk, folders: Folders, plan: Truncation)
  * (docs/internals/protocol/files.md#snapshots). Snapshots are deleted first, durably, so that no snapshot
  * ever lacks its logs. `current` is never deleted.
  */
-export function* purgeHistory(disk: Disk, folders: Folders, keep: number, current: () => string | null): Steps<void> {
+export function* purgeHistory(disk: Disk, dirs: StoreDirs, keep: number, current: () => string | null): Steps<void> {
   // Make the names of new snapshots durable before older ones are deleted in their favour.
-  yield* disk.syncDir(folders.snapshots);
-  const snapshots = yield* listSnapshots(disk, folders.snapshots);
-  let sound = 0;
+  yield* disk.syncDir(dirs.snapshots);
+  const snapshots = yield* listSnapshots(disk, dirs.snapshots);
+  let intact = 0;
   let oldest: SnapshotFile | undefined;
   const unneeded: SnapshotFile[] = [];
   for (const file of snapshots) {
-    if (sound >= keep) unneeded.push(file);
+    if (intact >= keep) unneeded.push(file);
     else if ((yield* findFault(disk, file)) === null) {
-      sound++;
+      intact++;
       oldest = file;
     }
   }
   if (oldest === undefined) return;
   for (const file of unneeded.reverse()) yield* disk.unlink(file.path);
-  if (unneeded.length > 0) yield* disk.syncDir(folders.snapshots);
-  const logs = yield* listLogs(disk, folders.logs);
+  if (unneeded.length > 0) yield* disk.syncDir(dirs.snapshots);
+  const logs = yield* listLogs(disk, dirs.logs);
   let removed = 0;
   for (const file of logs.slice(0, firstLogFor(logs, oldest.zxid))) {
     if (file.path === current()) continue;
     yield* disk.unlink(file.path);
     removed++;
   }
-  if (removed > 0) yield* disk.syncDir(folders.logs);
+  if (removed > 0) yield* disk.syncDir(dirs.logs);
 }

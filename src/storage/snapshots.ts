@@ -15,12 +15,19 @@ import {
   SnapshotFileWriter,
 } from '../wire/snapshot.ts';
 import type { Disk } from './disk.ts';
-import { type Folders, folderOf, installPath, listInstalls, listSnapshots, type SnapshotFile } from './layout.ts';
-import { beginQuarantine, endQuarantine, hasHistory, moveHistory, pendingQuarantines, placeOf } from './quarantine.ts';
+import { installPath, listInstalls, listSnapshots, parentDirOf, type SnapshotFile, type StoreDirs } from './layout.ts';
+import {
+  beginQuarantine,
+  endQuarantine,
+  hasHistory,
+  moveHistory,
+  pendingQuarantines,
+  quarantineDirOf,
+} from './quarantine.ts';
 import { type Steps, step } from './steps.ts';
 
 /** Compressed bytes per turn of the event loop. They expand to several times as much. */
-const PACKED_BYTES = 0x4000;
+const COMPRESSED_BYTES = 0x4000;
 
 /** Writes and syncs a snapshot file, but not its directory entry. The event loop is free between pieces. */
 export function* writeSnapshot(disk: Disk, path: string, source: SnapshotSource): Steps<void> {
@@ -54,38 +61,39 @@ export function* discard(disk: Disk, path: string): Steps<void> {
  * old files are moved away before the snapshot gets its final name. Otherwise a log or snapshot beyond its zxid would
  * be mistaken for its continuation.
  */
-export function* install(disk: Disk, folders: Folders, temporary: string, zxid: Long, logger: Logger): Steps<void> {
-  yield* disk.rename(temporary, installPath(folders, zxid));
-  yield* disk.syncDir(folders.snapshots);
-  yield* finishInstall(disk, folders, logger);
+export function* install(disk: Disk, dirs: StoreDirs, temporary: string, zxid: Long, logger: Logger): Steps<void> {
+  yield* disk.rename(temporary, installPath(dirs, zxid));
+  yield* disk.syncDir(dirs.snapshots);
+  yield* finishInstall(disk, dirs, logger);
 }
 
 /** Completes an installation that has started. The old history is quarantined. */
-export function* finishInstall(disk: Disk, folders: Folders, logger: Logger): Steps<void> {
-  const own = new Set([folders.snapshots, folders.logs]);
+export function* finishInstall(disk: Disk, dirs: StoreDirs, logger: Logger): Steps<void> {
+  const own = new Set([dirs.snapshots, dirs.logs]);
   const pending: SnapshotFile[] = [];
-  for (const folder of own) pending.push(...(yield* listInstalls(disk, folder)));
+  for (const directory of own) pending.push(...(yield* listInstalls(disk, directory)));
   if (pending.length === 0) return;
   if (pending.length > 1)
     throw new Error(
       `${pending.map((file) => file.path).join(' and ')}: only one of these can be the snapshot to install`,
     );
   const [file] = pending;
-  const begun = (yield* pendingQuarantines(disk, folders)).find(({ reason }) => reason === 'replaced');
-  if (begun !== undefined || (yield* hasHistory(disk, folders))) {
-    const quarantine = begun ?? (yield* beginQuarantine(disk, folders, 'replaced'));
-    yield* moveHistory(disk, folders, quarantine);
-    yield* endQuarantine(disk, folders, quarantine);
-    const place = placeOf(folders.snapshots, quarantine);
+  const begun = (yield* pendingQuarantines(disk, dirs)).find(({ reason }) => reason === 'replaced');
+  if (begun !== undefined || (yield* hasHistory(disk, dirs))) {
+    const quarantine = begun ?? (yield* beginQuarantine(disk, dirs, 'replaced'));
+    yield* moveHistory(disk, dirs, quarantine);
+    yield* endQuarantine(disk, dirs, quarantine);
+    const place = quarantineDirOf(dirs.snapshots, quarantine);
     logger('info', 'replacing the history with a snapshot: the old files are quarantined', {
       zxid: formatZxid(file.zxid),
       place,
     });
   } else {
-    for (const folder of own) for (const empty of yield* listSnapshots(disk, folder)) yield* disk.remove(empty.path);
+    for (const directory of own)
+      for (const empty of yield* listSnapshots(disk, directory)) yield* disk.remove(empty.path);
   }
   yield* disk.rename(file.path, file.path.replace(/install(\.[0-9a-f]+)$/, 'snapshot$1'));
-  yield* disk.syncDir(folderOf(file.path));
+  yield* disk.syncDir(parentDirOf(file.path));
 }
 
 /** Reads a snapshot into `sink`. Throws {@link SnapshotError} if it cannot be used. */
@@ -97,7 +105,7 @@ export function* loadSnapshot(disk: Disk, file: SnapshotFile, sink: SnapshotSink
   if (file.compression === 'gzip') {
     if (disk.gunzip === undefined)
       throw new SnapshotError('it is compressed with gzip, and this storage has no `gunzip` to decompress it', false);
-    yield* unpack(disk, disk.gunzip, file.path, size, reader);
+    yield* decompress(disk, disk.gunzip, file.path, size, reader);
   } else {
     yield* disk.readChunks(file.path, size, (chunk) => {
       reader.push(chunk);
@@ -107,23 +115,29 @@ export function* loadSnapshot(disk: Disk, file: SnapshotFile, sink: SnapshotSink
   reader.end();
 }
 
-function* unpack(disk: Disk, gunzip: NewGunzip, path: string, size: number, reader: SnapshotFileReader): Steps<void> {
-  const unpacker: Gunzip = gunzip((chunk) => reader.push(chunk));
+function* decompress(
+  disk: Disk,
+  gunzip: NewGunzip,
+  path: string,
+  size: number,
+  reader: SnapshotFileReader,
+): Steps<void> {
+  const decompressor: Gunzip = gunzip((chunk) => reader.push(chunk));
   const file = yield* disk.open(path, 'read');
   try {
-    for (let at = 0; at < size; at += PACKED_BYTES) {
-      const chunk = allocBytes(Math.min(PACKED_BYTES, size - at));
+    for (let at = 0; at < size; at += COMPRESSED_BYTES) {
+      const chunk = allocBytes(Math.min(COMPRESSED_BYTES, size - at));
       const count = yield* file.read(chunk, 0, chunk.length, at);
-      yield* unpacking(step((done) => unpacker.push(chunk.subarray(0, count), done)));
+      yield* decompressing(step((done) => decompressor.push(chunk.subarray(0, count), done)));
     }
-    yield* unpacking(step((done) => unpacker.end(done)));
+    yield* decompressing(step((done) => decompressor.end(done)));
   } finally {
-    unpacker.close();
+    decompressor.close();
     yield* file.close();
   }
 }
 
-function* unpacking(steps: Steps<void>): Steps<void> {
+function* decompressing(steps: Steps<void>): Steps<void> {
   try {
     yield* steps;
   } catch (error) {
@@ -132,14 +146,14 @@ function* unpacking(steps: Steps<void>): Steps<void> {
   }
 }
 
-const NOWHERE: SnapshotSink = { begin() {}, nodes() {}, end() {} };
+const NOOP_SINK: SnapshotSink = { begin() {}, nodes() {}, end() {} };
 
 /** Why a snapshot file cannot be used; null if it is intact. Reads the whole file. */
 export function* findFault(disk: Disk, file: SnapshotFile): Steps<SnapshotError | null> {
   try {
-    if (file.compression === 'none' && (yield* endsInGoodSeal(disk, file.path))) return null;
+    if (file.compression === 'none' && (yield* hasValidSeal(disk, file.path))) return null;
     // The quick check does not apply or has failed: decode the file to find out whether and where it is corrupt.
-    yield* loadSnapshot(disk, file, NOWHERE);
+    yield* loadSnapshot(disk, file, NOOP_SINK);
     return null;
   } catch (error) {
     if (error instanceof SnapshotError) return error;
@@ -148,7 +162,7 @@ export function* findFault(disk: Disk, file: SnapshotFile): Steps<SnapshotError 
 }
 
 /** Every snapshot ends with a checksum over everything before it, so most need no decoding. */
-function* endsInGoodSeal(disk: Disk, path: string): Steps<boolean> {
+function* hasValidSeal(disk: Disk, path: string): Steps<boolean> {
   const size = yield* disk.size(path);
   if (size < SNAPSHOT_HEADER_BYTES + SEAL_BYTES) return false;
   const sealAt = size - SEAL_BYTES;

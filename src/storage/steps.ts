@@ -8,16 +8,16 @@ import { setErrorName } from '../util/error-name.ts';
  */
 
 /** An asynchronous call. It calls `done` exactly once, and never before it returns. */
-export type Call<T> = (done: (error: Error | null, value?: T) => void) => void;
+export type AsyncCall<T> = (done: (error: Error | null, value?: T) => void) => void;
 
-export interface Step {
-  readonly call: Call<unknown>;
+export interface ChainStep {
+  readonly call: AsyncCall<unknown>;
   /** True for a call that releases a resource: it runs even in a cancelled chain. */
   readonly always: boolean;
 }
 
 /** A chain of calls with a result. */
-export type Steps<T> = Generator<Step, T, unknown>;
+export type Steps<T> = Generator<ChainStep, T, unknown>;
 
 /**
  * The chain was cancelled, because the store is closing or has failed, or because its history is
@@ -27,17 +27,17 @@ export class Cancelled extends Error {}
 setErrorName(Cancelled, 'Cancelled');
 
 /** Makes one call and waits for it. */
-export function* step<T = void>(call: Call<T>): Steps<T> {
-  return (yield { call: call as Call<unknown>, always: false }) as T;
+export function* step<T = void>(call: AsyncCall<T>): Steps<T> {
+  return (yield { call: call as AsyncCall<unknown>, always: false }) as T;
 }
 
 /** The same for a call that closes or unlocks something. It runs even in a cancelled chain. */
-export function* release(call: Call<void>): Steps<void> {
-  yield { call: call as Call<unknown>, always: true };
+export function* release(call: AsyncCall<void>): Steps<void> {
+  yield { call: call as AsyncCall<unknown>, always: true };
 }
 
 /** A running chain. */
-export interface Running {
+export interface RunningChain {
   /**
    * Makes the chain throw `reason` instead of making its next call. Its `finally` blocks still run.
    */
@@ -45,13 +45,13 @@ export interface Running {
 }
 
 /** Runs a chain, starting at the end of this turn. Calls `done` once, never before this returns. */
-export function run<T>(clock: Clock, steps: Steps<T>, done: (error: Error | null, value?: T) => void): Running {
+export function run<T>(clock: Clock, steps: Steps<T>, done: (error: Error | null, value?: T) => void): RunningChain {
   const running = new Run(steps, done);
   clock.defer(() => running.start());
   return running;
 }
 
-class Run<T> implements Running {
+class Run<T> implements RunningChain {
   readonly #steps: Steps<T>;
   readonly #done: (error: Error | null, value?: T) => void;
   #cancelled: Cancelled | null = null;
@@ -70,7 +70,7 @@ class Run<T> implements Running {
   }
 
   #advance = (error: Error | null, value?: unknown): void => {
-    let result: IteratorResult<Step, T>;
+    let result: IteratorResult<ChainStep, T>;
     try {
       result = error === null ? this.#steps.next(value) : this.#steps.throw(error);
       // The result of the last call always arrives, so that the chain can close what that call

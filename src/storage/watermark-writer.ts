@@ -3,7 +3,14 @@ import { JuteWriter } from '../wire/jute.ts';
 import { type Disk, DiskError, type DiskFile } from './disk.ts';
 import { WATERMARK_FILE } from './layout.ts';
 import { release, run, type Steps, step } from './steps.ts';
-import { encodeSlot, type Marks, NO_MARKS, readWatermark, SLOT_BYTES, type Watermark } from './watermark.ts';
+import {
+  EMPTY_WATERMARK,
+  encodeSlot,
+  readWatermark,
+  SLOT_BYTES,
+  type Watermark,
+  type WatermarkValues,
+} from './watermark.ts';
 
 /** A raised watermark is synced in the background after this time, in ms. */
 const SYNC_DELAY = 1000;
@@ -14,8 +21,8 @@ export class WatermarkWriter {
   readonly #clock: Clock;
   readonly #failed: (error: Error) => void;
   readonly #slot = new JuteWriter(SLOT_BYTES);
-  #folder = '';
-  #marks: Marks = NO_MARKS;
+  #directory = '';
+  #marks: WatermarkValues = EMPTY_WATERMARK;
   #sequence = 0;
   #exists = false;
   #isNameDurable = false;
@@ -39,14 +46,14 @@ export class WatermarkWriter {
     this.#failed = failed;
   }
 
-  get marks(): Marks {
+  get marks(): WatermarkValues {
     return this.#marks;
   }
 
   /** Reads the file. Must come first. */
-  *load(folder: string): Steps<Watermark['state']> {
-    const { state, sequence, marks } = yield* readWatermark(this.#disk, folder);
-    this.#folder = folder;
+  *load(directory: string): Steps<Watermark['state']> {
+    const { state, sequence, marks } = yield* readWatermark(this.#disk, directory);
+    this.#directory = directory;
     this.#marks = marks;
     this.#sequence = sequence;
     this.#exists = state !== 'missing';
@@ -55,18 +62,18 @@ export class WatermarkWriter {
   }
 
   /** Records what has become durable. Nothing waits for the write. */
-  raise(changes: Partial<Marks>): void {
+  raise(changes: Partial<WatermarkValues>): void {
     this.#marks = { ...this.#marks, ...changes };
     this.#hasChanged = true;
     // Without fsync the watermark could reach the disk before the data, so it is written only at close.
     if (!this.#disk.fsync || this.#isStopped) return;
     this.#due ||= 1;
     this.#pump();
-    this.#planSync();
+    this.#scheduleSync();
   }
 
   /** Changes the values durably, in both slots. This is the only way to lower them. */
-  *store(changes: Partial<Marks>): Steps<void> {
+  *store(changes: Partial<WatermarkValues>): Steps<void> {
     this.#marks = { ...this.#marks, ...changes };
     const marks = this.#marks;
     yield* step((done) => {
@@ -113,7 +120,7 @@ export class WatermarkWriter {
     if (this.#file === null) {
       run(
         this.#clock,
-        this.#disk.open(`${this.#folder}/${WATERMARK_FILE}`, this.#exists ? 'modify' : 'create'),
+        this.#disk.open(`${this.#directory}/${WATERMARK_FILE}`, this.#exists ? 'modify' : 'create'),
         (error, file) => {
           this.#file = file ?? null;
           this.#isWriting = false;
@@ -133,12 +140,12 @@ export class WatermarkWriter {
     });
   }
 
-  #planSync(): void {
+  #scheduleSync(): void {
     if (this.#cancelSync !== null) return;
     const timer = this.#clock.setTimer(SYNC_DELAY, () => {
       this.#cancelSync = null;
       if (this.#isStopped || this.#error !== null) return;
-      if (this.#isWriting || this.#isSyncing) this.#planSync();
+      if (this.#isWriting || this.#isSyncing) this.#scheduleSync();
       if (this.#isSyncing) return;
       this.#isSyncing = true;
       run(this.#clock, this.#sync(), (error) => {
@@ -152,7 +159,7 @@ export class WatermarkWriter {
   *#sync(): Steps<void> {
     if (this.#file === null) return;
     yield* this.#file.sync();
-    if (!this.#isNameDurable) yield* this.#disk.syncDir(this.#folder);
+    if (!this.#isNameDurable) yield* this.#disk.syncDir(this.#directory);
     this.#isNameDurable = true;
   }
 

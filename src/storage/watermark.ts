@@ -7,7 +7,7 @@ import type { JuteWriter } from '../wire/jute.ts';
 import { corrupt, unlessCorrupt } from './checksums.ts';
 import type { Disk } from './disk.ts';
 import { EPOCH_NAMES, type Epochs, readEpoch } from './epochs.ts';
-import { type Folders, WATERMARK_FILE } from './layout.ts';
+import { type StoreDirs, WATERMARK_FILE } from './layout.ts';
 import type { Steps } from './steps.ts';
 
 /*
@@ -22,7 +22,7 @@ export interface ConfigMark {
   readonly members: number;
 }
 
-export interface Marks extends Epochs {
+export interface WatermarkValues extends Epochs {
   /** The last durable zxid of each recent epoch, ascending. */
   readonly ends: readonly Long[];
   /** The last durable zxid that is known to be committed; zero if none is. */
@@ -31,7 +31,7 @@ export interface Marks extends Epochs {
   readonly config: ConfigMark | undefined;
 }
 
-export const NO_MARKS: Marks = {
+export const EMPTY_WATERMARK: WatermarkValues = {
   acceptedEpoch: 0,
   currentEpoch: 0,
   ends: [],
@@ -58,7 +58,7 @@ export function endingAt(ends: readonly Long[], last: Long): Long[] {
 export function encodeSlot(
   w: JuteWriter,
   sequence: number,
-  { acceptedEpoch, currentEpoch, ends, committed, hasIdentity, config }: Marks,
+  { acceptedEpoch, currentEpoch, ends, committed, hasIdentity, config }: WatermarkValues,
 ): void {
   const flags = (hasIdentity ? HAS_IDENTITY : 0) | (config === undefined ? 0 : HAS_CONFIG);
   w.reset();
@@ -72,7 +72,7 @@ export function encodeSlot(
 
 interface Slot {
   readonly sequence: number;
-  readonly marks: Marks;
+  readonly marks: WatermarkValues;
 }
 
 function decodeSlot(bytes: Uint8Array): Slot | undefined {
@@ -81,7 +81,7 @@ function decodeSlot(bytes: Uint8Array): Slot | undefined {
   const zxid = (at: number): Long => makeZxid(int(at), int(at + 4));
   const size = HEAD_BYTES + 8 * int(36);
   if (size > bytes.length || int(0) !== adler32(bytes, 4, size) || int(4) !== FORMAT) return undefined;
-  const marks: Marks = {
+  const marks: WatermarkValues = {
     acceptedEpoch: int(12),
     currentEpoch: int(16),
     hasIdentity: (int(20) & HAS_IDENTITY) !== 0,
@@ -101,49 +101,49 @@ export interface Watermark extends Slot {
 }
 
 /** Reads the watermark in the snapshot directory. Changes no file. */
-export function* readWatermark(disk: Disk, folder: string): Steps<Watermark> {
-  const bytes = yield* disk.readStart(`${folder}/${WATERMARK_FILE}`, 2 * SLOT_BYTES);
-  if (bytes === undefined) return { state: 'missing', sequence: 0, marks: NO_MARKS };
+export function* readWatermark(disk: Disk, directory: string): Steps<Watermark> {
+  const bytes = yield* disk.readStart(`${directory}/${WATERMARK_FILE}`, 2 * SLOT_BYTES);
+  if (bytes === undefined) return { state: 'missing', sequence: 0, marks: EMPTY_WATERMARK };
   const [a, b] = [decodeSlot(bytes.subarray(0, SLOT_BYTES)), decodeSlot(bytes.subarray(SLOT_BYTES))];
   // Sequence numbers wrap around.
   const slot = a === undefined || (b !== undefined && ((b.sequence - a.sequence) | 0) > 0) ? b : a;
-  if (slot === undefined) return { state: 'unreadable', sequence: 0, marks: NO_MARKS };
+  if (slot === undefined) return { state: 'unreadable', sequence: 0, marks: EMPTY_WATERMARK };
   const { acceptedEpoch, currentEpoch } = slot.marks;
   for (const name of EPOCH_NAMES) {
-    const file = yield* unlessCorrupt(readEpoch(disk, folder, name));
+    const file = yield* unlessCorrupt(readEpoch(disk, directory, name));
     if (file?.hasChecksum === false)
-      return { ...slot, state: 'stale', marks: { ...NO_MARKS, acceptedEpoch, currentEpoch } };
+      return { ...slot, state: 'stale', marks: { ...EMPTY_WATERMARK, acceptedEpoch, currentEpoch } };
   }
   return { ...slot, state: 'valid' };
 }
 
 /** Precedes any advice that would start a server with less than it has acknowledged. */
-export const REFILL_ADVICE =
+export const RESYNC_ADVICE =
   'If other servers have the data, move dataDir and dataLogDir away and restart: a member that votes with only part of its history can lose acknowledged writes. Only if this is the last copy,';
 
 /** The error for a directory that holds less than its watermark says. */
-export const lossOf = (problem: string): DataError =>
-  corrupt(`${problem}. ${REFILL_ADVICE} delete version-2/${WATERMARK_FILE} to accept the files as they are`);
+export const dataLossError = (problem: string): DataError =>
+  corrupt(`${problem}. ${RESYNC_ADVICE} delete version-2/${WATERMARK_FILE} to accept the files as they are`);
 
 /**
  * Throws if a history lacks transactions that were durable. It starts at the snapshot `base`, and `ends` holds its last
  * zxid of each epoch.
  */
-export function checkEnds(folders: Folders, marks: Marks, base: Long, ends: readonly Long[]): void {
+export function checkEnds(dirs: StoreDirs, marks: WatermarkValues, base: Long, ends: readonly Long[]): void {
   for (const mark of marks.ends) {
     if (compareZxid(mark, base) <= 0 || ends.some((end) => end.high === mark.high && compareZxid(end, mark) >= 0))
       continue;
     const before = ends.filter((end) => compareZxid(end, mark) < 0).at(-1) ?? base;
-    throw lossOf(
-      `${folders.logs}: the transactions after ${formatZxid(before)} up to ${formatZxid(mark)} were durable and are missing: a log or snapshot is corrupt, truncated or deleted`,
+    throw dataLossError(
+      `${dirs.logs}: the transactions after ${formatZxid(before)} up to ${formatZxid(mark)} were durable and are missing: a log or snapshot is corrupt, truncated or deleted`,
     );
   }
 }
 
 /** Throws if an epoch is lower than it has been. */
-export function checkEpochs(folder: string, marks: Marks, epochs: Epochs): void {
+export function checkEpochs(directory: string, marks: WatermarkValues, epochs: Epochs): void {
   for (const name of EPOCH_NAMES) {
     if (epochs[name] < marks[name])
-      throw lossOf(`${folder}/${name} is missing or lower than the stored value ${marks[name]}`);
+      throw dataLossError(`${directory}/${name} is missing or lower than the stored value ${marks[name]}`);
   }
 }

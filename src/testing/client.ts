@@ -8,7 +8,7 @@ import { checkedOptions, warnerOf } from '../session/option-rules.ts';
 import { awaitable } from './awaitable.ts';
 import type { CrashKind } from './network/network.ts';
 import type { Deed } from './probes/probe.ts';
-import { WireDeeds } from './probes/wire-deeds.ts';
+import { WireEvents } from './probes/wire-events.ts';
 import { tapSockets, type WireProbe } from './probes/wire-tap.ts';
 import { type ProgramTools, programTools } from './program.ts';
 import type { Chance } from './time/chance.ts';
@@ -143,7 +143,7 @@ export class SimClient {
     ...options
   }: ClientOptions = {}): Promise<Session> {
     const { machine, sockets, chance, addresses, serverAt, did } = this.#setup;
-    const deeds = new WireDeeds(did);
+    const deeds = new WireEvents(did);
     const session = await connectSession(addresses(servers) + chroot, {
       ...checkedOptions(options, CONNECT_SESSION_RULES, warnerOf(options)),
       clock: machine.clock,

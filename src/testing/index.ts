@@ -41,7 +41,7 @@ export type { NetworkCounts, PathSettings } from './network/network-path.ts';
 export { playerOf } from './player/record.ts';
 export { type Deed, type Probe, Violation } from './probes/probe.ts';
 export type { SendFilter, VoteFilter } from './probes/taps.ts';
-export type { WireDeed } from './probes/wire-deeds.ts';
+export type { WireDeed } from './probes/wire-events.ts';
 export type { WireProbe } from './probes/wire-tap.ts';
 export type { Program, ProgramTools } from './program.ts';
 export {

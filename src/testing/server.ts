@@ -15,7 +15,7 @@ import { asError } from '../util/assert.ts';
 import type { Remains, SimDisk } from './disk/disk.ts';
 import type { Probe } from './probes/probe.ts';
 import { type Tapped, tapHooks, tapStorage, tapTransport } from './probes/taps.ts';
-import { portDeed } from './probes/wire-deeds.ts';
+import { portEvent } from './probes/wire-events.ts';
 import { type Program, programTools } from './program.ts';
 import type { SlowWalk } from './slow-walk.ts';
 import { type Delay, inTwoThreads } from './threads.ts';
@@ -58,7 +58,7 @@ export class SimServer {
   /** The node of the running process; null while the server is down. */
   node: EnsembleNode | null = null;
   /** The membership that an operator wrote into the options, replacing the initial one. */
-  told: Pick<PortableNodeOptions, 'servers' | 'configVersion'> | undefined;
+  operatorMembers: Pick<PortableNodeOptions, 'servers' | 'configVersion'> | undefined;
   /** The error that ended the last node; null if there was none. */
   error: Error | null = null;
   readonly #programs: ((program: Program) => void)[] = [];
@@ -107,15 +107,15 @@ export class SimServer {
     this.error = null;
     const resolved = resolveOptions({
       ...options,
-      ...this.told,
+      ...this.operatorMembers,
       id: this.id,
       transport: this.#transport!,
       storage: this.#storage!,
       clock: machine.clock,
       random: chance.fork(`life ${++this.#boots}`),
       logger: (level, message, fields = {}) => {
-        const deed = portDeed(message);
-        if (deed !== null) tapped.probe.did(this.id, deed);
+        const event = portEvent(message);
+        if (event !== null) tapped.probe.did(this.id, event);
         if (level !== 'debug') tapped.kernel.note(this.id, () => `${level}: ${message}${describeFields(fields)}`);
         if (message === LISTENER_FAILED) tapped.kernel.fail(asError(fields.error));
       },

@@ -14,10 +14,10 @@ import { type ClientOptions, SimClient } from './client.ts';
 import { type Remains, SimDisk } from './disk/disk.ts';
 import { SimNetwork } from './network/network.ts';
 import { DurableEnds } from './probes/durable.ts';
-import { Panel } from './probes/panel.ts';
+import { ProbeFanOut } from './probes/fan-out.ts';
 import { type Probe, Violation } from './probes/probe.ts';
 import type { SendFilter, VoteFilter } from './probes/taps.ts';
-import { tapPortSockets } from './probes/wire-deeds.ts';
+import { tapPortSockets } from './probes/wire-events.ts';
 import type { Program } from './program.ts';
 import { SimServer } from './server.ts';
 import {
@@ -79,7 +79,7 @@ export class Simulation implements Disposable {
   readonly #clients = new Map<string, SimClient>();
   readonly #root: Chance;
   readonly #ensemble: SharedOptions;
-  readonly #probes: Panel;
+  readonly #probes: ProbeFanOut;
   /** The tick of every node, ms. */
   readonly tickTime: number;
   #filter: SendFilter | null = null;
@@ -105,7 +105,7 @@ export class Simulation implements Disposable {
     const [min, max] = options.latency ?? [0.1, 2];
     this.network.latency = { min, max };
     this.checks = new Checks(specs, (violation) => this.kernel.fail(violation));
-    this.#probes = new Panel([this.checks, this.durable]);
+    this.#probes = new ProbeFanOut([this.checks, this.durable]);
     this.tickTime = this.#ensemble.tickTime ?? 2000;
     for (const spec of specs) this.#servers.set(spec.id, this.#newServer(spec, [...specs]));
     this.network.alias(ENSEMBLE_NAME, this.servers);
@@ -466,7 +466,7 @@ export class Simulation implements Disposable {
     const server = this.#server(id);
     const isMember = servers.some((member) => member.id === id);
     // An older version than the ensemble's, so that the server adopts the ensemble's.
-    server.told = isMember
+    server.operatorMembers = isMember
       ? { servers, configVersion: version }
       : { servers: [...servers, { ...server.setup.spec, role: 'observer' }], configVersion: version.sub(1) };
     this.kernel.note(id, 'gets the current membership from its operator');

@@ -4,7 +4,7 @@ import type { Done } from '../seams/storage.ts';
 import type { Chance } from './time/chance.ts';
 
 /** The most znodes that are read without a pause. */
-const AT_ONCE = 4;
+const MAX_BATCH = 4;
 
 /** The znodes that a walk has read, as a snapshot source. */
 class Walked implements SnapshotSource {
@@ -43,7 +43,7 @@ export class SlowWalk {
   /** Longest pause, ms. */
   readonly #pause: number;
   /** Cancels the current walk; null if there is none. */
-  #giveUp: (() => void) | null = null;
+  #cancel: (() => void) | null = null;
 
   constructor(clock: Clock, chance: Chance, pause: number) {
     this.#clock = clock;
@@ -61,19 +61,19 @@ export class SlowWalk {
     let isOver = false;
     const end = (): void => {
       isOver = true;
-      this.#giveUp = null;
+      this.#cancel = null;
       source.close();
     };
     const step = (): void => {
       if (isOver) return;
-      const znodes = source.next(this.#chance.between(1, AT_ONCE));
+      const znodes = source.next(this.#chance.between(1, MAX_BATCH));
       walked.znodes.push(...znodes);
       if (znodes.length > 0) return this.#later(step);
       walked.finish(source.digest());
       end();
       handOn(walked);
     };
-    this.#giveUp = () => {
+    this.#cancel = () => {
       end();
       this.#clock.defer(() => done(new Error('the walk over the tree was cancelled')));
     };
@@ -82,7 +82,7 @@ export class SlowWalk {
 
   /** Cancels the walk, because the history is changing or the store is closing. */
   end(): void {
-    this.#giveUp?.();
+    this.#cancel?.();
   }
 
   #later(run: () => void): void {

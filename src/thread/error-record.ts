@@ -50,14 +50,14 @@ function ofClass({ type, message, fields }: ErrorRecord, options: ErrorOptions |
   return type === 'InvariantError' ? new InvariantError(message, options) : new Error(message, options);
 }
 
-interface SentError {
+interface SerializedError {
   readonly error: ErrorRecord;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
 
 /** Serialises the fields of a log line. */
-export const sentFields = (fields: Fields): Fields =>
+export const serializeFields = (fields: Fields): Fields =>
   Object.fromEntries(
     Object.entries(fields).map(([name, value]) => {
       if (value instanceof Error) return [name, { error: errorRecord(value) }];
@@ -66,7 +66,10 @@ export const sentFields = (fields: Fields): Fields =>
   );
 
 /** Deserialises the fields of a log line, including their errors. */
-export const shownFields = (fields: Fields): Fields =>
+export const deserializeFields = (fields: Fields): Fields =>
   Object.fromEntries(
-    Object.entries(fields).map(([name, value]) => [name, isPlain(value) ? value : errorOf((value as SentError).error)]),
+    Object.entries(fields).map(([name, value]) => [
+      name,
+      isPlain(value) ? value : errorOf((value as SerializedError).error),
+    ]),
   );

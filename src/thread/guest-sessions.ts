@@ -102,7 +102,7 @@ export class GuestSessions implements SessionHolder {
     if (generation !== this.#feed.generation) return true;
     this.#resumed(request.sessionId);
     // Sessions can overtake each other, so the response carries the session id in place of a zxid.
-    this.#feed.answer({ type: Packet.SYNC, zxid: request.sessionId });
+    this.#feed.respond({ type: Packet.SYNC, zxid: request.sessionId });
     return true;
   }
 
@@ -121,13 +121,13 @@ export class GuestSessions implements SessionHolder {
   revalidated(sessionId: Long, valid: boolean): void {
     const resuming = this.#resuming.get(sessionId);
     if (resuming !== undefined) resuming.isOpen = valid;
-    this.#feed.answer({ type: Packet.REVALIDATE, sessionId, valid });
+    this.#feed.respond({ type: Packet.REVALIDATE, sessionId, valid });
   }
 
   taken(sessionId: Long): void {
     // Only its new holder keeps it alive, even if the application reads this message late.
     const wasHeld = this.#held.delete(sessionId);
-    if (this.#opening.delete(sessionId) || wasHeld) this.#feed.tell({ kind: 'taken', sessionId });
+    if (this.#opening.delete(sessionId) || wasHeld) this.#feed.notify({ kind: 'taken', sessionId });
   }
 
   live(touches: SessionTouch[]): void {

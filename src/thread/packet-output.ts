@@ -10,7 +10,7 @@ export const ANY_LENGTH = 0x1fffffff;
 export class PacketOutput {
   readonly #send: (bytes: Uint8Array) => void;
   #writer = new JuteWriter(4096);
-  #isPlanned = false;
+  #isScheduled = false;
 
   constructor(send: (bytes: Uint8Array) => void) {
     this.#send = send;
@@ -23,10 +23,10 @@ export class PacketOutput {
 
   add(message: QuorumMessage): void {
     encodeQuorumMessage(this.#writer, message);
-    if (this.#isPlanned) return;
-    this.#isPlanned = true;
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
     Promise.resolve().then(() => {
-      this.#isPlanned = false;
+      this.#isScheduled = false;
       this.flush();
     });
   }

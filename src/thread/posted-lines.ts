@@ -1,7 +1,7 @@
 import type { AuditLog } from '../api/audit.ts';
 import type { Logger } from '../seams/logger.ts';
 import { Fifo } from '../util/fifo.ts';
-import { sentFields } from './error-record.ts';
+import { serializeFields } from './error-record.ts';
 import type { ToApplication } from './link.ts';
 
 /** The maximum number of lines that the application has not read yet. Further lines are dropped and counted. */
@@ -22,7 +22,7 @@ export class PostedLines {
   }
 
   readonly logger: Logger = (level, text, fields = {}) =>
-    this.#send({ kind: 'log', level, text, fields: sentFields(fields) }, text.length);
+    this.#send({ kind: 'log', level, text, fields: serializeFields(fields) }, text.length);
 
   readonly audit: AuditLog = (line, entry) => this.#send({ kind: 'audit', line, entry }, line.length);
 

@@ -23,7 +23,7 @@ import { QuorumDecoder } from '../wire/quorum.ts';
 import { decodeTxn } from '../wire/txn.ts';
 import type { ConfigServer } from '../zab/ensemble-config.ts';
 import { Packet, type QuorumMessage } from '../zab/messages.ts';
-import { errorOf, shownFields } from './error-record.ts';
+import { deserializeFields, errorOf } from './error-record.ts';
 import type { PacketsMessage, ReplicaLink, ToApplication } from './link.ts';
 import { ANY_LENGTH, PacketOutput } from './packet-output.ts';
 
@@ -152,9 +152,9 @@ export class RemoteReplica implements Engine {
   #received(message: ToApplication): void {
     switch (message.kind) {
       case 'packets':
-        return this.#packetsCame(message);
+        return this.#onPackets(message);
       case 'serving':
-        return this.#serves(message.generation);
+        return this.#setGeneration(message.generation);
       case 'role':
         this.role = message.role;
         this.leaderId = message.leaderId;
@@ -166,7 +166,7 @@ export class RemoteReplica implements Engine {
         this.#incoming = null;
         return;
       case 'treeIsComplete':
-        return this.#showTree();
+        return this.#swapTree();
       case 'configZnode':
         return this.#writeConfig(Long.fromValue(message.version), message.data, message.time);
       case 'config':
@@ -183,7 +183,7 @@ export class RemoteReplica implements Engine {
         return this.#link?.post({ kind: 'metricsRead' });
       case 'log':
         this.#link?.post({ kind: 'lineRead' });
-        return this.#options.logger(message.level, message.text, shownFields(message.fields));
+        return this.#options.logger(message.level, message.text, deserializeFields(message.fields));
       case 'audit':
         this.#link?.post({ kind: 'lineRead' });
         return this.#parts.audit?.(message.line, message.entry);
@@ -192,7 +192,7 @@ export class RemoteReplica implements Engine {
     }
   }
 
-  #packetsCame({ bytes }: PacketsMessage): void {
+  #onPackets({ bytes }: PacketsMessage): void {
     const messages: QuorumMessage[] = [];
     this.#decoder.push(bytes, messages);
     for (const message of messages) this.#packet(message);
@@ -238,7 +238,7 @@ export class RemoteReplica implements Engine {
     this.#hooks.applied(txn, result);
   }
 
-  #showTree(): void {
+  #swapTree(): void {
     const old = this.tree;
     this.tree = this.#incoming!;
     this.#incoming = null;
@@ -250,7 +250,7 @@ export class RemoteReplica implements Engine {
     if (shown === undefined || !zxidEquals(shown.mzxid, version)) this.tree.setConfig(data, version, time);
   }
 
-  #serves(generation: number): void {
+  #setGeneration(generation: number): void {
     // Buffered packets belong to the previous generation.
     this.#packets.flush();
     this.#generation = generation;

@@ -110,7 +110,7 @@ export class ReplicaHost {
     );
     // `closed` also reports a failed start.
     this.#node.start().catch(() => {});
-    this.#tellMetrics();
+    this.#postMetrics();
   }
 
   /** Drops requests of an earlier generation. The application has already been notified that they are lost. */
@@ -125,13 +125,13 @@ export class ReplicaHost {
   }
 
   /** A blocked application gets no metrics, so that they do not pile up. */
-  #tellMetrics(): void {
+  #postMetrics(): void {
     this.#checkForHang();
     if (this.#feed.isRead && !this.#areMetricsUnread) {
       this.#areMetricsUnread = true;
-      this.#feed.tell({ kind: 'metrics', metrics: this.#node.metrics() });
+      this.#feed.notify({ kind: 'metrics', metrics: this.#node.metrics() });
     }
-    this.#metricsTimer = this.#options.clock.setTimer(METRICS_PERIOD, () => this.#tellMetrics());
+    this.#metricsTimer = this.#options.clock.setTimer(METRICS_PERIOD, () => this.#postMetrics());
   }
 
   /** In each period the application has packets or metrics to acknowledge. */

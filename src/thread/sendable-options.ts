@@ -30,7 +30,7 @@ const WITH_METHODS: ReadonlySet<string> = new Set([
   'transport',
 ]);
 /** Options that the application's side of the node handles. */
-const STAYING: ReadonlySet<string> = new Set(['audit', 'join', 'logger', 'self', 'signal', 'thread']);
+const APPLICATION_SIDE: ReadonlySet<string> = new Set(['audit', 'join', 'logger', 'self', 'signal', 'thread']);
 
 export interface SendableOptions {
   readonly options: Readonly<Record<string, unknown>>;
@@ -46,7 +46,7 @@ export function sendableOptions(options: object, hasModule: boolean): SendableOp
   const sent: Record<string, unknown> = {};
   const exported: string[] = [];
   for (const [name, value] of Object.entries(options)) {
-    if (value === undefined || STAYING.has(name)) continue;
+    if (value === undefined || APPLICATION_SIDE.has(name)) continue;
     if (!WITH_METHODS.has(name) && isSendable(value)) sent[name] = value;
     else if (hasModule) exported.push(name);
     else throw notSendable(name);
@@ -63,21 +63,21 @@ export function exportedOptions(exports: object, warn: Warn): Record<string, unk
   const named = given.filter(([name]) => !INTEROP_EXPORTS.has(name));
   if (named.length === 0 && given.length > 0)
     warn('the default export of thread.module has no effect: export each option by its name');
-  const staying = named.map(([name]) => name).filter((name) => STAYING.has(name));
+  const applicationSide = named.map(([name]) => name).filter((name) => APPLICATION_SIDE.has(name));
   warnIneffective(
     Object.fromEntries(named),
-    staying,
+    applicationSide,
     'as an export of thread.module: pass it to createEnsembleNode',
     warn,
   );
-  return Object.fromEntries(named.filter(([name]) => !STAYING.has(name)));
+  return Object.fromEntries(named.filter(([name]) => !APPLICATION_SIDE.has(name)));
 }
 
 function notSendable(name: string): ZabError {
-  const way = `export it as ${name} from a module, and pass that module as thread: { module: new URL('./module.js', import.meta.url) }`;
+  const advice = `export it as ${name} from a module, and pass that module as thread: { module: new URL('./module.js', import.meta.url) }`;
   return new ZabError(
     'BAD_OPTIONS',
-    `option ${name}: contains functions, which cannot be sent to the replica thread; ${way}`,
+    `option ${name}: contains functions, which cannot be sent to the replica thread; ${advice}`,
   );
 }
 

@@ -15,7 +15,7 @@ import { errorRecord } from './error-record.ts';
 import type { ToApplication } from './link.ts';
 import { PacketOutput } from './packet-output.ts';
 
-interface Shown {
+interface RoleState {
   readonly role: Role;
   readonly leaderId: number | undefined;
   readonly epoch: number;
@@ -44,12 +44,12 @@ export class StateFeed {
   #tree: 'missing' | 'streaming' | 'shown' = 'missing';
   #snapshot: SnapshotSource | null = null;
   /** The packets of the transactions since the snapshot started. */
-  #later: JuteWriter[] = [];
-  #laterBytes = 0;
+  #backlog: JuteWriter[] = [];
+  #backlogBytes = 0;
   /** Whether the snapshot is paused until the application has read more. */
-  #isHeldUp = false;
-  #actual: Shown = { role: 'stopped', leaderId: undefined, epoch: 0 };
-  #told: Shown = this.#actual;
+  #isPaused = false;
+  #actual: RoleState = { role: 'stopped', leaderId: undefined, epoch: 0 };
+  #reported: RoleState = this.#actual;
   #serving = false;
   #configVersion: Long = ZXID_NONE;
 
@@ -101,35 +101,35 @@ export class StateFeed {
       },
       identified: (ensembleId) => {
         inner.identified(ensembleId);
-        this.tell({ kind: 'identified', ensembleId });
+        this.notify({ kind: 'identified', ensembleId });
       },
       dataError: (error) => {
         inner.dataError(error);
-        this.tell({ kind: 'dataError', error: errorRecord(error) });
+        this.notify({ kind: 'dataError', error: errorRecord(error) });
       },
       configChanged: (version, servers) => {
         inner.configChanged(version, servers);
-        this.tell({ kind: 'config', version, servers });
-        if (this.generation !== 0) this.#tellConfigZnode();
+        this.notify({ kind: 'config', version, servers });
+        if (this.generation !== 0) this.#notifyConfigZnode();
       },
     };
   }
 
   /** Sends a message after all buffered packets. */
-  tell(message: ToApplication): void {
+  notify(message: ToApplication): void {
     this.#packets.flush();
     this.#post(message);
   }
 
   /** Sends a response to the application, ordered after the preceding transactions. */
-  answer(message: QuorumMessage): void {
+  respond(message: QuorumMessage): void {
     if (this.generation !== 0) this.#packets.add(message);
   }
 
   /** The application has read `bytes` more bytes. */
   read(bytes: number): void {
     this.readBytes += bytes;
-    if (this.#isHeldUp && this.#sentBytes - this.readBytes <= THRESHOLDS.feedHighWater) this.#continue();
+    if (this.#isPaused && this.#sentBytes - this.readBytes <= THRESHOLDS.feedHighWater) this.#continue();
     else if (this.#tree === 'missing') this.#update();
   }
 
@@ -144,23 +144,27 @@ export class StateFeed {
     if (this.#serving && this.#tree === 'missing' && this.isRead) this.#begin();
     const isShown = this.#tree === 'shown';
     const serves = this.#serving && isShown;
-    if (!serves && this.generation !== 0) this.#tellServing(0);
+    if (!serves && this.generation !== 0) this.#notifyServing(0);
     // Until its tree is complete, the application sees a server that is still synchronising.
-    const shown: Shown =
+    const shown: RoleState =
       isShown || this.#actual.role === 'stopped'
         ? this.#actual
-        : { role: 'looking', leaderId: undefined, epoch: this.#told.epoch };
-    if (shown.role !== this.#told.role || shown.leaderId !== this.#told.leaderId || shown.epoch !== this.#told.epoch) {
-      this.#told = shown;
-      this.tell({ kind: 'role', ...shown });
+        : { role: 'looking', leaderId: undefined, epoch: this.#reported.epoch };
+    if (
+      shown.role !== this.#reported.role ||
+      shown.leaderId !== this.#reported.leaderId ||
+      shown.epoch !== this.#reported.epoch
+    ) {
+      this.#reported = shown;
+      this.notify({ kind: 'role', ...shown });
     }
     if (!serves || this.generation !== 0) return;
-    this.#tellConfigZnode();
-    this.#tellServing(++this.#lastGeneration);
+    this.#notifyConfigZnode();
+    this.#notifyServing(++this.#lastGeneration);
   }
 
-  #tellServing(generation: number): void {
-    this.tell({ kind: 'serving', generation });
+  #notifyServing(generation: number): void {
+    this.notify({ kind: 'serving', generation });
     this.generation = generation;
   }
 
@@ -174,22 +178,22 @@ export class StateFeed {
     if (this.#tree === 'shown') {
       this.#packets.add(inform);
     } else {
-      encodeQuorumMessage(this.#laterPiece(), inform);
-      this.#laterBytes += writer.pos;
+      encodeQuorumMessage(this.#backlogChunk(), inform);
+      this.#backlogBytes += writer.pos;
     }
     // A snapshot has its own backpressure, so its bytes do not count.
     const waiting =
-      this.#tree === 'shown' ? this.allBytes - Math.max(this.readBytes, this.#snapshotEnd) : this.#laterBytes;
+      this.#tree === 'shown' ? this.allBytes - Math.max(this.readBytes, this.#snapshotEnd) : this.#backlogBytes;
     if (waiting <= this.#maxUnread) return;
     this.#dropTree();
     this.#update();
   }
 
-  #laterPiece(): JuteWriter {
-    const last = this.#later.at(-1);
+  #backlogChunk(): JuteWriter {
+    const last = this.#backlog.at(-1);
     if (last !== undefined && last.pos < THRESHOLDS.feedPieceBytes) return last;
     const piece = new JuteWriter(THRESHOLDS.feedPieceBytes + 4096);
-    this.#later.push(piece);
+    this.#backlog.push(piece);
     return piece;
   }
 
@@ -197,9 +201,9 @@ export class StateFeed {
   #dropTree(): void {
     this.#snapshot?.close();
     this.#snapshot = null;
-    this.#isHeldUp = false;
-    this.#later = [];
-    this.#laterBytes = 0;
+    this.#isPaused = false;
+    this.#backlog = [];
+    this.#backlogBytes = 0;
     this.#tree = 'missing';
   }
 
@@ -208,10 +212,10 @@ export class StateFeed {
     const snapshot = tree.openSnapshot();
     this.#snapshot = snapshot;
     this.#tree = 'streaming';
-    this.tell({ kind: 'treeBegins' });
+    this.notify({ kind: 'treeBegins' });
     this.#packets.add({ type: Packet.SNAP, zxid: snapshot.zxid, znodes: tree.nodeCount });
     this.#packets.add({ type: Packet.SNAPSHOT_HEAD, head: snapshot.head });
-    this.#later = [];
+    this.#backlog = [];
     this.#continueLater(snapshot);
   }
 
@@ -223,8 +227,8 @@ export class StateFeed {
 
   #continue(): void {
     const snapshot = this.#snapshot!;
-    this.#isHeldUp = this.#sentBytes - this.readBytes > THRESHOLDS.feedHighWater;
-    if (this.#isHeldUp) return;
+    this.#isPaused = this.#sentBytes - this.readBytes > THRESHOLDS.feedHighWater;
+    if (this.#isPaused) return;
     const nodes = snapshot.next(THRESHOLDS.feedSliceZnodes);
     if (nodes.length > 0) {
       this.#packets.add({ type: Packet.SNAPSHOT_NODES, nodes });
@@ -234,20 +238,20 @@ export class StateFeed {
     this.#snapshot = null;
     this.#packets.add({ type: Packet.SNAPSHOT_END });
     this.#packets.flush();
-    for (const piece of this.#later) this.#send(piece.view());
-    this.#later = [];
-    this.#laterBytes = 0;
+    for (const piece of this.#backlog) this.#send(piece.view());
+    this.#backlog = [];
+    this.#backlogBytes = 0;
     this.#snapshotEnd = this.allBytes;
     this.#tree = 'shown';
-    this.tell({ kind: 'treeIsComplete' });
+    this.notify({ kind: 'treeIsComplete' });
     this.#update();
   }
 
   /** The replica writes this znode without a transaction when its members change. */
-  #tellConfigZnode(): void {
+  #notifyConfigZnode(): void {
     const znode = this.#control().tree.getData(CONFIG_PATH);
     if (znode === undefined || znode.octets === null || znode.stat.mzxid.equals(this.#configVersion)) return;
     this.#configVersion = znode.stat.mzxid;
-    this.tell({ kind: 'configZnode', data: znode.octets, version: znode.stat.mzxid, time: znode.stat.mtime });
+    this.notify({ kind: 'configZnode', data: znode.octets, version: znode.stat.mzxid, time: znode.stat.mtime });
   }
 }

@@ -7,11 +7,11 @@ import {
   type TLSSocket,
 } from 'node:tls';
 import type { Renewable, TlsClientOptions } from '../seams/tls.ts';
-import { contextOptions, Renewed } from './context.ts';
-import { clientFault, type Fault, type NodeError } from './faults.ts';
+import { contextOptions, ReloadableTls } from './context.ts';
+import { type ConnectionFault, clientFault, type SystemError } from './faults.ts';
 import type { Trust } from './trust.ts';
 
-interface Current {
+interface ClientContext {
   readonly options: TlsClientOptions;
   readonly trust: Trust;
   readonly secureContext: SecureContext;
@@ -19,11 +19,11 @@ interface Current {
 
 /** TLS for outgoing connections. */
 export class TlsClient {
-  readonly #current: Renewed<TlsClientOptions, Current>;
+  readonly #current: ReloadableTls<TlsClientOptions, ClientContext>;
 
   /** Throws BAD_OPTIONS. */
   constructor(source: Renewable<TlsClientOptions>) {
-    this.#current = new Renewed(source, (options, trust) => ({
+    this.#current = new ReloadableTls(source, (options, trust) => ({
       options,
       trust,
       secureContext: createSecureContext(contextOptions(options, trust)),
@@ -56,13 +56,13 @@ export class TlsClient {
   }
 
   /** Translates a connection error into a fault. */
-  readonly explain = (error: NodeError, isOpen: boolean): Fault => {
+  readonly explain = (error: SystemError, isOpen: boolean): ConnectionFault => {
     const { cert, pfx } = this.#current.get().options;
     return clientFault(error, isOpen, (cert ?? pfx) !== undefined);
   };
 }
 
-function untrusted(socket: TLSSocket, trust: Trust): NodeError | undefined {
+function untrusted(socket: TLSSocket, trust: Trust): SystemError | undefined {
   const code = trust.verify(socket, 'serverAuth');
   return code === undefined ? undefined : Object.assign(new Error(code), { code });
 }

@@ -48,9 +48,9 @@ function revocationLists(pem: string | Uint8Array): (string | Uint8Array)[] {
   return lists.length > 0 ? lists : [pem];
 }
 
-interface InForce<Options, Made> {
+interface ActiveValue<Options, Value> {
   readonly options: Options;
-  readonly made: Made;
+  readonly value: Value;
   readonly staleAt: number;
 }
 
@@ -58,52 +58,52 @@ interface InForce<Options, Made> {
  * A value derived from TLS options, which is rebuilt when they change. Invalid initial options throw BAD_OPTIONS.
  * Invalid later options leave the previous ones in effect, because a file might be partly written.
  */
-export class Renewed<Options extends TlsOptions, Made> {
+export class ReloadableTls<Options extends TlsOptions, Value> {
   readonly #source: Renewable<Options>;
-  readonly #make: (options: Options, trust: Trust) => Made;
+  readonly #create: (options: Options, trust: Trust) => Value;
   /** The latest options, usable or not. */
   #options: Options;
-  #current: InForce<Options, Made>;
+  #current: ActiveValue<Options, Value>;
 
-  constructor(source: Renewable<Options>, make: (options: Options, trust: Trust) => Made) {
+  constructor(source: Renewable<Options>, make: (options: Options, trust: Trust) => Value) {
     this.#source = source;
-    this.#make = make;
-    this.#options = this.#ask();
-    this.#current = this.#makeFrom(this.#options);
+    this.#create = make;
+    this.#options = this.#readSource();
+    this.#current = this.#createFrom(this.#options);
   }
 
   /** `failed` gets the reason why new options are not used. */
-  get(failed?: (reason: string) => void): Made {
+  get(failed?: (reason: string) => void): Value {
     try {
-      if (Date.now() >= this.#current.staleAt) this.#current = this.#makeFrom(this.#current.options);
-      const options = this.#ask();
-      if (options === this.#options) return this.#current.made;
+      if (Date.now() >= this.#current.staleAt) this.#current = this.#createFrom(this.#current.options);
+      const options = this.#readSource();
+      if (options === this.#options) return this.#current.value;
       this.#options = options;
-      this.#current = this.#makeFrom(options);
+      this.#current = this.#createFrom(options);
     } catch (error) {
       failed?.(`the new certificates cannot be used, so the previous ones remain in use: ${(error as Error).message}`);
     }
-    return this.#current.made;
+    return this.#current.value;
   }
 
-  #ask(): Options {
+  #readSource(): Options {
     return typeof this.#source === 'function' ? this.#source() : this.#source;
   }
 
-  #makeFrom(options: Options): InForce<Options, Made> {
+  #createFrom(options: Options): ActiveValue<Options, Value> {
     try {
       const trust = new Trust(options);
-      return { options, made: this.#make(options, trust), staleAt: trust.staleAt };
+      return { options, value: this.#create(options, trust), staleAt: trust.staleAt };
     } catch (error) {
       throw error instanceof ZabError
         ? error
-        : new ZabError('BAD_OPTIONS', `TLS options: ${whatIsWrong(options, error as Error)}`);
+        : new ZabError('BAD_OPTIONS', `TLS options: ${describeInvalidOption(options, error as Error)}`);
     }
   }
 }
 
 /** OpenSSL does not say which option is invalid, so each is tried separately. */
-function whatIsWrong(options: TlsOptions, error: Error): string {
+function describeInvalidOption(options: TlsOptions, error: Error): string {
   const { passphrase } = options;
   for (const [name, value] of Object.entries(options)) {
     try {

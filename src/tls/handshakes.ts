@@ -4,22 +4,22 @@ import { ZabError } from '../model/errors.ts';
 import type { Renewable, TlsServerOptions } from '../seams/tls.ts';
 import { Fifo } from '../util/fifo.ts';
 import { clearTimeout, setImmediate, setTimeout } from '../util/host-timers.ts';
-import { contextOptions, Renewed } from './context.ts';
-import { certificateFault, type NodeError } from './faults.ts';
+import { contextOptions, ReloadableTls } from './context.ts';
+import { certificateFault, type SystemError } from './faults.ts';
 import type { Trust } from './trust.ts';
 
 /** The handshake timeout, in ms. */
-const PATIENCE = 10_000;
+const HANDSHAKE_TIMEOUT = 10_000;
 /** The maximum number of concurrent handshakes. Exceeding it aborts the oldest, which is the least likely to finish. */
-const MOST = 1000;
+const MAX_HANDSHAKES = 1000;
 /** The first byte of every TLS connection. No request and no four-letter word begins with it. */
 const TLS_HANDSHAKE = 0x16;
 
-const LEFT = 'it disconnected during the TLS handshake';
+const DISCONNECTED = 'it disconnected during the TLS handshake';
 const NO_CERTIFICATE = 'it presented no certificate';
 
 /** The listening port that accepted a connection. */
-export interface Door {
+export interface Acceptor {
   /** Receives a connection that is ready: either encrypted and verified, or plaintext. */
   accept(socket: Socket): void;
   /** Receives the reason for a rejection, for the log. */
@@ -27,7 +27,7 @@ export interface Door {
 }
 
 interface Handshake {
-  readonly door: Door;
+  readonly acceptor: Acceptor;
   readonly address: string;
   readonly timer: ReturnType<typeof setTimeout>;
 }
@@ -35,22 +35,22 @@ interface Handshake {
 /** Manages accepted connections until their TLS handshake completes. */
 export class Handshakes {
   /** A Node.js TLS server that does not listen, but is handed connections. */
-  readonly #server: Renewed<TlsServerOptions, Server>;
-  readonly #takesPlain: boolean;
+  readonly #server: ReloadableTls<TlsServerOptions, Server>;
+  readonly #acceptsPlaintext: boolean;
   /** The oldest first. */
-  readonly #underWay = new Map<Socket, Handshake>();
+  readonly #inProgress = new Map<Socket, Handshake>();
   /** Connections that have sent their first TLS bytes and wait for the server's response. */
-  readonly #begun = new Fifo<{ readonly socket: Socket; readonly door: Door }>();
+  readonly #awaitingServer = new Fifo<{ readonly socket: Socket; readonly acceptor: Acceptor }>();
   refused = 0;
 
   /** Throws BAD_OPTIONS. */
   constructor(source: Renewable<TlsServerOptions>, takesPlain: boolean) {
     // A new server cannot resume the TLS sessions of its predecessor.
-    this.#server = new Renewed(source, (options, trust) => this.#makeServer(options, trust));
-    this.#takesPlain = takesPlain;
+    this.#server = new ReloadableTls(source, (options, trust) => this.#createServer(options, trust));
+    this.#acceptsPlaintext = takesPlain;
   }
 
-  #makeServer(options: TlsServerOptions, trust: Trust): Server {
+  #createServer(options: TlsServerOptions, trust: Trust): Server {
     const { clientAuth = 'need' } = options;
     checkServerOptions(options, clientAuth, trust);
     const server = createServer({
@@ -72,16 +72,19 @@ export class Handshakes {
   }
 
   get underWay(): number {
-    return this.#underWay.size;
+    return this.#inProgress.size;
   }
 
   /** Takes a new connection. */
-  begin(socket: Socket, door: Door): void {
-    const timer = setTimeout(() => this.#refuse(socket, `the TLS handshake took longer than ${PATIENCE} ms`), PATIENCE);
-    this.#underWay.set(socket, { door, address: addressOf(socket), timer });
-    if (this.#underWay.size > MOST) {
-      const [oldest] = this.#underWay.keys();
-      this.#refuse(oldest, `more than ${MOST} TLS handshakes are in progress, and this one is the oldest`);
+  begin(socket: Socket, acceptor: Acceptor): void {
+    const timer = setTimeout(
+      () => this.#refuse(socket, `the TLS handshake took longer than ${HANDSHAKE_TIMEOUT} ms`),
+      HANDSHAKE_TIMEOUT,
+    );
+    this.#inProgress.set(socket, { acceptor, address: addressOf(socket), timer });
+    if (this.#inProgress.size > MAX_HANDSHAKES) {
+      const [oldest] = this.#inProgress.keys();
+      this.#refuse(oldest, `more than ${MAX_HANDSHAKES} TLS handshakes are in progress, and this one is the oldest`);
     }
     // Load balancers probe a port by connecting to it, so disconnecting without sending data is not an error.
     const left = (): void => void socket.destroy();
@@ -93,35 +96,35 @@ export class Handshakes {
       socket.off('end', left);
       socket.pause();
       socket.unshift(chunk);
-      if (chunk[0] === TLS_HANDSHAKE) this.#beginTls(socket, door);
-      else if (this.#takesPlain) this.#accept(socket, socket);
+      if (chunk[0] === TLS_HANDSHAKE) this.#beginTls(socket, acceptor);
+      else if (this.#acceptsPlaintext) this.#accept(socket, socket);
       else this.#refuse(socket, 'it does not use TLS');
     });
   }
 
-  #beginTls(socket: Socket, door: Door): void {
+  #beginTls(socket: Socket, acceptor: Acceptor): void {
     // A peer that has half-closed cannot finish the handshake. The TLS socket inherits this setting.
     socket.allowHalfOpen = false;
-    socket.on('end', () => this.#refuse(socket, LEFT));
+    socket.on('end', () => this.#refuse(socket, DISCONNECTED));
     destroyNextTurn(socket);
-    this.#begun.push({ socket, door });
-    if (this.#begun.length === 1) setImmediate(this.#answerNext);
+    this.#awaitingServer.push({ socket, acceptor });
+    if (this.#awaitingServer.length === 1) setImmediate(this.#startNext);
   }
 
   /**
    * Starts one handshake per turn of the event loop, because each takes milliseconds. After a failover all clients
    * connect at the same time, and the replica must keep hearing from its peers.
    */
-  readonly #answerNext = (): void => {
-    const { socket, door } = this.#begun.shift()!;
-    if (this.#underWay.has(socket)) this.#server.get(door.refused).emit('connection', socket);
-    if (this.#begun.length > 0) setImmediate(this.#answerNext);
+  readonly #startNext = (): void => {
+    const { socket, acceptor } = this.#awaitingServer.shift()!;
+    if (this.#inProgress.has(socket)) this.#server.get(acceptor.refused).emit('connection', socket);
+    if (this.#awaitingServer.length > 0) setImmediate(this.#startNext);
   };
 
   /** Aborts all handshakes of a port that is closing. */
-  end(door: Door): void {
-    for (const [socket, handshake] of this.#underWay) {
-      if (handshake.door !== door) continue;
+  end(acceptor: Acceptor): void {
+    for (const [socket, handshake] of this.#inProgress) {
+      if (handshake.acceptor !== acceptor) continue;
       // First, or the close that follows would be reported as the client's.
       this.#take(socket);
       socket.destroy();
@@ -145,21 +148,21 @@ export class Handshakes {
 
   /** Stops tracking a handshake. Returns undefined if it was no longer tracked. */
   #take(raw: Socket): Handshake | undefined {
-    const handshake = this.#underWay.get(raw);
+    const handshake = this.#inProgress.get(raw);
     if (handshake !== undefined) clearTimeout(handshake.timer);
-    this.#underWay.delete(raw);
+    this.#inProgress.delete(raw);
     return handshake;
   }
 
   #accept(raw: Socket, ready: Socket): void {
-    destroyAtOnce(raw);
-    this.#take(raw)?.door.accept(ready);
+    restoreDestroy(raw);
+    this.#take(raw)?.acceptor.accept(ready);
   }
 
   #refuse(raw: Socket, reason: string): void {
     const handshake = this.#take(raw);
     if (handshake !== undefined) this.refused++;
-    handshake?.door.refused(`${handshake.address}: ${reason}`);
+    handshake?.acceptor.refused(`${handshake.address}: ${reason}`);
     // The alert with the reason might not have been sent yet.
     setImmediate(() => raw.destroySoon());
   }
@@ -171,14 +174,14 @@ export class Handshakes {
  */
 function destroyNextTurn(socket: Socket): void {
   socket.destroy = (error) => {
-    destroyAtOnce(socket);
+    restoreDestroy(socket);
     setImmediate(() => socket.destroy(error));
     return socket;
   };
 }
 
 /** Undoes destroyNextTurn. */
-function destroyAtOnce(socket: Partial<Socket>): void {
+function restoreDestroy(socket: Partial<Socket>): void {
   delete socket.destroy;
 }
 
@@ -210,8 +213,8 @@ const rawSocketOf = (socket: TLSSocket): Socket => (socket as unknown as { reado
 
 const badCertificate = (code: unknown): string => `its certificate ${certificateFault(String(code))}`;
 
-function handshakeFault({ code = '', reason, message }: NodeError): string {
-  if (code === 'ECONNRESET') return LEFT;
+function handshakeFault({ code = '', reason, message }: SystemError): string {
+  if (code === 'ECONNRESET') return DISCONNECTED;
   if (code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE') return NO_CERTIFICATE;
   return `the TLS handshake failed: ${reason ?? message}`;
 }

@@ -25,7 +25,7 @@ export function readJavaKeyStore(bytes: Buffer, password: string): JavaKeyStore 
   const digest = sha1(secret, Buffer.from('Mighty Aphrodite'), bytes.subarray(0, Math.max(end, 0)));
   if (!digest.equals(bytes.subarray(Math.max(end, 0))))
     throw new Error('the password is wrong, or the file is corrupt');
-  const input = new Input(bytes.subarray(0, end));
+  const input = new JksReader(bytes.subarray(0, end));
   input.uint32();
   const version = input.uint32();
   const keys: { key: Uint8Array; chain: Uint8Array[] }[] = [];
@@ -46,7 +46,7 @@ export function readJavaKeyStore(bytes: Buffer, password: string): JavaKeyStore 
 }
 
 /** Since version 2, a certificate is preceded by its type, which is always X.509. */
-function certificate(input: Input, version: number): Uint8Array {
+function certificate(input: JksReader, version: number): Uint8Array {
   if (version > 1) input.take(input.uint16());
   return input.take(input.uint32());
 }
@@ -75,7 +75,7 @@ function sha1(...parts: readonly Buffer[]): Buffer {
 }
 
 /** Reads numbers and bytes one after another. */
-class Input {
+class JksReader {
   readonly #bytes: Buffer;
   #at = 0;
 

@@ -11,13 +11,13 @@ import { readPkcs12Key, readPkcs12Trusted } from './pkcs12.ts';
  */
 
 /** A private key with its certificate chain. */
-type OwnKey = Pick<TlsOptions, 'key' | 'cert' | 'passphrase'>;
+type KeyMaterial = Pick<TlsOptions, 'key' | 'cert' | 'passphrase'>;
 
 /**
  * Returns the private key and certificates of a store as TLS options. Throws if there is no key, or if the password is
  * wrong.
  */
-export function readKeyStore(bytes: Buffer, password: string): OwnKey {
+export function readKeyStore(bytes: Buffer, password: string): KeyMaterial {
   const options = keyOptions(bytes, password);
   try {
     createSecureContext(options as SecureContextOptions);
@@ -27,7 +27,7 @@ export function readKeyStore(bytes: Buffer, password: string): OwnKey {
   return options;
 }
 
-function keyOptions(bytes: Buffer, password: string): OwnKey {
+function keyOptions(bytes: Buffer, password: string): KeyMaterial {
   if (isPem(bytes)) {
     const text = normalizePem(bytes);
     if (!text.includes('PRIVATE KEY-----'))

@@ -102,9 +102,9 @@ export class Trust {
   #faultOf(leaf: X509Certificate, purpose: Purpose, refusal: string): string | undefined {
     if (this.#pinned.some(({ raw }) => raw.equals(leaf.raw))) return leafFault(leaf, purpose);
     if (refusal !== 'CERT_SIGNATURE_FAILURE' || !hasStrongSignature(leaf)) return refusal;
-    const vouches = (issuer: X509Certificate): boolean =>
+    const isValidIssuer = (issuer: X509Certificate): boolean =>
       isIssuedBy(leaf, issuer) && chainFault(issuer, purpose) === undefined && !hasNameConstraints(issuer);
-    return this.#ambiguous.some(vouches) ? leafFault(leaf, purpose) : refusal;
+    return this.#ambiguous.some(isValidIssuer) ? leafFault(leaf, purpose) : refusal;
   }
 }
 

@@ -30,7 +30,7 @@ export interface CutOptions {
   readonly stall?: boolean;
 }
 
-type Block = 'break' | 'stall';
+type BlockMode = 'break' | 'stall';
 
 /**
  * An in-process network, for tests and for running several replicas in one program. It passes messages by reference, in
@@ -51,11 +51,11 @@ export class MemoryNetwork {
       open(options, handler, done) {
         hub.clock.defer(() => {
           const { id } = options.self;
-          if (hub.nodes.has(id))
+          if (hub.endpoints.has(id))
             return done(new ZabError('PORT_UNAVAILABLE', `server ${id} is already on this network`));
-          const node = new MemoryNode(hub, options, handler);
-          hub.nodes.set(id, node);
-          done(null, node);
+          const endpoint = new MemoryEndpoint(hub, options, handler);
+          hub.endpoints.set(id, endpoint);
+          done(null, endpoint);
           hub.retryElections();
         });
       },
@@ -69,7 +69,7 @@ export class MemoryNetwork {
 
   /** Partitions the servers `a` and `b` from each other. */
   cut(a: number, b: number, options: CutOptions = {}): void {
-    const block: Block = options.stall || options.oneWay ? 'stall' : 'break';
+    const block: BlockMode = options.stall || options.oneWay ? 'stall' : 'break';
     const { blocks, links, pairs } = this.#hub;
     blocks.set(directionKey(a, b), block);
     if (!options.oneWay) blocks.set(directionKey(b, a), block);
@@ -85,7 +85,7 @@ export class MemoryNetwork {
 
   /** Partitions a server from all others that are on the network at the time of the call. */
   isolate(id: number, options: CutOptions = {}): void {
-    for (const other of this.#hub.nodes.keys()) if (other !== id) this.cut(id, other, options);
+    for (const other of this.#hub.endpoints.keys()) if (other !== id) this.cut(id, other, options);
   }
 
   /** Removes all partitions. Stalled messages are then delivered. */
@@ -108,9 +108,9 @@ function later(clock: Clock, ms: number, fn: () => void): void {
 /** The state of a network. */
 class Hub implements Fabric {
   rule: DelayRule = () => 0;
-  readonly nodes = new Map<number, MemoryNode>();
+  readonly endpoints = new Map<number, MemoryEndpoint>();
   /** Blocked directions, by {@link directionKey}. */
-  readonly blocks = new Map<string, Block>();
+  readonly blocks = new Map<string, BlockMode>();
   readonly pairs = new Map<string, ElectionPair>();
   readonly pipes = new Set<Pipe>();
   readonly links = new Set<MemoryLink>();
@@ -125,16 +125,16 @@ class Hub implements Fabric {
     return this.blocks.has(directionKey(from, to));
   }
 
-  node(id: number): MemoryNode | undefined {
-    return this.nodes.get(id);
+  endpoint(id: number): MemoryEndpoint | undefined {
+    return this.endpoints.get(id);
   }
 
   /** Why `from` cannot connect to `to`; undefined if it can. */
-  barrier(from: number, to: number): Block | 'refused' | undefined {
+  barrier(from: number, to: number): BlockMode | 'refused' | undefined {
     const there = this.blocks.get(directionKey(from, to));
     const back = this.blocks.get(directionKey(to, from));
     if (there === 'stall' || back === 'stall') return 'stall';
-    return there ?? back ?? (this.nodes.has(to) ? undefined : 'refused');
+    return there ?? back ?? (this.endpoints.has(to) ? undefined : 'refused');
   }
 
   pair(a: number, b: number): ElectionPair {
@@ -143,10 +143,11 @@ class Hub implements Fabric {
   }
 
   /** Breaks the links of a server that has closed its transport. */
-  leave(node: MemoryNode): void {
-    this.nodes.delete(node.id);
-    for (const link of [...this.links]) if (link.owner === node) link.close('the transport closed');
-    for (const pair of this.pairs.values()) if (pair.a === node.id || pair.b === node.id) pair.leave(node.id);
+  leave(endpoint: MemoryEndpoint): void {
+    this.endpoints.delete(endpoint.id);
+    for (const link of [...this.links]) if (link.owner === endpoint) link.close('the transport closed');
+    for (const pair of this.pairs.values())
+      if (pair.a === endpoint.id || pair.b === endpoint.id) pair.leave(endpoint.id);
   }
 
   retryElections(): void {
@@ -178,27 +179,31 @@ class ElectionPair {
 
   /** Starts connecting for `from`, unless an attempt is in progress. */
   connect(from: number): void {
-    const node = this.network.node(from);
-    if (node === undefined) return;
+    const endpoint = this.network.endpoint(from);
+    if (endpoint === undefined) return;
     this.#wantedBy.add(from);
     if (this.#up || this.#connecting) return;
     this.#connecting = true;
     const to = from === this.a ? this.b : this.a;
     const stalled = this.network.barrier(from, to) === 'stall';
     const { clock } = this.network;
-    later(clock, stalled ? node.connectTimeout : this.network.delay(from, to) + this.network.delay(to, from), () => {
-      this.#connecting = false;
-      if (this.#up) return;
-      const there = this.network.node(to);
-      if (this.network.node(from) !== node) {
-        // The server that requested it has left, but the other side might still want the connection.
-        this.retry();
-      } else if (there === undefined || this.network.barrier(from, to) !== undefined) {
-        node.handler.electionLink(to, false);
-      } else {
-        this.#establish();
-      }
-    });
+    later(
+      clock,
+      stalled ? endpoint.connectTimeout : this.network.delay(from, to) + this.network.delay(to, from),
+      () => {
+        this.#connecting = false;
+        if (this.#up) return;
+        const there = this.network.endpoint(to);
+        if (this.network.endpoint(from) !== endpoint) {
+          // The server that requested it has left, but the other side might still want the connection.
+          this.retry();
+        } else if (there === undefined || this.network.barrier(from, to) !== undefined) {
+          endpoint.handler.electionLink(to, false);
+        } else {
+          this.#establish();
+        }
+      },
+    );
   }
 
   /** Connects again after a change of the network, if a server still wants the connection. */
@@ -219,8 +224,8 @@ class ElectionPair {
     for (const pipe of this.#pipes) pipe.stop();
     this.network.clock.defer(() => {
       if (this.#up) return;
-      this.network.node(this.a)?.handler.electionLink(this.b, false);
-      this.network.node(this.b)?.handler.electionLink(this.a, false);
+      this.network.endpoint(this.a)?.handler.electionLink(this.b, false);
+      this.network.endpoint(this.b)?.handler.electionLink(this.a, false);
       this.retry();
     });
   }
@@ -232,11 +237,11 @@ class ElectionPair {
       [this.a, this.b],
       [this.b, this.a],
     ]) {
-      const node = this.network.node(self);
-      node?.handler.electionLink(peer, true);
+      const endpoint = this.network.endpoint(self);
+      endpoint?.handler.electionLink(peer, true);
       // The server might have closed its transport in that call.
       if (!this.#up) return;
-      const message = node?.lastElection(peer);
+      const message = endpoint?.lastElection(peer);
       if (message !== undefined) this.send(self, message);
     }
   }
@@ -244,7 +249,7 @@ class ElectionPair {
   #pipe(from: number, to: number): Pipe<ElectionMessage> {
     const pipe = new Pipe<ElectionMessage>(this.network, from, to, {
       deliver: (batch) => {
-        for (const message of batch) this.network.node(to)?.handler.election(from, message);
+        for (const message of batch) this.network.endpoint(to)?.handler.election(from, message);
       },
       drained: () => {},
       end: () => {},
@@ -255,7 +260,7 @@ class ElectionPair {
 }
 
 /** One server on the network. */
-class MemoryNode implements OpenTransport, MemoryLinkOwner {
+class MemoryEndpoint implements OpenTransport, MemoryLinkOwner {
   readonly id: number;
   readonly handler: TransportHandler;
   readonly connectTimeout: number;
@@ -327,7 +332,7 @@ class MemoryNode implements OpenTransport, MemoryLinkOwner {
       network.clock,
       stalled ? this.connectTimeout : network.delay(this.id, peer) + network.delay(peer, this.id),
       () => {
-        const target = network.node(peer);
+        const target = network.endpoint(peer);
         const barrier = network.barrier(this.id, peer);
         if (target !== undefined && barrier === undefined)
           link.connect(target, (incoming) => target.handler.incoming(incoming));

@@ -41,9 +41,9 @@ type PortDone = (error: Error | null, listener?: Listener, address?: string) => 
  * function cancels the attempts, and `done` is then called soon.
  */
 export function openPort(options: PortOptions, done: PortDone): () => void {
-  const opening = new Opening(options, done);
+  const opening = new PortOpener(options, done);
   opening.attempt();
-  return () => opening.giveUp();
+  return () => opening.cancel();
 }
 
 /** The error for a port that cannot be opened. `cause` is the system error, whose message has its code. */
@@ -52,14 +52,14 @@ export const portUnavailable = (address: string, cause: Error, hint = ''): ZabEr
     cause,
   });
 
-class Opening {
+class PortOpener {
   readonly #options: PortOptions;
   readonly #done: PortDone;
   readonly #since: number;
   readonly #throttle = new LogThrottle();
   #wait = RETRY_FIRST;
   #timer: TimerHandle | null = null;
-  #isGivenUp = false;
+  #isCancelled = false;
 
   constructor(options: PortOptions, done: PortDone) {
     this.#options = options;
@@ -98,7 +98,7 @@ class Opening {
 
   #listen(address: string): void {
     const { sockets, port, accept, clock, logger } = this.#options;
-    const trouble = (reason: string): void => {
+    const acceptFailed = (reason: string): void => {
       if (this.#throttle.admits(reason, clock.now()))
         logger('warn', `could not accept a connection on ${this.#name}`, { reason });
     };
@@ -108,7 +108,7 @@ class Opening {
       if (this.#throttle.forget(this.#name)) logger('info', `listening on ${this.#name}`);
       this.#done(null, listener, address);
     };
-    sockets.listen(address, port, accept, listening, trouble);
+    sockets.listen(address, port, accept, listening, acceptFailed);
   }
 
   #refused(error: Error): void {
@@ -128,15 +128,15 @@ class Opening {
     const { clock, logger } = this.#options;
     const now = clock.now();
     const left = this.#since + timeout - now;
-    if (this.#isGivenUp || left <= 0) return this.#done(portUnavailable(this.#name, error, hint));
+    if (this.#isCancelled || left <= 0) return this.#done(portUnavailable(this.#name, error, hint));
     if (this.#throttle.admits(this.#name, now))
       logger('warn', `Couldn't bind to ${this.#name}, trying again`, { reason: error.message + hint });
     this.#timer = clock.setTimer(Math.min(this.#wait, left), this.attempt);
     this.#wait = Math.min(2 * this.#wait, RETRY_LAST);
   }
 
-  giveUp(): void {
-    this.#isGivenUp = true;
+  cancel(): void {
+    this.#isCancelled = true;
     if (this.#timer === null) return;
     this.#options.clock.clearTimer(this.#timer);
     this.#timer = null;

@@ -11,27 +11,33 @@ import {
   encodeElectionMessage,
   readElectionHeader,
 } from '../wire/election.ts';
-import { Input } from '../wire/frame-input.ts';
+import { FrameInput } from '../wire/frame-input.ts';
 import { JuteReader, JuteUnderflow, JuteWriter } from '../wire/jute.ts';
-import { startsLogin } from '../wire/quorum-auth.ts';
+import { startsAuthentication } from '../wire/quorum-auth.ts';
 import type { ElectionMessage } from '../zab/messages.ts';
 import type { AddressCache } from './address-cache.ts';
-import { NO_ANSWER, NO_LOGIN, QuorumLogin, type QuorumLogins, UNEXPECTED_LOGIN } from './quorum-login.ts';
+import {
+  NO_SASL_RESPONSE,
+  NOT_AUTHENTICATED,
+  type QuorumAuth,
+  QuorumHandshake,
+  UNEXPECTED_SASL,
+} from './quorum-handshake.ts';
 
 /** Wait before the next attempt to connect, ms. It doubles from the first value to the last. */
 const RETRY_FIRST = 10;
 const RETRY_LAST = 1000;
 /** How long to wait for a server with a larger id to connect back before the next knock, ms. */
-const KNOCK_PATIENCE = 200;
+const KNOCK_TIMEOUT = 200;
 /** The maximum number of connections that have not sent a header. Beyond it, the oldest is closed. */
 const MAX_ANONYMOUS = 128;
 /** The maximum number of connected non-members. Beyond it, the oldest is dropped. */
-const MAX_OTHERS = 32;
+const MAX_NON_MEMBERS = 32;
 /** If SASL is optional, a server that is silent for this many ms is treated as not authenticating. */
-const LOGIN_PATIENCE = 1000;
+const SASL_TIMEOUT = 1000;
 const NOTHING = new Uint8Array(0);
 /** How long a server with a larger id can fail to connect back before a warning is logged, in ms. */
-const CONNECT_BACK_TIME = 5000;
+const CONNECT_BACK_TIMEOUT = 5000;
 
 export interface ElectionManagerOptions {
   readonly self: ServerAddress;
@@ -42,27 +48,27 @@ export interface ElectionManagerOptions {
   readonly algorithm: ElectionAlgorithm;
   readonly acceptsOthers: boolean;
   readonly sockets: AddressCache;
-  readonly logins: QuorumLogins | null;
+  readonly logins: QuorumAuth | null;
   /** Called for every new socket, so that the transport can wait for its end. */
-  readonly made: (socket: ByteSocket) => void;
+  readonly socketCreated: (socket: ByteSocket) => void;
   /** Called once for each socket when it is fully closed. */
-  readonly gone: (socket: ByteSocket) => void;
+  readonly socketClosed: (socket: ByteSocket) => void;
 }
 
 /** The address at which to connect to a server. */
-interface Place extends ServerAddress {
+interface DialAddress extends ServerAddress {
   /** The name that its certificate must have, if `host` is the address that it has connected from. */
   readonly name?: string;
 }
 
 /** The state of the connection to another server. */
 interface Peer {
-  address: Place;
+  address: DialAddress;
   /**
    * The address in its last knock, until that has been tried. It might have moved in a reconfiguration that this server
    * missed.
    */
-  knockedFrom: Place | null;
+  knockedFrom: DialAddress | null;
   /**
    * Whether it belongs to the ensemble. Any other server is forgotten when its link breaks, and has
    * to connect again.
@@ -90,7 +96,7 @@ interface Peer {
    */
   reachedSince: number | null;
   /** Whether the missing connection has been logged. */
-  isMissed: boolean;
+  isReportedDown: boolean;
 }
 
 /**
@@ -101,10 +107,10 @@ class ElectionConnection implements SocketHandler {
   socket!: ByteSocket;
   /** The handler of the current phase. */
   phase: Partial<SocketHandler> = {};
-  readonly #gone: ElectionManagerOptions['gone'];
+  readonly #socketClosed: ElectionManagerOptions['socketClosed'];
 
-  constructor(gone: ElectionManagerOptions['gone']) {
-    this.#gone = gone;
+  constructor(socketClosed: ElectionManagerOptions['socketClosed']) {
+    this.#socketClosed = socketClosed;
   }
 
   opened(): void {
@@ -121,7 +127,7 @@ class ElectionConnection implements SocketHandler {
 
   closed(reason: string): void {
     this.phase.closed?.(reason);
-    this.#gone(this.socket);
+    this.#socketClosed(this.socket);
   }
 }
 
@@ -140,8 +146,8 @@ export class ElectionManager {
   #header: Uint8Array;
   #acceptsOthers: boolean;
   /** Limits repeated log lines about other servers, and about refused connections. */
-  readonly #peerLines = new LogThrottle();
-  readonly #refusalLines = new LogThrottle();
+  readonly #peerLogThrottle = new LogThrottle();
+  readonly #refusalLogThrottle = new LogThrottle();
   #rejected = 0;
   #closed = false;
 
@@ -154,7 +160,7 @@ export class ElectionManager {
     for (const address of options.servers) if (address.id !== options.self.id) this.#add(address, true);
   }
 
-  #add(address: Place, isMember: boolean): Peer {
+  #add(address: DialAddress, isMember: boolean): Peer {
     const peer: Peer = {
       address,
       knockedFrom: null,
@@ -168,7 +174,7 @@ export class ElectionManager {
       retryAfter: RETRY_FIRST,
       retryTimer: null,
       reachedSince: null,
-      isMissed: false,
+      isReportedDown: false,
     };
     this.#peers.set(address.id, peer);
     return peer;
@@ -248,16 +254,16 @@ export class ElectionManager {
   #connect(peer: Peer): void {
     this.#stopRetry(peer);
     if (this.#closed || peer.attempt !== null || peer.link !== null) return;
-    const { clock, sockets, connectTimeout, gone, logins } = this.#options;
+    const { clock, sockets, connectTimeout, socketClosed, logins } = this.#options;
     const { id, host, electionPort, name } = peer.knockedFrom ?? peer.address;
     peer.knockedFrom = null;
-    const connection = new ElectionConnection(gone);
-    let trouble = '';
-    const giveUp = (reason: string): void => {
-      trouble = reason;
+    const connection = new ElectionConnection(socketClosed);
+    let failure = '';
+    const abandon = (reason: string): void => {
+      failure = reason;
       connection.socket.destroy();
     };
-    const timer = clock.setTimer(connectTimeout, () => giveUp(trouble || 'connect timeout'));
+    const timer = clock.setTimer(connectTimeout, () => abandon(failure || 'connect timeout'));
     const ready = (rest: Uint8Array): void => {
       // The timer of a knock runs until the other side has closed too.
       if (id > this.#self.id) return this.#knock(peer, connection, timer);
@@ -270,24 +276,24 @@ export class ElectionManager {
         // Messages wait until the header has been sent.
         connection.socket.write(this.#header, () => this.#write(peer, connection));
         if (logins === null || logins.login === null) return ready(NOTHING);
-        const done = (error: string | null, rest: Uint8Array): void => (error === null ? ready(rest) : giveUp(error));
-        trouble = NO_ANSWER;
-        const login = QuorumLogin.dial(connection.socket, logins.login, logins.random, done);
+        const done = (error: string | null, rest: Uint8Array): void => (error === null ? ready(rest) : abandon(error));
+        failure = NO_SASL_RESPONSE;
+        const login = QuorumHandshake.dial(connection.socket, logins.login, logins.random, done);
         connection.phase.data = (chunk) => login.data(chunk);
-        connection.phase.ended = () => giveUp(login.failure ?? trouble);
+        connection.phase.ended = () => abandon(login.failure ?? failure);
       },
       closed: (reason) => {
         clock.clearTimer(timer);
-        this.#attemptFailed(peer, connection, trouble || reason || 'closed');
+        this.#attemptFailed(peer, connection, failure || reason || 'closed');
       },
     };
     peer.attempt = connection;
-    this.#carry(connection, sockets.connect(host, electionPort, connection, name));
+    this.#attachSocket(connection, sockets.connect(host, electionPort, connection, name));
   }
 
-  #carry(connection: ElectionConnection, socket: ByteSocket): void {
+  #attachSocket(connection: ElectionConnection, socket: ByteSocket): void {
     connection.socket = socket;
-    this.#options.made(socket);
+    this.#options.socketCreated(socket);
   }
 
   #knock(peer: Peer, connection: ElectionConnection, timer: TimerHandle): void {
@@ -308,9 +314,9 @@ export class ElectionManager {
     if (!peer.isMember) return this.#forget(peer);
     const now = this.#options.clock.now();
     peer.reachedSince ??= now;
-    if (now - peer.reachedSince >= CONNECT_BACK_TIME)
-      this.#missed(peer, 'it is reachable but does not connect back to this server');
-    peer.retryAfter = Math.max(peer.retryAfter, KNOCK_PATIENCE);
+    if (now - peer.reachedSince >= CONNECT_BACK_TIMEOUT)
+      this.#logUnreachable(peer, 'it is reachable but does not connect back to this server');
+    peer.retryAfter = Math.max(peer.retryAfter, KNOCK_TIMEOUT);
     this.#retryLater(peer);
   }
 
@@ -321,17 +327,17 @@ export class ElectionManager {
     if (peer.link !== null) return;
     if (!peer.isMember) return this.#forget(peer);
     peer.reachedSince = null;
-    this.#missed(peer, reason);
+    this.#logUnreachable(peer, reason);
     this.#retryLater(peer);
     this.#handler.electionLink(peer.address.id, false);
   }
 
   /** Logs that there is no connection to `peer`, in ZooKeeper's wording, because operators search for it. */
-  #missed(peer: Peer, reason: string): void {
+  #logUnreachable(peer: Peer, reason: string): void {
     const { clock, logger } = this.#options;
-    const isDue = this.#peerLines.admits(`none ${peer.address.id}`, clock.now());
+    const isDue = this.#peerLogThrottle.admits(`none ${peer.address.id}`, clock.now());
     logger(isDue ? 'warn' : 'debug', `Cannot open channel to ${nameOf(peer.address)}`, { reason });
-    if (isDue) peer.isMissed = true;
+    if (isDue) peer.isReportedDown = true;
   }
 
   #retryLater(peer: Peer): void {
@@ -352,9 +358,9 @@ export class ElectionManager {
 
   /** Accepts a connection on the election port. It must send its header in time. */
   accept(socket: ByteSocket): SocketHandler {
-    const { clock, connectTimeout, gone, logins } = this.#options;
-    const connection = new ElectionConnection(gone);
-    this.#carry(connection, socket);
+    const { clock, connectTimeout, socketClosed, logins } = this.#options;
+    const connection = new ElectionConnection(socketClosed);
+    this.#attachSocket(connection, socket);
     if (this.#closed) {
       socket.destroy();
       return connection;
@@ -371,7 +377,7 @@ export class ElectionManager {
       clock.clearTimer(timer);
       this.#anonymous.delete(connection);
     };
-    const input = new Input();
+    const input = new FrameInput();
     connection.phase = {
       data: (chunk) => {
         input.push(chunk);
@@ -388,7 +394,7 @@ export class ElectionManager {
         };
         const rest = input.buf.subarray(r.pos, input.end);
         if (logins === null) introduce(rest);
-        else this.#checkLogin(connection, logins, rest, introduce);
+        else this.#authenticate(connection, logins, rest, introduce);
       },
       ended: () => socket.destroy(),
       closed: leave,
@@ -400,19 +406,19 @@ export class ElectionManager {
    * The SASL exchange follows the header. A server that does not authenticate sends nothing more if it only knocks, and
    * waits for this server's first message if it has none to send yet.
    */
-  #checkLogin(
+  #authenticate(
     connection: ElectionConnection,
-    logins: QuorumLogins,
+    logins: QuorumAuth,
     rest: Uint8Array,
     introduce: (rest: Uint8Array) => void,
   ): void {
     const { clock } = this.#options;
     const { phase } = connection;
-    const login = QuorumLogin.accept(connection.socket, logins, (error, after) => {
+    const login = QuorumHandshake.accept(connection.socket, logins, (error, after) => {
       if (error === null) introduce(after);
       else this.#reject(connection, error);
     });
-    const silent = logins.isRequired ? null : clock.setTimer(LOGIN_PATIENCE, () => introduce(NOTHING));
+    const silent = logins.isRequired ? null : clock.setTimer(SASL_TIMEOUT, () => introduce(NOTHING));
     const stopWaiting = (): void => {
       if (silent !== null) clock.clearTimer(silent);
     };
@@ -423,7 +429,7 @@ export class ElectionManager {
       },
       ended: () => {
         stopWaiting();
-        if (logins.isRequired) this.#reject(connection, NO_LOGIN);
+        if (logins.isRequired) this.#reject(connection, NOT_AUTHENTICATED);
         else introduce(NOTHING);
       },
       closed(reason) {
@@ -436,7 +442,7 @@ export class ElectionManager {
 
   #introduced(connection: ElectionConnection, header: ElectionHeader, rest: Uint8Array): void {
     const { sid } = header;
-    const peer = this.#peers.get(sid) ?? this.#other(header, connection.socket.remote);
+    const peer = this.#peers.get(sid) ?? this.#addNonMember(header, connection.socket.remote);
     if (peer === undefined)
       return this.#reject(
         connection,
@@ -448,11 +454,11 @@ export class ElectionManager {
     if (sid < this.#self.id) {
       // A knock. A server that knocks has no link, even if ours still looks open.
       connection.socket.destroy();
-      peer.knockedFrom = this.#placeOf(header, connection.socket.remote);
+      peer.knockedFrom = this.#dialAddressOf(header, connection.socket.remote);
       peer.wanted = true;
       if (peer.link !== null) {
         // But if our link is new, the knock might be older than the link. Dropping the link could then repeat forever.
-        if (this.#options.clock.now() - peer.linkSince < KNOCK_PATIENCE) return;
+        if (this.#options.clock.now() - peer.linkSince < KNOCK_TIMEOUT) return;
         this.#drop(peer, 'the other server has lost its connection');
       }
       return this.#connect(peer);
@@ -465,7 +471,7 @@ export class ElectionManager {
    * The address of a connecting server, if reconfiguration is enabled: its source address and the port in its header,
    * so that it cannot make this server connect to a third machine.
    */
-  #placeOf({ sid, addresses }: ElectionHeader, remote: string): Place | null {
+  #dialAddressOf({ sid, addresses }: ElectionHeader, remote: string): DialAddress | null {
     const [, host, digits] = /^\[?(.*?)\]?:(\d{1,5})$/.exec(addresses[0] ?? '') ?? [];
     const port = Number(digits);
     if (!this.#acceptsOthers || !(port > 0 && port < 65536)) return null;
@@ -475,12 +481,12 @@ export class ElectionManager {
   }
 
   /** A server outside the ensemble. */
-  #other(header: ElectionHeader, remote: string): Peer | undefined {
-    const place = this.#placeOf(header, remote);
-    if (place === null || header.sid === this.#self.id) return undefined;
+  #addNonMember(header: ElectionHeader, remote: string): Peer | undefined {
+    const dialAddress = this.#dialAddressOf(header, remote);
+    if (dialAddress === null || header.sid === this.#self.id) return undefined;
     const others = [...this.#peers.values()].filter(({ isMember }) => !isMember);
-    if (others.length >= MAX_OTHERS) this.#forget(others[0]);
-    return this.#add(place, false);
+    if (others.length >= MAX_NON_MEMBERS) this.#forget(others[0]);
+    return this.#add(dialAddress, false);
   }
 
   #reject({ socket }: ElectionConnection, reason: string): void {
@@ -488,7 +494,7 @@ export class ElectionManager {
     if (this.#closed) return;
     this.#rejected++;
     const { remote } = socket;
-    const isDue = this.#refusalLines.admits(remote.slice(0, remote.lastIndexOf(':')), this.#options.clock.now());
+    const isDue = this.#refusalLogThrottle.admits(remote.slice(0, remote.lastIndexOf(':')), this.#options.clock.now());
     this.#options.logger(isDue ? 'warn' : 'debug', 'election connection refused', {
       remote,
       reason,
@@ -506,9 +512,9 @@ export class ElectionManager {
     peer.linkSince = this.#options.clock.now();
     old?.socket.destroy();
     peer.reachedSince = null;
-    this.#peerLines.forget(`none ${peer.address.id}`);
-    if (peer.isMissed) this.#options.logger('info', `Opened channel to ${nameOf(peer.address)}`);
-    peer.isMissed = false;
+    this.#peerLogThrottle.forget(`none ${peer.address.id}`);
+    if (peer.isReportedDown) this.#options.logger('info', `Opened channel to ${nameOf(peer.address)}`);
+    peer.isReportedDown = false;
     const decoder = new ElectionDecoder({ header: false, algorithm: this.#options.algorithm });
     const messages: ElectionMessage[] = [];
     connection.phase = {
@@ -517,7 +523,7 @@ export class ElectionManager {
         try {
           decoder.push(chunk, messages);
         } catch (error) {
-          bad = startsLogin(chunk) ? new Error(UNEXPECTED_LOGIN) : (error as Error);
+          bad = startsAuthentication(chunk) ? new Error(UNEXPECTED_SASL) : (error as Error);
         }
         for (const message of messages) this.#deliver(peer, connection, message);
         messages.length = 0;
@@ -551,9 +557,9 @@ export class ElectionManager {
   #lost(peer: Peer, connection: ElectionConnection, reason: string): void {
     connection.socket.destroy();
     if (this.#closed || peer.link !== connection) return;
-    const isDue = this.#peerLines.admits(`lost ${peer.address.id}`, this.#options.clock.now());
+    const isDue = this.#peerLogThrottle.admits(`lost ${peer.address.id}`, this.#options.clock.now());
     this.#options.logger(isDue ? 'warn' : 'debug', `Connection broken for id ${peer.address.id}`, { reason });
-    if (isDue) peer.isMissed = true;
+    if (isDue) peer.isReportedDown = true;
     this.#drop(peer, reason);
     if (peer.isMember) this.#retryLater(peer);
     else this.#forget(peer);

@@ -7,7 +7,7 @@ import { THRESHOLDS } from '../util/thresholds.ts';
 import { JuteWriter } from '../wire/jute.ts';
 import { encodeQuorumMessage, QuorumDecoder } from '../wire/quorum.ts';
 import { Packet, type QuorumMessage } from '../zab/messages.ts';
-import { NO_ANSWER, QuorumLogin, type QuorumLogins } from './quorum-login.ts';
+import { NO_SASL_RESPONSE, type QuorumAuth, QuorumHandshake } from './quorum-handshake.ts';
 
 /**
  * The initial size of an output buffer, bytes. A buffer that has grown beyond the limit is
@@ -22,7 +22,7 @@ export interface TcpQuorumLinkOptions {
   readonly remote: string;
   readonly maxPacket: number;
   /** The SASL settings between servers, or null if SASL is disabled. */
-  readonly logins: QuorumLogins | null;
+  readonly logins: QuorumAuth | null;
   /** The connect timeout, in ms. */
   readonly connectTimeout: number;
   /**
@@ -33,7 +33,7 @@ export interface TcpQuorumLinkOptions {
   /** Called once when the link has ended for any reason, before the handler is called. */
   readonly released: (link: TcpQuorumLink, reason: string) => void;
   /** Called once when the socket is fully closed. */
-  readonly gone: (socket: ByteSocket) => void;
+  readonly socketClosed: (socket: ByteSocket) => void;
 }
 
 /**
@@ -44,12 +44,12 @@ export interface TcpQuorumLinkOptions {
 export class TcpQuorumLink implements QuorumLink, SocketHandler {
   readonly remote: string;
   readonly #clock: Clock;
-  readonly #logins: QuorumLogins | null;
+  readonly #logins: QuorumAuth | null;
   /** The SASL exchange in progress, or null. */
-  #login: QuorumLogin | null = null;
+  #sasl: QuorumHandshake | null = null;
   readonly #dialled: TcpQuorumLinkOptions['dialled'];
   readonly #released: TcpQuorumLinkOptions['released'];
-  readonly #gone: TcpQuorumLinkOptions['gone'];
+  readonly #socketClosed: TcpQuorumLinkOptions['socketClosed'];
   readonly #decoder: QuorumDecoder;
   readonly #batch: QuorumMessage[] = [];
   #socket!: ByteSocket;
@@ -74,21 +74,21 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
     this.#logins = options.logins;
     this.#dialled = options.dialled;
     this.#released = options.released;
-    this.#gone = options.gone;
+    this.#socketClosed = options.socketClosed;
     this.remote = options.remote;
     this.#decoder = new QuorumDecoder(options.side, options.maxPacket);
     this.#pieces = options.side === 'learner' ? new Inbox(options.clock) : null;
     this.#connected = options.side === 'leader';
-    if (!this.#connected) this.#connectTimer = this.#clock.setTimer(options.connectTimeout, this.#tooLate);
+    if (!this.#connected) this.#connectTimer = this.#clock.setTimer(options.connectTimeout, this.#connectTimedOut);
   }
 
   /**
    * Sets the socket of this link. Call this in the turn that created the link, before anything
    * else.
    */
-  carry(socket: ByteSocket): void {
+  attachSocket(socket: ByteSocket): void {
     this.#socket = socket;
-    if (this.#connected) this.#login = QuorumLogin.accept(socket, this.#logins, this.#loggedIn);
+    if (this.#connected) this.#sasl = QuorumHandshake.accept(socket, this.#logins, this.#authenticated);
   }
 
   /** Sets the handler. Call this in the turn that created the link. */
@@ -132,13 +132,13 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   opened(): void {
     if (this.#closed) return;
     if (this.#logins === null || this.#logins.login === null) return this.#ready();
-    this.#login = QuorumLogin.dial(this.#socket, this.#logins.login, this.#logins.random, this.#loggedIn);
+    this.#sasl = QuorumHandshake.dial(this.#socket, this.#logins.login, this.#logins.random, this.#authenticated);
   }
 
-  readonly #tooLate = (): void => this.fail(this.#login === null ? 'connect timeout' : NO_ANSWER);
+  readonly #connectTimedOut = (): void => this.fail(this.#sasl === null ? 'connect timeout' : NO_SASL_RESPONSE);
 
-  readonly #loggedIn = (error: string | null, rest: Uint8Array): void => {
-    this.#login = null;
+  readonly #authenticated = (error: string | null, rest: Uint8Array): void => {
+    this.#sasl = null;
     if (error !== null) return this.fail(`authentication failed: ${error}`);
     if (!this.#connected) this.#ready();
     if (rest.length > 0) this.data(rest);
@@ -152,12 +152,12 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   }
 
   ended(): void {
-    this.fail(this.#connected || this.#login === null ? 'closed by the other side' : NO_ANSWER);
+    this.fail(this.#connected || this.#sasl === null ? 'closed by the other side' : NO_SASL_RESPONSE);
   }
 
   closed(reason: string): void {
     this.fail(reason === '' ? 'connection closed' : reason);
-    this.#gone(this.#socket);
+    this.#socketClosed(this.#socket);
   }
 
   #stopConnectTimer(): void {
@@ -191,7 +191,7 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
 
   data(chunk: Uint8Array): void {
     if (this.#closed) return;
-    if (this.#login !== null) return this.#login.data(chunk);
+    if (this.#sasl !== null) return this.#sasl.data(chunk);
     if (this.#pieces !== null && chunk.length >= this.#pieceBytes) return this.#readInPieces(chunk, this.#pieces);
     if (chunk.length >= THRESHOLDS.linkFullChunk) this.#count(chunk.length);
     this.#read(chunk);

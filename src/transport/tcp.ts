@@ -12,7 +12,7 @@ import { LogThrottle } from '../util/log-throttle.ts';
 import type { ElectionMessage } from '../zab/messages.ts';
 import { AddressCache, type KnownAddresses } from './address-cache.ts';
 import { openPort } from './open-port.ts';
-import type { QuorumLogins } from './quorum-login.ts';
+import type { QuorumAuth } from './quorum-handshake.ts';
 import { ElectionManager } from './tcp-election.ts';
 import { TcpQuorumLink } from './tcp-quorum.ts';
 
@@ -21,7 +21,7 @@ import { TcpQuorumLink } from './tcp-quorum.ts';
  * than its request, for example when a session with a hundred thousand ephemeral znodes is closed.
  * A learner that refused it could never join again (ZOOKEEPER-3496, ZOOKEEPER-706, ZOOKEEPER-4306).
  */
-const LARGEST_TRANSACTION = 0x10000000;
+const MAX_TRANSACTION_BYTES = 0x10000000;
 
 /**
  * Not part of the public API. The options of the runtime-independent TCP transport.
@@ -38,7 +38,7 @@ export interface TcpTransportOptions {
   /** The implementation of TCP connections. */
   readonly sockets: Sockets;
   /** SASL authentication between servers. Disabled if omitted. */
-  readonly logins?: QuorumLogins | null;
+  readonly logins?: QuorumAuth | null;
   /** Called with the membership when the transport opens, and after each change. */
   readonly setMembers?: (members: readonly ServerAddress[]) => void;
 }
@@ -46,7 +46,7 @@ export interface TcpTransportOptions {
 /** How a transport connects to other servers. */
 export interface Dialer {
   readonly sockets: Sockets;
-  readonly logins: QuorumLogins | null;
+  readonly logins: QuorumAuth | null;
 }
 
 /** A property, so that a wrapper such as `{ ...transport, open }` keeps it. */
@@ -125,8 +125,8 @@ class TcpTransport implements OpenTransport {
         acceptsOthers,
         sockets,
         logins,
-        made,
-        gone: this.#gone,
+        socketCreated: made,
+        socketClosed: this.#socketClosed,
       },
       handler,
     );
@@ -179,7 +179,7 @@ class TcpTransport implements OpenTransport {
     const { listenHost = this.#options.self.host } = this.#tcp;
     const port = this.#self[name];
     this.#openPorts++;
-    const giveUp = openPort(
+    const cancel = openPort(
       {
         sockets: this.#sockets,
         clock,
@@ -194,7 +194,7 @@ class TcpTransport implements OpenTransport {
         accept: name === 'quorumPort' ? (socket) => this.#accept(socket) : (socket) => this.#election.accept(socket),
       },
       (error, listener, address) => {
-        signal?.removeEventListener('abort', giveUp);
+        signal?.removeEventListener('abort', cancel);
         if (listener === undefined) {
           this.#portClosed();
           return done(error);
@@ -208,15 +208,15 @@ class TcpTransport implements OpenTransport {
         done(null);
       },
     );
-    if (signal?.aborted) giveUp();
-    else signal?.addEventListener('abort', giveUp);
+    if (signal?.aborted) cancel();
+    else signal?.addEventListener('abort', cancel);
   }
 
   // ---- quorum links ----
 
   #accept(socket: ByteSocket): SocketHandler {
     const link = this.#newLink('leader', socket.remote);
-    this.#carry(link, socket);
+    this.#attachSocket(link, socket);
     // The election port is not open yet. The learner will connect again.
     if (this.#closed || !this.#isOpen) link.close('the transport is not open');
     else link.attach(this.#handler.incoming(link));
@@ -230,7 +230,7 @@ class TcpTransport implements OpenTransport {
     const link = this.#newLink('learner', `${address.host}:${address.quorumPort}`, (reason) =>
       this.#dialled(address, reason),
     );
-    this.#carry(link, this.#sockets.connect(address.host, address.quorumPort, link));
+    this.#attachSocket(link, this.#sockets.connect(address.host, address.quorumPort, link));
     link.attach(handler);
     return link;
   }
@@ -245,9 +245,9 @@ class TcpTransport implements OpenTransport {
     } else if (this.#unreachable.forget(`${id}`)) logger('info', `Connected to ${where}`);
   }
 
-  #carry(link: TcpQuorumLink, socket: ByteSocket): void {
+  #attachSocket(link: TcpQuorumLink, socket: ByteSocket): void {
     this.#alive.add(socket);
-    link.carry(socket);
+    link.attachSocket(socket);
   }
 
   #newLink(
@@ -257,7 +257,7 @@ class TcpTransport implements OpenTransport {
   ): TcpQuorumLink {
     const { clock, logger, connectTimeout } = this.#options;
     const maxPacket =
-      side === 'learner' ? Math.max(this.#options.maxPacket, LARGEST_TRANSACTION) : this.#options.maxPacket;
+      side === 'learner' ? Math.max(this.#options.maxPacket, MAX_TRANSACTION_BYTES) : this.#options.maxPacket;
     const released = (link: TcpQuorumLink, reason: string): void => {
       this.#links.delete(link);
       logger('debug', 'quorum link closed', { remote, reason });
@@ -272,7 +272,7 @@ class TcpTransport implements OpenTransport {
       connectTimeout,
       dialled,
       released,
-      gone: this.#gone,
+      socketClosed: this.#socketClosed,
     });
     this.#links.add(link);
     return link;
@@ -283,10 +283,10 @@ class TcpTransport implements OpenTransport {
    * is null.
    */
   #deadLink(peer: number, handler: QuorumLinkHandler, reason: string | null): QuorumLink {
-    let told = reason === null;
+    let isReported = reason === null;
     this.#options.clock.defer(() => {
-      if (told || this.#closed) return;
-      told = true;
+      if (isReported || this.#closed) return;
+      isReported = true;
       handler.closed(reason ?? '');
     });
     return {
@@ -294,7 +294,7 @@ class TcpTransport implements OpenTransport {
       buffered: 0,
       send() {},
       close() {
-        told = true;
+        isReported = true;
       },
     };
   }
@@ -344,7 +344,7 @@ class TcpTransport implements OpenTransport {
   };
 
   /** Called when a socket is fully closed. */
-  readonly #gone = (socket: ByteSocket): void => {
+  readonly #socketClosed = (socket: ByteSocket): void => {
     this.#alive.delete(socket);
     this.#checkClosed();
   };

@@ -9,7 +9,7 @@ import { isOpenList, OPEN_ACL, worldPerms } from './acl.ts';
  */
 export const OPEN_KEY = -1;
 
-interface Entry {
+interface AclEntry {
   readonly key: number;
   /**
    * Null if a znode of the snapshot has this key and the snapshot's table does not. The log after
@@ -22,7 +22,7 @@ interface Entry {
 }
 
 /** A canonical form, so that equal lists have equal strings. */
-function spell(acl: readonly Acl[]): string {
+function canonicalText(acl: readonly Acl[]): string {
   let text = '';
   for (const { perms, scheme, id } of acl) text += `${perms} ${scheme.length} ${scheme}${id.length} ${id}`;
   return text;
@@ -38,11 +38,11 @@ const frozenCopy = (acl: readonly Acl[]): readonly Acl[] =>
  * @internal
  */
 export class AclTable {
-  #byKey = new Map<number, Entry>();
-  #byText = new Map<string, Entry>();
+  #byKey = new Map<number, AclEntry>();
+  #byText = new Map<string, AclEntry>();
   #next = 1;
   /** The entry of the list that nearly every znode has: world:anyone all. */
-  #open: Entry | null = null;
+  #open: AclEntry | null = null;
 
   /** Number of lists in use. */
   get size(): number {
@@ -54,7 +54,7 @@ export class AclTable {
     const open = isOpenList(acl);
     let entry = open ? this.#open : null;
     if (entry === null) {
-      const text = spell(acl);
+      const text = canonicalText(acl);
       entry = this.#byText.get(text) ?? this.#insert(this.#next, acl, text);
       if (open) this.#open = entry;
     }
@@ -80,7 +80,7 @@ export class AclTable {
   load(key: number, acl: readonly Acl[]): void {
     const old = this.#byKey.get(key);
     if (old !== undefined) this.#drop(old);
-    this.#insert(key, acl, spell(acl));
+    this.#insert(key, acl, canonicalText(acl));
   }
 
   /** Drops unreferenced lists: a snapshot's table can hold some. */
@@ -118,8 +118,8 @@ export class AclTable {
     return out;
   }
 
-  #insert(key: number, acl: readonly Acl[] | null, text: string): Entry {
-    const entry: Entry = {
+  #insert(key: number, acl: readonly Acl[] | null, text: string): AclEntry {
+    const entry: AclEntry = {
       key,
       acl: acl && frozenCopy(acl),
       text,
@@ -132,7 +132,7 @@ export class AclTable {
     return entry;
   }
 
-  #drop(entry: Entry): void {
+  #drop(entry: AclEntry): void {
     this.#byKey.delete(entry.key);
     if (this.#byText.get(entry.text) === entry) this.#byText.delete(entry.text);
     if (this.#open === entry) this.#open = null;

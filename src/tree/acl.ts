@@ -78,7 +78,7 @@ function matches(scheme: string, id: string, expression: string, { schemes }: Ac
 }
 
 /** How many bytes the entries that replace `auth` can add to a transaction. */
-export interface AclRoom {
+export interface AclBudget {
   bytes: number;
 }
 
@@ -90,7 +90,7 @@ export interface AclRoom {
 export function fixAcl(
   requested: readonly Acl[] | null,
   auth: readonly Id[],
-  room?: AclRoom,
+  budget?: AclBudget,
   rules: AclRules = PLAIN_RULES,
 ): readonly Acl[] | null {
   if (requested === null || requested.length === 0) return null;
@@ -105,7 +105,7 @@ export function fixAcl(
       const before = out.length;
       for (const own of auth) {
         if (!provesIdentity(own.scheme, rules)) continue;
-        if (room !== undefined && (room.bytes -= 12 + 3 * (own.scheme.length + own.id.length)) < 0) return null;
+        if (budget !== undefined && (budget.bytes -= 12 + 3 * (own.scheme.length + own.id.length)) < 0) return null;
         out.push({ perms, scheme: own.scheme, id: own.id });
       }
       if (out.length === before) return null;

@@ -65,9 +65,9 @@ export class NodeDigester {
    * stat words at `at`. Not for excluded paths.
    */
   digest(path: string, data: Octets | null, words: Int32Array, at: number): number {
-    const most = 3 * path.length + (data === null ? 0 : data.length) + 4 * STAT_WORDS;
-    if (most > this.#bytes.length) {
-      this.#bytes = allocBytes(2 * most);
+    const maxBytes = 3 * path.length + (data === null ? 0 : data.length) + 4 * STAT_WORDS;
+    if (maxBytes > this.#bytes.length) {
+      this.#bytes = allocBytes(2 * maxBytes);
       this.#view = viewOf(this.#bytes);
     }
     let length = writeUtf8(this.#bytes, path, 0);

@@ -15,7 +15,7 @@ import type { ZnodeTree } from './tree.ts';
  * A znode as it will be once everything proposed has been applied. Objects are reused, because each
  * write needs several.
  */
-export class Change {
+export class PendingZnode {
   path = '';
   exists = false;
   /** The stat words, laid out as in the tree. */
@@ -31,7 +31,7 @@ export class Change {
   /** The session that has created it as an ephemeral znode, in an outstanding change. */
   creator: Long | null = null;
 
-  copy(other: Change): void {
+  copy(other: PendingZnode): void {
     this.path = other.path;
     this.exists = other.exists;
     this.words.set(other.words);
@@ -57,28 +57,28 @@ export class Change {
 export class Outstanding {
   readonly #tree: ZnodeTree;
   readonly #digest: boolean;
-  readonly #changes = new Map<string, Change>();
+  readonly #changes = new Map<string, PendingZnode>();
   /** The same changes by parent path, maintained from the first query for children until everything is applied. */
-  #below: Map<string, Set<Change>> | null = null;
+  #byParent: Map<string, Set<PendingZnode>> | null = null;
   /** The same changes by `creator`, so that closing a session need not search all of them. */
-  readonly #created = new LongMap<Set<Change>>();
+  readonly #created = new LongMap<Set<PendingZnode>>();
   /**
    * Each znode that a transaction changed, in the order of the transactions, with its zxid. The
    * ones before `#head` are done.
    */
-  #queue: Change[] = [];
+  #queue: PendingZnode[] = [];
   #zxids: Long[] = [];
   #head = 0;
-  readonly #pool: Change[] = [];
+  readonly #pool: PendingZnode[] = [];
   /** What the current request has read. Unchanged objects return to the pool. */
-  readonly #seen: Change[] = [];
+  readonly #seen: PendingZnode[] = [];
   /** The tree's digest after everything proposed. */
   readonly sum = new Sum64();
   readonly #digester = new NodeDigester();
   /**
    * For the current multi: each znode that it changed, and its state before (null: as in the tree).
    */
-  #undo: { change: Change; before: Change | null }[] | null = null;
+  #undo: { change: PendingZnode; before: PendingZnode | null }[] | null = null;
   #undoQueue = 0;
   readonly #undoSum = new Sum64();
 
@@ -98,7 +98,7 @@ export class Outstanding {
    * The znode at `path` as it will be, or null. It is valid only during the current request and
    * must not be changed before {@link touch}.
    */
-  find(path: string): Change | null {
+  find(path: string): PendingZnode | null {
     const change = this.#changes.get(path);
     if (change !== undefined) return change.exists ? change : null;
     const slot = this.#tree.table.find(path);
@@ -109,20 +109,20 @@ export class Outstanding {
    * The state of the znode at `path` if a proposed transaction has changed it, also when it deletes
    * it. It is valid until the next request and must not be changed.
    */
-  changeOf(path: string): Change | undefined {
+  changeOf(path: string): PendingZnode | undefined {
     return this.#changes.get(path);
   }
 
   /** The same for every such direct child of `path`. */
-  changesBelow(path: string): Iterable<Change> {
-    if (this.#below === null) {
-      this.#below = new Map();
-      for (const change of this.#changes.values()) this.#link(change, this.#below);
+  changesBelow(path: string): Iterable<PendingZnode> {
+    if (this.#byParent === null) {
+      this.#byParent = new Map();
+      for (const change of this.#changes.values()) this.#link(change, this.#byParent);
     }
-    return this.#below.get(path) ?? [];
+    return this.#byParent.get(path) ?? [];
   }
 
-  #link(change: Change, below: Map<string, Set<Change>>): void {
+  #link(change: PendingZnode, below: Map<string, Set<PendingZnode>>): void {
     if (change.path === '') return;
     const parent = parentOf(change.path);
     const siblings = below.get(parent);
@@ -130,23 +130,23 @@ export class Outstanding {
     else siblings.add(change);
   }
 
-  #enter(change: Change): void {
+  #enter(change: PendingZnode): void {
     this.#changes.set(change.path, change);
-    if (this.#below !== null) this.#link(change, this.#below);
+    if (this.#byParent !== null) this.#link(change, this.#byParent);
   }
 
-  #leave(change: Change): void {
+  #leave(change: PendingZnode): void {
     this.#changes.delete(change.path);
     this.setCreator(change, null);
-    if (this.#below === null) return;
+    if (this.#byParent === null) return;
     const parent = parentOf(change.path);
-    const siblings = this.#below.get(parent);
-    if (siblings?.delete(change) && siblings.size === 0) this.#below.delete(parent);
+    const siblings = this.#byParent.get(parent);
+    if (siblings?.delete(change) && siblings.size === 0) this.#byParent.delete(parent);
   }
 
-  #fromTree(path: string, slot: number): Change {
+  #fromTree(path: string, slot: number): PendingZnode {
     const { table } = this.#tree;
-    const change = this.#pool.pop() ?? new Change();
+    const change = this.#pool.pop() ?? new PendingZnode();
     change.path = path;
     change.exists = true;
     change.children = table.copyStat(slot, change.words);
@@ -165,13 +165,13 @@ export class Outstanding {
   }
 
   /** The permissions that every client has on the znode. */
-  worldPerms(change: Change): number {
+  worldPerms(change: PendingZnode): number {
     if (change.acl === null) return this.#tree.acls.worldPerms(change.aclKey);
     return isOpenList(change.acl) ? 31 : worldPerms(change.acl);
   }
 
   /** The znode's ACL. If the list is unknown, clients have no rights. */
-  acl(change: Change): readonly Acl[] {
+  acl(change: PendingZnode): readonly Acl[] {
     return change.acl ?? this.#tree.acls.get(change.aclKey) ?? CLOSED_ACL;
   }
 
@@ -179,7 +179,7 @@ export class Outstanding {
    * Announces a change by the transaction `zxid`. Call it before the change, with the same object
    * throughout a transaction.
    */
-  touch(change: Change, zxid: Long): void {
+  touch(change: PendingZnode, zxid: Long): void {
     if (change.zxid === zxid) return;
     if (this.#undo !== null) this.#undo.push({ change, before: change.zxid === null ? null : this.#cloneOf(change) });
     if (change.zxid === null) this.#enter(change);
@@ -189,10 +189,10 @@ export class Outstanding {
   }
 
   /** A blank, already touched state for a znode that `zxid` creates at `path`. */
-  create(path: string, zxid: Long): Change {
+  create(path: string, zxid: Long): PendingZnode {
     let change = this.#changes.get(path);
     if (change === undefined) {
-      change = this.#pool.pop() ?? new Change();
+      change = this.#pool.pop() ?? new PendingZnode();
       this.#seen.push(change);
       change.path = path;
       change.exists = false;
@@ -206,7 +206,7 @@ export class Outstanding {
   }
 
   /** Recomputes a changed znode's digest; if `change.exists` is false, removes it from the sum. */
-  redigest(change: Change): void {
+  redigest(change: PendingZnode): void {
     if (!this.#digest || !isDigested(change.path)) return;
     this.sum.subtract(change.crc);
     change.crc = change.exists ? this.#digester.digest(change.path, change.data, change.words, 0) : 0;
@@ -214,13 +214,14 @@ export class Outstanding {
   }
 
   /** Records the owner of a newly created znode; null unless it is ephemeral. */
-  setCreator(change: Change, session: Long | null): void {
+  setCreator(change: PendingZnode, session: Long | null): void {
     if (change.creator !== null) {
       const others = this.#created.get(change.creator);
       if (others?.delete(change) && others.size === 0) this.#created.delete(change.creator);
     }
     change.creator = session;
-    if (session !== null) this.#created.set(session, (this.#created.get(session) ?? new Set<Change>()).add(change));
+    if (session !== null)
+      this.#created.set(session, (this.#created.get(session) ?? new Set<PendingZnode>()).add(change));
   }
 
   /** The paths of the ephemerals that `session` will have. */
@@ -275,13 +276,13 @@ export class Outstanding {
     this.sum.copy(this.#undoSum);
   }
 
-  #cloneOf(change: Change): Change {
-    const clone = this.#pool.pop() ?? new Change();
+  #cloneOf(change: PendingZnode): PendingZnode {
+    const clone = this.#pool.pop() ?? new PendingZnode();
     clone.copy(change);
     return clone;
   }
 
-  #recycle(change: Change): void {
+  #recycle(change: PendingZnode): void {
     change.acl = null;
     change.data = null;
     change.zxid = null;
@@ -304,7 +305,7 @@ export class Outstanding {
       queue.length = 0;
       zxids.length = 0;
       head = 0;
-      this.#below = null;
+      this.#byParent = null;
     } else if (head > THRESHOLDS.queueSlack && head * 2 > queue.length) {
       this.#queue = queue.slice(head);
       this.#zxids = zxids.slice(head);
@@ -316,7 +317,7 @@ export class Outstanding {
   reset(): void {
     this.#changes.clear();
     this.#created.clear();
-    this.#below = null;
+    this.#byParent = null;
     this.#queue = [];
     this.#zxids = [];
     this.#head = 0;

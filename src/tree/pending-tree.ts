@@ -1,6 +1,6 @@
 import type { Acl, Stat } from '../model/records.ts';
 import { copyOfAcl } from './acl.ts';
-import type { Change, Outstanding } from './outstanding.ts';
+import type { Outstanding, PendingZnode } from './outstanding.ts';
 import { inner } from './paths.ts';
 import { statOf } from './store/row.ts';
 import type { ZnodeTree } from './tree.ts';
@@ -67,4 +67,5 @@ export class PendingTree {
   }
 }
 
-const statIn = ({ words, data, children }: Change): Stat => statOf(words, 0, data === null ? 0 : data.length, children);
+const statIn = ({ words, data, children }: PendingZnode): Stat =>
+  statOf(words, 0, data === null ? 0 : data.length, children);

@@ -26,12 +26,12 @@ import { THRESHOLDS } from '../util/thresholds.ts';
 import { checkAcl, fixAcl } from './acl.ts';
 import { type AclRules, PLAIN_RULES } from './acl-schemes.ts';
 import { DIGEST_VERSION } from './digest.ts';
-import { type Change, Outstanding } from './outstanding.ts';
+import { Outstanding, type PendingZnode } from './outstanding.ts';
 import { CONFIG_PATH, inner, isSpecial, parentOf, pathProblem, sequenceSuffix } from './paths.ts';
 import { PendingTree } from './pending-tree.ts';
-import { answerTxn, callIn, type ProcedureCall } from './procedure-call.ts';
+import { type ProcedureCall, parseCall, responseTxn } from './procedure-call.ts';
 import type { ProcedureRunner } from './procedure-runner.ts';
-import { ProposedUse } from './proposed-use.ts';
+import { ProposedUsage } from './proposed-usage.ts';
 import {
   AVERSION,
   CVERSION,
@@ -114,7 +114,7 @@ export class Preparer {
   readonly #out: Outstanding;
   readonly #extendedTypes: boolean;
   /** Null unless quotas are enforced. */
-  readonly #use: ProposedUse | null;
+  readonly #usage: ProposedUsage | null;
   readonly #skipAcl: boolean;
   readonly #aclRules: AclRules;
   readonly #digest: boolean;
@@ -130,7 +130,7 @@ export class Preparer {
   readonly #sessionQueue = new Fifo<SessionChange>();
   #scratch = allocBytes(256);
   /** How much a request's ACLs can grow. The transaction must fit into a frame, whatever `auth` expands to. */
-  readonly #aclRoom = { bytes: 0 };
+  readonly #aclBudget = { bytes: 0 };
   /**
    * The current request: session, identities, zxid, time and the reason for its failure (0: none).
    */
@@ -143,7 +143,7 @@ export class Preparer {
   constructor(tree: ZnodeTree, options: PrepareOptions = {}) {
     this.#tree = tree;
     this.#extendedTypes = options.extendedTypes ?? true;
-    this.#use = options.enforceQuota ? new ProposedUse(tree) : null;
+    this.#usage = options.enforceQuota ? new ProposedUsage(tree) : null;
     this.#skipAcl = options.skipAcl ?? false;
     this.#aclRules = options.aclRules ?? PLAIN_RULES;
     this.#digest = options.digest ?? tree.digestOn;
@@ -166,7 +166,7 @@ export class Preparer {
     this.#auth = auth;
     this.#zxid = zxid;
     this.#time = time;
-    this.#aclRoom.bytes = this.#maxData / 2;
+    this.#aclBudget.bytes = this.#maxData / 2;
     this.#out.begin();
     let body: TxnBody | null;
     if (record.op === Op.multi) {
@@ -188,7 +188,7 @@ export class Preparer {
   /** Call it after the tree has applied everything up to `zxid`. */
   applied(zxid: Long): void {
     this.#out.applied(zxid);
-    this.#use?.applied();
+    this.#usage?.applied();
     const queue = this.#sessionQueue;
     while (queue.length > 0 && compareZxid(queue.at(0).zxid, zxid) <= 0) {
       const change = queue.shift() as SessionChange;
@@ -199,7 +199,7 @@ export class Preparer {
   /** Forgets everything outstanding, so only the tree counts. */
   reset(): void {
     this.#out.reset();
-    this.#use?.reset();
+    this.#usage?.reset();
     this.#sessions.clear();
     this.#sessionQueue.clear();
   }
@@ -270,13 +270,13 @@ export class Preparer {
     return (id.low === 0 && id.high === 0) || this.isOpen(id);
   }
 
-  #allowed(change: Change, perm: number): boolean {
+  #allowed(change: PendingZnode, perm: number): boolean {
     if (this.#skipAcl || (this.#out.worldPerms(change) & perm) !== 0) return true;
     return checkAcl(this.#out.acl(change), perm, this.#auth, this.#aclRules);
   }
 
   /** The znode at a valid path on which the requester has `perm`; otherwise null, with the error recorded. */
-  #findValid(path: string, perm: number): Change | null {
+  #findValid(path: string, perm: number): PendingZnode | null {
     if (pathProblem(path) !== null) return this.#fail(Err.badArguments);
     const change = this.#out.find(path === '/' ? '' : path);
     if (change === null) return this.#fail(Err.noNode);
@@ -296,9 +296,9 @@ export class Preparer {
     const change = this.#findValid(path, Perms.WRITE);
     if (change === null) return null;
     const more = (data?.length ?? 0) - (change.data?.length ?? 0);
-    if (this.#use?.exceeded(change.path, more, 0)) return this.#fail(Err.quotaExceeded);
+    if (this.#usage?.exceeded(change.path, more, 0)) return this.#fail(Err.quotaExceeded);
     if (!this.#versionOk(change.words[VERSION], record.version)) return null;
-    this.#use?.add(this.#zxid, change.path, more, 0);
+    this.#usage?.add(this.#zxid, change.path, more, 0);
     const version = (change.words[VERSION] + 1) | 0;
     this.#out.touch(change, this.#zxid);
     dataSet(change.words, 0, version, this.#zxid, this.#time);
@@ -314,7 +314,7 @@ export class Preparer {
     const { flags, data } = record;
     const slash = record.path.lastIndexOf('/');
     if (slash === -1 || record.path.includes('\0')) return this.#fail(Err.badArguments);
-    const acl = fixAcl(record.acl, this.#auth, this.#aclRoom, this.#aclRules);
+    const acl = fixAcl(record.acl, this.#auth, this.#aclBudget, this.#aclRules);
     if (acl === null) return this.#fail(Err.invalidAcl);
     const parent = this.#out.find(inner(record.path.slice(0, slash)));
     if (parent === null) return this.#fail(Err.noNode);
@@ -325,8 +325,8 @@ export class Preparer {
     if (this.#out.has(inner(path))) return this.#fail(Err.nodeExists);
     if (ownerKind(parent.words[OWNER], parent.words[OWNER + 1]) === OwnerKind.session)
       return this.#fail(Err.noChildrenForEphemerals);
-    if (this.#use?.exceeded(path, data?.length ?? 0, 1)) return this.#fail(Err.quotaExceeded);
-    this.#use?.add(this.#zxid, path, data?.length ?? 0, 1);
+    if (this.#usage?.exceeded(path, data?.length ?? 0, 1)) return this.#fail(Err.quotaExceeded);
+    this.#usage?.add(this.#zxid, path, data?.length ?? 0, 1);
 
     const ephemeral =
       (type === Op.create || type === Op.create2) &&
@@ -383,7 +383,7 @@ export class Preparer {
     return { type: Op.delete, path };
   }
 
-  #remove(change: Change, parent: Change | null): void {
+  #remove(change: PendingZnode, parent: PendingZnode | null): void {
     if (parent !== null) {
       this.#out.touch(parent, this.#zxid);
       parent.children--;
@@ -391,7 +391,7 @@ export class Preparer {
       this.#out.redigest(parent);
     }
     this.#out.touch(change, this.#zxid);
-    this.#use?.add(this.#zxid, change.path, -(change.data?.length ?? 0), -1);
+    this.#usage?.add(this.#zxid, change.path, -(change.data?.length ?? 0), -1);
     change.exists = false;
     change.acl = null;
     change.data = null;
@@ -401,7 +401,7 @@ export class Preparer {
   #setAcl(record: SetAclRequest): TxnBody | null {
     const { path } = record;
     if (pathProblem(path) !== null) return this.#fail(Err.badArguments);
-    const acl = fixAcl(record.acl, this.#auth, this.#aclRoom, this.#aclRules);
+    const acl = fixAcl(record.acl, this.#auth, this.#aclBudget, this.#aclRules);
     if (acl === null) return this.#fail(Err.invalidAcl);
     const change = this.#findValid(path, Perms.ADMIN);
     if (change === null || !this.#versionOk(change.words[AVERSION], record.version)) return null;
@@ -459,12 +459,12 @@ export class Preparer {
   #closeSession(): CloseSessionTxn {
     this.#setSession(false);
     const paths: string[] = [];
-    let room = Math.min(this.#maxData, THRESHOLDS.closeSessionBytes);
+    let budget = Math.min(this.#maxData, THRESHOLDS.closeSessionBytes);
     for (const path of this.#out.ephemerals(this.#session)) {
       const change = this.#out.find(path);
       if (change !== null) this.#remove(change, this.#out.find(parentOf(path)));
-      room -= 3 * path.length + 4;
-      if (room >= 0) paths.push(path);
+      budget -= 3 * path.length + 4;
+      if (budget >= 0) paths.push(path);
     }
     return { type: Op.closeSession, paths };
   }
@@ -484,7 +484,7 @@ export class Preparer {
     if (size > this.#maxData) return { type: Op.error, err: Err.badArguments };
     const { ops } = record;
     if (ops.length === 0 && !this.#sessionOk()) return { type: Op.error, err: Err.sessionExpired };
-    const call = this.#procedures === null || ops.length === 0 ? null : callIn(record);
+    const call = this.#procedures === null || ops.length === 0 ? null : parseCall(record);
     return { type: Op.multi, txns: call === null ? this.#parts(ops) : this.#call(call, this.#procedures!) };
   }
 
@@ -498,7 +498,7 @@ export class Preparer {
       if (body === null && !failed) {
         failed = true;
         this.#out.rollBack();
-        this.#use?.rollBack(this.#zxid);
+        this.#usage?.rollBack(this.#zxid);
       }
       txns.push(body ?? { type: Op.error, err: this.#err });
     }
@@ -511,13 +511,13 @@ export class Preparer {
     if (!this.#sessionOk()) return [{ type: Op.error, err: Err.sessionExpired }];
     const requester = { session: this.#session, identities: this.#auth, time: this.#time };
     const outcome = procedures.run(call, requester, this.#pending);
-    if ('err' in outcome) return [answerTxn(JSON.stringify(outcome.failure)), { type: Op.error, err: outcome.err }];
+    if ('err' in outcome) return [responseTxn(JSON.stringify(outcome.failure)), { type: Op.error, err: outcome.err }];
     const txns = this.#parts(outcome.ops);
     const at = txns.findIndex(({ type }) => type === Op.error);
-    if (at === -1) return [answerTxn(outcome.answer), ...txns];
+    if (at === -1) return [responseTxn(outcome.answer), ...txns];
     const { path, op } = outcome.ops[at];
     const isCreate = op !== Op.delete && op !== Op.setData && op !== Op.check;
-    return [answerTxn(JSON.stringify({ refused: { path, isCreate } })), ...txns];
+    return [responseTxn(JSON.stringify({ refused: { path, isCreate } })), ...txns];
   }
 
   /**

@@ -9,7 +9,7 @@ import { OPEN_ACL } from './acl.ts';
  * znode has such a path, so a leader without procedures rejects the entire request, and in a transaction the check has
  * no effect.
  */
-const MARK = 'procedure:';
+const CALL_PREFIX = 'procedure:';
 
 /** The version in a request's check: whether the caller's server forwards the response. */
 const HIDDEN = 0;
@@ -24,7 +24,7 @@ export interface ProcedureCall {
 }
 
 /** What the caller receives in addition to the results of the operations. */
-export interface ProcedureAnswer {
+export interface ProcedureResponse {
   readonly result?: unknown;
   /** Why the procedure was not run or failed, as a clause about it. */
   readonly problem?: string;
@@ -32,9 +32,9 @@ export interface ProcedureAnswer {
   readonly refused?: { readonly path: string; readonly isCreate: boolean; readonly isRead?: boolean };
 }
 
-/** `isShown`: the session's server knows {@link answerIn}. */
+/** `isShown`: the session's server knows {@link parseResponse}. */
 export function callRequest({ name, args, defaultAcl }: ProcedureCall, isShown: boolean): MultiRequest {
-  const path = MARK + name;
+  const path = CALL_PREFIX + name;
   const ops: MultiOp[] = [
     { op: Op.check, path, version: isShown ? SHOWN : HIDDEN },
     { op: Op.setData, path, data: args, version: -1 },
@@ -46,36 +46,38 @@ export function callRequest({ name, args, defaultAcl }: ProcedureCall, isShown: 
 }
 
 /** The call that a multi encodes; null for any other multi. */
-export function callIn({ ops }: MultiRequest): ProcedureCall | null {
+export function parseCall({ ops }: MultiRequest): ProcedureCall | null {
   const first = ops[0];
-  const hasAcl = first.op === Op.create && first.path.startsWith(MARK);
+  const hasAcl = first.op === Op.create && first.path.startsWith(CALL_PREFIX);
   if (ops.length !== (hasAcl ? 3 : 2)) return null;
   const [head, body] = ops.slice(-2);
-  if (head.op !== Op.check || head.version !== SHOWN || !head.path.startsWith(MARK)) return null;
+  if (head.op !== Op.check || head.version !== SHOWN || !head.path.startsWith(CALL_PREFIX)) return null;
   const defaultAcl = hasAcl ? (first.acl ?? []) : OPEN_ACL;
-  return { name: head.path.slice(MARK.length), args: body.op === Op.setData ? body.data : null, defaultAcl };
+  return { name: head.path.slice(CALL_PREFIX.length), args: body.op === Op.setData ? body.data : null, defaultAcl };
 }
 
 /** Whether a multi whose first part has this path may be a call. */
-export const isCallPath = (path: string): boolean => path.startsWith(MARK);
+export const isCallPath = (path: string): boolean => path.startsWith(CALL_PREFIX);
 
 /** A part of a client's call as its server forwards it, with the response enabled. */
 export const shownPart = (part: MultiOp): MultiOp =>
-  part.op === Op.check && part.version === HIDDEN && part.path.startsWith(MARK) ? { ...part, version: SHOWN } : part;
+  part.op === Op.check && part.version === HIDDEN && part.path.startsWith(CALL_PREFIX)
+    ? { ...part, version: SHOWN }
+    : part;
 
 /** A response, as JSON, encoded as a part of a multi. */
-export const answerPart = (json: string): CheckRequest => ({ op: Op.check, path: MARK + json, version: 0 });
+export const responsePart = (json: string): CheckRequest => ({ op: Op.check, path: CALL_PREFIX + json, version: 0 });
 
 /** The same as the first part of the call's transaction. */
-export const answerTxn = (json: string): CheckTxn => ({ type: Op.check, path: MARK + json, version: 0 });
+export const responseTxn = (json: string): CheckTxn => ({ type: Op.check, path: CALL_PREFIX + json, version: 0 });
 
 /** Whether the path of a part or of its result is a response. */
-export const isAnswer = (path: string | null): path is string => path?.startsWith(MARK) === true;
+export const isResponsePath = (path: string | null): path is string => path?.startsWith(CALL_PREFIX) === true;
 
-/** Reads what {@link answerTxn} has written; null for anything else. */
-export function answerIn(path: string): ProcedureAnswer | null {
+/** Reads what {@link responseTxn} has written; null for anything else. */
+export function parseResponse(path: string): ProcedureResponse | null {
   try {
-    const answer: unknown = JSON.parse(path.slice(MARK.length));
+    const answer: unknown = JSON.parse(path.slice(CALL_PREFIX.length));
     return typeof answer === 'object' ? answer : null;
   } catch {
     return null;

@@ -1,7 +1,7 @@
 import type Long from 'long';
 import type { Id, MultiOp } from '../model/records.ts';
 import type { PendingTree } from './pending-tree.ts';
-import type { ProcedureAnswer, ProcedureCall } from './procedure-call.ts';
+import type { ProcedureCall, ProcedureResponse } from './procedure-call.ts';
 
 /** Who requests a transaction, and when. */
 export interface Requester {
@@ -12,12 +12,12 @@ export interface Requester {
 }
 
 /**
- * The operations that a procedure requests, with the {@link ProcedureAnswer} as JSON. Or the error number of its
+ * The operations that a procedure requests, with the {@link ProcedureResponse} as JSON. Or the error number of its
  * failure, with the response that gives the reason.
  */
 export type ProcedureOutcome =
   | { readonly ops: readonly MultiOp[]; readonly answer: string }
-  | { readonly err: number; readonly failure: ProcedureAnswer };
+  | { readonly err: number; readonly failure: ProcedureResponse };
 
 /** The procedures of a leader. */
 export interface ProcedureRunner {

@@ -10,14 +10,14 @@ const LIMITS = '/zookeeper_limits';
 const STATS = '/zookeeper_stats';
 
 /** Numbers by name, in order; a missing one is -1, no limit. */
-type Fields = Map<string, number>;
+type QuotaFields = Map<string, number>;
 
 /**
  * Parses limits or stats leniently: anything that is not `name=number` is skipped, and for a duplicate name the last
  * value wins.
  */
-function parseFields(data: Octets | null): Fields {
-  const fields: Fields = new Map();
+function parseFields(data: Octets | null): QuotaFields {
+  const fields: QuotaFields = new Map();
   for (const part of (data ?? '').split(/[,;]/)) {
     const match = /^\s*(\w+)=(-?\d+)\s*=?\s*$/.exec(part);
     if (match !== null) fields.set(match[1], Number(match[2]));
@@ -26,7 +26,7 @@ function parseFields(data: Octets | null): Fields {
 }
 
 /** Count and bytes first; the rest after an extra `=` that old parsers stop at. */
-function formatFields(fields: Fields): Octets {
+function formatFields(fields: QuotaFields): Octets {
   let text = `count=${fields.get('count') ?? -1},bytes=${fields.get('bytes') ?? -1}`;
   let between = '=;';
   for (const [name, value] of fields) {
@@ -134,8 +134,13 @@ export class Quotas {
     const limits = parseFields(this.table.data(this.table.find(QUOTA_ROOT + on + LIMITS)));
     const used = parseFields(this.table.data(this.table.find(QUOTA_ROOT + on + STATS)));
     const breaks = (limit: string, name: keyof Use, more: number): boolean => {
-      const most = limits.get(limit) ?? -1;
-      return more !== 0 && most > -1 && used.size > 0 && (used.get(name) ?? -1) + (proposed?.[name] ?? 0) + more > most;
+      const hardLimit = limits.get(limit) ?? -1;
+      return (
+        more !== 0 &&
+        hardLimit > -1 &&
+        used.size > 0 &&
+        (used.get(name) ?? -1) + (proposed?.[name] ?? 0) + more > hardLimit
+      );
     };
     return breaks('countHardLimit', 'count', count) || breaks('byteHardLimit', 'bytes', bytes);
   }
@@ -146,7 +151,7 @@ export class Quotas {
       const limits = parseFields(this.table.data(this.table.find(QUOTA_ROOT + path + LIMITS)));
       const used = parseFields(this.table.data(this.table.find(QUOTA_ROOT + path + STATS)));
       const limit = (hard: string, soft: string): number =>
-        [limits.get(hard), limits.get(soft)].find((most) => most !== undefined && most > -1) ?? -1;
+        [limits.get(hard), limits.get(soft)].find((hardLimit) => hardLimit !== undefined && hardLimit > -1) ?? -1;
       yield {
         path,
         count: used.get('count') ?? 0,

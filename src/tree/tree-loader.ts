@@ -8,11 +8,11 @@ import { ACL_KEY } from './store/znode-table.ts';
 import { type TreeOptions, ZnodeTree } from './tree.ts';
 
 /** A snapshot does not describe a tree. */
-export class SnapshotError extends Error {}
-setErrorName(SnapshotError, 'SnapshotError');
+export class InvalidTreeError extends Error {}
+setErrorName(InvalidTreeError, 'SnapshotError');
 
 /**
- * Builds a tree from a snapshot. `begin`, `nodes` and `end` throw a {@link SnapshotError} if the
+ * Builds a tree from a snapshot. `begin`, `nodes` and `end` throw a {@link InvalidTreeError} if the
  * data does not describe a tree. After `end` the tree may be fuzzy: it is complete once the log
  * after its zxid has been applied.
  */
@@ -46,7 +46,7 @@ export class TreeLoader implements SnapshotSink {
 
   nodes(batch: readonly ZnodeRecord[]): void {
     const tree = this.#loading;
-    if (tree === null) throw new SnapshotError('the snapshot has znodes before its head');
+    if (tree === null) throw new InvalidTreeError('the snapshot has znodes before its head');
     for (const record of batch) {
       loadNode(tree, record);
       tree.comparison?.look(record.path);
@@ -67,8 +67,8 @@ export class TreeLoader implements SnapshotSink {
 
   end(digest: SnapshotDigest | null): void {
     const tree = this.#loading;
-    if (tree === null || this.#zxid === null) throw new SnapshotError('the snapshot ends before its head');
-    if (tree.table.find('') === 0) throw new SnapshotError('the snapshot has no root');
+    if (tree === null || this.#zxid === null) throw new InvalidTreeError('the snapshot ends before its head');
+    if (tree.table.find('') === 0) throw new InvalidTreeError('the snapshot has no root');
     this.#loading = null;
     tree.addMissingBuiltIns();
     tree.acls.dropUnused();
@@ -83,7 +83,7 @@ function loadNode(tree: ZnodeTree, record: ZnodeRecord): void {
   const { path, data } = record;
   const parent = path === '' ? 0 : table.findParent(path);
   if (path !== '' && (parent === 0 || !isBelowRoot(path)))
-    throw new SnapshotError(`the snapshot has ${path} but not its parent`);
+    throw new InvalidTreeError(`the snapshot has ${path} but not its parent`);
   let slot = table.insert(path, parent, data);
   if (slot === 0) {
     // For a duplicate path, the later record wins.

@@ -23,7 +23,7 @@ import { AclTable, OPEN_KEY } from './acl-table.ts';
 import { DIGEST_VERSION, isDigested, NodeDigester, Sum64 } from './digest.ts';
 import { Owners } from './owners.ts';
 import { CONFIG_PATH, inner, isBelowRoot, outer } from './paths.ts';
-import { isAnswer } from './procedure-call.ts';
+import { isResponsePath } from './procedure-call.ts';
 import { Quotas } from './quota.ts';
 import { TreeSnapshot } from './snapshot-source.ts';
 import { AVERSION, childCreated, childDeleted, dataSet, isDisposable, ownerHigh, ownerLow } from './store/row.ts';
@@ -330,7 +330,7 @@ export class ZnodeTree {
         results.push({
           type: Op.error,
           err,
-          path: part.type === Op.check && isAnswer(part.path) ? part.path : null,
+          path: part.type === Op.check && isResponsePath(part.path) ? part.path : null,
           stat: null,
         });
       else results.push(this.#partResult(part, err));

@@ -30,8 +30,8 @@ export function readDer(bytes: Uint8Array): DerValue[] {
  */
 export function derAt(bytes: Uint8Array, ...path: readonly number[]): DerValue {
   let value: DerValue | undefined;
-  for (const place of path) {
-    value = readDer(value?.content ?? bytes)[place];
+  for (const position of path) {
+    value = readDer(value?.content ?? bytes)[position];
     if (value === undefined) throw new RangeError('does not have the expected structure');
   }
   return value as DerValue;

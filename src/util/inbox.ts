@@ -6,24 +6,24 @@ import { Fifo } from './fifo.ts';
  */
 const SHARE = 0.25;
 /** The minimum run time, in ms. It allows messages that are small enough for code that runs for the first time. */
-const LEAST_TIME = 1;
+const MIN_RUN_TIME = 1;
 
 /** What an inbox needs of a clock. */
-interface Turns {
+interface InboxClock {
   now(): number;
   defer(fn: () => void): void;
 }
 
 /** Keeps messages in order, and spreads heavy ones over turns of the event loop. */
 export class Inbox {
-  readonly #clock: Turns;
+  readonly #clock: InboxClock;
   readonly #waiting = new Fifo<{ readonly handle: () => void; readonly isHeavy: boolean }>();
   /** Light messages that were queued since the last turn. */
-  #lightCame = 0;
+  #lightQueued = 0;
   /** How long the inbox has waited for that turn, ms. */
   #waited = 0;
 
-  constructor(clock: Turns) {
+  constructor(clock: InboxClock) {
     this.#clock = clock;
   }
 
@@ -33,7 +33,7 @@ export class Inbox {
       if (!isHeavy) return handle();
       this.#workLater();
     }
-    if (!isHeavy) this.#lightCame++;
+    if (!isHeavy) this.#lightQueued++;
     this.#waiting.push({ handle, isHeavy });
   }
 
@@ -44,14 +44,14 @@ export class Inbox {
       // A single long wait does not indicate a busy application: another process might have had the CPU.
       const waited = Math.min(this.#waited, now - since);
       this.#waited = now - since;
-      this.#work(now + Math.max(LEAST_TIME, SHARE * waited));
+      this.#work(now + Math.max(MIN_RUN_TIME, SHARE * waited));
     });
   }
 
   #work(until: number): void {
     // Handle more light messages than have arrived, so that the queue drains under any load.
-    let owed = this.#lightCame;
-    this.#lightCame = 0;
+    let owed = this.#lightQueued;
+    this.#lightQueued = 0;
     for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) {
       next.handle();
       if (!next.isHeavy && owed-- > 0) continue;

@@ -1,7 +1,7 @@
 /** The minimum interval between two lines of the same kind, in ms. */
-const PAUSE = 60_000;
+const INTERVAL = 60_000;
 /** How many kinds are tracked at a time. Further kinds are not logged. */
-const MOST_KINDS = 1000;
+const MAX_KINDS = 1000;
 
 /** Keeps a recurring error from filling the log: it is logged immediately, then once a minute. */
 export class LogThrottle {
@@ -10,9 +10,9 @@ export class LogThrottle {
   /** Whether a line of this kind should be logged at `now`, in monotonic ms. */
   admits(kind: string, now: number): boolean {
     const last = this.#written.get(kind);
-    if (last !== undefined && now < last + PAUSE) return false;
-    if (last === undefined && this.#written.size >= MOST_KINDS) this.#forgetOld(now);
-    if (last === undefined && this.#written.size >= MOST_KINDS) return false;
+    if (last !== undefined && now < last + INTERVAL) return false;
+    if (last === undefined && this.#written.size >= MAX_KINDS) this.#forgetOld(now);
+    if (last === undefined && this.#written.size >= MAX_KINDS) return false;
     this.#written.set(kind, now);
     return true;
   }
@@ -23,6 +23,6 @@ export class LogThrottle {
   }
 
   #forgetOld(now: number): void {
-    for (const [kind, last] of this.#written) if (now >= last + PAUSE) this.#written.delete(kind);
+    for (const [kind, last] of this.#written) if (now >= last + INTERVAL) this.#written.delete(kind);
   }
 }

@@ -1,7 +1,7 @@
 import type Long from 'long';
 import { Err, Op } from '../model/codes.ts';
 import type { Acl, Id, Stat } from '../model/records.ts';
-import { isAnswer } from '../tree/procedure-call.ts';
+import { isResponsePath } from '../tree/procedure-call.ts';
 import type { OpResult } from '../tree/tree.ts';
 import type { Octets } from '../util/bytes.ts';
 import { readAclsNotNull, readIds, writeAcls } from './acl.ts';
@@ -165,7 +165,7 @@ const writeResultsEnd = (w: JuteWriter): void => writeResultHeader(w, -1, true, 
  */
 export function writeMultiResults(w: JuteWriter, results: readonly OpResult[]): void {
   for (const { type, err, path, stat } of results) {
-    if (isAnswer(path)) {
+    if (isResponsePath(path)) {
       // Only the result of a create can carry a string.
       writeResultHeader(w, Op.create, false, Err.ok);
       w.string(path);

@@ -14,12 +14,12 @@ export interface CheckedWrite {
    * for the earlier parts: TTL flags on a create without a TTL, and ACL entries without a scheme or an id. Or it checks
    * a path that does not start with a slash, as a procedure call does.
    */
-  readonly isOdd: boolean;
+  readonly isIrregular: boolean;
 }
 
 const SLASH = 0x2f;
 
-const SINGLE: CheckedWrite = { parts: [], isOdd: false };
+const SINGLE: CheckedWrite = { parts: [], isIrregular: false };
 
 /**
  * Scans the body of a write with operation code `op`. Throws {@link JuteError} for what ZooKeeper rejects with -5: a
@@ -54,13 +54,13 @@ export function checkWrite(op: number, r: JuteReader): CheckedWrite {
 
 function checkMulti(r: JuteReader): CheckedWrite {
   const parts: number[] = [];
-  let isOdd = false;
+  let isIrregular = false;
   for (;;) {
     const op = r.int();
     const done = r.bool();
     r.int();
-    if (done) return { parts, isOdd };
-    if (!skipPart(op, r)) isOdd = true;
+    if (done) return { parts, isIrregular };
+    if (!skipPart(op, r)) isIrregular = true;
     parts.push(op);
   }
 }
@@ -86,10 +86,10 @@ function skipPart(op: number, r: JuteReader): boolean {
     case Op.createContainer:
     case Op.createTtl: {
       r.skipBytes();
-      const isWhole = skipAcls(r);
+      const isComplete = skipAcls(r);
       const flags = r.int();
       if (op === Op.createTtl) r.long();
-      return isWhole && (op === Op.createTtl || !isTtlFlag(flags));
+      return isComplete && (op === Op.createTtl || !isTtlFlag(flags));
     }
     default:
       throw new JuteError(`operation ${op} is not allowed here`, at);
@@ -102,11 +102,11 @@ export const isTtlFlag = (flags: number): boolean =>
 /** Skips an ACL; returns false if an entry has no scheme or no id. */
 function skipAcls(r: JuteReader): boolean {
   const count = r.count();
-  let isWhole = true;
+  let isComplete = true;
   for (let i = 0; i < count; i++) {
     r.int();
     const hasScheme = r.skipBytes();
-    if (!r.skipBytes() || !hasScheme) isWhole = false;
+    if (!r.skipBytes() || !hasScheme) isComplete = false;
   }
-  return isWhole;
+  return isComplete;
 }

@@ -1,7 +1,7 @@
 import { readUtf8 } from '../util/bytes.ts';
 import type { ElectionMessage, Notification, PeerStateCode } from '../zab/messages.ts';
 import { EXTENSION_SCHEME, parseExtension } from './extension.ts';
-import { Input } from './frame-input.ts';
+import { FrameInput } from './frame-input.ts';
 import { JuteError, JuteReader, JuteUnderflow, JuteWriter } from './jute.ts';
 
 /**
@@ -116,7 +116,7 @@ function writeNotification(w: JuteWriter, m: Notification): void {
  */
 export class ElectionDecoder {
   readonly #algorithm: ElectionAlgorithm;
-  readonly #input = new Input();
+  readonly #input = new FrameInput();
   #header: ElectionHeader | null = null;
   #headerDue: boolean;
   #ignored = 0;
@@ -147,7 +147,7 @@ export class ElectionDecoder {
   }
 
   /** Returns the position after the last complete message. */
-  #decode({ buf, pos, end }: Input, out: ElectionMessage[]): number {
+  #decode({ buf, pos, end }: FrameInput, out: ElectionMessage[]): number {
     const r = new JuteReader(buf, pos, end);
     if (this.#headerDue) {
       try {

@@ -9,7 +9,7 @@ const EMPTY = asBytes(new Uint8Array(0));
  * The unconsumed bytes received on one connection. Complete frames in a chunk are read in place; the rest of a chunk is
  * copied, because the chunk can be reused.
  */
-export class Input {
+export class FrameInput {
   buf: Uint8Array = EMPTY;
   pos = 0;
   end = 0;

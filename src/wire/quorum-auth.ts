@@ -21,7 +21,7 @@ export function encodeAuthPacket(status: number, token: Uint8Array = NOTHING): U
 }
 
 /** Whether `bytes` begin with such a packet. */
-export function startsLogin(bytes: Uint8Array): boolean {
+export function startsAuthentication(bytes: Uint8Array): boolean {
   return bytes.length >= 8 && readAuthMagic(new JuteReader(bytes, 0, bytes.length));
 }
 

@@ -58,12 +58,12 @@ export interface SnapshotBodySink {
   encoded?(znode: EncodedZnode): boolean;
 }
 
-type Step = 'sessionCount' | 'sessions' | 'aclCount' | 'acls' | 'nodes' | 'end';
+type DecoderState = 'sessionCount' | 'sessions' | 'aclCount' | 'acls' | 'nodes' | 'end';
 
 /** Reads a snapshot's body incrementally. */
 export class SnapshotBodyDecoder {
   readonly #sink: SnapshotBodySink;
-  #step: Step = 'sessionCount';
+  #step: DecoderState = 'sessionCount';
   /** Sessions or table entries still to come. */
   #left = 0;
   #sessions: { id: ZnodeRecord['czxid']; timeout: number }[] = [];
@@ -73,7 +73,7 @@ export class SnapshotBodyDecoder {
   /**
    * How many of the next znodes become records without being offered in encoded form, now and after the next refusal.
    */
-  #unasked = 0;
+  #skipEncoded = 0;
   #pause = 0;
 
   constructor(sink: SnapshotBodySink) {
@@ -90,7 +90,7 @@ export class SnapshotBodyDecoder {
     try {
       while (this.#step !== 'end') {
         start = r.pos;
-        if (this.#step === 'nodes' && isCutOff(r)) break;
+        if (this.#step === 'nodes' && isIncomplete(r)) break;
         this.#record(r);
       }
     } catch (error) {
@@ -189,7 +189,7 @@ export class SnapshotBodyDecoder {
 
   #tookEncoded(r: JuteReader): boolean {
     const sink = this.#sink;
-    if (sink.encoded === undefined || this.#unasked-- > 0) return false;
+    if (sink.encoded === undefined || this.#skipEncoded-- > 0) return false;
     const end = this.#encoded.read(r.buf, r.pos, r.end);
     if (end === -1) return false;
     // Deliver the earlier records first, because its parent might be among them.
@@ -200,7 +200,7 @@ export class SnapshotBodyDecoder {
       return true;
     }
     // Batches are faster than many failed attempts.
-    this.#unasked = this.#pause;
+    this.#skipEncoded = this.#pause;
     this.#pause = Math.min(2 * this.#pause + 1, THRESHOLDS.snapshotBatch);
     return false;
   }
@@ -217,7 +217,7 @@ export class SnapshotBodyDecoder {
  * Whether the next znode is known to extend beyond the available bytes. Nearly every chunk ends that way, and an
  * exception costs as much as dozens of znodes.
  */
-function isCutOff({ buf, pos, end, maxLength }: JuteReader): boolean {
+function isIncomplete({ buf, pos, end, maxLength }: JuteReader): boolean {
   if (pos + 4 > end) return true;
   const pathLength = readInt(buf, pos);
   if (pathLength < 2 || pathLength > maxLength) return false;

@@ -170,9 +170,9 @@ export class SnapshotFileReader {
   /** Called at the end of the file: verifies the seals and notifies the sink. */
   end(): void {
     if (this.#pieceBytes > 0) this.#read();
-    if (this.#state !== 'tail') throw this.#short('inside the znodes');
+    if (this.#state !== 'tail') throw this.#truncatedError('inside the znodes');
     const tail = this.#rest;
-    if (tail.length < SEAL_BYTES) throw this.#short('before its checksum');
+    if (tail.length < SEAL_BYTES) throw this.#truncatedError('before its checksum');
     this.#checkSeal(tail, 0, this.#adler);
     let digest: SnapshotDigest | null = null;
     if (tail.length >= 2 * SEAL_BYTES + DIGEST_BYTES) {
@@ -214,7 +214,7 @@ export class SnapshotFileReader {
    * The error for a file that ends too early. One that still ends like a seal was once complete, so a length inside it
    * is corrupt.
    */
-  #short(where: string): SnapshotError {
+  #truncatedError(where: string): SnapshotError {
     return new SnapshotError(
       `the file ends ${where} (offset ${this.#offset + this.#rest.length})`,
       !endsLikeSeal(this.#last),

@@ -130,7 +130,7 @@ export class LogReader {
   /** Consumes the next bytes of the file. The chunk must not be modified afterwards. */
   push(chunk: Uint8Array): void {
     if (chunk.length === 0 || !this.wantsMore) return;
-    if (this.#state === 'suspect') return this.#look(chunk);
+    if (this.#state === 'suspect') return this.#examine(chunk);
     this.#parts.push(chunk);
     this.#held += chunk.length;
     if (this.#held < this.#need) return;
@@ -152,7 +152,7 @@ export class LogReader {
       const reason = this.#state === 'header' ? 'the file ends inside its header' : 'the file ends inside a record';
       this.#suspect(this.#join(), 0, reason);
     }
-    return this.#judge();
+    return this.#classify();
   }
 
   #join(): Uint8Array {
@@ -212,10 +212,10 @@ export class LogReader {
     this.#bad = reason;
     this.#offset += at;
     this.#contentEnd = this.#offset;
-    this.#look(bytes.subarray(at));
+    this.#examine(bytes.subarray(at));
   }
 
-  #look(chunk: Uint8Array): void {
+  #examine(chunk: Uint8Array): void {
     let end = chunk.length;
     while (end > 0 && chunk[end - 1] === 0) end--;
     const seen = this.#held + this.#zeros;
@@ -237,7 +237,7 @@ export class LogReader {
    * An interrupted write leaves a prefix of its bytes, in which entire sectors might have stayed zero. Anything else
    * was once intact and is corrupt. If it were truncated as a torn write, acknowledged transactions would be lost.
    */
-  #judge(): LogEnd {
+  #classify(): LogEnd {
     const offset = this.#offset;
     if (this.#contentEnd === offset) {
       if (offset >= LOG_HEADER_BYTES) return { kind: 'padding', offset, reason: '' };

@@ -39,7 +39,7 @@ export class Admission {
    * An established leader does not resign for a learner that claims a longer history: if that history were this
    * ensemble's, the quorum would abandon the leader anyway. Returns whether the learner is kept out.
    */
-  keepsOut(handle: LearnerHandle, m: LearnerInfoMessage): boolean {
+  rejects(handle: LearnerHandle, m: LearnerInfoMessage): boolean {
     handle.contradiction = contradiction(this.ctx, this.leader.epoch, m.extension);
     if (handle.contradiction !== undefined) {
       this.consider(handle);
@@ -64,7 +64,7 @@ export class Admission {
     const { ensemble, proposed = ensemble } = identity.announcement;
     // It is foreign if the proposal is committed.
     if (!this.leader.serving && proposed !== undefined && (handle.extension?.ensemble ?? proposed) !== proposed) return;
-    if (isEmptyVoter(this.ctx, handle) && !this.#mayRefill(handle)) return;
+    if (isEmptyVoter(this.ctx, handle) && !this.#mayResyncEmpty(handle)) return;
     const lost = lostCommit(this.ctx, handle);
     if (lost === undefined) this.host.synchronise(handle);
     else this.host.refuse(handle, lost);
@@ -74,7 +74,7 @@ export class Admission {
    * An empty voter regains its vote after a synchronisation, so that must restore everything it might have
    * acknowledged. A leader that was deposed with this very voter's help does not have all of it.
    */
-  #mayRefill(handle: LearnerHandle): boolean {
+  #mayResyncEmpty(handle: LearnerHandle): boolean {
     const { config, history } = this.ctx;
     if (config.quorum.intersectsEveryQuorum(config.quorum.bit(config.id))) return true;
     if (!config.quorum.intersectsEveryQuorum(this.host.confirmers(handle))) return false;
@@ -98,7 +98,7 @@ export class Admission {
 }
 
 /** Why a FOLLOWERINFO or OBSERVERINFO is invalid; undefined if it is valid. */
-export function introductionFault({ config }: ZabContext, m: LearnerInfoMessage): string | undefined {
+export function learnerInfoFault({ config }: ZabContext, m: LearnerInfoMessage): string | undefined {
   if (m.protocolVersion !== PROTOCOL_VERSION) return `unsupported protocol version 0x${m.protocolVersion.toString(16)}`;
   if (m.serverId === config.id) return 'it has the same id as this server';
   if (config.ensemble.learnsFromVotes) return undefined;

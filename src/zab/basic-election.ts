@@ -7,17 +7,17 @@ import type { ElectionMessage } from './messages.ts';
 import { NO_VOTE, type Vote } from './vote.ts';
 
 /** How long one round waits for responses, in ms. */
-const ANSWER_WAIT = 200;
+const RESPONSE_TIMEOUT = 200;
 /** Backoff between rounds, in ms. It doubles from the first value up to the second. */
-const FIRST_PAUSE = 8;
-const LAST_PAUSE = 128;
+const MIN_BACKOFF = 8;
+const MAX_BACKOFF = 128;
 
 /**
  * The last zxid that this server claims in an election: at least the start of the epoch that it has reached. Basic
  * election messages carry no epoch, and discovery compares epochs first. Without this rule, a server with a long
  * history from an old epoch would be elected and rejected forever.
  */
-export function claimOf(history: History): Long {
+export function claimedZxid(history: History): Long {
   return maxZxid(history.lastLogged, makeZxid(history.reachedEpoch, 0));
 }
 
@@ -35,9 +35,9 @@ export class BasicElection implements Election {
   readonly round = 0;
   deadline = 0;
   #xid = 0;
-  #asking = false;
-  #pause = FIRST_PAUSE;
-  readonly #answers = new Map<number, { leader: number; zxid: Long }>();
+  #polling = false;
+  #backoff = MIN_BACKOFF;
+  readonly #responses = new Map<number, { leader: number; zxid: Long }>();
   readonly #own: Vote;
   readonly #ctx: ZabContext;
 
@@ -46,85 +46,85 @@ export class BasicElection implements Election {
     this.#xid = nonce & 0x7fffffff;
     const { config, history } = ctx;
     this.#own = config.quorum.isVoter(config.id)
-      ? { leader: config.id, zxid: claimOf(history), peerEpoch: history.reachedEpoch }
+      ? { leader: config.id, zxid: claimedZxid(history), peerEpoch: history.reachedEpoch }
       : NO_VOTE;
     this.proposal = this.#own;
   }
 
   start(): Decision | undefined {
-    return this.#ask();
+    return this.#poll();
   }
 
   message(from: number, message: ElectionMessage): Decision | undefined {
-    if (message.kind !== 'voteResponse' || message.xid !== this.#xid || !this.#asking) return undefined;
+    if (message.kind !== 'voteResponse' || message.xid !== this.#xid || !this.#polling) return undefined;
     if (message.id !== from || !this.#ctx.config.quorum.isVoter(from)) return undefined;
-    this.#answers.set(from, message);
-    return this.#allAnswered() ? this.#count() : undefined;
+    this.#responses.set(from, message);
+    return this.#allResponded() ? this.#count() : undefined;
   }
 
   linkChanged(peer: number, up: boolean): Decision | undefined {
     if (up) {
-      if (this.#asking) this.#askOne(peer);
+      if (this.#polling) this.#pollOne(peer);
       return undefined;
     }
-    this.#answers.delete(peer);
-    return this.#asking && this.#allAnswered() ? this.#count() : undefined;
+    this.#responses.delete(peer);
+    return this.#polling && this.#allResponded() ? this.#count() : undefined;
   }
 
   tick(): Decision | undefined {
     if (this.#ctx.now < this.deadline) return undefined;
-    return this.#asking ? this.#count() : this.#ask();
+    return this.#polling ? this.#count() : this.#poll();
   }
 
-  #ask(): Decision | undefined {
+  #poll(): Decision | undefined {
     const { config, out, now } = this.#ctx;
     this.#xid = (this.#xid + 1) & 0x7fffffff;
-    this.#answers.clear();
-    this.#asking = true;
-    this.deadline = now + ANSWER_WAIT;
-    if (config.quorum.isVoter(config.id)) this.#answers.set(config.id, this.proposal);
-    for (const voter of config.quorum.ids) this.#askOne(voter);
+    this.#responses.clear();
+    this.#polling = true;
+    this.deadline = now + RESPONSE_TIMEOUT;
+    if (config.quorum.isVoter(config.id)) this.#responses.set(config.id, this.proposal);
+    for (const voter of config.quorum.ids) this.#pollOne(voter);
     out.act({ kind: 'reconnectElection' });
     return config.quorum.ids.every((v) => v === config.id) ? this.#count() : undefined;
   }
 
-  #askOne(peer: number): void {
+  #pollOne(peer: number): void {
     const { config, out } = this.#ctx;
     if (peer !== config.id && config.quorum.isVoter(peer)) {
       out.act({ kind: 'election', peer, message: { kind: 'voteRequest', xid: this.#xid } });
     }
   }
 
-  #allAnswered(): boolean {
-    return this.#ctx.config.quorum.ids.every((v) => this.#answers.has(v) || !this.#ctx.electionLinkUp(v));
+  #allResponded(): boolean {
+    return this.#ctx.config.quorum.ids.every((v) => this.#responses.has(v) || !this.#ctx.electionLinkUp(v));
   }
 
   #count(): Decision | undefined {
     const { config, now } = this.#ctx;
-    this.#asking = false;
-    this.deadline = now + this.#pause * (1 + (config.id % 8) / 8);
-    this.#pause = Math.min(2 * this.#pause, LAST_PAUSE);
+    this.#polling = false;
+    this.deadline = now + this.#backoff * (1 + (config.id % 8) / 8);
+    this.#backoff = Math.min(2 * this.#backoff, MAX_BACKOFF);
     // Count only candidates that responded themselves: any other might be dead. Each counts with the highest zxid that
     // any server reported for it.
     const zxids = new Map<number, Long>();
-    for (const { leader, zxid } of this.#answers.values()) {
-      if (this.#answers.has(leader)) zxids.set(leader, maxZxid(zxids.get(leader) ?? zxid, zxid));
+    for (const { leader, zxid } of this.#responses.values()) {
+      if (this.#responses.has(leader)) zxids.set(leader, maxZxid(zxids.get(leader) ?? zxid, zxid));
     }
     let best: number | undefined;
     let winner: number | undefined;
-    let mostVotes = 0;
+    let maxVotes = 0;
     for (const [leader, zxid] of zxids) {
       if (config.quorum.weight(leader) === 0) continue;
       if (best === undefined || (compareZxid(zxid, zxids.get(best) as Long) || leader - best) > 0) best = leader;
       let supporters = 0;
       let votes = 0;
-      for (const [id, answer] of this.#answers) {
+      for (const [id, answer] of this.#responses) {
         if (answer.leader !== leader) continue;
         supporters |= config.quorum.bit(id);
         votes++;
       }
-      if (votes > mostVotes && config.quorum.isQuorum(supporters)) {
-        mostVotes = votes;
+      if (votes > maxVotes && config.quorum.isQuorum(supporters)) {
+        maxVotes = votes;
         winner = leader;
       }
     }

@@ -87,7 +87,7 @@ export interface ZabContext {
    */
   activate(text: string, designatedLeader: number | null): void;
   /** Ends the current role and starts a new election when the step ends. */
-  lookAgain(reason: string): void;
+  restartElection(reason: string): void;
   /** Whether the election link to the server is up. It is the fastest sign of a dead process. */
   electionLinkUp(peer: number): boolean;
 }

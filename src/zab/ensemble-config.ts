@@ -42,7 +42,7 @@ export function configText(servers: readonly ConfigServer[], version: Long = ZXI
 const PENDING = 'version=00';
 
 /** A logged configuration that might not be committed. */
-interface Pending {
+interface PendingMembership {
   readonly text: string;
   readonly servers: readonly ConfigServer[];
 }
@@ -64,11 +64,11 @@ export class EnsembleConfig {
   ids: ReadonlySet<number>;
   #quorum: QuorumRules | null = null;
   #agreedQuorum: QuorumRules | null = null;
-  #pending: Pending | null = null;
+  #pending: PendingMembership | null = null;
   /** Servers that are known to have the committed version. */
   readonly #informed = new Set<number>();
   /** Voters from a reconfiguration that only other servers have logged, and that might be committed. */
-  #heard: readonly ConfigServer[] = [];
+  #announcedVoters: readonly ConfigServer[] = [];
   /**
    * Whether this server accepts a new membership from votes alone: its options allow it, or the ensemble has versioned
    * its configuration. Otherwise one server with an outdated file cannot redefine the quorum for all others.
@@ -78,7 +78,7 @@ export class EnsembleConfig {
    * Addresses by id as the ensemble reported them, or null before that. `servers` can use other names for the same
    * addresses.
    */
-  #told: ReadonlyMap<number, string> | null;
+  #reportedAddresses: ReadonlyMap<number, string> | null;
 
   constructor(
     id: number,
@@ -92,7 +92,7 @@ export class EnsembleConfig {
     this.version = version;
     this.servers = servers;
     this.ids = new Set(servers.map((server) => server.id));
-    this.#told = version.isZero() ? null : addressesOf(servers);
+    this.#reportedAddresses = version.isZero() ? null : addressesOf(servers);
   }
 
   /**
@@ -107,7 +107,7 @@ export class EnsembleConfig {
   /** The current and pending members, with their addresses. */
   get known(): readonly ConfigServer[] {
     const known = [...this.servers];
-    for (const server of [...(this.#pending?.servers ?? []), ...this.#heard]) {
+    for (const server of [...(this.#pending?.servers ?? []), ...this.#announcedVoters]) {
       if (!known.some(({ id }) => id === server.id)) known.push(server);
     }
     return known;
@@ -135,13 +135,13 @@ export class EnsembleConfig {
   }
 
   /** Processes another server's announcement. Returns whether it names previously unknown voters. */
-  hear(server: number, text: string): boolean {
+  noteAnnouncement(server: number, text: string): boolean {
     const isPending = text.endsWith(`\n${PENDING}`);
     if (isPending || versionOf(text)?.equals(this.version) === true) this.#informed.add(server);
     if (!isPending) return false;
     const heard = serversIn(text)?.filter((server) => isVoter(server) && !this.quorum.isVoter(server.id)) ?? [];
-    if (heard.every(({ id }) => this.#heard.some((server) => server.id === id))) return false;
-    this.#heard = heard;
+    if (heard.every(({ id }) => this.#announcedVoters.some((server) => server.id === id))) return false;
+    this.#announcedVoters = heard;
     this.ids = new Set(this.known.map(({ id }) => id));
     return true;
   }
@@ -156,19 +156,19 @@ export class EnsembleConfig {
     const known = addressesOf(this.known);
     return (
       serversIn(text)?.some((server) =>
-        [known.get(server.id), this.#told?.get(server.id)].includes(addressOf(server)),
+        [known.get(server.id), this.#reportedAddresses?.get(server.id)].includes(addressOf(server)),
       ) === true
     );
   }
 
   /** Whether the server has a vote here, or in a configuration that another server has logged. */
   mayLead(id: number): boolean {
-    return this.quorum.isVoter(id) || this.#heard.some((server) => server.id === id && isVoter(server));
+    return this.quorum.isVoter(id) || this.#announcedVoters.some((server) => server.id === id && isVoter(server));
   }
 
   /** See {@link QuorumRules.weight}; also covers voters from a reconfiguration that only other servers have logged. */
   weight(id: number): number {
-    const heard = this.quorum.isVoter(id) ? undefined : this.#heard.find((server) => server.id === id);
+    const heard = this.quorum.isVoter(id) ? undefined : this.#announcedVoters.find((server) => server.id === id);
     return heard === undefined ? this.quorum.weight(id) : (heard.weight ?? 1);
   }
 
@@ -177,7 +177,7 @@ export class EnsembleConfig {
     return this.#quorum;
   }
 
-  /** See {@link pend}. */
+  /** See {@link setLogged}. */
   get pending(): string | null {
     return this.#pending?.text ?? null;
   }
@@ -192,7 +192,7 @@ export class EnsembleConfig {
    * changes the membership, both the old and the new quorum are required from now on: with only one of them, commits
    * made under the other could be lost. Returns whether the membership differs.
    */
-  pend(text: string | null): boolean {
+  setLogged(text: string | null): boolean {
     if (text !== null && versionOf(text)?.isZero() === false) this.learnsFromVotes = true;
     const what = text === null ? 'old' : this.compare(text);
     const servers = what === 'changed' || what === 'newer' ? serversIn(text as string) : null;
@@ -202,16 +202,16 @@ export class EnsembleConfig {
     return what === 'changed';
   }
 
-  #setPending(pending: Pending | null): void {
+  #setPending(pending: PendingMembership | null): void {
     this.#pending = pending;
     this.#quorum = null;
     this.#agreedQuorum = null;
-    this.#heard = [];
+    this.#announcedVoters = [];
     this.ids = new Set(this.known.map(({ id }) => id));
   }
 
   /**
-   * What {@link take} would change. `newer`: only the version. `changed`: members or addresses. `unreadable`: it is
+   * What {@link adopt} would change. `newer`: only the version. `changed`: members or addresses. `unreadable`: it is
    * newer, but not a configuration that this server can use.
    */
   compare(text: string): 'old' | 'newer' | 'changed' | 'unreadable' {
@@ -221,8 +221,10 @@ export class EnsembleConfig {
     const servers = serversIn(text);
     if (servers === null) return 'unreadable';
     if (membersOf(servers) !== membersOf(this.servers)) return 'changed';
-    const told = this.#told;
-    return told === null || servers.every((server) => addressOf(server) === told.get(server.id)) ? 'newer' : 'changed';
+    const reported = this.#reportedAddresses;
+    return reported === null || servers.every((server) => addressOf(server) === reported.get(server.id))
+      ? 'newer'
+      : 'changed';
   }
 
   /**
@@ -234,8 +236,8 @@ export class EnsembleConfig {
     if (what === 'old' || what === 'unreadable') return false;
     this.learnsFromVotes = true;
     // Its addresses replace those of the options.
-    this.#told = new Map();
-    this.take(text);
+    this.#reportedAddresses = new Map();
+    this.adopt(text);
     return true;
   }
 
@@ -257,19 +259,20 @@ export class EnsembleConfig {
    * @param isLooking whether this server is looking for a leader. If the ensemble has not reported any addresses yet,
    * those of a reconfiguration then take precedence: the other servers might have moved since the options were written.
    */
-  take(text: string, isLooking = false): void {
+  adopt(text: string, isLooking = false): void {
     this.#informed.clear();
     const servers = serversIn(text) as readonly ConfigServer[];
     const isSame = membersOf(servers) === membersOf(this.servers);
     const known = new Map(this.servers.map((server) => [server.id, server]));
-    const told = this.#told;
+    const reported = this.#reportedAddresses;
     this.text = text;
     this.version = versionOf(text) as Long;
-    this.#told = addressesOf(servers);
+    this.#reportedAddresses = addressesOf(servers);
     const keepsOwn = !(isLooking && this.isAgreed);
     this.servers = servers.map((server) => {
       const before = known.get(server.id);
-      const isSame = before !== undefined && (told === null ? keepsOwn : told.get(server.id) === addressOf(server));
+      const isSame =
+        before !== undefined && (reported === null ? keepsOwn : reported.get(server.id) === addressOf(server));
       return isSame
         ? { ...server, host: before.host, quorumPort: before.quorumPort, electionPort: before.electionPort }
         : server;

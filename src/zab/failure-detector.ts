@@ -5,7 +5,7 @@ import type { Learner } from './learner.ts';
 import { type Notification, PeerState } from './messages.ts';
 
 /** Heartbeats per `leaderTimeout`. */
-const BEATS = 5;
+const HEARTBEATS_PER_TIMEOUT = 5;
 /** For how many heartbeats another server's suspicion counts. That server repeats it with each of its own. */
 const SUSPICION_BEATS = 2;
 const MAX_NON_MEMBERS = 64;
@@ -30,7 +30,7 @@ export class FailureDetector {
   /** The heartbeat after which each watched server was last heard from. */
   readonly #heard = new Map<number, number>();
   /** The heartbeat after which each server last indicated that it does not hear from this server's leader. */
-  readonly #doubts = new Map<number, number>();
+  readonly #suspicions = new Map<number, number>();
   /** The leader that a quorum has lost, until it responds again. An election does not wait for it. */
   silentLeader: number | undefined;
 
@@ -42,7 +42,9 @@ export class FailureDetector {
 
   /** When {@link tick} must be called next, monotonic ms. */
   get deadline(): number {
-    return this.#role === null ? Number.POSITIVE_INFINITY : this.#beatAt + this.#ctx.config.leaderTimeout / BEATS;
+    return this.#role === null
+      ? Number.POSITIVE_INFINITY
+      : this.#beatAt + this.#ctx.config.leaderTimeout / HEARTBEATS_PER_TIMEOUT;
   }
 
   /** Called when a role starts; null while there is none. */
@@ -50,7 +52,7 @@ export class FailureDetector {
     this.#role = this.#ctx.config.leaderTimeout === 0 ? null : role;
     this.#beatAt = this.#ctx.now;
     this.#heard.clear();
-    this.#doubts.clear();
+    this.#suspicions.clear();
     if (role !== null && role.kind !== 'leading') this.#heard.set(role.leaderId, this.#beat);
   }
 
@@ -103,7 +105,10 @@ export class FailureDetector {
   #isSilent(id: number): boolean {
     const missed = this.#beat - (this.#heard.get(id) ?? this.#beat) - 1;
     const silence = missed * this.#ctx.config.leaderTimeout;
-    return silence >= BEATS * this.#timeout && silence >= BEATS * this.#ctx.app.longestStall();
+    return (
+      silence >= HEARTBEATS_PER_TIMEOUT * this.#timeout &&
+      silence >= HEARTBEATS_PER_TIMEOUT * this.#ctx.app.longestStall()
+    );
   }
 
   #answersHeartbeats(id: number): boolean {
@@ -127,7 +132,7 @@ export class FailureDetector {
       else alive |= quorum.bit(follower);
     }
     if (silent.length === 0 || quorum.isQuorum(alive)) return;
-    this.#ctx.lookAgain(
+    this.#ctx.restartElection(
       `lost the quorum: no message from servers ${silent.join(', ')} for ${this.#timeout} ms (leaderTimeout)`,
     );
   }
@@ -161,8 +166,8 @@ export class FailureDetector {
       n.state !== PeerState.LOOKING && n.leader === leaderId && (!serving || (n.peerEpoch ?? 0) <= epoch);
     // A leader can learn that it has won later than its followers do.
     if (from === leaderId && (isSameTerm || !serving)) this.#heard.set(from, this.#beat);
-    if (isSameTerm && n.extension?.suspects !== true) this.#doubts.delete(from);
-    else if (this.#ctx.config.quorum.isVoter(from)) this.#doubts.set(from, this.#beat);
+    if (isSameTerm && n.extension?.suspects !== true) this.#suspicions.delete(from);
+    else if (this.#ctx.config.quorum.isVoter(from)) this.#suspicions.set(from, this.#beat);
     this.#leaveWithQuorum(learner);
   }
 
@@ -170,10 +175,12 @@ export class FailureDetector {
     if (!this.#suspects) return;
     const { quorum, id } = this.#ctx.config;
     const isRecent = (server: number): boolean =>
-      this.#beat - (this.#doubts.get(server) ?? Number.NEGATIVE_INFINITY) <= SUSPICION_BEATS;
-    const doubters = quorum.ids.filter(isRecent).reduce((set, server) => set | quorum.bit(server), quorum.bit(id));
-    if (!quorum.isQuorum(doubters)) return;
+      this.#beat - (this.#suspicions.get(server) ?? Number.NEGATIVE_INFINITY) <= SUSPICION_BEATS;
+    const suspecting = quorum.ids.filter(isRecent).reduce((set, server) => set | quorum.bit(server), quorum.bit(id));
+    if (!quorum.isQuorum(suspecting)) return;
     if (!isRecent(leaderId)) this.silentLeader = leaderId;
-    this.#ctx.lookAgain(`no message from the leader for ${this.#timeout} ms (leaderTimeout), as a quorum confirms`);
+    this.#ctx.restartElection(
+      `no message from the leader for ${this.#timeout} ms (leaderTimeout), as a quorum confirms`,
+    );
   }
 }

@@ -2,11 +2,11 @@ import type { ZabContext } from './context.ts';
 import type { Decision, Election } from './election.ts';
 import { type ElectionMessage, type Notification, PeerState, type PeerStateCode } from './messages.ts';
 import type { QuorumRules, VoterSet } from './quorum.ts';
-import { Reach } from './reach.ts';
+import { Reachability } from './reachability.ts';
 import { compareVotes, hasSameHistory, NO_VOTE, sameLeader, sameVote, type Vote, voteOf } from './vote.ts';
 
-const FIRST_RESEND = 200;
-const LAST_RESEND = 2000;
+const MIN_RESEND_DELAY = 200;
+const MAX_RESEND_DELAY = 2000;
 
 /** The vote of a server that follows or leads. */
 interface SettledVote extends Vote {
@@ -33,17 +33,17 @@ export class FastElection implements Election {
   /** Votes of servers that follow or lead, of any round. */
   readonly #settled = new Map<number, SettledVote>();
   #resendAt = 0;
-  #resendWait = FIRST_RESEND;
+  #resendWait = MIN_RESEND_DELAY;
   #finalizeAt = Number.POSITIVE_INFINITY;
   /** Whether the proposal was left out of a notification. */
   #hasWithheld = false;
   readonly #own: Vote;
-  readonly #reach: Reach;
+  readonly #reachability: Reachability;
   readonly #ctx: ZabContext;
 
   constructor(ctx: ZabContext, lastRound: number) {
     this.#ctx = ctx;
-    this.#reach = new Reach(ctx);
+    this.#reachability = new Reachability(ctx);
     this.round = lastRound + 1;
     const { config, history } = ctx;
     this.#own = config.quorum.isVoter(config.id)
@@ -59,7 +59,7 @@ export class FastElection implements Election {
   /** A server that votes only in the pending configuration first lets the others propose themselves. */
   start(): Decision | undefined {
     const { id, quorum } = this.#ctx.config;
-    if (quorum.isVoter(id) && !quorum.isPresentVoter(id)) this.#resendAt = this.#ctx.now + this.#resendWait;
+    if (quorum.isVoter(id) && !quorum.isCurrentVoter(id)) this.#resendAt = this.#ctx.now + this.#resendWait;
     else this.#broadcast();
     return this.#propose(this.#own);
   }
@@ -67,12 +67,12 @@ export class FastElection implements Election {
   message(from: number, message: ElectionMessage): Decision | undefined {
     if (message.kind !== 'notification') return undefined;
     const wasCutOff = this.#isCutOff(this.proposal);
-    this.#reach.heard(from);
+    this.#reachability.heard(from);
     if (wasCutOff && !this.#isCutOff(this.proposal)) this.#broadcast();
     const vote = voteOf(message);
     if (message.state === PeerState.LOOKING && !this.#mayLead(from)) {
-      this.#answer(from);
-      return this.#ctx.screen.mayFound ? this.#tally() : undefined;
+      this.#reply(from);
+      return this.#ctx.screen.mayBootstrap ? this.#tally() : undefined;
     }
     if (vote === undefined && this.#votes.delete(from)) return this.#tally();
     if (vote === undefined || !this.#mayLead(from) || !this.#mayLead(vote.leader)) return undefined;
@@ -101,10 +101,10 @@ export class FastElection implements Election {
     if (!this.#maySupport(this.proposal)) this.#finalizeAt = Number.POSITIVE_INFINITY;
     if (now >= this.#finalizeAt) return { vote: this.proposal, round: this.round };
     if (now >= this.#resendAt) {
-      const leading = config.quorum.isPresentVoter(config.id) ? undefined : this.#leading();
+      const leading = config.quorum.isCurrentVoter(config.id) ? undefined : this.#leading();
       if (leading !== undefined) return { vote: leading, round: leading.round };
-      this.#resendWait = Math.min(this.#resendWait * 2, LAST_RESEND);
-      if (this.#resendWait === LAST_RESEND) this.#ctx.screen.explainWait();
+      this.#resendWait = Math.min(this.#resendWait * 2, MAX_RESEND_DELAY);
+      if (this.#resendWait === MAX_RESEND_DELAY) this.#ctx.screen.logWaitReason();
       if (this.#isCutOff(this.proposal))
         this.#ctx.screen.warn('not standing for election: the reachable voters do not form a quorum');
       out.act({ kind: 'reconnectElection' });
@@ -118,14 +118,14 @@ export class FastElection implements Election {
     // still need its support, and no voter follows it into its round.
     const isAlone = this.#votes.size === 0 || this.#ctx.screen.abstains;
     if (n.electionEpoch < this.round && !isAlone) {
-      this.#answer(from);
+      this.#reply(from);
       return undefined;
     }
     if (n.electionEpoch !== this.round) {
       this.round = n.electionEpoch;
       // Rounds can follow each other faster than a long backoff expires. This server would then never resend, and so
       // never learn that the others have a leader.
-      this.#resendWait = FIRST_RESEND;
+      this.#resendWait = MIN_RESEND_DELAY;
       this.#votes.clear();
       const better = this.#prefers(vote, this.#own) ? vote : this.#own;
       this.#votes.set(from, vote);
@@ -137,7 +137,7 @@ export class FastElection implements Election {
     // The sender might have started looking after this server's broadcast. Without a reply, both would wait for the
     // next resend. Each vote gets only one reply: a server that cannot adopt this vote, because it does not know that
     // member, would respond to every one of them.
-    if (this.#prefers(this.proposal, vote) && (before === undefined || !sameVote(before, vote))) this.#answer(from);
+    if (this.#prefers(this.proposal, vote) && (before === undefined || !sameVote(before, vote))) this.#reply(from);
     return this.#tally();
   }
 
@@ -183,7 +183,7 @@ export class FastElection implements Election {
 
   /** Whether the vote is for this server, which cannot gather a quorum. */
   #isCutOff(vote: Vote): boolean {
-    return vote.leader === this.#ctx.config.id && this.#reach.isPartial(this.#votes);
+    return vote.leader === this.#ctx.config.id && this.#reachability.isPartial(this.#votes);
   }
 
   #mayLead(id: number): boolean {
@@ -206,17 +206,17 @@ export class FastElection implements Election {
   #prefers(a: Vote, b: Vote): boolean {
     const { quorum, ensemble } = this.#ctx.config;
     if (ensemble.weight(a.leader) === 0 || ensemble.weight(b.leader) === 0) return ensemble.weight(a.leader) !== 0;
-    const isPresent = quorum.isPresentVoter(a.leader);
-    if (isPresent === quorum.isPresentVoter(b.leader) || !hasSameHistory(a, b)) return compareVotes(a, b) > 0;
+    const isPresent = quorum.isCurrentVoter(a.leader);
+    if (isPresent === quorum.isCurrentVoter(b.leader) || !hasSameHistory(a, b)) return compareVotes(a, b) > 0;
     return isPresent;
   }
 
-  #propose(vote: Vote, tell = false): Decision | undefined {
+  #propose(vote: Vote, broadcast = false): Decision | undefined {
     const { id, quorum } = this.#ctx.config;
     this.proposal = vote;
     this.#finalizeAt = Number.POSITIVE_INFINITY;
     if (quorum.isVoter(id)) this.#votes.set(id, vote);
-    if (tell) this.#broadcast();
+    if (broadcast) this.#broadcast();
     return this.#tally();
   }
 
@@ -239,31 +239,31 @@ export class FastElection implements Election {
       this.#finalizeAt = Number.POSITIVE_INFINITY;
       return undefined;
     }
-    const hasAnswered = (peer: number): boolean =>
+    const hasResponded = (peer: number): boolean =>
       quorum.isVoter(peer) ? this.#votes.has(peer) : this.#ctx.screen.hasHeard(peer);
-    const open = this.#asked.some((peer) => !hasAnswered(peer) && this.#ctx.electionLinkUp(peer));
+    const open = this.#recipients.some((peer) => !hasResponded(peer) && this.#ctx.electionLinkUp(peer));
     if (!open) return { vote: this.proposal, round: this.round };
     if (this.#finalizeAt === Number.POSITIVE_INFINITY) this.#finalizeAt = this.#ctx.now + finalizeWait;
     return undefined;
   }
 
   /** The other voters. Before an ensemble is bootstrapped, also the observers, because one might have a history. */
-  get #asked(): readonly number[] {
+  get #recipients(): readonly number[] {
     const { config, screen } = this.#ctx;
-    return (screen.mayFound ? [...config.serverIds] : config.quorum.ids).filter((peer) => peer !== config.id);
+    return (screen.mayBootstrap ? [...config.serverIds] : config.quorum.ids).filter((peer) => peer !== config.id);
   }
 
   #broadcast(): void {
     this.#resendAt = this.#ctx.now + this.#resendWait;
     this.#hasWithheld = false;
-    for (const peer of this.#asked) this.#sendTo(peer);
+    for (const peer of this.#recipients) this.#sendTo(peer);
   }
 
   /**
    * Servers without a vote do not reply to votes. Every server replies to a looking one, so replying to the reply would
    * never end.
    */
-  #answer(peer: number): void {
+  #reply(peer: number): void {
     const { id, quorum } = this.#ctx.config;
     if (quorum.isVoter(id)) this.#sendTo(peer);
   }

@@ -12,7 +12,7 @@ import { Packet } from './messages.ts';
  */
 export class Follower extends Learner {
   override readonly kind = 'following';
-  protected override readonly introduction = Packet.FOLLOWERINFO;
+  protected override readonly infoPacket = Packet.FOLLOWERINFO;
 
   /** Sequence number of the disk write that holds the last logged entry. */
   #loggedSeq = 0;

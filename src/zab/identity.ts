@@ -41,13 +41,13 @@ export class Identity {
   #isAlone = false;
 
   /**
-   * @param draw creates a new identity. Null if the storage cannot store one: this server then takes no part in the
+   * @param generate creates a new identity. Null if the storage cannot store one: this server then takes no part in the
    * agreement, like an Apache ZooKeeper server.
    * @param expected the identity that the options require
    */
   constructor(
     readonly out: Outbox,
-    readonly draw: (() => string) | null,
+    readonly generate: (() => string) | null,
     readonly expected?: string,
   ) {}
 
@@ -57,7 +57,7 @@ export class Identity {
   }
 
   get isStorable(): boolean {
-    return this.draw !== null;
+    return this.generate !== null;
   }
 
   get committed(): string | undefined {
@@ -102,20 +102,20 @@ export class Identity {
   beginEpoch(isAlone: boolean): void {
     const former = this.#stored;
     this.#isAlone = isAlone;
-    if (this.draw === null || former === undefined || isAlone !== this.hasPeers) return;
+    if (this.generate === null || former === undefined || isAlone !== this.hasPeers) return;
     if (!isAlone) return this.#store({ id: former });
     const consequence = 'It gets a new identity, and can rejoin them only with an empty data directory';
     this.out.log('warn', `this server is running without the other members of ensemble ${former}. ${consequence}`);
-    this.#commit(this.draw());
+    this.#commit(this.generate());
   }
 
   /** Leader: proposes the identity that a quorum with these followers might have agreed on, or a new one. */
   propose(followers: readonly Extension[], epoch: number): void {
-    if (this.draw === null || this.committed !== undefined) return;
+    if (this.generate === null || this.committed !== undefined) return;
     const ballot = ({ ensemble, proposedEpoch = -1 }: Extension): number =>
       ensemble === undefined ? proposedEpoch : epoch;
     const latest = followers.reduce((a, b) => (ballot(b) > ballot(a) ? b : a), this.announcement);
-    this.#store({ id: latest.ensemble ?? latest.proposed ?? this.draw(), proposedEpoch: epoch });
+    this.#store({ id: latest.ensemble ?? latest.proposed ?? this.generate(), proposedEpoch: epoch });
   }
 
   /** Leader: a quorum has stored the proposal. */

@@ -15,7 +15,7 @@ import {
 import { assert } from '../util/assert.ts';
 import { Fifo } from '../util/fifo.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
-import { Admission, introductionFault, isEmptyVoter } from './admission.ts';
+import { Admission, isEmptyVoter, learnerInfoFault } from './admission.ts';
 import type { ZabContext } from './context.ts';
 import { configText, isSameVoter, serversIn } from './ensemble-config.ts';
 import type { LogEntry, LogRange } from './entry.ts';
@@ -31,16 +31,16 @@ import type {
   RequestMessage,
   RevalidateMessage,
 } from './messages.ts';
-import { EPOCH_LEAP, LAST_EPOCH, Packet, PROTOCOL_VERSION } from './messages.ts';
+import { MAX_EPOCH, MAX_EPOCH_JUMP, Packet, PROTOCOL_VERSION } from './messages.ts';
 import type { LinkToken } from './outbox.ts';
 import { QuorumRules, type VoterSet } from './quorum.ts';
 
 /** Limit on connections that have not sent FOLLOWERINFO or OBSERVERINFO. */
-const MAX_STRANGERS = 256;
+const MAX_UNIDENTIFIED = 256;
 
 /** In their only legal order. */
 const PHASES = ['discovery', 'epochAck', 'synchronisation', 'broadcast', 'over'] as const;
-type Phase = (typeof PHASES)[number];
+type LeaderPhase = (typeof PHASES)[number];
 
 /** A proposed transaction and the voters that have it on disk. */
 interface Proposal {
@@ -79,7 +79,7 @@ export class Leader {
   readonly #confirmation: LeadershipConfirmation;
   readonly #admission: Admission;
   readonly #sync: LearnerSync;
-  #phase: Phase = 'discovery';
+  #phase: LeaderPhase = 'discovery';
   #epoch = 0;
   /**
    * Voters that have promised to follow no earlier epoch and whose history is not longer than ours.
@@ -153,7 +153,7 @@ export class Leader {
     this.#handles.clear();
   }
 
-  #enter(phase: Phase): void {
+  #enter(phase: LeaderPhase): void {
     assert(PHASES.indexOf(phase) === PHASES.indexOf(this.#phase) + 1, 'leader skipped or repeated a phase');
     this.#phase = phase;
   }
@@ -162,7 +162,7 @@ export class Leader {
 
   /** A learner has connected. */
   incoming(link: LinkToken): void {
-    this.#limitStrangers();
+    this.#limitUnidentified();
     this.#handles.set(link, new LearnerHandle(link, this.#ctx.out, this.#ctx.now, this.#ctx.config.initTime));
   }
 
@@ -170,15 +170,15 @@ export class Leader {
    * A learner identifies itself immediately. The oldest unidentified connection is closed, so that unknown clients
    * cannot exhaust the process's file descriptors.
    */
-  #limitStrangers(): void {
-    let strangers = 0;
+  #limitUnidentified(): void {
+    let unidentified = 0;
     let oldest: LearnerHandle | undefined;
     for (const handle of this.#handles.values()) {
       if (handle.phase !== 'connected' && handle.phase !== 'refused') continue;
       oldest ??= handle;
-      strangers++;
+      unidentified++;
     }
-    if (oldest !== undefined && strangers >= MAX_STRANGERS)
+    if (oldest !== undefined && unidentified >= MAX_UNIDENTIFIED)
       this.#drop(oldest, 'too many connections that have not identified themselves');
   }
 
@@ -194,7 +194,7 @@ export class Leader {
       case Packet.ACK:
         return this.#ack(handle, m.zxid);
       case Packet.PING:
-        return this.#pong(handle, m);
+        return this.#pingResponse(handle, m);
       case Packet.REQUEST:
       case Packet.REVALIDATE:
         return this.forwarded(link, m);
@@ -300,7 +300,7 @@ export class Leader {
       return true;
     }
     if (counterOf(this.#lastProposed) >= THRESHOLDS.lastCounter) {
-      this.#ctx.lookAgain('the zxid counter of this epoch is exhausted');
+      this.#ctx.restartElection('the zxid counter of this epoch is exhausted');
       return false;
     }
     this.#propose(request, from);
@@ -332,13 +332,13 @@ export class Leader {
     const { history, out } = this.#ctx;
     if (counterOf(this.#lastProposed) >= THRESHOLDS.lastCounter || compareZxid(this.#lastProposed, highest) < 0) {
       history.heardEpoch = Math.max(history.heardEpoch, epochOf(highest));
-      this.#ctx.lookAgain('the state to restore requires a later epoch');
+      this.#ctx.restartElection('the state to restore requires a later epoch');
       return null;
     }
     const zxid = nextZxid(this.#lastProposed);
     out.installSnapshot();
     history.reset(zxid);
-    this.#ctx.lookAgain('a restore has replaced its state');
+    this.#ctx.restartElection('a restore has replaced its state');
     return zxid;
   }
 
@@ -347,8 +347,8 @@ export class Leader {
    * initLimit (ZOOKEEPER-3109).
    */
   overtaken(voter: number): void {
-    if (this.#phase === 'broadcast' || this.#ctx.config.quorum.isQuorum(this.#known())) return;
-    this.#ctx.lookAgain(`server ${voter} has moved on to a later election before a quorum connected`);
+    if (this.#phase === 'broadcast' || this.#ctx.config.quorum.isQuorum(this.#identifiedVoters())) return;
+    this.#ctx.restartElection(`server ${voter} has moved on to a later election before a quorum connected`);
   }
 
   tick(): void {
@@ -362,14 +362,14 @@ export class Leader {
       } else if (now > handle.deadline) this.#drop(handle, `synchronisation timed out (${handle.phase})`);
     }
     if (this.#phase !== 'broadcast') {
-      if (this.#phase === 'epochAck') this.#explainWait();
-      if (now > this.#establishBy) this.#ctx.lookAgain(`no quorum within initLimit (${this.#phase})`);
+      if (this.#phase === 'epochAck') this.#logWaitReason();
+      if (now > this.#establishBy) this.#ctx.restartElection(`no quorum within initLimit (${this.#phase})`);
       return;
     }
     let alive = this.#self;
     for (const h of this.#handles.values()) if (h.forwarding) alive |= h.bit;
-    if (!config.quorum.isQuorum(alive)) return this.#ctx.lookAgain('lost the quorum of followers');
-    this.#settleIdentity();
+    if (!config.quorum.isQuorum(alive)) return this.#ctx.restartElection('lost the quorum of followers');
+    this.#commitIdentity();
     this.#confirmation.heartbeat(this.#lastProposed);
   }
 
@@ -381,14 +381,14 @@ export class Leader {
     if (handle.phase !== 'connected') return this.#drop(handle, 'duplicate FOLLOWERINFO');
     handle.extension = m.extension;
     if (this.#ctx.screen.refusesForeign(m.serverId, m.extension)) return this.#refuse(handle);
-    const fault = introductionFault(this.#ctx, m);
+    const fault = learnerInfoFault(this.#ctx, m);
     if (fault !== undefined) return this.#drop(handle, fault);
-    if (this.#phase === 'broadcast' && this.#admission.keepsOut(handle, m)) return;
+    if (this.#phase === 'broadcast' && this.#admission.rejects(handle, m)) return;
     if (compareZxid(m.configVersion, config.ensemble.version) > 0)
       return this.#drop(handle, 'it has a newer configuration');
     const acceptedEpoch = epochOf(m.zxid);
     const plausible = Math.max(this.#ctx.history.promisedEpoch, this.#epoch, config.clockEpoch?.() ?? 0);
-    const reachable = Math.min(plausible + EPOCH_LEAP, LAST_EPOCH - 1);
+    const reachable = Math.min(plausible + MAX_EPOCH_JUMP, MAX_EPOCH - 1);
     if (acceptedEpoch > reachable)
       return this.#drop(handle, `accepted epoch ${acceptedEpoch} exceeds the limit ${reachable}`);
     for (const other of this.#handles.values()) {
@@ -422,7 +422,7 @@ export class Leader {
   }
 
   /** This server and the voters that have identified themselves. */
-  #known(): VoterSet {
+  #identifiedVoters(): VoterSet {
     let set = this.#self;
     for (const h of this.#handles.values()) set |= h.bit;
     return set;
@@ -430,7 +430,7 @@ export class Leader {
 
   #discover(): void {
     const { config, history, out } = this.#ctx;
-    if (!config.quorum.isQuorum(this.#known())) return;
+    if (!config.quorum.isQuorum(this.#identifiedVoters())) return;
     let highest = Math.max(history.promisedEpoch, history.heardEpoch);
     for (const h of this.#handles.values()) highest = Math.max(highest, h.acceptedEpoch);
     this.#enter('epochAck');
@@ -450,7 +450,7 @@ export class Leader {
       const { history } = this.#ctx;
       const reason = `it has accepted epoch ${handle.acceptedEpoch}, which is later than the leader's epoch ${this.#epoch}`;
       history.heardEpoch = Math.max(history.heardEpoch, handle.acceptedEpoch);
-      this.#ctx.lookAgain(`server ${handle.serverId}: ${reason}`);
+      this.#ctx.restartElection(`server ${handle.serverId}: ${reason}`);
       return this.#drop(handle, reason);
     }
     // The learner might persist the epoch before this server does. The epoch belongs to this server only once a quorum
@@ -481,7 +481,7 @@ export class Leader {
       const isEmpty = isEmptyVoter(this.#ctx, h);
       const ahead = h.currentEpoch - history.reachedEpoch || compareZxid(h.lastZxid, history.lastLogged);
       if (!isEmpty && ahead > 0) {
-        return this.#ctx.lookAgain(
+        return this.#ctx.restartElection(
           `server ${h.serverId} has a longer history: epoch ${h.currentEpoch}, ${formatZxid(h.lastZxid)}`,
         );
       }
@@ -498,10 +498,10 @@ export class Leader {
     this.#admitWaiting();
   }
 
-  #explainWait(): void {
+  #logWaitReason(): void {
     const { config, screen } = this.#ctx;
     const empty = config.quorum.ids.filter((id) => (config.quorum.bit(id) & this.#promised & ~this.#vouching) !== 0);
-    if (empty.length > 0) screen.warnOfEmptyVoters(empty);
+    if (empty.length > 0) screen.warnAboutEmptyVoters(empty);
   }
 
   // ---- admission ----
@@ -513,7 +513,7 @@ export class Leader {
   #confirmers(handle: LearnerHandle): VoterSet {
     if (!this.serving) return this.#synchronised();
     handle.awaitedRound ??= this.#confirmation.heartbeat(this.#lastProposed);
-    return this.#confirmation.answered(handle.awaitedRound);
+    return this.#confirmation.confirmers(handle.awaitedRound);
   }
 
   /** The voters that have this epoch and its initial history on disk. */
@@ -525,7 +525,7 @@ export class Leader {
   }
 
   /** Commits the proposed identity if a quorum has stored it. */
-  #settleIdentity(): void {
+  #commitIdentity(): void {
     const { config, identity } = this.#ctx;
     if (config.quorum.isQuorum(this.#synchronised((h) => h.extension?.storesIdentity === true)))
       identity.commitProposal();
@@ -574,7 +574,7 @@ export class Leader {
   #checkNewLeaderAcks(): void {
     const { config, history, out } = this.#ctx;
     if (!config.quorum.isQuorum(this.#synchronised())) return this.#admitWaiting();
-    this.#settleIdentity();
+    this.#commitIdentity();
     const text = this.#configText();
     this.#enter('broadcast');
     this.#lastProposed = makeZxid(this.#epoch, 0);
@@ -607,8 +607,8 @@ export class Leader {
     const text = app.configOf(entry);
     if (text === null) return;
     this.#config = { zxid: entry.zxid, text };
-    config.ensemble.pend(text);
-    this.#countAnew();
+    config.ensemble.setLogged(text);
+    this.#recountAcks();
   }
 
   #ack(handle: LearnerHandle, zxid: Long): void {
@@ -619,7 +619,7 @@ export class Leader {
         handle.acked = maxZxid(handle.acked, zxid);
         // The identity may have been committed while this server ran a release without one.
         this.#ctx.identity.learn({ ensemble: handle.extension?.ensemble });
-        this.#settleIdentity();
+        this.#commitIdentity();
         if (this.#phase === 'synchronisation') this.#checkNewLeaderAcks();
         else this.#sync.upToDate(handle);
         if (this.#phase === 'broadcast') this.#acknowledged(handle);
@@ -656,7 +656,7 @@ export class Leader {
   }
 
   /** Recounts the ACKs of outstanding proposals after the voters have changed. */
-  #countAnew(): void {
+  #recountAcks(): void {
     const { id, quorum } = this.#ctx.config;
     this.#self = quorum.bit(id);
     for (let i = 0; i < this.#outstanding.length; i++)
@@ -682,20 +682,20 @@ export class Leader {
       if (this.#ownAcked > 0) this.#ownAcked--;
       out.commit(history.commitNext());
       if (change === null || designatedLeader === null) {
-        this.#tellCommitted({ type: Packet.COMMIT, zxid: entry.zxid }, { type: Packet.INFORM, entry });
+        this.#broadcastCommit({ type: Packet.COMMIT, zxid: entry.zxid }, { type: Packet.INFORM, entry });
         continue;
       }
-      this.#tellCommitted(
+      this.#broadcastCommit(
         { type: Packet.COMMITANDACTIVATE, zxid: entry.zxid, designatedLeader },
         { type: Packet.INFORMANDACTIVATE, entry, designatedLeader },
       );
       this.#activate(change.text, designatedLeader);
       if (this.#phase !== 'broadcast') return;
     }
-    this.#confirmation.answer();
+    this.#confirmation.completeSyncs();
   }
 
-  #tellCommitted(commit: CommitMessage, inform: CommitMessage): void {
+  #broadcastCommit(commit: CommitMessage, inform: CommitMessage): void {
     for (const h of this.#handles.values()) if (h.forwarding) h.forwardCommit(h.isParticipant ? commit : inform);
   }
 
@@ -728,17 +728,17 @@ export class Leader {
   #activate(text: string, designatedLeader: number | null): void {
     this.#config = null;
     this.#ctx.activate(text, designatedLeader);
-    if (designatedLeader === this.#ctx.config.id) return this.#countAnew();
+    if (designatedLeader === this.#ctx.config.id) return this.#recountAcks();
     this.#enter('over');
     // There will be no next slice, and the learners must learn who the new leader is.
     for (const h of this.#handles.values()) if (h.phase === 'active') h.sendSlice(Number.POSITIVE_INFINITY);
   }
 
-  #pong(handle: LearnerHandle, m: PingMessage): void {
+  #pingResponse(handle: LearnerHandle, m: PingMessage): void {
     if (handle.phase !== 'active' || m.touches === null) return this.#drop(handle, 'unexpected PING');
     handle.pong();
     this.#ctx.app.touch(m.touches);
-    this.#confirmation.answer();
+    this.#confirmation.completeSyncs();
     this.#admitWaiting();
   }
 

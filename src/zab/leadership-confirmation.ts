@@ -52,21 +52,21 @@ export class LeadershipConfirmation {
 
   sync(request: Request, from: LinkToken | null, lastProposed: Long): void {
     const idle = this.#syncs.length === 0;
-    if (from !== null) this.#handles.get(from)?.synchronising(lastProposed);
+    if (from !== null) this.#handles.get(from)?.syncRequested(lastProposed);
     this.#syncs.push({ request, from, after: lastProposed, round: this.#round + 1 });
     if (idle) this.heartbeat(lastProposed);
-    this.answer();
+    this.completeSyncs();
   }
 
   /** Answers every sync that can be answered, in order. */
-  answer(): void {
+  completeSyncs(): void {
     for (let sync = this.#syncs.peek(); sync !== undefined; sync = this.#syncs.peek()) {
       if (this.#round < sync.round && this.#confirmed(this.#round)) this.heartbeat(this.#lastProposed ?? sync.after);
       if (compareZxid(this.#ctx.history.lastCommitted, sync.after) < 0 && !this.#nothingProposed(sync.after)) return;
       if (!this.#confirmed(sync.round)) return;
       this.#syncs.shift();
       if (sync.from === null) this.#ctx.out.act({ kind: 'synced', request: sync.request });
-      else this.#handles.get(sync.from)?.synchronised();
+      else this.#handles.get(sync.from)?.respondToSync();
     }
   }
 
@@ -77,11 +77,11 @@ export class LeadershipConfirmation {
 
   #confirmed(round: number): boolean {
     if (round > this.#round) return false;
-    return this.#ctx.config.quorum.isQuorum(this.answered(round));
+    return this.#ctx.config.quorum.isQuorum(this.confirmers(round));
   }
 
   /** This server, and the voters that have answered this round or a later one. */
-  answered(round: number): VoterSet {
+  confirmers(round: number): VoterSet {
     const { quorum, id } = this.#ctx.config;
     let set = quorum.bit(id);
     for (const h of this.#handles.values()) if (h.confirmedRound >= round) set |= h.bit;

@@ -83,8 +83,8 @@ export class LearnerHandle {
    */
   readonly #syncs = new Fifo<Long>();
   /** COMMITs and INFORMs that wait for a SYNC response. */
-  readonly #behindSync = new Fifo<CommitMessage>();
-  #behindSyncBytes = 0;
+  readonly #afterSync = new Fifo<CommitMessage>();
+  #afterSyncBytes = 0;
   /** The confirmation round of each unanswered PING. */
   readonly #pingRounds = new Fifo<number>();
   /** This learner has confirmed the leader for all rounds up to this one. */
@@ -94,15 +94,15 @@ export class LearnerHandle {
     readonly link: LinkToken,
     readonly out: Outbox,
     now: number,
-    patience: number,
+    timeout: number,
   ) {
     this.lastHeard = now;
-    this.deadline = now + patience;
+    this.deadline = now + timeout;
   }
 
   /** Approximate size of the queued messages, in bytes. With the link's buffer, this is the learner's memory cost. */
   get waitingBytes(): number {
-    return this.#behindSyncBytes + (this.#backlog?.bytes ?? 0);
+    return this.#afterSyncBytes + (this.#backlog?.bytes ?? 0);
   }
 
   setVote(quorum: QuorumRules): void {
@@ -127,9 +127,9 @@ export class LearnerHandle {
 
   forwardCommit(message: CommitMessage): void {
     if (this.phase === 'newLeaderSent' || this.phase === 'newLeaderAcked') this.#heldCommits.push(message);
-    else if (this.#isBehindSync(message)) {
-      this.#behindSync.push(message);
-      this.#behindSyncBytes += sizeOf(message);
+    else if (this.#waitsForSync(message)) {
+      this.#afterSync.push(message);
+      this.#afterSyncBytes += sizeOf(message);
     } else this.forward(message);
   }
 
@@ -139,21 +139,21 @@ export class LearnerHandle {
   }
 
   /** Records a SYNC from the learner. */
-  synchronising(lastProposed: Long): void {
+  syncRequested(lastProposed: Long): void {
     this.#syncs.push(lastProposed);
   }
 
   /** Responds to its oldest SYNC, then sends the commits that waited for the response. */
-  synchronised(): void {
+  respondToSync(): void {
     this.#syncs.shift();
     this.forward({ type: Packet.SYNC, zxid: ZXID_NONE });
     for (
-      let head = this.#behindSync.peek();
-      head !== undefined && !this.#isBehindSync(head);
-      head = this.#behindSync.peek()
+      let head = this.#afterSync.peek();
+      head !== undefined && !this.#waitsForSync(head);
+      head = this.#afterSync.peek()
     ) {
-      this.#behindSync.shift();
-      this.#behindSyncBytes -= sizeOf(head);
+      this.#afterSync.shift();
+      this.#afterSyncBytes -= sizeOf(head);
       this.forward(head);
     }
   }
@@ -163,7 +163,7 @@ export class LearnerHandle {
    * request order. If a commit overtook a sync, that server would never respond to its clients' writes again (seen with
    * 3.8.0).
    */
-  #isBehindSync(message: CommitMessage): boolean {
+  #waitsForSync(message: CommitMessage): boolean {
     const lastProposed = this.#syncs.peek();
     return lastProposed !== undefined && compareZxid(zxidOf(message), lastProposed) > 0;
   }

@@ -19,20 +19,20 @@ import { sizeOfEntry } from './backlog.ts';
 import type { ZabContext } from './context.ts';
 import { fingerprintOf, type LogEntry } from './entry.ts';
 import type { Extension } from './extension.ts';
-import { LAST_EPOCH, type LearnerInfoMessage, Packet, PROTOCOL_VERSION, type QuorumMessage } from './messages.ts';
+import { type LearnerInfoMessage, MAX_EPOCH, Packet, PROTOCOL_VERSION, type QuorumMessage } from './messages.ts';
 import type { LinkToken } from './outbox.ts';
 
 /** Delay between attempts to reach a leader that might not have opened its port yet, in ms. */
-const DIAL_PAUSE = 20;
+const DIAL_RETRY_DELAY = 20;
 /** How long a live leader can refuse connections before a new election starts, in ms. */
-const DIAL_PATIENCE = 1000;
+const DIAL_TIMEOUT = 1000;
 
 /** In their only legal order. */
 const PHASES = ['connecting', 'discovery', 'synchronisation', 'newLeader', 'active'] as const;
-type Phase = (typeof PHASES)[number];
+type JoinPhase = (typeof PHASES)[number];
 
 /** A received snapshot that has been advanced to `zxid`, the proposals after that, and the last of their zxids. */
-interface Received {
+interface ReceivedSnapshot {
   zxid: Long;
   /** The entry at `zxid`, once the snapshot has been advanced. */
   base?: LogEntry;
@@ -72,11 +72,11 @@ function describeHistory({ history, identity }: ZabContext): Extension {
 export abstract class Learner {
   abstract readonly kind: 'following' | 'observing';
   protected readonly ctx: ZabContext;
-  #phase: Phase = 'connecting';
+  #phase: JoinPhase = 'connecting';
   protected link: LinkToken | null = null;
   #epoch = 0;
   /** A DIFF, TRUNC or SNAP has arrived. */
-  #planned = false;
+  #syncStarted = false;
   #inSnapshot = false;
   /** After UPTODATE, everything that was committed has been applied. */
   #hasCaughtUp = false;
@@ -86,9 +86,9 @@ export abstract class Learner {
    * A received snapshot and the entries that followed it. Together they replace the local history at NEWLEADER, and not
    * before.
    */
-  #received: Received | null = null;
+  #received: ReceivedSnapshot | null = null;
   /** The last zxid that the leader has reported as committed. */
-  #commitLine: Long = ZXID_NONE;
+  #commitPoint: Long = ZXID_NONE;
   #deadline: number;
   #redialAt = Number.POSITIVE_INFINITY;
   /** Until when a live leader can refuse connections, monotonic ms. */
@@ -105,16 +105,16 @@ export abstract class Learner {
   constructor(
     ctx: ZabContext,
     readonly leaderId: number,
-    dialPatience = DIAL_PATIENCE,
+    dialTimeout = DIAL_TIMEOUT,
   ) {
     this.ctx = ctx;
     this.#deadline = ctx.now + ctx.config.initTime;
-    this.#dialUntil = ctx.now + dialPatience;
+    this.#dialUntil = ctx.now + dialTimeout;
     this.#lastHeard = ctx.now;
   }
 
   /** FOLLOWERINFO or OBSERVERINFO. */
-  protected abstract readonly introduction: LearnerInfoMessage['type'];
+  protected abstract readonly infoPacket: LearnerInfoMessage['type'];
   /** Whether it asks the leader for ACKs, which let it commit before COMMIT arrives. */
   protected abstract readonly takesLeaderAcks: boolean;
   /** Called when an uncommitted entry has been logged. */
@@ -169,7 +169,7 @@ export abstract class Learner {
     const { config, history, out } = this.ctx;
     this.link = link;
     out.send(link, {
-      type: this.introduction,
+      type: this.infoPacket,
       zxid: makeZxid(history.promisedEpoch, 0),
       serverId: config.id,
       protocolVersion: PROTOCOL_VERSION,
@@ -193,11 +193,11 @@ export abstract class Learner {
   closed(link: LinkToken, reason: string): void {
     if (link !== this.link) return;
     this.link = null;
-    if (this.#phase !== 'connecting') return this.ctx.lookAgain(`lost the connection to the leader: ${reason}`);
+    if (this.#phase !== 'connecting') return this.ctx.restartElection(`lost the connection to the leader: ${reason}`);
     // A leader opens its port once it knows that it leads. A leader without an election link is most likely dead.
     if (!this.ctx.electionLinkUp(this.leaderId) || this.ctx.now >= this.#dialUntil)
-      return this.ctx.lookAgain(`cannot reach the leader: ${reason}`);
-    this.#redialAt = this.ctx.now + DIAL_PAUSE;
+      return this.ctx.restartElection(`cannot reach the leader: ${reason}`);
+    this.#redialAt = this.ctx.now + DIAL_RETRY_DELAY;
   }
 
   /**
@@ -206,12 +206,12 @@ export abstract class Learner {
    */
   overtaken(voter: number): void {
     if (voter === this.leaderId && this.#phase === 'connecting')
-      this.ctx.lookAgain('the leader has started a new election');
+      this.ctx.restartElection('the leader has started a new election');
   }
 
   electionLinkDown(peer: number): void {
     if (peer === this.leaderId && this.#phase === 'connecting')
-      this.ctx.lookAgain('the leader disconnected before it could be reached');
+      this.ctx.restartElection('the leader disconnected before it could be reached');
   }
 
   tick(): void {
@@ -219,10 +219,10 @@ export abstract class Learner {
     if (this.#phase === 'active') {
       // Use the same sum as the deadline. A difference could round down, and the timer would fire again immediately.
       if (now >= this.deadline)
-        this.ctx.lookAgain(`no message from the leader for ${Math.round(now - this.#lastHeard)} ms`);
+        this.ctx.restartElection(`no message from the leader for ${Math.round(now - this.#lastHeard)} ms`);
       return;
     }
-    if (now >= this.#deadline) return this.ctx.lookAgain(`not synchronised within initLimit (${this.#phase})`);
+    if (now >= this.#deadline) return this.ctx.restartElection(`not synchronised within initLimit (${this.#phase})`);
     if (now >= this.#redialAt) {
       this.#redialAt = Number.POSITIVE_INFINITY;
       this.ctx.out.act({ kind: 'dial', peer: this.leaderId });
@@ -278,7 +278,7 @@ export abstract class Learner {
   // ---- discovery and synchronisation ----
 
   /** Callers reject out-of-order packets first, so a leader cannot trigger the assertion. */
-  #enter(phase: Phase): void {
+  #enter(phase: JoinPhase): void {
     assert(PHASES.indexOf(phase) === PHASES.indexOf(this.#phase) + 1, 'learner skipped or repeated a phase');
     this.#phase = phase;
   }
@@ -294,7 +294,7 @@ export abstract class Learner {
       case Packet.TRUNC:
         return this.#truncate(m.zxid);
       case Packet.SNAP:
-        if (!this.#plan(m.zxid)) return;
+        if (!this.#beginSync(m.zxid)) return;
         this.#inSnapshot = true;
         this.#snapshotFingerprint = m.extension?.fingerprint;
         this.ctx.out.log('info', `receiving a snapshot of ${formatZxid(m.zxid)} from server ${this.leaderId}`);
@@ -366,7 +366,7 @@ export abstract class Learner {
     if (version < PROTOCOL_VERSION) return this.fail(`unsupported protocol version 0x${version.toString(16)}`);
     if (epoch < history.promisedEpoch)
       return this.fail(`its epoch ${epoch} is older than the accepted epoch ${history.promisedEpoch}`);
-    if (epoch > LAST_EPOCH) return this.fail(`epoch ${epoch} exceeds the maximum ${LAST_EPOCH}`);
+    if (epoch > MAX_EPOCH) return this.fail(`epoch ${epoch} exceeds the maximum ${MAX_EPOCH}`);
     const known = epoch === history.acceptedEpoch;
     if (epoch > history.promisedEpoch) {
       history.promise(epoch);
@@ -385,14 +385,14 @@ export abstract class Learner {
    * Handles DIFF, TRUNC or SNAP. `upTo` is the end of the leader's committed history. Returns false if the packet is
    * out of order.
    */
-  #plan(upTo: Long): boolean {
+  #beginSync(upTo: Long): boolean {
     if (this.#phase !== 'discovery') {
       this.fail('unexpected DIFF, TRUNC or SNAP');
       return false;
     }
     this.#enter('synchronisation');
-    this.#planned = true;
-    this.#commitLine = upTo;
+    this.#syncStarted = true;
+    this.#commitPoint = upTo;
     return true;
   }
 
@@ -403,7 +403,7 @@ export abstract class Learner {
       // An earlier release does not know that an empty voter needs its history in one atomic step.
       return this.#retryWithSnapshot('received DIFF, but a voter without history requires a snapshot');
     }
-    if (this.#verifies(history.lastLogged)) this.#plan(upTo);
+    if (this.#verifies(history.lastLogged)) this.#beginSync(upTo);
   }
 
   /**
@@ -423,7 +423,7 @@ export abstract class Learner {
       out.act({ kind: 'refused', code: 'DIVERGED', text });
       return this.#retryWithSnapshot('TRUNC of committed transactions');
     }
-    if (!this.#verifies(zxid) || !this.#plan(zxid)) return;
+    if (!this.#verifies(zxid) || !this.#beginSync(zxid)) return;
     out.log(
       'info',
       `truncating the log at ${formatZxid(zxid)}: leader ${this.leaderId} lacks the later entries, up to ${formatZxid(history.lastLogged)}`,
@@ -447,7 +447,7 @@ export abstract class Learner {
     if (!this.#inSnapshot) return this.fail('snapshot data without SNAP');
     this.#inSnapshot = false;
     if (!this.ctx.app.endSnapshot()) return this.#rejectSnapshot();
-    this.#received = { zxid: this.#commitLine, last: this.#commitLine, entries: new Fifo() };
+    this.#received = { zxid: this.#commitPoint, last: this.#commitPoint, entries: new Fifo() };
   }
 
   /**
@@ -456,7 +456,7 @@ export abstract class Learner {
    * to be committed. Its snapshot ends there, and the local entries beyond it might be the only copies of an
    * acknowledged write.
    */
-  #adopt({ zxid, base, last, entries }: Received): void {
+  #adopt({ zxid, base, last, entries }: ReceivedSnapshot): void {
     const { history, out } = this.ctx;
     out.installSnapshot();
     history.reset(zxid, base === undefined ? this.#snapshotFingerprint : fingerprintOf(base));
@@ -474,7 +474,7 @@ export abstract class Learner {
    */
   #newLeader(zxid: Long): void {
     const { out, history } = this.ctx;
-    if (this.#phase !== 'synchronisation' || !this.#planned || this.#inSnapshot || this.link === null)
+    if (this.#phase !== 'synchronisation' || !this.#syncStarted || this.#inSnapshot || this.link === null)
       return this.fail('unexpected NEWLEADER');
     if (!zxidEquals(zxid, makeZxid(this.#epoch, 0)))
       return this.fail(`NEWLEADER ${formatZxid(zxid)} does not match epoch ${this.#epoch}`);
@@ -485,7 +485,7 @@ export abstract class Learner {
     this.ctx.identity.beginEpoch(false);
     this.ctx.identity.learn(this.#extension ?? {});
     out.sendDurable(this.link, { type: Packet.ACK, zxid });
-    for (const entry of history.entriesAfter(maxZxid(this.#commitLine, history.lastCommitted), history.lastLogged))
+    for (const entry of history.entriesAfter(maxZxid(this.#commitPoint, history.lastCommitted), history.lastLogged))
       this.logged(entry);
   }
 
@@ -515,7 +515,7 @@ export abstract class Learner {
   /** A duplicate proposal is ignored. A gap is rejected (ZOOKEEPER-4925). */
   #propose(entry: LogEntry): void {
     const { history, out } = this.ctx;
-    if (!this.#planned || this.#inSnapshot) return this.fail('PROPOSAL before synchronisation');
+    if (!this.#syncStarted || this.#inSnapshot) return this.fail('PROPOSAL before synchronisation');
     const last = this.#received === null ? history.lastLogged : this.#received.last;
     if (compareZxid(entry.zxid, last) <= 0) return;
     if (!followsInHistory(last, entry.zxid))
@@ -538,10 +538,10 @@ export abstract class Learner {
 
   /** `designatedLeader` accompanies a reconfiguration, and is the server that leads from now on. */
   protected commit(zxid: Long, designatedLeader: number | null = null): void {
-    if (!this.#planned || this.#inSnapshot) return this.fail('COMMIT before synchronisation');
+    if (!this.#syncStarted || this.#inSnapshot) return this.fail('COMMIT before synchronisation');
     const last = this.#received === null ? this.ctx.history.lastLogged : this.#received.last;
     if (compareZxid(zxid, last) > 0) return this.fail(`COMMIT of ${formatZxid(zxid)}, which is not logged`);
-    if (compareZxid(zxid, this.#commitLine) > 0) this.#commitLine = zxid;
+    if (compareZxid(zxid, this.#commitPoint) > 0) this.#commitPoint = zxid;
     if (this.#received !== null) this.#advance(this.#received);
     if (this.#phase !== 'active') return;
     // While catching up, apply one entry for each new one, so that the backlog eventually drains.
@@ -549,11 +549,11 @@ export abstract class Learner {
   }
 
   /** A received snapshot is not visible yet, so committed entries are applied to it as they arrive. */
-  #advance(received: Received): void {
+  #advance(received: ReceivedSnapshot): void {
     const { entries } = received;
     for (
       let next = entries.peek();
-      next !== undefined && compareZxid(next.zxid, this.#commitLine) <= 0;
+      next !== undefined && compareZxid(next.zxid, this.#commitPoint) <= 0;
       next = entries.peek()
     ) {
       entries.shift();
@@ -572,12 +572,13 @@ export abstract class Learner {
     assert(this.#phase === 'active', 'learner applied entries before UPTODATE');
     let applied = 0;
     for (let next = history.tail.peek(); next !== undefined; next = history.tail.peek()) {
-      if (compareZxid(next.zxid, this.#commitLine) > 0) break;
+      if (compareZxid(next.zxid, this.#commitPoint) > 0) break;
       if (applied >= bytes) return false;
       applied += sizeOfEntry(next);
       out.commit(history.commitNext());
       const config = app.configOf(next);
-      if (config !== null) this.ctx.activate(config, zxidEquals(next.zxid, this.#commitLine) ? designatedLeader : null);
+      if (config !== null)
+        this.ctx.activate(config, zxidEquals(next.zxid, this.#commitPoint) ? designatedLeader : null);
     }
     return true;
   }
@@ -591,6 +592,6 @@ export abstract class Learner {
   protected fail(reason: string): void {
     if (this.link !== null) this.ctx.out.closeLink(this.link, reason);
     this.link = null;
-    this.ctx.lookAgain(`rejected the leader: ${reason}`);
+    this.ctx.restartElection(`rejected the leader: ${reason}`);
   }
 }

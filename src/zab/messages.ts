@@ -36,13 +36,13 @@ export const Packet = Object.freeze({
 export const PROTOCOL_VERSION = 0x10000;
 
 /** ZooKeeper stores epochs in 31 bits, so this is the highest epoch that every server can store. */
-export const LAST_EPOCH = 0x7fffffff;
+export const MAX_EPOCH = 0x7fffffff;
 
 /**
  * The largest accepted epoch increase. Elections cannot move a server this far ahead, and a false claim would exhaust
  * the remaining epochs.
  */
-export const EPOCH_LEAP = 0x100000;
+export const MAX_EPOCH_JUMP = 0x100000;
 
 /** A session that was active on a learner since its last PING response. `timeout` is in ms. */
 export interface SessionTouch {

@@ -7,7 +7,7 @@ import { Packet } from './messages.ts';
  */
 export class Observer extends Learner {
   override readonly kind = 'observing';
-  protected override readonly introduction = Packet.OBSERVERINFO;
+  protected override readonly infoPacket = Packet.OBSERVERINFO;
   protected override readonly takesLeaderAcks = false;
 
   protected override logged(): void {}

@@ -2,7 +2,7 @@ import type Long from 'long';
 import { ZabError } from '../model/errors.ts';
 import type { Request } from '../model/records.ts';
 import { assert } from '../util/assert.ts';
-import { BasicElection, claimOf } from './basic-election.ts';
+import { BasicElection, claimedZxid } from './basic-election.ts';
 import type { StateMachine, ZabConfig, ZabContext } from './context.ts';
 import type { Decision, Election } from './election.ts';
 import { describeConfig, isSameVoter } from './ensemble-config.ts';
@@ -34,9 +34,9 @@ import { SlowLeadership, Withdrawal } from './withdrawal.ts';
  * Messages buffered for a link that arrived before this server knew that it leads. A learner sends fewer before it gets
  * a response.
  */
-const EARLY_MESSAGES = 8;
+const MAX_EARLY_MESSAGES = 8;
 /** Limit on such links. Beyond it, the oldest is closed. */
-const EARLY_LINKS = 256;
+const MAX_EARLY_LINKS = 256;
 const NO_LEARNERS: ReadonlyMap<LinkToken, LearnerHandle> = new Map();
 
 interface EarlyLink {
@@ -45,7 +45,7 @@ interface EarlyLink {
   readonly until: number;
 }
 
-type Role = { kind: 'looking'; election: Election } | { kind: 'stopped' } | Leader | Learner;
+type PeerRole = { kind: 'looking'; election: Election } | { kind: 'stopped' } | Leader | Learner;
 
 /**
  * One server in the protocol: its current role, and the state that outlives a role (history, round, last vote). Every
@@ -57,10 +57,10 @@ export class Peer implements ZabContext {
   readonly #detector: FailureDetector = new FailureDetector(this, (to, fields) => this.#sendHeartbeat(to, fields));
   readonly #slowLeadership: SlowLeadership = new SlowLeadership(this);
   #isDiskOverdue = false;
-  #role: Role = { kind: 'stopped' };
+  #role: PeerRole = { kind: 'stopped' };
   #vote: Vote = NO_VOTE;
   #round = 0;
-  #leaveBecause: string | null = null;
+  #leaveReason: string | null = null;
   /** The server that leads when the role has ended. Null: an election finds one. */
   #nextLeader: number | null = null;
   /** In order of arrival. */
@@ -79,7 +79,7 @@ export class Peer implements ZabContext {
    * Servers that were looking for a leader before this server was serving. They are notified as soon as it serves,
    * instead of at their next resend.
    */
-  readonly #lookers = new Set<number>();
+  readonly #lookingPeers = new Set<number>();
 
   constructor(
     readonly config: ZabConfig,
@@ -93,7 +93,7 @@ export class Peer implements ZabContext {
 
   // ---- what the driver reads after a step ----
 
-  get kind(): Role['kind'] {
+  get kind(): PeerRole['kind'] {
     return this.#role.kind;
   }
 
@@ -125,8 +125,8 @@ export class Peer implements ZabContext {
 
   // ---- ZabContext ----
 
-  lookAgain(reason: string): void {
-    this.#leaveBecause ??= reason;
+  restartElection(reason: string): void {
+    this.#leaveReason ??= reason;
   }
 
   activate(text: string, designatedLeader: number | null): void {
@@ -136,15 +136,15 @@ export class Peer implements ZabContext {
     if (what === 'unreadable') throw new ZabError('BAD_OPTIONS', `cannot parse the ensemble's configuration: ${text}`);
     if (what === 'old') return;
     ensemble.learnsFromVotes = true;
-    this.#takeConfig(text);
+    this.#adoptConfig(text);
     const { leaderId } = this;
-    if (leaderId === undefined) return this.lookAgain('the membership has changed');
+    if (leaderId === undefined) return this.restartElection('the membership has changed');
     const isSameLeader =
       designatedLeader === null ? isSameVoter(servers, ensemble.servers, leaderId) : designatedLeader === leaderId;
     // It might have learned about its vote in this reconfiguration after the role started.
     if (isSameLeader && (this.#role.kind === 'observing') === ensemble.isObserver) return;
     const next = designatedLeader === null ? 'the leader is no longer a voter' : `server ${designatedLeader} leads`;
-    this.lookAgain(`the membership has changed, and ${isSameLeader ? 'this server has a new role' : next}`);
+    this.restartElection(`the membership has changed, and ${isSameLeader ? 'this server has a new role' : next}`);
     this.#nextLeader = designatedLeader;
   }
 
@@ -157,7 +157,7 @@ export class Peer implements ZabContext {
   // ---- steps ----
 
   start(): void {
-    this.#look();
+    this.#startElection();
     this.#settle();
   }
 
@@ -168,15 +168,15 @@ export class Peer implements ZabContext {
     this.#early.clear();
     this.#handedOver.clear();
     this.#upLinks.clear();
-    this.#lookers.clear();
-    this.#leaveBecause = null;
+    this.#lookingPeers.clear();
+    this.#leaveReason = null;
     this.#nextLeader = null;
     this.#role = { kind: 'stopped' };
   }
 
   tick(): void {
     const role = this.#role;
-    this.#closeLate();
+    this.#closeExpiredLinks();
     if (role.kind === 'looking') this.#decide(role.election.tick());
     else if (role.kind !== 'stopped') role.tick();
     this.#detector.tick();
@@ -192,13 +192,14 @@ export class Peer implements ZabContext {
     const hasChanged = isOverdue !== this.#isDiskOverdue;
     this.#isDiskOverdue = isOverdue;
     if (role.kind === 'looking') {
-      if (hasChanged) this.lookAgain('the disk status has changed');
+      if (hasChanged) this.restartElection('the disk status has changed');
     } else if (role.kind === 'leading') {
-      if (this.#slowLeadership.mustYield(role, isOverdue, isOverrun)) this.lookAgain('a disk write is overdue');
-      else if (this.#slowLeadership.isHeldUp(role))
-        this.lookAgain('no quorum has acknowledged a proposal within syncLimit');
+      if (this.#slowLeadership.mustStepDown(role, isOverdue, isOverrun))
+        this.restartElection('a disk write is overdue');
+      else if (this.#slowLeadership.isStalled(role))
+        this.restartElection('no quorum has acknowledged a proposal within syncLimit');
     } else if (role.kind !== 'stopped' && isOverdue && isFull)
-      this.lookAgain('pending disk writes exceed maxLearnerBacklog');
+      this.restartElection('pending disk writes exceed maxLearnerBacklog');
     this.#settle();
   }
 
@@ -211,18 +212,18 @@ export class Peer implements ZabContext {
     }
     if (message.kind === 'notification' && message.extension?.heartbeat !== undefined) return;
     if (!this.screen.accepts(from, message)) return this.#refuse(from, message);
-    if (message.kind === 'notification' && message.config !== null && !this.#keepsUpWith(from, message.config)) {
-      return this.#warnOfConfig(from, message.config);
+    if (message.kind === 'notification' && message.config !== null && !this.#acceptsConfig(from, message.config)) {
+      return this.#warnAboutConfig(from, message.config);
     }
     const role = this.#role;
-    if (message.kind === 'voteRequest') this.#answerVoteRequest(from, message.xid);
+    if (message.kind === 'voteRequest') this.#respondToVoteRequest(from, message.xid);
     else if (role.kind === 'looking') this.#decide(role.election.message(from, message));
     else if (role.kind !== 'stopped' && message.kind === 'notification' && message.state === PeerState.LOOKING) {
       if (!role.serving && this.#overtakes(from, message)) role.overtaken(from);
-      if (this.#leaveBecause === null) this.#tellVote(from);
+      if (this.#leaveReason === null) this.#sendVote(from);
     }
     if (message.kind === 'notification' && message.state === PeerState.LOOKING && !this.serving)
-      this.#lookers.add(from);
+      this.#lookingPeers.add(from);
     this.#settle();
   }
 
@@ -232,7 +233,7 @@ export class Peer implements ZabContext {
    */
   #refuse(from: number, message: ElectionMessage): void {
     if (message.kind !== 'notification' || message.extension === undefined) return;
-    if (message.state === PeerState.LOOKING) this.#tellVote(from);
+    if (message.state === PeerState.LOOKING) this.#sendVote(from);
   }
 
   electionLink(peer: number, up: boolean): void {
@@ -241,7 +242,7 @@ export class Peer implements ZabContext {
     else {
       if (this.history.empty !== undefined) this.#failedLinks.add(peer);
       this.#upLinks.delete(peer);
-      this.#lookers.delete(peer);
+      this.#lookingPeers.delete(peer);
     }
     const role = this.#role;
     if (role.kind === 'looking') this.#decide(role.election.linkChanged(peer, up));
@@ -256,7 +257,7 @@ export class Peer implements ZabContext {
   incoming(link: LinkToken): void {
     const role = this.#role;
     if (role.kind === 'leading') role.incoming(link);
-    else if (!this.#isWithdrawn && (role.kind === 'looking' || this.#mayBeNamed)) this.#keepEarly(link);
+    else if (!this.#isWithdrawn && (role.kind === 'looking' || this.#mayBeDesignated)) this.#bufferEarly(link);
     // Logged at debug level, because every port probe ends here.
     else this.out.closeLink(link, 'this server is not the leader', 'debug');
     this.#settle();
@@ -273,14 +274,14 @@ export class Peer implements ZabContext {
     const role = this.#role;
     if (this.#early.size !== 0 && this.#early.has(link)) this.#earlyMessage(link, message);
     else if (role.kind !== 'looking' && role.kind !== 'stopped') role.message(link, message);
-    if (this.#lookers.size !== 0) this.#tellLookers();
-    if (this.#leaveBecause !== null) this.#settle();
+    if (this.#lookingPeers.size !== 0) this.#notifyLookingPeers();
+    if (this.#leaveReason !== null) this.#settle();
   }
 
   /** See {@link Leader.forwarded}. */
   forwarded(link: LinkToken, message: RequestMessage | RevalidateMessage): void {
     if (this.#role.kind === 'leading') this.#role.forwarded(link, message);
-    if (this.#leaveBecause !== null) this.#settle();
+    if (this.#leaveReason !== null) this.#settle();
   }
 
   linkClosed(link: LinkToken, reason: string): void {
@@ -297,7 +298,7 @@ export class Peer implements ZabContext {
     const role = this.#role;
     if (role.kind === 'looking' || role.kind === 'stopped') return;
     role.persisted(seq);
-    if (this.#lookers.size !== 0) this.#tellLookers();
+    if (this.#lookingPeers.size !== 0) this.#notifyLookingPeers();
     this.#settle();
   }
 
@@ -310,7 +311,7 @@ export class Peer implements ZabContext {
     const role = this.#role;
     if (role.kind === 'looking' || role.kind === 'stopped') return;
     role.nextSlice(link);
-    this.#tellLookers();
+    this.#notifyLookingPeers();
     this.#settle();
   }
 
@@ -345,7 +346,7 @@ export class Peer implements ZabContext {
     const role = this.#role;
     if (role.kind === 'looking' || role.kind === 'stopped') return false;
     const taken = role.kind === 'leading' ? role.request(request, null) : role.request(request);
-    if (this.#leaveBecause !== null) this.#settle();
+    if (this.#leaveReason !== null) this.#settle();
     return taken;
   }
 
@@ -380,9 +381,9 @@ export class Peer implements ZabContext {
 
   // ---- roles ----
 
-  #look(): void {
+  #startElection(): void {
     const { ensemble } = this.config;
-    if (ensemble.pend(this.app.configIn(this.history.tail))) {
+    if (ensemble.setLogged(this.app.configIn(this.history.tail))) {
       this.out.act({ kind: 'serversChanged' });
       const text = describeConfig(ensemble.pending ?? '');
       this.out.log('warn', `pending reconfiguration in the log, so the old and new quorums are both required: ${text}`);
@@ -412,11 +413,11 @@ export class Peer implements ZabContext {
   #decide(decision: Decision | undefined): void {
     if (decision === undefined) return;
     this.#round = Math.max(this.#round, decision.round);
-    this.#begin(decision.vote);
+    this.#startRole(decision.vote);
   }
 
   /** Starts leading or following. `dialTimeout`: how long the leader can refuse connections, in ms. */
-  #begin(vote: Vote, patience?: number): void {
+  #startRole(vote: Vote, dialTimeout?: number): void {
     this.#vote = vote;
     const leaderId = vote.leader;
     const early = [...this.#early];
@@ -424,8 +425,8 @@ export class Peer implements ZabContext {
     if (leaderId !== this.config.id) {
       for (const [link] of early) this.out.closeLink(link, 'this server is not the leader', 'debug');
       const learner = this.config.ensemble.isObserver
-        ? new Observer(this, leaderId, patience)
-        : new Follower(this, leaderId, patience);
+        ? new Observer(this, leaderId, dialTimeout)
+        : new Follower(this, leaderId, dialTimeout);
       this.#role = learner;
       this.#detector.watch(learner);
       return learner.start();
@@ -442,18 +443,18 @@ export class Peer implements ZabContext {
 
   /** Leaves the role if a step has requested it. The new role can immediately request the same. */
   #settle(): void {
-    while (this.#leaveBecause !== null) {
-      const reason = this.#leaveBecause;
+    while (this.#leaveReason !== null) {
+      const reason = this.#leaveReason;
       const next = this.#nextLeader;
       const role = this.#role;
-      this.#leaveBecause = null;
+      this.#leaveReason = null;
       this.#nextLeader = null;
       if (role.kind === 'stopped') return;
       if (role.kind !== 'looking') this.out.log('warn', `stopped ${role.kind}: ${reason}`);
       if (next !== null && role.kind !== 'looking') this.#handOver(role, next);
       else {
         this.#endRole();
-        this.#look();
+        this.#startElection();
       }
     }
   }
@@ -472,9 +473,9 @@ export class Peer implements ZabContext {
         else this.out.closeLink(link, 'no longer leading');
       }
     }
-    this.#begin({ leader: next, zxid: history.lastLogged, peerEpoch: role.epoch }, initTime);
+    this.#startRole({ leader: next, zxid: history.lastLogged, peerEpoch: role.epoch }, initTime);
     // If the next leader is dead, the election link reveals that immediately.
-    if (next !== id) this.#tellVote(next);
+    if (next !== id) this.#sendVote(next);
   }
 
   #endRole(): void {
@@ -484,16 +485,16 @@ export class Peer implements ZabContext {
     if (role.kind !== 'looking' && role.kind !== 'stopped') role.stop();
   }
 
-  #keepEarly(link: LinkToken): void {
+  #bufferEarly(link: LinkToken): void {
     const [oldest] = this.#early.keys();
-    if (this.#early.size >= EARLY_LINKS) {
+    if (this.#early.size >= MAX_EARLY_LINKS) {
       this.#early.delete(oldest);
       this.out.closeLink(oldest, 'too many connections while no leader is known');
     }
     this.#early.set(link, { messages: [], until: this.now + this.config.initTime });
   }
 
-  #closeLate(): void {
+  #closeExpiredLinks(): void {
     for (const [link, { until }] of this.#early) {
       if (until > this.now) break;
       this.#early.delete(link);
@@ -507,7 +508,7 @@ export class Peer implements ZabContext {
   }
 
   /** A reconfiguration is logged but not committed, so this server might be designated as the next leader. */
-  get #mayBeNamed(): boolean {
+  get #mayBeDesignated(): boolean {
     const text = this.history.tail.length === 0 ? null : this.app.configIn(this.history.tail);
     return text !== null && this.config.ensemble.compare(text) === 'changed';
   }
@@ -516,7 +517,7 @@ export class Peer implements ZabContext {
     const messages = this.#early.get(link)?.messages;
     if (messages === undefined) return;
     messages.push(message);
-    if (messages.length <= EARLY_MESSAGES) return;
+    if (messages.length <= MAX_EARLY_MESSAGES) return;
     this.#early.delete(link);
     this.out.closeLink(link, 'too many messages before a response');
   }
@@ -527,14 +528,14 @@ export class Peer implements ZabContext {
    * Adopts the configuration in a vote if it is newer. Returns false if its membership differs and this server cannot
    * adopt it now. It must then ignore that voter, because two different quorums could elect two leaders (split brain).
    */
-  #keepsUpWith(from: number, text: string): boolean {
+  #acceptsConfig(from: number, text: string): boolean {
     const { ensemble } = this.config;
     const what = ensemble.compare(text);
     if (what === 'old') {
-      if (ensemble.learnsFromVotes && ensemble.hear(from, text)) this.out.act({ kind: 'serversChanged' });
+      if (ensemble.learnsFromVotes && ensemble.noteAnnouncement(from, text)) this.out.act({ kind: 'serversChanged' });
       return true;
     }
-    if (what === 'newer') this.#takeConfig(text);
+    if (what === 'newer') this.#adoptConfig(text);
     if (what === 'newer') return true;
     if (
       what === 'unreadable' ||
@@ -542,20 +543,20 @@ export class Peer implements ZabContext {
       !(ensemble.learnsFromVotes || ensemble.pending !== null)
     )
       return false;
-    this.#takeConfig(text);
+    this.#adoptConfig(text);
     // The vote itself counts in the new election.
-    this.#look();
+    this.#startElection();
     return true;
   }
 
-  #takeConfig(text: string): void {
-    this.config.ensemble.take(text, this.#role.kind === 'looking');
+  #adoptConfig(text: string): void {
+    this.config.ensemble.adopt(text, this.#role.kind === 'looking');
     this.out.log('info', `adopted configuration ${describeConfig(text)}`);
     this.out.act({ kind: 'serversChanged' });
     this.out.act({ kind: 'configChanged' });
   }
 
-  #warnOfConfig(from: number, text: string): void {
+  #warnAboutConfig(from: number, text: string): void {
     if (this.#foreignConfig === text) return;
     this.#foreignConfig = text;
     this.out.log(
@@ -577,14 +578,14 @@ export class Peer implements ZabContext {
     return vote !== undefined && this.config.ensemble.weight(vote.leader) !== 0 && compareVotes(vote, this.#vote) > 0;
   }
 
-  #tellLookers(): void {
+  #notifyLookingPeers(): void {
     if (!this.serving) return;
-    const lookers = [...this.#lookers];
-    this.#lookers.clear();
-    for (const to of lookers) this.#tellVote(to);
+    const lookingPeers = [...this.#lookingPeers];
+    this.#lookingPeers.clear();
+    for (const to of lookingPeers) this.#sendVote(to);
   }
 
-  #tellVote(to: number): void {
+  #sendVote(to: number): void {
     const message = this.#settledNotification(to);
     if (message !== undefined) this.out.act({ kind: 'election', peer: to, message });
   }
@@ -607,7 +608,7 @@ export class Peer implements ZabContext {
     this.out.act({ kind: 'election', peer: to, message: { ...state, extension: { ...state.extension, ...fields } } });
   }
 
-  #answerVoteRequest(to: number, xid: number): void {
+  #respondToVoteRequest(to: number, xid: number): void {
     const role = this.#role;
     if (
       role.kind === 'stopped' ||
@@ -619,7 +620,7 @@ export class Peer implements ZabContext {
     // The request is from this server's own leader, so it has stopped leading, which this server will notice soon. With
     // this vote it would win immediately, with followers that are about to leave it.
     const deposed = role.kind === 'following' && role.leaderId === to && role.epoch !== 0;
-    const own = { leader: (deposed ? undefined : this.leaderId) ?? this.config.id, zxid: claimOf(this.history) };
+    const own = { leader: (deposed ? undefined : this.leaderId) ?? this.config.id, zxid: claimedZxid(this.history) };
     const answer =
       role.kind === 'looking'
         ? role.election.proposal

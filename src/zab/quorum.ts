@@ -24,7 +24,7 @@ export const MAX_PARTICIPANTS = 31;
 export class QuorumRules {
   readonly ids: readonly number[];
   readonly #bits = new Map<number, number>();
-  readonly #rules: readonly Rule[];
+  readonly #rules: readonly VoterRule[];
 
   constructor(voters: readonly Voter[], next: readonly Voter[] = []) {
     // In this order the voters have the same bits with and without a next configuration.
@@ -34,7 +34,7 @@ export class QuorumRules {
       `expected 1 to ${MAX_PARTICIPANTS} participants, not ${this.ids.length}`,
     );
     for (const [k, id] of this.ids.entries()) this.#bits.set(id, 1 << k);
-    this.#rules = [voters, next].filter((some) => some.length > 0).map((some) => new Rule(some, this.#bits));
+    this.#rules = [voters, next].filter((some) => some.length > 0).map((some) => new VoterRule(some, this.#bits));
   }
 
   /** The set that holds only server `id`, or an empty set for a server without a vote. */
@@ -47,7 +47,7 @@ export class QuorumRules {
   }
 
   /** Whether it is a voter in the current configuration, and not only in the pending one. */
-  isPresentVoter(id: number): boolean {
+  isCurrentVoter(id: number): boolean {
     return this.#rules[0].has(id);
   }
 
@@ -70,7 +70,7 @@ export class QuorumRules {
 }
 
 /** The rule of one set of voters. */
-class Rule {
+class VoterRule {
   readonly #all: VoterSet;
   readonly #count: number;
   readonly #groups: { mask: number; need: number; members: { bit: number; weight: number }[] }[] = [];

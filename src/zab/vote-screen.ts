@@ -170,7 +170,7 @@ export class VoteScreen {
   }
 
   /** Whether this server is a voter without history that would help to bootstrap an ensemble. */
-  get mayFound(): boolean {
+  get mayBootstrap(): boolean {
     const { history, config } = this.#host;
     return history.empty !== undefined && this.canVouch(history.empty) && config.ensemble.quorum.isVoter(config.id);
   }
@@ -186,7 +186,7 @@ export class VoteScreen {
   }
 
   /** Logs why this server has no leader, if a missing history is the reason. */
-  explainWait(): void {
+  logWaitReason(): void {
     const { history, config } = this.#host;
     const { quorum } = config.ensemble;
     const waiting = 'so it does not vote: waiting for a quorum of the other voters to synchronise from';
@@ -209,11 +209,11 @@ export class VoteScreen {
       this.warn(`this server has no history, ${waiting}. ${advice}`);
     } else {
       const empty = quorum.ids.filter((id) => !this.canVouch(this.#heard.get(id)?.extension?.empty));
-      if (empty.length > 0) this.warnOfEmptyVoters(empty);
+      if (empty.length > 0) this.warnAboutEmptyVoters(empty);
     }
   }
 
-  warnOfEmptyVoters(ids: readonly number[]): void {
+  warnAboutEmptyVoters(ids: readonly number[]): void {
     this.warn(`waiting for more voters: those without history (${ids.join(', ')}) do not count towards a quorum`);
   }
 

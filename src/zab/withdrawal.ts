@@ -61,7 +61,7 @@ export class SlowLeadership {
   /** A write that a follower was seen to have on disk at this time, monotonic ms. */
   #atFollower = { seq: 0, since: 0 };
   /** It has stepped down before it was established, and has not served since: the others might be just as slow. */
-  #hasYielded = false;
+  #hasSteppedDown = false;
   /** The oldest uncommitted proposal, and when it was first seen, monotonic ms. */
   #stall: { readonly zxid: Long; readonly since: number } | null = null;
 
@@ -71,14 +71,14 @@ export class SlowLeadership {
 
   /** This server has served, in any role. */
   served(): void {
-    this.#hasYielded = false;
+    this.#hasSteppedDown = false;
   }
 
   /**
    * Whether followers that answer pings have stalled a proposal for `syncLimit`, while a quorum might exist without
    * them and this server. Must be called regularly while this server leads.
    */
-  isHeldUp(leader: Leader): boolean {
+  isStalled(leader: Leader): boolean {
     const { config, history, now } = this.#ctx;
     const oldest = leader.serving ? history.tail.peek()?.zxid : undefined;
     if (oldest === undefined) this.#stall = null;
@@ -92,7 +92,7 @@ export class SlowLeadership {
   }
 
   /** Must be called regularly while this server leads. */
-  mustYield(leader: Leader, isOverdue: boolean, isOverrun: boolean): boolean {
+  mustStepDown(leader: Leader, isOverdue: boolean, isOverrun: boolean): boolean {
     const { config, now, out } = this.#ctx;
     const self = config.quorum.bit(config.id);
     let active = self;
@@ -109,8 +109,8 @@ export class SlowLeadership {
         this.#atFollower.seq > this.durableSeq && now - this.#atFollower.since >= writeTimeoutOf(config);
       return isOverrun || isOutpaced || !config.quorum.isQuorum(active);
     }
-    const isFirstAttempt = !this.#hasYielded;
-    this.#hasYielded = true;
+    const isFirstAttempt = !this.#hasSteppedDown;
+    this.#hasSteppedDown = true;
     return isFirstAttempt;
   }
 }

@@ -5,7 +5,7 @@ import { freePorts } from '../../examples/support/ports.ts';
 import { Turns } from '../../src/admin/pacing.ts';
 import { snapshotFile } from '../../src/admin/snapshot-command.ts';
 import { pageRoutes } from '../../src/host/http/page.ts';
-import { type Exchange, router } from '../../src/host/http/router.ts';
+import { type HttpExchange, router } from '../../src/host/http/router.ts';
 import { HttpService } from '../../src/host/http/server.ts';
 import { ZabError } from '../../src/index.ts';
 import type { ServiceHost } from '../../src/node/service.ts';
@@ -52,9 +52,9 @@ it('two reads of the past run at once, 100 wait, and abandoned ones never run', 
   const archive = { beginning: () => new Promise<number>((_, fail) => running.push(fail)) };
   const route = pageRoutes(archive as never, false).find(({ paths }) => paths[0] === '/api/beginning')!;
   const leaving = new AbortController();
-  const caller = { isAdmitted: true, mayAsk: () => false };
+  const caller = { isAdmitted: true, canUseWord: () => false };
   const answers = Array.from({ length: 103 }, () =>
-    route.answer({ caller, signal: leaving.signal } as unknown as Exchange),
+    route.answer({ caller, signal: leaving.signal } as unknown as HttpExchange),
   );
   expect(await answers[102]).toMatchObject({ status: 429 });
   leaving.abort();

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
-import { readSnapshot, TooLarge } from '../../src/admin/restore-command.ts';
+import { readSnapshot, SnapshotTooLargeError } from '../../src/admin/restore-command.ts';
 import {
   type AdminOptions,
   backup,
@@ -284,8 +284,8 @@ it('reports an unknown outcome if this server rejoins with a different state', (
   const state = { tree: new ZnodeTree(), highest: ZXID_NONE };
   const restore = new Restore(state, (error, zxid) => ends.push(error?.outcome ?? zxid));
   restore.zxid = makeZxid(1, 1);
-  restore.shown(new ZnodeTree());
-  restore.shown(state.tree);
+  restore.established(new ZnodeTree());
+  restore.established(state.tree);
   expect(ends).toEqual(['unknown', makeZxid(1, 1)]);
 });
 
@@ -297,7 +297,7 @@ describe('a snapshot file that arrives in chunks', () => {
   it('can be split anywhere, and has a size limit', async () => {
     const { tree, highest, isExact } = await readSnapshot(pieces(saved, 7), true, saved.length);
     expect([tree.getChildren('/')?.includes('kept'), isExact, epochOf(highest)]).toEqual([true, true, 1]);
-    await expect(readSnapshot(pieces(saved, 7), true, saved.length - 1)).rejects.toThrow(TooLarge);
+    await expect(readSnapshot(pieces(saved, 7), true, saved.length - 1)).rejects.toThrow(SnapshotTooLargeError);
   });
 
   it('is rejected if it lacks an ACL', async () => {

@@ -12,7 +12,7 @@ import {
   ZnodeData,
 } from '../../src/index.ts';
 import * as recipes from '../../src/recipes/index.ts';
-import { OwnScheme } from '../../src/session/own-scheme.ts';
+import { CustomScheme } from '../../src/session/custom-scheme.ts';
 import { octetsFromText } from '../../src/util/bytes.ts';
 import { createEach, scratch, withServer } from '../archive/server.ts';
 import { contents, eventually, failureOf } from '../ensemble/client.ts';
@@ -301,7 +301,7 @@ test('an auth provider gets a client of its own', () => {
     scramble(given);
     return 'id';
   };
-  expect(new OwnScheme('own', { authenticate }, () => {}).authenticate(octetsFromText('x'), client)).toBe('id');
+  expect(new CustomScheme('own', { authenticate }, () => {}).authenticate(octetsFromText('x'), client)).toBe('id');
   expect(client).toEqual({ address: '10.0.0.1', peerCertificate: new Uint8Array([1, 2]) });
 });
 

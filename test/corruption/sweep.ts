@@ -1,6 +1,6 @@
 import { createSimulation, type Simulation } from '../../src/testing/simulation.ts';
 import { bring, bringLedBy3, level } from '../scenarios/kit.ts';
-import { type Damage, damaged, damagesOf } from './damages.ts';
+import { type Damage, damaged, damagesOf } from './corruptions.ts';
 
 /*
  * Corrupts one file of one member of three where it hurts most: the second member has missed most

@@ -1,5 +1,5 @@
 import { connect } from 'zab-ensemble';
-import { answerCalls, tellParent } from '../../examples/support/processes.ts';
+import { answerCalls, notifyParent } from '../../examples/support/processes.ts';
 import { LOAD_PARENTS, Load } from './load.ts';
 
 /*
@@ -17,7 +17,7 @@ const handlers = {
   /** Starts a client. */
   load: ({ client, servers }: { client: string; servers: string }): void => {
     const open = () => connect(servers, { timeout: 6000, openTimeout: 6000 });
-    loads.push(new Load(client, open, (note) => tellParent(note)));
+    loads.push(new Load(client, open, (note) => notifyParent(note)));
   },
   /** Nothing is under way any more when this resolves. */
   pause: async (): Promise<void> => {

@@ -1,7 +1,7 @@
 import { appendFileSync } from 'node:fs';
 import Long from 'long';
 import { createEnsembleNode, type EnsembleNode, type EnsembleNodeOptions } from 'zab-ensemble';
-import { answerCalls, tellParent } from '../../examples/support/processes.ts';
+import { answerCalls, notifyParent } from '../../examples/support/processes.ts';
 import { Load } from './load.ts';
 
 /*
@@ -40,7 +40,7 @@ const handlers = {
   metrics: () => node.metrics(),
   /** Starts a client of this process. */
   load: ({ client }: { client: string }): void => {
-    loads.push(new Load(client, () => node.openSession({ timeout: 6000 }), tellParent));
+    loads.push(new Load(client, () => node.openSession({ timeout: 6000 }), notifyParent));
   },
   pause: async (): Promise<void> => {
     await Promise.all(loads.map((load) => load.pause()));

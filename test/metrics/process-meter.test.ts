@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { nodeProcessMeter } from '../../src/host/process-meter.ts';
+import { hostProcessMeter } from '../../src/host/process-meter.ts';
 import { has } from '../prerequisites.ts';
 
 it('tells how long the event loop was blocked, and nothing after it was stopped', async () => {
-  const meter = nodeProcessMeter();
+  const meter = hostProcessMeter();
   const blocked = new Promise<number>((resolve) => meter.start((ms) => ms > 200 && resolve(ms)));
   // The first interval is measured from the first look.
   await new Promise((resolve) => setTimeout(resolve, 50));
@@ -14,7 +14,7 @@ it('tells how long the event loop was blocked, and nothing after it was stopped'
 });
 
 it.runIf(has('/proc'))('has the files and the memory of this process', () => {
-  const meter = nodeProcessMeter();
+  const meter = hostProcessMeter();
   const values = new Map(
     [...meter.gauges(), ...meter.families()].map(({ name, values }) => [name, values[0][1] as number]),
   );

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { counter, gauge, keyedGauge, summary } from '../../src/metrics/families.ts';
 import { Distribution, Summary } from '../../src/metrics/instruments.ts';
-import { monitored } from '../../src/metrics/mntr.ts';
+import { mntrValues } from '../../src/metrics/mntr.ts';
 import { prometheusText } from '../../src/metrics/prometheus.ts';
 
 const times = new Distribution();
@@ -49,7 +49,7 @@ updatelatency_sum 0
 });
 
 it('names them as mntr does, with letters, digits and _ only', () => {
-  expect(Object.fromEntries(monitored(families))).toMatchObject({
+  expect(Object.fromEntries(mntrValues(families))).toMatchObject({
     znode_count: 14,
     my__app____quota: 2,
     avg_fsynctime: 5,

@@ -24,7 +24,7 @@ export const accidentMutants: readonly Mutant[] = [
     name: 'accidents: a healthy leader resigns for a longer history',
     why: 'a foreign directory may have no identity',
     file: 'src/zab/leader.ts',
-    find: "if (this.#phase === 'broadcast' && this.#admission.keepsOut(handle, m)) return;",
+    find: "if (this.#phase === 'broadcast' && this.#admission.rejects(handle, m)) return;",
     replace: '',
     seeds: 40,
     plan: 'foreign-disk',

@@ -60,7 +60,7 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'REVALIDATE does not move the session',
     why: 'the server that last revalidated the session owns it',
     file: state,
-    find: `    this.#tracker?.setOwner(sessionId, from ?? this.#here);
+    find: `    this.#tracker?.setOwner(sessionId, from ?? this.#localOwner);
     return true;`,
     replace: '    return true;',
     seeds: 10,
@@ -69,7 +69,7 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'a session that has moved writes through its old server',
     why: 'SESSION_MOVED: a session’s requests come through one server (docs/internals/protocol/sessions.md)',
     file: state,
-    find: 'mustOwn(request) && !tracker.checkOwner(request.sessionId, from ?? this.#here)',
+    find: 'mustOwn(request) && !tracker.checkOwner(request.sessionId, from ?? this.#localOwner)',
     replace: 'mustOwn(request) && request.cxid < 0',
     seeds: 10,
     plan: 'moving-sessions',
@@ -112,9 +112,9 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'reads after a write are forgotten',
     why: 'every call is answered',
     file: 'src/node/call-queue.ts',
-    find: `    answer(call, body, result);
+    find: `    settleWithResult(call, body, result);
     this.#runReady();`,
-    replace: '    answer(call, body, result);',
+    replace: '    settleWithResult(call, body, result);',
     seeds: 10,
   },
   {

@@ -21,7 +21,6 @@ import {
   systemRandom,
   tcpTransport,
 } from '../../src/index.ts';
-import { changeMembers } from '../../src/node/members.ts';
 import {
   CONNECT_RULES,
   CONNECT_SESSION_RULES,
@@ -32,6 +31,7 @@ import {
   SESSION_RULES,
   TCP_TRANSPORT_RULES,
 } from '../../src/node/option-tables.ts';
+import { reconfigureWithRetry } from '../../src/node/reconfiguration.ts';
 import { renewable, string } from '../../src/session/option-rules.ts';
 import { sharedOptionsOf } from '../../src/testing/simulation-options.ts';
 import { emitHostWarning } from '../../src/util/host-warning.ts';
@@ -399,8 +399,8 @@ describe('undefined', () => {
     const reconfigure = vi.fn(async () => members);
     const done = async (): Promise<void> => {};
     const session = { sync: done, close: done, getConfig: async () => members, reconfigure };
-    await changeMembers(
-      { ready: done, openOwnSession: async () => session as never },
+    await reconfigureWithRetry(
+      { ready: done, openSuperSession: async () => session as never },
       { remove: [2] },
       { version: undefined },
     );

@@ -42,7 +42,7 @@ it('a connection counts for itself and for its port, and each is reset by itself
     56,
     { min: 0, average: 1.5, max: 3 },
   ]);
-  expect(port.answers).toMatchObject({ last: 40, min: 16, max: 40 });
+  expect(port.responseSizes).toMatchObject({ last: 40, min: 16, max: 40 });
   expect(one).toMatchObject({
     received: 1,
     sent: 0,

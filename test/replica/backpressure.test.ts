@@ -141,7 +141,7 @@ it('the close of an expired session is proposed once, and before its revalidatio
     { now: () => 0 },
     { uncommittedBytes: () => uncommitted, touch: ({ sessionId }) => calls.push(`touch ${sessionId}`) },
   );
-  for (const session of [1, 2, 3]) backpressure.duty(request(session, 0, Op.closeSession).request);
+  for (const session of [1, 2, 3]) backpressure.submitMaintenance(request(session, 0, Op.closeSession).request);
   backpressure.submit({ type: Packet.REVALIDATE, sessionId: id(3), timeout: 4000 });
   uncommitted = 0;
   backpressure.advance();

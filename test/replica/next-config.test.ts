@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type ChangeTerms, nextConfig } from '../../src/membership/next-config.ts';
+import { nextConfig, type ReconfigContext } from '../../src/membership/next-config.ts';
 import { Err, Op } from '../../src/model/codes.ts';
 import type { ReconfigRequest } from '../../src/model/records.ts';
 import { longOf, makeZxid } from '../../src/model/zxid.ts';
@@ -13,13 +13,13 @@ const text = (...lines: string[]): string => [...lines, 'version=100000000'].joi
 const THREE = text(line(1), line(2), line(3));
 const GROUPED = text(line(1), line(2), line(3), 'group.1=1:2:3', 'weight.1=1', 'weight.2=1', 'weight.3=1');
 
-const terms = (changes: Partial<ChangeTerms> = {}): ChangeTerms => ({
+const terms = (changes: Partial<ReconfigContext> = {}): ReconfigContext => ({
   reconfigEnabled: true,
   standalone: false,
-  isUnderWay: false,
+  isInProgress: false,
   text: THREE,
   version: VERSION,
-  fewestParticipants: 1,
+  minParticipants: 1,
   present: [1, 2, 3, 4, 5, 6],
   ...changes,
 });
@@ -34,7 +34,7 @@ const request = (changes: Partial<ReconfigRequest>): ReconfigRequest => ({
 });
 
 /** The lines of the new configuration, or the error. */
-function ask(asked: Partial<ReconfigRequest>, changes?: Partial<ChangeTerms>): string[] | number {
+function ask(asked: Partial<ReconfigRequest>, changes?: Partial<ReconfigContext>): string[] | number {
   const next = nextConfig(request(asked), terms(changes), ZXID);
   return 'text' in next ? next.text.split('\n') : next.err;
 }
@@ -174,13 +174,13 @@ describe('a full membership list', () => {
 describe('a reconfiguration', () => {
   test('is refused for the first of all reasons, in ZooKeeper’s order', () => {
     const bad = { version: makeZxid(1, 1), joining: 'garbage' };
-    const all = { reconfigEnabled: false, standalone: true, isUnderWay: true };
+    const all = { reconfigEnabled: false, standalone: true, isInProgress: true };
     expect(ask(bad, all)).toBe(Err.reconfigDisabled);
     expect(ask(bad, { ...all, reconfigEnabled: true })).toBe(Err.unimplemented);
-    expect(ask(bad, { isUnderWay: true })).toBe(Err.reconfigInProgress);
+    expect(ask(bad, { isInProgress: true })).toBe(Err.reconfigInProgress);
     expect(ask(bad)).toBe(Err.badVersion);
     expect(ask({ ...bad, version: VERSION })).toBe(Err.badArguments);
-    expect(ask({ leaving: '2,3' }, { fewestParticipants: 2, present: [] })).toBe(Err.badArguments);
+    expect(ask({ leaving: '2,3' }, { minParticipants: 2, present: [] })).toBe(Err.badArguments);
     expect(ask({ leaving: '2,3' }, { present: [] })).toBe(Err.newConfigNoQuorum);
   });
 

@@ -26,7 +26,7 @@ const write = (counter: number, type: 5 | 16, text: string): LogEntry => {
 
 test('the znode shows what the ensemble has agreed on', () => {
   const state = begin();
-  state.showConfig();
+  state.publishConfig();
   expect(state.configInTree).toBe(configText(servers, makeZxid(1, 0)));
 });
 
@@ -34,7 +34,7 @@ test('the znode keeps a newer reconfiguration that might be committed, because t
   const state = begin();
   const later = configText(servers.slice(1), makeZxid(1, 5));
   state.apply(write(5, Op.reconfig, later), () => false);
-  state.showConfig();
+  state.publishConfig();
   expect([state.configInTree, state.configIn([])]).toEqual([later, later]);
   expect(state.tree.getData('/zookeeper/config')?.stat.mtime).toBe(7);
 });
@@ -43,7 +43,7 @@ test('members that a client has written there do not count', () => {
   const state = begin();
   state.apply(write(5, Op.setData, configText(servers.slice(1), makeZxid(9, 9))), () => false);
   expect(state.configIn([])).toBeNull();
-  state.showConfig();
+  state.publishConfig();
   expect(state.configInTree).toBe(configText(servers, makeZxid(1, 0)));
 });
 
@@ -52,7 +52,7 @@ test('an interrupted snapshot is dropped when the server serves without it', () 
   state.beginSnapshot(makeZxid(1, 7));
   expect(state.snapshotHead({ sessions: [], acls: [] })).toBe(true);
   expect(state.snapshotNodes([])).toBe(true);
-  expect(state.showIncoming()).toBeNull();
+  expect(state.publishIncoming()).toBeNull();
   expect(state.snapshotNodes([])).toBe(false);
 });
 

@@ -1,7 +1,7 @@
 import Long from 'long';
 import { beforeEach, expect, test } from 'vitest';
 import type { SnapshotSource, ZnodeRecord } from '../../src/model/records.ts';
-import { LinkPacer, usualSlicing } from '../../src/replica/link-pacer.ts';
+import { defaultSlicing, LinkPacer } from '../../src/replica/link-pacer.ts';
 import { SnapshotStreams, type StreamHost } from '../../src/replica/snapshot-streams.ts';
 import { systemClock } from '../../src/seams/system-clock.ts';
 import type { QuorumLink } from '../../src/seams/transport.ts';
@@ -37,7 +37,7 @@ class FakeSource implements SnapshotSource {
   }
 }
 
-const pacer = new LinkPacer(usualSlicing(systemClock()));
+const pacer = new LinkPacer(defaultSlicing(systemClock()));
 const done: string[] = [];
 const host: StreamHost = {
   streamProgress: () => {},

@@ -2,14 +2,14 @@ import { expect, test } from 'vitest';
 import type { MultiOperation } from '../../src/api/operations.ts';
 import type { Session } from '../../src/api/session.ts';
 import { finale } from '../../src/testing/explore/finale.ts';
-import { Blind } from '../../src/testing/probes/probe.ts';
+import { NoopProbe } from '../../src/testing/probes/probe.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';
 import type { LogEntry } from '../../src/zab/entry.ts';
 import type { QuorumMessage } from '../../src/zab/messages.ts';
 import { bring, create, level, linesOf, names, onDisk, stage } from './kit.ts';
 
 /** How large what the servers log and send becomes, bytes. */
-class Sizes extends Blind {
+class Sizes extends NoopProbe {
   logged = 0;
   asked = 0;
 

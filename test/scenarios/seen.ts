@@ -5,7 +5,7 @@ import type { Txn } from '../../src/model/records.ts';
 import { formatZxid } from '../../src/model/zxid.ts';
 import type { Recovered } from '../../src/seams/storage.ts';
 import { describeMessage, describeTxn } from '../../src/testing/probes/describe.ts';
-import { Blind, type Deed } from '../../src/testing/probes/probe.ts';
+import { type Deed, NoopProbe } from '../../src/testing/probes/probe.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';
 import type { LogEntry } from '../../src/zab/entry.ts';
 import type { QuorumMessage } from '../../src/zab/messages.ts';
@@ -23,7 +23,7 @@ export type Sight = string | RegExp;
  * 2 has 0x100000004            durable up to there
  * 2 applies 0x100000004 create /a
  */
-export class Seen extends Blind {
+export class Seen extends NoopProbe {
   readonly lines: string[] = [];
 
   constructor(sim: Simulation) {

@@ -6,7 +6,7 @@ test('the work of waiting grows linearly with the number of calls', async () => 
   const filter = vi.spyOn(Array.prototype, 'filter');
   onTestFinished(() => filter.mockRestore());
   const ready = new ReadyCalls();
-  const calls = Array.from({ length: 2000 }, () => ready.ask(undefined, () => notServing()));
+  const calls = Array.from({ length: 2000 }, () => ready.wait(undefined, () => notServing()));
   const visited = (filter.mock.contexts as unknown[][]).reduce((sum, { length }) => sum + length, 0);
   expect(visited).toBeLessThan(3 * calls.length);
   ready.succeed();
@@ -15,10 +15,10 @@ test('the work of waiting grows linearly with the number of calls', async () => 
 
 test('aborted calls are dropped while others wait', async () => {
   const ready = new ReadyCalls();
-  const waiting = ready.ask(undefined, () => notServing()).catch(({ message }) => message);
+  const waiting = ready.wait(undefined, () => notServing()).catch(({ message }) => message);
   for (let i = 0; i < 100; i++) {
     const abort = new AbortController();
-    const call = ready.ask({ signal: abort.signal }, () => notServing());
+    const call = ready.wait({ signal: abort.signal }, () => notServing());
     abort.abort();
     await expect(call).rejects.toMatchObject({ code: 'ABORTED' });
   }

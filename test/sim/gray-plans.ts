@@ -1,6 +1,6 @@
 import { Violation } from '../../src/testing/probes/probe.ts';
 import type { Simulation } from '../../src/testing/simulation.ts';
-import { REACH_TIME } from '../../src/zab/reach.ts';
+import { REACHABILITY_TIMEOUT } from '../../src/zab/reachability.ts';
 import { grayMinority, majorityCommits, slowDown } from './majority-commits.ts';
 import { narrow, reboot, rounds, TICK } from './plan-kit.ts';
 import type { Plan } from './proof.ts';
@@ -46,7 +46,7 @@ export const partialPartitions: Plan = narrow({
     // The leader commits what was in flight, and steps down.
     await sim.advance(2 * LIMITS.syncLimit * TICK);
     const despite = `with the leader ${leader} cut off from ${unreached}${isHung ? ` and ${second} hung` : ''}`;
-    await majorityCommits(sim, [bridge, ...unreached], 2 * REACH_TIME + 3 * LIMITS.initLimit * TICK, despite);
+    await majorityCommits(sim, [bridge, ...unreached], 2 * REACHABILITY_TIMEOUT + 3 * LIMITS.initLimit * TICK, despite);
     sim.disk(second).resume();
     sim.heal();
   }),

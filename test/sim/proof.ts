@@ -10,7 +10,7 @@ import { Workload, type WorkloadStatistics } from '../../src/testing/clients/wor
 import { together } from '../../src/testing/explore/finale.ts';
 import type { RunControl, RunOptions } from '../../src/testing/explore/run.ts';
 import { drawOptions } from '../../src/testing/explore/vary.ts';
-import { Blind, type Deed, type Probe, Violation } from '../../src/testing/probes/probe.ts';
+import { type Deed, NoopProbe, type Probe, Violation } from '../../src/testing/probes/probe.ts';
 import type { ProcessParts, SharedOptions, Simulation, SimulationOptions } from '../../src/testing/simulation.ts';
 import { specsOf } from '../../src/testing/simulation-options.ts';
 import { Chance } from '../../src/testing/time/chance.ts';
@@ -173,7 +173,7 @@ async function run(
 }
 
 /** NoBadInput: servers that are all right never send what can't be read, wherever the stream is torn. */
-class CleanLinks extends Blind {
+class CleanLinks extends NoopProbe {
   readonly #sim: Simulation;
 
   constructor(sim: Simulation) {

@@ -1,5 +1,5 @@
 import { type EnsembleNode, formatZxid, type Session, ZabError } from 'zab-ensemble';
-import { answerCalls, tellParent } from '../../examples/support/processes.ts';
+import { answerCalls, notifyParent } from '../../examples/support/processes.ts';
 import { ReplicaProcess } from '../../examples/support/replica.ts';
 
 /* One replica of the soak, in a process of its own, with clients that write to it until they are told to stop. */
@@ -22,7 +22,7 @@ function tell(...what: Acknowledged): void {
 }
 
 function flush(): void {
-  tellParent(told);
+  notifyParent(told);
   told = [];
 }
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { backup } from '../../src/archive/backup.ts';
-import { history } from '../../src/archive/changes.ts';
+import { history } from '../../src/archive/history.ts';
 import { openAt } from '../../src/archive/past-tree.ts';
 import { restore } from '../../src/archive/restore.ts';
 import { nodeFileSystem } from '../../src/host/disk/file-system.ts';

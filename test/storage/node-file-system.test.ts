@@ -4,7 +4,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { finished } from '../../src/archive/reading.ts';
+import { runToCompletion } from '../../src/archive/run-steps.ts';
 import { nodeFileSystem, threadedFileSystem } from '../../src/host/disk/file-system.ts';
 import type { OpenFile } from '../../src/seams/file-system.ts';
 import { systemClock } from '../../src/seams/system-clock.ts';
@@ -96,6 +96,6 @@ it('turns the event loop between the replies of an I/O thread', async () => {
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
     return true;
   };
-  await finished(systemClock(), new Disk(threadedFileSystem(), true).readChunks(path, 200_000, take), undefined);
+  await runToCompletion(systemClock(), new Disk(threadedFileSystem(), true).readChunks(path, 200_000, take), undefined);
   expect(events.join(' ')).toMatch(/^(chunk turn ?){5,}$/);
 });

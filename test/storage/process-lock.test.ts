@@ -85,13 +85,13 @@ describe.runIf(has('/proc'))('a holder with another boot id', () => {
     await expect(take()).rejects.toThrow(`in use by process ${child.pid}`);
     child.kill('SIGKILL');
     await once(child, 'exit');
-    await (await take({ waiting() {} }, { beat: 20, patience: 200 }))();
+    await (await take({ waiting() {} }, { beat: 20, timeout: 200 }))();
   });
 
   it('is judged by its heartbeat if it has no socket, also on a local disk', async () => {
     const file = `${path}.7.100.abc.${'0'.repeat(16)}1${'a'.repeat(12)}`;
     writeFileSync(file, '');
-    await expect(take({ waiting: () => writeFileSync(file, '1') }, { beat: 20, patience: 60_000 })).rejects.toThrow(
+    await expect(take({ waiting: () => writeFileSync(file, '1') }, { beat: 20, timeout: 60_000 })).rejects.toThrow(
       'in use by process 7',
     );
   });
@@ -122,7 +122,7 @@ describe('a holder that only its heartbeat can tell of', () => {
     let beats = 0;
     writeFileSync(foreign(), '');
     const waiting = vi.fn(() => writeFileSync(foreign(), String(++beats)));
-    await expect(take({ waiting }, { beat: 20, patience: 60_000 })).rejects.toThrow(
+    await expect(take({ waiting }, { beat: 20, timeout: 60_000 })).rejects.toThrow(
       'in use by process 7 of another machine',
     );
     expect(waiting).toHaveBeenCalledTimes(1);
@@ -132,14 +132,14 @@ describe('a holder that only its heartbeat can tell of', () => {
   it('loses it when it does not write for long enough', async () => {
     writeFileSync(foreign(), '');
     const waiting = vi.fn();
-    await (await take({ waiting }, { beat: 20, patience: 200 }))();
+    await (await take({ waiting }, { beat: 20, timeout: 200 }))();
     expect(waiting).toHaveBeenCalledTimes(1);
     expect(readdirSync(folder)).toEqual([]);
   });
 
   it('is told when it has lost it', async () => {
     const lost = vi.fn();
-    const release = await take({ lost }, { beat: 20, patience: 200 });
+    const release = await take({ lost }, { beat: 20, timeout: 200 });
     rmSync(folder, { recursive: true });
     mkdirSync(folder);
     await vi.waitFor(() =>
@@ -151,7 +151,7 @@ describe('a holder that only its heartbeat can tell of', () => {
   it('is waited for only as long as the lock is wanted', async () => {
     writeFileSync(foreign(), '');
     const waiting = (_: string, giveUp: () => void): void => giveUp();
-    await expect(take({ waiting }, { beat: 20, patience: 600_000 })).rejects.toThrow(/aborted while waiting/);
+    await expect(take({ waiting }, { beat: 20, timeout: 600_000 })).rejects.toThrow(/aborted while waiting/);
   });
 });
 

@@ -5,7 +5,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, test, vi } from 'vitest';
 import { explore, playerOf, type RunOptions, runSeed } from 'zab-ensemble/testing';
 import { playerPage } from '../../src/testing/player/page.ts';
-import type { Recording, StoryLine } from '../../src/testing/player/recording.ts';
+import type { RecordedLine, Recording } from '../../src/testing/player/recording.ts';
 import { openBrowser } from '../browser.ts';
 import { has } from '../prerequisites.ts';
 
@@ -145,7 +145,7 @@ describe.runIf(has('chromium'))('in a browser, a long run', () => {
     const count = 100_000;
     const story = Array.from(
       { length: count },
-      (_, i): StoryLine => [i / 10, 1 + (i % 3), i % 10 === 0 ? 0 : 1, `event ${i}`],
+      (_, i): RecordedLine => [i / 10, 1 + (i % 3), i % 10 === 0 ? 0 : 1, `event ${i}`],
     );
     const many: Recording = {
       ...recordingIn(failed),

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ProcessDied } from '../../src/testing/awaitable.ts';
 import { finale } from '../../src/testing/explore/finale.ts';
-import { Blind } from '../../src/testing/probes/probe.ts';
+import { NoopProbe } from '../../src/testing/probes/probe.ts';
 import { createSimulation, type Simulation, Violation } from '../../src/testing/simulation.ts';
 
 /** What became of a promise: 'done', or the error's code or name. */
@@ -427,7 +427,7 @@ test('a probe sees what the servers do, and a filter keeps packets back', async 
   const sim = await started(26);
   const [proposals, applied]: number[][] = [[], []];
   sim.addProbe(
-    new (class extends Blind {
+    new (class extends NoopProbe {
       override applied(server: number): void {
         applied.push(server);
       }

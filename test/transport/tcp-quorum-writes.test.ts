@@ -42,9 +42,9 @@ beforeEach(() => {
     connectTimeout: 1000,
     dialled() {},
     released() {},
-    gone() {},
+    socketClosed() {},
   });
-  link.carry(socket);
+  link.attachSocket(socket);
 });
 
 test('the messages of a turn leave in one write at its end', () => {

@@ -36,7 +36,7 @@ function learnerLink(before: readonly QuorumMessage[]) {
     pause: () => void (socket.isPaused = true),
     resume: () => void (socket.isPaused = false),
   };
-  const [dialled, released, gone] = [vi.fn(), vi.fn(), vi.fn()];
+  const [dialled, released, socketClosed] = [vi.fn(), vi.fn(), vi.fn()];
   const options = {
     clock,
     remote: '',
@@ -45,10 +45,10 @@ function learnerLink(before: readonly QuorumMessage[]) {
     connectTimeout: 1000,
     dialled,
     released,
-    gone,
+    socketClosed,
   };
   const link = new TcpQuorumLink({ side: 'learner', ...options });
-  link.carry(socket as unknown as ByteSocket);
+  link.attachSocket(socket as unknown as ByteSocket);
   const received: QuorumMessage[] = [];
   link.attach({ messages: (batch) => void received.push(...batch), drained: () => {}, closed: () => {} });
   link.opened();

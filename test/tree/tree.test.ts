@@ -4,7 +4,7 @@ import type { Txn, TxnBody, ZnodeRecord } from '../../src/model/records.ts';
 import { makeZxid } from '../../src/model/zxid.ts';
 import { OPEN_ACL, READ_ACL } from '../../src/tree/acl.ts';
 import { ZnodeTree } from '../../src/tree/tree.ts';
-import { SnapshotError, TreeLoader } from '../../src/tree/tree-loader.ts';
+import { InvalidTreeError, TreeLoader } from '../../src/tree/tree-loader.ts';
 import { create, del, dump, Rig, reload, SERVER, session, set, setAcl, text } from './support.ts';
 
 const txn = (counter: number, body: TxnBody, clientId = SERVER): Txn => ({
@@ -349,12 +349,12 @@ describe('snapshots', () => {
 
 describe('snapshots from elsewhere', () => {
   it('that are not valid trees are refused', () => {
-    expect(() => load([record('/a')])).toThrow(SnapshotError);
+    expect(() => load([record('/a')])).toThrow(InvalidTreeError);
     expect(() => load([record(''), record('/a/b')])).toThrow(/\/a\/b/);
-    expect(() => load([record(''), record('a')])).toThrow(SnapshotError);
+    expect(() => load([record(''), record('a')])).toThrow(InvalidTreeError);
     expect(() => load([])).toThrow(/root/);
-    expect(() => new TreeLoader().nodes([record('')])).toThrow(SnapshotError);
-    expect(() => new TreeLoader().end(null)).toThrow(SnapshotError);
+    expect(() => new TreeLoader().nodes([record('')])).toThrow(InvalidTreeError);
+    expect(() => new TreeLoader().end(null)).toThrow(InvalidTreeError);
     const loader = new TreeLoader();
     loader.begin(makeZxid(1, 5), { sessions: [], acls: [] });
     loader.nodes([record('')]);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { MOST_BLOCK, Slabs } from '../../src/tree/store/slabs.ts';
+import { MAX_BLOCK, Slabs } from '../../src/tree/store/slabs.ts';
 import { ZnodeTexts } from '../../src/tree/store/znode-texts.ts';
 import { mulberry } from './monkey.ts';
 import type { text } from './support.ts';
@@ -13,7 +13,7 @@ describe('ZnodeTexts', () => {
     const random = mulberry(strings);
     const texts = new ZnodeTexts(strings);
     const known = new Map<number, [ref: number, path: string, data: string | null]>();
-    const sizes = [0, 1, 7, 30, 100, 300, 5000, MOST_BLOCK, 20_000];
+    const sizes = [0, 1, 7, 30, 100, 300, 5000, MAX_BLOCK, 20_000];
     const data = (): string | null => (random(5) === 0 ? null : 'é'.repeat(sizes[random(sizes.length)]));
     const path = (i: number): string => `/${i}${['', 'a'.repeat(random(300)), 'ÿ', '\u0100', '/深'][random(5)]}`;
     const octets = (value: string | null) => value as ReturnType<typeof text> | null;
@@ -74,7 +74,7 @@ describe('Slabs', () => {
     const random = mulberry(5);
     const taken = new Map<number, number>();
     for (let i = 0; i < 20_000; i++) {
-      const size = 4 + random(MOST_BLOCK - 3);
+      const size = 4 + random(MAX_BLOCK - 3);
       const block = slabs.alloc(size);
       taken.set(block, size);
       slabs.bytes(block).fill(i, slabs.at(block), slabs.at(block) + size);

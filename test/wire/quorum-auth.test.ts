@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { JuteReader } from '../../src/wire/jute.ts';
-import { encodeAuthPacket, readAuthPacket, startsLogin } from '../../src/wire/quorum-auth.ts';
+import { encodeAuthPacket, readAuthPacket, startsAuthentication } from '../../src/wire/quorum-auth.ts';
 import { frames } from './vectors.ts';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
@@ -15,7 +15,7 @@ test.each(['peers-good-election', 'peers-good-quorum', 'peers-bad-password-elect
       expect(hex(encodeAuthPacket(decoded.status, Buffer.from(decoded.token)))).toBe(frame);
       const packet = readAuthPacket(new JuteReader(bytes, 0, bytes.length));
       expect([packet?.status, Buffer.from(packet?.token ?? []).toString()]).toEqual([decoded.status, decoded.token]);
-      expect(startsLogin(bytes)).toBe(true);
+      expect(startsAuthentication(bytes)).toBe(true);
     }
   },
 );
@@ -23,5 +23,5 @@ test.each(['peers-good-election', 'peers-good-quorum', 'peers-bad-password-elect
 test('another packet is left for others to read', () => {
   const bytes = Buffer.from('0000000b00000000000000000000001400000000', 'hex');
   const reader = new JuteReader(bytes, 0, bytes.length);
-  expect([readAuthPacket(reader), reader.pos, startsLogin(bytes)]).toEqual([null, 0, false]);
+  expect([readAuthPacket(reader), reader.pos, startsAuthentication(bytes)]).toEqual([null, 0, false]);
 });

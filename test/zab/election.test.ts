@@ -230,7 +230,7 @@ describe('fast election: settled servers, silence, weights', () => {
 
   it('votes for a member that only the logs of others have, also where voters have weights', () => {
     const e = new Fast({ weights: [1, 1, 1] }, [2, 3, 4]);
-    e.ctx.config.ensemble.hear(2, 'server.4=h:14:24:participant\ngroup.1=4\nweight.4=1\nversion=00');
+    e.ctx.config.ensemble.noteAnnouncement(2, 'server.4=h:14:24:participant\ngroup.1=4\nweight.4=1\nversion=00');
     expect(e.hear(2, vote(LOOKING, 4, { zxid: z(1, 9) })).election.proposal.leader).toBe(4);
   });
 

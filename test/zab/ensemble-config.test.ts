@@ -45,7 +45,7 @@ describe('the configuration that a server knows', () => {
     expect(config.compare(theirs('0'))).toBe('old');
     expect(config.compare(theirs('100000000'))).toBe('newer');
     expect(config.version).toEqual(ZXID_NONE);
-    config.take(theirs('100000000'));
+    config.adopt(theirs('100000000'));
     expect(config.text).toBe(theirs('100000000'));
     expect(config.version).toEqual(z(1, 0));
     expect(places(config)).toEqual(['1 h:11:21 participant', '2 h:12:22 participant', '3 h:13:23 participant']);
@@ -55,7 +55,7 @@ describe('the configuration that a server knows', () => {
     expect(config.compare(theirs('100000001'))).toBe('newer');
     const moved = theirs('100000002', '[::1]:13:23:participant');
     expect(config.compare(moved)).toBe('changed');
-    config.take(moved);
+    config.adopt(moved);
     expect(places(config)).toEqual(['1 h:11:21 participant', '2 h:12:22 participant', '3 ::1:13:23 participant']);
   });
 
@@ -74,7 +74,7 @@ describe('the configuration that a server knows', () => {
     const config = new EnsembleConfig(1, servers);
     expect(config.compare(text)).toBe('changed');
     expect(config.compare(text.replace('version=100000000', 'version=0'))).toBe('old');
-    config.take(text);
+    config.adopt(text);
     expect([config.quorum.ids, [...config.ids]]).toEqual([voters, all]);
     expect(places(config).slice(0, 2)).toEqual(
       all[0] === 4
@@ -102,9 +102,9 @@ describe('a configuration of an ensemble', () => {
     const config = new EnsembleConfig(1, servers);
     const without = theirs('100000000').replace(/server\.1.*\n/, '');
     expect(config.compare(without)).toBe('changed');
-    config.take(without);
+    config.adopt(without);
     expect([config.quorum.isVoter(1), config.isObserver]).toEqual([false, false]);
-    config.take(`${at(1, 'h:11:21:observer')}\n${without.replace('version=100000000', 'version=100000001')}`);
+    config.adopt(`${at(1, 'h:11:21:observer')}\n${without.replace('version=100000000', 'version=100000001')}`);
     expect([config.quorum.isVoter(1), config.isObserver]).toEqual([false, true]);
   });
 
@@ -127,11 +127,11 @@ describe('a configuration of an ensemble', () => {
     const config = new EnsembleConfig(1, servers);
     const [pending, ...newer] = ['500000000', '100000000', '200000000'].map((version) => theirs(version).split('\n'));
     const rules = config.quorum;
-    config.take([...newer[0].slice(0, 3).reverse(), newer[0][3]].join('\n'));
+    config.adopt([...newer[0].slice(0, 3).reverse(), newer[0][3]].join('\n'));
     expect(config.quorum).toBe(rules);
-    expect(config.pend([at(4, 'x:1:2'), ...pending].join('\n'))).toBe(true);
+    expect(config.setLogged([at(4, 'x:1:2'), ...pending].join('\n'))).toBe(true);
     const both = config.quorum;
-    config.take(newer[1].join('\n'));
+    config.adopt(newer[1].join('\n'));
     expect(config.quorum).toBe(both);
     expect([both.ids, [...config.ids]]).toEqual(
       [
@@ -145,13 +145,13 @@ describe('a configuration of an ensemble', () => {
 describe('a reconfiguration that might be committed', () => {
   it('is announced only to servers that know the agreed members, in a form that cannot be mistaken for agreed', () => {
     const config = new EnsembleConfig(1, servers, z(1, 0));
-    config.pend(`${at(4, 'x:1:2')}\n${theirs('100000005')}`);
+    config.setLogged(`${at(4, 'x:1:2')}\n${theirs('100000005')}`);
     expect(config.announcedTo(2)).toBe(config.text);
-    config.hear(2, config.text);
+    config.noteAnnouncement(2, config.text);
     expect([config.announcedTo(2).includes('server.4='), config.announcedTo(3)]).toEqual([true, config.text]);
     expect(new EnsembleConfig(3, servers).compare(config.announcedTo(2))).toBe('old');
     const other = new EnsembleConfig(2, servers, z(1, 0));
-    expect([other.hear(1, config.announcedTo(2)), other.mayLead(4), other.quorum.isVoter(4)]).toEqual([
+    expect([other.noteAnnouncement(1, config.announcedTo(2)), other.mayLead(4), other.quorum.isVoter(4)]).toEqual([
       true,
       true,
       false,
@@ -165,21 +165,21 @@ describe('a reconfiguration that might be committed', () => {
       [...servers, { id: 4, host: 'x', quorumPort: 1, electionPort: 2, role: 'observer' }],
       z(1, 0),
     );
-    leader.hear(4, observing.text);
-    leader.pend(`${at(4, 'x:1:2')}\n${theirs('100000005')}`);
+    leader.noteAnnouncement(4, observing.text);
+    leader.setLogged(`${at(4, 'x:1:2')}\n${theirs('100000005')}`);
     expect(observing.isObserver).toBe(true);
-    expect(observing.hear(1, leader.announcedTo(4))).toBe(true);
+    expect(observing.noteAnnouncement(1, leader.announcedTo(4))).toBe(true);
     expect([observing.isObserver, observing.quorum.isVoter(4)]).toEqual([false, false]);
-    expect(observing.hear(1, leader.announcedTo(4))).toBe(false);
+    expect(observing.noteAnnouncement(1, leader.announcedTo(4))).toBe(false);
   });
 
   it('is the last logged one for its learners, even with the same members', () => {
     const config = new EnsembleConfig(1, servers, z(1, 0));
-    config.take(theirs('100000003'));
+    config.adopt(theirs('100000003'));
     const { quorum } = config;
-    expect([config.pend(theirs('100000005')), config.latest]).toEqual([false, theirs('100000005')]);
+    expect([config.setLogged(theirs('100000005')), config.latest]).toEqual([false, theirs('100000005')]);
     expect(config.quorum.ids).toEqual(quorum.ids);
-    config.take(theirs('100000005'));
+    config.adopt(theirs('100000005'));
     expect(config.pending).toBe(null);
   });
 });
@@ -218,7 +218,7 @@ describe('a learner', () => {
 
   it('reports its version, and a leader that has the same one accepts it', () => {
     const ctx = new FakeContext();
-    ctx.config.ensemble.take(theirs('100000000'));
+    ctx.config.ensemble.adopt(theirs('100000000'));
     const learner = new Follower(ctx, 3);
     learner.dialled(new FakeLink('L'));
     expect(ctx.out.sendMessages).toMatchObject([{ configVersion: z(1, 0) }]);
@@ -233,7 +233,7 @@ describe('a learner', () => {
     } as const;
     rig.leader.message(rig.link('a'), info);
     expect(rig.effects()).toContain('close a');
-    rig.ctx.config.ensemble.take(theirs('100000000'));
+    rig.ctx.config.ensemble.adopt(theirs('100000000'));
     rig.leader.message(rig.link('b'), info);
     expect(rig.effects()).not.toContain('close b');
   });

@@ -135,7 +135,7 @@ export class FakeContext implements ZabContext {
     );
     if (shape.pending !== undefined) {
       ensemble.learnsFromVotes = true;
-      ensemble.pend(shape.pending);
+      ensemble.setLogged(shape.pending);
     }
     this.config = {
       id: shape.id ?? 1,
@@ -158,9 +158,9 @@ export class FakeContext implements ZabContext {
   readonly activated: [text: string, designatedLeader: number | null][] = [];
   activate(text: string, designatedLeader: number | null): void {
     this.activated.push([text, designatedLeader]);
-    if (['newer', 'changed'].includes(this.config.ensemble.compare(text))) this.config.ensemble.take(text);
+    if (['newer', 'changed'].includes(this.config.ensemble.compare(text))) this.config.ensemble.adopt(text);
   }
-  lookAgain(reason: string): void {
+  restartElection(reason: string): void {
     this.left ??= reason;
   }
   electionLinkUp(peer: number): boolean {

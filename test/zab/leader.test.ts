@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { ZXID_NONE } from '../../src/model/zxid.ts';
 import { Leader } from '../../src/zab/leader.ts';
-import { LAST_EPOCH, Packet, PROTOCOL_VERSION } from '../../src/zab/messages.ts';
+import { MAX_EPOCH, Packet, PROTOCOL_VERSION } from '../../src/zab/messages.ts';
 import { FakeLink, request, z } from './fake.ts';
 import { Ensemble } from './leader-rig.ts';
 
@@ -50,7 +50,7 @@ describe('discovery', () => {
     ['an observer that calls itself a follower', { serverId: 4 }],
     ['an old protocol', { protocolVersion: 0 }],
     ['a newer configuration', { configVersion: z(0, 1) }],
-    ['an epoch after which there is none', { zxid: z(LAST_EPOCH, 0) }],
+    ['an epoch after which there is none', { zxid: z(MAX_EPOCH, 0) }],
     ['an epoch that nobody can have reached', { zxid: z(0x200000, 0) }],
   ])('refuses %s, without affecting other learners', (_name, odd) => {
     const message = {

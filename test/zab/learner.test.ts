@@ -4,7 +4,7 @@ import { ZXID_NONE } from '../../src/model/zxid.ts';
 import type { LogEntry } from '../../src/zab/entry.ts';
 import { Follower } from '../../src/zab/follower.ts';
 import type { Learner } from '../../src/zab/learner.ts';
-import { LAST_EPOCH, Packet, PROTOCOL_VERSION, type QuorumMessage } from '../../src/zab/messages.ts';
+import { MAX_EPOCH, Packet, PROTOCOL_VERSION, type QuorumMessage } from '../../src/zab/messages.ts';
 import { Observer } from '../../src/zab/observer.ts';
 import { entry, FakeContext, FakeLink, request, type Shape, z } from './fake.ts';
 
@@ -80,7 +80,7 @@ describe('discovery', () => {
 
   it.each([
     ['an earlier epoch', [leaderInfo(3)]],
-    ['an epoch beyond the last', [leaderInfo(LAST_EPOCH + 1)]],
+    ['an epoch beyond the last', [leaderInfo(MAX_EPOCH + 1)]],
     ['an old protocol', [{ type: Packet.LEADERINFO, zxid: z(9, 0), protocolVersion: 1 } as QuorumMessage]],
     ['LEADERINFO twice', [leaderInfo(5), leaderInfo(5)]],
     ['DIFF before LEADERINFO', [diff(ZXID_NONE)]],

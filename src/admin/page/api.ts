@@ -1,6 +1,6 @@
 /* The types and the client of the server's api/ routes (src/admin/page-server.ts, src/admin/page-tree.ts). */
 
-export interface Member {
+export interface MemberView {
   readonly id: number;
   readonly host: string;
   readonly role: string;
@@ -25,7 +25,7 @@ export interface Overview {
   readonly version: string;
   readonly time: number;
   readonly hasPast: boolean;
-  readonly members: readonly Member[];
+  readonly members: readonly MemberView[];
   readonly learners: readonly {
     readonly id: number | null;
     readonly isActive: boolean;
@@ -83,9 +83,9 @@ export type PageChange =
  * The path that was changed or, after a version conflict, the current state of the znode. In that case nothing was
  * changed.
  */
-export type Changed = { readonly path: string; readonly znode?: undefined } | { readonly znode: Znode };
+export type ChangeResponse = { readonly path: string; readonly znode?: undefined } | { readonly znode: Znode };
 
-export interface Change {
+export interface HistoryEntry {
   readonly type: string;
   readonly time: number;
   readonly zxid: string;
@@ -95,7 +95,7 @@ export interface Change {
 
 export interface History {
   readonly total: number;
-  readonly changes: readonly Change[];
+  readonly changes: readonly HistoryEntry[];
   /** Whether an ACL hides earlier changes, or all. */
   readonly isHidden: boolean;
 }
@@ -120,36 +120,36 @@ export const credentials = {
     text === '' ? sessionStorage.removeItem(CREDENTIALS) : sessionStorage.setItem(CREDENTIALS, text),
 };
 
-const proof = (): Record<string, string> => {
+const authHeaders = (): Record<string, string> => {
   const text = credentials.get();
   // A header takes one character for each byte.
   return text === '' ? {} : { Authorization: String.fromCharCode(...new TextEncoder().encode(text)) };
 };
 
 /** The server requires credentials, or different ones. */
-export class Denied extends Error {}
+export class AccessDeniedError extends Error {}
 
-async function answerOf<T>(asking: Promise<Response>): Promise<T> {
+async function parseResponse<T>(asking: Promise<Response>): Promise<T> {
   const response = await asking;
   const answer = await response.json();
   if (response.ok || answer.znode !== undefined) return answer;
-  const Failure = response.status === 401 || response.status === 403 ? Denied : Error;
+  const Failure = response.status === 401 || response.status === 403 ? AccessDeniedError : Error;
   throw new Failure(answer.error ?? `status ${response.status}`);
 }
 
-export function ask<T>(
+export function fetchApi<T>(
   name: string,
   parameters: Readonly<Record<string, string | number | undefined>>,
   signal: AbortSignal,
 ): Promise<T> {
   const query = new URLSearchParams();
   for (const [key, value] of Object.entries(parameters)) if (value !== undefined) query.set(key, String(value));
-  return answerOf(fetch(`api/${name}?${query}`, { signal, headers: proof() }));
+  return parseResponse(fetch(`api/${name}?${query}`, { signal, headers: authHeaders() }));
 }
 
-export function requestChange(change: PageChange, signal: AbortSignal): Promise<Changed> {
-  const headers = { ...proof(), 'Content-Type': 'application/json' };
-  return answerOf(fetch('api/change', { method: 'POST', signal, headers, body: JSON.stringify(change) }));
+export function requestChange(change: PageChange, signal: AbortSignal): Promise<ChangeResponse> {
+  const headers = { ...authHeaders(), 'Content-Type': 'application/json' };
+  return parseResponse(fetch('api/change', { method: 'POST', signal, headers, body: JSON.stringify(change) }));
 }
 
 export function base64(data: Uint8Array): string {

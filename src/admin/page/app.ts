@@ -1,7 +1,7 @@
-import { ask, Denied, type Overview } from './api.ts';
+import { AccessDeniedError, fetchApi, type Overview } from './api.ts';
 import { showSessions, showWatches } from './clients.ts';
+import { credentialsForm, logoutButton } from './credentials.ts';
 import { fill, h } from './dom.ts';
-import { credentialsForm, logoutButton } from './login.ts';
 import { showOverview } from './overview.ts';
 import { showTree } from './tree.ts';
 
@@ -45,7 +45,7 @@ async function show(): Promise<void> {
     fill(
       main,
       h('p', { class: 'error', role: 'alert' }, (error as Error).message),
-      error instanceof Denied ? credentialsForm() : again,
+      error instanceof AccessDeniedError ? credentialsForm() : again,
     );
   }
 }
@@ -53,14 +53,15 @@ async function show(): Promise<void> {
 /** Shows in the header, on every view, whether the server is serving. */
 async function showServer(): Promise<void> {
   try {
-    const { id, mode, epoch } = await ask<Overview>('overview', {}, new AbortController().signal);
+    const { id, mode, epoch } = await fetchApi<Overview>('overview', {}, new AbortController().signal);
     fill(
       server,
       h('span', { class: mode === null ? 'bad' : 'good' }, '● '),
       `server ${id}, ${mode ?? 'no quorum'}, epoch ${epoch}`,
     );
   } catch (error) {
-    const [state, text] = error instanceof Denied ? ['warn', 'access denied'] : ['bad', 'the server is not responding'];
+    const [state, text] =
+      error instanceof AccessDeniedError ? ['warn', 'access denied'] : ['bad', 'the server is not responding'];
     fill(server, h('span', { class: state }, '● '), text);
   }
 }

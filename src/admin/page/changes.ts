@@ -2,11 +2,11 @@ import { AclField, aclTable, OPEN } from './acl.ts';
 import { base64, type PageChange, requestChange, type Znode } from './api.ts';
 import { DataField } from './data-field.ts';
 import { fill, h } from './dom.ts';
-import { bestForm, bytesOf, shown } from './format.ts';
+import { bestFormat, bytesOf, shown } from './format.ts';
 import { linkTo } from './links.ts';
 
 /** The definition of an edit dialog. */
-interface Editing {
+interface EditDialog {
   readonly title: string;
   /** The label of the submit button. */
   readonly action: string;
@@ -24,19 +24,19 @@ interface Editing {
 export function changeButtons(znode: Znode, signal: AbortSignal): HTMLElement[] {
   const { may, stat = {}, isHidden } = znode;
   if (may === undefined) return [];
-  const isWhole = !isHidden && (znode.data == null ? 0 : bytesOf(znode.data).length) === stat.dataLength;
-  const editings: [boolean, string, () => Editing][] = [
-    [may.create && stat.ephemeralOwner == null, 'New child', () => creating(znode)],
-    [may.setData && isWhole, 'Edit data', () => writing(znode)],
-    [may.setAcl, 'Edit ACL', () => protecting(znode)],
-    [may.delete, 'Delete', () => deleting(znode)],
+  const isComplete = !isHidden && (znode.data == null ? 0 : bytesOf(znode.data).length) === stat.dataLength;
+  const editings: [boolean, string, () => EditDialog][] = [
+    [may.create && stat.ephemeralOwner == null, 'New child', () => createDialog(znode)],
+    [may.setData && isComplete, 'Edit data', () => dataDialog(znode)],
+    [may.setAcl, 'Edit ACL', () => aclDialog(znode)],
+    [may.delete, 'Delete', () => deleteDialog(znode)],
   ];
   return editings.flatMap(([isOffered, text, editing]) =>
     isOffered ? [h('button', { type: 'button', onclick: () => open(editing(), signal) }, text)] : [],
   );
 }
 
-function creating({ path }: Znode): Editing {
+function createDialog({ path }: Znode): EditDialog {
   const name = h('input', {
     required: true,
     pattern: '[^\\/]+',
@@ -66,11 +66,11 @@ const dataOf = ({ data }: Znode): Uint8Array => (data == null ? new Uint8Array()
 
 function dataNow(znode: Znode): readonly [HTMLElement, number] {
   const data = dataOf(znode);
-  const text = znode.isHidden ? '(hidden by its ACL)' : shown(data, bestForm(data));
+  const text = znode.isHidden ? '(hidden by its ACL)' : shown(data, bestFormat(data));
   return [h('pre', { tabindex: 0, 'aria-label': 'Current data' }, text), Number(znode.stat?.version ?? -1)];
 }
 
-function writing(znode: Znode): Editing {
+function dataDialog(znode: Znode): EditDialog {
   const { path } = znode;
   const field = new DataField(dataOf(znode));
   return {
@@ -83,7 +83,7 @@ function writing(znode: Znode): Editing {
   };
 }
 
-function protecting({ path, acl, stat }: Znode): Editing {
+function aclDialog({ path, acl, stat }: Znode): EditDialog {
   const field = new AclField(acl ?? []);
   return {
     title: `ACL of ${path}`,
@@ -95,7 +95,7 @@ function protecting({ path, acl, stat }: Znode): Editing {
   };
 }
 
-function deleting({ path, stat }: Znode): Editing {
+function deleteDialog({ path, stat }: Znode): EditDialog {
   return {
     title: `Delete ${path}?`,
     action: 'Delete',
@@ -110,7 +110,7 @@ function deleting({ path, stat }: Znode): Editing {
 
 /** Shows a dialog until the change is applied or cancelled. */
 function open(
-  { title, action, fields, change, conflict, next = (path) => path, ...from }: Editing,
+  { title, action, fields, change, conflict, next = (path) => path, ...from }: EditDialog,
   signal: AbortSignal,
 ): void {
   let { version = 0 } = from;

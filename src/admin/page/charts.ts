@@ -3,7 +3,7 @@ import { h } from './dom.ts';
 import { time as full } from './format.ts';
 
 /** Points that a chart keeps: ten minutes. */
-const MOST = 300;
+const MAX_POINTS = 300;
 const HEIGHT = 150;
 
 const clock = (ms: number): string => full(ms).slice(11);
@@ -26,7 +26,7 @@ export class Chart {
   add(time: number, values: readonly (number | null)[]): void {
     this.#values[0].push(time / 1000);
     for (const [i, value] of values.entries()) this.#values[i + 1].push(value);
-    if (this.#values[0].length > MOST) for (const list of this.#values) list.shift();
+    if (this.#values[0].length > MAX_POINTS) for (const list of this.#values) list.shift();
     if (this.#plot === undefined) this.#draw();
     else this.#plot.setData(this.#values as uPlot.AlignedData);
   }

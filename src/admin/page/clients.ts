@@ -1,4 +1,4 @@
-import { ask, type SessionView } from './api.ts';
+import { fetchApi, type SessionView } from './api.ts';
 import { card, fill, h, table } from './dom.ts';
 import { count, duration } from './format.ts';
 
@@ -12,7 +12,7 @@ function lines(items: readonly HTMLElement[]): HTMLElement {
 }
 
 export async function showSessions(main: HTMLElement, signal: AbortSignal): Promise<void> {
-  const { total, server, sessions } = await ask<{ total: number; server: number; sessions: SessionView[] }>(
+  const { total, server, sessions } = await fetchApi<{ total: number; server: number; sessions: SessionView[] }>(
     'sessions',
     {},
     signal,
@@ -33,7 +33,7 @@ export async function showSessions(main: HTMLElement, signal: AbortSignal): Prom
 }
 
 export async function showWatches(main: HTMLElement, signal: AbortSignal): Promise<void> {
-  const { total, watches } = await ask<{ total: number; watches: { path: string; sessions: string[] }[] }>(
+  const { total, watches } = await fetchApi<{ total: number; watches: { path: string; sessions: string[] }[] }>(
     'watches',
     {},
     signal,

@@ -1,13 +1,13 @@
 import { fill, h } from './dom.ts';
-import { bestForm, type Form, isText } from './format.ts';
+import { bestFormat, type DataFormat, isText } from './format.ts';
 
 /** An editor for data as text, JSON or hexadecimal bytes. */
 export class DataField {
   readonly element = h('div');
   readonly #area = h('textarea', { rows: 10, spellcheck: 'false', 'aria-label': 'Data' });
   readonly #problem = h('p', { class: 'bad', role: 'alert' });
-  readonly #buttons: readonly (readonly [Form, HTMLButtonElement])[];
-  #form: Form = 'text';
+  readonly #buttons: readonly (readonly [DataFormat, HTMLButtonElement])[];
+  #form: DataFormat = 'text';
   /** The JSON is stored without whitespace, and is indented only for editing. */
   #isCompact = false;
 
@@ -23,7 +23,7 @@ export class DataField {
       this.#area,
       this.#problem,
     );
-    this.#show(data, isEditable(data) ? bestForm(data) : 'hex');
+    this.#show(data, isEditable(data) ? bestFormat(data) : 'hex');
   }
 
   /** The data to store. Throws if the content of the field is invalid. */
@@ -34,7 +34,7 @@ export class DataField {
     return new TextEncoder().encode(this.#isCompact ? withoutBlanks(value) : value);
   }
 
-  #change(form: Form): void {
+  #change(form: DataFormat): void {
     fill(this.#problem);
     try {
       const data = this.data();
@@ -46,7 +46,7 @@ export class DataField {
     }
   }
 
-  #show(data: Uint8Array, form: Form): void {
+  #show(data: Uint8Array, form: DataFormat): void {
     const text = form === 'hex' ? hexOf(data) : decode(data);
     // Only if it is lossless: parsing rounds large numbers and drops duplicate keys.
     this.#isCompact = form === 'json' && isPlainJson(text);

@@ -36,10 +36,10 @@ export function time(ms: number): string {
 
 export const bytesOf = (base64: string): Uint8Array => Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0));
 
-export type Form = 'text' | 'json' | 'hex';
+export type DataFormat = 'text' | 'json' | 'hex';
 
 /** Data in the form that suits it: JSON, text, or bytes. */
-export function bestForm(data: Uint8Array): Form {
+export function bestFormat(data: Uint8Array): DataFormat {
   try {
     const text = new TextDecoder('utf-8', { fatal: true }).decode(data);
     if (/^\s*[[{]/.test(text)) JSON.parse(text);
@@ -58,7 +58,7 @@ export function isText(data: Uint8Array): boolean {
   }
 }
 
-export function shown(data: Uint8Array, form: Form): string {
+export function shown(data: Uint8Array, form: DataFormat): string {
   if (form === 'hex') return hexLines(data);
   const text = new TextDecoder().decode(data);
   if (form === 'text') return text;

@@ -1,4 +1,4 @@
-import { ask, type Member, type Overview } from './api.ts';
+import { fetchApi, type MemberView, type Overview } from './api.ts';
 import { Chart } from './charts.ts';
 import { card, fill, h, table } from './dom.ts';
 import { bytes, count, duration } from './format.ts';
@@ -22,7 +22,7 @@ export async function showOverview(main: HTMLElement, signal: AbortSignal): Prom
   );
   let before: Overview | undefined;
   while (!signal.aborted) {
-    const now = await ask<Overview>('overview', {}, signal);
+    const now = await fetchApi<Overview>('overview', {}, signal);
     fill(members, memberTable(now));
     fill(facts, ...factsOf(now));
     const { time, metrics } = now;
@@ -58,7 +58,7 @@ function memberTable(now: Overview): HTMLElement {
   return table(['id', 'host', 'role', 'lag', 'clients'], rows);
 }
 
-function roleOf({ id, role, isAsked, state }: Member, now: Overview): HTMLElement {
+function roleOf({ id, role, isAsked, state }: MemberView, now: Overview): HTMLElement {
   if (id === now.id) return h('span', { class: now.mode === null ? 'bad' : 'good' }, now.mode ?? 'no quorum');
   const learner = now.learners.find((one) => one.id === id);
   if (state !== null) return h('span', { class: 'good' }, state.mode);
@@ -70,7 +70,7 @@ function roleOf({ id, role, isAsked, state }: Member, now: Overview): HTMLElemen
 }
 
 /** How many transactions a member lags behind, if that is known. */
-function lagOf({ id, state }: Member, now: Overview): string {
+function lagOf({ id, state }: MemberView, now: Overview): string {
   const zxid = id === now.id ? now.zxid : (state?.zxid ?? now.learners.find((one) => one.id === id)?.zxid);
   if (zxid === undefined) return '';
   const newest = now.members

@@ -1,10 +1,10 @@
 import { aclTable } from './acl.ts';
-import { ask, type Change, type ChildView, credentials, type History, type Znode } from './api.ts';
+import { type ChildView, credentials, fetchApi, type History, type HistoryEntry, type Znode } from './api.ts';
 import { changeButtons } from './changes.ts';
+import { credentialsForm } from './credentials.ts';
 import { card, fill, h, table } from './dom.ts';
-import { bestForm, bytes, bytesOf, count, type Form, shown, time } from './format.ts';
+import { bestFormat, bytes, bytesOf, count, type DataFormat, shown, time } from './format.ts';
 import { linkTo } from './links.ts';
-import { credentialsForm } from './login.ts';
 
 /** Shows a znode with its children, its data and its history. */
 export async function showTree(
@@ -18,7 +18,7 @@ export async function showTree(
   const slider = h('div', { class: 'row' });
   fill(main, h('h1', {}, ...crumbs(path, at)), slider, h('div', { class: 'tree' }, left, right));
   const past = fillSlider(slider, path, at, signal);
-  const znode = await ask<Znode>('znode', { path, at }, signal);
+  const znode = await fetchApi<Znode>('znode', { path, at }, signal);
   fillChildren(left, znode, at, signal);
   fill(right, ...changesOf(znode, signal), ...detailsOf(znode));
   const history = h('div');
@@ -39,7 +39,9 @@ function crumbs(path: string, at: number | undefined): (HTMLElement | string)[] 
 
 /** A slider that selects a time between the oldest files and now. */
 async function fillSlider(row: HTMLElement, path: string, at: number | undefined, signal: AbortSignal): Promise<void> {
-  const { time: beginning } = await ask<{ time: number | null }>('beginning', {}, signal).catch(() => ({ time: null }));
+  const { time: beginning } = await fetchApi<{ time: number | null }>('beginning', {}, signal).catch(() => ({
+    time: null,
+  }));
   if (beginning === null) return;
   const now = Date.now();
   const label = h('output', { for: 'time' }, at === undefined ? 'now' : time(at));
@@ -69,7 +71,7 @@ async function fillSlider(row: HTMLElement, path: string, at: number | undefined
 async function fillHistory(element: HTMLElement, path: string, signal: AbortSignal): Promise<void> {
   fill(element, h('p', { class: 'soft' }, 'reading the log …'));
   try {
-    const { total, changes, isHidden } = await ask<History>('history', { path }, signal);
+    const { total, changes, isHidden } = await fetchApi<History>('history', { path }, signal);
     const rows = changes.map((change) => [
       h('a', { href: linkTo(path, change.time) }, time(change.time)),
       change.type,
@@ -90,10 +92,10 @@ async function fillHistory(element: HTMLElement, path: string, signal: AbortSign
   }
 }
 
-function dataText({ data }: Change): string {
+function dataText({ data }: HistoryEntry): string {
   if (data === null) return '';
   const raw = bytesOf(data);
-  const text = bestForm(raw) === 'hex' ? `${raw.length} bytes` : new TextDecoder().decode(raw);
+  const text = bestFormat(raw) === 'hex' ? `${raw.length} bytes` : new TextDecoder().decode(raw);
   return text.length > 80 ? `${text.slice(0, 80)} …` : text;
 }
 
@@ -132,7 +134,7 @@ function fillChildren(
     searching = new AbortController();
     if (text === '') return showAll();
     const both = AbortSignal.any([signal, searching.signal]);
-    const { found, isAll } = await ask<{ found: string[]; isAll: boolean }>('search', { text, at }, both);
+    const { found, isAll } = await fetchApi<{ found: string[]; isAll: boolean }>('search', { text, at }, both);
     const links = found.map((one) => h('li', {}, h('a', { href: linkTo(one, at) }, one)));
     fill(
       list,
@@ -172,13 +174,13 @@ function dataCard(data: string | null): HTMLElement {
   if (data === null) return card('Data', h('p', { class: 'soft' }, 'none'));
   const raw = bytesOf(data);
   const text = h('pre', { tabindex: 0 });
-  const forms: Form[] = ['text', 'json', 'hex'];
+  const forms: DataFormat[] = ['text', 'json', 'hex'];
   const buttons = forms.map((form) => h('button', { type: 'button', onclick: () => choose(form) }, form));
-  const choose = (form: Form): void => {
+  const choose = (form: DataFormat): void => {
     fill(text, shown(raw, form));
     for (const [i, button] of buttons.entries()) button.setAttribute('aria-pressed', String(forms[i] === form));
   };
-  choose(bestForm(raw));
+  choose(bestFormat(raw));
   return card(`Data, ${bytes(raw.length)}`, h('div', { class: 'row' }, ...buttons), text);
 }
 

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { type Backup, backup, formatZxid, restore } from '../../index.ts';
 import { jsonText } from '../shell/text.ts';
-import { EXIT, type FileCommand, findHomes, type Output } from './command.ts';
+import { EXIT, type FileCommand, findDirectories, type Output } from './command.ts';
 
 const EXITS = 'Exit codes: 0 success, 1 failure (the reason is printed), 2 invalid command line or file.\n';
 
@@ -32,7 +32,7 @@ export const backupCommand: FileCommand = {
   options: ['json', 'to'],
   words: 2,
   async run({ words: [place, target], to }, output) {
-    const { dataDir, dataLogDir } = await findHomes(place);
+    const { dataDir, dataLogDir } = await findDirectories(place);
     print(await backup(dataDir, resolve(target), { dataLogDir, moment: to }), output);
     await output.flush();
     return EXIT.ok;
@@ -44,7 +44,7 @@ export const restoreCommand: FileCommand = {
   options: ['json'],
   words: 2,
   async run({ words: [source, place] }, output) {
-    const { dataDir, dataLogDir } = await findHomes(place);
+    const { dataDir, dataLogDir } = await findDirectories(place);
     print(await restore(resolve(source), dataDir, { dataLogDir }), output);
     await output.flush();
     return EXIT.ok;

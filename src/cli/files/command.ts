@@ -23,7 +23,7 @@ const OPTIONS = {
 type OptionName = keyof typeof OPTIONS;
 
 /** The parsed command line. */
-export interface Given {
+export interface FileArguments {
   readonly words: readonly string[];
   readonly isRecursive: boolean;
   readonly from: Moment | undefined;
@@ -36,7 +36,7 @@ export interface FileCommand {
   readonly options: readonly OptionName[];
   /** The number of positional arguments. */
   readonly words: number;
-  run(given: Given, output: Output): Promise<number>;
+  run(given: FileArguments, output: Output): Promise<number>;
 }
 
 class UsageError extends Error {}
@@ -49,7 +49,7 @@ export async function runFileCommand(
 ): Promise<number> {
   const output = new Output(stdout, stderr, args.includes('--json'));
   try {
-    const given = readGiven(command, args);
+    const given = parseArguments(command, args);
     if (given !== undefined) return await command.run(given, output);
     stdout.write(command.usage);
     return EXIT.ok;
@@ -69,7 +69,7 @@ export async function runFileCommand(
 }
 
 /** Returns undefined for `--help`. */
-function readGiven({ options, words }: FileCommand, args: readonly string[]): Given | undefined {
+function parseArguments({ options, words }: FileCommand, args: readonly string[]): FileArguments | undefined {
   const { values, positionals } = parsed([...options, 'help'], args);
   if (values.help) return undefined;
   if (positionals.length !== words)
@@ -108,7 +108,9 @@ function readMoment(option: string, text: string | undefined): Moment | undefine
  * Resolves the directories of a server from its data directory or its configuration file. Only two keys of the file are
  * read, so it can be a file that this server would reject.
  */
-export async function findHomes(path: string): Promise<{ readonly dataDir: string; readonly dataLogDir?: string }> {
+export async function findDirectories(
+  path: string,
+): Promise<{ readonly dataDir: string; readonly dataLogDir?: string }> {
   const found = await stat(path).catch(() => undefined);
   if (!found?.isFile()) return { dataDir: resolve(path) };
   const { text } = readTextFile(await readFile(path));

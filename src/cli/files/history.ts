@@ -1,6 +1,6 @@
 import { compareZxid, formatZxid, history, type Long, type Moment, type ZnodeChange } from '../../index.ts';
 import { jsonText } from '../shell/text.ts';
-import { EXIT, type FileCommand, findHomes } from './command.ts';
+import { EXIT, type FileCommand, findDirectories } from './command.ts';
 import { aclText, dataText, timeText } from './text.ts';
 
 const USAGE = `Usage: zab-ensemble history [options] <dataDir | zoo.cfg> <path>
@@ -21,7 +21,7 @@ export const historyCommand: FileCommand = {
   options: ['json', 'from', 'to', 'recursive'],
   words: 2,
   async run({ words: [place, path], isRecursive, from, to }, output) {
-    const { dataDir, dataLogDir } = await findHomes(place);
+    const { dataDir, dataLogDir } = await findDirectories(place);
     let isEmpty = true;
     try {
       for await (const change of history(dataDir, path, { dataLogDir, recursive: isRecursive })) {

@@ -25,18 +25,18 @@ line, 3 it ends in an incomplete write, which the next start truncates from the 
 `;
 
 /** Why a file could not be read to its end. */
-interface Fault {
+interface FileFault {
   readonly message: string;
   readonly isUnfinished: boolean;
 }
 
 /** Consumes a file in chunks and prints lines. Throws where it cannot continue. */
-interface Reader {
+interface FilePrinter {
   push(chunk: Uint8Array): void;
   end(): void;
 }
 
-class FaultError extends Error implements Fault {
+class FaultError extends Error implements FileFault {
   constructor(
     message: string,
     readonly isUnfinished: boolean,
@@ -81,7 +81,12 @@ async function kindOf(path: string): Promise<'log' | 'snapshot' | 'gzip'> {
   return kind as 'log' | 'snapshot';
 }
 
-async function read(path: string, isPacked: boolean, reader: Reader, output: Output): Promise<Fault | undefined> {
+async function read(
+  path: string,
+  isPacked: boolean,
+  reader: FilePrinter,
+  output: Output,
+): Promise<FileFault | undefined> {
   const file = createReadStream(path, { highWaterMark: 0x20000 });
   const unpacked = isPacked ? file.pipe(createGunzip()) : file;
   file.on('error', (error) => unpacked.destroy(error));
@@ -114,7 +119,7 @@ function lineText({ time, zxid, session, cxid, type, path, data, txns, ...named 
   return words.join(' ');
 }
 
-class LogPrinter implements Reader {
+class LogPrinter implements FilePrinter {
   readonly #print: (line: Line) => void;
   readonly #log: LogReader;
 
@@ -165,7 +170,7 @@ function bodyLine({ type, ...rest }: TxnBody): Line {
 
 const bytesOf = (data: Octets | null): Uint8Array | null => (data === null ? null : octetsToBytes(data));
 
-class SnapshotPrinter implements Reader {
+class SnapshotPrinter implements FilePrinter {
   readonly #file: SnapshotFileReader;
 
   constructor(print: (line: Line) => void) {

@@ -13,10 +13,10 @@ import { readServerLine } from '../../membership/server-line.ts';
 import { printable } from '../../util/printable.ts';
 import { deleteQuota, type Limits, limitsText, quotaOf, setQuota } from './quotas.ts';
 import { aclLines, dataText, listText, readAcl, statLines } from './text.ts';
-import { type Arguments, type Form, UsageError } from './words.ts';
+import { type Arguments, type CommandSyntax, UsageError } from './words.ts';
 
 /** The result of a command. */
-export interface Answer {
+export interface CommandResult {
   /** The lines for the standard output. */
   readonly lines?: readonly string[];
   /** An additional message for standard error. */
@@ -26,7 +26,7 @@ export interface Answer {
 }
 
 /** What the commands work on. */
-export interface Place {
+export interface ShellContext {
   readonly session: Session;
   /** Prints an event of a watch. */
   readonly watcher: (event: WatchEvent) => void;
@@ -34,12 +34,12 @@ export interface Place {
   readonly watches: Map<string, () => void>;
 }
 
-export interface Command extends Form {
-  readonly run: (place: Place, args: Arguments) => Promise<Answer>;
+export interface ShellCommand extends CommandSyntax {
+  readonly run: (place: ShellContext, args: Arguments) => Promise<CommandResult>;
 }
 
 const withStat = (args: Arguments, stat: Stat): readonly string[] => (args.has('s') ? statLines(stat) : []);
-const DONE: Answer = { value: null };
+const DONE: CommandResult = { value: null };
 
 const LIMITS: Readonly<Record<string, keyof Limits>> = {
   n: 'count',
@@ -49,10 +49,10 @@ const LIMITS: Readonly<Record<string, keyof Limits>> = {
 };
 
 /** The paths of a subtree, in zkCli's order. */
-async function* below(session: Session, path: string): AsyncGenerator<string> {
+async function* walkSubtree(session: Session, path: string): AsyncGenerator<string> {
   const { children } = await session.getChildren(path);
   yield path;
-  for (const name of children.sort()) yield* below(session, path === '/' ? `/${name}` : `${path}/${name}`);
+  for (const name of children.sort()) yield* walkSubtree(session, path === '/' ? `/${name}` : `${path}/${name}`);
 }
 
 function modeOf(args: Arguments): CreateMode {
@@ -84,7 +84,7 @@ function serverOf(entry: string): NonNullable<MembersChange['add']>[number] {
 const listOf = (texts: readonly string[]): string[] =>
   texts.flatMap((text) => text.split(',')).filter((text) => text.trim() !== '');
 
-export const COMMANDS: Readonly<Record<string, Command>> = {
+export const COMMANDS: Readonly<Record<string, ShellCommand>> = {
   addWatch: {
     usage:
       '[-m mode] path # optional mode is one of [PERSISTENT, PERSISTENT_RECURSIVE] - default is PERSISTENT_RECURSIVE',
@@ -130,12 +130,12 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
       const [path, data, acl] = args.words;
       const ttl = args.number('t');
       const mode = modeOf(args);
-      const made = await session.create(path, data ?? null, {
+      const created = await session.create(path, data ?? null, {
         mode,
         ttl,
         acl: acl === undefined ? undefined : readAcl(acl),
       });
-      return { note: `Created ${made.path}`, value: made };
+      return { note: `Created ${created.path}`, value: created };
     },
   },
   delete: {
@@ -226,7 +226,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
       const [path] = args.words;
       if (args.has('R')) {
         const paths: string[] = [];
-        for await (const found of below(session, path)) paths.push(found);
+        for await (const found of walkSubtree(session, path)) paths.push(found);
         return { lines: paths, value: paths };
       }
       const { children, stat } = await session.getChildren(path, args.has('w') ? { watch: watcher } : {});
@@ -292,7 +292,8 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
       const [path, text] = args.words;
       const acl = readAcl(text);
       if (args.has('R')) {
-        for await (const one of below(session, path)) await session.setAcl(one, acl, { version: args.number('v') });
+        for await (const one of walkSubtree(session, path))
+          await session.setAcl(one, acl, { version: args.number('v') });
         return DONE;
       }
       const stat = await session.setAcl(path, acl, { version: args.number('v') });

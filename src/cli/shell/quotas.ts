@@ -7,9 +7,9 @@ import { UsageError } from './words.ts';
  */
 
 const ROOT = '/zookeeper/quota';
-const folderOf = (path: string): string => (path === '/' ? ROOT : ROOT + path);
-const limitsOf = (path: string): string => `${folderOf(path)}/zookeeper_limits`;
-const statsOf = (path: string): string => `${folderOf(path)}/zookeeper_stats`;
+const quotaPathOf = (path: string): string => (path === '/' ? ROOT : ROOT + path);
+const limitsOf = (path: string): string => `${quotaPathOf(path)}/zookeeper_limits`;
+const statsOf = (path: string): string => `${quotaPathOf(path)}/zookeeper_stats`;
 
 /** The limits of a znode and all below it; -1 for none. */
 export interface Limits {
@@ -62,7 +62,7 @@ async function writeLimits(session: Session, path: string, change: Partial<Limit
     return;
   }
   await refuseOverlap(session, path);
-  await session.createPath(folderOf(path)).catch(() => session.exists(folderOf(path)));
+  await session.createPath(quotaPathOf(path)).catch(() => session.exists(quotaPathOf(path)));
   await session.create(limitsOf(path), limits);
   await session.create(statsOf(path), 'count=0,bytes=0');
 }
@@ -74,15 +74,15 @@ async function refuseOverlap(session: Session, path: string): Promise<void> {
     if ((await quotaOf(session, above)) !== undefined)
       throw new UsageError(`${path} has a parent ${above} which has a quota`);
   }
-  const below = async (folder: string): Promise<string | undefined> => {
-    if ((await session.exists(folder)) === null) return undefined;
-    for (const name of (await session.getChildren(folder)).children) {
-      const found = name === 'zookeeper_limits' ? folder : await below(`${folder}/${name}`);
+  const below = async (quotaPath: string): Promise<string | undefined> => {
+    if ((await session.exists(quotaPath)) === null) return undefined;
+    for (const name of (await session.getChildren(quotaPath)).children) {
+      const found = name === 'zookeeper_limits' ? quotaPath : await below(`${quotaPath}/${name}`);
       if (found !== undefined) return found;
     }
     return undefined;
   };
-  const other = await below(folderOf(path));
+  const other = await below(quotaPathOf(path));
   if (other !== undefined) throw new UsageError(`${path} has a child ${other.slice(ROOT.length)} which has a quota`);
 }
 
@@ -99,9 +99,13 @@ export async function deleteQuota(session: Session, path: string, limits: readon
   }
   await session.delete(limitsOf(path));
   await session.delete(statsOf(path));
-  for (let folder = folderOf(path); folder !== ROOT; folder = folder.slice(0, folder.lastIndexOf('/'))) {
-    if ((await session.getChildren(folder)).children.length > 0) break;
-    await session.delete(folder);
+  for (
+    let quotaPath = quotaPathOf(path);
+    quotaPath !== ROOT;
+    quotaPath = quotaPath.slice(0, quotaPath.lastIndexOf('/'))
+  ) {
+    if ((await session.getChildren(quotaPath)).children.length > 0) break;
+    await session.delete(quotaPath);
   }
   return true;
 }

@@ -4,7 +4,10 @@ import type { ConnectOptions, Credential, SaslLogin } from '../../index.ts';
 import { readTextFile } from '../../util/text-file.ts';
 
 /** The credentials from `--auth` and `--jaas`. Errors never include a password. */
-export function loginOf(given: readonly string[], jaasFile: string | undefined): Pick<ConnectOptions, 'auth' | 'sasl'> {
+export function credentialsOf(
+  given: readonly string[],
+  jaasFile: string | undefined,
+): Pick<ConnectOptions, 'auth' | 'sasl'> {
   const auth: Credential[] = [];
   const logins: SaslLogin[] = jaasFile === undefined ? [] : [loginIn(jaasFile)];
   for (const text of given) {

@@ -2,8 +2,8 @@ import { createInterface, type Interface } from 'node:readline';
 import { parseArgs } from 'node:util';
 import { type ConnectOptions, connect, type Session, TlsError, type WatchEvent, ZabError } from '../../index.ts';
 import { printableLines } from '../../util/printable.ts';
-import { type Answer, COMMANDS, type Place } from './commands.ts';
-import { loginOf } from './sasl-options.ts';
+import { COMMANDS, type CommandResult, type ShellContext } from './commands.ts';
+import { credentialsOf } from './sasl-options.ts';
 import { errorText, jsonText } from './text.ts';
 import { TLS_OPTIONS, tlsOf } from './tls-options.ts';
 import { Arguments, UsageError, wordsOf } from './words.ts';
@@ -36,7 +36,7 @@ Exit codes: 0 success, 1 the last command failed, 2 invalid command line, 127 un
 const EXIT = { ok: 0, failed: 1, misused: 2, unknown: 127 } as const;
 
 /** The commands that the shell handles itself, with their usage. */
-const OWN: Readonly<Record<string, string>> = {
+const BUILTINS: Readonly<Record<string, string>> = {
   close: '',
   connect: 'host:port',
   help: '',
@@ -57,9 +57,9 @@ const EVENTS: Readonly<Record<WatchEvent['type'], string>> = {
 
 /** Runs `zab-ensemble shell`. Resolves to the exit code. */
 export async function runShell(given: readonly string[], version: string): Promise<number> {
-  let begin: Beginning;
+  let begin: ShellArguments;
   try {
-    begin = readBeginning(given);
+    begin = parseShellArguments(given);
   } catch (error) {
     process.stderr.write(`zab-ensemble: ${(error as Error).message}\n\n${USAGE}`);
     return EXIT.misused;
@@ -76,7 +76,7 @@ export async function runShell(given: readonly string[], version: string): Promi
   }
 }
 
-interface Beginning {
+interface ShellArguments {
   readonly servers: string;
   readonly options: ConnectOptions;
   readonly isJson: boolean;
@@ -94,13 +94,13 @@ const OPTIONS = {
   ...TLS_OPTIONS,
 } as const;
 
-const isCommand = (word: string): boolean => Object.hasOwn(COMMANDS, word) || Object.hasOwn(OWN, word);
+const isCommand = (word: string): boolean => Object.hasOwn(COMMANDS, word) || Object.hasOwn(BUILTINS, word);
 
 const takesValue = (word: string): boolean =>
   Object.entries(OPTIONS).some(([name, { type }]) => word === `--${name}` && type === 'string');
 
 /** Options and the address precede the command, which has its own options. */
-function readBeginning(given: readonly string[]): Beginning {
+function parseShellArguments(given: readonly string[]): ShellArguments {
   let at = 0;
   let hasAddress = false;
   for (; at < given.length; at++) {
@@ -118,7 +118,7 @@ function readBeginning(given: readonly string[]): Beginning {
     servers: positionals[0] ?? 'localhost:2181',
     options: {
       timeout,
-      ...loginOf(values.auth, values.jaas),
+      ...credentialsOf(values.auth, values.jaas),
       readOnly: values['read-only'],
       openTimeout: timeout,
       tls: tlsOf(values),
@@ -130,17 +130,17 @@ function readBeginning(given: readonly string[]): Beginning {
 }
 
 class Shell {
-  readonly #begin: Beginning;
+  readonly #arguments: ShellArguments;
   readonly #version: string;
   #servers: string;
-  #place: Place | undefined;
+  #context: ShellContext | undefined;
   #printsWatches = true;
   /** The lines so far, for `history` and `redo`. */
   readonly #lines: string[] = [];
   #input: Interface | undefined;
 
-  constructor(begin: Beginning, version: string) {
-    this.#begin = begin;
+  constructor(begin: ShellArguments, version: string) {
+    this.#arguments = begin;
     this.#version = version;
     this.#servers = begin.servers;
   }
@@ -152,7 +152,9 @@ class Shell {
       return EXIT.unknown;
     }
     try {
-      this.#print(Object.hasOwn(COMMANDS, name) ? await this.#ask(name, words) : await this.#own(name, words));
+      this.#print(
+        Object.hasOwn(COMMANDS, name) ? await this.#runCommand(name, words) : await this.#runBuiltin(name, words),
+      );
       return EXIT.ok;
     } catch (error) {
       this.#fail(error);
@@ -160,21 +162,21 @@ class Shell {
     }
   }
 
-  async #ask(name: string, words: readonly string[]): Promise<Answer> {
+  async #runCommand(name: string, words: readonly string[]): Promise<CommandResult> {
     const command = COMMANDS[name];
     const args = new Arguments(name, command, words);
     return command.run(await this.#connected(), args);
   }
 
-  async #connected(): Promise<Place> {
-    if (this.#place !== undefined) return this.#place;
-    const session = await connect(this.#servers, this.#begin.options);
+  async #connected(): Promise<ShellContext> {
+    if (this.#context !== undefined) return this.#context;
+    const session = await connect(this.#servers, this.#arguments.options);
     // If the session ends, the next call reports it.
-    this.#place = { session, watcher: this.#watcher, watches: new Map() };
-    return this.#place;
+    this.#context = { session, watcher: this.#watcher, watches: new Map() };
+    return this.#context;
   }
 
-  async #own(name: string, [word = '']: readonly string[]): Promise<Answer> {
+  async #runBuiltin(name: string, [word = '']: readonly string[]): Promise<CommandResult> {
     switch (name) {
       case 'close':
         await this.close();
@@ -245,12 +247,15 @@ class Shell {
   async #complete(line: string): Promise<[string[], string]> {
     const last = line.slice(line.lastIndexOf(' ') + 1);
     if (last === line)
-      return [[...Object.keys(COMMANDS), ...Object.keys(OWN)].filter((name) => name.startsWith(line)).sort(), line];
+      return [
+        [...Object.keys(COMMANDS), ...Object.keys(BUILTINS)].filter((name) => name.startsWith(line)).sort(),
+        line,
+      ];
     if (!last.startsWith('/')) return [[], last];
-    const folder = last.slice(0, last.lastIndexOf('/')) || '/';
+    const parent = last.slice(0, last.lastIndexOf('/')) || '/';
     try {
-      const { children } = await (await this.#connected()).session.getChildren(folder);
-      const paths = children.map((name) => (folder === '/' ? `/${name}` : `${folder}/${name}`));
+      const { children } = await (await this.#connected()).session.getChildren(parent);
+      const paths = children.map((name) => (parent === '/' ? `/${name}` : `${parent}/${name}`));
       return [paths.filter((path) => path.startsWith(last)).sort(), last];
     } catch {
       return [[], last];
@@ -259,26 +264,26 @@ class Shell {
 
   readonly #watcher = ({ type, path }: WatchEvent): void => {
     if (!this.#printsWatches) return;
-    if (this.#begin.isJson) process.stdout.write(`${jsonText({ event: type, path })}\n`);
+    if (this.#arguments.isJson) process.stdout.write(`${jsonText({ event: type, path })}\n`);
     else write(process.stdout, `\nWATCHER::\n\nWatchedEvent state:SyncConnected type:${EVENTS[type]} path:${path}`);
     this.#input?.prompt(true);
   };
 
-  #print({ lines = [], note, value }: Answer): void {
-    if (this.#begin.isJson) process.stdout.write(`${jsonText(value)}\n`);
+  #print({ lines = [], note, value }: CommandResult): void {
+    if (this.#arguments.isJson) process.stdout.write(`${jsonText(value)}\n`);
     else if (lines.length > 0) write(process.stdout, lines.join('\n'));
-    if (note !== undefined && !this.#begin.isJson) write(process.stderr, note);
+    if (note !== undefined && !this.#arguments.isJson) write(process.stderr, note);
   }
 
   #fail(error: unknown): void {
     const code = error instanceof TlsError ? error.fault : error instanceof ZabError ? error.code : 'USAGE';
     const text = errorText(error);
-    write(process.stderr, this.#begin.isJson ? jsonText({ error: code, message: text }) : text);
+    write(process.stderr, this.#arguments.isJson ? jsonText({ error: code, message: text }) : text);
   }
 
   async close(): Promise<void> {
-    const session: Session | undefined = this.#place?.session;
-    this.#place = undefined;
+    const session: Session | undefined = this.#context?.session;
+    this.#context = undefined;
     await session?.close().catch(() => {});
   }
 }
@@ -289,6 +294,6 @@ function write(stream: NodeJS.WriteStream, text: string): void {
 }
 
 function helpLines(): string[] {
-  const usages = [...Object.entries(COMMANDS).map(([name, { usage }]) => [name, usage]), ...Object.entries(OWN)];
+  const usages = [...Object.entries(COMMANDS).map(([name, { usage }]) => [name, usage]), ...Object.entries(BUILTINS)];
   return usages.map(([name, usage]) => `\t${name} ${usage}`.trimEnd()).sort();
 }

@@ -65,7 +65,7 @@ export function readAcl(text: string): Acl[] {
 }
 
 /** zkCli's messages for error codes. */
-const SAYINGS: Readonly<Record<string, string>> = {
+const ZKCLI_MESSAGES: Readonly<Record<string, string>> = {
   NO_NODE: 'Node does not exist: ',
   NODE_EXISTS: 'Node already exists: ',
   NOT_EMPTY: 'Node not empty: ',
@@ -78,8 +78,8 @@ const SAYINGS: Readonly<Record<string, string>> = {
 };
 
 export function errorText(error: unknown): string {
-  if (error instanceof ZabError && SAYINGS[error.code] !== undefined && error.path !== undefined)
-    return SAYINGS[error.code] + error.path;
+  if (error instanceof ZabError && ZKCLI_MESSAGES[error.code] !== undefined && error.path !== undefined)
+    return ZKCLI_MESSAGES[error.code] + error.path;
   return error instanceof Error ? error.message : String(error);
 }
 

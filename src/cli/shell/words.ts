@@ -9,7 +9,7 @@ export function wordsOf(line: string): string[] {
 }
 
 /** The syntax of a command. */
-export interface Form {
+export interface CommandSyntax {
   /** As `help` shows it. */
   readonly usage: string;
   /** Options without a value, separated by blanks. */
@@ -17,7 +17,7 @@ export interface Form {
   /** Options with a value, likewise. */
   readonly values?: string;
   /** The minimum and maximum number of positional arguments. @default none */
-  readonly words?: readonly [least: number, most: number];
+  readonly words?: readonly [min: number, max: number];
 }
 
 export class Arguments {
@@ -27,7 +27,7 @@ export class Arguments {
   /** Throws a {@link UsageError} if the arguments do not match the syntax. */
   constructor(
     name: string,
-    { usage, flags = '', values = '', words: [least, most] = [0, 0] }: Form,
+    { usage, flags = '', values = '', words: [min, max] = [0, 0] }: CommandSyntax,
     given: readonly string[],
   ) {
     const words: string[] = [];
@@ -39,7 +39,7 @@ export class Arguments {
       else if (++i === given.length) throw new UsageError(`Missing argument for option: ${option}`);
       else this.#options.set(option, [...(this.#options.get(option) ?? []), given[i]]);
     }
-    if (words.length < least || words.length > most) throw new UsageError(`${name} ${usage}`);
+    if (words.length < min || words.length > max) throw new UsageError(`${name} ${usage}`);
     this.words = words;
   }
 

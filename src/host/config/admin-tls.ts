@@ -1,4 +1,4 @@
-import type { AdminSettings, Draft } from '../../config/draft.ts';
+import type { AdminSettings, ConfigDraft } from '../../config/draft.ts';
 import type { AdminOptions } from '../../seams/http.ts';
 import { tlsFromFiles } from './tls-files.ts';
 
@@ -9,7 +9,7 @@ import { tlsFromFiles } from './tls-files.ts';
  */
 export function adminTlsFromFiles(
   admin: AdminSettings,
-  tls: Draft['tls'],
+  tls: ConfigDraft['tls'],
   hasClientTls: boolean,
 ): Pick<AdminOptions, 'tls' | 'portUnification'> {
   if (!admin.forceHttps && !admin.portUnification) return {};

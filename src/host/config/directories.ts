@@ -9,19 +9,19 @@ const READ = /^(?:snapshot|log)\.[\da-f]+$|^(?:accepted|current)Epoch$/;
  * Returns the reasons why the user of this process cannot use the data directories. It only checks permissions and
  * writes nothing. For a directory that does not exist yet, it checks the nearest existing parent.
  */
-export async function findFolderTroubles(folders: readonly string[]): Promise<string[]> {
-  const troubles: string[] = [];
+export async function findDirectoryProblems(directories: readonly string[]): Promise<string[]> {
+  const problems: string[] = [];
   const check = async (path: string, mode: number): Promise<boolean> => {
-    const reason = await refusal(path, mode);
-    if (reason !== null) troubles.push(`${path}: ${reason}`);
+    const reason = await accessProblem(path, mode);
+    if (reason !== null) problems.push(`${path}: ${reason}`);
     return reason === null;
   };
-  for (const folder of new Set(folders)) {
+  for (const directory of new Set(directories)) {
     // A set, because both can be the same directory.
-    const existing = new Set([await nearest(folder), await nearest(join(folder, 'version-2'))]);
+    const existing = new Set([await nearest(directory), await nearest(join(directory, 'version-2'))]);
     for (const path of existing) {
       const found = await stat(path).catch(() => null);
-      if (found !== null && !found.isDirectory()) troubles.push(`${path}: is not a directory`);
+      if (found !== null && !found.isDirectory()) problems.push(`${path}: is not a directory`);
       else if ((await check(path, R_OK | W_OK | X_OK)) && path.endsWith('version-2')) {
         const names = (await readdir(path)).filter((name) => READ.test(name));
         const newest = names.filter((name) => name.startsWith('log.')).reduce(later, '');
@@ -29,12 +29,12 @@ export async function findFolderTroubles(folders: readonly string[]): Promise<st
       }
     }
   }
-  return [...new Set(troubles)];
+  return [...new Set(problems)];
 }
 
 /** The same check for a file that is created or appended to. */
-export async function findFileTroubles(file: string): Promise<string[]> {
-  const reason = await refusal((await nearest(file)) === file ? file : dirname(file), W_OK);
+export async function findFileProblems(file: string): Promise<string[]> {
+  const reason = await accessProblem((await nearest(file)) === file ? file : dirname(file), W_OK);
   return reason === null ? [] : [`${file}: ${reason}`];
 }
 
@@ -54,7 +54,7 @@ async function nearest(path: string): Promise<string> {
   }
 }
 
-async function refusal(path: string, mode: number): Promise<string | null> {
+async function accessProblem(path: string, mode: number): Promise<string | null> {
   try {
     await access(path, mode);
     return null;

@@ -3,7 +3,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import type { FileDone, FileSystem, OpenFile, OpenMode } from '../../seams/file-system.ts';
 
 /** A file in the overlay: the first `kept` bytes of the real file `origin`, plus the writes made on top of them. */
-interface Draft {
+interface OverlayFile {
   readonly origin?: string;
   kept: number;
   size: number;
@@ -16,31 +16,31 @@ interface Draft {
  */
 export class DryRunFileSystem implements FileSystem {
   /** By real path. Null stands for a deleted file. */
-  readonly #files = new Map<string, Draft | null>();
-  readonly #folders = new Set<string>();
+  readonly #files = new Map<string, OverlayFile | null>();
+  readonly #directories = new Set<string>();
 
   open(path: string, mode: OpenMode, done: (error: Error | null, file?: OpenFile) => void): void {
     later(done, () => {
       const isNew = mode === 'create' || mode === 'createDurable';
-      const draft = isNew ? { kept: 0, size: 0, writes: [] } : this.#existing(path);
-      if (mode !== 'read') this.#files.set(realPath(path), draft);
-      return opened(draft);
+      const file = isNew ? { kept: 0, size: 0, writes: [] } : this.#existing(path);
+      if (mode !== 'read') this.#files.set(realPath(path), file);
+      return opened(file);
     });
   }
 
   readdir(path: string, done: (error: Error | null, names?: readonly string[]) => void): void {
     later(done, () => {
-      const folder = realPath(path);
-      const real = this.#folders.has(folder) ? [] : readdirSync(folder).map((name) => join(folder, name));
-      const all = [...new Set([...real, ...this.#files.keys(), ...this.#folders])];
+      const directory = realPath(path);
+      const real = this.#directories.has(directory) ? [] : readdirSync(directory).map((name) => join(directory, name));
+      const all = [...new Set([...real, ...this.#files.keys(), ...this.#directories])];
       return all
-        .filter((entry) => dirname(entry) === folder && this.#files.get(entry) !== null)
+        .filter((entry) => dirname(entry) === directory && this.#files.get(entry) !== null)
         .map((entry) => basename(entry));
     });
   }
 
   stat(path: string, done: (error: Error | null, size?: number) => void): void {
-    later(done, () => (this.#folders.has(realPath(path)) ? 0 : (this.#find(path)?.size ?? -1)));
+    later(done, () => (this.#directories.has(realPath(path)) ? 0 : (this.#find(path)?.size ?? -1)));
   }
 
   rename(from: string, to: string, done: FileDone): void {
@@ -53,7 +53,8 @@ export class DryRunFileSystem implements FileSystem {
 
   mkdir(path: string, done: FileDone): void {
     later(done, () => {
-      for (let folder = realPath(path); !existsSync(folder); folder = dirname(folder)) this.#folders.add(folder);
+      for (let directory = realPath(path); !existsSync(directory); directory = dirname(directory))
+        this.#directories.add(directory);
     });
   }
 
@@ -65,17 +66,17 @@ export class DryRunFileSystem implements FileSystem {
     later(done, () => succeed);
   }
 
-  #find(path: string): Draft | null {
+  #find(path: string): OverlayFile | null {
     const known = this.#files.get(realPath(path));
     if (known !== undefined) return known;
     const size = statSync(path, { throwIfNoEntry: false })?.size;
     return size === undefined ? null : { origin: path, kept: size, size, writes: [] };
   }
 
-  #existing(path: string): Draft {
-    const draft = this.#find(path);
-    if (draft === null) throw Object.assign(new Error('no such file'), { code: 'ENOENT' });
-    return draft;
+  #existing(path: string): OverlayFile {
+    const file = this.#find(path);
+    if (file === null) throw Object.assign(new Error('no such file'), { code: 'ENOENT' });
+    return file;
   }
 }
 
@@ -83,12 +84,12 @@ export class DryRunFileSystem implements FileSystem {
 const realPath = (path: string): string =>
   existsSync(path) ? realpathSync(path) : join(realPath(dirname(resolve(path))), basename(path));
 
-function opened(draft: Draft): OpenFile {
-  const fd = draft.origin === undefined ? undefined : openSync(draft.origin, 'r');
+function opened(file: OverlayFile): OpenFile {
+  const fd = file.origin === undefined ? undefined : openSync(file.origin, 'r');
   const read = (into: Uint8Array, from: number): number => {
     into.fill(0);
-    if (fd !== undefined && from < draft.kept) readSync(fd, into, 0, Math.min(into.length, draft.kept - from), from);
-    for (const { position, bytes } of draft.writes) {
+    if (fd !== undefined && from < file.kept) readSync(fd, into, 0, Math.min(into.length, file.kept - from), from);
+    for (const { position, bytes } of file.writes) {
       const [start, end] = [Math.max(from, position), Math.min(from + into.length, position + bytes.length)];
       if (start < end) into.set(bytes.subarray(start - position, end - position), start - from);
     }
@@ -99,20 +100,20 @@ function opened(draft: Draft): OpenFile {
     read: (into, at, length, position, done) =>
       later<number>(
         (error, count = 0) => done(error, count),
-        () => read(into.subarray(at, at + Math.max(0, Math.min(length, draft.size - position))), position),
+        () => read(into.subarray(at, at + Math.max(0, Math.min(length, file.size - position))), position),
       ),
     write(bytes, length, position, done) {
-      draft.writes.push({ position, bytes: new Uint8Array(bytes.subarray(0, length)) });
-      draft.size = Math.max(draft.size, position + length);
+      file.writes.push({ position, bytes: new Uint8Array(bytes.subarray(0, length)) });
+      file.size = Math.max(file.size, position + length);
       succeed(done);
     },
     truncate(size, done) {
-      draft.writes = draft.writes.map(({ position, bytes }) => ({
+      file.writes = file.writes.map(({ position, bytes }) => ({
         position,
         bytes: bytes.subarray(0, Math.max(0, size - position)),
       }));
-      draft.kept = Math.min(draft.kept, size);
-      draft.size = size;
+      file.kept = Math.min(file.kept, size);
+      file.size = size;
       succeed(done);
     },
     datasync: succeed,

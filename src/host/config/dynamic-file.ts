@@ -51,8 +51,8 @@ export async function keepMembers(
   await replace(file, `${members.join('\n')}\n`, access);
   const lines = text.split(/\r\n|\r|\n/);
   const isMoved = servers.some((server) => server.id === id && server.client !== undefined);
-  const gone = properties.filter(({ key }) => isMoved && (key === 'clientPort' || key === 'clientPortAddress'));
-  for (const { line: first } of [line, ...listed, ...gone].sort((a, b) => b.line - a.line)) {
+  const obsolete = properties.filter(({ key }) => isMoved && (key === 'clientPort' || key === 'clientPortAddress'));
+  for (const { line: first } of [line, ...listed, ...obsolete].sort((a, b) => b.line - a.line)) {
     let end = first;
     while (/(?<!\\)(?:\\\\)*\\$/.test(lines[end - 1])) end++;
     const replacement = first === line.line ? [...implied, `dynamicConfigFile=${file.replaceAll('\\', '\\\\')}`] : [];
@@ -78,7 +78,7 @@ function impliedSettings(
   id: number | undefined,
 ): string[] {
   const own = new MemberLines();
-  for (const { key, value } of properties) if (key === `server.${id}`) own.take(key, value);
+  for (const { key, value } of properties) if (key === `server.${id}`) own.add(key, value);
   const secure = [...own.servers.values()][0]?.secure;
   const settings = {
     reconfigEnabled: false,
@@ -95,12 +95,12 @@ function impliedSettings(
  * ASCII with `\u` escapes, which ZooKeeper can read.
  */
 async function replace(path: string, text: string, { mode, uid, gid }: Stats): Promise<void> {
-  const draft = `${path}.tmp`;
+  const temporary = `${path}.tmp`;
   const octets = text.replaceAll(/[^\0-\xff]/g, (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`);
-  await rm(draft, { force: true });
+  await rm(temporary, { force: true });
   try {
     // The file can contain passwords, so it is private until its final mode is set.
-    await using file = await open(draft, 'wx', 0o600);
+    await using file = await open(temporary, 'wx', 0o600);
     // Only root can change the owner. Other users can keep the group if they belong to it.
     const hasGroup = await file
       .chown(uid, gid)
@@ -113,10 +113,10 @@ async function replace(path: string, text: string, { mode, uid, gid }: Stats): P
     await file.chmod(hasGroup ? mode & 0o7777 : mode & (0o707 | ((mode & 0o7) << 3)));
     await file.writeFile(octets, 'latin1');
     await file.sync();
-    await rename(draft, path);
+    await rename(temporary, path);
   } finally {
-    await rm(draft, { force: true });
+    await rm(temporary, { force: true });
   }
-  await using folder = await open(dirname(path), 'r');
-  await folder.sync();
+  await using directory = await open(dirname(path), 'r');
+  await directory.sync();
 }

@@ -1,11 +1,11 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { JoinMemory } from '../../node/join.ts';
+import type { MembershipStore } from '../../node/join.ts';
 import { CONFIG_FILE, PROPOSED_ID_FILE, readServerId } from '../../storage/layout.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
 
 /** The id and membership that an earlier run stored in a data directory. As in ZooKeeper, the id is in `myid`. */
-export function keptMembers(dataDir: string): JoinMemory {
+export function membershipStore(dataDir: string): MembershipStore {
   const myid = join(dataDir, 'myid');
   const proposed = join(dataDir, PROPOSED_ID_FILE);
   const proposeId = async (id: number): Promise<void> => {

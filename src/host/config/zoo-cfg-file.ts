@@ -11,7 +11,7 @@ import { loadAuthProviders } from './auth-modules.ts';
 import { fromJaasFile } from './jaas-file.ts';
 import { tlsFromFiles } from './tls-files.ts';
 
-type Logins = Pick<ZooCfgOptions, 'saslUsers' | 'quorumSasl'>;
+type SaslOptions = Pick<ZooCfgOptions, 'saslUsers' | 'quorumSasl'>;
 
 /** The result of `configFromZooCfg`. */
 export interface ZooCfgFile {
@@ -37,7 +37,11 @@ export async function configFromZooCfg(path: string): Promise<ZooCfgFile> {
   const dynamicFile = settingIn(text, 'dynamicConfigFile');
   const myid = dataDir === undefined ? undefined : await contentOf(`${dataDir}/myid`);
   const dynamic = dynamicFile === undefined ? undefined : await contentOf(dynamicFile);
-  const forms = [formWarning('this file', file), formWarning('myid', myid), formWarning('the dynamic file', dynamic)];
+  const forms = [
+    encodingWarning('this file', file),
+    encodingWarning('myid', myid),
+    encodingWarning('the dynamic file', dynamic),
+  ];
   try {
     const { options, warnings, autocreate, tls, sasl, auth, admin } = parseZooCfg(text, {
       myid: myid?.text,
@@ -51,15 +55,15 @@ export async function configFromZooCfg(path: string): Promise<ZooCfgFile> {
     const https = options.admin && {
       admin: { ...options.admin, ...adminTlsFromFiles(admin, tls, clientTls !== undefined) },
     };
-    const logins = sasl.jaasFile === undefined ? {} : await loginsFrom(sasl.jaasFile, sasl, auth, options);
-    if (sasl.jaasFile !== undefined && logins.saslUsers === undefined && !sasl.quorum.enableSasl) {
+    const saslOptions = sasl.jaasFile === undefined ? {} : await saslOptionsFrom(sasl.jaasFile, sasl, auth, options);
+    if (sasl.jaasFile !== undefined && saslOptions.saslUsers === undefined && !sasl.quorum.enableSasl) {
       warnings.push(
         `java.security.auth.login.config: section ${auth.section} is missing, so clients cannot authenticate with SASL`,
       );
     }
     const authProviders = await loadAuthProviders(auth.providers);
     return {
-      options: { ...options, quorumTls, clientTls, ...https, ...logins, authProviders },
+      options: { ...options, quorumTls, clientTls, ...https, ...saslOptions, authProviders },
       warnings: [...forms.flat(), ...warnings],
     };
   } catch (error) {
@@ -70,12 +74,12 @@ export async function configFromZooCfg(path: string): Promise<ZooCfgFile> {
 }
 
 /** Reads the SASL users from the JAAS file. */
-function loginsFrom(
+function saslOptionsFrom(
   path: string,
   { quorum }: SaslSettings,
   auth: ClientAuthSettings,
   options: ZooCfgOptions,
-): Promise<Logins> {
+): Promise<SaslOptions> {
   return fromJaasFile(path, (jaas) => {
     const saslUsers = clientUsersFrom(jaas, auth);
     if (saslUsers === undefined && options.enforceAuthSchemes?.join() === 'sasl') {
@@ -89,7 +93,7 @@ function loginsFrom(
 }
 
 /** ZooKeeper reads a byte-order mark as a part of the first key, and cannot read UTF-16 at all. */
-function formWarning(name: string, file: TextFile | undefined): string[] {
+function encodingWarning(name: string, file: TextFile | undefined): string[] {
   if (file === undefined || file.form === 'plain') return [];
   return [`${name} is ${file.form}: this server reads it, but ZooKeeper does not. Save it as ASCII`];
 }
@@ -117,9 +121,9 @@ function settingIn(text: string, key: string): string | undefined {
 }
 
 async function mustExist({ dataDir, dataLogDir = dataDir }: ZooCfgOptions): Promise<void> {
-  for (const folder of new Set([dataDir, dataLogDir])) {
-    const found = await stat(folder).catch(() => undefined);
+  for (const directory of new Set([dataDir, dataLogDir])) {
+    const found = await stat(directory).catch(() => undefined);
     if (!found?.isDirectory())
-      throw new ZabError('BAD_OPTIONS', `${folder}: no such directory, and datadir.autocreate=false`);
+      throw new ZabError('BAD_OPTIONS', `${directory}: no such directory, and datadir.autocreate=false`);
   }
 }

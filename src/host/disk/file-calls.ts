@@ -1,24 +1,31 @@
-type Result<T = void> = (error: Error | null, value: T) => void;
-type Failure = (error: Error | null) => void;
+type ResultCallback<T = void> = (error: Error | null, value: T) => void;
+type ErrorCallback = (error: Error | null) => void;
 
 /**
  * The `node:fs` functions that a running replica calls. That module runs them in libuv's thread pool, which the entire
  * process shares.
  */
 export interface FileCalls {
-  open(path: string, flags: number, mode: number, done: Result<number>): void;
-  read(fd: number, into: Uint8Array, at: number, length: number, position: number, done: Result<number>): void;
-  write(fd: number, bytes: Uint8Array, at: number, length: number, position: number, done: Result<number>): void;
-  ftruncate(fd: number, size: number, done: Failure): void;
-  fdatasync(fd: number, done: Failure): void;
-  fsync(fd: number, done: Failure): void;
-  close(fd: number, done: Failure): void;
-  readdir(path: string, done: Result<string[]>): void;
-  stat(path: string, done: Result<{ readonly size: number }>): void;
-  rename(from: string, to: string, done: Failure): void;
-  unlink(path: string, done: Failure): void;
+  open(path: string, flags: number, mode: number, done: ResultCallback<number>): void;
+  read(fd: number, into: Uint8Array, at: number, length: number, position: number, done: ResultCallback<number>): void;
+  write(
+    fd: number,
+    bytes: Uint8Array,
+    at: number,
+    length: number,
+    position: number,
+    done: ResultCallback<number>,
+  ): void;
+  ftruncate(fd: number, size: number, done: ErrorCallback): void;
+  fdatasync(fd: number, done: ErrorCallback): void;
+  fsync(fd: number, done: ErrorCallback): void;
+  close(fd: number, done: ErrorCallback): void;
+  readdir(path: string, done: ResultCallback<string[]>): void;
+  stat(path: string, done: ResultCallback<{ readonly size: number }>): void;
+  rename(from: string, to: string, done: ErrorCallback): void;
+  unlink(path: string, done: ErrorCallback): void;
   mkdir(path: string, options: { readonly recursive: true }, done: (error: Error | null, first?: string) => void): void;
-  rmdir(path: string, done: Failure): void;
-  writeFile(path: string, text: string, options: { readonly flag: string }, done: Failure): void;
-  utimes(path: string, accessed: Date, modified: Date, done: Failure): void;
+  rmdir(path: string, done: ErrorCallback): void;
+  writeFile(path: string, text: string, options: { readonly flag: string }, done: ErrorCallback): void;
+  utimes(path: string, accessed: Date, modified: Date, done: ErrorCallback): void;
 }

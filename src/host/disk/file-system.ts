@@ -13,7 +13,7 @@ import { takeLock } from './process-lock.ts';
 const DSYNC = process.platform === 'linux' || process.platform === 'freebsd' ? (fs.constants.O_DSYNC ?? 0) : 0;
 
 /** Node.js reports success as null, Deno as undefined. */
-const told =
+const normalized =
   (done: FileDone) =>
   (error?: Error | null): void =>
     done(error ?? null);
@@ -56,10 +56,10 @@ function fileSystemOn(lanes: () => Lanes): FileSystem {
         else done(error);
       });
     },
-    rename: (from, to, done) => lanes().urgent.rename(from, to, told(done)),
-    unlink: (path, done) => lanes().bulk.unlink(path, told(done)),
+    rename: (from, to, done) => lanes().urgent.rename(from, to, normalized(done)),
+    unlink: (path, done) => lanes().bulk.unlink(path, normalized(done)),
     mkdir: (path, done) => mkdir(lanes().urgent, path, unsynced, done),
-    rmdir: (path, done) => lanes().bulk.rmdir(path, told(done)),
+    rmdir: (path, done) => lanes().bulk.rmdir(path, normalized(done)),
     fsyncDir: (path, done) => fsyncDir(lanes().urgent, path, done),
     lock: (path, done, notes) => takeLock(path, done, notes, undefined, lanes().urgent),
   };
@@ -86,11 +86,11 @@ function mkdir(calls: FileCalls, path: string, unsynced: Map<string, string>, do
     if (error || first === undefined) return done(error ?? null);
     unsynced.delete(path);
     const top = resolve(first);
-    const syncAbove = (made: string): void =>
-      fsyncDir(calls, dirname(made), (syncError) => {
+    const syncAbove = (directory: string): void =>
+      fsyncDir(calls, dirname(directory), (syncError) => {
         if (syncError) unsynced.set(path, first);
-        const above = dirname(made);
-        if (syncError || made === top || made === above) done(syncError);
+        const above = dirname(directory);
+        if (syncError || directory === top || directory === above) done(syncError);
         else syncAbove(above);
       });
     syncAbove(resolve(path));
@@ -151,14 +151,14 @@ class NodeFile implements OpenFile {
   }
 
   truncate(size: number, done: FileDone): void {
-    this.#calls.ftruncate(this.#fd, size, told(done));
+    this.#calls.ftruncate(this.#fd, size, normalized(done));
   }
 
   datasync(done: FileDone): void {
-    this.#calls.fdatasync(this.#fd, told(done));
+    this.#calls.fdatasync(this.#fd, normalized(done));
   }
 
   close(done: FileDone): void {
-    this.#calls.close(this.#fd, told(done));
+    this.#calls.close(this.#fd, normalized(done));
   }
 }

@@ -5,19 +5,19 @@ import { dirname } from 'node:path';
 /**
  * The longest path of a Unix socket: 104 bytes on macOS and 108 on Linux, with the final zero byte.
  */
-const LONGEST_ADDRESS = 103;
+const MAX_ADDRESS_BYTES = 103;
 
 /**
  * A Unix socket that shows that a thread is alive. The system closes it when the thread ends for
  * any reason, and accepts connections even while the thread is busy or stopped. It can be reached
  * from every container on the machine.
  */
-export interface LifeSocket {
+export interface LivenessSocket {
   end(): Promise<void>;
 }
 
 /** Listens at `path`. Null if the file system or the host has no Unix sockets. */
-export async function openLifeSocket(path: string): Promise<LifeSocket | null> {
+export async function openLivenessSocket(path: string): Promise<LivenessSocket | null> {
   // Listen under a temporary name first, so that other processes never find a socket that does not accept connections
   // yet. When the thread ends, Node.js removes only the temporary name, so the final one remains and refuses
   // connections.
@@ -39,7 +39,7 @@ export async function openLifeSocket(path: string): Promise<LifeSocket | null> {
 
 /** Whether the thread that listens at `path` is alive; null if unknown. */
 export function isListening(path: string): Promise<boolean | null> {
-  const ask = (address: string): Promise<boolean | null> =>
+  const probe = (address: string): Promise<boolean | null> =>
     new Promise((resolve) => {
       const socket = connect(address);
       socket.once('connect', () => {
@@ -48,7 +48,7 @@ export function isListening(path: string): Promise<boolean | null> {
       });
       socket.once('error', (error: NodeJS.ErrnoException) => resolve(error.code === 'ECONNREFUSED' ? false : null));
     });
-  return withAddress(path, ask).catch(() => null);
+  return withAddress(path, probe).catch(() => null);
 }
 
 function listen(address: string): Promise<Server> {
@@ -68,11 +68,11 @@ function listen(address: string): Promise<Server> {
 
 /** Calls `use` with a path to the same socket that is short enough. */
 async function withAddress<T>(path: string, use: (address: string) => Promise<T>): Promise<T> {
-  if (Buffer.byteLength(path) <= LONGEST_ADDRESS) return use(path);
-  const folder = await fs.open(dirname(path));
+  if (Buffer.byteLength(path) <= MAX_ADDRESS_BYTES) return use(path);
+  const directory = await fs.open(dirname(path));
   try {
-    return await use(`/proc/self/fd/${folder.fd}${path.slice(dirname(path).length)}`);
+    return await use(`/proc/self/fd/${directory.fd}${path.slice(dirname(path).length)}`);
   } finally {
-    await folder.close();
+    await directory.close();
   }
 }

@@ -9,7 +9,7 @@ import type { FileDone, LockNotes } from '../../seams/file-system.ts';
 import { lacksDescriptor } from '../../storage/descriptor-wait.ts';
 import { clearTimeout, monotonicNow, setTimeout } from '../../util/host-timers.ts';
 import type { FileCalls } from './file-calls.ts';
-import { isListening, type LifeSocket, openLifeSocket } from './liveness-socket.ts';
+import { isListening, type LivenessSocket, openLivenessSocket } from './liveness-socket.ts';
 
 /*
  * A lock is a file whose name identifies its holder. A process first creates its own file and then
@@ -33,16 +33,16 @@ export interface LockTimes {
   /** The interval between a holder's writes. */
   readonly beat: number;
   /** How long a holder can go without writing before it counts as dead. Longer than a busy event loop is blocked. */
-  readonly patience: number;
+  readonly timeout: number;
 }
 
-const TIMES: LockTimes = { beat: 2000, patience: 20_000 };
+const TIMES: LockTimes = { beat: 2000, timeout: 20_000 };
 
 /**
  * File systems (magic numbers of statfs) that only one machine can use: ext, xfs, btrfs, tmpfs,
  * overlay, f2fs, zfs.
  */
-const OWN_DISKS = new Set([0xef53, 0x58465342, 0x9123683e, 0x01021994, 0x794c7630, 0xf2f52010, 0x2fc12fc1]);
+const LOCAL_FILE_SYSTEMS = new Set([0xef53, 0x58465342, 0x9123683e, 0x01021994, 0x794c7630, 0xf2f52010, 0x2fc12fc1]);
 
 /** The fields of a lock file's name. */
 interface Holder {
@@ -53,7 +53,7 @@ interface Holder {
   /** Identifies the machine's boot: its boot id, or a hash of the host name. */
   readonly boot: string;
   /** Null for a holder of an early version, which has no socket and no heartbeat. */
-  readonly life: { readonly pidNamespace: string; readonly isOwnDisk: boolean; readonly socket: string } | null;
+  readonly liveness: { readonly pidNamespace: string; readonly isLocalDisk: boolean; readonly socket: string } | null;
 }
 
 const UNKNOWN = '0';
@@ -81,12 +81,12 @@ class ProcessLock {
   readonly #times: LockTimes;
   readonly #calls: FileCalls;
   #own: Holder | null = null;
-  #socket: LifeSocket | null = null;
+  #socket: LivenessSocket | null = null;
   #beats = 0;
   #beating: ReturnType<typeof setTimeout> | undefined;
   #lastBeat = 0;
   /** Aborts the wait for the heartbeats of other holders. */
-  readonly #givenUp = new AbortController();
+  readonly #abort = new AbortController();
 
   constructor(path: string, notes: LockNotes | undefined, times: LockTimes, calls: FileCalls) {
     this.#path = path;
@@ -96,12 +96,12 @@ class ProcessLock {
   }
 
   async take(): Promise<void> {
-    const own = newHolder(this.#path, await isOwnDisk(dirname(this.#path)));
+    const own = newHolder(this.#path, await isLocalDisk(dirname(this.#path)));
     this.#own = own;
     try {
-      this.#socket = await openLifeSocket(own.life!.socket);
-      await fs.writeFile(own.file, this.#mark(), { flag: 'wx' });
-      this.#planBeat();
+      this.#socket = await openLivenessSocket(own.liveness!.socket);
+      await fs.writeFile(own.file, this.#heartbeatText(), { flag: 'wx' });
+      this.#scheduleBeat();
       const other = await this.#findHolder(own);
       if (other !== null)
         throw new ZabError(
@@ -109,7 +109,7 @@ class ProcessLock {
           `${this.#path}: the data directory is in use by ${describe(other, own)}`,
         );
     } catch (error) {
-      this.#givenUp.abort();
+      this.#abort.abort();
       await this.release().catch(() => {});
       throw error;
     }
@@ -130,9 +130,9 @@ class ProcessLock {
   // ---- this holder's heartbeat ----
 
   /** Always the same length, so that a concurrent read never sees a partial value. */
-  #mark = (): string => `${String(this.#beats++).padStart(12, '0')}\n`;
+  #heartbeatText = (): string => `${String(this.#beats++).padStart(12, '0')}\n`;
 
-  #planBeat(): void {
+  #scheduleBeat(): void {
     this.#lastBeat = monotonicNow();
     this.#beating = setTimeout(() => void this.#beat(), this.#times.beat);
     this.#beating.unref?.();
@@ -143,21 +143,21 @@ class ProcessLock {
     try {
       // After a long stall another process might have taken over, so check the file synchronously, without further
       // delay.
-      if (monotonicNow() - this.#lastBeat > this.#times.patience / 2 && !existsSync(own.file)) return this.#lost(own);
+      if (monotonicNow() - this.#lastBeat > this.#times.timeout / 2 && !existsSync(own.file)) return this.#lost(own);
       await this.#touch(own.file);
     } catch (error) {
       // Other errors are retried at the next heartbeat: a full or slow disk does not release the
       // lock.
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return this.#lost(own);
     }
-    if (this.#own === own) this.#planBeat();
+    if (this.#own === own) this.#scheduleBeat();
   }
 
   /** Without a free file descriptor only the file's timestamp is updated, which needs none. */
   #touch(file: string): Promise<void> {
     return new Promise((resolve, reject) => {
       const settle = (error: Error | null): void => (error ? reject(error) : resolve());
-      this.#calls.writeFile(file, this.#mark(), { flag: 'r+' }, (error) => {
+      this.#calls.writeFile(file, this.#heartbeatText(), { flag: 'r+' }, (error) => {
         if (lacksDescriptor(error)) this.#calls.utimes(file, new Date(), new Date(), settle);
         else settle(error);
       });
@@ -179,47 +179,47 @@ class ProcessLock {
       .map((name) => parse(this.#path, name))
       .filter((holder) => holder !== null && holder.file !== own.file) as Holder[];
     return new Promise((resolve, reject) => {
-      const looks = others.map(async (other) => {
+      const checks = others.map(async (other) => {
         if (await this.#isAlive(other, own)) return resolve(other);
         // If this fails, the next process that looks for holders tries again.
-        if (other.life !== null) await fs.rm(other.life.socket, { force: true }).catch(() => {});
+        if (other.liveness !== null) await fs.rm(other.liveness.socket, { force: true }).catch(() => {});
         await fs.rm(other.file, { force: true }).catch(() => {});
       });
-      Promise.all(looks).then(() => resolve(null), reject);
+      Promise.all(checks).then(() => resolve(null), reject);
     });
   }
 
   async #isAlive(other: Holder, own: Holder): Promise<boolean> {
     const isSameBoot = other.boot === own.boot;
-    if (other.life === null) {
+    if (other.liveness === null) {
       if (isSameBoot || other.boot === UNKNOWN) return isRunning(other);
       return other.started !== UNKNOWN && other.pid !== own.pid && startOf(other.pid) === other.started;
     }
-    const listens = await isListening(other.life.socket);
+    const listens = await isListening(other.liveness.socket);
     if (listens === true) return true;
-    const isOwnDisk = other.life.isOwnDisk && own.life!.isOwnDisk;
-    const seesIt = isSameBoot && other.life.pidNamespace === own.life!.pidNamespace;
+    const isLocalDisk = other.liveness.isLocalDisk && own.liveness!.isLocalDisk;
+    const seesIt = isSameBoot && other.liveness.pidNamespace === own.liveness!.pidNamespace;
     // Without a local disk, a refused connection proves nothing: two mounts of a network file system do not share their
     // sockets.
-    if (listens === false && (isOwnDisk || (seesIt && other.pid === own.pid))) return false;
+    if (listens === false && (isLocalDisk || (seesIt && other.pid === own.pid))) return false;
     if (seesIt && !isRunning(other)) return false;
     return this.#hasHeartbeat(other);
   }
 
   /** Waits for the holder's file to change. */
   async #hasHeartbeat({ file }: Holder): Promise<boolean> {
-    const { beat, patience } = this.#times;
-    const { signal } = this.#givenUp;
-    const first = await look(file);
+    const { beat, timeout } = this.#times;
+    const { signal } = this.#abort;
+    const first = await readHeartbeat(file);
     if (first === null) return false;
-    const end = monotonicNow() + patience;
-    this.#notes?.waiting(`${file}: waiting up to ${patience / 1000} s to see whether its process is alive`, () =>
-      this.#givenUp.abort(),
+    const end = monotonicNow() + timeout;
+    this.#notes?.waiting(`${file}: waiting up to ${timeout / 1000} s to see whether its process is alive`, () =>
+      this.#abort.abort(),
     );
     while (monotonicNow() < end) {
       await new Promise((resolve) => setTimeout(resolve, beat / 2));
       if (signal.aborted) throw new ZabError('DIRECTORY_LOCKED', `${this.#path}: aborted while waiting for the lock`);
-      const now = await look(file);
+      const now = await readHeartbeat(file);
       if (now === null) return false;
       if (now !== first) return true;
     }
@@ -231,7 +231,7 @@ class ProcessLock {
  * A text that changes with every heartbeat; null if the file does not exist. It includes the
  * content, because network file systems cache old modification times.
  */
-async function look(file: string): Promise<string | null> {
+async function readHeartbeat(file: string): Promise<string | null> {
   try {
     const text = await fs.readFile(file, 'utf8').catch(() => '');
     return `${(await fs.stat(file)).mtimeMs} ${text}`;
@@ -243,7 +243,7 @@ async function look(file: string): Promise<string | null> {
 
 // ---- names ----
 
-function newHolder(path: string, isOwnDisk: boolean): Holder {
+function newHolder(path: string, isLocalDisk: boolean): Holder {
   const { pid } = process;
   const [started, boot, pidNamespace, token] = [
     startOf(pid),
@@ -251,8 +251,8 @@ function newHolder(path: string, isOwnDisk: boolean): Holder {
     ownPidNamespace(),
     randomBytes(6).toString('hex'),
   ];
-  const file = `${path}.${pid}.${started}.${boot}.${pidNamespace}${isOwnDisk ? 1 : 0}${token}`;
-  return { file, pid, started, boot, life: { pidNamespace, isOwnDisk, socket: socketOf(path, token) } };
+  const file = `${path}.${pid}.${started}.${boot}.${pidNamespace}${isLocalDisk ? 1 : 0}${token}`;
+  return { file, pid, started, boot, liveness: { pidNamespace, isLocalDisk, socket: socketOf(path, token) } };
 }
 
 function parse(path: string, name: string): Holder | null {
@@ -263,17 +263,17 @@ function parse(path: string, name: string): Holder | null {
   );
   if (parts === null) return null;
   const [, pid, started, boot, pidNamespace, disk, token] = parts;
-  const life =
-    pidNamespace === undefined ? null : { pidNamespace, isOwnDisk: disk === '1', socket: socketOf(path, token) };
-  return { file: `${dirname(path)}/${name}`, pid: Number(pid), started, boot, life };
+  const liveness =
+    pidNamespace === undefined ? null : { pidNamespace, isLocalDisk: disk === '1', socket: socketOf(path, token) };
+  return { file: `${dirname(path)}/${name}`, pid: Number(pid), started, boot, liveness };
 }
 
 /** Short, because the path of a Unix socket is limited. */
 const socketOf = (path: string, token: string): string => `${path}.${token}.socket`;
 
-function describe({ pid, boot, life }: Holder, own: Holder): string {
-  if (boot !== own.boot && life?.isOwnDisk === false) return `process ${pid} of another machine`;
-  return life === null || life.pidNamespace === own.life!.pidNamespace
+function describe({ pid, boot, liveness }: Holder, own: Holder): string {
+  if (boot !== own.boot && liveness?.isLocalDisk === false) return `process ${pid} of another machine`;
+  return liveness === null || liveness.pidNamespace === own.liveness!.pidNamespace
     ? `process ${pid}`
     : `process ${pid} of another container`;
 }
@@ -297,7 +297,7 @@ function isRunning(holder: Holder): boolean {
  * the name, which may contain spaces and parentheses.
  */
 function startOf(pid: number): string {
-  const stat = tell(() => readFileSync(`/proc/${pid}/stat`, 'utf8'));
+  const stat = readOrEmpty(() => readFileSync(`/proc/${pid}/stat`, 'utf8'));
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return fields[0] === 'Z' || fields[0] === 'X' ? GONE : (fields[19] ?? UNKNOWN);
 }
@@ -305,7 +305,7 @@ function startOf(pid: number): string {
 /** This machine's boot id. Without one, a hash of the host name, which distinguishes machines that share a volume. */
 function ownBoot(): string {
   return (
-    tell(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')).trim() ||
+    readOrEmpty(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8')).trim() ||
     createHash('sha1').update(hostname()).digest('hex')
   );
 }
@@ -315,7 +315,7 @@ function ownBoot(): string {
  * other.
  */
 function ownPidNamespace(): string {
-  const link = tell(() => readlinkSync('/proc/self/ns/pid'));
+  const link = readOrEmpty(() => readlinkSync('/proc/self/ns/pid'));
   const inode = /\d+/.exec(link)?.[0];
   if (inode === undefined && process.platform === 'linux') return randomBytes(8).toString('hex');
   return BigInt(inode ?? 0)
@@ -323,18 +323,18 @@ function ownPidNamespace(): string {
     .padStart(16, '0');
 }
 
-function tell(ask: () => string): string {
+function readOrEmpty(read: () => string): string {
   try {
-    return ask();
+    return read();
   } catch {
     return '';
   }
 }
 
-async function isOwnDisk(folder: string): Promise<boolean> {
+async function isLocalDisk(directory: string): Promise<boolean> {
   if (process.platform !== 'linux') return false;
   try {
-    return OWN_DISKS.has((await fs.statfs(folder)).type);
+    return LOCAL_FILE_SYSTEMS.has((await fs.statfs(directory)).type);
   } catch {
     return false;
   }

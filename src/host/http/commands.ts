@@ -1,13 +1,13 @@
-import { answerCommand, COMMANDS, type Command, NOT_SERVING } from '../../admin/commands.ts';
+import { type AdminCommand, COMMANDS, NOT_SERVING, runCommand } from '../../admin/commands.ts';
 import { Turns } from '../../admin/pacing.ts';
-import { everybody, operators, readersOfAll } from '../../admin/policy.ts';
+import { anyone, operators, readersOfAll } from '../../admin/policy.ts';
 import { snapshotFile } from '../../admin/snapshot-command.ts';
 import { formatZxid } from '../../model/zxid.ts';
 import type { AdminOptions } from '../../seams/http.ts';
-import { commandAnswer, commandRefusal } from './command-answer.ts';
+import { commandRefusal, commandResponse } from './command-response.ts';
 import { restoreRoute } from './restore.ts';
-import type { Exchange, Route } from './router.ts';
-import type { HttpAnswer } from './server.ts';
+import type { HttpExchange, Route } from './router.ts';
+import type { HttpResponse } from './server.ts';
 
 const baseOf = ({ commandUrl = '/commands' }: AdminOptions): string => commandUrl;
 
@@ -22,7 +22,7 @@ export function commandRoutes(options: AdminOptions): Route[] {
   return [
     {
       paths: [base, `${base}/`],
-      policy: everybody,
+      policy: anyone,
       isCrossSite: true,
       answer: () => ({ type: 'text/html; charset=utf-8', body: links }),
     },
@@ -35,18 +35,18 @@ export function commandRoutes(options: AdminOptions): Route[] {
 }
 
 /** As in ZooKeeper, an unknown command returns status 200. Undefined for a path outside the command URL. */
-export function unknownCommand(path: string, options: AdminOptions): HttpAnswer | undefined {
+export function unknownCommand(path: string, options: AdminOptions): HttpResponse | undefined {
   const prefix = `${baseOf(options)}/`;
   if (!path.startsWith(prefix)) return undefined;
   const command = path.slice(prefix.length);
-  return commandAnswer({ command, error: `Unknown command: ${command}` });
+  return commandResponse({ command, error: `Unknown command: ${command}` });
 }
 
-const reportRoute = (command: Command): Route => ({
+const reportRoute = (command: AdminCommand): Route => ({
   paths: command.names,
-  policy: command.word === null ? everybody : operators(command.word),
+  policy: command.word === null ? anyone : operators(command.word),
   isCrossSite: command.isMonitoring,
-  answer: async ({ host, caller }) => commandAnswer(await answerCommand(command, host, caller)),
+  answer: async ({ host, caller }) => commandResponse(await runCommand(command, host, caller)),
 });
 
 const SNAPSHOT_OFF = 'The snapshot command is disabled: enable it with admin.snapshot.enabled (option admin.snapshot)';
@@ -60,8 +60,8 @@ const snapshotRoute = ({ snapshot = true }: AdminOptions, turns: Turns): Route =
 });
 
 /** Runs in the same turn as the policy, so the snapshot has the ACLs that were checked. */
-function download({ host: { report, audit }, caller }: Exchange, turns: Turns): HttpAnswer {
-  if (report.mode === null) return commandAnswer({ command: 'snapshot', error: NOT_SERVING }, 503);
+function download({ host: { report, audit }, caller }: HttpExchange, turns: Turns): HttpResponse {
+  if (report.mode === null) return commandResponse({ command: 'snapshot', error: NOT_SERVING }, 503);
   const source = report.openSnapshot();
   audit?.command('snapshot', caller.ids, 'success');
   return {

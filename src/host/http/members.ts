@@ -11,19 +11,19 @@ export interface MemberState {
 }
 
 /** The timeout for a member's response, in ms. */
-const PATIENCE = 1000;
+const QUERY_TIMEOUT = 1000;
 
 /**
  * Queries a member's client port with `srvr`, which is always enabled. Resolves with null if the configuration has no
  * client port for the member, or if it does not respond.
  */
-export function askMember({ host, client }: ServerSpec): Promise<MemberState | null> {
+export function queryMember({ host, client }: ServerSpec): Promise<MemberState | null> {
   if (client === undefined) return Promise.resolve(null);
-  const isAnywhere = client.host === '0.0.0.0' || client.host === '::';
+  const isWildcard = client.host === '0.0.0.0' || client.host === '::';
   return new Promise((resolve) => {
     let text = '';
-    const socket = connect({ host: isAnywhere ? host : client.host, port: client.port }, () => socket.write('srvr'));
-    socket.setTimeout(PATIENCE, () => socket.destroy());
+    const socket = connect({ host: isWildcard ? host : client.host, port: client.port }, () => socket.write('srvr'));
+    socket.setTimeout(QUERY_TIMEOUT, () => socket.destroy());
     socket.on('data', (chunk) => {
       text += chunk;
     });

@@ -5,11 +5,11 @@ import type { PageArchive } from '../../admin/page-archive.ts';
 import { PageError } from '../../admin/page-error.ts';
 import { overview, sessions, watches } from '../../admin/page-server.ts';
 import { PageTree } from '../../admin/page-tree.ts';
-import { clients, everybody, operators, type Policy } from '../../admin/policy.ts';
+import { anyone, clients, operators, type Policy } from '../../admin/policy.ts';
 import { isStorageError, ZabError } from '../../model/errors.ts';
-import { askMember } from './members.ts';
-import type { Exchange, Route } from './router.ts';
-import { bodyOf, type HttpAnswer } from './server.ts';
+import { queryMember } from './members.ts';
+import type { HttpExchange, Route } from './router.ts';
+import { bodyOf, type HttpResponse } from './server.ts';
 
 /** The page's files. */
 const FILES: readonly (readonly [path: string, name: string, type: string])[] = [
@@ -19,7 +19,7 @@ const FILES: readonly (readonly [path: string, name: string, type: string])[] = 
 ];
 
 /** The location of these files, relative to the built library or to the source. */
-const FOLDER = new URL(import.meta.url.endsWith('.ts') ? '../../../dist/page/' : './page/', import.meta.url);
+const PAGE_DIRECTORY = new URL(import.meta.url.endsWith('.ts') ? '../../../dist/page/' : './page/', import.meta.url);
 
 /** The page loads nothing from other origins and cannot be framed. */
 const CONTENT_POLICY =
@@ -31,20 +31,20 @@ const MAX_CHANGE = 2 << 20;
 const READ_ONLY = 'This page is read-only: enable changes with admin.page.changes.enabled (option admin.pageChanges).';
 
 /** The routes of the admin page and of its API. */
-export function pageRoutes(archive: PageArchive | undefined, takesChanges: boolean): Route[] {
-  const tree = new PageTree(archive, takesChanges);
+export function pageRoutes(archive: PageArchive | undefined, allowsChanges: boolean): Route[] {
+  const tree = new PageTree(archive, allowsChanges);
   const queue = new LongRequests();
-  const queued = (exchange: Exchange, work: () => Promise<unknown>): Promise<unknown> => {
+  const queued = (exchange: HttpExchange, work: () => Promise<unknown>): Promise<unknown> => {
     if (queue.isFull) throw new PageError(429, 'Too many history and search requests are queued. Try again later.');
     return queue
       .run(work, exchange.signal)
       .catch((error: unknown) => Promise.reject(withoutFileNames(error, exchange)));
   };
-  const znode = (exchange: Exchange): Promise<unknown> =>
+  const znode = (exchange: HttpExchange): Promise<unknown> =>
     exchange.url.searchParams.has('at') ? queued(exchange, () => tree.znode(exchange)) : tree.znode(exchange);
   return [
     ...FILES.map(fileRoute),
-    apiRoute('overview', clients, ({ host, caller }) => overview(host, caller, archive !== undefined, askMember)),
+    apiRoute('overview', clients, ({ host, caller }) => overview(host, caller, archive !== undefined, queryMember)),
     apiRoute('sessions', operators('dump'), ({ host, caller }) => sessions(host, caller)),
     apiRoute('watches', operators('wchp'), ({ host, caller }) => watches(host, caller)),
     apiRoute('znode', clients, znode),
@@ -56,13 +56,13 @@ export function pageRoutes(archive: PageArchive | undefined, takesChanges: boole
     {
       ...apiRoute('change', clients, async (exchange) => tree.change(await readJson(exchange.request), exchange)),
       method: 'POST',
-      disabled: takesChanges ? undefined : { status: 403, error: READ_ONLY },
+      disabled: allowsChanges ? undefined : { status: 403, error: READ_ONLY },
     },
   ];
 }
 
 /** Archive errors contain the path of the data directory, which only callers with access to `conf` can see. */
-function withoutFileNames(error: unknown, { caller, host }: Exchange): unknown {
+function withoutFileNames(error: unknown, { caller, host }: HttpExchange): unknown {
   if (!(error instanceof ZabError) || isStorageError(error) || operators('conf')(caller, host) === undefined)
     return error;
   return new PageError(400, `This path or time cannot be read from the files of this server (${error.code}).`);
@@ -70,16 +70,16 @@ function withoutFileNames(error: unknown, { caller, host }: Exchange): unknown {
 
 const fileRoute = ([path, name, type]: (typeof FILES)[number]): Route => ({
   paths: [path],
-  policy: everybody,
+  policy: anyone,
   isCrossSite: true,
   answer: async () => ({
     type,
     headers: { 'Content-Security-Policy': CONTENT_POLICY },
-    body: await readFile(new URL(name, FOLDER)),
+    body: await readFile(new URL(name, PAGE_DIRECTORY)),
   }),
 });
 
-const apiRoute = (name: string, policy: Policy, answer: (exchange: Exchange) => unknown): Route => ({
+const apiRoute = (name: string, policy: Policy, answer: (exchange: HttpExchange) => unknown): Route => ({
   paths: [`/api/${name}`],
   policy,
   answer: async (exchange) => {
@@ -93,7 +93,7 @@ const apiRoute = (name: string, policy: Policy, answer: (exchange: Exchange) => 
   },
 });
 
-const json = (status: number, value: unknown): HttpAnswer => ({
+const json = (status: number, value: unknown): HttpResponse => ({
   status,
   type: 'application/json',
   body: JSON.stringify(value ?? null),

@@ -3,14 +3,14 @@ import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { TLSSocket } from 'node:tls';
-import type { Credential, Evidence } from '../../admin/caller.ts';
-import type { Refusal } from '../../admin/policy.ts';
+import type { HttpCredential, RequestCredentials } from '../../admin/caller.ts';
+import type { HttpRejection } from '../../admin/policy.ts';
 import type { ServiceHost } from '../../node/service.ts';
 import { type Octets, octetsFromText } from '../../util/bytes.ts';
 
 /* Extracts the sender's credentials and origin from an HTTP request. */
 
-export function evidenceOf({ socket, headersDistinct }: IncomingMessage): Evidence {
+export function requestCredentials({ socket, headersDistinct }: IncomingMessage): RequestCredentials {
   const isSecure = socket instanceof TLSSocket;
   const client = {
     address: (socket.remoteAddress ?? '').replace(/^::ffff:/, ''),
@@ -21,7 +21,7 @@ export function evidenceOf({ socket, headersDistinct }: IncomingMessage): Eviden
 }
 
 /** Node.js decodes headers as Latin-1. curl and the admin page send UTF-8, and `fetch` sends Latin-1. */
-function credentialIn(header: string): Credential {
+function credentialIn(header: string): HttpCredential {
   const [, scheme = '', text] = /^(\S+)(?: (.*))?$/s.exec(header) ?? [];
   if (text === undefined) return { scheme, secret: null };
   return { scheme, secret: isUtf8(Buffer.from(text, 'latin1')) ? (text as Octets) : octetsFromText(text) };
@@ -36,7 +36,7 @@ export function crossSiteRefusal(
   request: IncomingMessage,
   names: readonly string[],
   { node }: ServiceHost,
-): Refusal | undefined {
+): HttpRejection | undefined {
   const { host = '', origin, 'sec-fetch-site': site = 'none' } = request.headers;
   const name = host.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
   const own = ['localhost', hostname(), ...node.members.servers.map((server) => server.host), ...names];

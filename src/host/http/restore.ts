@@ -1,23 +1,23 @@
 import { getHeapStatistics } from 'node:v8';
 import { NOT_SERVING } from '../../admin/commands.ts';
 import { ownersOfAll } from '../../admin/policy.ts';
-import { readSnapshot, TooLarge } from '../../admin/restore-command.ts';
+import { readSnapshot, SnapshotTooLargeError } from '../../admin/restore-command.ts';
 import type { AuditEntry } from '../../api/audit.ts';
 import { isStorageError, ZabError } from '../../model/errors.ts';
 import { formatZxid } from '../../model/zxid.ts';
 import type { ServiceHost } from '../../node/service.ts';
 import type { AdminOptions } from '../../seams/http.ts';
-import { wholeOption } from '../../session/options.ts';
+import { integerOption } from '../../session/options.ts';
 import { monotonicNow } from '../../util/host-timers.ts';
-import { commandAnswer } from './command-answer.ts';
-import type { Exchange, Route } from './router.ts';
-import { bodyOf, type HttpAnswer } from './server.ts';
+import { commandResponse } from './command-response.ts';
+import type { HttpExchange, Route } from './router.ts';
+import { bodyOf, type HttpResponse } from './server.ts';
 
 const OFF = 'The restore command is disabled: enable it with admin.restore.enabled (option admin.restore)';
 
 /** Throws BAD_OPTIONS. */
 export function restoreRoute({ restore = false, restoreInterval = 300_000 }: AdminOptions): Route {
-  const command = new RestoreCommand(wholeOption('admin.restoreInterval', restoreInterval, 0));
+  const command = new RestoreCommand(integerOption('admin.restoreInterval', restoreInterval, 0));
   return {
     paths: ['restore', 'rest'],
     method: 'POST',
@@ -28,7 +28,7 @@ export function restoreRoute({ restore = false, restoreInterval = 300_000 }: Adm
   };
 }
 
-const audit = ({ host, caller }: Exchange, result: AuditEntry['result']): void =>
+const audit = ({ host, caller }: HttpExchange, result: AuditEntry['result']): void =>
   host.audit?.command('restore', caller.ids, result);
 
 /**
@@ -44,7 +44,7 @@ class RestoreCommand {
     this.#interval = interval;
   }
 
-  async answer(exchange: Exchange): Promise<HttpAnswer> {
+  async answer(exchange: HttpExchange): Promise<HttpResponse> {
     const refused = this.#refusal(exchange.host);
     if (refused !== undefined) {
       audit(exchange, 'failure');
@@ -58,7 +58,7 @@ class RestoreCommand {
     }
   }
 
-  #refusal({ node, report }: ServiceHost): HttpAnswer | undefined {
+  #refusal({ node, report }: ServiceHost): HttpResponse | undefined {
     if (report.mode === null) return failed(503, NOT_SERVING);
     if (node.role !== 'leading') {
       return failed(
@@ -73,14 +73,14 @@ class RestoreCommand {
     return { ...failed(429, error), headers: { 'Retry-After': `${wait}` } };
   }
 
-  async #restore(exchange: Exchange): Promise<HttpAnswer> {
+  async #restore(exchange: HttpExchange): Promise<HttpResponse> {
     const { request, host, caller } = exchange;
     const { logger, node, report } = host;
     const fields = { server: node.id, client: caller.address };
     try {
-      const limit = roomFor();
+      const limit = availableHeap();
       if (Number(request.headers['content-length'] ?? 0) > limit)
-        throw new TooLarge(`it exceeds the ${limit} bytes of available memory`);
+        throw new SnapshotTooLargeError(`it exceeds the ${limit} bytes of available memory`);
       const state = await readSnapshot(bodyOf(request), report.digest() !== null, limit);
       // The ACLs might have changed during the upload.
       const denied = ownersOfAll(caller, host);
@@ -106,13 +106,14 @@ class RestoreCommand {
         `restore: a snapshot with ${state.tree.nodeCount} znodes replaced the state of the ensemble at ${formatZxid(zxid)}`,
         fields,
       );
-      return commandAnswer({ last_zxid: zxid, command: 'restore', error: null });
+      return commandResponse({ last_zxid: zxid, command: 'restore', error: null });
     } catch (error) {
       const { message } = error as Error;
       const isUnknown = error instanceof ZabError && error.outcome === 'unknown';
       logger('warn', `restore: ${message}`, fields);
       if (!isUnknown) audit(exchange, 'failure');
-      if (error instanceof TooLarge) return failed(413, `The snapshot is too large: ${message}. Nothing was changed`);
+      if (error instanceof SnapshotTooLargeError)
+        return failed(413, `The snapshot is too large: ${message}. Nothing was changed`);
       if (!(error instanceof ZabError) || isStorageError(error))
         return failed(500, `The snapshot cannot be used: ${message}. Nothing was changed`);
       return failed(isUnknown || error.code === 'BAD_ARGUMENTS' ? 500 : 503, message);
@@ -121,9 +122,9 @@ class RestoreCommand {
 }
 
 /** The maximum snapshot size, in bytes. Paths and data take as much heap space as file space. */
-function roomFor(): number {
-  const { heap_size_limit: most, used_heap_size: used } = getHeapStatistics();
-  return Math.max(0, most - used);
+function availableHeap(): number {
+  const { heap_size_limit: heapLimit, used_heap_size: used } = getHeapStatistics();
+  return Math.max(0, heapLimit - used);
 }
 
-const failed = (status: number, error: string): HttpAnswer => commandAnswer({ command: 'restore', error }, status);
+const failed = (status: number, error: string): HttpResponse => commandResponse({ command: 'restore', error }, status);

@@ -1,15 +1,15 @@
 import type { IncomingMessage } from 'node:http';
 import { Caller } from '../../admin/caller.ts';
 import { Turns } from '../../admin/pacing.ts';
-import { everybody, type Policy, type Refusal } from '../../admin/policy.ts';
+import { anyone, type HttpRejection, type Policy } from '../../admin/policy.ts';
 import type { ServiceHost } from '../../node/service.ts';
 import { monotonicNow } from '../../util/host-timers.ts';
 import { LogThrottle } from '../../util/log-throttle.ts';
-import { crossSiteRefusal, evidenceOf } from './request.ts';
-import type { HttpAnswer, HttpHandler } from './server.ts';
+import { crossSiteRefusal, requestCredentials } from './request.ts';
+import type { HttpHandler, HttpResponse } from './server.ts';
 
 /** A request that has passed the checks of its route. */
-export interface Exchange {
+export interface HttpExchange {
   readonly url: URL;
   readonly request: IncomingMessage;
   readonly host: ServiceHost;
@@ -27,12 +27,12 @@ export interface Route {
   /** Skips the Host and Origin checks, for probes and monitoring, which can use any host name. @default false */
   readonly isCrossSite?: boolean;
   /** Set if the options disable the route: the response to every request. */
-  readonly disabled?: Refusal;
+  readonly disabled?: HttpRejection;
   /** Called for each rejected request, for the audit log. */
-  refused?(exchange: Exchange): void;
+  refused?(exchange: HttpExchange): void;
   /** Formats the response to a rejected request. @default JSON with the field `error` */
-  format?(refusal: Refusal): HttpAnswer;
-  answer(exchange: Exchange): Promise<HttpAnswer> | HttpAnswer;
+  format?(refusal: HttpRejection): HttpResponse;
+  answer(exchange: HttpExchange): Promise<HttpResponse> | HttpResponse;
 }
 
 export interface RouterOptions {
@@ -41,13 +41,13 @@ export interface RouterOptions {
   /** Whether every client port requires a client certificate. */
   needsCertificate(): boolean;
   /** The response for a path without a route. It has no access to the server. */
-  missing?(path: string): HttpAnswer | undefined;
+  missing?(path: string): HttpResponse | undefined;
 }
 
 /** The only entry point to the routes. Checks the method, the origin, the credentials and the route's policy. */
 export function router(routes: readonly Route[], options: RouterOptions): HttpHandler {
   const byPath = new Map(routes.flatMap((route) => route.paths.map((path) => [path, route] as const)));
-  const failedLogins = new LogThrottle();
+  const authFailures = new LogThrottle();
   const turns = new Turns();
   return async (url, request, host) => {
     const path = decoded(url.pathname);
@@ -58,18 +58,18 @@ export function router(routes: readonly Route[], options: RouterOptions): HttpHa
     if (route === undefined) return options.missing?.(path) ?? { status: 404, body: `Not found: ${url.pathname}.\n` };
 
     // Health probes do not queue with other requests.
-    if (route.policy !== everybody) await turns.take();
+    if (route.policy !== anyone) await turns.take();
     if (request.socket.destroyed) return { status: 503, body: '' };
-    const caller = new Caller(evidenceOf(request), host, options.needsCertificate());
+    const caller = new Caller(requestCredentials(request), host, options.needsCertificate());
     const closed = new AbortController();
-    const exchange: Exchange = { url, request, host, caller, signal: closed.signal };
+    const exchange: HttpExchange = { url, request, host, caller, signal: closed.signal };
     const refusal =
       (route.isCrossSite ? undefined : crossSiteRefusal(request, options.hosts, host)) ??
       route.disabled ??
       route.policy(caller, host);
     if (refusal !== undefined) {
       const { address } = caller;
-      if (caller.isRejected && failedLogins.admits(address, monotonicNow()))
+      if (caller.isRejected && authFailures.admits(address, monotonicNow()))
         host.logger('warn', `the credentials of an HTTP request from ${address} were rejected`, {
           server: host.node.id,
         });
@@ -94,13 +94,13 @@ function decoded(path: string): string | undefined {
   }
 }
 
-const jsonRefusal = ({ status, error }: Refusal): HttpAnswer => ({
+const jsonRefusal = ({ status, error }: HttpRejection): HttpResponse => ({
   status,
   type: 'application/json',
   body: JSON.stringify({ error }),
 });
 
-const notAllowed = (methods: readonly string[]): HttpAnswer => ({
+const notAllowed = (methods: readonly string[]): HttpResponse => ({
   status: 405,
   headers: { Allow: methods.join(', ') },
   body: `Allowed methods: ${methods.join(', ')}.\n`,

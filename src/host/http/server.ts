@@ -5,21 +5,21 @@ import { ZabError } from '../../model/errors.ts';
 import type { Service, ServiceHost } from '../../node/service.ts';
 import type { HttpAddress } from '../../seams/http.ts';
 import type { Renewable, TlsServerOptions } from '../../seams/tls.ts';
-import { badOption, wholeOption } from '../../session/options.ts';
-import { type Door, Handshakes } from '../../tls/handshakes.ts';
+import { badOption, integerOption } from '../../session/options.ts';
+import { type Acceptor, Handshakes } from '../../tls/handshakes.ts';
 import { portUnavailable } from '../../transport/open-port.ts';
 import { monotonicNow, setImmediate } from '../../util/host-timers.ts';
 import { LogThrottle } from '../../util/log-throttle.ts';
 
 /** An HTTP response. `type` is the content type of `body`. */
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status?: number;
   readonly type?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body: string | Uint8Array | AsyncIterable<Uint8Array>;
 }
 
-export type HttpHandler = (url: URL, request: IncomingMessage, host: ServiceHost) => Promise<HttpAnswer>;
+export type HttpHandler = (url: URL, request: IncomingMessage, host: ServiceHost) => Promise<HttpResponse>;
 
 /** The base for parsing a request path as a URL. */
 const BASE = 'http://localhost';
@@ -77,7 +77,7 @@ export class HttpService implements Service {
   #secure(server: Server, handshakes: Handshakes, { logger, node }: ServiceHost): void {
     const [parse] = server.listeners('connection');
     const refusals = new LogThrottle();
-    const door: Door = {
+    const acceptor: Acceptor = {
       accept: (socket) => {
         parse.call(server, socket);
         socket.resume();
@@ -88,19 +88,19 @@ export class HttpService implements Service {
       },
     };
     server.removeAllListeners('connection');
-    server.on('connection', (socket) => handshakes.begin(socket, door));
-    this.#endHandshakes = () => handshakes.end(door);
+    server.on('connection', (socket) => handshakes.begin(socket, acceptor));
+    this.#endHandshakes = () => handshakes.end(acceptor);
   }
 
   /** Handles the requests of a connection one at a time, so a client that reads no responses causes no work. */
   #enqueue(request: IncomingMessage, response: ServerResponse, host: ServiceHost): void {
     const { socket } = request;
     // Node.js assigns the socket to a response once the earlier responses have been written.
-    if (response.socket !== null) return void this.#answer(request, response, host);
+    if (response.socket !== null) return void this.#respond(request, response, host);
     if (this.#countPipelined(socket, 1) > MAX_PIPELINED) return void socket.destroy();
     response.once('socket', () => {
       this.#countPipelined(socket, -1);
-      setImmediate(() => socket.destroyed || this.#answer(request, response, host));
+      setImmediate(() => socket.destroyed || this.#respond(request, response, host));
     });
   }
 
@@ -110,12 +110,12 @@ export class HttpService implements Service {
     return count;
   }
 
-  async #answer(request: IncomingMessage, response: ServerResponse, host: ServiceHost): Promise<void> {
+  async #respond(request: IncomingMessage, response: ServerResponse, host: ServiceHost): Promise<void> {
     const { method, url = '/' } = request;
     if (!URL.canParse(url, BASE)) return send(response, { status: 400, body: 'The URL is not valid.\n' });
     // A client that waits for the response is not idle, but one that is sending a body can be.
     if (method !== 'POST') request.socket.setTimeout(0);
-    const answer = await this.#handler(new URL(url, BASE), request, host).catch((error: Error): HttpAnswer => {
+    const answer = await this.#handler(new URL(url, BASE), request, host).catch((error: Error): HttpResponse => {
       host.logger('error', `${this.#name}: ${method} ${url} failed: ${error?.message}`, { server: host.node.id });
       return { status: 500, body: 'The request failed; see the server log for the cause.\n' };
     });
@@ -148,8 +148,8 @@ export async function* bodyOf(request: IncomingMessage): AsyncGenerator<Uint8Arr
 }
 
 function checkAddress(option: string, { port, host = '127.0.0.1', idleTimeout = 1 }: HttpAddress): void {
-  wholeOption(`${option}.port`, port, 1, 65535);
-  wholeOption(`${option}.idleTimeout`, idleTimeout, 1);
+  integerOption(`${option}.port`, port, 1, 65535);
+  integerOption(`${option}.idleTimeout`, idleTimeout, 1);
   if (typeof host !== 'string' || host === '')
     throw badOption(`${option}.host`, 'must be a host name or an IP address', host);
 }
@@ -183,7 +183,7 @@ function withDefaultClientAuth(tls: Renewable<TlsServerOptions>): Renewable<TlsS
 
 function send(
   response: ServerResponse,
-  { status = 200, type = 'text/plain; charset=utf-8', headers = {}, body }: HttpAnswer,
+  { status = 200, type = 'text/plain; charset=utf-8', headers = {}, body }: HttpResponse,
 ): void {
   const bytes = typeof body === 'string' ? Buffer.from(body) : body;
   response.writeHead(status, {

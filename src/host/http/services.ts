@@ -1,15 +1,15 @@
 import type { PageArchive } from '../../admin/page-archive.ts';
-import { everybody } from '../../admin/policy.ts';
+import { anyone } from '../../admin/policy.ts';
 import { prometheusText } from '../../metrics/prometheus.ts';
 import type { Service, ServiceHost } from '../../node/service.ts';
 import type { AdminOptions, PrometheusOptions } from '../../seams/http.ts';
 import { commandRoutes, unknownCommand } from './commands.ts';
 import { pageRoutes } from './page.ts';
 import { type Route, router } from './router.ts';
-import { type HttpAnswer, HttpService } from './server.ts';
+import { type HttpResponse, HttpService } from './server.ts';
 
 /** What the HTTP ports need to know about the server's options. */
-export interface Surroundings {
+export interface ServiceContext {
   /** Reads the history of this server, if it has a data directory. */
   readonly archive: PageArchive | undefined;
   /** Whether every client port requires a client certificate. */
@@ -18,15 +18,15 @@ export interface Surroundings {
 
 /** All routes of the admin port. If `commandUrl` makes two routes share a path, the later one wins. */
 export const adminRoutes = (options: AdminOptions, archive: PageArchive | undefined): Route[] => [
-  { paths: ['/livez'], policy: everybody, isCrossSite: true, answer: ({ host }) => health(false, host) },
-  { paths: ['/readyz'], policy: everybody, isCrossSite: true, answer: ({ host }) => health(true, host) },
+  { paths: ['/livez'], policy: anyone, isCrossSite: true, answer: ({ host }) => health(false, host) },
+  { paths: ['/readyz'], policy: anyone, isCrossSite: true, answer: ({ host }) => health(true, host) },
   ...pageRoutes(archive, options.pageChanges ?? false),
   ...commandRoutes(options),
 ];
 
-export function adminService(options: AdminOptions, { archive, needsCertificate }: Surroundings): Service {
+export function adminService(options: AdminOptions, { archive, needsCertificate }: ServiceContext): Service {
   const { host: listenHost = '127.0.0.1', allowedHosts = [], tls, portUnification } = options;
-  const missing = (path: string): HttpAnswer | undefined => unknownCommand(path, options);
+  const missing = (path: string): HttpResponse | undefined => unknownCommand(path, options);
   const handler = router(adminRoutes(options, archive), {
     hosts: [listenHost, ...allowedHosts],
     needsCertificate,
@@ -49,7 +49,7 @@ const LOOPBACK = /^(?:localhost|127\.[\d.]+|::1)$/;
 /**
  * Liveness and readiness: an orchestrator restarts a server that is not live, and routes no clients to an unready one.
  */
-function health(wantsReady: boolean, { node, report }: ServiceHost): HttpAnswer {
+function health(wantsReady: boolean, { node, report }: ServiceHost): HttpResponse {
   const isReady = report.mode !== null;
   const body = `${isReady ? 'serving' : 'not serving'}: server ${node.id}, ${node.role}\n`;
   return { status: isReady || !wantsReady ? 200 : 503, body };
@@ -59,7 +59,7 @@ function health(wantsReady: boolean, { node, report }: ServiceHost): HttpAnswer 
 export const prometheusRoutes = ({ processMetrics = true }: PrometheusOptions): Route[] => [
   {
     paths: ['/metrics'],
-    policy: everybody,
+    policy: anyone,
     isCrossSite: true,
     answer: ({ url, caller, host: { report } }) => {
       const wanted = new Set(url.searchParams.getAll('name[]'));
@@ -70,7 +70,7 @@ export const prometheusRoutes = ({ processMetrics = true }: PrometheusOptions): 
   },
 ];
 
-export const prometheusService = (options: PrometheusOptions, { needsCertificate }: Surroundings): Service =>
+export const prometheusService = (options: PrometheusOptions, { needsCertificate }: ServiceContext): Service =>
   new HttpService(
     'prometheus',
     'metrics for Prometheus',

@@ -1,23 +1,23 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { ByteSocket, SocketHandler } from '../../seams/sockets.ts';
-import { type Fault, type NodeError, textOf } from '../../tls/faults.ts';
+import { type ConnectionFault, type SystemError, textOf } from '../../tls/faults.ts';
 import { Fifo } from '../../util/fifo.ts';
 import { setImmediate } from '../../util/host-timers.ts';
 
 /** A Node.js connection, with or without TLS. */
-export class NodeSocket implements ByteSocket {
+export class NetSocket implements ByteSocket {
   readonly remote: string;
   readonly isSecure: boolean;
   readonly #socket: Socket;
-  readonly #explain: (error: NodeError, isOpen: boolean) => Fault;
+  readonly #explain: (error: SystemError, isOpen: boolean) => ConnectionFault;
   /** Callbacks to run when the network has accepted each write, in write order. */
-  readonly #takers = new Fifo<() => void>();
+  readonly #writeCallbacks = new Fifo<() => void>();
   /** Whether `end` was called, after which nothing more is sent. */
   #ended = false;
   /** Whether `closed` is the only event left to report. */
   #destroyed = false;
-  #fault: Fault | null = null;
+  #fault: ConnectionFault | null = null;
   #isOpen = false;
   #isPaused = false;
   /** Events that Node.js emits even while the socket is paused: the peer's end of stream, and the close. */
@@ -26,7 +26,11 @@ export class NodeSocket implements ByteSocket {
   #handler!: SocketHandler;
 
   /** `explain` translates a connection error into a fault. */
-  constructor(socket: Socket, remote: string, explain: (error: NodeError, isOpen: boolean) => Fault = plainFault) {
+  constructor(
+    socket: Socket,
+    remote: string,
+    explain: (error: SystemError, isOpen: boolean) => ConnectionFault = plainFault,
+  ) {
     this.#socket = socket;
     this.remote = remote;
     this.isSecure = socket instanceof TLSSocket;
@@ -39,7 +43,7 @@ export class NodeSocket implements ByteSocket {
   }
 
   /** Sets the handler. Call this in the turn that created the socket. */
-  tell(handler: SocketHandler): void {
+  setHandler(handler: SocketHandler): void {
     const socket = this.#socket;
     this.#handler = handler;
     socket.on(this.isSecure ? 'secureConnect' : 'connect', () => {
@@ -54,8 +58,8 @@ export class NodeSocket implements ByteSocket {
     socket.on('end', () => {
       this.#heldEnd = true;
       // The TLS alert with the reason for a rejection is reported after the end of the stream.
-      if (this.isSecure) setImmediate(this.#tellEnd);
-      else this.#tellEnd();
+      if (this.isSecure) setImmediate(this.#reportEnd);
+      else this.#reportEnd();
     });
     socket.on('error', (error) => {
       this.#fault = this.#explain(error, this.#isOpen);
@@ -66,14 +70,14 @@ export class NodeSocket implements ByteSocket {
       // Without an error, both sides have ended the connection. If the socket is paused, the handler must receive the
       // peer's end first.
       this.#heldClose = true;
-      this.#tellEnd();
+      this.#reportEnd();
     });
     // A socket whose first bytes were inspected is paused.
     if (!this.#isPaused) socket.resume();
   }
 
   /** Reports the deferred events that are now due. */
-  readonly #tellEnd = (): void => {
+  readonly #reportEnd = (): void => {
     if (this.#heldEnd && !this.#isPaused && !this.#destroyed) {
       this.#heldEnd = false;
       this.#handler.ended();
@@ -93,7 +97,7 @@ export class NodeSocket implements ByteSocket {
     if (taken === undefined) {
       this.#socket.write(bytes);
     } else {
-      this.#takers.push(taken);
+      this.#writeCallbacks.push(taken);
       this.#socket.write(bytes, this.#taken);
     }
   }
@@ -113,19 +117,19 @@ export class NodeSocket implements ByteSocket {
     if (!this.#isPaused) return;
     this.#isPaused = false;
     this.#socket.resume();
-    if (this.#heldEnd) setImmediate(this.#tellEnd);
+    if (this.#heldEnd) setImmediate(this.#reportEnd);
   }
 
   destroy(): void {
     this.#destroyed = true;
     this.#socket.destroy();
-    if (this.#heldClose) setImmediate(this.#tellEnd);
+    if (this.#heldClose) setImmediate(this.#reportEnd);
   }
 
   /** One callback for all writes, because Node.js completes them in order. After an error, 'close' follows. */
   readonly #taken = (error?: Error | null): void => {
-    if (!error && !this.#destroyed) this.#takers.shift()?.();
+    if (!error && !this.#destroyed) this.#writeCallbacks.shift()?.();
   };
 }
 
-const plainFault = (error: NodeError): Fault => ({ reason: textOf(error) });
+const plainFault = (error: SystemError): ConnectionFault => ({ reason: textOf(error) });

@@ -4,9 +4,9 @@ import type { ByteSocket, Listener, SocketHandler, Sockets } from '../../seams/s
 import type { Renewable, TlsClientOptions, TlsServerOptions } from '../../seams/tls.ts';
 import { TlsClient } from '../../tls/client.ts';
 import { textOf } from '../../tls/faults.ts';
-import { type Door, Handshakes } from '../../tls/handshakes.ts';
+import { type Acceptor, Handshakes } from '../../tls/handshakes.ts';
 import { setImmediate } from '../../util/host-timers.ts';
-import { NodeSocket } from './socket.ts';
+import { NetSocket } from './socket.ts';
 
 /**
  * Not part of the public API. The signature of `dns.lookup`, declared here so that the published types do not depend on
@@ -59,11 +59,11 @@ export function nodeSockets(options: NodeSocketsOptions = {}): Sockets {
     handshakes: handshakes ?? undefined,
     connect(host, port, handler, name = host) {
       const socket = dial(host, port, resolve, tls, name);
-      const dialled = new NodeSocket(socket, `${host}:${port}`, tls?.explain);
-      dialled.tell(handler);
+      const dialled = new NetSocket(socket, `${host}:${port}`, tls?.explain);
+      dialled.setHandler(handler);
       return dialled;
     },
-    listen: (host, port, accept, done, trouble) => listen(host, port, handshakes, accept, done, trouble),
+    listen: (host, port, accept, done, acceptFailed) => listen(host, port, handshakes, accept, done, acceptFailed),
     lookup: (host, done) => lookup(host, resolve, done),
   };
 }
@@ -90,18 +90,18 @@ function listen(
   handshakes: Handshakes | null,
   accept: (socket: ByteSocket) => SocketHandler,
   done: (error: Error | null, listener?: Listener) => void,
-  trouble: (reason: string) => void,
+  acceptFailed: (reason: string) => void,
 ): void {
-  const door: Door = {
+  const acceptor: Acceptor = {
     accept(socket) {
-      const accepted = new NodeSocket(socket, `${socket.remoteAddress ?? 'unknown'}:${socket.remotePort ?? 0}`);
-      accepted.tell(accept(accepted));
+      const accepted = new NetSocket(socket, `${socket.remoteAddress ?? 'unknown'}:${socket.remotePort ?? 0}`);
+      accepted.setHandler(accept(accepted));
     },
-    refused: trouble,
+    refused: acceptFailed,
   };
   const server = createServer(SOCKET_OPTIONS, (socket) => {
-    if (handshakes === null) door.accept(socket);
-    else handshakes.begin(socket, door);
+    if (handshakes === null) acceptor.accept(socket);
+    else handshakes.begin(socket, acceptor);
   });
   server.once('error', done);
   try {
@@ -110,13 +110,13 @@ function listen(
     // Without a host, Node.js listens on all IPv4 and IPv6 addresses, or only on IPv4 if IPv6 is disabled.
     server.listen({ port, backlog: BACKLOG, ...(host === '::' ? {} : { host }) }, () => {
       server.off('error', done);
-      server.on('error', (error) => trouble(textOf(error)));
+      server.on('error', (error) => acceptFailed(textOf(error)));
       done(null, {
         close(closed) {
           // The callback of `close` would wait for all open connections. The port is free at the
           // end of this turn or the next.
           server.close();
-          handshakes?.end(door);
+          handshakes?.end(acceptor);
           setImmediate(() => setImmediate(closed));
         },
       });

@@ -97,9 +97,9 @@ class WorkerLink implements ReplicaLink {
       if (message.kind === 'optionWarning') this.#warn(message.text);
       else received(message);
     });
-    worker.on('messageerror', (error) => died(endOf(error.message, error)));
-    worker.on('error', (error) => died(endOf(error.message, error)));
-    worker.on('exit', (code) => died(endOf(`exit code ${code}`)));
+    worker.on('messageerror', (error) => died(threadExitError(error.message, error)));
+    worker.on('error', (error) => died(threadExitError(error.message, error)));
+    worker.on('exit', (code) => died(threadExitError(`exit code ${code}`)));
   }
 
   close(done: () => void): void {
@@ -108,7 +108,7 @@ class WorkerLink implements ReplicaLink {
   }
 }
 
-function endOf(why: string, cause?: Error): ZabError {
+function threadExitError(why: string, cause?: Error): ZabError {
   return new ZabError('NODE_STOPPED', `NODE_STOPPED: the replica thread exited: ${why}`, 'unknown', undefined, {
     cause,
   });

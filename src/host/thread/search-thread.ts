@@ -1,10 +1,10 @@
 import Long from 'long';
 import { TlsError, type TlsFault } from '../../model/errors.ts';
-import type { FoundEnsemble, SearchParts, SearchTarget } from '../../node/member-search.ts';
-import { type Abortable, forgetAbort, listenToAbort } from '../../session/abort.ts';
+import type { FoundEnsemble, SearchDependencies, SearchTarget } from '../../node/member-search.ts';
+import { type Abortable, listenToAbort, unlistenToAbort } from '../../session/abort.ts';
 import { abortError } from '../../session/calls.ts';
 import type { Warn } from '../../session/option-rules.ts';
-import { type ErrorRecord, errorOf, shownFields } from '../../thread/error-record.ts';
+import { deserializeFields, type ErrorRecord, errorOf } from '../../thread/error-record.ts';
 import { startThread, type ThreadStart } from './replica-thread.ts';
 
 /**
@@ -14,14 +14,14 @@ import { startThread, type ThreadStart } from './replica-thread.ts';
 export function searchInThread(
   start: ThreadStart,
   search: SearchTarget,
-  { logger, signal }: Pick<SearchParts, 'logger' | 'signal'>,
+  { logger, signal }: Pick<SearchDependencies, 'logger' | 'signal'>,
   warn: Warn,
 ): Promise<FoundEnsemble> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted) throw abortError(signal, undefined, 'not-done');
     const link = startThread('member search', { ...start, search }, warn);
     const finish = (settle: () => void): void => {
-      forgetAbort(signal, abort);
+      unlistenToAbort(signal, abort);
       link.close(settle);
     };
     const fail = (error: Error): void => finish(() => reject(error));
@@ -29,7 +29,7 @@ export function searchInThread(
     listenToAbort(signal, abort);
     let ensembleId: string | undefined;
     link.listen((message) => {
-      if (message.kind === 'log') logger?.(message.level, message.text, shownFields(message.fields));
+      if (message.kind === 'log') logger?.(message.level, message.text, deserializeFields(message.fields));
       else if (message.kind === 'identified') ensembleId = message.ensembleId;
       else if (message.kind === 'config') {
         finish(() => resolve({ version: Long.fromValue(message.version), servers: message.servers, ensembleId }));

@@ -3,10 +3,10 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import { checkedTarget } from '../../session/arguments.ts';
-import { znodeWhen } from '../changes.ts';
 import type { KeptSession } from '../kept-session.ts';
-import { checkedWait, steadily, type WaitOptions } from '../waits.ts';
-import { type BarrierOptions, Calls } from './calls.ts';
+import { checkedWait, retryOnConnectionLoss, type WaitOptions } from '../waits.ts';
+import { znodeWhen } from '../watched-state.ts';
+import { BarrierCalls, type BarrierOptions } from './calls.ts';
 
 /** Options of {@link Barrier.set}. */
 export interface SetBarrierOptions extends WaitOptions {
@@ -24,11 +24,11 @@ export interface SetBarrierOptions extends WaitOptions {
  * Curator's `DistributedBarrier` and kazoo's `Barrier`.
  */
 export class Barrier {
-  readonly #calls: Calls;
+  readonly #calls: BarrierCalls;
   readonly #path: string;
 
   constructor(source: Session | KeptSession, path: string, options: BarrierOptions = {}) {
-    this.#calls = new Calls(source, path, options);
+    this.#calls = new BarrierCalls(source, path, options);
     this.#path = checkedTarget(path);
   }
 
@@ -37,7 +37,7 @@ export class Barrier {
     const mode = checkedWait(options, this.#path).ephemeral ? 'ephemeral' : 'persistent';
     return this.#calls.run(options, async (session, signal) => {
       try {
-        await steadily(session, signal, () => session.createPath(this.#path, null, { mode, signal }));
+        await retryOnConnectionLoss(session, signal, () => session.createPath(this.#path, null, { mode, signal }));
       } catch (error) {
         if (!(error instanceof ZabError) || error.code !== 'NODE_EXISTS') throw error;
       }
@@ -48,7 +48,7 @@ export class Barrier {
   remove(options?: WaitOptions): Promise<void> {
     return this.#calls.run(options, async (session, signal) => {
       try {
-        await steadily(session, signal, () => session.delete(this.#path, { signal }));
+        await retryOnConnectionLoss(session, signal, () => session.delete(this.#path, { signal }));
       } catch (error) {
         if (!(error instanceof ZabError) || error.code !== 'NO_NODE') throw error;
       }
@@ -60,7 +60,7 @@ export class Barrier {
     let first: Long | undefined;
     const pass = async (session: Session, signal: AbortSignal): Promise<void> => {
       // A lagging server might not have the barrier yet.
-      await steadily(session, signal, () => session.sync(this.#path, { signal }));
+      await retryOnConnectionLoss(session, signal, () => session.sync(this.#path, { signal }));
       const wasRemoved = (czxid: Long): boolean => compareZxid(czxid, (first ??= czxid)) > 0;
       // A newer znode at the path is a different barrier.
       await znodeWhen(session, this.#path, (znode) => znode === null || wasRemoved(znode.stat.czxid), signal);

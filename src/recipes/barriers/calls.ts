@@ -4,7 +4,7 @@ import { systemClock } from '../../seams/system-clock.ts';
 import { inSession } from '../in-session.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';
-import { type WaitOptions, within } from '../waits.ts';
+import { type WaitOptions, withWaitOptions } from '../waits.ts';
 
 /** Options of all barriers. */
 export interface BarrierOptions {
@@ -16,7 +16,7 @@ export interface BarrierOptions {
  * Runs the calls of a barrier. They are idempotent, so each is retried in the next session when the session of a
  * `KeptSession` ends.
  */
-export class Calls {
+export class BarrierCalls {
   readonly clock: Clock;
   readonly #source: Session | KeptSession;
   readonly #path: string;
@@ -35,7 +35,7 @@ export class Calls {
     cause?: () => unknown,
   ): Promise<T> {
     const [source, path] = [this.#source, this.#path];
-    return within({ clock: this.clock, source, path, cause }, options, ({ signal }) =>
+    return withWaitOptions({ clock: this.clock, source, path, cause }, options, ({ signal }) =>
       inSession(source, signal, (session) => work(session, signal), true),
     );
   }

@@ -2,13 +2,13 @@ import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { badArgument, checkedTarget, show } from '../../session/arguments.ts';
-import { makeFolder } from '../directories.ts';
 import type { KeptSession } from '../kept-session.ts';
-import { inFolder, uniqueId } from '../own-znode.ts';
+import { childPath, uniqueId } from '../own-znode.ts';
+import { createParent } from '../parents.ts';
 import { Sentinel } from '../sentinel.ts';
-import { checkedWait, steadily, unlessGivenUp, type WaitOptions } from '../waits.ts';
-import { type BarrierOptions, Calls } from './calls.ts';
-import { inTurn } from './in-turn.ts';
+import { checkedWait, retryOnConnectionLoss, unlessAbandoned, type WaitOptions } from '../waits.ts';
+import { BarrierCalls, type BarrierOptions } from './calls.ts';
+import { serialized } from './serialized.ts';
 
 /** Options of {@link CountdownLatch.countDown}. */
 export interface CountOptions extends WaitOptions {
@@ -32,12 +32,12 @@ interface LatchState {
  * countdown also creates the child `open`, so waiting clients are woken only once.
  */
 export class CountdownLatch {
-  readonly #calls: Calls;
+  readonly #calls: BarrierCalls;
   readonly #path: string;
   readonly #count: number;
 
   constructor(source: Session | KeptSession, path: string, count: number, options: BarrierOptions = {}) {
-    this.#calls = new Calls(source, path, options);
+    this.#calls = new BarrierCalls(source, path, options);
     this.#path = checkedTarget(path);
     if (!Number.isInteger(count) || count < 1)
       throw badArgument(`the count must be a positive integer, not ${show(count)}`, path);
@@ -53,7 +53,7 @@ export class CountdownLatch {
       mark ??= this.#markOf(name ?? uniqueId(session, this.#calls.clock.wall()));
       const own = mark;
       // Concurrent countdowns would conflict, and all but one would have to be retried.
-      return inTurn(session, this.#path, signal, () => this.#countOnce(session, own, signal));
+      return serialized(session, this.#path, signal, () => this.#countOnce(session, own, signal));
     });
   }
 
@@ -70,7 +70,7 @@ export class CountdownLatch {
     const pass = async (session: Session, signal: AbortSignal): Promise<void> => {
       using opened = new Sentinel(session, this.#openPath);
       for (;;) {
-        const stat = await opened.look(signal);
+        const stat = await opened.stat(signal);
         // Read the count too, because `open` might have been deleted.
         const state = await this.#read(session, signal);
         if (stat !== null || state?.left === 0 || (await opened.next(signal)) === 'created') return;
@@ -80,21 +80,21 @@ export class CountdownLatch {
   }
 
   get #openPath(): string {
-    return inFolder(this.#path, 'open');
+    return childPath(this.#path, 'open');
   }
 
   /** The path of the znode that records a countdown. */
   #markOf(name: string): string {
     if (String(name).includes('/'))
       throw badArgument(`the name of a count must not contain a slash: ${show(name)}`, this.#path);
-    return checkedTarget(inFolder(this.#path, `count-${name}`));
+    return checkedTarget(childPath(this.#path, `count-${name}`));
   }
 
   async #countOnce(session: Session, mark: string, signal: AbortSignal): Promise<number> {
     for (;;) {
       const state = await this.#read(session, signal);
       if (state === undefined) {
-        await makeFolder(session, this.#path, signal, `${this.#count}/${this.#count}`);
+        await createParent(session, this.#path, signal, `${this.#count}/${this.#count}`);
         continue;
       }
       const left = state.left - 1;
@@ -105,7 +105,7 @@ export class CountdownLatch {
       ];
       if (left === 0) operations.push({ type: 'create', path: this.#openPath });
       try {
-        await unlessGivenUp(session, undefined, session.multi(operations, { signal }));
+        await unlessAbandoned(session, undefined, session.multi(operations, { signal }));
         return left;
       } catch (error) {
         if (!(error instanceof ZabError)) throw error;
@@ -119,7 +119,7 @@ export class CountdownLatch {
   /** Undefined if the latch does not exist yet. Throws BAD_ARGUMENTS if the znode is not this latch. */
   async #read(session: Session, signal: AbortSignal): Promise<LatchState | undefined> {
     try {
-      const znode = await steadily(session, signal, () => session.getData(this.#path, { signal }));
+      const znode = await retryOnConnectionLoss(session, signal, () => session.getData(this.#path, { signal }));
       const [, left, count] = /^(\d+)\/(\d+)$/.exec(znode.text()) ?? [];
       if (count === undefined) throw badArgument('this znode is not a latch', this.#path);
       if (Number(count) !== this.#count)

@@ -8,8 +8,8 @@ import { ZnodeHold } from '../locks/hold.ts';
 import type { OwnZnode } from '../own-znode.ts';
 import { DeletedError, Presence } from '../presence.ts';
 import { checkedWait, type WaitOptions } from '../waits.ts';
-import { type BarrierOptions, Calls } from './calls.ts';
-import { Gathering } from './gathering.ts';
+import { BarrierRound } from './barrier-round.ts';
+import { BarrierCalls, type BarrierOptions } from './calls.ts';
 
 /** Options of {@link DoubleBarrier}. */
 export interface DoubleBarrierOptions extends BarrierOptions {
@@ -35,13 +35,13 @@ export interface Participation {
  * kazoo's `DoubleBarrier` can take part in a round.
  */
 export class DoubleBarrier {
-  readonly #calls: Calls;
+  readonly #calls: BarrierCalls;
   readonly #path: string;
   readonly #size: number;
   readonly #label: DataInput;
 
   constructor(source: Session | KeptSession, path: string, size: number, options: DoubleBarrierOptions = {}) {
-    this.#calls = new Calls(source, path, options);
+    this.#calls = new BarrierCalls(source, path, options);
     this.#path = checkedPath(path);
     if (!Number.isInteger(size) || size < 1)
       throw badArgument(`the size must be a positive integer, not ${show(size)}`, path);
@@ -51,9 +51,9 @@ export class DoubleBarrier {
 
   /** Resolves when `size` members have arrived. If a round is in progress, waits for the next one. */
   enter(options?: WaitOptions): Promise<Participation> {
-    let gathering: Gathering | undefined;
+    let gathering: BarrierRound | undefined;
     const enter = async (session: Session, signal: AbortSignal): Promise<Participation> => {
-      const current = (gathering = new Gathering(session, this.#path));
+      const current = (gathering = new BarrierRound(session, this.#path));
       for (;;) {
         const own = await current.join(this.#label, this.#calls.clock.wall(), signal);
         using presence = new Presence(session, own.path);
@@ -67,7 +67,7 @@ export class DoubleBarrier {
         }
       }
     };
-    return this.#calls.run(options, enter, () => gathering?.obstacle);
+    return this.#calls.run(options, enter, () => gathering?.waitingFor);
   }
 
   /**
@@ -89,15 +89,15 @@ export class DoubleBarrier {
   }
 
   #participation(session: Session, own: OwnZnode, round: Long): Participation {
-    const hold = new ZnodeHold(session, own, () => new Gathering(session, this.#path).withdraw(own));
-    let gathering: Gathering | undefined;
+    const hold = new ZnodeHold(session, own, () => new BarrierRound(session, this.#path).withdraw(own));
+    let gathering: BarrierRound | undefined;
     let leaving: Promise<void> | undefined;
     const leaveIn = (current: Session, signal: AbortSignal): Promise<void> =>
-      (gathering = new Gathering(current, this.#path)).leave(own, round, signal);
+      (gathering = new BarrierRound(current, this.#path)).leave(own, round, signal);
     const leave = async (options?: WaitOptions): Promise<void> => {
       checkedWait(options, this.#path);
       leaving ??= this.#calls
-        .run(options, leaveIn, () => gathering?.obstacle)
+        .run(options, leaveIn, () => gathering?.waitingFor)
         .catch((error: unknown) => {
           hold.release().catch(() => {});
           throw error;

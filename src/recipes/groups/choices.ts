@@ -25,7 +25,7 @@ function indexAfter(instances: readonly ServiceInstance[], id: string): number {
 }
 
 /** Starts at a random instance, so that clients do not all pick the same one first. */
-function inTurn<Payload>(random: Random): Choice<Payload> {
+function roundRobin<Payload>(random: Random): Choice<Payload> {
   let last: string | undefined;
   return (instances) => {
     const next =
@@ -51,7 +51,7 @@ function sticky<Payload>(random: Random): Choice<Payload> {
 export function choiceOf<Payload>(choice: ChoiceName | Choice<Payload>, random: Random): Choice<Payload> {
   switch (choice) {
     case 'round-robin':
-      return inTurn(random);
+      return roundRobin(random);
     case 'random':
       return randomly(random);
     case 'sticky':

@@ -2,7 +2,7 @@ import type { Session } from '../../api/session.ts';
 import { type ErrorCode, ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { type KeptSession, sessionOf } from '../kept-session.ts';
-import { abortable, endOf, isOver, onEnd } from '../waits.ts';
+import { abortable, isOver, onEnd, sessionEndedError } from '../waits.ts';
 
 /** Work that is repeated in each successive session. */
 export interface SessionWork {
@@ -36,8 +36,8 @@ export async function inEachSession(
         await pause(session, clock, isTooLong(reason) ? LONG_PAUSE : PAUSE, signal);
       }
       if (!isOver(session)) continue;
-      if (session === source) return endOf(session);
-      lost(endOf(session));
+      if (session === source) return sessionEndedError(session);
+      lost(sessionEndedError(session));
     }
   } catch (error) {
     return error;
@@ -57,10 +57,10 @@ const hasCode = (error: unknown, code: ErrorCode): boolean => error instanceof Z
 function pause(session: Session, clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
   return abortable<void>(signal, (resolve) => {
     const timer = clock.setTimer(ms, () => resolve());
-    const forget = onEnd(session, () => resolve());
+    const unsubscribe = onEnd(session, () => resolve());
     return () => {
       clock.clearTimer(timer);
-      forget();
+      unsubscribe();
     };
   });
 }

@@ -4,14 +4,14 @@ import { type ErrorCode, ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { systemClock } from '../../seams/system-clock.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
-import { znodeWhen } from '../changes.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { confirmed, onDoubt } from '../lease.ts';
 import { checkSession } from '../options.ts';
-import { firstOf, type Subject, steadily, type WaitOptions, within } from '../waits.ts';
-import { Claim, isOf } from './claim.ts';
+import { anySignal, retryOnConnectionLoss, type WaitOptions, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { znodeWhen } from '../watched-state.ts';
 import { inEachSession } from './each-session.ts';
+import { isOwnedBy, PathClaim } from './path-claim.ts';
 import { Waiters } from './waiters.ts';
 
 /**
@@ -53,12 +53,12 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
   readonly #clock: Clock;
   readonly #source: Session | KeptSession;
   /** Used as the path in errors until there is a session. */
-  readonly #place: string | undefined;
+  readonly #fallbackPath: string | undefined;
   readonly #pathIn: (session: Session) => string;
   readonly #closing = new AbortController();
   readonly #waiters = new Waiters();
   readonly #done: Promise<void>;
-  readonly #claim: Claim;
+  readonly #claim: PathClaim;
   #state: RegistrationState = 'absent';
   /** Why the znode is absent or in doubt. */
   #reason: unknown;
@@ -78,8 +78,8 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
     this.#clock = clock;
     this.#source = source;
     this.#pathIn = path;
-    this.#place = place?.path;
-    this.#claim = new Claim(data, place?.hasContainers ?? false, (error) => this.#waiters.fail(error));
+    this.#fallbackPath = place?.path;
+    this.#claim = new PathClaim(data, place?.hasContainers ?? false, (error) => this.#waiters.fail(error));
     this.#done = this.#run(source);
     this.#done.catch(() => {});
   }
@@ -88,11 +88,11 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
     return this.#state;
   }
 
-  get #subject(): Subject {
+  get #subject(): WaitSubject {
     return {
       clock: this.#clock,
       source: this.#source,
-      path: this.#claim.path || this.#place,
+      path: this.#claim.path || this.#fallbackPath,
       cause: () => this.#reason,
     };
   }
@@ -102,7 +102,7 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
    * ended and no other will follow.
    */
   ready(options?: WaitOptions): Promise<void> {
-    return within(this.#subject, options, ({ signal }) =>
+    return withWaitOptions(this.#subject, options, ({ signal }) =>
       this.#waiters.when(() => this.#state === 'registered', signal),
     );
   }
@@ -125,7 +125,7 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
   protected async write(data: DataInput, options?: WaitOptions): Promise<void> {
     let isWanted = false;
     try {
-      await within(this.#subject, options, ({ signal }) => {
+      await withWaitOptions(this.#subject, options, ({ signal }) => {
         if (!signal.aborted) {
           this.#claim.want(data);
           isWanted = true;
@@ -151,9 +151,9 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
     const reason = await inEachSession(source, this.#clock, this.#closing.signal, {
       work: (session) => {
         last = session;
-        return this.#stand(session);
+        return this.#maintain(session);
       },
-      lost: (error) => this.#become('absent', error),
+      lost: (error) => this.#setState('absent', error),
       failed: (error) => {
         this.#waiters.fail(error);
         this.emit('failed', error);
@@ -164,11 +164,11 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
     try {
       if (isClosed && last !== undefined) await awaitCleanup(last, this.#claim.remove(last));
     } finally {
-      this.#become('closed', isClosed ? undefined : reason);
+      this.#setState('closed', isClosed ? undefined : reason);
     }
   }
 
-  #become(state: RegistrationState, reason?: unknown): void {
+  #setState(state: RegistrationState, reason?: unknown): void {
     if (state === this.#state && codeOf(reason) === codeOf(this.#reason)) return this.#waiters.changed();
     this.#state = state;
     this.#reason = reason;
@@ -177,7 +177,7 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
   }
 
   /** Keeps the znode in place for as long as the session lives. */
-  async #stand(session: Session): Promise<never> {
+  async #maintain(session: Session): Promise<never> {
     const claim = this.#claim;
     claim.path ||= this.#pathIn(session);
     const { signal } = this.#closing;
@@ -185,18 +185,18 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
     try {
       for (;;) {
         this.#wake = new AbortController();
-        const isThere = await steadily(session, signal, () => claim.mend(session));
-        if (isThere) await confirmed(session, signal);
+        const isRegistered = await retryOnConnectionLoss(session, signal, () => claim.reconcile(session));
+        if (isRegistered) await confirmed(session, signal);
         stopDoubt();
-        if (isThere) {
-          this.#become('registered');
+        if (isRegistered) {
+          this.#setState('registered');
           stopDoubt = onDoubt(session, claim.path, (reason) => this.#doubt(reason));
         } else
-          this.#become(
+          this.#setState(
             'absent',
             new ZabError('NODE_EXISTS', `NODE_EXISTS: another session owns ${claim.path}`, 'not-done', claim.path),
           );
-        await this.#change(session, isThere, this.#wake.signal);
+        await this.#change(session, isRegistered, this.#wake.signal);
       }
     } finally {
       stopDoubt();
@@ -206,27 +206,28 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
   /** The end of the session makes the znode `absent`, not `doubtful`. */
   #doubt({ code, message, path }: ZabError): void {
     if (code !== 'CONNECTION_LOSS') return;
-    if (this.#state === 'registered') this.#become('doubtful', new ZabError(code, message, 'unknown', path));
+    if (this.#state === 'registered') this.#setState('doubtful', new ZabError(code, message, 'unknown', path));
     this.#wake.abort();
   }
 
   /** Resolves when the znode must be checked again, or when `wake` is aborted. */
-  async #change(session: Session, isThere: boolean, wake: AbortSignal): Promise<void> {
+  async #change(session: Session, isRegistered: boolean, wake: AbortSignal): Promise<void> {
     const { path } = this.#claim;
     const closing = this.#closing.signal;
-    const either = firstOf([closing, wake]);
+    const either = anySignal([closing, wake]);
     try {
       await znodeWhen(
         session,
         path,
-        (znode) => (isThere ? !isOf(session, znode?.stat ?? null) : znode === null),
+        (znode) => (isRegistered ? !isOwnedBy(session, znode?.stat ?? null) : znode === null),
         either.signal,
       );
-      if (isThere) this.#become('absent', new ZabError('NO_NODE', `NO_NODE: ${path} was deleted`, 'not-done', path));
+      if (isRegistered)
+        this.#setState('absent', new ZabError('NO_NODE', `NO_NODE: ${path} was deleted`, 'not-done', path));
     } catch (error) {
       if (closing.aborted || !wake.aborted) throw error;
     } finally {
-      either.forget();
+      either.unsubscribe();
     }
   }
 }

@@ -7,10 +7,10 @@ import { GuardedEmitter, logListenerErrors, silent } from '../../session/listene
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { checkSession } from '../options.ts';
-import { inFolder } from '../own-znode.ts';
-import { onState, until, type WaitOptions, within } from '../waits.ts';
+import { childPath } from '../own-znode.ts';
+import { onState, until, type WaitOptions, withWaitOptions } from '../waits.ts';
+import { ChildrenView } from './children-view.ts';
 import { inEachSession, isTooLong } from './each-session.ts';
-import { FolderView } from './folder-view.ts';
 import { SortedEntries } from './sorted-entries.ts';
 import { Waiters } from './waiters.ts';
 
@@ -50,14 +50,14 @@ export abstract class LiveList<Item extends { readonly id: string }>
   #failure: unknown;
   #session: Session | undefined;
   #items: readonly Item[] = [];
-  #isWhole = false;
+  #isComplete = false;
   #isChanged = false;
   #isPublishing = false;
 
-  protected constructor(source: Session | KeptSession, folder: string, clock: Clock = systemClock()) {
+  protected constructor(source: Session | KeptSession, parent: string, clock: Clock = systemClock()) {
     super(logListenerErrors(silent));
     checkSession(source);
-    this.folder = checkedPath(folder);
+    this.folder = checkedPath(parent);
     this.clock = clock;
     this.#source = source;
     this.#done = this.#run(source);
@@ -76,7 +76,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
 
   /** Whether the list is up to date. False before the first read and while the session is disconnected. */
   get isCurrent(): boolean {
-    return this.#isWhole && !this.#closing.signal.aborted && this.#session?.state === 'connected';
+    return this.#isComplete && !this.#closing.signal.aborted && this.#session?.state === 'connected';
   }
 
   /**
@@ -90,7 +90,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
     if (typeof accept !== 'function') throw badArgument('the condition must be a function');
     const cause = (): unknown =>
       this.#failure ?? (this.isCurrent ? `the list has ${this.#items.length} entries` : undefined);
-    return within(
+    return withWaitOptions(
       { clock: this.clock, source: this.#source, path: this.folder, cause },
       options,
       async ({ signal }) => {
@@ -130,13 +130,13 @@ export abstract class LiveList<Item extends { readonly id: string }>
       work: (session) => this.#follow(session),
       lost: () => {},
       failed: (error) => {
-        this.#isWhole = false;
+        this.#isComplete = false;
         this.#failure = error;
         this.#waiters.fail(error);
         this.emit('failed', error);
       },
     });
-    this.#isWhole = false;
+    this.#isComplete = false;
     this.#waiters.end(
       signal.aborted ? new ZabError('ABORTED', `ABORTED: the list of ${this.folder} was closed`) : reason,
     );
@@ -144,16 +144,16 @@ export abstract class LiveList<Item extends { readonly id: string }>
 
   async #follow(session: Session): Promise<never> {
     this.#session = session;
-    this.#isWhole = false;
+    this.#isComplete = false;
     const stop = onState(session, () => this.#waiters.changed());
     try {
-      return await new FolderView(session, this.folder, this.clock, {
+      return await new ChildrenView(session, this.folder, this.clock, {
         known: () => this.#entries.names(),
         child: (name, znode) => this.#take(name, znode),
         refused: (name, error) => this.#leaveOut(name, error),
-        whole: (isWhole) => {
-          if (isWhole) this.#publish();
-          else this.#isWhole = false;
+        complete: (isComplete) => {
+          if (isComplete) this.#publish();
+          else this.#isComplete = false;
         },
       }).follow(this.#closing.signal);
     } finally {
@@ -173,24 +173,24 @@ export abstract class LiveList<Item extends { readonly id: string }>
 
   #leaveOut(name: string, error: unknown): void {
     this.#changed(this.#entries.drop(name));
-    this.emit('unreadable', inFolder(this.folder, name), error);
+    this.emit('unreadable', childPath(this.folder, name), error);
   }
 
   /** Changes within one turn of the event loop are published together. */
   #changed(isOther: boolean): void {
     if (!isOther) return;
     this.#isChanged = true;
-    if (!this.#isWhole || this.#isPublishing) return;
+    if (!this.#isComplete || this.#isPublishing) return;
     this.#isPublishing = true;
     this.clock.defer(() => {
       this.#isPublishing = false;
-      if (this.#isWhole) this.#publish();
+      if (this.#isComplete) this.#publish();
     });
   }
 
   #publish(): void {
     if (this.#closing.signal.aborted) return;
-    this.#isWhole = true;
+    this.#isComplete = true;
     this.#failure = undefined;
     const before = this.#items;
     if (this.#isChanged) this.#items = this.#entries.items();

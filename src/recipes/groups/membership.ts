@@ -3,7 +3,7 @@ import type { Session } from '../../api/session.ts';
 import { systemClock } from '../../seams/system-clock.ts';
 import { badArgument, checkedTarget, show } from '../../session/arguments.ts';
 import type { KeptSession } from '../kept-session.ts';
-import { inFolder, uniqueId } from '../own-znode.ts';
+import { childPath, uniqueId } from '../own-znode.ts';
 import type { WaitOptions } from '../waits.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
 import { type GroupLayout, memberLayoutOf } from './member-layouts.ts';
@@ -35,8 +35,8 @@ export class Membership extends KeptZnode {
     if (isIdData && data !== undefined) throw badArgument('option data is not supported in the layout kazoo');
     const name = nameOf(id, 'unique');
     if (name.includes('/')) throw badArgument(`the id must not contain a slash: ${show(id)}`);
-    checkedTarget(inFolder(path, name));
-    const pathIn = (session: Session): string => inFolder(path, nameOf(id, uniqueId(session, clock.wall())));
+    checkedTarget(childPath(path, name));
+    const pathIn = (session: Session): string => childPath(path, nameOf(id, uniqueId(session, clock.wall())));
     super(source, pathIn, isIdData ? id : (data ?? ''), clock, { path, hasContainers });
     this.id = id;
   }

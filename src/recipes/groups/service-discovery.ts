@@ -4,7 +4,7 @@ import { systemClock } from '../../seams/system-clock.ts';
 import { checkedPath } from '../../session/arguments.ts';
 import { type KeptSession, sessionOf } from '../kept-session.ts';
 import { checkSession } from '../options.ts';
-import { steadily, type WaitOptions, within } from '../waits.ts';
+import { retryOnConnectionLoss, type WaitOptions, withWaitOptions } from '../waits.ts';
 import { ServiceInstances, type ServiceInstancesOptions } from './service-instances.ts';
 import { type NewService, ServiceRegistration } from './service-registration.ts';
 
@@ -41,10 +41,12 @@ export class ServiceDiscovery<Payload = unknown> {
   /** The names of all services that have ever had an instance. */
   names(options?: WaitOptions): Promise<string[]> {
     const subject = { clock: this.#options.clock ?? systemClock(), source: this.#source, path: this.#basePath };
-    return within(subject, options, async ({ signal }) => {
+    return withWaitOptions(subject, options, async ({ signal }) => {
       const session = await sessionOf(this.#source, signal);
       try {
-        const { children } = await steadily(session, signal, () => session.getChildren(this.#basePath, { signal }));
+        const { children } = await retryOnConnectionLoss(session, signal, () =>
+          session.getChildren(this.#basePath, { signal }),
+        );
         return children.sort();
       } catch (error) {
         if (error instanceof ZabError && error.code === 'NO_NODE') return [];

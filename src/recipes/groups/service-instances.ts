@@ -4,7 +4,7 @@ import { systemRandom } from '../../seams/system-clock.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import type { KeptSession } from '../kept-session.ts';
-import { inFolder } from '../own-znode.ts';
+import { childPath } from '../own-znode.ts';
 import { type Choice, type ChoiceName, choiceOf } from './choices.ts';
 import type { RegistrationOptions } from './kept-znode.ts';
 import { LiveList } from './live-list.ts';
@@ -40,7 +40,7 @@ export class ServiceInstances<Payload = unknown> extends LiveList<ServiceInstanc
     options: ServiceInstancesOptions<Payload> = {},
   ) {
     const choice = choiceOf(options.choice ?? 'round-robin', options.random ?? systemRandom());
-    super(source, inFolder(basePath, checkedName('name', name)), options.clock);
+    super(source, childPath(basePath, checkedName('name', name)), options.clock);
     this.name = name;
     this.#choice = choice;
   }

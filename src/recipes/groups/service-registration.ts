@@ -3,7 +3,7 @@ import { ZabError } from '../../model/errors.ts';
 import { systemClock } from '../../seams/system-clock.ts';
 import { checkedTarget } from '../../session/arguments.ts';
 import type { KeptSession } from '../kept-session.ts';
-import { inFolder } from '../own-znode.ts';
+import { childPath } from '../own-znode.ts';
 import type { WaitOptions } from '../waits.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
 import { checkedName, encodeInstance, type ServiceDetails, type ServiceInstance } from './service-instance.ts';
@@ -27,7 +27,7 @@ export class ServiceRegistration<Payload = unknown> extends KeptZnode {
     { clock = systemClock() }: RegistrationOptions = {},
   ) {
     const { name, id } = service;
-    const path = checkedTarget(inFolder(inFolder(basePath, checkedName('name', name)), checkedName('id', id)));
+    const path = checkedTarget(childPath(childPath(basePath, checkedName('name', name)), checkedName('id', id)));
     const registered = { name, id, registrationTimeUTC: clock.wall(), serviceType: 'DYNAMIC' } as const;
     const instance = { ...registered, ...changed(NO_DETAILS, service) };
     super(source, () => path, encodeInstance(instance), clock, { path });

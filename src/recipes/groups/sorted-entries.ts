@@ -1,7 +1,7 @@
 import type Long from 'long';
 
 /** A list's record of one znode. */
-export interface Entry<Item> {
+export interface ListEntry<Item> {
   /** The znode's name. */
   readonly name: string;
   /** The sort key. Entries with the same id are ordered by name. */
@@ -13,8 +13,8 @@ export interface Entry<Item> {
 
 /** Entries by name, kept sorted so that one change does not re-sort the others. */
 export class SortedEntries<Item> {
-  readonly #byName = new Map<string, Entry<Item>>();
-  readonly #sorted: Entry<Item>[] = [];
+  readonly #byName = new Map<string, ListEntry<Item>>();
+  readonly #sorted: ListEntry<Item>[] = [];
 
   names(): Iterable<string> {
     return this.#byName.keys();
@@ -25,12 +25,12 @@ export class SortedEntries<Item> {
   }
 
   /** Returns whether anything changed. */
-  put(entry: Entry<Item>): boolean {
+  put(entry: ListEntry<Item>): boolean {
     const known = this.#byName.get(entry.name);
     if (known?.mzxid.equals(entry.mzxid)) return false;
     this.drop(entry.name);
     this.#byName.set(entry.name, entry);
-    this.#sorted.splice(this.#placeOf(entry), 0, entry);
+    this.#sorted.splice(this.#indexOf(entry), 0, entry);
     return true;
   }
 
@@ -39,12 +39,12 @@ export class SortedEntries<Item> {
     const known = this.#byName.get(name);
     if (known === undefined) return false;
     this.#byName.delete(name);
-    this.#sorted.splice(this.#placeOf(known), 1);
+    this.#sorted.splice(this.#indexOf(known), 1);
     return true;
   }
 
   /** The index of an entry, or its insertion point. */
-  #placeOf(entry: Entry<Item>): number {
+  #indexOf(entry: ListEntry<Item>): number {
     let [from, to] = [0, this.#sorted.length];
     while (from < to) {
       const middle = (from + to) >>> 1;
@@ -55,4 +55,5 @@ export class SortedEntries<Item> {
   }
 }
 
-const isBefore = (a: Entry<unknown>, b: Entry<unknown>): boolean => a.id < b.id || (a.id === b.id && a.name < b.name);
+const isBefore = (a: ListEntry<unknown>, b: ListEntry<unknown>): boolean =>
+  a.id < b.id || (a.id === b.id && a.name < b.name);

@@ -1,7 +1,7 @@
 import { abortable } from '../waits.ts';
 
 interface Waiter {
-  readonly look: () => void;
+  readonly check: () => void;
   readonly fail: (error: unknown) => void;
 }
 
@@ -12,7 +12,7 @@ export class Waiters {
 
   /** Re-evaluates all conditions. */
   changed(): void {
-    for (const { look } of [...this.#waiting]) look();
+    for (const { check } of [...this.#waiting]) check();
   }
 
   /** Rejects the current waits. */
@@ -29,16 +29,16 @@ export class Waiters {
   /** Resolves as soon as the condition holds. Rejects when it throws. */
   when(condition: () => boolean, signal?: AbortSignal): Promise<void> {
     return abortable<void>(signal, (resolve, reject) => {
-      const look = (): void => {
+      const check = (): void => {
         try {
           if (condition()) resolve();
         } catch (error) {
           reject(error);
         }
       };
-      const waiter = { look, fail: reject };
+      const waiter = { check, fail: reject };
       this.#waiting.add(waiter);
-      if (this.#end === undefined) look();
+      if (this.#end === undefined) check();
       else reject(this.#end.reason);
       return () => this.#waiting.delete(waiter);
     });

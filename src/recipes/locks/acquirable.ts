@@ -6,10 +6,10 @@ import { awaitCleanupBriefly } from '../cleanup.ts';
 import { type KeptSession, sessionOf } from '../kept-session.ts';
 import { checkSession } from '../options.ts';
 import { DeletedError } from '../presence.ts';
-import { isUnusable, Wait, type WaitOptions, within } from '../waits.ts';
+import { isUnusable, Wait, type WaitOptions, withWaitOptions } from '../waits.ts';
 import type { Contender } from './contenders.ts';
 import type { Held, Hold } from './hold.ts';
-import type { Report } from './line.ts';
+import type { Report } from './ticket.ts';
 
 /** The base class of locks and semaphores: something that clients wait for, hold and release. */
 export abstract class Acquirable<H extends Held = Hold> {
@@ -54,7 +54,9 @@ export abstract class Acquirable<H extends Held = Hold> {
   /** The holders and the waiters, in request order. */
   contenders(options?: WaitOptions): Promise<Contender[]> {
     const subject = { clock: this.clock, source: this.source, path: this.#path };
-    return within(subject, options, async ({ signal }) => this.list(await sessionOf(this.source, signal), signal));
+    return withWaitOptions(subject, options, async ({ signal }) =>
+      this.list(await sessionOf(this.source, signal), signal),
+    );
   }
 
   protected abstract list(session: Session, signal: AbortSignal): Promise<Contender[]>;
@@ -63,14 +65,14 @@ export abstract class Acquirable<H extends Held = Hold> {
   protected abstract enter(
     session: Session,
     signal: AbortSignal,
-    isPatient: boolean,
+    isBlocking: boolean,
     report?: Report,
   ): Promise<H | undefined>;
 
   /** Waits until the timeout or abort, and calls `use` with a hold whose signal is not aborted at that moment. */
   async #take<T>(
     options: WaitOptions | undefined,
-    isPatient: boolean,
+    isBlocking: boolean,
     use: (hold: H | undefined) => T | Promise<T>,
   ): Promise<T> {
     let cause: (() => string) | undefined;
@@ -84,7 +86,7 @@ export abstract class Acquirable<H extends Held = Hold> {
     let hold: H | undefined;
     try {
       for (;;) {
-        hold = await this.#enter(wait.signal, isPatient, report);
+        hold = await this.#enter(wait.signal, isBlocking, report);
         if (!hold?.signal.aborted) break;
         hold.release().catch(() => {});
       }
@@ -97,11 +99,11 @@ export abstract class Acquirable<H extends Held = Hold> {
   }
 
   /** Retries if its znode was deleted, and in the next session of a `KeptSession`. */
-  async #enter(signal: AbortSignal, isPatient: boolean, report: Report): Promise<H | undefined> {
+  async #enter(signal: AbortSignal, isBlocking: boolean, report: Report): Promise<H | undefined> {
     for (;;) {
       const session = await sessionOf(this.source, signal);
       try {
-        return await this.enter(session, signal, isPatient, report);
+        return await this.enter(session, signal, isBlocking, report);
       } catch (error) {
         if (!(error instanceof DeletedError) && (session === this.source || !isUnusable(session))) throw error;
       }

@@ -4,8 +4,8 @@ import { ZabError } from '../../model/errors.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { fencingToken } from '../fencing-token.ts';
-import { inFolder } from '../own-znode.ts';
-import { steadily } from '../waits.ts';
+import { childPath } from '../own-znode.ts';
+import { retryOnConnectionLoss } from '../waits.ts';
 import { type EntryKind, entryOf, hasMark, isEntry } from './entries.ts';
 
 /** A client that holds or waits for a lock, a lease or the leadership. */
@@ -20,15 +20,17 @@ export interface Contender {
 }
 
 /** The names of a znode's children; empty if the znode is missing. */
-export async function namesIn(session: Session, folder: string, signal?: AbortSignal): Promise<readonly string[]> {
-  const found = await unlessMissing(steadily(session, signal, () => session.getChildren(folder, { signal })));
+export async function namesIn(session: Session, parent: string, signal?: AbortSignal): Promise<readonly string[]> {
+  const found = await unlessMissing(
+    retryOnConnectionLoss(session, signal, () => session.getChildren(parent, { signal })),
+  );
   return found?.children ?? [];
 }
 
 /** The holders and waiters of a wait queue, oldest first. */
 export async function contendersIn(
   session: Session,
-  folder: string,
+  parent: string,
   kinds: readonly EntryKind[],
   signal?: AbortSignal,
 ): Promise<Contender[]> {
@@ -36,9 +38,9 @@ export async function contendersIn(
     const entry = entryOf(name);
     return entry && kinds.find(({ mark }) => hasMark(entry, [mark]));
   };
-  const names = (await namesIn(session, folder, signal)).filter(kindOf);
+  const names = (await namesIn(session, parent, signal)).filter(kindOf);
   const marks = new Set<string>();
-  return (await readAll(session, folder, names, signal))
+  return (await readAll(session, parent, names, signal))
     .filter(([name, { stat }]) => isEntry(name, stat))
     .map(([name, znode]) => {
       const { mark, waitsFor } = kindOf(name)!;
@@ -58,14 +60,14 @@ const BATCH = 1000;
 /** Reads the given children and returns them oldest first. Omits those that have been deleted. */
 export async function readAll(
   session: Session,
-  folder: string,
+  parent: string,
   names: readonly string[],
   signal?: AbortSignal,
 ): Promise<(readonly [name: string, znode: ZnodeData])[]> {
   const found: (readonly [string, ZnodeData])[] = [];
   const read = async (name: string): Promise<void> => {
     const znode = await unlessMissing(
-      steadily(session, signal, () => session.getData(inFolder(folder, name), { signal })),
+      retryOnConnectionLoss(session, signal, () => session.getData(childPath(parent, name), { signal })),
     );
     if (znode !== undefined) found.push([name, znode]);
   };

@@ -5,13 +5,13 @@ import { badArgument } from '../../session/arguments.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { checkedOptions } from '../options.ts';
-import { checkedWait, firstOf, type WaitOptions } from '../waits.ts';
+import { anySignal, checkedWait, type WaitOptions } from '../waits.ts';
 import type { Contender } from './contenders.ts';
 import type { Hold } from './hold.ts';
 import { LATCH, type Layout } from './layouts.ts';
 import { LeaderObserver, type Leadership } from './leader-observer.ts';
-import { LineLock } from './lock.ts';
-import { type LockOptions, layoutOf } from './lock-line.ts';
+import { QueuedLock } from './lock.ts';
+import { type LockOptions, layoutOf } from './wait-queue.ts';
 
 /** Options of {@link Election}. */
 export interface ElectionOptions extends Omit<LockOptions, 'layout'> {
@@ -32,7 +32,7 @@ export type Term = Pick<Hold, 'token' | 'signal' | 'lost'>;
  * ensemble.
  */
 export class Election {
-  readonly #lead: LineLock;
+  readonly #lead: QueuedLock;
   readonly #source: Session | KeptSession;
   readonly #path: string;
   readonly #mark: string;
@@ -42,7 +42,7 @@ export class Election {
     const { layout = 'curator', label, clock = systemClock() } = checkedOptions(options);
     const named = layout === 'curator-selector' ? 'curator' : layout;
     const kind = layout === 'curator' ? LATCH : layoutOf(named).lock;
-    this.#lead = new LineLock(source, path, { label, clock, layout: named }, kind);
+    this.#lead = new QueuedLock(source, path, { label, clock, layout: named }, kind);
     this.#source = source;
     this.#path = path;
     this.#mark = kind.mark;
@@ -62,18 +62,18 @@ export class Election {
     for (let limit = timeout; ; ) {
       const hold = await this.#lead.acquire({ signal, timeout: limit });
       const { token, lost } = hold;
-      const end = firstOf([hold.signal, signal]);
-      const standsAgain = (): boolean => hold.signal.aborted && !signal?.aborted;
+      const end = anySignal([hold.signal, signal]);
+      const mustRejoin = (): boolean => hold.signal.aborted && !signal?.aborted;
       try {
         // The connection can be lost, or the caller can abort, just before the work starts.
         if (end.signal.aborted) continue;
         limit = undefined;
         const result = await work({ token, lost, signal: end.signal });
-        if (!standsAgain()) return result;
+        if (!mustRejoin()) return result;
       } catch (error) {
-        if (!standsAgain()) throw error;
+        if (!mustRejoin()) throw error;
       } finally {
-        end.forget();
+        end.unsubscribe();
         await awaitCleanupBriefly(this.#clock, signal, hold.release());
       }
     }

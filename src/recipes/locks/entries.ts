@@ -4,7 +4,7 @@ import { compareZxid } from '../../model/zxid.ts';
 import { isEphemeral } from '../child-stats.ts';
 
 /** A child whose name ends in a sequence number, which gives its position in the wait queue. */
-export interface LineEntry {
+export interface QueueEntry {
   readonly name: string;
   /** The name without the number. */
   readonly stem: string;
@@ -34,7 +34,7 @@ const DIGITS = 10;
 const OVERFLOWED = /[-_]-21\d{8}$/;
 
 /** Undefined if the name does not end in a sequence number. */
-export function entryOf(name: string): LineEntry | undefined {
+export function entryOf(name: string): QueueEntry | undefined {
   const digits = name.slice(-DIGITS);
   if (!/^\d{10}$/.test(digits)) return undefined;
   if (OVERFLOWED.test(name)) return { name, stem: name.slice(0, -DIGITS - 1), sequence: CEILING };
@@ -42,23 +42,23 @@ export function entryOf(name: string): LineEntry | undefined {
   return sequence > CEILING ? undefined : { name, stem: name.slice(0, -DIGITS), sequence };
 }
 
-export const hasMark = ({ stem }: LineEntry, marks: readonly string[]): boolean =>
+export const hasMark = ({ stem }: QueueEntry, marks: readonly string[]): boolean =>
   marks.some((mark) => stem.endsWith(mark));
 
 /** The order of a wait queue. */
-export const compare = (a: LineEntry, b: LineEntry): number =>
+export const compare = (a: QueueEntry, b: QueueEntry): number =>
   a.sequence - b.sequence || (a.czxid && b.czxid ? compareZxid(a.czxid, b.czxid) : 0);
 
 /** Whether no entry can be between these two. */
-export const areAdjacent = (first: LineEntry, second: LineEntry): boolean =>
+export const areAdjacent = (first: QueueEntry, second: QueueEntry): boolean =>
   second.sequence === first.sequence + 1 && second.sequence < CEILING;
 
 /** A name or path with the UUID that kazoo gives to its entries. */
-const OF_KAZOO = /(?:^|\/)[\da-f]{32}[^/]+$/;
+const KAZOO_NAME = /(?:^|\/)[\da-f]{32}[^/]+$/;
 
 /**
  * Distinguishes an entry from an unrelated znode with a similar name. Entries are ephemeral, except those of kazoo's
  * `acquire(ephemeral=False)`, which are recognised by never having had a child.
  */
 export const isEntry = (name: string, stat: Stat): boolean =>
-  isEphemeral(stat) || (OF_KAZOO.test(name) && stat.cversion === 0);
+  isEphemeral(stat) || (KAZOO_NAME.test(name) && stat.cversion === 0);

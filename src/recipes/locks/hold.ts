@@ -1,12 +1,12 @@
 import type Long from 'long';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
-import { gone } from '../changes.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import { fencingToken } from '../fencing-token.ts';
 import { onDoubt } from '../lease.ts';
 import { type OwnZnode, remove } from '../own-znode.ts';
-import { endOf, onEnd } from '../waits.ts';
+import { onEnd, sessionEndedError } from '../waits.ts';
+import { whenDeleted } from '../watched-state.ts';
 
 /** Something that a session holds until `release()`, the end of the session, or the deletion of its znode. */
 export interface Held extends AsyncDisposable {
@@ -50,8 +50,8 @@ export class ZnodeHold implements Hold {
     this.#path = path;
     this.#leave = leave;
     this.#stops.push(onDoubt(session, path, (reason) => this.#doubt.abort(reason)));
-    this.#stops.push(onEnd(session, () => this.#end(endOf(session))));
-    gone(session, path, this.lost).then(
+    this.#stops.push(onEnd(session, () => this.#end(sessionEndedError(session))));
+    whenDeleted(session, path, this.lost).then(
       () => this.#end(new ZabError('NO_NODE', `NO_NODE: ${path} was deleted`, 'not-done', path)),
       () => {},
     );

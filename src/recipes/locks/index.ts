@@ -5,6 +5,6 @@ export type { Held, Hold } from './hold.ts';
 export type { Layout } from './layouts.ts';
 export type { Leadership } from './leader-observer.ts';
 export { Lock, ReadWriteLock } from './lock.ts';
-export type { LockOptions } from './lock-line.ts';
 export { type MultiHold, MultiLock } from './multi-lock.ts';
 export { Semaphore } from './semaphore.ts';
+export type { LockOptions } from './wait-queue.ts';

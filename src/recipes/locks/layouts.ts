@@ -7,7 +7,7 @@ import type { EntryKind } from './entries.ts';
 export type Layout = 'curator' | 'kazoo';
 
 /** How the znodes of a wait queue are named. */
-export interface LineLayout {
+export interface QueueLayout {
   /** The text before the unique part of a name. */
   readonly before: string;
   /** The text between the unique part and the marker. */
@@ -19,14 +19,14 @@ export interface LineLayout {
   readonly write: EntryKind;
 }
 
-const alone = (mark: string): EntryKind => ({ mark, waitsFor: [mark] });
+const exclusive = (mark: string): EntryKind => ({ mark, waitsFor: [mark] });
 
-export const LAYOUTS: Readonly<Record<Layout, LineLayout>> = {
+export const LAYOUTS: Readonly<Record<Layout, QueueLayout>> = {
   curator: {
     before: '_c_',
     after: '-',
     hasContainers: true,
-    lock: alone('lock-'),
+    lock: exclusive('lock-'),
     read: { mark: '__READ__', waitsFor: ['__WRIT__'] },
     write: { mark: '__WRIT__', waitsFor: ['__WRIT__', '__READ__'] },
   },
@@ -35,14 +35,14 @@ export const LAYOUTS: Readonly<Record<Layout, LineLayout>> = {
     after: '',
     // kazoo's lock creates its parent only once, and fails permanently if the parent is removed.
     hasContainers: false,
-    lock: alone('__lock__'),
+    lock: exclusive('__lock__'),
     read: { mark: '__rlock__', waitsFor: ['__lock__'] },
     write: { mark: '__lock__', waitsFor: ['__lock__', '__rlock__'] },
   },
 };
 
 /** The entries of Curator's `LeaderLatch`. Its `LeaderSelector` and kazoo's `Election` use a lock. */
-export const LATCH: EntryKind = alone('latch-');
+export const LATCH: EntryKind = exclusive('latch-');
 
 /** The markers of all wait queues: those above, semaphore leases and the clients of a queue. */
 export const ALL_MARKS: readonly string[] = [

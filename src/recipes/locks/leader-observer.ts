@@ -1,7 +1,7 @@
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { type KeptSession, sessionOf } from '../kept-session.ts';
-import { firstOf, isUnusable, onState, steadily, type WaitOptions, within } from '../waits.ts';
+import { anySignal, isUnusable, onState, retryOnConnectionLoss, type WaitOptions, withWaitOptions } from '../waits.ts';
 import type { Contender } from './contenders.ts';
 import { Succession } from './succession.ts';
 
@@ -35,7 +35,7 @@ export class LeaderObserver {
     const subject = { clock: this.#clock, source: this.#source, path: this.#path };
     for (let last: Leadership | undefined; ; ) {
       try {
-        last = await within(subject, { signal, timeout: last ? undefined : timeout }, (wait) =>
+        last = await withWaitOptions(subject, { signal, timeout: last ? undefined : timeout }, (wait) =>
           this.#next(last, wait.signal),
         );
       } catch (error) {
@@ -53,16 +53,16 @@ export class LeaderObserver {
         return Object.freeze({ ...last, isCurrent: false });
       const session = await sessionOf(this.#source, signal);
       const interruption = new AbortController();
-      const either = firstOf([signal, interruption.signal]);
+      const either = anySignal([signal, interruption.signal]);
       const stop = onState(session, () => session.state === 'connected' || interruption.abort());
       try {
         return Object.freeze({ leader: await this.#nextLeader(session, last, either.signal), isCurrent: true });
       } catch (error) {
-        const goesOn = interruption.signal.aborted || (session !== this.#source && isUnusable(session));
-        if (signal.aborted || !goesOn) throw error;
+        const canRetry = interruption.signal.aborted || (session !== this.#source && isUnusable(session));
+        if (signal.aborted || !canRetry) throw error;
       } finally {
         stop();
-        either.forget();
+        either.unsubscribe();
       }
     }
   }
@@ -74,7 +74,7 @@ export class LeaderObserver {
   ): Promise<Contender | undefined> {
     if (this.#succession?.session !== session) this.#succession = new Succession(session, this.#path, this.#mark);
     // A lagging server could report a leader whose term ended long ago.
-    if (!last?.isCurrent) await steadily(session, signal, () => session.sync(this.#path, { signal }));
+    if (!last?.isCurrent) await retryOnConnectionLoss(session, signal, () => session.sync(this.#path, { signal }));
     for (;;) {
       const leader = await this.#succession.leader(signal);
       if (!last?.isCurrent || !isSame(leader, last.leader)) return leader;

@@ -2,17 +2,17 @@ import type { DataInput, MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { copyOfData } from '../../session/copies.ts';
-import { childrenWhen } from '../changes.ts';
 import { childStats, isEphemeral } from '../child-stats.ts';
-import { inContainers, inMadeFolder, makeFolder } from '../directories.ts';
 import { confirming } from '../lease.ts';
-import { inFolder } from '../own-znode.ts';
+import { childPath } from '../own-znode.ts';
+import { createParent, inContainers, withParent } from '../parents.ts';
 import { DeletedError } from '../presence.ts';
 import { Sentinel } from '../sentinel.ts';
-import { steadily } from '../waits.ts';
+import { retryOnConnectionLoss } from '../waits.ts';
+import { childrenWhen } from '../watched-state.ts';
 import { type Contender, contenderOf, namesIn, readAll, unlessMissing } from './contenders.ts';
-import type { Place } from './line.ts';
-import type { LockOptions } from './lock-line.ts';
+import type { Ticket } from './ticket.ts';
+import type { LockOptions } from './wait-queue.ts';
 
 /** The names of leases in kazoo's layout: its own, and ours. */
 const KAZOO_LEASE = /^(?:[\da-f]{32}|-?[\da-f]+-[-\da-z.]+-\d+)$/;
@@ -22,7 +22,7 @@ const KAZOO_LEASE = /^(?:[\da-f]{32}|-?[\da-f]+-[-\da-z.]+-\d+)$/;
  * the znodes of other recipes.
  */
 export class LeasePool {
-  readonly #folder: string;
+  readonly #parent: string;
   readonly #limit: number;
   readonly #label: DataInput;
   readonly #isKazoo: boolean;
@@ -31,21 +31,23 @@ export class LeasePool {
 
   constructor(path: string, limit: number, { label, layout }: LockOptions) {
     this.#isKazoo = layout === 'kazoo';
-    this.#folder = this.#isKazoo ? path : inFolder(path, 'leases');
+    this.#parent = this.#isKazoo ? path : childPath(path, 'leases');
     this.#limit = limit;
     this.#label = copyOfData(label ?? '');
   }
 
   pathOf(id: string): string {
-    return inFolder(this.#folder, this.#isKazoo ? id : `_c_${id}-lease-`);
+    return childPath(this.#parent, this.#isKazoo ? id : `_c_${id}-lease-`);
   }
 
   /** kazoo stores the limit in the parent's data. Rejects if the stored limit differs. */
-  async agree(session: Session, signal: AbortSignal): Promise<void> {
+  async checkLimit(session: Session, signal: AbortSignal): Promise<void> {
     if (!this.#isKazoo) return;
-    const [path, limit] = [this.#folder, String(this.#limit)];
+    const [path, limit] = [this.#parent, String(this.#limit)];
     for (;;) {
-      const znode = await unlessMissing(steadily(session, signal, () => session.getData(path, { signal })));
+      const znode = await unlessMissing(
+        retryOnConnectionLoss(session, signal, () => session.getData(path, { signal })),
+      );
       if (znode !== undefined) {
         const known = Number.parseInt(znode.text(), 10);
         if (Number.isNaN(known) || known === this.#limit) return;
@@ -56,27 +58,27 @@ export class LeasePool {
           path,
         );
       }
-      await makeFolder(session, path, signal, limit);
+      await createParent(session, path, signal, limit);
     }
   }
 
   async isFree(session: Session, signal: AbortSignal): Promise<boolean> {
-    return this.#hasRoom(session, await childrenWhen(session, this.#folder, () => true, signal), signal);
+    return this.#hasFreeLease(session, await childrenWhen(session, this.#parent, () => true, signal), signal);
   }
 
   /** Resolves when a lease is free, or when none is. */
   async when(wanted: 'free' | 'full', session: Session, signal: AbortSignal): Promise<void> {
     for (let last: readonly string[] | undefined; ; ) {
-      const names = await childrenWhen(session, this.#folder, (now) => now !== last, signal);
-      if ((await this.#hasRoom(session, names, signal)) === (wanted === 'free')) return;
+      const names = await childrenWhen(session, this.#parent, (now) => now !== last, signal);
+      if ((await this.#hasFreeLease(session, names, signal)) === (wanted === 'free')) return;
       last = names ?? undefined;
       if (names !== null) continue;
-      using created = new Sentinel(session, this.#folder);
-      if ((await created.look(signal)) === null) await created.next(signal);
+      using created = new Sentinel(session, this.#parent);
+      if ((await created.stat(signal)) === null) await created.next(signal);
     }
   }
 
-  async #hasRoom(session: Session, names: readonly string[] | null, signal: AbortSignal): Promise<boolean> {
+  async #hasFreeLease(session: Session, names: readonly string[] | null, signal: AbortSignal): Promise<boolean> {
     if (names === null || names.length < this.#limit) return true;
     if (!this.#isKazoo) return false;
     const known = this.#known;
@@ -84,7 +86,7 @@ export class LeasePool {
     const unknown = names.filter((name) => !known.has(name) && KAZOO_LEASE.test(name)).map((name) => ({ name }));
     if (leases.size + unknown.length < this.#limit) return true;
     let count = leases.size;
-    for await (const [{ name }, stat] of childStats(session, this.#folder, unknown, signal)) {
+    for await (const [{ name }, stat] of childStats(session, this.#parent, unknown, signal)) {
       if (isEphemeral(stat)) leases.add(name);
       // The list might be stale by more than this deletion, which triggers a recount.
       if (stat === null || isEphemeral(stat)) count++;
@@ -97,28 +99,30 @@ export class LeasePool {
    * Creates the lease at `path` and releases the ticket, in one transaction. Rejects with a `DeletedError` if the
    * ticket is gone, because another client might then have taken the free lease.
    */
-  async exchange(session: Session, place: Place, path: string): Promise<void> {
+  async exchange(session: Session, ticket: Ticket, path: string): Promise<void> {
     const lease: MultiOperation = { type: 'create', path, data: this.#label, mode: 'ephemeral' };
     const write = (parents: readonly MultiOperation[] = []): Promise<unknown> =>
-      steadily(session, undefined, () => confirming(session, session.multi([...parents, lease, ...place.passing()])));
+      retryOnConnectionLoss(session, undefined, () =>
+        confirming(session, session.multi([...parents, lease, ...ticket.passing()])),
+      );
     try {
       await (this.#isKazoo
-        ? inMadeFolder(session, this.#folder, write, undefined, String(this.#limit))
-        : inContainers(session, this.#folder, write));
+        ? withParent(session, this.#parent, write, undefined, String(this.#limit))
+        : inContainers(session, this.#parent, write));
     } catch (error) {
       if (!(error instanceof ZabError)) throw error;
       // An earlier attempt succeeded, but its reply was lost.
       if (error.code === 'NODE_EXISTS') return;
-      throw error.code === 'NO_NODE' ? new DeletedError(place.path) : error;
+      throw error.code === 'NO_NODE' ? new DeletedError(ticket.path) : error;
     }
   }
 
   /** Oldest first. */
   async holders(session: Session, signal: AbortSignal): Promise<Contender[]> {
-    const names = (await namesIn(session, this.#folder, signal)).filter(
+    const names = (await namesIn(session, this.#parent, signal)).filter(
       (name) => !this.#isKazoo || KAZOO_LEASE.test(name),
     );
-    const znodes = await readAll(session, this.#folder, names, signal);
+    const znodes = await readAll(session, this.#parent, names, signal);
     return znodes.filter(([, { stat }]) => isEphemeral(stat)).map(([, znode]) => contenderOf(znode, true));
   }
 }

@@ -2,22 +2,22 @@ import type { Session } from '../../api/session.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { childStats } from '../child-stats.ts';
 import { namesIn } from './contenders.ts';
-import { CEILING, compare, entryOf, hasMark, isEntry, type LineEntry } from './entries.ts';
+import { CEILING, compare, entryOf, hasMark, isEntry, type QueueEntry } from './entries.ts';
 import { ALL_MARKS } from './layouts.ts';
 
 /** The entries of a listing that have certain markers, in order. Entries found to be deleted can be dropped. */
 export class Selection {
-  readonly entries: readonly LineEntry[];
+  readonly entries: readonly QueueEntry[];
   /** For each entry its own index, or a lower one if the entries from there up to it were dropped. */
   readonly #links: Int32Array;
 
-  constructor(entries: LineEntry[]) {
+  constructor(entries: QueueEntry[]) {
     this.entries = entries.sort(compare);
     this.#links = Int32Array.from(entries.keys());
   }
 
   /** How many entries come before this one. */
-  rankOf(entry: LineEntry): number {
+  rankOf(entry: QueueEntry): number {
     let [low, high] = [0, this.entries.length];
     while (low < high) {
       const middle = (low + high) >> 1;
@@ -27,7 +27,7 @@ export class Selection {
     return low;
   }
 
-  has(entry: LineEntry): boolean {
+  has(entry: QueueEntry): boolean {
     // An unrelated znode can have the same number.
     for (let at = this.rankOf(entry); at < this.entries.length && compare(this.entries[at], entry) === 0; at++) {
       if (this.entries[at].name === entry.name) return true;
@@ -36,7 +36,7 @@ export class Selection {
   }
 
   /** Yields the entries before `end` and after `floor` that were not dropped, the nearest first. */
-  *before(end: LineEntry, floor?: LineEntry): Generator<LineEntry & { readonly index: number }> {
+  *before(end: QueueEntry, floor?: QueueEntry): Generator<QueueEntry & { readonly index: number }> {
     for (let index = this.#kept(this.rankOf(end) - 1); index >= 0; index = this.#kept(index - 1)) {
       if (floor !== undefined && compare(this.entries[index], floor) <= 0) return;
       yield { ...this.entries[index], index };
@@ -67,33 +67,33 @@ export class Selection {
  */
 export class Listing {
   readonly #session: Session;
-  readonly #folder: string;
-  readonly #entries: readonly LineEntry[];
+  readonly #parent: string;
+  readonly #entries: readonly QueueEntry[];
   readonly #selections = new Map<string, Selection>();
-  readonly #intruders = new Map<string, Promise<LineEntry | undefined>>();
+  readonly #intruders = new Map<string, Promise<QueueEntry | undefined>>();
 
-  private constructor(session: Session, folder: string, entries: readonly LineEntry[]) {
+  private constructor(session: Session, parent: string, entries: readonly QueueEntry[]) {
     this.#session = session;
-    this.#folder = folder;
+    this.#parent = parent;
     this.#entries = entries;
   }
 
-  static async read(session: Session, folder: string): Promise<Listing> {
-    return Listing.of(session, folder, await namesIn(session, folder));
+  static async read(session: Session, parent: string): Promise<Listing> {
+    return Listing.of(session, parent, await namesIn(session, parent));
   }
 
-  static async of(session: Session, folder: string, names: readonly string[]): Promise<Listing> {
-    const entries: LineEntry[] = [];
-    const tied: LineEntry[] = [];
+  static async of(session: Session, parent: string, names: readonly string[]): Promise<Listing> {
+    const entries: QueueEntry[] = [];
+    const tied: QueueEntry[] = [];
     for (const name of names) {
       const entry = entryOf(name);
       if (entry !== undefined) (entry.sequence === CEILING ? tied : entries).push(entry);
     }
     if (tied.length > 0) {
-      for await (const [entry, stat] of childStats(session, folder, tied))
+      for await (const [entry, stat] of childStats(session, parent, tied))
         if (stat !== null) entries.push({ ...entry, czxid: stat.czxid });
     }
-    return new Listing(session, folder, entries);
+    return new Listing(session, parent, entries);
   }
 
   select(marks: readonly string[]): Selection {
@@ -105,12 +105,12 @@ export class Listing {
   }
 
   /** The head of the queue, if it belongs to a recipe or layout other than the one with these markers. */
-  intruder(family: readonly string[]): Promise<LineEntry | undefined> {
+  intruder(family: readonly string[]): Promise<QueueEntry | undefined> {
     return getOrAdd(this.#intruders, family.join('/'), async () => {
       if (this.#entries.every((entry) => hasMark(entry, family) || !hasMark(entry, ALL_MARKS))) return undefined;
       for await (const [entry, stat] of childStats(
         this.#session,
-        this.#folder,
+        this.#parent,
         this.select([...family, ...ALL_MARKS]).entries,
       )) {
         if (stat !== null && isEntry(entry.name, stat)) return hasMark(entry, family) ? undefined : entry;

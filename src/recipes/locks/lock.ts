@@ -5,8 +5,8 @@ import { Acquirable } from './acquirable.ts';
 import type { Contender } from './contenders.ts';
 import type { EntryKind } from './entries.ts';
 import { type Hold, ZnodeHold } from './hold.ts';
-import type { Report } from './line.ts';
-import { LockLine, type LockOptions, layoutOf } from './lock-line.ts';
+import type { Report } from './ticket.ts';
+import { type LockOptions, layoutOf, WaitQueue } from './wait-queue.ts';
 
 /**
  * A lock that is held by the head of a wait queue.
@@ -15,8 +15,8 @@ import { LockLine, type LockOptions, layoutOf } from './lock-line.ts';
  *
  * @internal
  */
-export class LineLock extends Acquirable {
-  readonly #line: LockLine;
+export class QueuedLock extends Acquirable {
+  readonly #queue: WaitQueue;
 
   /** `kinds` lists all kinds of entry allowed in the queue, including `kind`. */
   constructor(
@@ -27,21 +27,21 @@ export class LineLock extends Acquirable {
     kinds?: readonly EntryKind[],
   ) {
     super(source, options.clock, path);
-    this.#line = new LockLine(path, options, kind, kinds);
+    this.#queue = new WaitQueue(path, options, kind, kinds);
   }
 
   protected async enter(
     session: Session,
     signal: AbortSignal,
-    isPatient: boolean,
+    isBlocking: boolean,
     report?: Report,
   ): Promise<Hold | undefined> {
-    const place = await this.#line.take(session, signal, isPatient, report);
-    return place && new ZnodeHold(session, place, () => place.release());
+    const ticket = await this.#queue.take(session, signal, isBlocking, report);
+    return ticket && new ZnodeHold(session, ticket, () => ticket.release());
   }
 
   protected list(session: Session, signal: AbortSignal): Promise<Contender[]> {
-    return this.#line.contenders(session, signal);
+    return this.#queue.contenders(session, signal);
   }
 }
 
@@ -49,7 +49,7 @@ export class LineLock extends Acquirable {
  * A fair distributed mutex: one client holds it at a time, in request order. `path` is the parent znode of its wait
  * queue, and is created if it is missing.
  */
-export class Lock extends LineLock {
+export class Lock extends QueuedLock {
   constructor(source: Session | KeptSession, path: string, options: LockOptions = {}) {
     const checked = checkedOptions(options);
     super(source, path, checked, layoutOf(checked.layout).lock);
@@ -67,7 +67,7 @@ export class ReadWriteLock {
   constructor(source: Session | KeptSession, path: string, options: LockOptions = {}) {
     const checked = checkedOptions(options);
     const { read, write } = layoutOf(checked.layout);
-    this.read = new LineLock(source, path, checked, read, [read, write]);
-    this.write = new LineLock(source, path, checked, write, [read, write]);
+    this.read = new QueuedLock(source, path, checked, read, [read, write]);
+    this.write = new QueuedLock(source, path, checked, write, [read, write]);
   }
 }

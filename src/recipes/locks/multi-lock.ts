@@ -4,12 +4,12 @@ import { ZabError } from '../../model/errors.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { checkedOptions } from '../options.ts';
-import { firstOf, until } from '../waits.ts';
+import { anySignal, until } from '../waits.ts';
 import { Acquirable } from './acquirable.ts';
 import type { Contender } from './contenders.ts';
 import { type Held, ZnodeHold } from './hold.ts';
-import type { Place, Report } from './line.ts';
-import { LockLine, type LockOptions, layoutOf } from './lock-line.ts';
+import type { Report, Ticket } from './ticket.ts';
+import { type LockOptions, layoutOf, WaitQueue } from './wait-queue.ts';
 
 /** Several locks, held together. */
 export interface MultiHold extends Held {
@@ -21,7 +21,7 @@ export interface MultiHold extends Held {
  * Acquires several locks, all or none. They are taken in path order, so clients with overlapping sets cannot deadlock.
  */
 export class MultiLock extends Acquirable<MultiHold> {
-  readonly #lines: readonly LockLine[];
+  readonly #queues: readonly WaitQueue[];
 
   constructor(source: Session | KeptSession, paths: readonly string[], options: LockOptions = {}) {
     super(source, checkedOptions(options).clock, Array.isArray(paths) ? paths[0] : undefined);
@@ -33,34 +33,36 @@ export class MultiLock extends Acquirable<MultiHold> {
     if (twice !== undefined)
       throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS: ${twice} is listed twice`, 'not-done', twice);
     const { lock } = layoutOf(checked.layout);
-    this.#lines = sorted.map((path) => new LockLine(path, checked, lock));
+    this.#queues = sorted.map((path) => new WaitQueue(path, checked, lock));
   }
 
   /** The holds start together at the end, so a connection loss during the wait puts none of them in doubt. */
   protected async enter(
     session: Session,
     signal: AbortSignal,
-    isPatient: boolean,
+    isBlocking: boolean,
     report?: Report,
   ): Promise<MultiHold | undefined> {
-    const places: Place[] = [];
-    const passAll = (): Promise<unknown> => Promise.all(places.map((place) => place.pass()));
+    const tickets: Ticket[] = [];
+    const passAll = (): Promise<unknown> => Promise.all(tickets.map((ticket) => ticket.pass()));
     // If one ticket is deleted, all are abandoned: reacquiring it while later locks are held could deadlock.
     const takeRest = async (limit: AbortSignal): Promise<boolean> => {
-      const line = this.#lines[places.length];
-      if (line === undefined) return true;
-      const place = await line.take(session, limit, isPatient, (cause) => report?.(() => `${cause()} at ${line.path}`));
-      if (place === undefined) return false;
-      places.push(place);
-      return place.presence.during(limit, takeRest);
+      const queue = this.#queues[tickets.length];
+      if (queue === undefined) return true;
+      const ticket = await queue.take(session, limit, isBlocking, (cause) =>
+        report?.(() => `${cause()} at ${queue.path}`),
+      );
+      if (ticket === undefined) return false;
+      tickets.push(ticket);
+      return ticket.presence.during(limit, takeRest);
     };
     try {
       if (await takeRest(signal)) {
-        do for (const { presence } of places) await presence.confirm(signal);
-        while (!places.every(({ presence }) => presence.isCertain));
+        do for (const { presence } of tickets) await presence.confirm(signal);
+        while (!tickets.every(({ presence }) => presence.isCertain));
         return new AllHolds(
           new Map(
-            places.map((place, i) => [this.#lines[i].path, new ZnodeHold(session, place, () => place.release())]),
+            tickets.map((ticket, i) => [this.#queues[i].path, new ZnodeHold(session, ticket, () => ticket.release())]),
           ),
         );
       }
@@ -74,7 +76,7 @@ export class MultiLock extends Acquirable<MultiHold> {
 
   /** The contenders of all locks, lock by lock. */
   protected async list(session: Session, signal: AbortSignal): Promise<Contender[]> {
-    return (await Promise.all(this.#lines.map((line) => line.contenders(session, signal)))).flat();
+    return (await Promise.all(this.#queues.map((queue) => queue.contenders(session, signal)))).flat();
   }
 }
 
@@ -87,8 +89,8 @@ class AllHolds implements MultiHold {
   constructor(holds: ReadonlyMap<string, ZnodeHold>) {
     const all = [...holds.values()];
     this.tokens = new Map([...holds].map(([path, { token }]) => [path, token]));
-    this.signal = firstOf(all.map(({ signal }) => signal)).signal;
-    this.lost = firstOf(all.map(({ lost }) => lost)).signal;
+    this.signal = anySignal(all.map(({ signal }) => signal)).signal;
+    this.lost = anySignal(all.map(({ lost }) => lost)).signal;
     this.release = async () => {
       await Promise.all(all.map((hold) => hold.release()));
     };

@@ -4,15 +4,15 @@ import { checkedPath } from '../../session/arguments.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { checkedOptions } from '../options.ts';
-import { inFolder, remove, uniqueId } from '../own-znode.ts';
+import { childPath, remove, uniqueId } from '../own-znode.ts';
 import { Presence } from '../presence.ts';
-import { firstOf, until } from '../waits.ts';
+import { anySignal, until } from '../waits.ts';
 import { Acquirable } from './acquirable.ts';
 import type { Contender } from './contenders.ts';
 import { type Hold, ZnodeHold } from './hold.ts';
 import { LeasePool } from './lease-pool.ts';
-import type { Place, Report } from './line.ts';
-import { LockLine, type LockOptions, layoutOf } from './lock-line.ts';
+import type { Report, Ticket } from './ticket.ts';
+import { type LockOptions, layoutOf, WaitQueue } from './wait-queue.ts';
 
 /**
  * A fair counting semaphore: at most `limit` clients hold it at a time, in request order. Each holder has a lease
@@ -20,7 +20,7 @@ import { LockLine, type LockOptions, layoutOf } from './lock-line.ts';
  */
 export class Semaphore extends Acquirable {
   readonly #limit: number;
-  readonly #line: LockLine;
+  readonly #queue: WaitQueue;
   readonly #pool: LeasePool;
 
   constructor(source: Session | KeptSession, path: string, limit: number, options: LockOptions = {}) {
@@ -34,67 +34,68 @@ export class Semaphore extends Acquirable {
       );
     }
     const checked = checkedOptions(options);
-    const line = checked.layout === 'kazoo' ? `${checkedPath(path)}-__lock__` : inFolder(checkedPath(path), 'locks');
+    const queue = checked.layout === 'kazoo' ? `${checkedPath(path)}-__lock__` : childPath(checkedPath(path), 'locks');
     this.#limit = limit;
-    this.#line = new LockLine(line, checked, layoutOf(checked.layout).lock);
+    this.#queue = new WaitQueue(queue, checked, layoutOf(checked.layout).lock);
     this.#pool = new LeasePool(path, limit, checked);
   }
 
   protected async enter(
     session: Session,
     signal: AbortSignal,
-    isPatient: boolean,
+    isBlocking: boolean,
     report?: Report,
   ): Promise<Hold | undefined> {
-    await this.#pool.agree(session, signal);
-    const place = isPatient
-      ? await this.#line.take(session, signal, true, report)
+    await this.#pool.checkLimit(session, signal);
+    const ticket = isBlocking
+      ? await this.#queue.take(session, signal, true, report)
       : await this.#takeUnlessFull(session, signal);
-    if (place === undefined) return undefined;
+    if (ticket === undefined) return undefined;
     try {
-      if (isPatient) {
+      if (isBlocking) {
         report?.(() => `all ${this.#limit} leases are taken`);
-        await place.presence.during(signal, (limit) => this.#pool.when('free', session, limit));
+        await ticket.presence.during(signal, (limit) => this.#pool.when('free', session, limit));
       }
-      if (isPatient || (await this.#pool.isFree(session, signal))) return await this.#takeLease(session, place, signal);
+      if (isBlocking || (await this.#pool.isFree(session, signal)))
+        return await this.#takeLease(session, ticket, signal);
     } catch (error) {
-      place.pass().catch(() => {});
+      ticket.pass().catch(() => {});
       throw error;
     }
-    await until(signal, awaitCleanup(session, place.pass()));
+    await until(signal, awaitCleanup(session, ticket.pass()));
     return undefined;
   }
 
   /** Waits in the queue as long as a lease is free. Resolves to undefined when none is. */
-  async #takeUnlessFull(session: Session, signal: AbortSignal): Promise<Place | undefined> {
+  async #takeUnlessFull(session: Session, signal: AbortSignal): Promise<Ticket | undefined> {
     if (!(await this.#pool.isFree(session, signal))) return undefined;
     const over = new AbortController();
-    const either = firstOf([signal, over.signal]);
+    const either = anySignal([signal, over.signal]);
     this.#pool.when('full', session, either.signal).then(
       () => over.abort(),
       () => {},
     );
     try {
-      return await this.#line.take(session, either.signal, true);
+      return await this.#queue.take(session, either.signal, true);
     } catch (error) {
       if (over.signal.aborted) return undefined;
       throw error;
     } finally {
       over.abort();
-      either.forget();
+      either.unsubscribe();
     }
   }
 
   /** The token is the ticket's, because leases are granted in queue order. */
-  async #takeLease(session: Session, place: Place, signal: AbortSignal): Promise<Hold> {
+  async #takeLease(session: Session, ticket: Ticket, signal: AbortSignal): Promise<Hold> {
     const path = this.#pool.pathOf(uniqueId(session, this.clock.wall()));
-    const exchanged = this.#pool.exchange(session, place, path);
+    const exchanged = this.#pool.exchange(session, ticket, path);
     try {
       await until(signal, exchanged);
-      place.forget();
+      ticket.forget();
       using presence = new Presence(session, path);
       await presence.confirm(signal);
-      return new ZnodeHold(session, { path, czxid: place.czxid });
+      return new ZnodeHold(session, { path, czxid: ticket.czxid });
     } catch (error) {
       exchanged.then(() => remove(session, path)).catch(() => {});
       throw error;
@@ -104,7 +105,7 @@ export class Semaphore extends Acquirable {
   /** The lease holders, then the waiters. */
   protected async list(session: Session, signal: AbortSignal): Promise<Contender[]> {
     const holders = await this.#pool.holders(session, signal);
-    const waiting = await this.#line.contenders(session, signal);
+    const waiting = await this.#queue.contenders(session, signal);
     return [...holders, ...waiting.map((one) => ({ ...one, holds: false }))];
   }
 }

@@ -1,11 +1,11 @@
 import type { Session } from '../../api/session.ts';
-import { childrenWhen, znodeWhen } from '../changes.ts';
 import { childStats } from '../child-stats.ts';
-import { inFolder } from '../own-znode.ts';
+import { childPath } from '../own-znode.ts';
 import { Sentinel } from '../sentinel.ts';
 import { until } from '../waits.ts';
+import { childrenWhen, znodeWhen } from '../watched-state.ts';
 import { type Contender, contenderOf, namesIn } from './contenders.ts';
-import { entryOf, hasMark, isEntry, type LineEntry } from './entries.ts';
+import { entryOf, hasMark, isEntry, type QueueEntry } from './entries.ts';
 import { Listing } from './listing.ts';
 
 /**
@@ -14,18 +14,18 @@ import { Listing } from './listing.ts';
  */
 export class Succession {
   readonly session: Session;
-  readonly #folder: string;
+  readonly #parent: string;
   readonly #marks: readonly string[];
   /** The remainder of the last listing, with the next leader last. */
-  #candidates: LineEntry[] = [];
+  #candidates: QueueEntry[] = [];
   /** Children in the last listing that are named like candidates but are not. */
   readonly #directories = new Set<string>();
   /** The last listing has no entry that was created after this zxid. */
   #listedAt: Session['lastZxid'];
 
-  constructor(session: Session, folder: string, mark: string) {
+  constructor(session: Session, parent: string, mark: string) {
     this.session = session;
-    this.#folder = folder;
+    this.#parent = parent;
     this.#marks = [mark];
     this.#listedAt = session.lastZxid;
   }
@@ -43,7 +43,7 @@ export class Succession {
   /** Resolves when `leader`, the last result of {@link Succession.leader}, might be stale. */
   async change(leader: Contender | undefined, signal: AbortSignal): Promise<void> {
     if (leader !== undefined) {
-      const path = inFolder(this.#folder, this.#candidates.at(-1)!.name);
+      const path = childPath(this.#parent, this.#candidates.at(-1)!.name);
       await znodeWhen(this.session, path, (znode) => !znode?.stat.czxid.equals(leader.token), signal);
       return;
     }
@@ -51,16 +51,16 @@ export class Succession {
       const entry = entryOf(name);
       return entry !== undefined && hasMark(entry, this.#marks) && !this.#directories.has(name);
     };
-    if ((await childrenWhen(this.session, this.#folder, (names) => names?.some(isCandidate) ?? true, signal)) !== null)
+    if ((await childrenWhen(this.session, this.#parent, (names) => names?.some(isCandidate) ?? true, signal)) !== null)
       return;
-    using created = new Sentinel(this.session, this.#folder);
-    if ((await created.look(signal)) === null) await created.next(signal);
+    using created = new Sentinel(this.session, this.#parent);
+    if ((await created.stat(signal)) === null) await created.next(signal);
   }
 
   async #list(signal: AbortSignal): Promise<void> {
-    const names = await namesIn(this.session, this.#folder, signal);
+    const names = await namesIn(this.session, this.#parent, signal);
     this.#listedAt = this.session.lastZxid;
-    const listing = await until(signal, Listing.of(this.session, this.#folder, names));
+    const listing = await until(signal, Listing.of(this.session, this.#parent, names));
     this.#candidates = listing.select(this.#marks).entries.toReversed();
     this.#directories.clear();
   }
@@ -68,13 +68,13 @@ export class Succession {
   /** The first candidate of the listing that still exists. Removes those before it. */
   async #first(signal: AbortSignal): Promise<Contender | undefined> {
     const candidates = this.#candidates;
-    function* inOrder(): Generator<LineEntry> {
+    function* inOrder(): Generator<QueueEntry> {
       for (let at = candidates.length - 1; at >= 0; at--) yield candidates[at];
     }
-    for await (const [{ name }, stat] of childStats(this.session, this.#folder, inOrder(), signal)) {
+    for await (const [{ name }, stat] of childStats(this.session, this.#parent, inOrder(), signal)) {
       if (stat !== null && !isEntry(name, stat)) this.#directories.add(name);
       else if (stat !== null) {
-        const znode = await znodeWhen(this.session, inFolder(this.#folder, name), () => true, signal);
+        const znode = await znodeWhen(this.session, childPath(this.#parent, name), () => true, signal);
         // kazoo can reuse a name under a parent that was recreated.
         if (znode?.stat.czxid.lessThanOrEqual(this.#listedAt)) return contenderOf(znode, true);
       }

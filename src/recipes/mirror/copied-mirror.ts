@@ -4,33 +4,33 @@ import type { LongInput } from '../../model/zxid.ts';
 import { LocalTree } from '../../session/local-tree.ts';
 import { ReadyCalls } from '../../session/ready.ts';
 import { type KeptSession, sessionOf } from '../kept-session.ts';
-import { abortable, connected, isOver, onState, sleep, type WaitOptions, within } from '../waits.ts';
-import { type FollowerHost, type FollowerOptions, SubtreeFollower } from './follower.ts';
+import { abortable, connected, isOver, onState, sleep, type WaitOptions, withWaitOptions } from '../waits.ts';
 import { closed, MirrorView } from './mirror-view.ts';
+import { SubtreeTracker, type TrackerHost, type TrackerOptions } from './subtree-tracker.ts';
 import { TreeCopy } from './tree-copy.ts';
 
 /** The polling interval for a zxid that no change of the subtree has delivered, in ms. */
-const LOOK_AGAIN = 100;
+const POLL_INTERVAL = 100;
 
 /** The mirror in a process without a replica: a copy that a session keeps current. */
-export class CopiedMirror extends MirrorView implements FollowerHost {
+export class CopiedMirror extends MirrorView implements TrackerHost {
   protected readonly tree: LocalTree;
   readonly #copy: TreeCopy;
   readonly #source: Session | KeptSession;
-  readonly #options: FollowerOptions;
+  readonly #options: TrackerOptions;
   readonly #ready = new ReadyCalls();
   readonly #closing = new AbortController();
   readonly #done: Promise<void>;
   #session: Session | null = null;
-  #follower: SubtreeFollower | null = null;
+  #tracker: SubtreeTracker | null = null;
   #isCurrent = false;
   /** Why the mirror has stopped. */
   #end: ZabError | null = null;
   /** The number of pending `reached` calls. */
   #awaited = 0;
-  #isLooking = false;
+  #isPolling = false;
 
-  constructor(source: Session | KeptSession, path: string, options: FollowerOptions) {
+  constructor(source: Session | KeptSession, path: string, options: TrackerOptions) {
     super(path);
     this.#copy = new TreeCopy(this.path);
     this.tree = new LocalTree(this.#copy);
@@ -54,8 +54,10 @@ export class CopiedMirror extends MirrorView implements FollowerHost {
         ? null
         : new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: the mirror of ${this.path} is not current`);
     };
-    return within({ clock: this.#options.clock, source: this.#source, path: this.path }, options, ({ signal }) =>
-      this.#ready.ask({ signal }, refusal),
+    return withWaitOptions(
+      { clock: this.#options.clock, source: this.#source, path: this.path },
+      options,
+      ({ signal }) => this.#ready.wait({ signal }, refusal),
     );
   }
 
@@ -64,7 +66,7 @@ export class CopiedMirror extends MirrorView implements FollowerHost {
     const end = (): void => void this.#awaited--;
     this.#awaited++;
     reached.then(end, end);
-    this.#lookForZxid();
+    this.#pollZxid();
     return reached;
   }
 
@@ -78,12 +80,12 @@ export class CopiedMirror extends MirrorView implements FollowerHost {
   complete(): void {
     const changes = this.#copy.apply(this.#session!.lastZxid);
     this.tree.advanced();
-    this.#tell(changes);
+    this.#notify(changes);
     this.#setCurrent(true);
   }
 
   delayed(): void {
-    this.#tell(this.#copy.apply());
+    this.#notify(this.#copy.apply());
   }
 
   unreadable(error: ZabError): void {
@@ -110,20 +112,20 @@ export class CopiedMirror extends MirrorView implements FollowerHost {
   /** Resolves when the session has ended and another can follow. Otherwise rejects with the reason. */
   async #follow(session: Session): Promise<void> {
     const { signal } = this.#closing;
-    const follower = new SubtreeFollower(session, this.path, this.#copy, this, this.#options);
+    const tracker = new SubtreeTracker(session, this.path, this.#copy, this, this.#options);
     this.#session = session;
-    this.#follower = follower;
+    this.#tracker = tracker;
     try {
       for (;;) {
         await connected(session, signal);
-        follower.resume();
+        tracker.resume();
         await suspended(session, signal);
         this.#setCurrent(false);
       }
     } catch (error) {
       if (signal.aborted || session === this.#source || !isOver(session)) throw error;
     } finally {
-      follower.stop();
+      tracker.stop();
       this.#setCurrent(false);
     }
   }
@@ -135,7 +137,7 @@ export class CopiedMirror extends MirrorView implements FollowerHost {
     this.emitCurrent(isCurrent);
   }
 
-  #tell(changes: ReturnType<TreeCopy['apply']>): void {
+  #notify(changes: ReturnType<TreeCopy['apply']>): void {
     for (const change of changes) this.emit('change', change);
   }
 
@@ -156,16 +158,16 @@ export class CopiedMirror extends MirrorView implements FollowerHost {
    * Polls the server's zxid while `reached` calls are pending. Changes elsewhere in the tree also advance the zxid, and
    * no watch reports them.
    */
-  async #lookForZxid(): Promise<void> {
-    if (this.#isLooking) return;
-    this.#isLooking = true;
+  async #pollZxid(): Promise<void> {
+    if (this.#isPolling) return;
+    this.#isPolling = true;
     // Lets calls that need not wait complete first.
     await null;
     while (this.#awaited > 0 && this.#end === null) {
-      await this.#follower?.refresh();
-      await sleep(this.#options.clock, LOOK_AGAIN, this.#closing.signal).catch(() => {});
+      await this.#tracker?.refresh();
+      await sleep(this.#options.clock, POLL_INTERVAL, this.#closing.signal).catch(() => {});
     }
-    this.#isLooking = false;
+    this.#isPolling = false;
   }
 }
 
@@ -177,10 +179,10 @@ const broken = (path: string, cause: unknown): ZabError =>
 /** Resolves when the session is not connected. */
 function suspended(session: Session, signal: AbortSignal): Promise<void> {
   return abortable<void>(signal, (resolve) => {
-    const look = (): void => {
+    const check = (): void => {
       if (session.state !== 'connected') resolve();
     };
-    look();
-    return onState(session, look);
+    check();
+    return onState(session, check);
   });
 }

@@ -5,7 +5,7 @@ import { ZabError } from '../../model/errors.ts';
 import type { LongInput } from '../../model/zxid.ts';
 import { checkedPath } from '../../session/arguments.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
-import { inFolder } from '../own-znode.ts';
+import { childPath } from '../own-znode.ts';
 import type { WaitOptions } from '../waits.ts';
 import type { MirrorChange } from './tree-copy.ts';
 
@@ -65,7 +65,7 @@ export abstract class MirrorView extends GuardedEmitter<MirrorEvents> implements
   constructor(path: string) {
     super(logListenerErrors(silent));
     this.path = checkedPath(path) || '/';
-    this.#prefix = inFolder(this.path, '');
+    this.#prefix = childPath(this.path, '');
   }
 
   abstract readonly isCurrent: boolean;

@@ -2,7 +2,7 @@ import type { EnsembleNode } from '../../api/node.ts';
 import type { TreeReader } from '../../api/tree.ts';
 import type { WatchEvent } from '../../api/watches.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { type WaitOptions, within } from '../waits.ts';
+import { type WaitOptions, withWaitOptions } from '../waits.ts';
 import { closed, MirrorView } from './mirror-view.ts';
 
 /** The mirror in a process that has a replica: the replica's own tree. */
@@ -28,7 +28,7 @@ export class NodeMirror extends MirrorView {
 
   ready(options?: WaitOptions): Promise<void> {
     const cause = (): string => 'the replica has no quorum';
-    return within({ clock: this.#clock, path: this.path, cause }, options, async ({ signal }) => {
+    return withWaitOptions({ clock: this.#clock, path: this.path, cause }, options, async ({ signal }) => {
       if (this.#isClosed) throw closed(this.path);
       await this.#node.ready({ signal });
     });

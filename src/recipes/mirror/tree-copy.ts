@@ -12,7 +12,7 @@ export interface MirrorChange {
 }
 
 /** During the initial load, the draft is moved into the tree in batches of this many znodes. */
-const FIRST_PARTS = 1000;
+const INITIAL_BATCH = 1000;
 
 /**
  * A copy of a subtree, in a replica's compact representation. Reads accumulate in a draft until `apply`, so the copy
@@ -49,7 +49,7 @@ export class TreeCopy {
 
   found(path: string, znode: ZnodeData): void {
     this.#draft.set(inner(path), znode);
-    if (this.#shown !== this.#tree && this.#draft.size >= FIRST_PARTS) this.apply();
+    if (this.#shown !== this.#tree && this.#draft.size >= INITIAL_BATCH) this.apply();
   }
 
   /** Records that a znode and its descendants do not exist. */

@@ -2,11 +2,11 @@ import type { Session } from '../../api/session.ts';
 import type { TimerHandle } from '../../seams/clock.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { onState } from '../waits.ts';
+import { ChildCache } from './child-cache.ts';
+import type { QueueContext } from './context.ts';
 import { Delays } from './delays.ts';
 import { Heap } from './heap.ts';
-import { byTurn, type Entry, entryOf } from './layout.ts';
-import { Listing } from './listing.ts';
-import type { Workplace } from './workplace.ts';
+import { byTurn, type ElementName, entryOf } from './layout.ts';
 
 /** An unused backlog drops its watches after between one and two times this long, in ms. */
 const IDLE = 5 * 60_000;
@@ -16,37 +16,38 @@ const watching = new WeakMap<Session, Map<string, Backlog>>();
 
 /** One session's view of the available elements. */
 export class Backlog {
-  readonly #place: Workplace;
-  readonly #free = new Heap<Entry>(byTurn);
-  readonly #entries: Listing;
-  readonly #taken: Listing;
+  readonly #context: QueueContext;
+  readonly #free = new Heap<ElementName>(byTurn);
+  readonly #entries: ChildCache;
+  readonly #taken: ChildCache;
   readonly #delays: Delays;
-  readonly #listings: readonly Listing[];
+  readonly #listings: readonly ChildCache[];
   /** Settles when the last call of `first` does. */
   #last: Promise<unknown> = Promise.resolve();
   #idleTimer: TimerHandle | null = null;
   #wasUsed = false;
   #stopListening: (() => void) | undefined;
 
-  private constructor(place: Workplace) {
+  private constructor(context: QueueContext) {
     const update = (name: string): void => {
       const entry = this.#entries.has(name) && !this.#taken.has(name) ? entryOf(name) : undefined;
       if (entry === undefined) this.#free.remove(name);
       else this.#free.add(entry);
     };
-    this.#place = place;
-    this.#entries = new Listing(place, place.folders.entries, { added: update, removed: update });
-    this.#taken = new Listing(place, place.folders.taken, { added: update, removed: update });
-    this.#delays = new Delays(place);
+    this.#context = context;
+    this.#entries = new ChildCache(context, context.parents.entries, { added: update, removed: update });
+    this.#taken = new ChildCache(context, context.parents.taken, { added: update, removed: update });
+    this.#delays = new Delays(context);
     // Read claims before elements, so that an element completed in between is in neither list.
     this.#listings = [this.#taken, this.#entries, this.#delays.listing];
   }
 
   /** The backlog that the session is watching, or else `previous` if it is of this session, or a new one. */
-  static of(place: Workplace, previous: Backlog | undefined): Backlog {
-    const shared = watching.get(place.session)?.get(place.folders.entries);
+  static of(context: QueueContext, previous: Backlog | undefined): Backlog {
+    const shared = watching.get(context.session)?.get(context.parents.entries);
     return (
-      shared ?? (previous !== undefined && previous.#place.session === place.session ? previous : new Backlog(place))
+      shared ??
+      (previous !== undefined && previous.#context.session === context.session ? previous : new Backlog(context))
     );
   }
 
@@ -56,7 +57,7 @@ export class Backlog {
   }
 
   /** The first `count` unclaimed elements, including delayed ones that are due. */
-  first(count: number, signal: AbortSignal): Promise<Entry[]> {
+  first(count: number, signal: AbortSignal): Promise<ElementName[]> {
     const finding = this.#last.then(async () => {
       await this.#refresh(signal);
       if (await this.#delays.release(signal)) await this.#refresh(signal);
@@ -68,16 +69,16 @@ export class Backlog {
 
   async #refresh(signal: AbortSignal): Promise<void> {
     const results = await Promise.allSettled(this.#listings.map((listing) => listing.refresh(signal)));
-    if (this.#place.session.state === 'connected' && this.#listings.some(({ isWatched }) => isWatched)) this.#keep();
+    if (this.#context.session.state === 'connected' && this.#listings.some(({ isWatched }) => isWatched)) this.#keep();
     else this.#drop();
     for (const result of results) if (result.status === 'rejected') throw result.reason;
   }
 
   #keep(): void {
-    const { session, folders } = this.#place;
+    const { session, parents } = this.#context;
     this.#wasUsed = true;
     if (this.#stopListening !== undefined) return;
-    getOrAdd(watching, session, () => new Map()).set(folders.entries, this);
+    getOrAdd(watching, session, () => new Map()).set(parents.entries, this);
     // Events are lost with a connection, and the timer must not outlast a session or its node.
     this.#stopListening = onState(session, () => this.#drop());
     this.#checkIdle();
@@ -86,17 +87,17 @@ export class Backlog {
   #checkIdle(): void {
     if (!this.#wasUsed) return this.#drop();
     this.#wasUsed = false;
-    this.#idleTimer = this.#place.clock.setTimer(IDLE, () => this.#checkIdle());
+    this.#idleTimer = this.#context.clock.setTimer(IDLE, () => this.#checkIdle());
   }
 
   #drop(): void {
-    const { session, folders, clock } = this.#place;
+    const { session, parents, clock } = this.#context;
     for (const listing of this.#listings) listing.unwatch();
     if (this.#idleTimer !== null) clock.clearTimer(this.#idleTimer);
     this.#idleTimer = null;
     this.#stopListening?.();
     this.#stopListening = undefined;
     const shared = watching.get(session);
-    if (shared?.get(folders.entries) === this) shared.delete(folders.entries);
+    if (shared?.get(parents.entries) === this) shared.delete(parents.entries);
   }
 }

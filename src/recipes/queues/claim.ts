@@ -2,20 +2,20 @@ import type Long from 'long';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
-import { MultiError } from '../../session/answers.ts';
+import { MultiError } from '../../session/results.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { znodeWhen } from '../changes.ts';
 import { refused } from '../exactly-once.ts';
-import { inFolder, split } from '../own-znode.ts';
-import { endOf, isOver, isUnusable, onEnd, steadily } from '../waits.ts';
+import { childPath, split } from '../own-znode.ts';
+import { isOver, isUnusable, onEnd, retryOnConnectionLoss, sessionEndedError } from '../waits.ts';
+import { znodeWhen } from '../watched-state.ts';
+import { type QueueContext, transactions } from './context.ts';
 import { type Failure, failureRecord, sweepFailures } from './failures.ts';
-import { endGenerations, generationPath, makeDirectory, notDone } from './generation.ts';
-import { deadLetterName, delayedPrefix, type Entry, entryPrefix, explained, isMissing } from './layout.ts';
-import { transactions, type Workplace } from './workplace.ts';
+import { createQueueParent, endGenerations, generationPath, notDone } from './generation.ts';
+import { deadLetterName, delayedPrefix, type ElementName, entryPrefix, explained, isMissing } from './layout.ts';
 
 /** What was read right after an element was claimed. */
 interface Claimed {
-  readonly entry: Entry;
+  readonly entry: ElementName;
   readonly element: ZnodeData;
   /** The czxid of the znode in `taken`. */
   readonly token: Long;
@@ -29,7 +29,7 @@ interface Claimed {
  */
 export async function deleteClaim(session: Session, path: string, token?: Long): Promise<void> {
   try {
-    await steadily(session, undefined, async () => {
+    await retryOnConnectionLoss(session, undefined, async () => {
       const [, stat] = await Promise.all([session.sync(path), session.exists(path)]);
       if (stat?.ephemeralOwner.equals(session.id) && stat.czxid.equals(token ?? stat.czxid)) await session.delete(path);
     });
@@ -40,8 +40,8 @@ export async function deleteClaim(session: Session, path: string, token?: Long):
 
 /** An element that this session has claimed with an ephemeral znode in `taken`. */
 export class Claim {
-  readonly place: Workplace;
-  readonly entry: Entry;
+  readonly context: QueueContext;
+  readonly entry: ElementName;
   readonly token: Long;
   readonly data: Uint8Array | null;
   /** The attempts before this claim: those in the name, and one for each version of the znode. */
@@ -55,19 +55,19 @@ export class Claim {
   /** The deletion of the znode in `taken`, once it has begun. */
   #deletion: Promise<void> | undefined;
 
-  constructor(place: Workplace, { entry, element, token, generation }: Claimed) {
-    this.place = place;
+  constructor(context: QueueContext, { entry, element, token, generation }: Claimed) {
+    this.context = context;
     this.entry = entry;
     this.token = token;
     this.data = element.data;
     this.attempts = entry.attempts + element.stat.version;
-    this.path = inFolder(place.folders.entries, entry.name);
-    this.takenPath = inFolder(place.folders.taken, entry.name);
+    this.path = childPath(context.parents.entries, entry.name);
+    this.takenPath = childPath(context.parents.taken, entry.name);
     this.#czxid = element.stat.czxid;
-    this.#generation = generationPath(place.folders, generation);
+    this.#generation = generationPath(context.parents, generation);
     this.#watch(this.takenPath, token);
     this.#watch(this.path, this.#czxid);
-    const stop = onEnd(place.session, () => this.#loss.abort(endOf(place.session)));
+    const stop = onEnd(context.session, () => this.#loss.abort(sessionEndedError(context.session)));
     if (this.lost.aborted) stop();
     else this.lost.addEventListener('abort', stop, { once: true });
   }
@@ -80,7 +80,7 @@ export class Claim {
   /** Releases the claim, leaving the element in its position for other consumers. Idempotent. */
   giveBack(): Promise<void> {
     this.#lose(this.takenPath, 'released');
-    this.#deletion ??= deleteClaim(this.place.session, this.takenPath, this.token);
+    this.#deletion ??= deleteClaim(this.context.session, this.takenPath, this.token);
     return this.#deletion;
   }
 
@@ -109,29 +109,29 @@ export class Claim {
 
   /** Makes the element available again after `delay` ms, after the others of its priority. */
   delay(delay: number, attempts: number): Promise<void> {
-    const { folders, clock } = this.place;
-    return this.#moveTo(folders.delayed, delayedPrefix(clock.wall(), delay, this.entry.priority, attempts));
+    const { parents, clock } = this.context;
+    return this.#moveTo(parents.delayed, delayedPrefix(clock.wall(), delay, this.entry.priority, attempts));
   }
 
   /** Moves the element to the dead letters. */
   setAside(signal: AbortSignal): Promise<void> {
-    return this.#moveTo(this.place.folders.setAside, entryPrefix(this.entry.priority), signal);
+    return this.#moveTo(this.context.parents.deadLetters, entryPrefix(this.entry.priority), signal);
   }
 
   /** Moves the element to the dead letters with a record of its failure. Resolves to its new name. */
-  async bury(failure: Failure): Promise<string> {
-    const { folders } = this.place;
+  async deadLetter(failure: Failure): Promise<string> {
+    const { parents } = this.context;
     const name = deadLetterName(this.entry.priority, this.token.toString());
     await this.#move([
-      { type: 'create', path: inFolder(folders.setAside, name), data: this.data },
-      failureRecord(folders, name, failure),
+      { type: 'create', path: childPath(parents.deadLetters, name), data: this.data },
+      failureRecord(parents, name, failure),
     ]);
-    sweepFailures(this.place).catch(() => {});
+    sweepFailures(this.context).catch(() => {});
     return name;
   }
 
   async #moveTo(directory: string, prefix: string, signal?: AbortSignal): Promise<void> {
-    const path = inFolder(directory, prefix);
+    const path = childPath(directory, prefix);
     await this.#move([{ type: 'create', path, data: this.data, mode: 'persistentSequential' }], signal).catch(
       (error: unknown) => {
         throw explained(error, path);
@@ -141,14 +141,14 @@ export class Claim {
 
   async #move(creates: readonly MultiOperation[], signal?: AbortSignal): Promise<void> {
     // Producers with a limit count the children of two parents in separate reads. This write makes them recount.
-    const recount: MultiOperation = { type: 'setData', path: this.place.folders.entries, data: null };
+    const recount: MultiOperation = { type: 'setData', path: this.context.parents.entries, data: null };
     for (;;) {
       try {
         return await this.remove([...creates, recount], signal);
       } catch (error) {
         const orphan = creates.find(({ path }) => isMissing(error, path));
         if (orphan === undefined) throw error;
-        await makeDirectory(this.place, split(orphan.path)[0], signal);
+        await createQueueParent(this.context, split(orphan.path)[0], signal);
       }
     }
   }
@@ -166,7 +166,7 @@ export class Claim {
       for (;;) {
         this.lost.throwIfAborted();
         try {
-          await transactions(this.place).multi([...guarded, ...others], signal);
+          await transactions(this.context).multi([...guarded, ...others], signal);
           return done?.();
         } catch (error) {
           if (!(error instanceof MultiError)) throw error;
@@ -186,27 +186,27 @@ export class Claim {
 
   /** Creates the znode of the generation if the element still exists. Otherwise the claim is lost. */
   async #createGeneration(signal?: AbortSignal): Promise<void> {
-    const { session, folders } = this.place;
-    await endGenerations(this.place, signal, this.#generation);
+    const { session, parents } = this.context;
+    await endGenerations(this.context, signal, this.#generation);
     try {
-      await steadily(session, signal, async () => {
+      await retryOnConnectionLoss(session, signal, async () => {
         const stat = await session.exists(this.path, { signal });
         if (!stat?.czxid.equals(this.#czxid)) return this.#lose(this.path, 'deleted');
         const create: MultiOperation = { type: 'create', path: this.#generation };
         await session.multi([{ type: 'check', path: this.path }, create], { signal });
       });
     } catch (error) {
-      if (isMissing(error, this.#generation)) await makeDirectory(this.place, folders.marks, signal);
+      if (isMissing(error, this.#generation)) await createQueueParent(this.context, parents.marks, signal);
       else if (!isMissing(error) && !(error instanceof ZabError && error.code === 'NODE_EXISTS')) throw error;
     }
   }
 
   #watch(path: string, czxid: Long): void {
-    const { session } = this.place;
+    const { session } = this.context;
     const ended = (error?: unknown): void => {
       if (this.lost.aborted) return;
       // A session that is being closed sees the deletion of its claims before its own end.
-      if (isUnusable(session)) this.#loss.abort(endOf(session));
+      if (isUnusable(session)) this.#loss.abort(sessionEndedError(session));
       else if (error === undefined) this.#lose(path, 'deleted');
       else this.#loss.abort(error);
       // A claim without its element would block a later element of the same name.

@@ -3,22 +3,22 @@ import type { Session } from '../../api/session.ts';
 import { abortable } from '../waits.ts';
 import { Backlog } from './backlog.ts';
 import type { Claim } from './claim.ts';
-import { lineUp } from './line-up.ts';
+import type { QueueContext } from './context.ts';
+import { retryInQueue } from './retry-in-queue.ts';
 import { claimElement } from './taker.ts';
-import type { Workplace } from './workplace.ts';
 
 /** How many races for elements a call can lose before it joins the wait queue. */
-const TRIES = 5;
+const MAX_TRIES = 5;
 
 /** The maximum number of elements that a client skips, so that clients do not all contend for the same ones. */
-const MOST_SKIPPED = 31;
+const MAX_SKIPPED = 31;
 
 /** The result of a search: empty if there are no elements, undefined if a retry might find some. */
 type Found = Claim[] | undefined;
 
 /** A call that wants elements. */
-interface Request {
-  readonly place: Workplace;
+interface TakeRequest {
+  readonly context: QueueContext;
   readonly count: number;
   readonly resolve: (found: Found) => void;
   readonly reject: (error: unknown) => void;
@@ -30,15 +30,15 @@ interface Request {
  */
 export class Consumer {
   readonly #label: DataInput;
-  readonly #requests = new Set<Request>();
+  readonly #requests = new Set<TakeRequest>();
   #backlog: Backlog | undefined;
   /** The requests that the search in progress still serves. It stops when there are none. */
-  #search: { readonly requests: Set<Request>; readonly stop: AbortController } | undefined;
+  #search: { readonly requests: Set<TakeRequest>; readonly stop: AbortController } | undefined;
   #isRunning = false;
-  #linedUp = 0;
+  #waiting = 0;
   /** The upper bound of skipped elements: zero while there is no contention. */
   #spread = 0;
-  #dice = 0;
+  #randomState = 0;
 
   /** `label` is the data of its claims. */
   constructor(label: DataInput) {
@@ -47,35 +47,39 @@ export class Consumer {
 
   /** Whether calls are waiting for an element. */
   get isWaiting(): boolean {
-    return this.#linedUp > 0;
+    return this.#waiting > 0;
   }
 
   /** Waits until there is an element, and claims at most `count`. */
-  async take(place: Workplace, count: number, signal: AbortSignal): Promise<Claim[]> {
-    for (let i = 0; i < TRIES; i++) {
-      const found = await this.tryTake(place, count, signal);
+  async take(context: QueueContext, count: number, signal: AbortSignal): Promise<Claim[]> {
+    for (let i = 0; i < MAX_TRIES; i++) {
+      const found = await this.tryTake(context, count, signal);
       if (found === undefined) continue;
       if (found.length > 0) return found;
       break;
     }
     const attempt = async (): Promise<Found> => {
-      const found = await this.tryTake(place, count, signal);
+      const found = await this.tryTake(context, count, signal);
       return found?.length === 0 ? undefined : found;
     };
-    const { consumers, entries, taken, delayed } = place.folders;
+    const { consumers, entries, taken, delayed } = context.parents;
     const pause = (): number | undefined => this.#backlog?.pause;
-    this.#linedUp++;
+    this.#waiting++;
     try {
-      return await lineUp(place, { line: consumers, watched: [entries, taken, delayed], attempt, pause }, signal);
+      return await retryInQueue(
+        context,
+        { waitQueue: consumers, watched: [entries, taken, delayed], attempt, pause },
+        signal,
+      );
     } finally {
-      this.#linedUp--;
+      this.#waiting--;
     }
   }
 
   /** Claims at most `count` elements without waiting for one. */
-  tryTake(place: Workplace, count: number, signal: AbortSignal): Promise<Found> {
+  tryTake(context: QueueContext, count: number, signal: AbortSignal): Promise<Found> {
     return abortable<Found>(signal, (resolve, reject) => {
-      const request: Request = { place, count, resolve, reject };
+      const request: TakeRequest = { context, count, resolve, reject };
       this.#requests.add(request);
       if (!this.#isRunning) this.#run();
       return () => {
@@ -92,13 +96,13 @@ export class Consumer {
     // Batch the calls made in the same tick.
     await Promise.resolve();
     while (this.#requests.size > 0) {
-      const [{ place }] = this.#requests;
-      const requests = new Set([...this.#requests].filter(({ place: { session } }) => session === place.session));
+      const [{ context }] = this.#requests;
+      const requests = new Set([...this.#requests].filter(({ context: { session } }) => session === context.session));
       const stop = new AbortController();
       this.#search = { requests, stop };
       try {
         const wanted = [...requests].reduce((sum, { count }) => sum + count, 0);
-        share(requests, await this.#claim(place, wanted, stop.signal));
+        share(requests, await this.#claim(context, wanted, stop.signal));
       } catch (error) {
         for (const { reject } of requests) reject(error);
       }
@@ -107,17 +111,17 @@ export class Consumer {
     this.#isRunning = false;
   }
 
-  async #claim(place: Workplace, count: number, signal: AbortSignal): Promise<Found> {
-    const skipped = this.#draw(place.session);
-    this.#backlog = Backlog.of(place, this.#backlog);
+  async #claim(context: QueueContext, count: number, signal: AbortSignal): Promise<Found> {
+    const skipped = this.#draw(context.session);
+    this.#backlog = Backlog.of(context, this.#backlog);
     const entries = await this.#backlog.first(count + skipped, signal);
     if (entries.length === 0 || signal.aborted) return [];
     const from = Math.min(skipped, Math.max(0, entries.length - count));
     const chosen = entries.slice(from, from + count);
-    const results = await Promise.allSettled(chosen.map((entry) => claimElement(place, entry, this.#label)));
+    const results = await Promise.allSettled(chosen.map((entry) => claimElement(context, entry, this.#label)));
     const answers = results.filter((result) => result.status === 'fulfilled');
     const found = answers.flatMap(({ value }) => value ?? []);
-    this.#spread = found.length < answers.length ? Math.min(2 * this.#spread + 1, MOST_SKIPPED) : this.#spread >> 1;
+    this.#spread = found.length < answers.length ? Math.min(2 * this.#spread + 1, MAX_SKIPPED) : this.#spread >> 1;
     if (found.length > 0) return found;
     const failure = results.find((result) => result.status === 'rejected');
     if (failure !== undefined) throw failure.reason;
@@ -127,13 +131,13 @@ export class Consumer {
   /** How many elements to skip. Sessions draw different numbers. */
   #draw(session: Session): number {
     if (this.#spread === 0) return 0;
-    this.#dice = Math.imul(this.#dice ^ session.id.low, 0x9e3779b1) + 1;
-    return (this.#dice >>> 8) % (this.#spread + 1);
+    this.#randomState = Math.imul(this.#randomState ^ session.id.low, 0x9e3779b1) + 1;
+    return (this.#randomState >>> 8) % (this.#spread + 1);
   }
 }
 
 /** Distributes claims among the requests, and releases those that no call still wants. */
-function share(requests: ReadonlySet<Request>, found: Found): void {
+function share(requests: ReadonlySet<TakeRequest>, found: Found): void {
   const left = found ?? [];
   const nothing = found?.length === 0 ? [] : undefined;
   for (const request of requests) {

@@ -1,11 +1,11 @@
 import { badArgument, show } from '../../session/arguments.ts';
 import { namesIn } from '../locks/contenders.ts';
-import { inFolder } from '../own-znode.ts';
-import { steadily } from '../waits.ts';
+import { childPath } from '../own-znode.ts';
+import { retryOnConnectionLoss } from '../waits.ts';
+import { type QueueContext, transactions } from './context.ts';
 import { forgetFailure, readFailure, sweepFailures } from './failures.ts';
-import { type Entry, entryOf, isMissing } from './layout.ts';
+import { type ElementName, entryOf, isMissing } from './layout.ts';
 import { enqueue } from './moves.ts';
-import { transactions, type Workplace } from './workplace.ts';
 
 /** An element that was dead-lettered by a worker, by `setAside()`, or because the codec could not decode it. */
 export interface DeadLetter<T> {
@@ -26,29 +26,29 @@ export interface DeadLetter<T> {
 export const PAGE = 32;
 
 /** The element that an id names. Throws BAD_ARGUMENTS. */
-export function checkedId(id: string, path: string): Entry {
+export function checkedId(id: string, path: string): ElementName {
   const entry = typeof id === 'string' ? entryOf(id) : undefined;
   if (entry === undefined) throw badArgument(`the id must be that of a dead letter, not ${show(id)}`, path);
   return entry;
 }
 
 /** The dead letters, by priority and then by number. */
-export async function listDeadLetters({ session, folders }: Workplace, signal: AbortSignal): Promise<Entry[]> {
-  const entries = (await namesIn(session, folders.setAside, signal)).flatMap((name) => entryOf(name) ?? []);
+export async function listDeadLetters({ session, parents }: QueueContext, signal: AbortSignal): Promise<ElementName[]> {
+  const entries = (await namesIn(session, parents.deadLetters, signal)).flatMap((name) => entryOf(name) ?? []);
   return entries.sort((a, b) => a.priority - b.priority || a.sequence - b.sequence);
 }
 
 /** Undefined if it is gone. */
 export async function readDeadLetter(
-  place: Workplace,
+  context: QueueContext,
   id: string,
   signal: AbortSignal,
 ): Promise<Omit<DeadLetter<never>, 'value'> | undefined> {
-  const { session, folders } = place;
+  const { session, parents } = context;
   try {
     const [failure, { data, stat }] = await Promise.all([
-      readFailure(place, id, signal),
-      steadily(session, signal, () => session.getData(inFolder(folders.setAside, id), { signal })),
+      readFailure(context, id, signal),
+      retryOnConnectionLoss(session, signal, () => session.getData(childPath(parents.deadLetters, id), { signal })),
     ]);
     return {
       id,
@@ -65,35 +65,44 @@ export async function readDeadLetter(
 
 /** Resolves to false if it is gone. */
 export async function retryDeadLetter(
-  place: Workplace,
-  { name, priority }: Entry,
+  context: QueueContext,
+  { name, priority }: ElementName,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const wasThere = await enqueue(place, inFolder(place.folders.setAside, name), { priority, attempts: 0 }, signal);
-  if (wasThere) forgetFailure(place, name);
+  const wasThere = await enqueue(
+    context,
+    childPath(context.parents.deadLetters, name),
+    { priority, attempts: 0 },
+    signal,
+  );
+  if (wasThere) forgetFailure(context, name);
   return wasThere;
 }
 
 /** Resolves to the number of dead letters. */
-export async function retryDeadLetters(place: Workplace, signal: AbortSignal): Promise<number> {
-  const entries = await listDeadLetters(place, signal);
+export async function retryDeadLetters(context: QueueContext, signal: AbortSignal): Promise<number> {
+  const entries = await listDeadLetters(context, signal);
   // Move the first one alone: it might have to create parents, and the others would overtake it.
   for (let from = 0, to = 1; from < entries.length; from = to, to += PAGE) {
-    await Promise.all(entries.slice(from, to).map((entry) => retryDeadLetter(place, entry, signal)));
+    await Promise.all(entries.slice(from, to).map((entry) => retryDeadLetter(context, entry, signal)));
   }
-  sweepFailures(place).catch(() => {});
+  sweepFailures(context).catch(() => {});
   return entries.length;
 }
 
 /** Resolves to false if it is gone. */
-export async function discardDeadLetter(place: Workplace, { name }: Entry, signal: AbortSignal): Promise<boolean> {
-  const path = inFolder(place.folders.setAside, name);
+export async function discardDeadLetter(
+  context: QueueContext,
+  { name }: ElementName,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const path = childPath(context.parents.deadLetters, name);
   try {
-    await transactions(place).multi([{ type: 'delete', path }], signal);
+    await transactions(context).multi([{ type: 'delete', path }], signal);
   } catch (error) {
     if (isMissing(error, path)) return false;
     throw error;
   }
-  forgetFailure(place, name);
+  forgetFailure(context, name);
   return true;
 }

@@ -1,19 +1,19 @@
 import { ZabError } from '../../model/errors.ts';
-import { inFolder } from '../own-znode.ts';
+import { childPath } from '../own-znode.ts';
+import { ChildCache } from './child-cache.ts';
+import type { QueueContext } from './context.ts';
 import { Heap } from './heap.ts';
-import { byTurn, type Entry, entryOf } from './layout.ts';
-import { Listing } from './listing.ts';
+import { byTurn, type ElementName, entryOf } from './layout.ts';
 import { enqueue } from './moves.ts';
-import type { Workplace } from './workplace.ts';
 
 /** The maximum number of elements that one call moves. */
-const AT_ONCE = 100;
+const MAX_BATCH = 100;
 
 /** The polling interval while there are delayed elements, and the smallest wall-clock jump that is detected, in ms. */
 const TICK = 1000;
 
 /** Times are on the monotonic clock. */
-interface Delayed extends Entry {
+interface Delayed extends ElementName {
   readonly seenAt: number;
   readonly readyAt: number;
 }
@@ -23,19 +23,19 @@ interface Delayed extends Entry {
  * of their delay. So a wrong clock cannot delay an element forever.
  */
 export class Delays {
-  readonly listing: Listing;
-  readonly #place: Workplace;
+  readonly listing: ChildCache;
+  readonly #context: QueueContext;
   readonly #waiting = new Heap<Delayed>((a, b) => a.readyAt - b.readyAt || byTurn(a, b));
   /** The monotonic clock minus the wall clock. */
   #offset: number;
   /** Whether `entries` rejected an element because its sequence counter is exhausted. */
   #isBlocked = false;
 
-  constructor(place: Workplace) {
-    const { clock, folders } = place;
-    this.#place = place;
+  constructor(context: QueueContext) {
+    const { clock, parents } = context;
+    this.#context = context;
     this.#offset = clock.now() - clock.wall();
-    this.listing = new Listing(place, folders.delayed, {
+    this.listing = new ChildCache(context, parents.delayed, {
       added: (name) => {
         const entry = entryOf(name);
         if (entry !== undefined) this.#schedule(entry, clock.now());
@@ -48,21 +48,21 @@ export class Delays {
   get pause(): number {
     const next = this.#waiting.top;
     if (next === undefined) return Number.POSITIVE_INFINITY;
-    return this.#isBlocked ? TICK : Math.min(Math.max(0, next.readyAt - this.#place.clock.now()), TICK);
+    return this.#isBlocked ? TICK : Math.min(Math.max(0, next.readyAt - this.#context.clock.now()), TICK);
   }
 
   /** Moves listed elements that are due to `entries`. Resolves to whether there were any. */
   async release(signal: AbortSignal): Promise<boolean> {
-    const { clock, folders } = this.#place;
+    const { clock, parents } = this.#context;
     const now = clock.now();
     if (Math.abs(now - clock.wall() - this.#offset) > TICK) {
       this.#offset = now - clock.wall();
       for (const entry of this.#waiting.all()) this.#schedule(entry, entry.seenAt);
     }
-    const due = this.#waiting.first(AT_ONCE, ({ readyAt }) => readyAt <= now);
+    const due = this.#waiting.first(MAX_BATCH, ({ readyAt }) => readyAt <= now);
     this.#isBlocked = false;
-    const move = (entry: Entry): Promise<unknown> =>
-      enqueue(this.#place, inFolder(folders.delayed, entry.name), entry, signal).catch((error: unknown) => {
+    const move = (entry: ElementName): Promise<unknown> =>
+      enqueue(this.#context, childPath(parents.delayed, entry.name), entry, signal).catch((error: unknown) => {
         if (!(error instanceof ZabError)) throw error;
         // Consumers must continue, because consuming frees the name.
         if (error.code === 'NODE_EXISTS') this.#isBlocked = true;
@@ -73,7 +73,7 @@ export class Delays {
     return due.length > 0;
   }
 
-  #schedule(entry: Entry, seenAt: number): void {
+  #schedule(entry: ElementName, seenAt: number): void {
     this.#waiting.add({ ...entry, seenAt, readyAt: Math.min(entry.due + this.#offset, seenAt + entry.delay) });
   }
 }

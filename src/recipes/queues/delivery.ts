@@ -37,20 +37,24 @@ export function checkedDelay(delay: number): number {
 }
 
 /** Settles as `cleanup` does. Without a quorum it resolves after the session's timeout, or soon after `stop`. */
-export function patiently({ place }: Claim, stop: AbortSignal | undefined, cleanup: Promise<unknown>): Promise<void> {
-  return awaitCleanup(place.session, cleanup, stop);
+export function awaitClaimCleanup(
+  { context }: Claim,
+  stop: AbortSignal | undefined,
+  cleanup: Promise<unknown>,
+): Promise<void> {
+  return awaitCleanup(context.session, cleanup, stop);
 }
 
 /** Runs a write whose outcome the caller must know. It is cancelled when {@link awaitClaimCleanup} stops waiting. */
-export async function decided(
+export async function awaitOutcome(
   claim: Claim,
   stop: AbortSignal | undefined,
   write: (signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
-  const patience = new AbortController();
-  const writing = write(patience.signal);
-  await patiently(claim, stop, writing);
-  patience.abort('the ensemble is not responding');
+  const timeout = new AbortController();
+  const writing = write(timeout.signal);
+  await awaitClaimCleanup(claim, stop, writing);
+  timeout.abort('the ensemble is not responding');
   try {
     await writing;
   } catch (error) {
@@ -78,7 +82,7 @@ export class ElementDelivery<T> implements Delivery<T> {
 
   /** The session must just have been `confirmed`. After `stop`, ending the delivery waits only briefly. */
   constructor(claim: Claim, value: T, stop?: AbortSignal) {
-    const { place, takenPath, lost } = claim;
+    const { context, takenPath, lost } = claim;
     this.value = value;
     this.token = fencingToken(claim.token);
     this.#claim = claim;
@@ -86,7 +90,7 @@ export class ElementDelivery<T> implements Delivery<T> {
     // Handlers destructure a delivery, as in `({ value, done }) => …`.
     for (const name of ['done', 'release', 'setAside'] as const)
       Object.defineProperty(this, name, { value: this[name].bind(this), writable: true, configurable: true });
-    const stopListening = onDoubt(place.session, takenPath, (reason) => this.#doubt.abort(reason));
+    const stopListening = onDoubt(context.session, takenPath, (reason) => this.#doubt.abort(reason));
     const end = (): void => {
       stopListening();
       this.#doubt.abort(lost.reason);
@@ -121,7 +125,7 @@ export class ElementDelivery<T> implements Delivery<T> {
   async done(operations: readonly MultiOperation[] = []): Promise<void> {
     if (!Array.isArray(operations)) throw badArgument(`done takes an array of operations, not ${show(operations)}`);
     const copies = operations.map(copyOfOperation);
-    await this.#end(() => decided(this.#claim, this.#stop, (signal) => this.#claim.remove(copies, signal)));
+    await this.#end(() => awaitOutcome(this.#claim, this.#stop, (signal) => this.#claim.remove(copies, signal)));
   }
 
   async release(options?: { readonly delay?: number }): Promise<void> {
@@ -133,23 +137,23 @@ export class ElementDelivery<T> implements Delivery<T> {
       await this.handOn(() => (pause === 0 ? claim.giveBack() : claim.delay(pause, claim.attempts)));
     } catch (error) {
       // The element is back in the queue, or has been deleted.
-      if (!isOver(claim.place.session) && error !== this.lost.reason) throw error;
+      if (!isOver(claim.context.session) && error !== this.lost.reason) throw error;
     }
   }
 
   setAside(): Promise<void> {
     return this.#end(() => {
-      this.#giveUp();
-      return decided(this.#claim, this.#stop, (signal) => this.#claim.setAside(signal));
+      this.#relinquish();
+      return awaitOutcome(this.#claim, this.#stop, (signal) => this.#claim.setAside(signal));
     });
   }
 
   /** Ends the delivery by `move`, which continues in the background if there is no quorum. */
   handOn(move: () => Promise<void>): Promise<void> {
     return this.#end(async () => {
-      this.#giveUp();
+      this.#relinquish();
       const moving = move();
-      await patiently(this.#claim, this.#stop, moving);
+      await awaitClaimCleanup(this.#claim, this.#stop, moving);
       moving.catch(() => this.#claim.abandon());
     });
   }
@@ -159,7 +163,7 @@ export class ElementDelivery<T> implements Delivery<T> {
   }
 
   /** Must precede any request that makes the element available to another consumer. */
-  #giveUp(): void {
+  #relinquish(): void {
     const { takenPath } = this.#claim;
     this.#doubt.abort(new ZabError('NO_NODE', `NO_NODE: ${takenPath} was released`, 'not-done', takenPath));
   }

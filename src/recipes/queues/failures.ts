@@ -1,9 +1,9 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import { namesIn } from '../locks/contenders.ts';
-import { inFolder, remove } from '../own-znode.ts';
-import { steadily } from '../waits.ts';
-import { failuresOf, isMissing, type QueueFolders } from './layout.ts';
-import type { Workplace } from './workplace.ts';
+import { childPath, remove } from '../own-znode.ts';
+import { retryOnConnectionLoss } from '../waits.ts';
+import type { QueueContext } from './context.ts';
+import { failuresOf, isMissing, type QueueParents } from './layout.ts';
 
 /* A dead letter's failure record is a separate znode, so that the element keeps its data. */
 
@@ -38,21 +38,21 @@ function messageOf(error: unknown, depth = 0): string {
   }
 }
 
-export const failureRecord = (folders: QueueFolders, name: string, { attempts, error }: Failure): MultiOperation => ({
+export const failureRecord = (parents: QueueParents, name: string, { attempts, error }: Failure): MultiOperation => ({
   type: 'create',
-  path: inFolder(failuresOf(folders), name),
+  path: childPath(failuresOf(parents), name),
   data: JSON.stringify({ attempts, error }),
 });
 
 /** Undefined if the element was dead-lettered without a record, or if the record is corrupt. */
 export async function readFailure(
-  { session, folders }: Workplace,
+  { session, parents }: QueueContext,
   name: string,
   signal: AbortSignal,
 ): Promise<Failure | undefined> {
   try {
-    const record = await steadily(session, signal, () =>
-      session.getData(inFolder(failuresOf(folders), name), { signal }),
+    const record = await retryOnConnectionLoss(session, signal, () =>
+      session.getData(childPath(failuresOf(parents), name), { signal }),
     );
     const { attempts, error } = Object(JSON.parse(record.text())) as Partial<Failure>;
     return typeof attempts === 'number' && typeof error === 'string' ? { attempts, error } : undefined;
@@ -63,22 +63,24 @@ export async function readFailure(
 }
 
 /** Deletes a record in the background. If that fails, {@link sweepFailures} finds it. */
-export function forgetFailure({ session, folders }: Workplace, name: string): void {
-  remove(session, inFolder(failuresOf(folders), name)).catch(() => {});
+export function forgetFailure({ session, parents }: QueueContext, name: string): void {
+  remove(session, childPath(failuresOf(parents), name)).catch(() => {});
 }
 
 /**
  * Deletes orphaned records if there are more records than elements. Operators and clients of earlier releases leave
  * them.
  */
-export async function sweepFailures({ session, folders }: Workplace): Promise<void> {
-  const directory = failuresOf(folders);
-  const paths = [folders.setAside, directory, folders.setAside];
-  const stats = await steadily(session, undefined, () => Promise.all(paths.map((path) => session.exists(path))));
+export async function sweepFailures({ session, parents }: QueueContext): Promise<void> {
+  const directory = failuresOf(parents);
+  const paths = [parents.deadLetters, directory, parents.deadLetters];
+  const stats = await retryOnConnectionLoss(session, undefined, () =>
+    Promise.all(paths.map((path) => session.exists(path))),
+  );
   const [before, records, after] = stats.map((stat) => stat?.numChildren ?? 0);
   if (records <= Math.max(before, after)) return;
   // Records first: one that is created between the two lists must not look like an orphan.
   const names = await namesIn(session, directory);
-  const elements = new Set(await namesIn(session, folders.setAside));
-  for (const name of names) if (!elements.has(name)) await remove(session, inFolder(directory, name));
+  const elements = new Set(await namesIn(session, parents.deadLetters));
+  for (const name of names) if (!elements.has(name)) await remove(session, childPath(directory, name));
 }

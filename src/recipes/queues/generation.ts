@@ -1,11 +1,11 @@
 import type Long from 'long';
 import { ZabError } from '../../model/errors.ts';
-import { makeFolder } from '../directories.ts';
 import { namesIn } from '../locks/contenders.ts';
-import { inFolder, remove } from '../own-znode.ts';
+import { childPath, remove } from '../own-znode.ts';
+import { createParent } from '../parents.ts';
 import { until } from '../waits.ts';
-import type { QueueFolders } from './layout.ts';
-import type { Workplace } from './workplace.ts';
+import type { QueueContext } from './context.ts';
+import type { QueueParents } from './layout.ts';
 
 /*
  * When `entries` is deleted and recreated, its sequence numbers restart, so a request in flight could hit a new element
@@ -16,26 +16,26 @@ import type { Workplace } from './workplace.ts';
 const PREFIX = 'generation-';
 
 /** `czxid` is that of `entries`. */
-export const generationPath = ({ marks }: QueueFolders, czxid: Long): string =>
-  inFolder(marks, PREFIX + czxid.toString(16));
+export const generationPath = ({ marks }: QueueParents, czxid: Long): string =>
+  childPath(marks, PREFIX + czxid.toString(16));
 
 /**
  * Makes the transactions of earlier generations fail. Deleting the current one is safe, because consumers recreate it.
  */
 export async function endGenerations(
-  { session, folders }: Workplace,
+  { session, parents }: QueueContext,
   signal?: AbortSignal,
   except?: string,
 ): Promise<void> {
-  const names = (await namesIn(session, folders.marks, signal)).filter((name) => name.startsWith(PREFIX));
-  const paths = names.map((name) => inFolder(folders.marks, name)).filter((path) => path !== except);
+  const names = (await namesIn(session, parents.marks, signal)).filter((name) => name.startsWith(PREFIX));
+  const paths = names.map((name) => childPath(parents.marks, name)).filter((path) => path !== except);
   await until(signal, Promise.all(paths.map((path) => remove(session, path))));
 }
 
 /** Creates one of the queue's parent znodes, unless it exists. */
-export async function makeDirectory(place: Workplace, directory: string, signal?: AbortSignal): Promise<void> {
-  if (directory === place.folders.entries) await endGenerations(place, signal);
-  await makeFolder(place.session, directory, signal).catch(notDone);
+export async function createQueueParent(context: QueueContext, directory: string, signal?: AbortSignal): Promise<void> {
+  if (directory === context.parents.entries) await endGenerations(context, signal);
+  await createParent(context.session, directory, signal).catch(notDone);
 }
 
 /** For a write that only prepares a transaction: whatever its outcome, the transaction itself was not applied. */

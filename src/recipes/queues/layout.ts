@@ -1,5 +1,5 @@
 import { ZabError } from '../../model/errors.ts';
-import { inFolder, split } from '../own-znode.ts';
+import { childPath, split } from '../own-znode.ts';
 
 /*
  * The znodes of a queue. `entries` and `taken` match kazoo's LockingQueue: an element is a sequential znode in
@@ -9,13 +9,13 @@ import { inFolder, split } from '../own-znode.ts';
  * elements. So any further bookkeeping must go below `marks`.
  */
 
-export interface QueueFolders {
+export interface QueueParents {
   readonly entries: string;
   readonly taken: string;
   /** Elements that are not due yet. */
   readonly delayed: string;
   /** Dead letters. */
-  readonly setAside: string;
+  readonly deadLetters: string;
   /** The markers of exactly-once transactions. */
   readonly marks: string;
   /** Consumers that wait for an element. */
@@ -24,21 +24,21 @@ export interface QueueFolders {
   readonly producers: string;
 }
 
-export const foldersOf = (path: string): QueueFolders => ({
-  entries: inFolder(path, 'entries'),
-  taken: inFolder(path, 'taken'),
-  delayed: inFolder(path, 'delayed'),
-  setAside: inFolder(path, 'set-aside'),
-  marks: inFolder(path, 'marks'),
-  consumers: inFolder(path, 'consumers'),
-  producers: inFolder(path, 'producers'),
+export const parentsOf = (path: string): QueueParents => ({
+  entries: childPath(path, 'entries'),
+  taken: childPath(path, 'taken'),
+  delayed: childPath(path, 'delayed'),
+  deadLetters: childPath(path, 'set-aside'),
+  marks: childPath(path, 'marks'),
+  consumers: childPath(path, 'consumers'),
+  producers: childPath(path, 'producers'),
 });
 
 /** The parent of the dead letters' failure records, which have the same names as the dead letters. */
-export const failuresOf = ({ marks }: QueueFolders): string => inFolder(marks, 'failures');
+export const failuresOf = ({ marks }: QueueParents): string => childPath(marks, 'failures');
 
 /** An element as its name describes it. */
-export interface Entry {
+export interface ElementName {
   readonly name: string;
   /** From 0 (highest) to 999. */
   readonly priority: number;
@@ -76,7 +76,7 @@ export const deadLetterName = (priority: number, zxid: string): string =>
 const NAME = /^(?:entry|due-(\d{15})-(\d+))-(\d{3})-(0*(?=\d{10}$|-)|)(-?\d+)$/;
 
 /** Undefined for a znode that is not an element. */
-export function entryOf(name: string): Entry | undefined {
+export function entryOf(name: string): ElementName | undefined {
   const match = NAME.exec(name);
   if (match === null) return undefined;
   const [, due = 0, delay = 0, priority, zeros, sequence] = match;
@@ -91,7 +91,8 @@ export function entryOf(name: string): Entry | undefined {
 }
 
 /** The order in which elements are taken. The difference has 32 bits, so that negative numbers come last. */
-export const byTurn = (a: Entry, b: Entry): number => a.priority - b.priority || (a.sequence - b.sequence) | 0;
+export const byTurn = (a: ElementName, b: ElementName): number =>
+  a.priority - b.priority || (a.sequence - b.sequence) | 0;
 
 /** Whether a sequential create with `prefix` failed because the parent's counter produced a name in use. */
 export const isOutOfNames = (error: unknown, prefix: string): boolean =>

@@ -1,25 +1,25 @@
-import { inFolder } from '../own-znode.ts';
-import { steadily } from '../waits.ts';
-import { makeDirectory } from './generation.ts';
-import { type Entry, entryPrefix, explained, isMissing } from './layout.ts';
-import { transactions, type Workplace } from './workplace.ts';
+import { childPath } from '../own-znode.ts';
+import { retryOnConnectionLoss } from '../waits.ts';
+import { type QueueContext, transactions } from './context.ts';
+import { createQueueParent } from './generation.ts';
+import { type ElementName, entryPrefix, explained, isMissing } from './layout.ts';
 
 /**
  * Moves the element at `from` to `entries`, after the others of its priority, in one transaction. Resolves to false if
  * it does not exist.
  */
 export async function enqueue(
-  place: Workplace,
+  context: QueueContext,
   from: string,
-  { priority, attempts }: Pick<Entry, 'priority' | 'attempts'>,
+  { priority, attempts }: Pick<ElementName, 'priority' | 'attempts'>,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const { session, folders } = place;
-  const to = inFolder(folders.entries, entryPrefix(priority, attempts));
+  const { session, parents } = context;
+  const to = childPath(parents.entries, entryPrefix(priority, attempts));
   for (;;) {
     try {
-      const { data } = await steadily(session, signal, () => session.getData(from, { signal }));
-      await transactions(place).multi(
+      const { data } = await retryOnConnectionLoss(session, signal, () => session.getData(from, { signal }));
+      await transactions(context).multi(
         [
           { type: 'delete', path: from },
           { type: 'create', path: to, data, mode: 'persistentSequential' },
@@ -30,7 +30,7 @@ export async function enqueue(
     } catch (error) {
       if (isMissing(error, from)) return false;
       if (!isMissing(error)) throw explained(error, to);
-      await makeDirectory(place, folders.entries, signal);
+      await createQueueParent(context, parents.entries, signal);
     }
   }
 }

@@ -1,14 +1,14 @@
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
-import { forgetAbort, listenToAbort } from '../../session/abort.ts';
+import { listenToAbort, unlistenToAbort } from '../../session/abort.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
-import { inFolder } from '../own-znode.ts';
-import { connected, steadily } from '../waits.ts';
-import { makeDirectory } from './generation.ts';
+import { childPath } from '../own-znode.ts';
+import { connected, retryOnConnectionLoss } from '../waits.ts';
+import { type QueueContext, transactions } from './context.ts';
+import { createQueueParent } from './generation.ts';
 import { delayedPrefix, entryPrefix, explained } from './layout.ts';
-import { lineUp } from './line-up.ts';
-import { transactions, type Workplace } from './workplace.ts';
+import { retryInQueue } from './retry-in-queue.ts';
 
 /** The elements of one call. */
 export interface Batch {
@@ -39,7 +39,7 @@ interface Put extends Batch {
 }
 
 /** The queue's free capacity at a version of `entries`. An unbounded queue has no version. */
-interface Room {
+interface Capacity {
   readonly free: number;
   readonly version?: number;
 }
@@ -47,14 +47,14 @@ interface Room {
 /** The producers that have calls, by their terms and queue. */
 const producers = new WeakMap<Session, Map<string, Producer>>();
 
-const keyOf = ({ folders }: Workplace, { limit, waits }: PutTerms): string => `${limit} ${waits} ${folders.entries}`;
+const keyOf = ({ parents }: QueueContext, { limit, waits }: PutTerms): string => `${limit} ${waits} ${parents.entries}`;
 
 /**
  * Stores the elements of a session's calls in call order. One transaction is in flight at a time, and calls that arrive
  * meanwhile share the next one, so they never compete for capacity.
  */
 export class Producer {
-  readonly #place: Workplace;
+  readonly #context: QueueContext;
   readonly #terms: PutTerms;
   readonly #puts = new Set<Put>();
   /** Cancels the step in progress. */
@@ -63,17 +63,17 @@ export class Producer {
   #sent = new Set<Put>();
   #isFull = false;
 
-  private constructor(place: Workplace, terms: PutTerms) {
-    this.#place = place;
+  private constructor(context: QueueContext, terms: PutTerms) {
+    this.#context = context;
     this.#terms = terms;
   }
 
   /** Resolves to false if the elements do not fit and the call is non-blocking. */
-  static put(place: Workplace, terms: PutTerms, batch: Batch, signal: AbortSignal): Promise<boolean> {
-    const all = getOrAdd(producers, place.session, () => new Map<string, Producer>());
-    const key = keyOf(place, terms);
+  static put(context: QueueContext, terms: PutTerms, batch: Batch, signal: AbortSignal): Promise<boolean> {
+    const all = getOrAdd(producers, context.session, () => new Map<string, Producer>());
+    const key = keyOf(context, terms);
     const running = all.get(key);
-    const producer = running ?? new Producer(place, terms);
+    const producer = running ?? new Producer(context, terms);
     const stored = producer.#add(batch, signal);
     if (running === undefined) {
       all.set(key, producer);
@@ -83,23 +83,23 @@ export class Producer {
   }
 
   /** Whether the session's calls are waiting for capacity. */
-  static isFull(place: Workplace, terms: PutTerms): boolean {
-    const producer = producers.get(place.session)?.get(keyOf(place, terms));
+  static isFull(context: QueueContext, terms: PutTerms): boolean {
+    const producer = producers.get(context.session)?.get(keyOf(context, terms));
     return producer === undefined ? false : producer.#isFull;
   }
 
   #add(batch: Batch, signal: AbortSignal): Promise<boolean> {
-    const overhead = CREATE_BYTES + this.#place.folders.entries.length;
+    const overhead = CREATE_BYTES + this.#context.parents.entries.length;
     const bytes = batch.elements.reduce((sum, { length }) => sum + length + overhead, 0);
     return new Promise<boolean>((resolve, reject) => {
-      const listener = { aborted: (): void => this.#giveUp(put, signal) };
+      const listener = { aborted: (): void => this.#abort(put, signal) };
       const settle =
-        <A>(tell: (value: A) => void) =>
+        <A>(notify: (value: A) => void) =>
         (value: A): void => {
-          forgetAbort(signal, listener);
+          unlistenToAbort(signal, listener);
           this.#puts.delete(put);
           this.#sent.delete(put);
-          tell(value);
+          notify(value);
         };
       const put: Put = { ...batch, bytes, resolve: settle(resolve), reject: settle(reject), isAlone: false };
       this.#puts.add(put);
@@ -108,7 +108,7 @@ export class Producer {
     });
   }
 
-  #giveUp(put: Put, { reason }: AbortSignal): void {
+  #abort(put: Put, { reason }: AbortSignal): void {
     const isSent = this.#sent.has(put);
     // Its transaction rejects with the true outcome.
     if (isSent && this.#sent.size === 1) return this.#step.abort(reason);
@@ -116,7 +116,7 @@ export class Producer {
     if (!isSent && put === this.#first) this.#step.abort(reason);
     const what = isSent ? 'the elements were sent and may still be stored' : 'the elements were not stored';
     put.reject(
-      new ZabError('ABORTED', `ABORTED: ${what}`, isSent ? 'unknown' : 'not-done', this.#place.folders.entries, {
+      new ZabError('ABORTED', `ABORTED: ${what}`, isSent ? 'unknown' : 'not-done', this.#context.parents.entries, {
         cause: reason,
       }),
     );
@@ -133,7 +133,7 @@ export class Producer {
       if (this.#step.signal.aborted) this.#step = new AbortController();
       const { signal } = this.#step;
       try {
-        await this.#store(await this.#room(signal), signal);
+        await this.#store(await this.#capacity(signal), signal);
       } catch (error) {
         if (!signal.aborted) for (const put of this.#puts) put.reject(error);
       }
@@ -142,35 +142,37 @@ export class Producer {
   }
 
   /** For blocking calls, resolves only when the first one fits. */
-  async #room(signal: AbortSignal): Promise<Room> {
-    const attempt = async (): Promise<Room | undefined> => {
-      const room = await this.#count(signal);
-      this.#isFull = this.#terms.waits && room.free < (this.#first?.elements.length ?? 0);
-      return this.#isFull ? undefined : room;
+  async #capacity(signal: AbortSignal): Promise<Capacity> {
+    const attempt = async (): Promise<Capacity | undefined> => {
+      const capacity = await this.#count(signal);
+      this.#isFull = this.#terms.waits && capacity.free < (this.#first?.elements.length ?? 0);
+      return this.#isFull ? undefined : capacity;
     };
-    const { producers: line, entries, delayed } = this.#place.folders;
-    return (await attempt()) ?? lineUp(this.#place, { line, watched: [entries, delayed], attempt }, signal);
+    const { producers: waitQueue, entries, delayed } = this.#context.parents;
+    return (
+      (await attempt()) ?? retryInQueue(this.#context, { waitQueue, watched: [entries, delayed], attempt }, signal)
+    );
   }
 
-  async #count(signal: AbortSignal): Promise<Room> {
-    const { session, folders } = this.#place;
+  async #count(signal: AbortSignal): Promise<Capacity> {
+    const { session, parents } = this.#context;
     const { limit } = this.#terms;
     if (limit === Number.POSITIVE_INFINITY) return connected(session, signal).then(() => ({ free: limit }));
     for (;;) {
       // An element that moves between the two parents meanwhile is counted twice, or changes the version.
-      const [before, later, now] = await steadily(session, signal, () =>
+      const [before, later, now] = await retryOnConnectionLoss(session, signal, () =>
         Promise.all(
-          [folders.entries, folders.delayed, folders.entries].map((path) => session.exists(path, { signal })),
+          [parents.entries, parents.delayed, parents.entries].map((path) => session.exists(path, { signal })),
         ),
       );
       const length = (later?.numChildren ?? 0) + (now?.numChildren ?? 0);
       if (before !== null) return { free: limit - length, version: before.version };
-      await makeDirectory(this.#place, folders.entries, signal);
+      await createQueueParent(this.#context, parents.entries, signal);
     }
   }
 
   /** The first calls that fit into the free capacity and into one transaction. */
-  #select({ free }: Room): Put[] {
+  #select({ free }: Capacity): Put[] {
     const puts: Put[] = [];
     let count = 0;
     let bytes = 0;
@@ -189,43 +191,43 @@ export class Producer {
   }
 
   /** Sends one transaction. Its calls stay queued if it must be retried. */
-  async #store(room: Room, signal: AbortSignal): Promise<void> {
-    const { entries } = this.#place.folders;
-    const puts = signal.aborted ? [] : this.#select(room);
+  async #store(capacity: Capacity, signal: AbortSignal): Promise<void> {
+    const { entries } = this.#context.parents;
+    const puts = signal.aborted ? [] : this.#select(capacity);
     if (puts.length === 0) return;
-    const operations = puts.flatMap((put) => creates(this.#place, put));
+    const operations = puts.flatMap((put) => creates(this.#context, put));
     // Each producer with a limit bumps the version, so no other one can have used the capacity.
-    if (room.version !== undefined)
-      operations.unshift({ type: 'setData', path: entries, data: null, version: room.version });
+    if (capacity.version !== undefined)
+      operations.unshift({ type: 'setData', path: entries, data: null, version: capacity.version });
     const sent = new Set(puts);
     this.#sent = sent;
     try {
-      await transactions(this.#place).multi(operations, signal);
+      await transactions(this.#context).multi(operations, signal);
       for (const put of sent) put.resolve(true);
     } catch (error) {
       const waiting = [...sent];
       sent.clear();
       if (!(error instanceof ZabError) || error.outcome === 'unknown') for (const put of waiting) put.reject(error);
-      else if (signal.aborted) for (const put of waiting) this.#giveUp(put, signal);
+      else if (signal.aborted) for (const put of waiting) this.#abort(put, signal);
       else await this.#refused(error, puts, signal);
     }
   }
 
   /** Repairs the cause of a failure, or rejects the call that is at fault. */
   async #refused(error: ZabError, puts: readonly Put[], signal: AbortSignal): Promise<void> {
-    const { entries, delayed } = this.#place.folders;
+    const { entries, delayed } = this.#context.parents;
     const directory = error.path?.startsWith(delayed) ? delayed : entries;
     if (error.code === 'BAD_VERSION' && error.path === entries) return;
-    if (error.code === 'NO_NODE') await makeDirectory(this.#place, directory, signal);
+    if (error.code === 'NO_NODE') await createQueueParent(this.#context, directory, signal);
     else if (puts.length > 1) for (const put of puts) put.isAlone = true;
-    else puts[0].reject(explained(error, inFolder(directory, puts[0].delay === 0 ? 'entry-' : 'due-')));
+    else puts[0].reject(explained(error, childPath(directory, puts[0].delay === 0 ? 'entry-' : 'due-')));
   }
 }
 
-function creates({ clock, folders }: Workplace, { elements, priority, delay }: Batch): MultiOperation[] {
+function creates({ clock, parents }: QueueContext, { elements, priority, delay }: Batch): MultiOperation[] {
   const path =
     delay === 0
-      ? inFolder(folders.entries, entryPrefix(priority))
-      : inFolder(folders.delayed, delayedPrefix(clock.wall(), delay, priority));
+      ? childPath(parents.entries, entryPrefix(priority))
+      : childPath(parents.delayed, delayedPrefix(clock.wall(), delay, priority));
   return elements.map((data) => ({ type: 'create', path, data, mode: 'persistentSequential' }));
 }

@@ -13,9 +13,10 @@ import { namesIn } from '../locks/contenders.ts';
 import { checkSession } from '../options.ts';
 import { split } from '../own-znode.ts';
 import { type Codec, checkedCodec, decoded, encoded } from '../values/codecs.ts';
-import { checkedWait, steadily, until, type WaitOptions, within } from '../waits.ts';
+import { checkedWait, retryOnConnectionLoss, until, type WaitOptions, withWaitOptions } from '../waits.ts';
 import type { Claim } from './claim.ts';
 import { Consumer } from './consumer.ts';
+import type { QueueContext } from './context.ts';
 import {
   checkedId,
   type DeadLetter,
@@ -28,10 +29,9 @@ import {
 } from './dead-letters.ts';
 import { checkedDelay, type Delivery, ElementDelivery } from './delivery.ts';
 import { failure } from './failures.ts';
-import { foldersOf, type QueueFolders } from './layout.ts';
+import { parentsOf, type QueueParents } from './layout.ts';
 import { Producer } from './producer.ts';
 import { Worker, type WorkerHost, type WorkOptions } from './worker.ts';
-import type { Workplace } from './workplace.ts';
 
 /** Options of {@link Queue}. */
 export interface QueueOptions<T> {
@@ -86,7 +86,7 @@ export interface QueueCounts {
 }
 
 /** The maximum number of elements that one call takes. */
-const MOST = 1000;
+const MAX_TAKE = 1000;
 
 /** The znodes of locks and of other queues are sequential. Any other child is a recipe below this one. */
 const SEQUENTIAL = /\d{10}$/;
@@ -98,7 +98,7 @@ const SEQUENTIAL = /\d{10}$/;
 export class Queue<T> extends GuardedEmitter<QueueEvents> {
   readonly #source: Session | KeptSession;
   readonly #path: string;
-  readonly #folders: QueueFolders;
+  readonly #parents: QueueParents;
   readonly #codec: Codec<T>;
   readonly #limit: number;
   readonly #clock: Clock;
@@ -116,7 +116,7 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
     }
     this.#source = source;
     this.#path = checkedPath(path);
-    this.#folders = foldersOf(path);
+    this.#parents = parentsOf(path);
     this.#codec = checkedCodec(codec);
     this.#limit = limit;
     this.#clock = clock;
@@ -146,16 +146,16 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
 
   /** Waits until an element is available, and takes up to `most` elements. */
   async takeAll(most: number, options?: WaitOptions): Promise<Delivery<T>[]> {
-    if (!Number.isInteger(most) || most < 1 || most > MOST)
-      throw badArgument(`takeAll takes 1 to ${MOST} elements, not ${show(most)}`);
+    if (!Number.isInteger(most) || most < 1 || most > MAX_TAKE)
+      throw badArgument(`takeAll takes 1 to ${MAX_TAKE} elements, not ${show(most)}`);
     return this.#take(most, options);
   }
 
   /** Takes an element if one is available. Otherwise resolves to undefined without waiting. */
   async tryTake(options?: WaitOptions): Promise<Delivery<T> | undefined> {
-    return this.#work(options, async (place, signal) => {
+    return this.#work(options, async (context, signal) => {
       for (;;) {
-        const claims = await this.#consumer.tryTake(place, 1, signal);
+        const claims = await this.#consumer.tryTake(context, 1, signal);
         if (claims?.length === 0) return undefined;
         const [delivery] = claims === undefined ? [] : await this.#deliver(claims, signal);
         if (delivery !== undefined) return delivery;
@@ -188,10 +188,12 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
     const host: WorkerHost<T> = {
       path: this.#path,
       claim: (count, stop) =>
-        this.#work({ signal: stop }, (place, signal) => this.#consumer.take(place, Math.min(count, MOST), signal)),
+        this.#work({ signal: stop }, (context, signal) =>
+          this.#consumer.take(context, Math.min(count, MAX_TAKE), signal),
+        ),
       decode: (claim) => this.#decode(claim),
       failed: (error, id, attempt) => this.emit('failed', error, { id, attempt }),
-      buried: (id, why) => this.emit('deadLetter', { id, ...why }),
+      deadLettered: (id, why) => this.emit('deadLetter', { id, ...why }),
     };
     await new Worker(host, handler, options).run();
   }
@@ -201,8 +203,8 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
     const entries = await this.#work(options, listDeadLetters);
     for (let from = 0; from < entries.length; from += PAGE) {
       const page = entries.slice(from, from + PAGE);
-      const letters = await this.#work(options, (place, signal) =>
-        Promise.all(page.map(({ name }) => readDeadLetter(place, name, signal))),
+      const letters = await this.#work(options, (context, signal) =>
+        Promise.all(page.map(({ name }) => readDeadLetter(context, name, signal))),
       );
       for (const letter of letters)
         if (letter !== undefined) yield { ...letter, value: this.#valueOrNothing(letter.data) };
@@ -212,13 +214,13 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
   /** Re-enqueues a dead letter and resets its attempt count. Resolves to false if it no longer exists. */
   async retry(id: string, options?: WaitOptions): Promise<boolean> {
     const entry = checkedId(id, this.#path);
-    return this.#work(options, (place, signal) => retryDeadLetter(place, entry, signal));
+    return this.#work(options, (context, signal) => retryDeadLetter(context, entry, signal));
   }
 
   /** Deletes a dead letter. Resolves to false if it no longer exists. */
   async discard(id: string, options?: WaitOptions): Promise<boolean> {
     const entry = checkedId(id, this.#path);
-    return this.#work(options, (place, signal) => discardDeadLetter(place, entry, signal));
+    return this.#work(options, (context, signal) => discardDeadLetter(context, entry, signal));
   }
 
   /** Re-enqueues all dead letters and resets their attempt counts. Resolves to their number. */
@@ -228,9 +230,9 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
 
   /** Counts the elements, as the session's server sees them. */
   counts(options?: WaitOptions): Promise<QueueCounts> {
-    return this.#work(options, async ({ session, folders }, signal) => {
-      const paths = [folders.entries, folders.taken, folders.delayed, folders.setAside];
-      const stats = await steadily(session, signal, () =>
+    return this.#work(options, async ({ session, parents }, signal) => {
+      const paths = [parents.entries, parents.taken, parents.delayed, parents.deadLetters];
+      const stats = await retryOnConnectionLoss(session, signal, () =>
         Promise.all(paths.map((path) => session.exists(path, { signal }))),
       );
       const [entries, taken, delayed, setAside] = stats.map((stat) => stat?.numChildren ?? 0);
@@ -257,17 +259,17 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
     };
     if (elements.length === 0) return true;
     const terms = { limit: this.#limit, waits };
-    let where: Workplace | undefined;
+    let where: QueueContext | undefined;
     const cause = (): unknown =>
       where && Producer.isFull(where, terms) ? `the queue is full at its limit of ${this.#limit}` : undefined;
-    return this.#work(options, (place, signal) => Producer.put((where = place), terms, batch, signal), cause);
+    return this.#work(options, (context, signal) => Producer.put((where = context), terms, batch, signal), cause);
   }
 
   /** After `stop`, ending the deliveries waits only briefly. */
   #take(most: number, options: WaitOptions | undefined, stop?: AbortSignal): Promise<ElementDelivery<T>[]> {
-    const take = async (place: Workplace, signal: AbortSignal): Promise<ElementDelivery<T>[]> => {
+    const take = async (context: QueueContext, signal: AbortSignal): Promise<ElementDelivery<T>[]> => {
       for (;;) {
-        const deliveries = await this.#deliver(await this.#consumer.take(place, most, signal), signal, stop);
+        const deliveries = await this.#deliver(await this.#consumer.take(context, most, signal), signal, stop);
         if (deliveries.length > 0) return deliveries;
       }
     };
@@ -277,7 +279,7 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
   /** Runs in the call that wants the elements, so that the codec has that call's asynchronous context. */
   async #deliver(claims: readonly Claim[], signal: AbortSignal, stop?: AbortSignal): Promise<ElementDelivery<T>[]> {
     try {
-      await confirmed(claims[0].place.session, signal);
+      await confirmed(claims[0].context.session, signal);
     } catch (error) {
       for (const claim of claims) claim.abandon();
       throw error;
@@ -300,7 +302,7 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
         if ((reason as ZabError).outcome === 'unknown') claim.abandon();
         report(reason);
       };
-      claim.bury(failure(claim.attempts, error)).then(() => report(error), failed);
+      claim.deadLetter(failure(claim.attempts, error)).then(() => report(error), failed);
       return undefined;
     }
   }
@@ -315,21 +317,24 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
 
   #work<R>(
     options: WaitOptions | undefined,
-    work: (place: Workplace, signal: AbortSignal) => Promise<R>,
+    work: (context: QueueContext, signal: AbortSignal) => Promise<R>,
     cause?: () => unknown,
   ): Promise<R> {
-    return within({ clock: this.#clock, source: this.#source, path: this.#path, cause }, options, ({ signal }) =>
-      inSession(this.#source, signal, async (session) => {
-        if (!this.#isChecked) await until(signal, this.#check(session));
-        return work({ session, folders: this.#folders, clock: this.#clock }, signal);
-      }),
+    return withWaitOptions(
+      { clock: this.#clock, source: this.#source, path: this.#path, cause },
+      options,
+      ({ signal }) =>
+        inSession(this.#source, signal, async (session) => {
+          if (!this.#isChecked) await until(signal, this.#check(session));
+          return work({ session, parents: this.#parents, clock: this.#clock }, signal);
+        }),
     );
   }
 
   /** Rejects a path that another recipe or layout uses. */
   #check(session: Session): Promise<void> {
     if (this.#checking?.session === session) return this.#checking.done;
-    const own = new Set(Object.values(this.#folders).map((folder: string) => split(folder)[1]));
+    const own = new Set(Object.values(this.#parents).map((parent: string) => split(parent)[1]));
     const check = async (): Promise<void> => {
       try {
         const foreign = (await namesIn(session, this.#path)).find((name) => !own.has(name) && SEQUENTIAL.test(name));

@@ -1,21 +1,25 @@
 import type { DataInput } from '../../api/operations.ts';
 import { ZabError } from '../../model/errors.ts';
-import { znodeWhen } from '../changes.ts';
-import { inFolder } from '../own-znode.ts';
-import { endOf, isOver, steadily } from '../waits.ts';
+import { childPath } from '../own-znode.ts';
+import { isOver, retryOnConnectionLoss, sessionEndedError } from '../waits.ts';
+import { znodeWhen } from '../watched-state.ts';
 import { Claim, deleteClaim } from './claim.ts';
-import { makeDirectory } from './generation.ts';
-import { type Entry, isMissing } from './layout.ts';
-import { transactions, type Workplace } from './workplace.ts';
+import { type QueueContext, transactions } from './context.ts';
+import { createQueueParent } from './generation.ts';
+import { type ElementName, isMissing } from './layout.ts';
 
 /** Claims an element for the session. Resolves to undefined if another client has it, or if it is gone. */
-export async function claimElement(place: Workplace, entry: Entry, label: DataInput): Promise<Claim | undefined> {
-  const { session, folders } = place;
-  const path = inFolder(folders.entries, entry.name);
-  const claimPath = inFolder(folders.taken, entry.name);
+export async function claimElement(
+  context: QueueContext,
+  entry: ElementName,
+  label: DataInput,
+): Promise<Claim | undefined> {
+  const { session, parents } = context;
+  const path = childPath(parents.entries, entry.name);
+  const claimPath = childPath(parents.taken, entry.name);
   let isOurs = false;
   try {
-    await transactions(place).multi([
+    await transactions(context).multi([
       // An element that was completed in the meantime must not be claimed again.
       { type: 'check', path },
       { type: 'create', path: claimPath, data: label, mode: 'ephemeral' },
@@ -23,23 +27,23 @@ export async function claimElement(place: Workplace, entry: Entry, label: DataIn
     isOurs = true;
     // Read after the claim, because names repeat. The Claim continues with the watches of these reads.
     const [directory, element, claim] = await Promise.all([
-      steadily(session, undefined, () => session.exists(folders.entries)),
+      retryOnConnectionLoss(session, undefined, () => session.exists(parents.entries)),
       znodeWhen(session, path, () => true),
       znodeWhen(session, claimPath, () => true),
     ]);
     if (directory !== null && element !== null && claim?.stat.ephemeralOwner.equals(session.id)) {
-      return new Claim(place, { entry, element, token: claim.stat.czxid, generation: directory.czxid });
+      return new Claim(context, { entry, element, token: claim.stat.czxid, generation: directory.czxid });
     }
     await deleteClaim(session, claimPath);
     return undefined;
   } catch (error) {
     // Everything claimed in a session that has ended is back in the queue.
-    if (isOver(session)) throw endOf(session);
+    if (isOver(session)) throw sessionEndedError(session);
     if (!(error instanceof ZabError)) throw error;
     if (isOurs || error.outcome === 'unknown') deleteClaim(session, claimPath).catch(() => {});
     if (error.code !== 'NO_NODE' && error.code !== 'NODE_EXISTS') throw error;
     if (!isMissing(error, claimPath)) return undefined;
-    await makeDirectory(place, folders.taken);
-    return claimElement(place, entry, label);
+    await createQueueParent(context, parents.taken);
+    return claimElement(context, entry, label);
   }
 }

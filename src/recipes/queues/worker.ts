@@ -2,9 +2,9 @@ import { ZabError } from '../../model/errors.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { confirmed } from '../lease.ts';
 import { refuseLookalikes } from '../options.ts';
-import { checkedWait, firstOf, isUnusable } from '../waits.ts';
+import { anySignal, checkedWait, isUnusable } from '../waits.ts';
 import type { Claim } from './claim.ts';
-import { checkedDelay, type Delivery, decided, ElementDelivery, patiently } from './delivery.ts';
+import { awaitClaimCleanup, awaitOutcome, checkedDelay, type Delivery, ElementDelivery } from './delivery.ts';
 import { type Failure, failure } from './failures.ts';
 import { MAX_ATTEMPTS } from './layout.ts';
 
@@ -34,7 +34,7 @@ export interface WorkerHost<T> {
   /** Undefined for an element that the codec cannot decode, which is then dead-lettered. */
   decode(claim: Claim): { readonly value: T } | undefined;
   failed(error: unknown, id: string, attempt: number): void;
-  buried(id: string, failure: Failure): void;
+  deadLettered(id: string, failure: Failure): void;
 }
 
 const exponential = (attempt: number): number => Math.min(1000 * 2 ** (attempt - 1), 300_000);
@@ -84,7 +84,7 @@ export class Worker<T> {
   /** Ends when the signal has aborted, or an error has stopped the worker, and no handler runs. */
   async run(): Promise<void> {
     const fatal = new AbortController();
-    const { signal: stop, forget } = firstOf([this.#signal, fatal.signal]);
+    const { signal: stop, unsubscribe: forget } = anySignal([this.#signal, fatal.signal]);
     const running = new Set<Promise<void>>();
     let slotFreed = (): void => {};
     const start = (claim: Claim): void => {
@@ -106,7 +106,7 @@ export class Worker<T> {
       if (!stop.aborted) fatal.abort(error);
     }
     await Promise.all(running);
-    await Promise.allSettled([...this.#parked].map((claim) => patiently(claim, stop, claim.giveBack())));
+    await Promise.allSettled([...this.#parked].map((claim) => awaitClaimCleanup(claim, stop, claim.giveBack())));
     forget();
     fatal.signal.throwIfAborted();
   }
@@ -126,19 +126,19 @@ export class Worker<T> {
   /** Rejects only with errors that would recur for every element. */
   async #process(claim: Claim, stop: AbortSignal): Promise<void> {
     try {
-      if (stop.aborted) return await patiently(claim, stop, claim.giveBack());
+      if (stop.aborted) return await awaitClaimCleanup(claim, stop, claim.giveBack());
       if (claim.attempts >= this.#attempts) {
-        const burying = this.#bury(claim, failure(claim.attempts, NO_RESULT));
-        await patiently(claim, stop, burying);
-        return void burying.catch(() => claim.abandon());
+        const moving = this.#deadLetter(claim, failure(claim.attempts, NO_RESULT));
+        await awaitClaimCleanup(claim, stop, moving);
+        return void moving.catch(() => claim.abandon());
       }
       const decoded = this.#host.decode(claim);
       if (decoded === undefined) return;
-      await decided(claim, stop, async (signal) => {
+      await awaitOutcome(claim, stop, async (signal) => {
         await claim.countAttempt(signal).catch((error: unknown) => {
           if (!isTooLarge(error)) throw error;
         });
-        await confirmed(claim.place.session, signal);
+        await confirmed(claim.context.session, signal);
       });
       claim.lost.throwIfAborted();
       await this.#attempt(claim, new ElementDelivery(claim, decoded.value, stop));
@@ -159,7 +159,7 @@ export class Worker<T> {
     } catch (error) {
       this.#host.failed(error, delivery.id, attempt);
       if (delivery.isOver || delivery.lost.aborted) return;
-      if (attempt >= this.#attempts) return delivery.handOn(() => this.#bury(claim, failure(attempt, error)));
+      if (attempt >= this.#attempts) return delivery.handOn(() => this.#deadLetter(claim, failure(attempt, error)));
       const delay = checkedDelay(await backoff(attempt, error));
       // Even without a delay it moves to the end, so that it cannot starve the others.
       await delivery.handOn(() => claim.delay(delay, attempt));
@@ -173,8 +173,8 @@ export class Worker<T> {
     this.#host.failed(error, claim.entry.name, claim.attempts + 1);
   }
 
-  async #bury(claim: Claim, why: Failure): Promise<void> {
-    this.#host.buried(await claim.bury(why), why);
+  async #deadLetter(claim: Claim, why: Failure): Promise<void> {
+    this.#host.deadLettered(await claim.deadLetter(why), why);
   }
 }
 
@@ -183,7 +183,7 @@ const isTooLarge = (error: unknown): boolean =>
   error instanceof ZabError && error.code === 'BAD_ARGUMENTS' && error.message.includes('maxRequestBytes');
 
 /** Whether an error means only that this consumer has lost the element or its connection. */
-function isInterruption(error: unknown, { place: { session }, lost }: Claim): boolean {
+function isInterruption(error: unknown, { context: { session }, lost }: Claim): boolean {
   if (!(error instanceof ZabError)) return false;
   return (
     error === lost.reason || error.outcome === 'unknown' || error.code === 'CONNECTION_LOSS' || isUnusable(session)

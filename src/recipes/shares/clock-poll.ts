@@ -5,18 +5,18 @@ import type { Stat } from '../../model/records.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import { Changed } from '../changed.ts';
+import { ChangeDetector } from '../change-detector.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
 import { inSession } from '../in-session.ts';
 import { type KeptSession, sessionOf } from '../kept-session.ts';
 import { namesIn } from '../locks/contenders.ts';
-import { inFolder, remove, uniqueId } from '../own-znode.ts';
-import { sleep, steadily } from '../waits.ts';
+import { childPath, remove, uniqueId } from '../own-znode.ts';
+import { retryOnConnectionLoss, sleep } from '../waits.ts';
 
 /** A clock within this distance of the agreed time counts as correct, in ms. */
 const TOLERANCE = 1000;
 /** How long a poll waits for the votes of other processes, in ms. */
-const PATIENCE = 1000;
+const VOTE_TIMEOUT = 1000;
 const FIRST_PAUSE = 10;
 const PREFIX = 'clock-';
 
@@ -38,18 +38,18 @@ interface Agreement {
  */
 export class ClockPoll {
   readonly #source: Session | KeptSession;
-  readonly #folder: string;
+  readonly #parent: string;
   readonly #clock: Clock;
   #agreement: Agreement | undefined;
 
-  constructor(source: Session | KeptSession, folder: string, clock: Clock) {
+  constructor(source: Session | KeptSession, parent: string, clock: Clock) {
     this.#source = source;
-    this.#folder = folder;
+    this.#parent = parent;
     this.#clock = clock;
   }
 
   /** Answers polls until `signal` is aborted. A process that cannot do so has no vote, so this never rejects. */
-  async takePart(signal: AbortSignal): Promise<void> {
+  async participate(signal: AbortSignal): Promise<void> {
     await inSession(this.#source, signal, (session) => this.#answer(session, signal), true).catch(() => {});
   }
 
@@ -60,10 +60,10 @@ export class ClockPoll {
   async now(maxAge: number, signal: AbortSignal): Promise<number> {
     const clock = this.#clock;
     const session = await sessionOf(this.#source, signal);
-    const folder = await steadily(session, signal, () => session.exists(this.#folder, { signal }));
+    const parent = await retryOnConnectionLoss(session, signal, () => session.exists(this.#parent, { signal }));
     const isValid = ({ at, wall, pzxid }: Agreement): boolean => {
       const age = clock.now() - at;
-      return folder?.pzxid.equals(pzxid) === true && age < maxAge && Math.abs(clock.wall() - wall - age) < TOLERANCE;
+      return parent?.pzxid.equals(pzxid) === true && age < maxAge && Math.abs(clock.wall() - wall - age) < TOLERANCE;
     };
     if (this.#agreement !== undefined && isValid(this.#agreement)) return clock.wall() + this.#agreement.correction;
     this.#agreement = await this.#poll(session, signal);
@@ -72,8 +72,8 @@ export class ClockPoll {
   }
 
   async #answer(session: Session, signal: AbortSignal): Promise<never> {
-    const path = inFolder(this.#folder, `${PREFIX}${uniqueId(session, this.#clock.wall())}`);
-    using polled = new Changed(session, [this.#folder], ['dataChanged']);
+    const path = childPath(this.#parent, `${PREFIX}${uniqueId(session, this.#clock.wall())}`);
+    using polled = new ChangeDetector(session, [this.#parent], ['dataChanged']);
     try {
       for (;;) {
         await write(session, path, () => String(this.#clock.wall()), 'ephemeral', signal);
@@ -87,7 +87,7 @@ export class ClockPoll {
   async #poll(session: Session, signal: AbortSignal): Promise<Agreement> {
     const clock = this.#clock;
     const sentAt = clock.now();
-    const poll = await write(session, this.#folder, () => '', 'persistent', signal);
+    const poll = await write(session, this.#parent, () => '', 'persistent', signal);
     const [at, wall] = [clock.now(), clock.wall()];
     // The poll was committed between its request and its reply.
     const earliest = Number(poll.mtime) + median(await this.#votes(session, poll, signal));
@@ -97,10 +97,10 @@ export class ClockPoll {
 
   /** How far each clock is ahead of the ensemble's, in ms. */
   async #votes(session: Session, poll: Stat, signal: AbortSignal): Promise<number[]> {
-    const deadline = this.#clock.now() + PATIENCE;
+    const deadline = this.#clock.now() + VOTE_TIMEOUT;
     for (let pause = FIRST_PAUSE; ; pause *= 2) {
-      const names = (await namesIn(session, this.#folder, signal)).filter((name) => name.startsWith(PREFIX));
-      const znodes = await Promise.all(names.map((name) => read(session, inFolder(this.#folder, name), signal)));
+      const names = (await namesIn(session, this.#parent, signal)).filter((name) => name.startsWith(PREFIX));
+      const znodes = await Promise.all(names.map((name) => read(session, childPath(this.#parent, name), signal)));
       const answers = znodes.filter(
         (znode) => znode !== undefined && compareZxid(znode.stat.mzxid, poll.mzxid) > 0,
       ) as ZnodeData[];
@@ -136,11 +136,11 @@ async function write(
 ): Promise<Stat> {
   for (;;) {
     try {
-      return await steadily(session, signal, () => session.setData(path, data(), { signal }));
+      return await retryOnConnectionLoss(session, signal, () => session.setData(path, data(), { signal }));
     } catch (error) {
       if (!hasCode(error, 'NO_NODE')) throw error;
     }
-    await steadily(session, signal, () => session.createPath(path, data(), { mode, signal })).catch(
+    await retryOnConnectionLoss(session, signal, () => session.createPath(path, data(), { mode, signal })).catch(
       (error: unknown) => {
         if (!hasCode(error, 'NODE_EXISTS', 'NO_NODE')) throw error;
       },
@@ -149,7 +149,7 @@ async function write(
 }
 
 function read(session: Session, path: string, signal: AbortSignal): Promise<ZnodeData | undefined> {
-  return steadily(session, signal, () => session.getData(path, { signal })).catch((error: unknown) => {
+  return retryOnConnectionLoss(session, signal, () => session.getData(path, { signal })).catch((error: unknown) => {
     if (hasCode(error, 'NO_NODE')) return undefined;
     throw error;
   });

@@ -5,7 +5,7 @@ import { awaitCleanupBriefly } from '../cleanup.ts';
 import { Group } from '../groups/group.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { Election } from '../locks/election.ts';
-import { inFolder } from '../own-znode.ts';
+import { childPath } from '../own-znode.ts';
 import { json } from '../values/codecs.ts';
 import type { LiveValue } from '../values/live-value.ts';
 import { SharedValue } from '../values/shared-value.ts';
@@ -33,7 +33,7 @@ const nameOf = (item: string): string => encodeURIComponent(item).replaceAll('.'
 
 /** The bytes that the locks of these items add to the transaction that closes their session. */
 export function lockBytes(path: string, items: readonly string[]): number {
-  const each = octetsFromText(inFolder(path, 'items/')).length + ENTRY_BYTES;
+  const each = octetsFromText(childPath(path, 'items/')).length + ENTRY_BYTES;
   return items.reduce((sum, item) => sum + each + nameOf(item).length, 0);
 }
 
@@ -51,42 +51,42 @@ export class Division {
   readonly #plan: SharedValue<Plan>;
 
   constructor(source: Session | KeptSession, path: string, items: readonly string[], clock: Clock) {
-    this.plannerPath = inFolder(path, 'planner');
-    this.itemsPath = inFolder(path, 'items');
+    this.plannerPath = childPath(path, 'planner');
+    this.itemsPath = childPath(path, 'items');
     this.#source = source;
-    this.#membersPath = inFolder(path, 'members');
+    this.#membersPath = childPath(path, 'members');
     this.#items = items;
     this.#clock = clock;
-    this.#plan = new SharedValue<Plan>(source, inFolder(path, 'plan'), { codec: json(), initial: {}, clock });
+    this.#plan = new SharedValue<Plan>(source, childPath(path, 'plan'), { codec: json(), initial: {}, clock });
   }
 
   /** Runs until it fails, with ABORTED after `signal`. All work has finished by then. */
-  async takePart({ id, work, fail }: Participant, signal: AbortSignal): Promise<void> {
+  async participate({ id, work, fail }: Participant, signal: AbortSignal): Promise<void> {
     const [source, clock] = [this.#source, this.#clock];
     const election = (path: string): Election => new Election(source, path, { label: id, clock });
     const works = new ItemWorks(
       work,
-      (item, turn, ending) => election(inFolder(this.itemsPath, nameOf(item))).lead(turn, { signal: ending }),
+      (item, turn, ending) => election(childPath(this.itemsPath, nameOf(item))).lead(turn, { signal: ending }),
       fail,
     );
     await using group = new Group(source, this.#membersPath, { clock });
     await using plan = await this.#plan.follow({ signal });
     const member = group.join(id);
-    const look = (): void => {
+    const reassign = (): void => {
       const { value } = plan.current;
-      works.have(new Set(Object.keys(value).filter((item) => value[item] === id)));
+      works.assign(new Set(Object.keys(value).filter((item) => value[item] === id)));
     };
-    plan.on('change', look);
+    plan.on('change', reassign);
     plan.on('end', fail);
     let planning: Promise<unknown> | undefined;
     try {
-      look();
+      reassign();
       await until(
         signal,
         (planning = election(this.plannerPath).lead((term) => this.#divide(group, plan, term.signal), { signal })),
       );
     } finally {
-      plan.off('change', look);
+      plan.off('change', reassign);
       await works.end();
       await awaitCleanupBriefly(clock, signal, Promise.all([member.close(), planning?.catch(() => {})]));
     }

@@ -28,7 +28,7 @@ export class ItemWorks {
   }
 
   /** Sets the items assigned to this process. */
-  have(items: ReadonlySet<string>): void {
+  assign(items: ReadonlySet<string>): void {
     this.#items = items;
     for (const [item, { end }] of this.#running) if (!items.has(item)) end.abort();
     // An item that was revoked and reassigned restarts when its earlier work has finished.
@@ -37,7 +37,7 @@ export class ItemWorks {
 
   /** Resolves when all work has ended. */
   async end(): Promise<void> {
-    this.have(new Set());
+    this.assign(new Set());
     await Promise.all([...this.#running.values()].map(({ done }) => done));
   }
 

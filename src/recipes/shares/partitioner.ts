@@ -6,7 +6,7 @@ import { type KeptSession, sessionOf } from '../kept-session.ts';
 import type { Term } from '../locks/election.ts';
 import { checkedOptions, checkSession } from '../options.ts';
 import { uniqueId } from '../own-znode.ts';
-import { checkedWait, firstOf } from '../waits.ts';
+import { anySignal, checkedWait } from '../waits.ts';
 import { Division, lockBytes } from './division.ts';
 import { shareSlots, slotsPath } from './slot-gate.ts';
 import { SLOTS, slotWork } from './slots.ts';
@@ -71,19 +71,19 @@ export class Partitioner {
     if (typeof work !== 'function') throw badArgument('the work must be a function');
     const { signal } = checkedWait(options, this.#path);
     const failure = new AbortController();
-    const end = firstOf([signal, failure.signal]);
+    const end = anySignal([signal, failure.signal]);
     const fail = (error: unknown): void => failure.abort(error);
     try {
       const id = this.#id ?? uniqueId(await sessionOf(this.#source, end.signal), this.#clock.wall());
       const [source, path, clock] = [this.#source, this.#path, this.#clock];
       if (this.#hasSlots)
         await shareSlots(source, path, SLOTS, clock, { id, work: slotWork(this.#items, work, fail), fail }, end.signal);
-      else await new Division(source, path, this.#items, clock).takePart({ id, work, fail }, end.signal);
+      else await new Division(source, path, this.#items, clock).participate({ id, work, fail }, end.signal);
     } catch (error) {
       if (failure.signal.aborted) throw failure.signal.reason;
       if (!signal?.aborted) throw error;
     } finally {
-      end.forget();
+      end.unsubscribe();
     }
   }
 }

@@ -6,11 +6,11 @@ import { GuardedEmitter, logListenerErrors, silent } from '../../session/listene
 import type { KeptSession } from '../kept-session.ts';
 import { Election, type Term } from '../locks/election.ts';
 import { checkedOptions, refuseLookalikes } from '../options.ts';
-import { inFolder } from '../own-znode.ts';
+import { childPath } from '../own-znode.ts';
 import { json } from '../values/codecs.ts';
 import { SharedValue } from '../values/shared-value.ts';
 import { unlessUnknown } from '../values/unknown-outcome.ts';
-import { checkedWait, firstOf, sleep } from '../waits.ts';
+import { anySignal, checkedWait, sleep } from '../waits.ts';
 import { ClockPoll } from './clock-poll.ts';
 import { type Timetable, timetableOf } from './timetable.ts';
 
@@ -85,14 +85,14 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
     super(logListenerErrors(silent));
     const { label, clock = systemClock() } = checkedOptions(options, path);
     const time = (name: string): SharedValue<number> =>
-      new SharedValue(source, inFolder(path, name), { codec: json(), initial: 0, clock });
+      new SharedValue(source, childPath(path, name), { codec: json(), initial: 0, clock });
     if (options && 'cron' in options) refuseLookalikes(options, { timezone: 'timeZone', tz: 'timeZone' }, path);
     this.#times = timetableOf(options ?? {});
     this.#path = checkedPath(path);
-    this.#election = new Election(source, inFolder(path, 'leader'), { label, clock });
+    this.#election = new Election(source, childPath(path, 'leader'), { label, clock });
     this.#last = time('last');
     this.#beforeReset = time('before-reset');
-    this.#poll = new ClockPoll(source, inFolder(path, 'clocks'), clock);
+    this.#poll = new ClockPoll(source, childPath(path, 'clocks'), clock);
     this.#clock = clock;
   }
 
@@ -104,15 +104,15 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
     if (typeof job !== 'function') throw badArgument('the job must be a function');
     const { signal } = checkedWait(options, this.#path);
     const over = new AbortController();
-    const end = firstOf([signal, over.signal]);
-    const voting = this.#poll.takePart(end.signal);
+    const end = anySignal([signal, over.signal]);
+    const voting = this.#poll.participate(end.signal);
     try {
       await this.#election.lead((term) => this.#lead(job, term), { signal });
     } catch (error) {
       if (!signal?.aborted) throw error;
     } finally {
       over.abort();
-      end.forget();
+      end.unsubscribe();
       await voting;
     }
   }

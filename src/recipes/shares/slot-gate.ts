@@ -2,14 +2,14 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { gone } from '../changes.ts';
 import { awaitCleanup, awaitCleanupBriefly } from '../cleanup.ts';
-import { makeFolder } from '../directories.ts';
 import { inSession } from '../in-session.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { namesIn } from '../locks/contenders.ts';
-import { createOnce, inFolder, type OwnZnode, remove, split, uniqueId } from '../own-znode.ts';
-import { firstOf, isUnusable, steadily, until } from '../waits.ts';
+import { childPath, createOnce, type OwnZnode, remove, split, uniqueId } from '../own-znode.ts';
+import { createParent } from '../parents.ts';
+import { anySignal, isUnusable, retryOnConnectionLoss, until } from '../waits.ts';
+import { whenDeleted } from '../watched-state.ts';
 import { Division, type Participant } from './division.ts';
 
 /*
@@ -29,7 +29,7 @@ const SINGLE = /(?<!slots-)latch--?\d+$/;
 /** The number of lock parents that are deleted concurrently. */
 const PARALLEL = 100;
 
-export const slotsPath = (path: string): string => inFolder(path, 'slots');
+export const slotsPath = (path: string): string => childPath(path, 'slots');
 
 /** Participates in the division of the slots of the partitioner at `path`. Ends like `Division.participate`. */
 export async function shareSlots(
@@ -45,7 +45,9 @@ export async function shareSlots(
     const fail = (error: unknown): void => (isUnusable(session) ? undefined : participant.fail(error));
     const division = new Division(session, slotsPath(path), slots, clock);
     const single = new Division(session, path, [], clock);
-    return excluding(single, session, clock, signal, (ending) => division.takePart({ ...participant, fail }, ending));
+    return excluding(single, session, clock, signal, (ending) =>
+      division.participate({ ...participant, fail }, ending),
+    );
   };
   for (;;) await inSession(source, signal, share, true);
 }
@@ -61,13 +63,13 @@ async function excluding(
   signal: AbortSignal,
   work: (signal: AbortSignal) => Promise<unknown>,
 ): Promise<void> {
-  const own = await stand(session, single.plannerPath, clock, signal);
+  const own = await becomeCandidate(session, single.plannerPath, clock, signal);
   const { path } = own;
   const lost = new AbortController();
-  const end = firstOf([signal, lost.signal]);
+  const end = anySignal([signal, lost.signal]);
   const lose = (error?: unknown): void =>
     lost.abort(error ?? new ZabError('NO_NODE', `NO_NODE: ${path} was deleted`, 'not-done', path));
-  gone(session, path, end.signal).then(() => lose(), lose);
+  whenDeleted(session, path, end.signal).then(() => lose(), lose);
   try {
     await reachFront(session, own, end.signal);
     await single.clearPlan(end.signal);
@@ -78,16 +80,16 @@ async function excluding(
     if (lost.signal.reason.code !== 'NO_NODE') throw lost.signal.reason;
   } finally {
     lose();
-    end.forget();
+    end.unsubscribe();
     await awaitCleanupBriefly(clock, signal, awaitCleanup(session, remove(session, path)));
   }
 }
 
-async function stand(session: Session, folder: string, clock: Clock, signal: AbortSignal): Promise<OwnZnode> {
-  for (let hasFolder = true; ; hasFolder = false) {
+async function becomeCandidate(session: Session, parent: string, clock: Clock, signal: AbortSignal): Promise<OwnZnode> {
+  for (let hasParent = true; ; hasParent = false) {
     try {
-      if (!hasFolder) await makeFolder(session, folder, signal);
-      const prefix = inFolder(folder, `_c_${uniqueId(session, clock.wall())}-${MARK}`);
+      if (!hasParent) await createParent(session, parent, signal);
+      const prefix = childPath(parent, `_c_${uniqueId(session, clock.wall())}-${MARK}`);
       return await createOnce(session, prefix, '', { mode: 'ephemeralSequential' }, signal);
     } catch (error) {
       if (!(error instanceof ZabError) || error.code !== 'NO_NODE') throw error;
@@ -97,20 +99,20 @@ async function stand(session: Session, folder: string, clock: Clock, signal: Abo
 
 /** Resolves when only processes that lock slots are ahead of `own`. */
 async function reachFront(session: Session, own: OwnZnode, signal: AbortSignal): Promise<void> {
-  const [folder] = split(own.path);
-  for (const name of await namesIn(session, folder, signal)) {
+  const [parent] = split(own.path);
+  for (const name of await namesIn(session, parent, signal)) {
     if (!SINGLE.test(name)) continue;
-    const path = inFolder(folder, name);
-    const stat = await steadily(session, signal, () => session.exists(path, { signal }));
-    if (stat !== null && compareZxid(stat.czxid, own.czxid) < 0) await gone(session, path, signal);
+    const path = childPath(parent, name);
+    const stat = await retryOnConnectionLoss(session, signal, () => session.exists(path, { signal }));
+    if (stat !== null && compareZxid(stat.czxid, own.czxid) < 0) await whenDeleted(session, path, signal);
   }
 }
 
-async function deleteLocks(session: Session, folder: string, signal: AbortSignal): Promise<void> {
-  const names = [...(await namesIn(session, folder, signal))];
+async function deleteLocks(session: Session, parent: string, signal: AbortSignal): Promise<void> {
+  const names = [...(await namesIn(session, parent, signal))];
   const deleteSome = async (): Promise<void> => {
     for (let name = names.pop(); name !== undefined; name = names.pop())
-      await deleteLock(session, inFolder(folder, name), signal);
+      await deleteLock(session, childPath(parent, name), signal);
   };
   await until(signal, Promise.all(Array.from({ length: PARALLEL }, deleteSome)));
 }
@@ -119,15 +121,15 @@ async function deleteLocks(session: Session, folder: string, signal: AbortSignal
 async function deleteLock(session: Session, lock: string, signal: AbortSignal): Promise<void> {
   for (;;) {
     try {
-      return await steadily(session, signal, () => session.delete(lock, { signal }));
+      return await retryOnConnectionLoss(session, signal, () => session.delete(lock, { signal }));
     } catch (error) {
       if (!(error instanceof ZabError) || (error.code !== 'NO_NODE' && error.code !== 'NOT_EMPTY')) throw error;
       if (error.code === 'NO_NODE') return;
     }
-    await steadily(session, signal, () => session.sync(lock, { signal }));
+    await retryOnConnectionLoss(session, signal, () => session.sync(lock, { signal }));
     const names = await namesIn(session, lock, signal);
     const holder = names.find((name) => SINGLE.test(name));
-    if (holder !== undefined) await gone(session, inFolder(lock, holder), signal);
+    if (holder !== undefined) await whenDeleted(session, childPath(lock, holder), signal);
     else if (names.length > 0) return;
   }
 }

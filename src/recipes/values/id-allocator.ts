@@ -7,7 +7,7 @@ import { badArgument, show } from '../../session/arguments.ts';
 import { inSession } from '../in-session.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';
-import { type Subject, steadily, until, type WaitOptions, within } from '../waits.ts';
+import { retryOnConnectionLoss, until, type WaitOptions, type WaitSubject, withWaitOptions } from '../waits.ts';
 import { type Codec, decimal } from './codecs.ts';
 import { unlessUnknown } from './unknown-outcome.ts';
 import { MISSING, type Reading, ValueZnode } from './value-znode.ts';
@@ -36,7 +36,7 @@ export class IdAllocator {
   readonly #source: Session | KeptSession;
   readonly #znode: ValueZnode<number>;
   readonly #size: number;
-  readonly #subject: Subject;
+  readonly #subject: WaitSubject;
   #block: Block = { next: 1, last: 0 };
   #spare: Block | undefined;
   #reserving: Promise<void> | undefined;
@@ -62,7 +62,7 @@ export class IdAllocator {
    * or reset, because ids could then repeat.
    */
   next(options?: WaitOptions): Promise<number> {
-    return within(this.#subject, options, async ({ signal }) => {
+    return withWaitOptions(this.#subject, options, async ({ signal }) => {
       for (;;) {
         const id = this.#take();
         if (id !== undefined) return id;
@@ -117,7 +117,7 @@ export class IdAllocator {
         this.#spare = { next: found.value + 1, last };
         return;
       }
-      await steadily(session, undefined, () => session.sync(znode.path));
+      await retryOnConnectionLoss(session, undefined, () => session.sync(znode.path));
     }
   }
 

@@ -2,7 +2,7 @@ import type { EventEmitter } from 'eventemitter3';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
-import { Changed } from '../changed.ts';
+import { ChangeDetector } from '../change-detector.ts';
 import { inSession } from '../in-session.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { until } from '../waits.ts';
@@ -40,20 +40,20 @@ export async function follow<T>(
   znode: ValueZnode<T>,
   signal: AbortSignal,
 ): Promise<LiveValue<T>> {
-  let follower: Follower<T> | undefined;
+  let watcher: ValueWatcher<T> | undefined;
   const first = new Promise<void>((resolve, reject) => {
-    follower = new Follower(source, znode, resolve, reject);
+    watcher = new ValueWatcher(source, znode, resolve, reject);
   });
   try {
     await until(signal, first);
-    return follower!;
+    return watcher!;
   } catch (error) {
-    follower!.close().catch(() => {});
+    watcher!.close().catch(() => {});
     throw error;
   }
 }
 
-class Follower<T> extends GuardedEmitter<LiveValueEvents<T>> implements LiveValue<T> {
+class ValueWatcher<T> extends GuardedEmitter<LiveValueEvents<T>> implements LiveValue<T> {
   readonly #znode: ValueZnode<T>;
   readonly #begun: () => void;
   readonly #failed: (error: unknown) => void;
@@ -111,14 +111,14 @@ class Follower<T> extends GuardedEmitter<LiveValueEvents<T>> implements LiveValu
 
   /** Runs until it fails. */
   async #follow(session: Session, signal: AbortSignal): Promise<never> {
-    using changed = new Changed(session, [this.#znode.path], ['created', 'deleted', 'dataChanged']);
+    using changed = new ChangeDetector(session, [this.#znode.path], ['created', 'deleted', 'dataChanged']);
     for (;;) {
-      await this.#look(session, signal);
+      await this.#refresh(session, signal);
       await changed.next(signal);
     }
   }
 
-  async #look(session: Session, signal: AbortSignal): Promise<void> {
+  async #refresh(session: Session, signal: AbortSignal): Promise<void> {
     try {
       const now = await this.#znode.read(session, signal);
       const before = this.#current;

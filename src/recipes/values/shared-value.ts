@@ -5,7 +5,7 @@ import { badArgument, show } from '../../session/arguments.ts';
 import { inSession } from '../in-session.ts';
 import type { KeptSession } from '../kept-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';
-import { type Subject, type WaitOptions, within } from '../waits.ts';
+import { type WaitOptions, type WaitSubject, withWaitOptions } from '../waits.ts';
 import type { Codec } from './codecs.ts';
 import { follow, type LiveValue } from './live-value.ts';
 import { Updates } from './updates.ts';
@@ -30,7 +30,7 @@ export class SharedValue<T> {
   readonly #source: Session | KeptSession;
   readonly #znode: ValueZnode<T>;
   readonly #updates: Updates<T>;
-  readonly #subject: Subject;
+  readonly #subject: WaitSubject;
 
   constructor(source: Session | KeptSession, path: string, options: SharedValueOptions<T>) {
     checkSession(source);
@@ -46,7 +46,7 @@ export class SharedValue<T> {
    * read.
    */
   get(options?: WaitOptions): Promise<Versioned<T>> {
-    return within(this.#subject, options, ({ signal }) =>
+    return withWaitOptions(this.#subject, options, ({ signal }) =>
       inSession(this.#source, signal, (session) => this.#znode.read(session, signal)),
     );
   }
@@ -75,13 +75,13 @@ export class SharedValue<T> {
 
   /** Watches the value. Resolves after the first read; `options` apply only to that. */
   follow(options?: WaitOptions): Promise<LiveValue<T>> {
-    return within(this.#subject, options, ({ signal }) => follow(this.#source, this.#znode, signal));
+    return withWaitOptions(this.#subject, options, ({ signal }) => follow(this.#source, this.#znode, signal));
   }
 
   async #write(value: T, version: number | undefined, options: WaitOptions | undefined): Promise<boolean> {
     const data = this.#znode.encode(value);
     const write = (signal: AbortSignal) =>
       inSession(this.#source, signal, (session) => this.#znode.write(session, data, version, signal));
-    return within(this.#subject, options, ({ signal }) => write(signal));
+    return withWaitOptions(this.#subject, options, ({ signal }) => write(signal));
   }
 }

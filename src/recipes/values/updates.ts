@@ -3,15 +3,15 @@ import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { inSession } from '../in-session.ts';
 import type { KeptSession } from '../kept-session.ts';
-import { abortable, steadily, type WaitOptions, within } from '../waits.ts';
-import { Change, type Make, type Result } from './change.ts';
+import { abortable, retryOnConnectionLoss, type WaitOptions, withWaitOptions } from '../waits.ts';
+import { PendingUpdate, type UpdateResult, type Updater } from './pending-update.ts';
 import type { Stored, ValueZnode } from './value-znode.ts';
 
 /** The value after a change. */
-type Applied<T> = readonly [change: Change<T>, result: Stored<T>];
+type Applied<T> = readonly [change: PendingUpdate<T>, result: Stored<T>];
 
 /** How long a batch waits for async functions, in ms. */
-const PATIENCE = 250;
+const BATCH_TIMEOUT = 250;
 
 /**
  * Applies updates to a contended value. Updates that arrive during a write are applied in sequence and written as one
@@ -24,11 +24,11 @@ export class Updates<T> {
   readonly #source: Session | KeptSession;
   readonly #znode: ValueZnode<T>;
   readonly #clock: Clock;
-  readonly #waiting = new Set<Change<T>>();
+  readonly #waiting = new Set<PendingUpdate<T>>();
   /** Aborted when no call is waiting. */
   #round = new AbortController();
   /** The async function that the batch is waiting for, and a way to skip it. */
-  #awaited: { readonly change: Change<T>; readonly skip: () => void } | undefined;
+  #awaited: { readonly change: PendingUpdate<T>; readonly skip: () => void } | undefined;
   #isRunning = false;
 
   constructor(source: Session | KeptSession, znode: ValueZnode<T>, clock: Clock) {
@@ -38,9 +38,9 @@ export class Updates<T> {
   }
 
   /** Resolves to the value after this update. Internal functions need no async context, which is faster. */
-  submit(make: Make<T>, options: WaitOptions | undefined, needsContext: boolean): Promise<T> {
+  submit(updater: Updater<T>, options: WaitOptions | undefined, needsContext: boolean): Promise<T> {
     const { path } = this.#znode;
-    let change: Change<T> | undefined;
+    let change: PendingUpdate<T> | undefined;
     const cause = (): string | undefined => {
       if (change?.isPending)
         return change.took > 0
@@ -48,10 +48,10 @@ export class Updates<T> {
           : 'the update function has not returned';
       return this.#awaited && 'waiting for the function of another update';
     };
-    return within({ clock: this.#clock, source: this.#source, path, cause }, options, async ({ signal }) => {
+    return withWaitOptions({ clock: this.#clock, source: this.#source, path, cause }, options, async ({ signal }) => {
       try {
         return await abortable<T>(signal, (resolve, reject) => {
-          const own = new Change(make, this.#znode, resolve, reject);
+          const own = new PendingUpdate(updater, this.#znode, resolve, reject);
           if (needsContext) own.captureContext();
           change = own;
           this.#add(own);
@@ -65,12 +65,12 @@ export class Updates<T> {
     });
   }
 
-  #add(change: Change<T>): void {
+  #add(change: PendingUpdate<T>): void {
     this.#waiting.add(change);
     if (!this.#isRunning) this.#run();
   }
 
-  #forget(change: Change<T>): void {
+  #forget(change: PendingUpdate<T>): void {
     change.isOver = true;
     if (this.#awaited?.change === change) this.#awaited.skip();
     this.#waiting.delete(change);
@@ -118,7 +118,7 @@ export class Updates<T> {
       }
       for (const [change] of applied) change.isSent = false;
       // Another client won the race. This session's server might not have its write yet.
-      await steadily(session, signal, () => session.sync(this.#znode.path, { signal }));
+      await retryOnConnectionLoss(session, signal, () => session.sync(this.#znode.path, { signal }));
     }
   }
 
@@ -128,7 +128,7 @@ export class Updates<T> {
     let current = found;
     let firstWait: number | undefined;
     for (const change of [...this.#waiting]) {
-      if (firstWait !== undefined && applied.length > 0 && this.#clock.now() - firstWait >= PATIENCE) break;
+      if (firstWait !== undefined && applied.length > 0 && this.#clock.now() - firstWait >= BATCH_TIMEOUT) break;
       const outcome = change.apply(current);
       let result = outcome instanceof Promise ? await outcome : outcome;
       if (result !== undefined && 'later' in result) {
@@ -146,15 +146,15 @@ export class Updates<T> {
    * The result of an async function, or undefined if the batch proceeds without it. The update is then queued again
    * when the function returns.
    */
-  #inTime(change: Change<T>, later: Promise<Result<T>>): Promise<Result<T>> {
+  #inTime(change: PendingUpdate<T>, later: Promise<UpdateResult<T>>): Promise<UpdateResult<T>> {
     const clock = this.#clock;
     const begun = clock.now();
-    return abortable<Result<T>>(undefined, (resolve) => {
+    return abortable<UpdateResult<T>>(undefined, (resolve) => {
       const skip = (): void => {
         this.#waiting.delete(change);
         resolve(undefined);
       };
-      const timer = clock.setTimer(Math.max(PATIENCE, 2 * change.took), skip);
+      const timer = clock.setTimer(Math.max(BATCH_TIMEOUT, 2 * change.took), skip);
       this.#awaited = { change, skip };
       later.then((result) => {
         change.took = Math.max(change.took, clock.now() - begun);

@@ -6,9 +6,9 @@ import type { Clock } from '../../seams/clock.ts';
 import { checkedPath } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
 import { type Octets, octetsFromBytes, octetsFromText, octetsToBytes } from '../../util/bytes.ts';
-import { makeFolder } from '../directories.ts';
 import { ExactlyOnce } from '../exactly-once.ts';
-import { steadily } from '../waits.ts';
+import { createParent } from '../parents.ts';
+import { retryOnConnectionLoss } from '../waits.ts';
 import { type Codec, checkedCodec, decoded, encoded } from './codecs.ts';
 
 /** A value with its version. */
@@ -68,7 +68,7 @@ export class ValueZnode<T> {
   /** Like `read`, with the fields that only recipes need. */
   async inspect(session: Session, signal?: AbortSignal): Promise<Reading<T>> {
     try {
-      const { data, stat } = await steadily(session, signal, () => session.getData(this.path, { signal }));
+      const { data, stat } = await retryOnConnectionLoss(session, signal, () => session.getData(this.path, { signal }));
       const stored = this.#stored(data);
       return {
         value: stored.value,
@@ -117,7 +117,7 @@ export class ValueZnode<T> {
    */
   async create(session: Session, signal?: AbortSignal): Promise<Reading<T> | undefined> {
     const initial = this.#initial.data;
-    await makeFolder(session, this.path, signal, initial).catch((error: unknown) => {
+    await createParent(session, this.path, signal, initial).catch((error: unknown) => {
       // A parent was deleted concurrently. The write's marker recreates it.
       if (!(error instanceof ZabError) || error.code !== 'NO_NODE') throw error;
     });

@@ -2,7 +2,7 @@ import type Long from 'long';
 import { counterOf, epochOf, formatZxid, maxZxid, ZXID_NONE } from '../../model/zxid.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { type AckEpochMessage, Packet, type QuorumMessage } from '../../zab/messages.ts';
-import { Blind } from '../probes/probe.ts';
+import { NoopProbe } from '../probes/probe.ts';
 import type { EpochRules } from './epochs.ts';
 import type { Ledger } from './ledger.ts';
 
@@ -38,7 +38,7 @@ class Link {
  *
  * EpochsNeverGoBack: no server accepts an epoch below one that it has accepted.
  */
-export class Acks extends Blind {
+export class Acks extends NoopProbe {
   readonly #ledger: Ledger;
   readonly #epochs: EpochRules;
   /** Links by learner and number, for as long as the learner's process lives. */

@@ -1,9 +1,8 @@
 import type Long from 'long';
 import type { ServerSpec } from '../../api/members.ts';
 import type { LogEntry } from '../../zab/entry.ts';
-import { Panel } from '../probes/panel.ts';
+import { ProbeFanOut } from '../probes/fan-out.ts';
 import { Acks } from './acks.ts';
-import { Answers } from './answers.ts';
 import { Commits } from './commits.ts';
 import { Confirmations } from './confirmations.ts';
 import { Deliveries } from './deliveries.ts';
@@ -13,6 +12,7 @@ import { EpochRules } from './epochs.ts';
 import { Leadership } from './leadership.ts';
 import { Ledger, type Report } from './ledger.ts';
 import { Progress } from './progress.ts';
+import { ReplyOrder } from './reply-order.ts';
 import { SessionRules } from './sessions.ts';
 import { Synchronisations } from './synchronisations.ts';
 
@@ -23,7 +23,7 @@ import { Synchronisations } from './synchronisations.ts';
  *
  * @internal
  */
-export class Checks extends Panel {
+export class Checks extends ProbeFanOut {
   readonly #ledger: Ledger;
 
   /** @param report receives every violation immediately; later ones can be consequences of the first */
@@ -43,7 +43,7 @@ export class Checks extends Panel {
       quorum,
       new Acks(ledger, epochs),
       new Synchronisations(ledger),
-      new Answers(ledger),
+      new ReplyOrder(ledger),
       new Confirmations(ledger, quorum),
       new Leadership(ledger, quorum),
       new Progress(ledger, quorum),
@@ -57,10 +57,10 @@ export class Checks extends Panel {
    * Declares the server's disk corrupt. Until the server serves again, the checks allow it to have lost data. Call this
    * before its process ends.
    *
-   * @param most how many of its last entries can be missing without preventing its start
+   * @param maxLost how many of its last entries can be missing without preventing its start
    */
-  forgot(server: number, most = Number.POSITIVE_INFINITY): void {
-    this.#ledger.forgot(server, most);
+  forgot(server: number, maxLost = Number.POSITIVE_INFINITY): void {
+    this.#ledger.forgot(server, maxLost);
   }
 
   /**

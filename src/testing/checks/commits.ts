@@ -4,7 +4,7 @@ import { formatZxid } from '../../model/zxid.ts';
 import type { Recovered } from '../../seams/storage.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import type { VoterSet } from '../../zab/quorum.ts';
-import { Blind } from '../probes/probe.ts';
+import { NoopProbe } from '../probes/probe.ts';
 import type { Deliveries } from './deliveries.ts';
 import type { Electorate } from './electorate.ts';
 import type { Ledger } from './ledger.ts';
@@ -16,7 +16,7 @@ import type { Proposal } from './proposal.ts';
  * snapshot or missing after a restart (ZOOKEEPER-1154, ZOOKEEPER-2846, ZOOKEEPER-3023,
  * ZOOKEEPER-4643, ZOOKEEPER-4646).
  */
-export class Commits extends Blind {
+export class Commits extends NoopProbe {
   readonly #ledger: Ledger;
   readonly #deliveries: Deliveries;
   readonly #quorum: Electorate;

@@ -2,7 +2,7 @@ import { Op } from '../../model/codes.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import type { VoterSet } from '../../zab/quorum.ts';
-import { Blind } from '../probes/probe.ts';
+import { NoopProbe } from '../probes/probe.ts';
 import type { Electorate } from './electorate.ts';
 import type { Ledger } from './ledger.ts';
 
@@ -21,7 +21,7 @@ type Pending = ReadonlyMap<number, number>;
  * has answered a PING that was sent after the request arrived. A reply to an earlier PING proves nothing: its sender
  * might have another leader by now (ZOOKEEPER-1675, ZOOKEEPER-2136).
  */
-export class Confirmations extends Blind {
+export class Confirmations extends NoopProbe {
   readonly #ledger: Ledger;
   readonly #quorum: Electorate;
   /** By leader and number of its end of the link. */
@@ -56,7 +56,7 @@ export class Confirmations extends Blind {
   }
 
   override received(from: number, to: number, link: number, message: QuorumMessage): void {
-    if (this.#doubtful.length !== 0) this.#judge();
+    if (this.#doubtful.length !== 0) this.#checkDoubtful();
     if (message.type === Packet.PING && message.touches !== null) this.#pulse(to, from, link).pongs++;
     else if (message.type === Packet.REQUEST && message.request.op === Op.sync) {
       const left = [...this.#pulsesOf(to)].map(([number, { pings }]) => [number, pings] as const);
@@ -81,7 +81,7 @@ export class Confirmations extends Blind {
    * A leader sends before it applies. So when it commits other members and answers a sync in one step,
    * the new members justify the answer, and they are known only after the step.
    */
-  #judge(): void {
+  #checkDoubtful(): void {
     for (const { leader, learner, set } of this.#doubtful.splice(0)) {
       if (this.#quorum.isQuorum(set)) continue;
       this.#ledger.violated(

@@ -5,7 +5,7 @@ import type { Recovered } from '../../seams/storage.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
 import { JuteWriter } from '../../wire/jute.ts';
 import { encodeTxn } from '../../wire/txn.ts';
-import { Blind } from '../probes/probe.ts';
+import { NoopProbe } from '../probes/probe.ts';
 import type { Ledger } from './ledger.ts';
 import { entryAt, type Proposal, sameBytes } from './proposal.ts';
 
@@ -28,7 +28,7 @@ import { entryAt, type Proposal, sameBytes } from './proposal.ts';
  * - NoGap: a tree goes from one entry of the history to the next.
  * - TimeNeverBack: what a server shows never goes back, over restarts too.
  */
-export class Deliveries extends Blind {
+export class Deliveries extends NoopProbe {
   /** Every transaction that some server has delivered, by depth. The first is the origin. */
   readonly committed: Proposal[];
   readonly #ledger: Ledger;

@@ -2,7 +2,7 @@ import type Long from 'long';
 import type { Txn } from '../../model/records.ts';
 import { DIGEST_VERSION } from '../../tree/digest.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
-import { Blind } from '../probes/probe.ts';
+import { NoopProbe } from '../probes/probe.ts';
 import type { Deliveries } from './deliveries.ts';
 import type { Ledger } from './ledger.ts';
 import type { Proposal } from './proposal.ts';
@@ -12,7 +12,7 @@ import type { Proposal } from './proposal.ts';
  * (docs/internals/protocol/transactions.md#digest), which is the one that the leader predicted. Servers without digests
  * are skipped.
  */
-export class Digests extends Blind {
+export class Digests extends NoopProbe {
   readonly #ledger: Ledger;
   readonly #deliveries: Deliveries;
   readonly #digests = new Map<Proposal, Long>();

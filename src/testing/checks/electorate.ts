@@ -6,7 +6,7 @@ import type { ZnodeTree } from '../../tree/tree.ts';
 import { octetsToText } from '../../util/bytes.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
 import { QuorumRules, type VoterSet } from '../../zab/quorum.ts';
-import { Blind } from '../probes/probe.ts';
+import { NoopProbe } from '../probes/probe.ts';
 
 export type Member = Pick<ServerSpec, 'id' | 'role' | 'weight' | 'group'>;
 
@@ -14,7 +14,7 @@ export type Member = Pick<ServerSpec, 'id' | 'role' | 'weight' | 'group'>;
  * The participants, according to the latest configuration that any server has delivered or adopted. A set of servers
  * has the same bits for the whole run, regardless of membership.
  */
-export class Electorate extends Blind {
+export class Electorate extends NoopProbe {
   readonly #bits = new Map<number, number>();
   readonly #voted = new Set<number>();
   readonly #changed: () => void;

@@ -1,6 +1,6 @@
 import type { Role } from '../../api/node.ts';
 import type { Recovered } from '../../seams/storage.ts';
-import { Blind } from '../probes/probe.ts';
+import { NoopProbe } from '../probes/probe.ts';
 import type { Ledger } from './ledger.ts';
 
 /** The two epochs on a server's disk. */
@@ -15,7 +15,7 @@ const NONE: Epochs = { accepted: 0, current: 0 };
  * EpochsNeverGoBack: neither of a server's epochs decreases, even across restarts. No epoch becomes current before it
  * is accepted. A server never serves in an earlier epoch than before (ZOOKEEPER-335, ZOOKEEPER-2307, ZOOKEEPER-4269).
  */
-export class EpochRules extends Blind {
+export class EpochRules extends NoopProbe {
   readonly #ledger: Ledger;
   readonly #epochs = new Map<number, Epochs>();
   readonly #served = new Map<number, number>();

@@ -3,7 +3,7 @@ import { counterOf, epochOf, formatZxid } from '../../model/zxid.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import type { VoterSet } from '../../zab/quorum.ts';
-import { Blind } from '../probes/probe.ts';
+import { NoopProbe } from '../probes/probe.ts';
 import type { Electorate } from './electorate.ts';
 import type { Ledger } from './ledger.ts';
 
@@ -20,7 +20,7 @@ import type { Ledger } from './ledger.ts';
  * EveryVoterVotes: a server that shows itself among the participants does not observe.
  * The quorums of all rules consist of participants only.
  */
-export class Leadership extends Blind {
+export class Leadership extends NoopProbe {
   readonly #ledger: Ledger;
   readonly #quorum: Electorate;
   /** The process of each server, so that a restarted one differs. */

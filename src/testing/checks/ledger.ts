@@ -5,7 +5,7 @@ import type { Recovered } from '../../seams/storage.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import type { LogEntry } from '../../zab/entry.ts';
 import type { QuorumMessage } from '../../zab/messages.ts';
-import { Blind, Violation } from '../probes/probe.ts';
+import { NoopProbe, Violation } from '../probes/probe.ts';
 import { type Proposal, Proposals, RESTORE, sameBytes } from './proposal.ts';
 import { ServerLog } from './server-log.ts';
 
@@ -24,14 +24,14 @@ export type Report = (violation: Violation) => void;
  * - LogBeforeSnapshot: a snapshot counts only when the log holds everything in it. Otherwise the history after the
  * previous snapshot would have a gap.
  */
-export class Ledger extends Blind {
+export class Ledger extends NoopProbe {
   readonly proposals = new Proposals();
   readonly report: Report;
   readonly #logs = new Map<number, ServerLog>();
   /** Epochs of the servers that lead. */
   readonly #leading = new Map<number, number>();
   /** Servers with a corrupt disk, and how many of its last entries each can have lost. */
-  readonly #forgetful = new Map<number, number>();
+  readonly #lossAllowed = new Map<number, number>();
 
   constructor(report: Report) {
     super();
@@ -62,13 +62,13 @@ export class Ledger extends Blind {
       parent = this.proposals.find(entry.zxid) ?? this.proposals.add(entry.zxid, entry.bytes, parent);
   }
 
-  /** Declares the disk corrupt: until the server serves again, its log can lack up to `most` entries at the end. */
-  forgot(server: number, most: number): void {
-    this.#forgetful.set(server, most);
+  /** Declares the disk corrupt: until the server serves again, its log can lack up to `maxLost` entries at the end. */
+  forgot(server: number, maxLost: number): void {
+    this.#lossAllowed.set(server, maxLost);
   }
 
   isForgetful(server: number): boolean {
-    return this.#forgetful.has(server);
+    return this.#lossAllowed.has(server);
   }
 
   // ---- processes ----
@@ -92,7 +92,7 @@ export class Ledger extends Blind {
   }
 
   override serving(server: number, serving: boolean): void {
-    if (serving) this.#forgetful.delete(server);
+    if (serving) this.#lossAllowed.delete(server);
   }
 
   // ---- disks ----
@@ -112,7 +112,7 @@ export class Ledger extends Blind {
       if (!mayBe)
         this.violated('DurableIsKept', `server ${server} recovers a log up to ${last}, but ${log.last} was durable`);
     }
-    if (missing > (this.#forgetful.get(server) ?? Number.POSITIVE_INFINITY))
+    if (missing > (this.#lossAllowed.get(server) ?? Number.POSITIVE_INFINITY))
       this.violated(
         'DurableIsKept',
         `server ${server} starts with its log at ${last} after disk corruption, but ${log.last} was durable`,
@@ -164,7 +164,7 @@ export class Ledger extends Blind {
 
   override truncated(server: number, zxid: Long): void {
     const log = this.log(server);
-    const to = this.#carriedOut(server, log, 'truncate', zxid);
+    const to = this.#completed(server, log, 'truncate', zxid);
     if (to === undefined) return;
     if (!log.has(to)) this.violated('NoGap', `server ${server} truncates its log at ${to}, which is not in it`);
     log.become(to);
@@ -172,7 +172,7 @@ export class Ledger extends Blind {
 
   override installed(server: number, zxid: Long): void {
     const log = this.log(server);
-    const to = this.#carriedOut(server, log, 'install', zxid);
+    const to = this.#completed(server, log, 'install', zxid);
     if (to !== undefined) log.become(to);
   }
 
@@ -183,7 +183,7 @@ export class Ledger extends Blind {
       this.violated('LogBeforeSnapshot', `server ${server} has a snapshot of ${at}, but its log is at ${log.last}`);
   }
 
-  #carriedOut(server: number, log: ServerLog, kind: 'truncate' | 'install', zxid: Long): Proposal | undefined {
+  #completed(server: number, log: ServerLog, kind: 'truncate' | 'install', zxid: Long): Proposal | undefined {
     const next = log.handed.shift();
     if (next?.kind === kind && zxidEquals(next.to.zxid, zxid)) return next.to;
     this.violated('DurableIsKept', `the store of server ${server} completed ${kind} ${formatZxid(zxid)} out of order`);

@@ -9,7 +9,7 @@ import { serversIn } from '../../zab/ensemble-config.ts';
 import type { LogEntry } from '../../zab/entry.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { QuorumRules } from '../../zab/quorum.ts';
-import { Blind } from '../probes/probe.ts';
+import { NoopProbe } from '../probes/probe.ts';
 import type { Electorate, Member } from './electorate.ts';
 import type { Ledger } from './ledger.ts';
 
@@ -22,7 +22,7 @@ interface Round {
 }
 
 /** A server that leads an epoch. */
-interface Reign {
+interface Leadership {
   readonly epoch: number;
   durable: Long;
   committed: Long;
@@ -44,10 +44,10 @@ const votersOf = (members: readonly Member[]): readonly Member[] => members.filt
  * AcknowledgedIsCommitted: whatever a quorum has acknowledged by one round of PINGs, the leader has committed by the
  * next. Once a reconfiguration is proposed, this takes quorums of both the old and the new participants.
  */
-export class Progress extends Blind {
+export class Progress extends NoopProbe {
   readonly #ledger: Ledger;
   readonly #quorum: Electorate;
-  readonly #reigns = new Map<number, Reign>();
+  readonly #reigns = new Map<number, Leadership>();
 
   constructor(ledger: Ledger, quorum: Electorate) {
     super();
@@ -76,53 +76,54 @@ export class Progress extends Blind {
   }
 
   override appending(server: number, entries: readonly LogEntry[]): void {
-    const reign = this.#reigns.get(server);
-    if (reign === undefined) return;
+    const leadership = this.#reigns.get(server);
+    if (leadership === undefined) return;
     for (const entry of entries) {
       const { body } = txnOf(entry);
       if (body.type !== Op.reconfig || body.data === null) continue;
-      reign.change = { zxid: entry.zxid, servers: serversIn(octetsToText(body.data)) ?? [] };
+      leadership.change = { zxid: entry.zxid, servers: serversIn(octetsToText(body.data)) ?? [] };
     }
   }
 
   override durable(server: number, zxid: Long): void {
-    const reign = this.#reigns.get(server);
-    if (reign !== undefined) reign.durable = zxid;
+    const leadership = this.#reigns.get(server);
+    if (leadership !== undefined) leadership.durable = zxid;
   }
 
   override applied(server: number, { header }: Txn): void {
-    const reign = this.#reigns.get(server);
-    if (reign !== undefined) reign.committed = header.zxid;
+    const leadership = this.#reigns.get(server);
+    if (leadership !== undefined) leadership.committed = header.zxid;
   }
 
   override received(_from: number, to: number, link: number, message: QuorumMessage): void {
-    const reign = this.#reigns.get(to);
-    if (reign === undefined) return;
-    reign.isOver = true;
-    if (message.type === Packet.ACK) reign.acks.set(link, message.zxid);
+    const leadership = this.#reigns.get(to);
+    if (leadership === undefined) return;
+    leadership.isOver = true;
+    if (message.type === Packet.ACK) leadership.acks.set(link, message.zxid);
   }
 
   override sent(from: number, to: number, link: number, message: QuorumMessage): void {
-    const reign = message.type === Packet.PING && message.touches === null ? this.#reigns.get(from) : undefined;
-    if (reign === undefined) return;
-    if (reign.round === null || reign.isOver || reign.round.held.has(link)) this.#begin(from, reign);
-    reign.round?.held.set(link, { server: to, zxid: reign.acks.get(link) ?? makeZxid(0, 0) });
+    const leadership = message.type === Packet.PING && message.touches === null ? this.#reigns.get(from) : undefined;
+    if (leadership === undefined) return;
+    if (leadership.round === null || leadership.isOver || leadership.round.held.has(link))
+      this.#begin(from, leadership);
+    leadership.round?.held.set(link, { server: to, zxid: leadership.acks.get(link) ?? makeZxid(0, 0) });
   }
 
-  #begin(leader: number, reign: Reign): void {
-    const due = reign.round === null || !reign.isOver ? null : dueIn(reign.round);
-    if (due !== null && epochOf(due) === reign.epoch && compareZxid(reign.committed, due) < 0) {
-      const has = `server ${leader} has committed up to ${formatZxid(reign.committed)}`;
+  #begin(leader: number, leadership: Leadership): void {
+    const due = leadership.round === null || !leadership.isOver ? null : dueIn(leadership.round);
+    if (due !== null && epochOf(due) === leadership.epoch && compareZxid(leadership.committed, due) < 0) {
+      const has = `server ${leader} has committed up to ${formatZxid(leadership.committed)}`;
       this.#ledger.violated('AcknowledgedIsCommitted', `${has}, but a quorum had acknowledged ${formatZxid(due)}`);
     }
-    const { change, committed, durable } = reign;
+    const { change, committed, durable } = leadership;
     const isPending = change !== null && compareZxid(change.zxid, committed) > 0;
     const shown = this.#quorum.shownBy(leader);
-    reign.round = {
+    leadership.round = {
       members: isPending ? [shown, change.servers] : [shown],
       held: new Map([[OWN, { server: leader, zxid: durable }]]),
     };
-    reign.isOver = false;
+    leadership.isOver = false;
   }
 }
 

@@ -2,7 +2,7 @@ import { Fifo } from '../../util/fifo.ts';
 import { holds, type Proposal } from './proposal.ts';
 
 /** A call that the store has not reported as durable yet. `to` is where the log ends after it. */
-interface Handed {
+interface PendingCall {
   readonly kind: 'append' | 'truncate' | 'install';
   readonly to: Proposal;
 }
@@ -11,7 +11,7 @@ interface Handed {
 export class ServerLog {
   /** What is durable, by depth. The first is the origin. */
   readonly entries: Proposal[];
-  readonly handed = new Fifo<Handed>();
+  readonly handed = new Fifo<PendingCall>();
   /** Whether a process has started and has not read its storage yet. */
   recovering = false;
   /** No process has read this disk yet. */

@@ -3,7 +3,7 @@ import { Op } from '../../model/codes.ts';
 import type { Txn } from '../../model/records.ts';
 import { formatZxid, zxidEquals } from '../../model/zxid.ts';
 import type { ZnodeTree } from '../../tree/tree.ts';
-import { Blind } from '../probes/probe.ts';
+import { NoopProbe } from '../probes/probe.ts';
 import type { Deliveries } from './deliveries.ts';
 import type { Ledger } from './ledger.ts';
 import type { Proposal } from './proposal.ts';
@@ -18,7 +18,7 @@ import { type EphemeralSpan, isThere, SessionModel } from './session-model.ts';
  * - EphemeralsGone: after closeSession nothing of that session is left, and an ephemeral znode ends
  *   only by a deletion or with its session (ZOOKEEPER-2355, ZOOKEEPER-3471).
  */
-export class SessionRules extends Blind {
+export class SessionRules extends NoopProbe {
   readonly #ledger: Ledger;
   readonly #deliveries: Deliveries;
   readonly #model = new SessionModel();

@@ -2,17 +2,17 @@ import type Long from 'long';
 import { counterOf, formatZxid } from '../../model/zxid.ts';
 import { getOrAdd } from '../../util/get-or-add.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
-import { Blind } from '../probes/probe.ts';
+import { NoopProbe } from '../probes/probe.ts';
 import type { Ledger } from './ledger.ts';
 
 /**
  * How often a server can reject a TRUNC before it must request something else. A link that breaks between request and
  * reply counts as one.
  */
-const TURNS = 3;
+const MAX_REFUSALS = 3;
 
 /** What the leaders have sent to a server that tried to follow them, while its process lives. */
-interface Told {
+interface SyncState {
   /** A snapshot has arrived, but its NEWLEADER has not. */
   isEarly: boolean;
   /** TRUNC has arrived, but the log has not been truncated. */
@@ -30,21 +30,21 @@ interface Told {
  * - NoVainSynchronisation: a learner that cannot truncate its log as instructed requests a snapshot. Otherwise the same
  * exchange would repeat forever.
  */
-export class Synchronisations extends Blind {
+export class Synchronisations extends NoopProbe {
   readonly #ledger: Ledger;
-  readonly #told = new Map<number, Told>();
+  readonly #states = new Map<number, SyncState>();
 
   constructor(ledger: Ledger) {
     super();
     this.#ledger = ledger;
   }
 
-  #of(server: number): Told {
-    return getOrAdd(this.#told, server, () => ({ isEarly: false, isUncut: false, refusals: 0 }));
+  #of(server: number): SyncState {
+    return getOrAdd(this.#states, server, () => ({ isEarly: false, isUncut: false, refusals: 0 }));
   }
 
   override booted(server: number): void {
-    this.#told.delete(server);
+    this.#states.delete(server);
   }
 
   override received(_from: number, to: number, _link: number, message: QuorumMessage): void {
@@ -56,15 +56,15 @@ export class Synchronisations extends Blind {
 
   override sent(from: number, _to: number, _link: number, message: QuorumMessage): void {
     if (message.type !== Packet.ACKEPOCH) return;
-    const told = this.#of(from);
+    const state = this.#of(from);
     // Counter 0 names no entry but asks for a snapshot.
-    told.refusals = told.isUncut && counterOf(message.zxid) > 0 ? told.refusals + 1 : 0;
-    told.isUncut = false;
-    if (told.refusals < TURNS) return;
+    state.refusals = state.isUncut && counterOf(message.zxid) > 0 ? state.refusals + 1 : 0;
+    state.isUncut = false;
+    if (state.refusals < MAX_REFUSALS) return;
     const has = formatZxid(message.zxid);
     this.#ledger.violated(
       'NoVainSynchronisation',
-      `server ${from} failed to truncate its log ${TURNS} times, and again reports that it ends at ${has}`,
+      `server ${from} failed to truncate its log ${MAX_REFUSALS} times, and again reports that it ends at ${has}`,
     );
   }
 

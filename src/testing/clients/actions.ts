@@ -8,7 +8,7 @@ import type { CommittedHistory, NodeLife } from './committed.ts';
 import { type Handle, USER } from './handle.ts';
 import { LostWatch } from './lost-watch.ts';
 import type { Mix, WorkloadPlan } from './plan.ts';
-import { type Complain, OPEN } from './reference.ts';
+import { OPEN, type ReportViolation } from './reference.ts';
 import { OneShotCheck, PersistentCheck, StreamCheck, type WatchChecks, type WatchHolder } from './watch-checks.ts';
 import { WireOneShotCheck, WirePersistentCheck, WireStreamCheck } from './wire-watches.ts';
 
@@ -25,7 +25,7 @@ export const isRegister = (path: string): boolean => /^\/w\/r\d+$/.test(path);
 export interface ActionContext {
   readonly plan: WorkloadPlan;
   readonly committed: CommittedHistory;
-  readonly complain: Complain;
+  readonly violation: ReportViolation;
   readonly watches: WatchChecks;
   /** Returns a text that no other write of the run has. */
   nextTag(): string;
@@ -273,7 +273,7 @@ export class Actions {
     const { watches } = this.#context;
     const check = this.#oneShotCheck(path, kind === 'getChildren' ? 'child' : 'data');
     watches.add(this.#handle, check);
-    const lost = new LostWatch(this.#context.complain, this.#handle, path);
+    const lost = new LostWatch(this.#context.violation, this.#handle, path);
     watches.addOneShot(lost);
     const deliver: Watcher = (event) => {
       if (lost.isChange(event)) check.deliver(event);
@@ -294,27 +294,27 @@ export class Actions {
   }
 
   #oneShotCheck(path: string, table: 'data' | 'child'): OneShotCheck | WireOneShotCheck {
-    const { committed, complain } = this.#context;
+    const { committed, violation } = this.#context;
     const handle = this.#handle;
     return handle.node === null
-      ? new WireOneShotCheck(committed, complain, handle, path, table)
-      : new OneShotCheck(committed, complain, this.#owner(handle.node), path, table);
+      ? new WireOneShotCheck(committed, violation, handle, path, table)
+      : new OneShotCheck(committed, violation, this.#owner(handle.node), path, table);
   }
 
   #persistentCheck(path: string, recursive: boolean): PersistentCheck | WirePersistentCheck {
-    const { committed, complain, calls } = this.#context;
+    const { committed, violation, calls } = this.#context;
     const handle = this.#handle;
     return handle.node === null
-      ? new WirePersistentCheck(committed, complain, handle, path, recursive, calls())
-      : new PersistentCheck(committed, complain, this.#owner(handle.node), path, recursive);
+      ? new WirePersistentCheck(committed, violation, handle, path, recursive, calls())
+      : new PersistentCheck(committed, violation, this.#owner(handle.node), path, recursive);
   }
 
   #streamCheck(path: string, capacity: number): StreamCheck | WireStreamCheck {
-    const { committed, complain, calls } = this.#context;
+    const { committed, violation, calls } = this.#context;
     const handle = this.#handle;
     return handle.node === null
-      ? new WireStreamCheck(committed, complain, handle, path, capacity, calls())
-      : new StreamCheck(committed, complain, this.#owner(handle.node), path, capacity);
+      ? new WireStreamCheck(committed, violation, handle, path, capacity, calls())
+      : new StreamCheck(committed, violation, this.#owner(handle.node), path, capacity);
   }
 
   #watch(): null {
@@ -352,8 +352,8 @@ export class Actions {
     const check = this.#streamCheck(path, capacity);
     this.#context.watches.add(this.#handle, check);
     const stream = this.#handle.stream(path, capacity);
-    const most = this.#chance.between(1, 50);
-    for (let taken = 0; stream !== null && taken < most; taken++) {
+    const limit = this.#chance.between(1, 50);
+    for (let taken = 0; stream !== null && taken < limit; taken++) {
       const next = await stream.next();
       if (this.#handle.life.over) return;
       if (next.done) return check.drained();

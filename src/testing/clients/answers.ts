@@ -3,10 +3,10 @@ import { type ErrorCode, ZabError } from '../../model/errors.ts';
 import type { CreateTxn, Id, Stat, TxnBody } from '../../model/records.ts';
 import { zxidEquals, zxidHex } from '../../model/zxid.ts';
 import { type Call, describeCall, type Part, tagOf } from './call-history.ts';
-import type { CommittedHistory, Entry } from './committed.ts';
+import type { CommittedHistory, CommittedTxn } from './committed.ts';
 import { longsAsHex } from './committed.ts';
-import { type Frontier, type Handle, later, zxidTold } from './handle.ts';
-import { allows, type Complain, isWithin, parentOf, sameStat, type Znode } from './reference.ts';
+import { type Frontier, type Handle, later, reportedZxid } from './handle.ts';
+import { allows, isWithin, parentOf, type ReportViolation, sameStat, type Znode } from './reference.ts';
 import { ResentWrites } from './resent-writes.ts';
 
 /**
@@ -27,7 +27,7 @@ const STALE: Readonly<Record<Frontier['by'], string>> = {
  */
 export class AnswerChecks {
   readonly #committed: CommittedHistory;
-  readonly #complain: Complain;
+  readonly #violation: ReportViolation;
   /** How far each session has seen the history, through any of its handles. */
   readonly #frontiers = new Map<string, Frontier>();
   readonly #handles: Handle[] = [];
@@ -37,14 +37,14 @@ export class AnswerChecks {
   /** Writes by their data, which is unique. */
   readonly #byTag = new Map<string, Call>();
 
-  constructor(committed: CommittedHistory, complain: Complain) {
+  constructor(committed: CommittedHistory, violation: ReportViolation) {
     this.#committed = committed;
-    this.#complain = complain;
+    this.#violation = violation;
   }
 
   opened(handle: Handle): void {
     this.#handles.push(handle);
-    if (handle.isTransparent) this.#resent.set(handle, new ResentWrites(this.#committed, this.#complain, handle));
+    if (handle.isTransparent) this.#resent.set(handle, new ResentWrites(this.#committed, this.#violation, handle));
     if (!this.#frontiers.has(handle.key)) this.#frontiers.set(handle.key, handle.seen);
   }
 
@@ -71,7 +71,7 @@ export class AnswerChecks {
 
   #inTurn(handle: Handle, call: Call): void {
     if (call.number < handle.lastAnswered)
-      this.#complain('SessionOrder', `${describeCall(call)} was answered after call #${handle.lastAnswered}`);
+      this.#violation('SessionOrder', `${describeCall(call)} was answered after call #${handle.lastAnswered}`);
     handle.lastAnswered = call.number;
   }
 
@@ -85,7 +85,7 @@ export class AnswerChecks {
   #checkSync(call: Call, reached: number): void {
     if (reached >= call.committedBefore) return;
     const what = `the server is at ${reached} of ${call.committedBefore} transactions that were committed before`;
-    this.#complain('SyncedReads', `${describeCall(call)}: ${what}`);
+    this.#violation('SyncedReads', `${describeCall(call)}: ${what}`);
   }
 
   #synced(handle: Handle, call: Call): void {
@@ -96,7 +96,7 @@ export class AnswerChecks {
   #closed(handle: Handle, call: Call): void {
     const closed = this.#committed.reference.sessions.get(handle.key)?.closed ?? Number.POSITIVE_INFINITY;
     if (closed > call.shownAfter)
-      this.#complain('AcknowledgedWrites', `${describeCall(call)}: the session is not closed`);
+      this.#violation('AcknowledgedWrites', `${describeCall(call)}: the session is not closed`);
   }
 
   #read(handle: Handle, call: Call): void {
@@ -108,11 +108,11 @@ export class AnswerChecks {
     if (found !== undefined) return this.#saw(handle, found, 'read');
     const instead = reference.find(path, 0, latest, wanted);
     if (instead === undefined)
-      return this.#complain('ReadsAreCommitted', `${describeCall(call)} shows a state that never existed`);
+      return this.#violation('ReadsAreCommitted', `${describeCall(call)} shows a state that never existed`);
     const stale = reference.find(path, low, latest, wanted) === undefined;
     const rule = stale && handle.seen.position >= call.shownBefore ? STALE[handle.seen.by] : 'ReadsAreCommitted';
     const should = `between ${low} and ${call.shownAfter}`;
-    this.#complain(
+    this.#violation(
       rule,
       `${describeCall(call)} shows the state after ${instead} transactions; the session is ${should}`,
     );
@@ -149,13 +149,13 @@ export class AnswerChecks {
    * transaction reveals it.
    */
   #learnNumbers(handle: Handle, call: Call): void {
-    const zxid = call.outcome === 'ok' ? zxidTold(call) : undefined;
+    const zxid = call.outcome === 'ok' ? reportedZxid(call) : undefined;
     const entry = zxid === undefined ? undefined : this.#committed.withZxid(zxid);
     const index = handle.sent.lastIndexOf(call);
     if (entry !== undefined && index >= 0) handle.firstCxid = entry.txn.header.cxid - index - 1;
   }
 
-  #entryOf(handle: Handle, call: Call): Entry | undefined {
+  #entryOf(handle: Handle, call: Call): CommittedTxn | undefined {
     const resent = this.#resent.get(handle);
     if (resent !== undefined) return resent.entryOf(call, (entry) => this.#problem(handle, call, entry) === null);
     const cxid = handle.cxidOf(call);
@@ -167,7 +167,7 @@ export class AnswerChecks {
     if (outcome !== 'ok' && outcome !== 'refused') return;
     const entry = this.#entryOf(handle, call);
     if (entry === undefined || entry.position > call.shownAfter) {
-      return this.#complain(
+      return this.#violation(
         'AcknowledgedWrites',
         `${describeCall(call)} is ${entry === undefined ? 'not' : 'not yet'} in the committed history`,
       );
@@ -178,20 +178,20 @@ export class AnswerChecks {
         : 'the reply has a different zxid';
     if (problem !== null) {
       const txn = JSON.stringify(entry.txn, longsAsHex);
-      this.#complain('AcknowledgedWrites', `${describeCall(call)}: ${problem}; it is ${txn.slice(0, 400)}`);
+      this.#violation('AcknowledgedWrites', `${describeCall(call)}: ${problem}; it is ${txn.slice(0, 400)}`);
     }
     if (entry.position < handle.seen.position && handle.seen.by === 'write') {
-      this.#complain('SessionOrder', `${describeCall(call)} was committed before an earlier write of its session`);
+      this.#violation('SessionOrder', `${describeCall(call)} was committed before an earlier write of its session`);
     }
     this.#saw(handle, entry.position, 'write');
   }
 
   /** The difference between a call's answer and its transaction; null if there is none. */
-  #problem(handle: Handle, call: Call, entry: Entry): string | null {
+  #problem(handle: Handle, call: Call, entry: CommittedTxn): string | null {
     const { body, header } = entry.txn;
-    const told = zxidTold(call);
-    if (told !== undefined && call.outcome === 'ok' && !zxidEquals(told, header.zxid))
-      return `the reply has zxid 0x${zxidHex(told)}`;
+    const reported = reportedZxid(call);
+    if (reported !== undefined && call.outcome === 'ok' && !zxidEquals(reported, header.zxid))
+      return `the reply has zxid 0x${zxidHex(reported)}`;
     const bodies = body.type === Op.multi ? body.txns : [body];
     const failed = bodies.find((part) => part.type === Op.error);
     if (call.outcome === 'refused') {
@@ -214,7 +214,7 @@ export class AnswerChecks {
    * Checks the results of a multi, one for each part. A Stat can be checked only if no other part
    * concerns the same znode or one below it.
    */
-  #multiProblem({ parts, answer }: Call, { position }: Entry): string | null {
+  #multiProblem({ parts, answer }: Call, { position }: CommittedTxn): string | null {
     const results = answer.results ?? [];
     if (results.length !== parts.length) return `it has ${results.length} results`;
     for (const [i, { type, path }] of parts.entries()) {
@@ -230,7 +230,7 @@ export class AnswerChecks {
     return null;
   }
 
-  #resultProblem(handle: Handle, { kind, answer, parts }: Call, entry: Entry): string | null {
+  #resultProblem(handle: Handle, { kind, answer, parts }: Call, entry: CommittedTxn): string | null {
     if (kind === 'delete') return null;
     if (kind === 'create' && parts[0].mode.includes('Sequential')) {
       const parent = this.#committed.reference.at(parentOf(parts[0].path), entry.position - 1);
@@ -281,11 +281,14 @@ export class AnswerChecks {
       for (const tag of tagsIn(txn.body)) {
         const call = this.#byTag.get(tag);
         if (call !== undefined && done.has(tag))
-          this.#complain('AcknowledgedWrites', `${describeCall(call)} happened twice`);
+          this.#violation('AcknowledgedWrites', `${describeCall(call)} happened twice`);
         done.add(tag);
         if (call === undefined || call.outcome === 'ok' || call.outcome === 'unknown') continue;
         if (txn.body.type === Op.multi && txn.body.txns.some((part) => part.type === Op.error)) continue;
-        this.#complain('AcknowledgedWrites', `${describeCall(call)}, but it happened at 0x${zxidHex(txn.header.zxid)}`);
+        this.#violation(
+          'AcknowledgedWrites',
+          `${describeCall(call)}, but it happened at 0x${zxidHex(txn.header.zxid)}`,
+        );
       }
     }
     for (const handle of this.#handles) this.#checkOrder(handle);
@@ -298,7 +301,7 @@ export class AnswerChecks {
   #checkOrder(handle: Handle): void {
     if (!handle.isNumbered) return;
     if (handle.isTransparent) return this.#resent.get(handle)?.finish();
-    let last: Entry | undefined;
+    let last: CommittedTxn | undefined;
     let missing: Call | null = null;
     for (const call of handle.sent) {
       if (call.kind === 'sync') continue;
@@ -312,19 +315,19 @@ export class AnswerChecks {
       // A request after the end of the session must have no effect either.
       if (isRefused(entry.txn.body, Err.sessionExpired)) continue;
       if (call.outcome === 'not-done' && succeeded(entry.txn.body)) {
-        this.#complain(
+        this.#violation(
           'AcknowledgedWrites',
           `${describeCall(call)}, but it happened at 0x${zxidHex(entry.txn.header.zxid)}`,
         );
       }
       if (missing?.connection === call.connection) {
-        this.#complain(
+        this.#violation(
           'SessionOrder',
           `${describeCall(call)} was committed without the earlier ${describeCall(missing)}`,
         );
       }
       if (last !== undefined && last.position >= entry.position) {
-        this.#complain('SessionOrder', `${describeCall(call)} was committed before an earlier write of its session`);
+        this.#violation('SessionOrder', `${describeCall(call)} was committed before an earlier write of its session`);
       }
       last = entry;
     }

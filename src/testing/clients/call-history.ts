@@ -4,7 +4,7 @@ import type { ErrorCode } from '../../model/errors.ts';
 import type { Id, Stat } from '../../model/records.ts';
 import { zxidHex } from '../../model/zxid.ts';
 import type { Octets } from '../../util/bytes.ts';
-import type { Place } from './place.ts';
+import type { ProcessLife } from './process-life.ts';
 
 export type CallKind =
   | 'open'
@@ -35,7 +35,7 @@ export interface Part {
 }
 
 /** The answer of a call. Only the fields of its kind are set. */
-export interface Answer {
+export interface CallResult {
   /** Null if the znode does not exist. */
   readonly stat?: Stat | null;
   readonly path?: string;
@@ -58,7 +58,7 @@ export interface Call {
   /** Counts the calls of the run, from 1. */
   readonly number: number;
   readonly client: string;
-  readonly place: Place;
+  readonly place: ProcessLife;
   /** Session id in hexadecimal digits; '' before the session exists. */
   readonly session: string;
   readonly kind: CallKind;
@@ -92,7 +92,7 @@ export interface Call {
    */
   xid: number | null;
   shown: number | null;
-  answer: Answer;
+  answer: CallResult;
   /** For a read that was sent while a sync waited for its answer: that sync. */
   sync: Call | null;
 }
@@ -153,7 +153,7 @@ export class CallHistory {
     return begun;
   }
 
-  end(call: Call, outcome: CallOutcome, code: ErrorCode | null, answer: Answer): void {
+  end(call: Call, outcome: CallOutcome, code: ErrorCode | null, answer: CallResult): void {
     call.outcome = outcome;
     call.code = code;
     call.answer = answer;
@@ -186,8 +186,8 @@ export function describeCall(call: Call): string {
   const when = Number.isFinite(returnedAt)
     ? `${invokedAt.toFixed(3)}-${returnedAt.toFixed(3)}`
     : `${invokedAt.toFixed(3)}-`;
-  const told = describeAnswer(call.answer);
-  return `#${number} ${client} at ${place.name} 0x${session} ${kind} ${what} [${when}] ${outcome}${code === null ? '' : ` ${code}`}${told}`;
+  const result = describeAnswer(call.answer);
+  return `#${number} ${client} at ${place.name} 0x${session} ${kind} ${what} [${when}] ${outcome}${code === null ? '' : ` ${code}`}${result}`;
 }
 
 const describePart = (part: Part): string => `${part.type} ${part.path} ${describeArguments(part)}`;
@@ -197,7 +197,7 @@ function describeArguments({ type, data, version, mode }: Part): string {
   return type === 'setData' ? `${tagOf(data)} v${version}` : `v${version}`;
 }
 
-function describeAnswer({ stat, path, octets, children, results }: Answer): string {
+function describeAnswer({ stat, path, octets, children, results }: CallResult): string {
   const parts: string[] = [];
   if (path !== undefined) parts.push(path);
   if (octets !== undefined) parts.push(tagOf(octets));

@@ -8,13 +8,13 @@ import { getOrAdd } from '../../util/get-or-add.ts';
 import { decodeTxn } from '../../wire/txn.ts';
 import type { LogEntry } from '../../zab/entry.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
-import type { ApplicationProbe } from '../probes/panel.ts';
-import { Blind, type Deed } from '../probes/probe.ts';
-import type { Place } from './place.ts';
-import { type Change, type Complain, isBuiltIn, ReferenceTree, sameAcl, sameStat } from './reference.ts';
+import type { ApplicationProbe } from '../probes/fan-out.ts';
+import { type Deed, NoopProbe } from '../probes/probe.ts';
+import type { ProcessLife } from './process-life.ts';
+import { isBuiltIn, ReferenceTree, type ReportViolation, sameAcl, sameStat, type TxnEffect } from './reference.ts';
 
 /** A committed transaction. */
-export interface Entry extends Change {
+export interface CommittedTxn extends TxnEffect {
   /**
    * The number of transactions up to and including this one. The tree after it is at this position.
    */
@@ -24,11 +24,11 @@ export interface Entry extends Change {
 
 /** A change of the tree that a server shows: one transaction, or another tree after a snapshot. */
 export type Step =
-  | { readonly kind: 'applied'; readonly entry: Entry }
+  | { readonly kind: 'applied'; readonly entry: CommittedTxn }
   | { readonly kind: 'replaced'; readonly from: number; readonly to: number; readonly zxid: Long };
 
 /** One incarnation of a node, as the code in its process sees it. */
-export interface NodeLife extends Place {
+export interface NodeLife extends ProcessLife {
   readonly server: number;
   /** Counts the incarnations of the server's node, from 1. */
   readonly number: number;
@@ -56,7 +56,7 @@ interface OpenLog {
    * The entries in a snapshot that is being received, and those received after it. They go into the
    * storage together with the snapshot. Null if no snapshot is being received.
    */
-  behindSnapshot: LogEntry[] | null;
+  afterSnapshot: LogEntry[] | null;
   /** The snapshot that is about to replace the history; null if there is none. */
   installing: Long | null;
   /** Whether a process has started but has not read its storage yet. */
@@ -71,33 +71,33 @@ const NONE: ReadonlySet<LogEntry> = new Set();
  * committed without being shown, such as the end of a log that the next leader keeps. It is then
  * taken from the log of the server that shows a tree with it.
  */
-export class CommittedHistory extends Blind implements ApplicationProbe {
-  readonly entries: Entry[] = [];
+export class CommittedHistory extends NoopProbe implements ApplicationProbe {
+  readonly entries: CommittedTxn[] = [];
   readonly reference: ReferenceTree;
   /** How often a serving node replaced its whole tree. */
   replaced = 0;
   /** Called for each transaction when it is known to be committed. */
-  onEntry: (entry: Entry) => void = () => {};
+  onEntry: (entry: CommittedTxn) => void = () => {};
   /** Called for an event of a client that the servers do not know of. */
-  onDeed: (id: number, what: Deed) => void = () => {};
+  onClientEvent: (id: number, what: Deed) => void = () => {};
   onLife: (life: NodeLife, what: 'began' | 'serving' | 'ended') => void = () => {};
   /** When a server last asked a leader for each session, on behalf of a client. */
   readonly #askedFor = new Map<string, Map<number, number>>();
   /** The servers that lead, as far as they know. */
   readonly #leaders = new Set<number>();
   #hadTwoLeaders = Number.NEGATIVE_INFINITY;
-  readonly #byZxid = new Map<string, Entry>();
-  readonly #byRequest = new Map<string, Entry>();
+  readonly #byZxid = new Map<string, CommittedTxn>();
+  readonly #byRequest = new Map<string, CommittedTxn>();
   readonly #logs = new Map<number, OpenLog>();
   readonly #lives = new Map<number, NodeLife>();
   readonly #now: () => number;
-  readonly #complain: Complain;
+  readonly #violation: ReportViolation;
 
-  constructor(now: () => number, complain: Complain) {
+  constructor(now: () => number, violation: ReportViolation) {
     super();
     this.#now = now;
-    this.#complain = complain;
-    this.reference = new ReferenceTree(complain);
+    this.#violation = violation;
+    this.reference = new ReferenceTree(violation);
   }
 
   /** Position of the last transaction. */
@@ -114,12 +114,12 @@ export class CommittedHistory extends Blind implements ApplicationProbe {
     return this.#lives.values();
   }
 
-  withZxid(zxid: Long): Entry | undefined {
+  withZxid(zxid: Long): CommittedTxn | undefined {
     return this.#byZxid.get(zxidHex(zxid));
   }
 
   /** The transaction that resulted from a session's request. */
-  withRequest(session: string, cxid: number): Entry | undefined {
+  withRequest(session: string, cxid: number): CommittedTxn | undefined {
     return this.#byRequest.get(`${session}/${cxid}`);
   }
 
@@ -150,7 +150,7 @@ export class CommittedHistory extends Blind implements ApplicationProbe {
   // ---- what the servers do ----
 
   override did(id: number, what: Deed): void {
-    this.onDeed(id, what);
+    this.onClientEvent(id, what);
   }
 
   override booted(server: number): void {
@@ -224,7 +224,7 @@ export class CommittedHistory extends Blind implements ApplicationProbe {
           entries: [],
           truncated: NONE,
           replaced: NONE,
-          behindSnapshot: null,
+          afterSnapshot: null,
           installing: null,
           isUnread: false,
         }),
@@ -248,20 +248,20 @@ export class CommittedHistory extends Blind implements ApplicationProbe {
     const log = this.#log(to);
     switch (message.type) {
       case Packet.LEADERINFO:
-        log.behindSnapshot = null;
+        log.afterSnapshot = null;
         return;
       case Packet.SNAP:
         // A leader that is not established yet may send entries that are not committed.
-        log.behindSnapshot = this.#log(from).entries.filter((entry) => compareZxid(entry.zxid, message.zxid) <= 0);
+        log.afterSnapshot = this.#log(from).entries.filter((entry) => compareZxid(entry.zxid, message.zxid) <= 0);
         return;
       case Packet.PROPOSAL:
       case Packet.INFORM:
-        log.behindSnapshot?.push(message.entry);
+        log.afterSnapshot?.push(message.entry);
         return;
       case Packet.NEWLEADER:
         log.replaced = new Set(log.entries);
-        log.entries.push(...(log.behindSnapshot ?? []));
-        log.behindSnapshot = null;
+        log.entries.push(...(log.afterSnapshot ?? []));
+        log.afterSnapshot = null;
         return;
       case Packet.REVALIDATE:
         if (message.timeout !== undefined)
@@ -342,7 +342,7 @@ export class CommittedHistory extends Blind implements ApplicationProbe {
 
   #commit(txn: Txn): void {
     const { zxid, clientId, cxid } = txn.header;
-    const entry: Entry = { ...this.reference.apply(txn), position: this.entries.length + 1, txn };
+    const entry: CommittedTxn = { ...this.reference.apply(txn), position: this.entries.length + 1, txn };
     this.entries.push(entry);
     this.#byZxid.set(zxidHex(zxid), entry);
     // createSession and the server's own requests, such as the expiry of a session, have no request
@@ -353,7 +353,7 @@ export class CommittedHistory extends Blind implements ApplicationProbe {
       if (other === undefined) this.#byRequest.set(request, entry);
       else {
         const which = `0x${zxidHex(other.txn.header.zxid)} and 0x${zxidHex(zxid)}`;
-        this.#complain(
+        this.#violation(
           'AcknowledgedWrites',
           `request ${cxid} of session 0x${zxidHex(clientId)} happened twice: ${which}`,
         );
@@ -387,7 +387,7 @@ export class CommittedHistory extends Blind implements ApplicationProbe {
     if (same) {
       const acl = tree.getAcl(path)?.acl ?? [];
       if (right !== null && !sameAcl(right.acl, acl))
-        this.#complain(
+        this.#violation(
           'TreeMatchesHistory',
           `server ${server}: ${path} has the ACL ${JSON.stringify(acl)} instead of ${JSON.stringify(right.acl)}`,
         );
@@ -397,7 +397,7 @@ export class CommittedHistory extends Blind implements ApplicationProbe {
       stat === undefined ? 'missing' : JSON.stringify(stat, longsAsHex);
     const zxid = zxidHex(tree.lastZxid);
     const what = `${path} at 0x${zxid} is ${describe(is?.stat)}; the committed transactions make it ${describe(right?.stat)}`;
-    this.#complain('TreeMatchesHistory', `server ${server}: ${what}`);
+    this.#violation('TreeMatchesHistory', `server ${server}: ${what}`);
   }
 }
 

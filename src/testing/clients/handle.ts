@@ -8,21 +8,21 @@ import type { Acl, Id, Stat } from '../../model/records.ts';
 import { zxidHex } from '../../model/zxid.ts';
 import { Violation } from '../probes/probe.ts';
 import {
-  type Answer,
   type Call,
   type CallHistory,
   type CallKind,
   type CallOutcome,
+  type CallResult,
   describeCall,
   type Part,
 } from './call-history.ts';
 import type { CommittedHistory, NodeLife } from './committed.ts';
-import type { Place } from './place.ts';
+import type { ProcessLife } from './process-life.ts';
 import { checkTransparency } from './transparency.ts';
 import type { WireLog } from './wire-log.ts';
 
 /** What all handles of a run use and report to. */
-export interface Ledger {
+export interface HandleContext {
   /** Simulated ms. */
   readonly now: () => number;
   readonly history: CallHistory;
@@ -77,13 +77,13 @@ export const never = <T>(): Promise<T> => new Promise(() => {});
  * Makes a call and records it. Resolves when the call has ended in any way, or never if the process has died by then.
  */
 export function record<T>(
-  ledger: Ledger,
-  life: Place,
+  ledger: HandleContext,
+  life: ProcessLife,
   call: Call,
   run: () => Promise<T>,
-  answerOf: (value: T) => Answer,
+  answerOf: (value: T) => CallResult,
 ): Promise<T | null> {
-  const settle = (outcome: CallOutcome, code: ErrorCode | null, answer: Answer): void => {
+  const settle = (outcome: CallOutcome, code: ErrorCode | null, answer: CallResult): void => {
     // Over the wire the answering server is unknown, unless the answer itself shows the position.
     call.shownAfter = isNode(life) ? (life.position ?? 0) : (call.shown ?? ledger.committed.latest);
     if (call.shown !== null) call.shownBefore = call.shown;
@@ -107,7 +107,7 @@ export function record<T>(
   );
 }
 
-const isNode = (place: Place): place is NodeLife => 'serving' in place;
+const isNode = (place: ProcessLife): place is NodeLife => 'serving' in place;
 
 /** How far a session has seen the history, and through which kind of call. */
 export interface Frontier {
@@ -121,7 +121,7 @@ export const later = (a: Frontier, b: Frontier): Frontier => (b.position > a.pos
 export class Handle {
   readonly client: string;
   /** The process that has the session. */
-  readonly life: Place;
+  readonly life: ProcessLife;
   /** The node in that process; null for a session over the wire, which has {@link wire} instead. */
   readonly node: NodeLife | null;
   readonly wire: WireLog | null;
@@ -165,14 +165,14 @@ export class Handle {
   /** Number of the last call that was answered in order. */
   lastAnswered = 0;
   connection = 0;
-  readonly #ledger: Ledger;
+  readonly #ledger: HandleContext;
   readonly #syncing: Call[] = [];
 
   /** @param opening the call that opened the session */
   constructor(
-    ledger: Ledger,
+    ledger: HandleContext,
     client: string,
-    life: Place,
+    life: ProcessLife,
     session: Session,
     opening: Call,
     resumedFrom: Frontier | null,
@@ -233,7 +233,7 @@ export class Handle {
   /**
    * Since when a suspended session could have continued; Infinity while it cannot. Simulated ms.
    */
-  get couldGoOnSince(): number {
+  get couldResumeSince(): number {
     if (this.node !== null) return this.node.serving ? this.node.servingSince : Number.POSITIVE_INFINITY;
     return this.suspendedAt;
   }
@@ -266,7 +266,7 @@ export class Handle {
     path: string,
     parts: readonly Part[],
     run: () => Promise<T>,
-    answerOf: (value: T) => Answer = () => ({}),
+    answerOf: (value: T) => CallResult = () => ({}),
   ): Promise<Call> {
     const call = this.#begin(kind, path, parts);
     if (kind === 'sync' || parts.length > 0) this.sent.push(call);
@@ -385,9 +385,9 @@ export class Handle {
 
   /** A sync of the node itself, which belongs to no session. */
   nodeSync(node: EnsembleNode): Promise<Call> {
-    const told = (zxid: Long): Answer => ({ zxid });
+    const toResult = (zxid: Long): CallResult => ({ zxid });
     const call = this.#begin('nodeSync', '/', []);
-    return record(this.#ledger, this.life, call, () => node.sync(), told).then(() => {
+    return record(this.#ledger, this.life, call, () => node.sync(), toResult).then(() => {
       this.#ledger.settled(this, call);
       return call;
     });
@@ -413,7 +413,7 @@ function operationOf({ type, path, data, version, mode }: Part): MultiOperation 
 }
 
 /** The zxid of the call's transaction, from the Stat in the answer; undefined if there is none. */
-export function zxidTold({ kind, answer }: Call): Stat['mzxid'] | undefined {
+export function reportedZxid({ kind, answer }: Call): Stat['mzxid'] | undefined {
   if (kind === 'create' || kind === 'setData') return answer.stat?.mzxid;
   for (const result of answer.results ?? []) if ('stat' in result && result.stat !== null) return result.stat.mzxid;
   return undefined;

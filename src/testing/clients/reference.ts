@@ -24,7 +24,7 @@ export interface Znode {
 export type TreeEvent = Pick<WatchEvent, 'type' | 'path'>;
 
 /** The effect of one transaction. */
-export interface Change {
+export interface TxnEffect {
   /** In the order of docs/internals/protocol/watches.md. */
   readonly events: readonly TreeEvent[];
   /** Paths of all znodes that were created, changed or deleted. */
@@ -88,7 +88,7 @@ export const allows = ({ acl }: Znode, perm: number, ids: readonly Id[]): boolea
   );
 
 /** Reports a violation. */
-export type Complain = (rule: string, what: string) => void;
+export type ReportViolation = (rule: string, what: string) => void;
 
 /**
  * The tree that results from the committed transactions, at every point of their history. It was
@@ -104,13 +104,13 @@ export class ReferenceTree {
   /** All children that each path has ever had. */
   readonly #children = new Map<string, Set<string>>();
   readonly #ephemerals = new Map<string, Set<string>>();
-  readonly #complain: Complain;
+  readonly #violation: ReportViolation;
   #position = 0;
   #events: TreeEvent[] = [];
   #touched = new Set<string>();
 
-  constructor(complain: Complain) {
-    this.#complain = complain;
+  constructor(violation: ReportViolation) {
+    this.#violation = violation;
     const stat = {
       czxid: ZXID_NONE,
       mzxid: ZXID_NONE,
@@ -200,7 +200,7 @@ export class ReferenceTree {
 
   // ---- the transactions, one after the other ----
 
-  apply(txn: Txn): Change {
+  apply(txn: Txn): TxnEffect {
     this.#position++;
     this.#events = [];
     this.#touched = new Set();
@@ -251,7 +251,7 @@ export class ReferenceTree {
   }
 
   #fault(txn: Txn, what: string): void {
-    this.#complain('TransactionsMakeSense', `transaction 0x${zxidHex(txn.header.zxid)}: ${what}`);
+    this.#violation('TransactionsMakeSense', `transaction 0x${zxidHex(txn.header.zxid)}: ${what}`);
   }
 
   #mustBe(txn: Txn, path: string, field: string, right: number, is: number): void {
@@ -268,7 +268,7 @@ export class ReferenceTree {
     const session = this.sessions.get(zxidHex(header.clientId));
     if (session !== undefined && session.closed === null) return;
     const state = session === undefined ? 'was never opened' : 'is closed';
-    this.#complain(
+    this.#violation(
       'SessionExpiry',
       `transaction 0x${zxidHex(header.zxid)} of session 0x${zxidHex(header.clientId)}, which ${state}, succeeded`,
     );
@@ -348,7 +348,7 @@ export class ReferenceTree {
 
   #openSession({ header }: Txn, timeout: number): void {
     const key = zxidHex(header.clientId);
-    if (this.sessions.has(key)) this.#complain('SessionExpiry', `session 0x${key} is opened again`);
+    if (this.sessions.has(key)) this.#violation('SessionExpiry', `session 0x${key} is opened again`);
     this.sessions.set(key, { id: header.clientId, timeout, opened: this.#position, closed: null });
   }
 

@@ -2,9 +2,9 @@ import { Err, Op } from '../../model/codes.ts';
 import type { TxnBody } from '../../model/records.ts';
 import { zxidHex } from '../../model/zxid.ts';
 import type { Call } from './call-history.ts';
-import type { CommittedHistory, Entry } from './committed.ts';
+import type { CommittedHistory, CommittedTxn } from './committed.ts';
 import type { Handle } from './handle.ts';
-import type { Complain } from './reference.ts';
+import type { ReportViolation } from './reference.ts';
 
 /**
  * Finds the transactions of a handle with `transparentFailover`. A write that is sent again gets a
@@ -13,7 +13,7 @@ import type { Complain } from './reference.ts';
  */
 export class ResentWrites {
   readonly #committed: CommittedHistory;
-  readonly #complain: Complain;
+  readonly #violation: ReportViolation;
   readonly #handle: Handle;
   /** The position up to which transactions have been assigned to calls. */
   #position = 0;
@@ -22,14 +22,14 @@ export class ResentWrites {
   /** How many transactions may still belong to writes with an unknown outcome. */
   #spare = 0;
 
-  constructor(committed: CommittedHistory, complain: Complain, handle: Handle) {
+  constructor(committed: CommittedHistory, violation: ReportViolation, handle: Handle) {
     this.#committed = committed;
-    this.#complain = complain;
+    this.#violation = violation;
     this.#handle = handle;
   }
 
   /** The transaction of the next answered write: the first possible one that `fits`, or else the next one. */
-  entryOf(call: Call, fits: (entry: Entry) => boolean): Entry | undefined {
+  entryOf(call: Call, fits: (entry: CommittedTxn) => boolean): CommittedTxn | undefined {
     this.#consider(this.#handle.sent.lastIndexOf(call));
     const candidates = this.#next(this.#spare + 1);
     const skipped = Math.max(0, candidates.findIndex(fits));
@@ -44,7 +44,7 @@ export class ResentWrites {
     this.#consider(this.#handle.sent.length);
     const surplus = this.#next(this.#spare + 1).at(this.#spare);
     if (surplus === undefined) return;
-    this.#complain(
+    this.#violation(
       'AcknowledgedWrites',
       `${this.#handle.name} has an extra transaction: 0x${zxidHex(surplus.txn.header.zxid)}`,
     );
@@ -58,11 +58,11 @@ export class ResentWrites {
   }
 
   /** The next transactions of the handle that the leader has not refused because of the session. */
-  #next(count: number): Entry[] {
+  #next(count: number): CommittedTxn[] {
     const { key, firstCxid, sent, connection } = this.#handle;
     // Other handles of the session begin at a random cxid. Each suspension may use one for a sync and for each call.
     const reach = (connection + 1) * (sent.length + 2);
-    const found: Entry[] = [];
+    const found: CommittedTxn[] = [];
     const { entries } = this.#committed;
     for (let i = this.#position; i < entries.length && found.length < count; i++) {
       const { header, body } = entries[i].txn;

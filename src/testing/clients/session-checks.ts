@@ -2,10 +2,10 @@ import type { SessionState } from '../../api/session.ts';
 import { Op } from '../../model/codes.ts';
 import { zxidHex } from '../../model/zxid.ts';
 import { type Call, describeCall } from './call-history.ts';
-import type { CommittedHistory, Entry } from './committed.ts';
+import type { CommittedHistory, CommittedTxn } from './committed.ts';
 import type { Handle } from './handle.ts';
-import { ClientLife } from './place.ts';
-import type { Complain } from './reference.ts';
+import { ClientLife } from './process-life.ts';
+import type { ReportViolation } from './reference.ts';
 
 /**
  * Time limits that apply once the ensemble is stable: one leader, no faults, and clocks at true speed. In simulated ms.
@@ -28,7 +28,7 @@ export interface Bounds {
  */
 export class SessionChecks {
   readonly #committed: CommittedHistory;
-  readonly #complain: Complain;
+  readonly #violation: ReportViolation;
   readonly #now: () => number;
   readonly #bounds: Bounds;
   readonly #handles = new Map<string, Handle[]>();
@@ -37,19 +37,15 @@ export class SessionChecks {
   #calmSince = Number.POSITIVE_INFINITY;
   expired = 0;
 
-  constructor(committed: CommittedHistory, complain: Complain, now: () => number, bounds: Bounds) {
+  constructor(committed: CommittedHistory, violation: ReportViolation, now: () => number, bounds: Bounds) {
     this.#committed = committed;
-    this.#complain = complain;
+    this.#violation = violation;
     this.#now = now;
     this.#bounds = bounds;
   }
 
   calm(since: number): void {
     this.#calmSince = since;
-  }
-
-  get calmSince(): number {
-    return this.#calmSince;
   }
 
   opened(handle: Handle): void {
@@ -69,7 +65,7 @@ export class SessionChecks {
     const closed = this.#committed.reference.sessions.get(key)?.closed ?? Number.POSITIVE_INFINITY;
     // Over the wire the confirmation may be older.
     if (node === null || !isHeld || state !== 'connected' || closed > (node.position ?? 0)) return;
-    this.#complain('SessionExpiry', `${name} continues, although it is closed`);
+    this.#violation('SessionExpiry', `${name} continues, although it is closed`);
   }
 
   settled(handle: Handle, call: Call, calls: readonly Call[]): void {
@@ -92,7 +88,8 @@ export class SessionChecks {
       return;
     const asks = ({ kind, session, number, returnedAt }: Call): boolean =>
       kind === 'resume' && session === key && number !== openedBy && returnedAt >= askedAt;
-    if (!calls.some(asks)) this.#complain('SessionMoved', `${describeCall(call)}: no other client has had the session`);
+    if (!calls.some(asks))
+      this.#violation('SessionMoved', `${describeCall(call)}: no other client has had the session`);
   }
 
   /**
@@ -104,7 +101,7 @@ export class SessionChecks {
     for (const other of this.#handles.get(handle.key) ?? []) {
       if (other.askedAt <= handle.connectedAt || other.openedAt > call.invokedAt) continue;
       if (!other.isHeld || other.connection > 0 || other.isDoubtful) continue;
-      this.#complain(
+      this.#violation(
         'SessionMoved',
         `${describeCall(call)}: ${other.name} has had the session since ${other.openedAt.toFixed(3)}`,
       );
@@ -149,7 +146,7 @@ export class SessionChecks {
     const askedAt = this.#committed.askedFor(key, handle.wire?.server ?? 0);
     const isTaken = askedAt > handle.soughtAt && askedAt < this.#calmSince + this.#bounds.answer;
     if (state === 'suspended' && calmFor > this.#bounds.answer && isAlone && !isTaken) {
-      this.#complain('NoHang', `${name} has lost its connection after ${Math.round(calmFor)} ms without faults`);
+      this.#violation('NoHang', `${name} has lost its connection after ${Math.round(calmFor)} ms without faults`);
     }
     const session = this.#committed.reference.sessions.get(key);
     if (state === 'suspended') {
@@ -163,13 +160,13 @@ export class SessionChecks {
     const stalled = life.stalled - handle.away.stalled;
     // The client notices the loss after at most two thirds of the timeout.
     if (state === 'expired' && session.closed === null && away < timeout / 3 - 1)
-      this.#complain(
+      this.#violation(
         'SessionExpiry',
         `${name} was expired locally after ${away} ms without a connection (timeout ${timeout}), but is still open`,
       );
     // If the session has an identity, there may have been short connections in between.
     if (handle.ids.length === 0 && away - stalled > (timeout * 4) / 3 + this.#bounds.alive)
-      this.#complain(
+      this.#violation(
         'SessionExpiry',
         `${name} had no connection for ${away} ms (timeout ${timeout}) and was not expired locally`,
       );
@@ -179,7 +176,7 @@ export class SessionChecks {
   saidExpired(call: Call): void {
     const session = this.#committed.reference.sessions.get(call.session);
     if (session !== undefined && (session.closed ?? Number.POSITIVE_INFINITY) > call.shownAfter) {
-      this.#complain('SessionExpiry', `${describeCall(call)}: the session is open`);
+      this.#violation('SessionExpiry', `${describeCall(call)}: the session is open`);
     }
   }
 
@@ -189,16 +186,16 @@ export class SessionChecks {
    */
   #findSuspended(): void {
     for (const handle of [...this.#handles.values()].flat()) {
-      const suspendedFor = this.#now() - Math.max(this.#calmSince, handle.couldGoOnSince);
+      const suspendedFor = this.#now() - Math.max(this.#calmSince, handle.couldResumeSince);
       if (!handle.isHeld || handle.state !== 'suspended' || suspendedFor <= this.#bounds.answer) continue;
-      this.#complain(
+      this.#violation(
         'NoHang',
         `${handle.name} is still suspended after ${suspendedFor} ms in which it could have continued`,
       );
     }
   }
 
-  committed({ txn }: Entry): void {
+  committed({ txn }: CommittedTxn): void {
     const { header } = txn;
     const key = zxidHex(header.clientId);
     if (header.type === Op.createSession && !this.#handles.has(key)) this.#freeSince.set(key, this.#now());
@@ -213,7 +210,7 @@ export class SessionChecks {
       // A client over the wire may take most of its timeout to notice that its connection is lost.
       if (aliveFor <= this.#bounds.alive + (handle.wire === null ? 0 : session.timeout)) continue;
       const how = `whose process has kept it alive for ${Math.round(aliveFor)} ms (timeout ${session.timeout})`;
-      this.#complain('SessionExpiry', `${handle.name} ${how}, was expired`);
+      this.#violation('SessionExpiry', `${handle.name} ${how}, was expired`);
     }
   }
 
@@ -227,7 +224,7 @@ export class SessionChecks {
       const connectedFor = this.#now() - Math.max(this.#calmSince, keptAliveSince);
       const closed = this.#committed.reference.sessions.get(key)?.closed ?? null;
       if (wire === null || !isHeld || closed === null || connectedFor <= this.#bounds.answer) continue;
-      if (closed < wire.position) this.#complain('SessionExpiry', `${name} continues, although it is closed`);
+      if (closed < wire.position) this.#violation('SessionExpiry', `${name} continues, although it is closed`);
     }
   }
 
@@ -239,7 +236,7 @@ export class SessionChecks {
       if (session.closed !== null || freeSince === undefined) continue;
       const deadFor = now - Math.max(freeSince, this.#calmSince, lastAskedFor(key, calls));
       if (deadFor <= session.timeout + this.#bounds.expiry) continue;
-      this.#complain(
+      this.#violation(
         'SessionExpiry',
         `session 0x${key} (timeout ${session.timeout}), which no process has had for ${Math.round(deadFor)} ms, is still open`,
       );
@@ -253,7 +250,7 @@ export class SessionChecks {
       }
       const openFor = now - Math.max(call.invokedAt, this.#calmSince);
       if (openFor > this.#bounds.answer)
-        this.#complain(
+        this.#violation(
           'NoHang',
           `${describeCall(call)} has waited for a reply for ${Math.round(openFor)} ms without faults`,
         );

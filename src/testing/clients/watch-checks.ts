@@ -6,8 +6,8 @@ import type { Call } from './call-history.ts';
 import type { CommittedHistory, NodeLife, Step } from './committed.ts';
 import type { Handle } from './handle.ts';
 import type { LostWatch } from './lost-watch.ts';
-import type { Place } from './place.ts';
-import { type Complain, isWithin, type TreeEvent } from './reference.ts';
+import type { ProcessLife } from './process-life.ts';
+import { isWithin, type ReportViolation, type TreeEvent } from './reference.ts';
 import type { WireWatch } from './wire-log.ts';
 import { WirePersistentCheck } from './wire-watches.ts';
 
@@ -42,14 +42,20 @@ export class PersistentCheck {
   readonly path: string;
   readonly #recursive: boolean;
   readonly #committed: CommittedHistory;
-  readonly #complain: Complain;
+  readonly #violation: ReportViolation;
   readonly #due: Due[] = [];
   over = false;
-  told = 0;
+  received = 0;
 
-  constructor(committed: CommittedHistory, complain: Complain, owner: WatchHolder, path: string, recursive: boolean) {
+  constructor(
+    committed: CommittedHistory,
+    violation: ReportViolation,
+    owner: WatchHolder,
+    path: string,
+    recursive: boolean,
+  ) {
     this.#committed = committed;
-    this.#complain = complain;
+    this.#violation = violation;
     this.owner = owner;
     this.path = path;
     this.#recursive = recursive;
@@ -65,16 +71,16 @@ export class PersistentCheck {
   };
 
   readonly deliver = (event: WatchEvent): void => {
-    this.told++;
-    if (this.over) return this.#complain('Watches', `${this.name} got ${describe(event)} after its end`);
+    this.received++;
+    if (this.over) return this.#violation('Watches', `${this.name} got ${describe(event)} after its end`);
     if (this.owner.isHeldBack())
-      this.#complain('Watches', `${this.name} got ${describe(event)} while its session is suspended`);
+      this.#violation('Watches', `${this.name} got ${describe(event)} while its session is suspended`);
     const due = this.#due[0];
     const index = due === undefined || !zxidEquals(due.zxid, event.zxid) ? -1 : place(due, event);
     if (index < 0) {
       const expected =
         due === undefined ? 'nothing is due' : `${describe({ ...due.events[0], zxid: due.zxid })} is due`;
-      return this.#complain('Watches', `${this.name} got ${describe(event)} while ${expected}`);
+      return this.#violation('Watches', `${this.name} got ${describe(event)} while ${expected}`);
     }
     due.events.splice(index, 1);
     if (due.events.length === 0) this.#due.shift();
@@ -83,7 +89,7 @@ export class PersistentCheck {
   caughtUp(): void {
     const due = this.#due[0];
     if (this.over || due === undefined) return;
-    this.#complain('Watches', `${this.name} did not get ${describe({ ...due.events[0], zxid: due.zxid })}`);
+    this.#violation('Watches', `${this.name} did not get ${describe({ ...due.events[0], zxid: due.zxid })}`);
     this.end();
   }
 
@@ -130,7 +136,7 @@ export class StreamCheck {
   readonly #path: string;
   readonly #capacity: number;
   readonly #committed: CommittedHistory;
-  readonly #complain: Complain;
+  readonly #violation: ReportViolation;
   readonly #life: NodeLife;
   readonly #due: (TreeEvent & { readonly zxid: Long })[] = [];
   /** How many events of `#due` may have been delivered or lost so far. */
@@ -139,9 +145,15 @@ export class StreamCheck {
   overflows = 0;
   #complete = false;
 
-  constructor(committed: CommittedHistory, complain: Complain, owner: WatchHolder, path: string, capacity: number) {
+  constructor(
+    committed: CommittedHistory,
+    violation: ReportViolation,
+    owner: WatchHolder,
+    path: string,
+    capacity: number,
+  ) {
     this.#committed = committed;
-    this.#complain = complain;
+    this.#violation = violation;
     this.#life = owner.life;
     this.#path = path;
     this.#capacity = capacity;
@@ -174,7 +186,7 @@ export class StreamCheck {
       return;
     }
     const next = [...this.#reached].map((at) => (at < this.#due.length ? describe(this.#due[at]) : 'nothing'));
-    this.#complain('Watches', `${this.#name} gave ${describe(event)} where ${next.join(' or ')} is due`);
+    this.#violation('Watches', `${this.#name} gave ${describe(event)} where ${next.join(' or ')} is due`);
     this.end();
   }
 
@@ -184,7 +196,7 @@ export class StreamCheck {
    */
   drained(): void {
     if (this.#complete && !this.#reached.has(this.#due.length)) {
-      this.#complain('Watches', `${this.#name} ended without ${describe(this.#due[Math.max(...this.#reached)])}`);
+      this.#violation('Watches', `${this.#name} ended without ${describe(this.#due[Math.max(...this.#reached)])}`);
     }
     this.end();
   }
@@ -215,18 +227,18 @@ export class OneShotCheck {
   readonly #path: string;
   readonly #table: Table;
   readonly #committed: CommittedHistory;
-  readonly #complain: Complain;
+  readonly #violation: ReportViolation;
   readonly #owner: WatchHolder;
   /** Changes before the answer of the read. The watch may have been set before any of them. */
   readonly #early: (TreeEvent & { zxid: Long })[] = [];
   #set = false;
   #due: (TreeEvent & { zxid: Long }) | null = null;
-  #told: WatchEvent | null = null;
+  #received: WatchEvent | null = null;
   over = false;
 
-  constructor(committed: CommittedHistory, complain: Complain, owner: WatchHolder, path: string, table: Table) {
+  constructor(committed: CommittedHistory, violation: ReportViolation, owner: WatchHolder, path: string, table: Table) {
     this.#committed = committed;
-    this.#complain = complain;
+    this.#violation = violation;
     this.#owner = owner;
     this.#path = path;
     this.#table = table;
@@ -246,12 +258,15 @@ export class OneShotCheck {
   };
 
   readonly deliver = (event: WatchEvent): void => {
-    if (this.over || this.#told !== null) {
-      return this.#complain('Watches', `${this.#name} got ${describe(event)} ${this.over ? 'after its end' : 'again'}`);
+    if (this.over || this.#received !== null) {
+      return this.#violation(
+        'Watches',
+        `${this.#name} got ${describe(event)} ${this.over ? 'after its end' : 'again'}`,
+      );
     }
     if (this.#owner.isHeldBack())
-      this.#complain('Watches', `${this.#name} got ${describe(event)} while its session is suspended`);
-    this.#told = event;
+      this.#violation('Watches', `${this.#name} got ${describe(event)} while its session is suspended`);
+    this.#received = event;
     if (this.#set) this.#verify(event);
   };
 
@@ -259,10 +274,10 @@ export class OneShotCheck {
   settled({ outcome }: Call): void {
     this.#set = true;
     if (outcome !== 'ok') {
-      if (this.#told !== null) this.#complain('Watches', `${this.#name}, whose read failed, was set anyway`);
+      if (this.#received !== null) this.#violation('Watches', `${this.#name}, whose read failed, was set anyway`);
       return this.end();
     }
-    if (this.#told !== null) this.#verify(this.#told);
+    if (this.#received !== null) this.#verify(this.#received);
   }
 
   #verify(event: WatchEvent): void {
@@ -272,14 +287,14 @@ export class OneShotCheck {
     );
     if (!isRight) {
       const expected = candidates.length === 0 ? 'nothing' : candidates.map(describe).join(' or ');
-      this.#complain('Watches', `${this.#name} got ${describe(event)} instead of ${expected}`);
+      this.#violation('Watches', `${this.#name} got ${describe(event)} instead of ${expected}`);
     }
     this.end();
   }
 
   caughtUp(): void {
-    if (this.over || this.#due === null || this.#told !== null) return;
-    this.#complain('Watches', `${this.#name} did not get ${describe(this.#due)}`);
+    if (this.over || this.#due === null || this.#received !== null) return;
+    this.#violation('Watches', `${this.#name} did not get ${describe(this.#due)}`);
     this.end();
   }
 
@@ -305,7 +320,7 @@ const isOverWire = (check: Checked): check is Checked & WireWatch => 'restored' 
 /** All checked watches of a run, by their owners. */
 export class WatchChecks {
   readonly #sessions = new Map<Handle, Set<Checked>>();
-  readonly #nodes = new Map<Place, PersistentCheck>();
+  readonly #nodes = new Map<ProcessLife, PersistentCheck>();
   /** All persistent watches with a listener, ended ones included. */
   readonly persistent: (PersistentCheck | WirePersistentCheck)[] = [];
 
@@ -360,7 +375,7 @@ export class WatchChecks {
     this.#nodes.get(life)?.caughtUp();
   }
 
-  ended(life: Place): void {
+  ended(life: ProcessLife): void {
     for (const [handle, checks] of this.#sessions) {
       if (handle.life !== life) continue;
       for (const check of checks) check.end();

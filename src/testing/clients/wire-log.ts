@@ -6,7 +6,7 @@ import type { ReplyHeader } from '../../wire/client-replies.ts';
 import type { WireProbe } from '../probes/wire-tap.ts';
 import { type Call, type CallKind, describeCall } from './call-history.ts';
 import type { CommittedHistory } from './committed.ts';
-import type { Complain } from './reference.ts';
+import type { ReportViolation } from './reference.ts';
 
 /**
  * A watch of a session over the wire. It learns here what the answers of the servers mean for it.
@@ -74,7 +74,7 @@ export class WireLog implements WireProbe {
   #isReal = false;
   #asksAnew = true;
   readonly #committed: CommittedHistory;
-  readonly #complain: Complain;
+  readonly #violation: ReportViolation;
   /** Calls that have not been sent yet, in order. */
   readonly #waiting: Call[] = [];
   /** Calls that wait for an answer, by xid. */
@@ -84,9 +84,9 @@ export class WireLog implements WireProbe {
   /** Position up to which the watches have missed nothing; null while they cannot miss anything. */
   #since: number | null = null;
 
-  constructor(committed: CommittedHistory, complain: Complain) {
+  constructor(committed: CommittedHistory, violation: ReportViolation) {
     this.#committed = committed;
-    this.#complain = complain;
+    this.#violation = violation;
   }
 
   /** Whether the client waits for a server to have its watches again. */
@@ -133,7 +133,7 @@ export class WireLog implements WireProbe {
     const call = this.#waiting.shift();
     if (call?.kind !== kind) {
       const made = call === undefined ? 'made no call' : `made ${describeCall(call)}`;
-      return this.#complain('OneAttempt', `request ${xid} is a ${kind}, but the application has ${made}`);
+      return this.#violation('OneAttempt', `request ${xid} is a ${kind}, but the application has ${made}`);
     }
     call.xid = xid;
     this.#calls.set(xid, call);

@@ -2,9 +2,9 @@ import type { WatchEvent } from '../../api/watches.ts';
 import { Perms } from '../../model/codes.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import type { Call } from './call-history.ts';
-import type { CommittedHistory, Entry } from './committed.ts';
+import type { CommittedHistory, CommittedTxn } from './committed.ts';
 import type { Handle } from './handle.ts';
-import { allows, type Complain, isWithin, parentOf, type TreeEvent } from './reference.ts';
+import { allows, isWithin, parentOf, type ReportViolation, type TreeEvent } from './reference.ts';
 import type { WireWatch } from './wire-log.ts';
 
 /*
@@ -34,7 +34,7 @@ const describe = ({ type, path }: TreeEvent): string => `${type} ${path}`;
 const isHidden = (
   { reference }: CommittedHistory,
   handle: Handle,
-  { position }: Entry,
+  { position }: CommittedTxn,
   { type, path }: TreeEvent,
 ): boolean => {
   const znode = reference.at(path, type === 'deleted' ? position - 1 : position);
@@ -62,7 +62,7 @@ class Script {
     return this.#events;
   }
 
-  #scan(entry: Entry): void {
+  #scan(entry: CommittedTxn): void {
     entry.events.forEach((event, i) => {
       if (!this.#matches(event)) return;
       const cause = event.type === 'childrenChanged' ? entry.events[i - 1] : undefined;
@@ -87,7 +87,7 @@ class Script {
   }
 
   /** Index of the first event after a position. */
-  behind(position: number): number {
+  indexAfter(position: number): number {
     const index = this.events.findIndex((event) => event.position > position);
     return index < 0 ? this.#events.length : index;
   }
@@ -106,7 +106,7 @@ const matcher = (path: string, recursive: boolean) => (event: TreeEvent) =>
  * is unknown since when the server has had the watch, and the client also delivers the events of its other watches on
  * the same znodes, so events can be missing.
  */
-class Places {
+class Cursor {
   readonly #script: Script;
   /** Null means any position from `#low` on. */
   #at: ReadonlySet<number> | null = new Set([0]);
@@ -122,7 +122,7 @@ class Places {
 
   /** The server has had the watch since some point before this position. */
   begunBy(position: number): void {
-    if (this.#gapsUntil === Number.POSITIVE_INFINITY) this.#gapsUntil = this.#script.behind(position);
+    if (this.#gapsUntil === Number.POSITIVE_INFINITY) this.#gapsUntil = this.#script.indexAfter(position);
   }
 
   /**
@@ -130,11 +130,11 @@ class Places {
    * not send the zxid of its last event, so the server may repeat earlier events.
    */
   againFrom(position: number): void {
-    this.#again.add(this.#script.behind(position));
+    this.#again.add(this.#script.indexAfter(position));
   }
 
   startBehind(position: number): void {
-    this.#at = new Set([this.#script.behind(position)]);
+    this.#at = new Set([this.#script.indexAfter(position)]);
     this.#gapsUntil = 0;
   }
 
@@ -172,14 +172,14 @@ class Places {
     if (this.#at === null) return null;
     const { events } = this.#script;
     const kept = new Set<number>();
-    let untold: Due | null = null;
+    let undelivered: Due | null = null;
     for (const start of this.#at) {
       let i = start;
       while (i < events.length && events[i].position <= position && this.#mayBeLeftOut(i)) i++;
       if (i === events.length || events[i].position > position) kept.add(start);
-      else untold = events[i];
+      else undelivered = events[i];
     }
-    if (kept.size === 0) return untold;
+    if (kept.size === 0) return undelivered;
     this.#at = kept;
     return null;
   }
@@ -199,10 +199,10 @@ class Places {
 export class WirePersistentCheck implements WireWatch {
   readonly path: string;
   readonly #name: string;
-  readonly #complain: Complain;
+  readonly #violation: ReportViolation;
   readonly #committed: CommittedHistory;
   readonly #script: Script;
-  readonly #places: Places;
+  readonly #cursor: Cursor;
   /** `restoring`: the client has asked the server to set the watch again, but has no answer yet. */
   #phase: 'on' | 'off' | 'restoring';
   /**
@@ -221,12 +221,12 @@ export class WirePersistentCheck implements WireWatch {
    */
   readonly #before: number;
   over = false;
-  told = 0;
+  received = 0;
 
   /** @param calls number of calls so far */
   constructor(
     committed: CommittedHistory,
-    complain: Complain,
+    violation: ReportViolation,
     handle: Handle,
     path: string,
     recursive: boolean,
@@ -234,11 +234,11 @@ export class WirePersistentCheck implements WireWatch {
   ) {
     const wire = handle.wire!;
     this.#committed = committed;
-    this.#complain = complain;
+    this.#violation = violation;
     this.path = path;
     this.#name = `${recursive ? 'recursive' : 'persistent'} watch of ${handle.name} on ${path}`;
     this.#script = new Script(committed, handle, wire.position, matcher(path, recursive));
-    this.#places = new Places(this.#script);
+    this.#cursor = new Cursor(this.#script);
     this.#isLate = wire.isGranted && wire.isRestoring;
     if (wire.isGranted) this.#phase = this.#isLate ? 'restoring' : 'on';
     else this.#phase = 'off';
@@ -246,7 +246,7 @@ export class WirePersistentCheck implements WireWatch {
   }
 
   readonly deliver = (event: WatchEvent): void => {
-    this.told++;
+    this.received++;
     if (this.over) return this.#wrong(`got ${describe(event)} after its end`);
     if (event.type === 'overflow') return this.#overflow(event);
     if (this.#phase === 'off') return this.#wrong(`got ${describe(event)} without a connection`);
@@ -254,12 +254,12 @@ export class WirePersistentCheck implements WireWatch {
     // The answer that restores the watch was in the same piece of data. If the watch had missed
     // anything, an overflow would have come first.
     if (this.#phase === 'restoring') this.#restore(this.#missedSince);
-    const expected = this.#places.expected();
-    if (!this.#places.step(event)) this.#wrong(`got ${describe(event)} while ${expected} is due`);
+    const expected = this.#cursor.expected();
+    if (!this.#cursor.step(event)) this.#wrong(`got ${describe(event)} while ${expected} is due`);
   };
 
   #wrong(what: string): void {
-    this.#complain('Watches', `${this.#name} ${what}`);
+    this.#violation('Watches', `${this.#name} ${what}`);
     this.end();
   }
 
@@ -272,7 +272,7 @@ export class WirePersistentCheck implements WireWatch {
   #restore(position: number | null): void {
     this.#phase = 'on';
     this.#missedSince = null;
-    if (position !== null) this.#places.startBehind(position);
+    if (position !== null) this.#cursor.startBehind(position);
   }
 
   granted(): void {
@@ -291,9 +291,10 @@ export class WirePersistentCheck implements WireWatch {
 
   shown(position: number, call: Call | null): void {
     if (this.over || this.#phase !== 'on') return;
-    if (call !== null && call.number > this.#before) this.#places.begunBy(position);
-    const untold = this.#places.reach(position);
-    if (untold !== null) this.#wrong(`did not get ${describe(untold)}, but the session has seen the state after it`);
+    if (call !== null && call.number > this.#before) this.#cursor.begunBy(position);
+    const undelivered = this.#cursor.reach(position);
+    if (undelivered !== null)
+      this.#wrong(`did not get ${describe(undelivered)}, but the session has seen the state after it`);
   }
 
   lost(since: number): void {
@@ -314,8 +315,8 @@ export class WirePersistentCheck implements WireWatch {
  */
 export class WireStreamCheck implements WireWatch {
   readonly #name: string;
-  readonly #complain: Complain;
-  readonly #places: Places;
+  readonly #violation: ReportViolation;
+  readonly #cursor: Cursor;
   readonly #before: number;
   /** Whether the watch existed when a connection began. */
   #wasAsked = false;
@@ -324,24 +325,24 @@ export class WireStreamCheck implements WireWatch {
   /** @param calls number of calls so far */
   constructor(
     committed: CommittedHistory,
-    complain: Complain,
+    violation: ReportViolation,
     handle: Handle,
     path: string,
     capacity: number,
     calls: number,
   ) {
-    this.#complain = complain;
+    this.#violation = violation;
     this.#before = calls;
-    this.#places = new Places(new Script(committed, handle, handle.wire!.position, matcher(path, false)));
+    this.#cursor = new Cursor(new Script(committed, handle, handle.wire!.position, matcher(path, false)));
     this.#name = `iterator of ${handle.name} on ${path} with capacity ${capacity}`;
   }
 
   /** Called when the consumer took an event. */
   took(event: WatchEvent): void {
-    if (event.type === 'overflow') return this.#places.loosen();
-    const expected = this.#places.expected();
-    if (this.#places.step(event)) return;
-    this.#complain('Watches', `${this.#name} gave ${describe(event)} where ${expected} is due`);
+    if (event.type === 'overflow') return this.#cursor.loosen();
+    const expected = this.#cursor.expected();
+    if (this.#cursor.step(event)) return;
+    this.#violation('Watches', `${this.#name} gave ${describe(event)} where ${expected} is due`);
     this.end();
   }
 
@@ -353,11 +354,11 @@ export class WireStreamCheck implements WireWatch {
   }
   restored(position: number): void {
     // A watch that was created since then has a request of its own.
-    if (this.#wasAsked) this.#places.begunBy(position);
-    this.#places.againFrom(position);
+    if (this.#wasAsked) this.#cursor.begunBy(position);
+    this.#cursor.againFrom(position);
   }
   shown(position: number, call: Call | null): void {
-    if (call !== null && call.number > this.#before) this.#places.begunBy(position);
+    if (call !== null && call.number > this.#before) this.#cursor.begunBy(position);
   }
   lost(): void {}
   caughtUp(): void {}
@@ -383,7 +384,7 @@ export class WireOneShotCheck implements WireWatch {
   readonly #path: string;
   readonly #table: Table;
   readonly #committed: CommittedHistory;
-  readonly #complain: Complain;
+  readonly #violation: ReportViolation;
   readonly #script: Script;
   #phase: 'asked' | 'on' | 'off' | 'restoring' = 'asked';
   /** The first change after this position is due. */
@@ -392,7 +393,7 @@ export class WireOneShotCheck implements WireWatch {
   #absent = false;
   /** Position up to which the watch has missed nothing. */
   #since = 0;
-  #told: WatchEvent | null = null;
+  #received: WatchEvent | null = null;
   /**
    * Whether the server may have used the watch up for a missed change that is hidden from the
    * session.
@@ -401,10 +402,10 @@ export class WireOneShotCheck implements WireWatch {
   readonly #handle: Handle;
   over = false;
 
-  constructor(committed: CommittedHistory, complain: Complain, handle: Handle, path: string, table: Table) {
+  constructor(committed: CommittedHistory, violation: ReportViolation, handle: Handle, path: string, table: Table) {
     this.#committed = committed;
     this.#handle = handle;
-    this.#complain = complain;
+    this.#violation = violation;
     this.#path = path;
     this.#table = table;
     this.#name = `one-shot ${table} watch of ${handle.name} on ${path}`;
@@ -417,33 +418,33 @@ export class WireOneShotCheck implements WireWatch {
   }
 
   #wrong(what: string): void {
-    this.#complain('Watches', `${this.#name} ${what}`);
+    this.#violation('Watches', `${this.#name} ${what}`);
     this.end();
   }
 
   readonly deliver = (event: WatchEvent): void => {
     if (this.over) return this.#wrong(`got ${describe(event)} after its end`);
-    if (this.#told !== null) return this.#wrong(`got ${describe(event)} again`);
+    if (this.#received !== null) return this.#wrong(`got ${describe(event)} again`);
     if (this.#phase === 'off') return this.#wrong(`got ${describe(event)} without a connection`);
-    this.#told = event;
+    this.#received = event;
     if (this.#phase === 'on') this.#judge(event);
   };
 
   /** Called when the read was answered. */
   settled(call: Call): void {
     if (call.outcome !== 'ok') {
-      if (this.#told !== null) this.#wrong('got an event, but its read has failed');
+      if (this.#received !== null) this.#wrong('got an event, but its read has failed');
       return this.end();
     }
     this.#phase = 'on';
     this.#base = call.shown ?? 0;
     this.#absent = call.answer.stat === null;
-    if (this.#told !== null) this.#judge(this.#told);
+    if (this.#received !== null) this.#judge(this.#received);
   }
 
   /** The event that is due after `#base` on this connection. */
   #next(): Due | undefined {
-    return this.#script.events[this.#script.behind(this.#base)];
+    return this.#script.events[this.#script.indexAfter(this.#base)];
   }
 
   #judge(event: WatchEvent): void {
@@ -472,7 +473,7 @@ export class WireOneShotCheck implements WireWatch {
   lost(since: number): void {
     if (this.over || this.#phase === 'asked') return;
     // An event that arrived with a lost reply cannot be checked, because the state that it belongs to is unknown.
-    if (this.#told !== null) return this.end();
+    if (this.#received !== null) return this.end();
     if (this.#phase === 'on') this.#since = Math.max(this.#base, since);
     this.#phase = 'off';
   }
@@ -485,17 +486,17 @@ export class WireOneShotCheck implements WireWatch {
     if (this.over || this.#phase !== 'restoring') return;
     this.#phase = 'on';
     const due = this.#missed(position);
-    const told = this.#told;
+    const received = this.#received;
     const znode = this.#committed.reference.at(this.#path, position);
-    if (due !== null && told === null && znode !== null && !allows(znode, Perms.READ, this.#handle.ids)) {
+    if (due !== null && received === null && znode !== null && !allows(znode, Perms.READ, this.#handle.ids)) {
       this.#mayBeSpent = true;
     } else if (due !== null) {
-      if (told === null) return this.#wrong(`did not get ${due}, which it had missed`);
-      if (told.type !== due) return this.#wrong(`got ${describe(told)} instead of ${due}, which it had missed`);
+      if (received === null) return this.#wrong(`did not get ${due}, which it had missed`);
+      if (received.type !== due) return this.#wrong(`got ${describe(received)} instead of ${due}, which it had missed`);
       return this.end();
     }
     this.#base = position;
-    if (told !== null) this.#judge(told);
+    if (received !== null) this.#judge(received);
   }
 
   /**

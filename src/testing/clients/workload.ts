@@ -9,9 +9,9 @@ import { type ActionContext, Actions, isRegister, type Surroundings } from './ac
 import { AnswerChecks } from './answers.ts';
 import { type CallCounts, CallHistory, describeCall } from './call-history.ts';
 import { CommittedHistory, type NodeLife } from './committed.ts';
-import { type Frontier, Handle, type Ledger, record } from './handle.ts';
-import { ClientLife, type Place } from './place.ts';
+import { type Frontier, Handle, type HandleContext, record } from './handle.ts';
 import { drawPlan, type WorkloadPlan } from './plan.ts';
+import { ClientLife, type ProcessLife } from './process-life.ts';
 import { checkRegisters, type LinearizabilityResult } from './registers.ts';
 import { type Bounds, SessionChecks } from './session-checks.ts';
 import { checkTransparency } from './transparency.ts';
@@ -57,7 +57,7 @@ export interface WorkloadStatistics {
 
 /** A process with clients, and how they open sessions there. */
 interface Stage extends Surroundings {
-  readonly life: Place;
+  readonly life: ProcessLife;
   open(options: SessionOptions, wire: WireLog | undefined, chance: Chance): Promise<Session>;
 }
 
@@ -95,7 +95,7 @@ export class Workload {
   readonly #sessions: SessionChecks;
   readonly #watches = new WatchChecks();
   readonly #options: WorkloadOptions;
-  readonly #ledger: Ledger;
+  readonly #ledger: HandleContext;
   readonly #context: ActionContext;
   readonly #handles = new Set<Handle>();
   readonly #left: LeftSession[] = [];
@@ -111,11 +111,11 @@ export class Workload {
     this.#options = options;
     this.plan = options.plan ?? drawPlan(chance.fork('plan'));
     this.history = new CallHistory(now);
-    const complain = (rule: string, what: string): void => report(new Violation(rule, what));
-    this.#committed = new CommittedHistory(now, complain);
-    this.#answers = new AnswerChecks(this.#committed, complain);
+    const violation = (rule: string, what: string): void => report(new Violation(rule, what));
+    this.#committed = new CommittedHistory(now, violation);
+    this.#answers = new AnswerChecks(this.#committed, violation);
     const bounds = options.bounds ?? { answer: 20 * tickTime, expiry: 10 * tickTime, alive: 5 * tickTime };
-    this.#sessions = new SessionChecks(this.#committed, complain, now, bounds);
+    this.#sessions = new SessionChecks(this.#committed, violation, now, bounds);
     this.#committed.onEntry = (entry) => this.#sessions.committed(entry);
     this.#committed.onLife = (life, what) => this.#lifeChanged(life, what);
     this.#ledger = {
@@ -139,8 +139,8 @@ export class Workload {
     const { plan } = this;
     const nextTag = (): string => `d${++this.#tags}`;
     const calls = (): number => this.history.calls.length;
-    this.#context = { plan, committed: this.#committed, complain, watches: this.#watches, nextTag, calls };
-    this.#committed.onDeed = (id, what) => {
+    this.#context = { plan, committed: this.#committed, violation, watches: this.#watches, nextTag, calls };
+    this.#committed.onClientEvent = (id, what) => {
       if (what === 'client is killed') this.#clientEnded(id);
     };
   }
@@ -247,25 +247,25 @@ export class Workload {
       sessions: this.#opened,
       resumed: this.#resumed,
       expired: this.#sessions.expired,
-      watchEvents: this.#watches.persistent.reduce((sum, { told }) => sum + told, 0),
+      watchEvents: this.#watches.persistent.reduce((sum, { received }) => sum + received, 0),
       untold,
     };
   }
 
   #lifeChanged(life: NodeLife, what: 'began' | 'serving' | 'ended'): void {
     if (what === 'serving' && !life.serving) this.#watches.nodeSuspends(life);
-    if (what === 'ended') this.#placeEnded(life);
+    if (what === 'ended') this.#processEnded(life);
   }
 
   #clientEnded(id: number): void {
     const life = this.#clientLives.get(id);
     if (life === undefined || life.over) return;
     life.over = true;
-    this.#placeEnded(life);
+    this.#processEnded(life);
   }
 
   /** The process has ended, and any client may resume its sessions. */
-  #placeEnded(place: Place): void {
+  #processEnded(place: ProcessLife): void {
     this.#watches.ended(place);
     this.#sessions.lifeEnded();
     for (const handle of this.#handles) {
@@ -282,7 +282,7 @@ export class Workload {
   #watchNode({ node, server }: Program, life: NodeLife): void {
     // A node that is stopping reports no more events.
     const owner = { life, name: `node ${server}`, isOpen: () => life.serving && node.serving, isHeldBack: () => false };
-    const check = new PersistentCheck(this.#committed, this.#context.complain, owner, '/', true);
+    const check = new PersistentCheck(this.#committed, this.#context.violation, owner, '/', true);
     this.#watches.addNode(check);
     node.watch('/', check.deliver, { recursive: true });
   }
@@ -326,7 +326,7 @@ export class Workload {
     }
   }
 
-  #isOver(life: Place): boolean {
+  #isOver(life: ProcessLife): boolean {
     return this.#quiet || life.over;
   }
 
@@ -338,7 +338,7 @@ export class Workload {
         ? this.#left.splice(chance.below(this.#left.length), 1)[0]
         : null;
     const timeout = left?.timeout ?? this.#options.tickTime * chance.between(...this.plan.timeout);
-    const wire = node === null ? new WireLog(committed, this.#context.complain) : null;
+    const wire = node === null ? new WireLog(committed, this.#context.violation) : null;
     const frontier = left === null ? null : this.#frontierOf(left, wire);
     const call = history.begin({
       client,
@@ -364,7 +364,7 @@ export class Workload {
       () => stage.open({ ...options, signal: this.#signal(stage, chance) }, wire ?? undefined, chance),
       () => ({}),
     );
-    if (transparentFailover) checkTransparency(call, false, this.#context.complain);
+    if (transparentFailover) checkTransparency(call, false, this.#context.violation);
     if (session === null) {
       if (left === null) return null;
       if (call.code === 'SESSION_EXPIRED') this.#sessions.saidExpired(call);
@@ -378,7 +378,7 @@ export class Workload {
     if (transparentFailover) handle.firstCxid = null;
     // Without a quorum a server creates a session that is not in the history.
     if (!session.readOnly && !committed.reference.sessions.has(handle.key)) {
-      this.#context.complain('AcknowledgedWrites', `${describeCall(call)}: session 0x${handle.key} was never created`);
+      this.#context.violation('AcknowledgedWrites', `${describeCall(call)}: session 0x${handle.key} was never created`);
     }
     this.#handles.add(handle);
     this.#answers.opened(handle);

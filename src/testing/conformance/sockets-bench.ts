@@ -25,9 +25,9 @@ export interface SocketsHarness {
 }
 
 /** How often a condition is polled, 1 ms apart, before a test times out. */
-const PATIENCE = 5000;
+const MAX_POLLS = 5000;
 /** Time to wait for events that must not happen, ms. */
-const WHILE = 60;
+const SETTLE_TIME = 60;
 
 /** The fixture of one sockets test. */
 export class Bench {
@@ -45,14 +45,14 @@ export class Bench {
     for (let tries = 0; ; tries++) {
       this.#watch.look();
       if (condition()) return;
-      check(tries < PATIENCE, `timed out waiting for: ${what}`);
+      check(tries < MAX_POLLS, `timed out waiting for: ${what}`);
       await this.#harness.sleep(1);
     }
   }
 
   /** Gives forbidden events time to happen. */
   async settle(): Promise<void> {
-    await this.#harness.sleep(WHILE);
+    await this.#harness.sleep(SETTLE_TIME);
     this.#watch.look();
   }
 
@@ -89,7 +89,7 @@ export class Bench {
       let done = 0;
       this.#watch.call('lookup', () =>
         this.#harness.near.lookup(host, (error, address) => {
-          this.#watch.told('the callback of lookup');
+          this.#watch.reported('the callback of lookup');
           if (++done > 1) this.#watch.breach('the callback of lookup was called twice');
           if (error !== null) reject(error);
           else resolve(address ?? '');

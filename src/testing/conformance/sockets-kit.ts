@@ -46,7 +46,7 @@ export class Watch {
   }
 
   /** An event was reported. */
-  told(what: string): void {
+  reported(what: string): void {
     if (this.inside) this.breach(`${what} was reported synchronously from a call`);
   }
 }
@@ -101,7 +101,7 @@ export class End implements SocketHandler {
       if (taken === undefined) return this.socket.write(bytes);
       let times = 0;
       this.socket.write(bytes, () => {
-        this.#watch.told('taken');
+        this.#watch.reported('taken');
         if (++times > 1) this.#watch.breach('taken was called twice');
         if (this.#destroyed || this.isClosed) this.#watch.breach('taken came after the end');
         taken();
@@ -136,7 +136,7 @@ export class End implements SocketHandler {
   }
 
   data(chunk: Uint8Array): void {
-    this.#told('data');
+    this.#report('data');
     if (this.#name === 'dialled' && !this.isOpen) this.#watch.breach('data came before opened');
     if (this.hasEnded) this.#watch.breach('data came after ended');
     this.#chunks.push(new Uint8Array(chunk));
@@ -155,13 +155,13 @@ export class End implements SocketHandler {
   }
 
   #event(what: string): void {
-    this.#told(what);
+    this.#report(what);
     if (this.events.includes(what)) this.#watch.breach(`${what} was called twice`);
     this.events.push(what);
   }
 
-  #told(what: string): void {
-    this.#watch.told(what);
+  #report(what: string): void {
+    this.#watch.reported(what);
     if (this.#isPaused && (what === 'data' || what === 'ended')) this.#watch.breach(`${what} came while paused`);
     if (this.isClosed) this.#watch.breach(`${what} came after closed`);
     if (this.#destroyed) this.#watch.breach(`${what} came after destroy`);
@@ -185,7 +185,7 @@ export class Port {
     const { watch } = this;
     return new Promise((resolve, reject) => {
       const accept = (socket: ByteSocket): SocketHandler => {
-        watch.told('accept');
+        watch.reported('accept');
         if (this.#listener === null) watch.breach('accept was called while not listening');
         const end = new End(watch, 'accepted');
         end.socket = socket;
@@ -195,7 +195,7 @@ export class Port {
       };
       let done = 0;
       const listening = (error: Error | null, listener?: Listener): void => {
-        watch.told('the callback of listen');
+        watch.reported('the callback of listen');
         if (++done > 1) watch.breach('the callback of listen was called twice');
         if ((error === null) === (listener === undefined))
           watch.breach('the callback of listen must give an error or a listener');
@@ -203,8 +203,8 @@ export class Port {
         if (error === null) resolve();
         else reject(error);
       };
-      const trouble = (reason: string): void => watch.breach(`listener error: ${reason}`);
-      watch.call('listen', () => sockets.listen(host, this.port, accept, listening, trouble));
+      const onError = (reason: string): void => watch.breach(`listener error: ${reason}`);
+      watch.call('listen', () => sockets.listen(host, this.port, accept, listening, onError));
     });
   }
 
@@ -217,7 +217,7 @@ export class Port {
       let done = 0;
       this.watch.call('close', () =>
         listener.close(() => {
-          this.watch.told('the callback of close');
+          this.watch.reported('the callback of close');
           if (++done > 1) this.watch.breach('the callback of close was called twice');
           resolve();
         }),

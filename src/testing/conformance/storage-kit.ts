@@ -218,9 +218,9 @@ export class StorageCalls {
     return this.#call((done) => this.storage.saveSnapshot(source, done));
   }
 
-  async readLog(after: Long, upTo: Long, maxBytes = 1e9, most = Number.MAX_SAFE_INTEGER): Promise<string[]> {
+  async readLog(after: Long, upTo: Long, maxBytes = 1e9, maxEntries = Number.MAX_SAFE_INTEGER): Promise<string[]> {
     const read: string[] = [];
-    const sink = (entry: LogEntry): boolean => read.push(showEntry(entry)) < most;
+    const sink = (entry: LogEntry): boolean => read.push(showEntry(entry)) < maxEntries;
     await this.#call((done) => this.storage.readLog(after, upTo, maxBytes, sink, done));
     return read;
   }

@@ -209,8 +209,8 @@ export const ELECTION_CASES: TransportCases = {
       check(!a.isUp(id), `a link to ${id} is up`);
     }
     await bench.settle();
-    const told = a.ups.filter((what) => !/^[23] /.test(what));
-    same([told, a.elections, b.elections], [[], [], []], 'events');
+    const reported = a.ups.filter((what) => !/^[23] /.test(what));
+    same([reported, a.elections, b.elections], [[], [], []], 'events');
     a.sendElection(2, vote(2));
     await newest(bench, b, 1, 2);
   },

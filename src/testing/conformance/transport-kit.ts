@@ -34,7 +34,7 @@ export class Referee {
   }
 
   /** Records a handler call. `over` says why no more calls are allowed. */
-  told(what: string, over: string): void {
+  reported(what: string, over: string): void {
     if (this.#inside > 0) this.breach(`${what} was reported synchronously from a call of a link or transport`);
     if (over !== '') this.breach(`${what} was reported after ${over}`);
   }
@@ -92,7 +92,7 @@ export class LinkLog implements QuorumLinkHandler {
   }
 
   messages(batch: readonly QuorumMessage[]): void {
-    this.#told('messages');
+    this.#report('messages');
     if (batch.length === 0) this.referee.breach(`${this.name}: a batch without messages`);
     this.got.push(...batch);
     this.batches++;
@@ -100,7 +100,7 @@ export class LinkLog implements QuorumLinkHandler {
   }
 
   drained(): void {
-    this.#told('drained');
+    this.#report('drained');
     if (this.link?.buffered !== 0)
       this.referee.breach(`${this.name}: drained with ${this.link.buffered} bytes buffered`);
     this.drains++;
@@ -108,15 +108,15 @@ export class LinkLog implements QuorumLinkHandler {
   }
 
   closed(reason: string): void {
-    this.#told('closed');
+    this.#report('closed');
     if (typeof reason !== 'string' || reason === '') this.referee.breach(`${this.name}: closed without a reason`);
     this.ends.push(reason);
     this.over('closed');
     this.react.closed?.(this);
   }
 
-  #told(what: string): void {
-    this.referee.told(`${this.name}: ${what}`, this.#over);
+  #report(what: string): void {
+    this.referee.reported(`${this.name}: ${what}`, this.#over);
   }
 }
 
@@ -148,7 +148,7 @@ export class Station implements TransportHandler {
   }
 
   incoming(link: QuorumLink): QuorumLinkHandler {
-    this.#told('incoming');
+    this.#report('incoming');
     const log = new LinkLog(this.referee, `link ${this.accepted.length + 1} accepted by server ${this.self.id}`);
     log.link = link;
     this.accepted.push(log);
@@ -157,13 +157,13 @@ export class Station implements TransportHandler {
   }
 
   election(from: number, message: ElectionMessage): void {
-    this.#told('election');
+    this.#report('election');
     this.elections.push({ from, message });
     this.react.election?.(from);
   }
 
   electionLink(peer: number, up: boolean): void {
-    this.#told('electionLink');
+    this.#report('electionLink');
     if (this.#over === '' && this.open.electionLinkUp(peer) !== up)
       this.referee.breach(
         `server ${this.self.id} was notified that the link to ${peer} is ${up ? 'up' : 'down'} when it was not`,
@@ -194,7 +194,7 @@ export class Station implements TransportHandler {
 
   /** The messages from one server. */
   from(id: number): ElectionMessage[] {
-    return this.elections.filter((told) => told.from === id).map((told) => told.message);
+    return this.elections.filter((reported) => reported.from === id).map((reported) => reported.message);
   }
 
   /** Calls `done` and resolves when it has closed. In simulated time `done` comes first. */
@@ -220,8 +220,8 @@ export class Station implements TransportHandler {
     return closed;
   }
 
-  #told(what: string): void {
-    this.referee.told(`server ${this.self.id}: ${what}`, this.#over);
+  #report(what: string): void {
+    this.referee.reported(`server ${this.self.id}: ${what}`, this.#over);
   }
 }
 

@@ -4,7 +4,7 @@ import { FileContent, type FileImage } from './disk-content.ts';
 const SECTOR = 512;
 
 /** A change that is not durable yet: bytes at a position, or a new size. */
-type Change = { readonly bytes: Uint8Array; readonly position: number } | { readonly size: number };
+type PendingWrite = { readonly bytes: Uint8Array; readonly position: number } | { readonly size: number };
 
 const EMPTY: FileImage = { size: 0, pages: new Map() };
 
@@ -15,7 +15,7 @@ const EMPTY: FileImage = { size: 0, pages: new Map() };
 export class DiskFile {
   live: FileContent;
   durable: FileContent;
-  #changes: Change[] = [];
+  #changes: PendingWrite[] = [];
   /** When the last running operation on it will be done, simulated ms. */
   busyUntil = 0;
 
@@ -101,7 +101,7 @@ export interface NameChange {
   readonly file: DiskFile | null;
 }
 
-export const folderOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
+export const directoryOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
 
 /** The names on a disk: the visible ones, the durable ones, and the changes between them. */
 export class DiskNames {
@@ -126,13 +126,13 @@ export class DiskNames {
    * Makes the entries of `directory` durable. After a failed sync only the first changes become durable, until `keep`
    * returns false. A later sync makes the others durable.
    */
-  sync(folder: string, keep: () => boolean = () => true): void {
-    let goesOn = true;
+  sync(directory: string, keep: () => boolean = () => true): void {
+    let keepsMore = true;
     this.#pending = this.#pending.filter((changes) => {
-      if (!goesOn || !changes.some(({ path }) => folderOf(path) === folder)) return true;
-      goesOn = keep();
-      if (goesOn) enter(changes, this.durable);
-      return !goesOn;
+      if (!keepsMore || !changes.some(({ path }) => directoryOf(path) === directory)) return true;
+      keepsMore = keep();
+      if (keepsMore) enter(changes, this.durable);
+      return !keepsMore;
     });
   }
 

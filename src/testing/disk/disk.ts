@@ -3,7 +3,7 @@ import type { Chance } from '../time/chance.ts';
 import type { Trace } from '../time/trace.ts';
 import type { FileImage } from './disk-content.ts';
 import { type CrashMoment, type DiskCounts, type DiskFault, DiskFaults, type StepPattern } from './disk-faults.ts';
-import { DiskFile, DiskNames, folderOf } from './disk-file.ts';
+import { DiskFile, DiskNames, directoryOf } from './disk-file.ts';
 
 /** What a disk needs from its machine. A `Machine` provides all of it. */
 export interface DiskHost {
@@ -31,7 +31,7 @@ export interface DiskLatency {
 /** How much unsynced data survives a power loss: nothing, all of it, or random pieces. */
 export type Remains = 'nothing' | 'all' | 'some';
 
-type Answer<T> = (error: Error | null, value?: T) => void;
+type Callback<T> = (error: Error | null, value?: T) => void;
 
 /** A change, as one step. */
 interface Step {
@@ -68,12 +68,12 @@ export class SimDisk implements FileSystem {
   readonly #chance: Chance;
   readonly #delays: Chance;
   readonly #names = new DiskNames();
-  readonly #folders = new Set<string>(['']);
+  readonly #directories = new Set<string>(['']);
   readonly #locks = new Set<string>();
   readonly #faults = new DiskFaults();
   readonly #listeners = new Set<(line: string) => void>();
   /** Operations in flight, in start order. */
-  readonly #flying = new Set<{ readonly step: Step | null }>();
+  readonly #inFlight = new Set<{ readonly step: Step | null }>();
   /** Counts the ends of processes. If it changes during a step, no process waits for the result. */
   #ends = 0;
   #life: number;
@@ -109,7 +109,7 @@ export class SimDisk implements FileSystem {
     this.#chance = chance.fork('faults');
     this.#delays = chance.fork('delays');
     if (image === undefined) return;
-    for (const folder of image.folders) this.#folders.add(folder);
+    for (const directory of image.folders) this.#directories.add(directory);
     for (const [path, file] of image.files) this.#names.set(path, new DiskFile(file));
   }
 
@@ -201,13 +201,13 @@ export class SimDisk implements FileSystem {
 
   /** Decides whether the running steps take effect. */
   #land(): void {
-    for (const { step } of this.#flying) {
+    for (const { step } of this.#inFlight) {
       if (step === null || (step.check?.() ?? null) !== null) continue;
       const fate = this.#chance.below(3);
       if (fate === 1) step.apply();
       else if (fate === 2 && step.tear !== undefined) this.#tear(step);
     }
-    this.#flying.clear();
+    this.#inFlight.clear();
     this.#held.length = 0;
   }
 
@@ -244,14 +244,14 @@ export class SimDisk implements FileSystem {
     const keep = (): boolean => keeps(remains, chance);
     const files = new Map<string, FileImage>();
     for (const [path, file] of this.#names.survivors(keep)) files.set(path, file.survivor(keep));
-    return { files, folders: new Set(this.#folders) };
+    return { files, folders: new Set(this.#directories) };
   }
 
   /** Writes a file durably and creates its directories. */
   put(path: string, bytes: Uint8Array): void {
     const file = new DiskFile();
     file.writeDurably(bytes, 0);
-    this.#addFolder(folderOf(path));
+    this.#addDirectory(directoryOf(path));
     this.#names.set(path, file);
   }
 
@@ -269,12 +269,12 @@ export class SimDisk implements FileSystem {
     const gone = (name: string): boolean => name === path || name.startsWith(`${path}/`);
     for (const name of [...this.#names.live.keys(), ...this.#names.durable.keys()])
       if (gone(name)) this.#names.set(name, null);
-    for (const folder of [...this.#folders]) if (gone(folder)) this.#folders.delete(folder);
+    for (const directory of [...this.#directories]) if (gone(directory)) this.#directories.delete(directory);
   }
 
   /** The sorted paths of all files in and below a directory. */
-  list(folder = ''): string[] {
-    return [...this.#names.live.keys()].filter((path) => path.startsWith(`${folder}/`)).sort();
+  list(directory = ''): string[] {
+    return [...this.#names.live.keys()].filter((path) => path.startsWith(`${directory}/`)).sort();
   }
 
   // ---- operations ----
@@ -285,8 +285,8 @@ export class SimDisk implements FileSystem {
     this.#host.kernel.note(this.#host.id, `disk: ${text}`);
   }
 
-  #addFolder(path: string): void {
-    for (let at = path; at !== ''; at = folderOf(at)) this.#folders.add(at);
+  #addDirectory(path: string): void {
+    for (let at = path; at !== ''; at = directoryOf(at)) this.#directories.add(at);
   }
 
   /** Calls `run` after a random time, unless the process has died by then. */
@@ -304,9 +304,9 @@ export class SimDisk implements FileSystem {
       file.busyUntil = at;
     }
     const flying = { step };
-    this.#flying.add(flying);
+    this.#inFlight.add(flying);
     const landed = (): void => {
-      if (this.#flying.delete(flying)) run();
+      if (this.#inFlight.delete(flying)) run();
     };
     const due = (): void => {
       if (this.#hangs?.(step) ?? this.#held.length > 0) this.#held.push(landed);
@@ -316,7 +316,7 @@ export class SimDisk implements FileSystem {
   }
 
   /** Reads something from the cache. */
-  #look<T>(file: DiskFile | null, value: () => T | Error, done: Answer<T>): void {
+  #look<T>(file: DiskFile | null, value: () => T | Error, done: Callback<T>): void {
     this.#begin(file, 'cached', null, () => {
       const found = value();
       if (found instanceof Error) done(found);
@@ -376,7 +376,7 @@ export class SimDisk implements FileSystem {
     const step: Step = {
       line: `create ${path}`,
       needsSpace: true,
-      check: () => (names.live.has(path) ? failure('EEXIST', `create ${path}`) : this.#checkFolder(path)),
+      check: () => (names.live.has(path) ? failure('EEXIST', `create ${path}`) : this.#checkDirectory(path)),
       apply: () => names.change({ path, file }),
     };
     const durable = mode === 'createDurable' && this.durableWrites;
@@ -385,8 +385,8 @@ export class SimDisk implements FileSystem {
     );
   }
 
-  #checkFolder(path: string): Error | null {
-    return this.#folders.has(folderOf(path)) ? null : failure('ENOENT', `directory of ${path}`);
+  #checkDirectory(path: string): Error | null {
+    return this.#directories.has(directoryOf(path)) ? null : failure('ENOENT', `directory of ${path}`);
   }
 
   #handle(path: string, file: DiskFile, durableWrites: boolean): OpenFile {
@@ -470,9 +470,9 @@ export class SimDisk implements FileSystem {
 
   readdir(path: string, done: (error: Error | null, names?: readonly string[]) => void): void {
     const list = (): readonly string[] | Error => {
-      if (!this.#folders.has(path)) return failure('ENOENT', `list ${path}`);
-      const all = [...this.#names.live.keys(), ...this.#folders].filter(
-        (name) => name !== '' && folderOf(name) === path,
+      if (!this.#directories.has(path)) return failure('ENOENT', `list ${path}`);
+      const all = [...this.#names.live.keys(), ...this.#directories].filter(
+        (name) => name !== '' && directoryOf(name) === path,
       );
       return this.#chance.shuffle(all.map((name) => name.slice(path.length + 1)));
     };
@@ -487,7 +487,7 @@ export class SimDisk implements FileSystem {
     const names = this.#names;
     const step: Step = {
       line: `rename ${from} ${to}`,
-      check: () => (names.live.has(from) ? this.#checkFolder(to) : failure('ENOENT', `rename ${from} ${to}`)),
+      check: () => (names.live.has(from) ? this.#checkDirectory(to) : failure('ENOENT', `rename ${from} ${to}`)),
       apply: () => names.change({ path: to, file: names.live.get(from) as DiskFile }, { path: from, file: null }),
     };
     this.#change(null, 'cached', step, done);
@@ -503,12 +503,12 @@ export class SimDisk implements FileSystem {
   }
 
   mkdir(path: string, done: FileDone): void {
-    if (this.#folders.has(path)) this.#look(null, () => null, done);
+    if (this.#directories.has(path)) this.#look(null, () => null, done);
     else
       this.#change(
         null,
         'durable',
-        { line: `mkdir ${path}`, needsSpace: true, apply: () => this.#addFolder(path) },
+        { line: `mkdir ${path}`, needsSpace: true, apply: () => this.#addDirectory(path) },
         done,
       );
   }
@@ -517,8 +517,8 @@ export class SimDisk implements FileSystem {
     const step: Step = {
       line: `rmdir ${path}`,
       check: () => {
-        if (!this.#folders.has(path)) return failure('ENOENT', `rmdir ${path}`);
-        const isEmpty = ![...this.#names.live.keys(), ...this.#folders].some((name) => name.startsWith(`${path}/`));
+        if (!this.#directories.has(path)) return failure('ENOENT', `rmdir ${path}`);
+        const isEmpty = ![...this.#names.live.keys(), ...this.#directories].some((name) => name.startsWith(`${path}/`));
         return isEmpty ? null : failure('ENOTEMPTY', `rmdir ${path}`);
       },
       apply: () => this.remove(path),
@@ -529,7 +529,7 @@ export class SimDisk implements FileSystem {
   fsyncDir(path: string, done: FileDone): void {
     const step: Step = {
       line: `syncDir ${path}`,
-      check: () => (this.#folders.has(path) ? null : failure('ENOENT', `syncDir ${path}`)),
+      check: () => (this.#directories.has(path) ? null : failure('ENOENT', `syncDir ${path}`)),
       apply: () => {
         if (this.lying) this.counts.lied++;
         else this.#names.sync(path);

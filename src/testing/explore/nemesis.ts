@@ -6,7 +6,7 @@ import { Chance } from '../time/chance.ts';
 import { DNS_OUTAGE, describeFault, HUNG_DISK, MEMBERS, type WholeFault } from './faults.ts';
 
 /** The polling interval for servers whose node has failed, in ms. Such a server stays down at most this long. */
-const LOOK = 200;
+const POLL_INTERVAL = 200;
 
 /** The bit of its ports that a server changes when it moves. */
 const MOVED = 0x2000;
@@ -32,9 +32,9 @@ export class Nemesis {
   /** Servers that a fault keeps down, so they must not be restarted. */
   readonly #down = new Set<number>();
   /** The server whose disk loses data, until it is healthy again; null if there is none. */
-  #forgetful: number | null = null;
+  #losingData: number | null = null;
   /** Whether that disk has already lost the data. */
-  #hasForgotten = false;
+  #hasLostData = false;
   /** Whether the plan includes reconfigurations. No disk loses data then, because a new quorum might depend on it. */
   #changesMembers = false;
   #active = true;
@@ -45,8 +45,8 @@ export class Nemesis {
   }
 
   /** False while a server has not recovered from a disk that lost data. */
-  get isWhole(): boolean {
-    return this.#forgetful === null;
+  get isIntact(): boolean {
+    return this.#losingData === null;
   }
 
   /** Starts a plan. */
@@ -92,18 +92,18 @@ export class Nemesis {
   }
 
   #supervise(): void {
-    this.#sim.kernel.after(LOOK, null, 'look', () => {
+    this.#sim.kernel.after(POLL_INTERVAL, null, 'look', () => {
       for (const id of this.#sim.servers) {
         if (this.#sim.isUp(id) || this.#down.has(id)) continue;
         // A server that refuses to start with its corrupt disk gets an empty one.
-        if (this.#forgetful === id && this.#hasForgotten && this.#sim.errorOf(id) !== null) {
+        if (this.#losingData === id && this.#hasLostData && this.#sim.errorOf(id) !== null) {
           this.#sim.checks.forgot(id);
           this.#sim.disk(id).remove('/data');
         }
         this.#sim.restart(id);
       }
-      const id = this.#forgetful;
-      if (id !== null && this.#hasForgotten && this.#sim.isUp(id) && this.#sim.node(id).serving) this.#forgetful = null;
+      const id = this.#losingData;
+      if (id !== null && this.#hasLostData && this.#sim.isUp(id) && this.#sim.node(id).serving) this.#losingData = null;
       this.#supervise();
     });
   }
@@ -113,11 +113,11 @@ export class Nemesis {
     // The fault aims at a client, but there is none.
     if (hit.includes(undefined)) return;
     const fault = { ...planned, servers: [...new Set(hit as number[])] };
-    if (this.#forgetful !== null) {
+    if (this.#losingData !== null) {
       this.skipped++;
       return;
     }
-    if (!this.#carryOut(fault)) return;
+    if (!this.#execute(fault)) return;
     this.#sim.kernel.note(0, () => `fault: ${describeFault(fault)}`);
     this.injected.set(fault.kind, (this.injected.get(fault.kind) ?? 0) + 1);
   }
@@ -132,7 +132,7 @@ export class Nemesis {
   }
 
   /** Returns false if the fault found nothing to hit. */
-  #carryOut(fault: WholeFault): boolean {
+  #execute(fault: WholeFault): boolean {
     const { servers, kind } = fault;
     switch (kind) {
       case 'crash':
@@ -277,7 +277,7 @@ export class Nemesis {
         });
         return true;
       default:
-        return this.#forget(id, ms, kind === 'lyingDisk');
+        return this.#loseData(id, ms, kind === 'lyingDisk');
     }
   }
 
@@ -285,7 +285,7 @@ export class Nemesis {
    * Makes a disk lose data, but only while everything else is healthy. A lying disk may also rot,
    * and one that does not lie always rots.
    */
-  #forget(id: number, ms: number, lies: boolean): boolean {
+  #loseData(id: number, ms: number, lies: boolean): boolean {
     const { leader, servers } = this.#sim;
     const allWell = servers.every((other) => this.#sim.isUp(other) && this.#sim.node(other).serving);
     if (
@@ -297,15 +297,15 @@ export class Nemesis {
       !this.#canSpare(id)
     )
       return false;
-    this.#forgetful = id;
-    this.#hasForgotten = false;
+    this.#losingData = id;
+    this.#hasLostData = false;
     const disk = this.#sim.disk(id);
     // Disk errors that were planned before, on this server or another, must not happen meanwhile.
     for (const server of servers) this.#sim.disk(server).heal();
     disk.lying = lies;
     // This also runs when all faults end, because the data that the disk has lied about is lost.
     this.#last(ms, () => {
-      this.#hasForgotten = true;
+      this.#hasLostData = true;
       const bits = lies ? this.#chance.between(0, 2) : this.#chance.between(1, 2);
       // A flipped bit can make the last entry look torn, and the next one the entry before it, but
       // no more.

@@ -146,13 +146,13 @@ async function run(sim: Simulation, nemesis: Nemesis, begin: () => void, duratio
     calm: () => nemesis.end(),
     calmExcept: (dead) => nemesis.end(dead),
     get mayLose() {
-      return nemesis.isWhole;
+      return nemesis.isIntact;
     },
   };
-  const told = await sim.run(options.scenario(sim, control));
+  const counts = await sim.run(options.scenario(sim, control));
   nemesis.end();
   await finale(sim);
-  return told instanceof Map ? (told as ReadonlyMap<string, number>) : new Map<string, number>();
+  return counts instanceof Map ? (counts as ReadonlyMap<string, number>) : new Map<string, number>();
 }
 
 /** Rejects as soon as the simulation fails, because the scenario itself never settles then. */

@@ -99,7 +99,7 @@ export class End implements ByteSocket, Sink, Source {
   destroy(): void {
     if (!this.isLive) return;
     this.#hangUp();
-    this.#tellClosed('');
+    this.#reportClosed('');
   }
 
   // ---- what arrives at its process ----
@@ -149,7 +149,7 @@ export class End implements ByteSocket, Sink, Source {
    * data.
    */
   finished(): void {
-    if (this.isLive && this.#isRead && this.out.isFinished) this.#tellClosed('');
+    if (this.isLive && this.#isRead && this.out.isFinished) this.#reportClosed('');
   }
 
   // ---- its end ----
@@ -168,10 +168,10 @@ export class End implements ByteSocket, Sink, Source {
 
   #fail(reason: string): void {
     this.out.dropQueue();
-    this.#tellClosed(reason);
+    this.#reportClosed(reason);
   }
 
-  #tellClosed(reason: string): void {
+  #reportClosed(reason: string): void {
     const { handler } = this;
     this.#leave();
     if (this.machine.life !== this.#life) return;

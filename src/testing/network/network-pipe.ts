@@ -99,7 +99,7 @@ export class Pipe {
   #broken = false;
   #resetAnswered = false;
   #delivery: Scheduled | null = null;
-  #giveUp: Scheduled | null = null;
+  #timeoutEvent: Scheduled | null = null;
   #credit: Scheduled | null = null;
   /** How fast the receiver reads, bytes per ms. */
   readonly #readRate: () => number;
@@ -197,7 +197,7 @@ export class Pipe {
   truncate(options: { held: boolean }): void {
     const segments = [...this.#segments];
     this.#segments.clear();
-    let keep = this.#chance.below(this.#underWay(segments) + 1);
+    let keep = this.#chance.below(this.#inFlight(segments) + 1);
     for (const { kind, bytes, at } of segments) {
       if (at === Infinity && !options.held) continue;
       const isWhole = at <= this.#now || (kind !== 'data' && kind !== 'fin');
@@ -210,7 +210,7 @@ export class Pipe {
     this.#reschedule();
   }
 
-  #underWay(segments: readonly Segment[]): number {
+  #inFlight(segments: readonly Segment[]): number {
     return segments.reduce((sum, { at, bytes }) => (at > this.#now ? sum + bytes.length : sum), 0);
   }
 
@@ -320,7 +320,7 @@ export class Pipe {
    * refuses them.
    */
   setSink(sink: Sink | null): void {
-    const wasNobody = this.#sink === null;
+    const wasDown = this.#sink === null;
     this.#sink = sink;
     this.#readableAt = 0;
     this.#isPaused = false;
@@ -329,7 +329,7 @@ export class Pipe {
       while ((this.#segments.peek()?.at ?? Infinity) <= this.#now) this.#segments.shift();
       this.#hold();
       this.#watch();
-    } else if (wasNobody) this.#release(drawTime(this.#chance, this.#medium.settings.retransmit));
+    } else if (wasDown) this.#release(drawTime(this.#chance, this.#medium.settings.retransmit));
     this.#reschedule();
   }
 
@@ -344,8 +344,8 @@ export class Pipe {
 
   #release(late: number): void {
     if (this.#isStuck) return;
-    if (this.#giveUp !== null) this.#medium.kernel.cancel(this.#giveUp);
-    this.#giveUp = null;
+    if (this.#timeoutEvent !== null) this.#medium.kernel.cancel(this.#timeoutEvent);
+    this.#timeoutEvent = null;
     for (const segment of this.#segments) if (segment.at === Infinity) this.#time(segment, late);
     this.#schedule();
   }
@@ -356,10 +356,10 @@ export class Pipe {
    */
   #watch(): void {
     const { breakAfter } = this.#medium.settings;
-    if (!this.#isStuck || this.#giveUp !== null || breakAfter === Infinity) return;
-    const patience = breakAfter + drawTime(this.#chance, { min: 0, max: breakAfter / 8 });
-    this.#giveUp = this.#medium.kernel.after(patience, null, 'patience', () => {
-      this.#giveUp = null;
+    if (!this.#isStuck || this.#timeoutEvent !== null || breakAfter === Infinity) return;
+    const timeout = breakAfter + drawTime(this.#chance, { min: 0, max: breakAfter / 8 });
+    this.#timeoutEvent = this.#medium.kernel.after(timeout, null, 'patience', () => {
+      this.#timeoutEvent = null;
       if (this.#isStuck) this.#source.timedOut();
     });
   }
@@ -470,7 +470,7 @@ export class Pipe {
   /** Called when neither side has the connection any more. */
   dispose(): void {
     this.#path.travellers.delete(this);
-    for (const event of [this.#delivery, this.#giveUp, this.#credit])
+    for (const event of [this.#delivery, this.#timeoutEvent, this.#credit])
       if (event !== null) this.#medium.kernel.cancel(event);
     this.#sink = null;
     this.#segments.clear();

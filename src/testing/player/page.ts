@@ -1,7 +1,7 @@
 import { Player } from './player.ts';
 import type { Recording } from './recording.ts';
-import { StoryList } from './story-list.ts';
 import { Timeline } from './timeline.ts';
+import { TraceList } from './trace-list.ts';
 
 const STYLE = `
 :root { color-scheme: light dark; --back: #fff; --text: #1c2024; --soft: #667; --line: #e3e5e9; --panel: #f5f6f8; --mark: #d6336c;
@@ -111,7 +111,7 @@ export function playerPage(run: Recording): string {
 <script id="run" type="application/json">${JSON.stringify(run).replaceAll('<', '\\u003c')}</script>
 <script>
 ${HELPERS}
-const parts = { Timeline: ${scriptOf(Timeline)}, StoryList: ${scriptOf(StoryList)} };
+const parts = { Timeline: ${scriptOf(Timeline)}, TraceList: ${scriptOf(TraceList)} };
 new (${scriptOf(Player)})(window, JSON.parse(document.getElementById('run').textContent), parts);
 </script></body></html>
 `;

@@ -1,12 +1,12 @@
 import type { Browser, PageCanvas, PageElement, PageEvent } from './browser.ts';
 import type { Field, Recording } from './recording.ts';
-import type { StoryList } from './story-list.ts';
 import type { Timeline } from './timeline.ts';
+import type { TraceList } from './trace-list.ts';
 
 /** The classes in the same page. */
 export interface PlayerParts {
   readonly Timeline: typeof Timeline;
-  readonly StoryList: typeof StoryList;
+  readonly TraceList: typeof TraceList;
 }
 
 /** Steps through a run. Its source text is embedded in a page, so it must use nothing from outside the class. */
@@ -14,7 +14,7 @@ export class Player {
   readonly #browser: Browser;
   readonly #run: Recording;
   readonly #timeline: Timeline;
-  readonly #list: StoryList;
+  readonly #list: TraceList;
   /** For each server and field, its values and the lines at which they were set. */
   readonly #states = new Map<string, { lines: number[]; values: string[] }>();
   #line: number;
@@ -32,7 +32,7 @@ export class Player {
       this.#at('map') as PageCanvas,
       pick,
     );
-    this.#list = new parts.StoryList(browser.document, run, this.#at('story'), pick);
+    this.#list = new parts.TraceList(browser.document, run, this.#at('story'), pick);
     for (const [line, , server, field, value] of run.changes) {
       const key = `${server} ${field}`;
       const state = this.#states.get(key) ?? { lines: [], values: [] };
@@ -50,7 +50,7 @@ export class Player {
   }
 
   #listen(): void {
-    const deeds: Readonly<Record<string, () => void>> = {
+    const actions: Readonly<Record<string, () => void>> = {
       first: () => this.#step(Number.NEGATIVE_INFINITY),
       back: () => this.#step(-1),
       play: () => this.#play(),
@@ -59,19 +59,19 @@ export class Player {
       closer: () => this.#timeline.zoom(0.5),
       wider: () => this.#timeline.zoom(2),
     };
-    for (const [id, deed] of Object.entries(deeds)) this.#at(id).addEventListener('click', deed);
+    for (const [id, deed] of Object.entries(actions)) this.#at(id).addEventListener('click', deed);
     const keys: Readonly<Record<string, () => void>> = {
-      ArrowLeft: deeds.back,
-      ArrowUp: deeds.back,
-      ArrowRight: deeds.next,
-      ArrowDown: deeds.next,
+      ArrowLeft: actions.back,
+      ArrowUp: actions.back,
+      ArrowRight: actions.next,
+      ArrowDown: actions.next,
       PageUp: () => this.#step(-20),
       PageDown: () => this.#step(20),
-      Home: deeds.first,
-      End: deeds.last,
-      ' ': deeds.play,
-      '+': deeds.closer,
-      '-': deeds.wider,
+      Home: actions.first,
+      End: actions.last,
+      ' ': actions.play,
+      '+': actions.closer,
+      '-': actions.wider,
       '/': () => this.#at('search').focus(),
     };
     this.#browser.document.addEventListener('keydown', (event) => this.#press(event, keys));

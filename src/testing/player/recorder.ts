@@ -7,9 +7,9 @@ import type { LogEntry } from '../../zab/entry.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import type { RunResult } from '../explore/run.ts';
 import { describeMessage } from '../probes/describe.ts';
-import { Blind } from '../probes/probe.ts';
+import { NoopProbe } from '../probes/probe.ts';
 import type { Simulation } from '../simulation.ts';
-import type { Change, Field, Message, Recording, Write } from './recording.ts';
+import type { Field, Message, Recording, StateChange, Write } from './recording.ts';
 
 /** The line that `Simulation.pause` writes. */
 const PAUSE = /^is paused for (\d+) ms$/;
@@ -37,18 +37,18 @@ class Newest<T> {
 }
 
 /** Records what the player shows in addition to the trace: messages, disk writes and server states. */
-export class Recorder extends Blind {
+export class Recorder extends NoopProbe {
   readonly #sim: Simulation;
   readonly #keep: number;
   readonly #messages: Newest<Mutable<Message>>;
   /** Messages in flight, by sender and receiver. */
-  readonly #underWay = new Map<string, { link: number; messages: Mutable<Message>[] }>();
+  readonly #inFlight = new Map<string, { link: number; messages: Mutable<Message>[] }>();
   readonly #writes: Newest<Mutable<Write>>;
   /** Writes in flight by server, each up to a zxid. */
   readonly #writing = new Map<number, { write: Mutable<Write>; upTo: Long }[]>();
   /** The state that evicted changes left. */
-  readonly #before = new Map<string, Change>();
-  readonly #changes: Newest<Change>;
+  readonly #before = new Map<string, StateChange>();
+  readonly #changes: Newest<StateChange>;
 
   /** `keep` is the number of trace lines that are retained, and the minimum number of everything else. */
   constructor(sim: Simulation, keep: number) {
@@ -128,15 +128,15 @@ export class Recorder extends Blind {
     const sent: Mutable<Message> = [from, to, this.#sim.now, -1, -1, describeMessage(message)];
     this.#messages.push(sent);
     const key = `${from} ${to}`;
-    const before = this.#underWay.get(key);
+    const before = this.#inFlight.get(key);
     // Messages in flight on an earlier link are lost.
     if (before?.link === link) before.messages.push(sent);
-    else this.#underWay.set(key, { link, messages: [sent] });
+    else this.#inFlight.set(key, { link, messages: [sent] });
   }
 
   override received(from: number, to: number, _link: number, message: QuorumMessage): void {
     if (message.type === Packet.PING) return;
-    const messages = this.#underWay.get(`${from} ${to}`)?.messages ?? [];
+    const messages = this.#inFlight.get(`${from} ${to}`)?.messages ?? [];
     const text = describeMessage(message);
     const at = messages.findIndex((sent) => sent[5] === text);
     if (at < 0) return;

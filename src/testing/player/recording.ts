@@ -13,10 +13,10 @@ export interface Recording {
   readonly lanes: readonly Lane[];
   /** The faults that were injected. */
   readonly faults: readonly (readonly [begin: number, end: number, line: number, text: string])[];
-  readonly story: readonly StoryLine[];
+  readonly story: readonly RecordedLine[];
   readonly messages: readonly Message[];
   readonly writes: readonly Write[];
-  readonly changes: readonly Change[];
+  readonly changes: readonly StateChange[];
   /** Blocked event loops. */
   readonly pauses: readonly (readonly [lane: number, begin: number, end: number])[];
 }
@@ -27,7 +27,7 @@ export interface Lane {
   readonly name: string;
 }
 
-export type StoryLine = readonly [at: number, lane: number, isDetail: 0 | 1, text: string];
+export type RecordedLine = readonly [at: number, lane: number, isDetail: 0 | 1, text: string];
 
 /** `arrived` is -1 for a message that was lost, and `line` that of its arrival, or -1. */
 export type Message = readonly [from: number, to: number, sent: number, arrived: number, line: number, text: string];
@@ -36,7 +36,7 @@ export type Message = readonly [from: number, to: number, sent: number, arrived:
 export type Write = readonly [server: number, begin: number, end: number, isLost: 0 | 1];
 
 /** A server's state from a line of the trace on. */
-export type Change = readonly [line: number, at: number, server: number, field: Field, value: string];
+export type StateChange = readonly [line: number, at: number, server: number, field: Field, value: string];
 
 /** `log` and `tree` are the zxids of the last durable and of the last applied transaction. */
 export type Field = 'role' | 'epoch' | 'log' | 'tree';

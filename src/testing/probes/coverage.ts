@@ -10,8 +10,8 @@ import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
 import { Packet, type QuorumMessage } from '../../zab/messages.ts';
 import { opName, packetName } from './describe.ts';
 import { changesOf, MEMBER_CHANGES } from './member-changes.ts';
-import { Blind, type Deed } from './probe.ts';
-import { WIRE_DEEDS } from './wire-deeds.ts';
+import { type Deed, NoopProbe } from './probe.ts';
+import { WIRE_EVENTS } from './wire-events.ts';
 
 const LEADER_GETS = ['FOLLOWERINFO', 'OBSERVERINFO', 'ACKEPOCH', 'ACK', 'PING', 'REQUEST', 'REVALIDATE'] as const;
 const LEARNER_GETS = [
@@ -80,11 +80,11 @@ export const TRANSITIONS: readonly string[] = [
   'REVALIDATE: the session is over',
   ...MEMBER_CHANGES,
   HANDED_OVER,
-  ...WIRE_DEEDS,
+  ...WIRE_EVENTS,
 ];
 
 /** Counts how often each transition of the protocol was reached. */
-export class Coverage extends Blind {
+export class Coverage extends NoopProbe {
   readonly counts = new Map<string, number>(TRANSITIONS.map((name) => [name, 0]));
   readonly #roles = new Map<number, Role>();
   readonly #synchronising = new Set<number>();

@@ -1,7 +1,7 @@
 import type Long from 'long';
 import { ZXID_NONE } from '../../model/zxid.ts';
 import type { Recovered } from '../../seams/storage.ts';
-import { Blind } from './probe.ts';
+import { NoopProbe } from './probe.ts';
 
 /**
  * The end of each server's durable history, as its storage reported it.
@@ -10,7 +10,7 @@ import { Blind } from './probe.ts';
  *
  * @internal
  */
-export class DurableEnds extends Blind {
+export class DurableEnds extends NoopProbe {
   readonly #ends = new Map<number, Long>();
 
   of(server: number): Long {

@@ -6,7 +6,7 @@ import type { ZnodeTree } from '../../tree/tree.ts';
 import { setErrorName } from '../../util/error-name.ts';
 import type { LogEntry } from '../../zab/entry.ts';
 import type { QuorumMessage } from '../../zab/messages.ts';
-import type { WireDeed } from './wire-deeds.ts';
+import type { WireDeed } from './wire-events.ts';
 
 /**
  * Observes the servers of a simulation. The calls come from the seams around the protocol, inside the acting process,
@@ -106,7 +106,7 @@ export type Deed =
  *
  * @internal
  */
-export class Blind implements Probe {
+export class NoopProbe implements Probe {
   booted(_server: number): void {}
   died(_server: number): void {}
   stopping(_server: number): void {}

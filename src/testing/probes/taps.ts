@@ -235,18 +235,18 @@ class TappedStorage implements Storage {
     const last = entries.at(-1);
     this.inner.append(
       entries,
-      this.#told(done, () => last !== undefined && probe.durable(id, last.zxid)),
+      this.#onSuccess(done, () => last !== undefined && probe.durable(id, last.zxid)),
     );
   }
   truncate(zxid: Long, done: Done): void {
     const { id, kernel, probe } = this.tapped;
-    const told = (): void => {
+    const report = (): void => {
       kernel.note(id, `log is truncated after ${formatZxid(zxid)}`);
       probe.truncated(id, zxid);
     };
     this.walk.end();
     probe.truncating(id, zxid);
-    this.inner.truncate(zxid, this.#told(done, told));
+    this.inner.truncate(zxid, this.#onSuccess(done, report));
   }
   setAcceptedEpoch(epoch: number, done: Done): void {
     this.inner.setAcceptedEpoch(epoch, this.#epoch('accepted', epoch, done));
@@ -257,23 +257,23 @@ class TappedStorage implements Storage {
   installSnapshot(source: SnapshotSource, done: Done): void {
     const { id, kernel, probe } = this.tapped;
     const { zxid } = source;
-    const told = (): void => {
+    const report = (): void => {
       kernel.note(id, `history is replaced by the snapshot ${formatZxid(zxid)}`);
       probe.installed(id, zxid);
     };
     this.walk.end();
     probe.installing(id, zxid);
-    this.inner.installSnapshot(source, this.#told(done, told));
+    this.inner.installSnapshot(source, this.#onSuccess(done, report));
   }
   saveSnapshot(source: SnapshotSource, done: Done): void {
     const { id, kernel, probe } = this.tapped;
     const { zxid } = source;
-    const told = (): void => {
+    const report = (): void => {
       kernel.note(id, 'snapshot written');
       probe.saved(id, zxid);
       probe.did(id, 'snapshotWritten');
     };
-    this.walk.begin(source, (walked) => this.inner.saveSnapshot(walked, this.#told(done, told)), done);
+    this.walk.begin(source, (walked) => this.inner.saveSnapshot(walked, this.#onSuccess(done, report)), done);
   }
   readLog(after: Long, upTo: Long, maxBytes: number, sink: (entry: LogEntry) => boolean, done: Done): void {
     const { id, probe } = this.tapped;
@@ -292,15 +292,15 @@ class TappedStorage implements Storage {
 
   #epoch(which: 'accepted' | 'current', epoch: number, done: Done): Done {
     const { id, kernel, probe } = this.tapped;
-    return this.#told(done, () => {
+    return this.#onSuccess(done, () => {
       kernel.note(id, `${which} epoch is ${epoch} on disk`);
       probe.epoch(id, which, epoch);
     });
   }
 
-  #told(done: Done, tell: () => void): Done {
+  #onSuccess(done: Done, notify: () => void): Done {
     return (error) => {
-      if (error === null) tell();
+      if (error === null) notify();
       else this.tapped.kernel.note(this.tapped.id, `the storage failed: ${error.message}`);
       done(error);
     };

@@ -145,41 +145,41 @@ class Tap implements ByteSocket, SocketHandler {
     this.#handler.closed(reason);
   }
 
-  #tell(tell: (probe: WireProbe) => void): void {
-    for (const probe of this.#probes) tell(probe);
+  #notify(notify: (probe: WireProbe) => void): void {
+    for (const probe of this.#probes) notify(probe);
   }
 
   #says(frame: JuteReader): void {
     if (this.#state === 'new') {
       const request = decodeConnectRequest(frame);
       this.#state = 'asked';
-      return this.#tell((probe) => probe.asks(this.#server, request));
+      return this.#notify((probe) => probe.asks(this.#server, request));
     }
     const xid = frame.int();
     const op = frame.int();
     this.#ops.set(xid, op);
-    this.#tell((probe) => probe.sent(xid, op));
+    this.#notify((probe) => probe.sent(xid, op));
   }
 
   #hears(frame: JuteReader): void {
     if (this.#state === 'asked') {
       const response = decodeConnectResponse(frame);
       this.#state = 'answered';
-      return this.#tell((probe) => probe.answered(this.#server, response));
+      return this.#notify((probe) => probe.answered(this.#server, response));
     }
     const header = readReplyHeader(frame);
     if (header.xid === Xid.notification) {
       const event = decodeWatcherEvent(frame);
-      return this.#tell((probe) => probe.told(event));
+      return this.#notify((probe) => probe.told(event));
     }
     const op = this.#ops.get(header.xid) ?? 0;
     if (header.xid >= 0) this.#ops.delete(header.xid);
-    this.#tell((probe) => probe.replied(op, header));
+    this.#notify((probe) => probe.replied(op, header));
   }
 
   #over(): void {
     const was = this.#state;
     this.#state = 'over';
-    if (was === 'asked' || was === 'answered') this.#tell((probe) => probe.ended(this.#server));
+    if (was === 'asked' || was === 'answered') this.#notify((probe) => probe.ended(this.#server));
   }
 }

@@ -95,7 +95,7 @@ export class Kernel {
     this.failure = error;
     this.note(0, `FAILED: ${error.message}`);
     const waiting = this.#onFailure.splice(0);
-    if (this.#supervisor === null) for (const tell of waiting) tell(error);
+    if (this.#supervisor === null) for (const notify of waiting) notify(error);
     else this.#supervisor(error);
   }
 
@@ -114,9 +114,9 @@ export class Kernel {
   }
 
   /** Calls `check` after every event, until the returned function is called. */
-  afterEvery(look: () => void): () => void {
-    this.#conditions.add(look);
-    return () => void this.#conditions.delete(look);
+  afterEvery(check: () => void): () => void {
+    this.#conditions.add(check);
+    return () => void this.#conditions.delete(check);
   }
 
   // ---- running ----
@@ -162,11 +162,11 @@ export class Kernel {
   until(condition: () => boolean, ms: number, what: () => string): Promise<void> {
     const promise = new Promise<void>((resolve, reject) => {
       const end = (settle: () => void): void => {
-        this.#conditions.delete(look);
+        this.#conditions.delete(check);
         this.cancel(timeout);
         settle();
       };
-      const look = (): void => {
+      const check = (): void => {
         try {
           if (condition()) end(resolve);
         } catch (error) {
@@ -176,8 +176,8 @@ export class Kernel {
       const timeout = this.after(ms, null, 'timeout', () =>
         end(() => reject(new Error(`not within ${ms} simulated ms: ${what()}`))),
       );
-      this.#conditions.add(look);
-      look();
+      this.#conditions.add(check);
+      check();
     });
     return this.keepRunning(promise);
   }
@@ -227,7 +227,7 @@ export class Kernel {
             }),
       );
     }
-    for (const look of [...this.#conditions]) look();
+    for (const check of [...this.#conditions]) check();
   }
 
   // ---- the heap ----

@@ -59,7 +59,7 @@ export class Machine implements Owner {
     this.#isDead = true;
     this.life++;
     this.#deferred = [];
-    for (const tell of [...this.onKill]) tell();
+    for (const notify of [...this.onKill]) notify();
     this.onKill.clear();
   }
 

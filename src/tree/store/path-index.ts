@@ -6,13 +6,13 @@ import { THRESHOLDS } from '../../util/thresholds.ts';
  * A small tree's paths are in a `Map`, which is faster than pages but rehashes all of them when it grows. In a large
  * tree, this many paths migrate to the pages with each path that is added.
  */
-const MOVED = 4;
+const MIGRATED_PER_ADD = 4;
 /** A page holds 1024 pairs of hash and slot. */
 const PAGE_WORDS = 2048;
 /** 2 ** BLOCK_BITS pages are allocated at a time, as one array. */
 const BLOCK_BITS = 6;
 /** A page whose hashes share this many high bits is not split. */
-const MOST_DEPTH = 18;
+const MAX_DEPTH = 18;
 
 /** Whether the znode in `slot` is at `path`. */
 type IsPath = (slot: number, path: string) => boolean;
@@ -23,13 +23,13 @@ type IsPath = (slot: number, path: string) => boolean;
  */
 export class PathIndex {
   readonly #mapped = new Map<string, number>();
-  #most: number;
+  #maxMapped: number;
   readonly #paged: PagedPaths;
   /** The entries still to migrate from the map to the pages; null as long as the map suffices. */
   #moving: IterableIterator<[string, number]> | null = null;
 
   constructor(isPath: IsPath, mapped = THRESHOLDS.largeTree) {
-    this.#most = mapped;
+    this.#maxMapped = mapped;
     this.#paged = new PagedPaths(isPath);
   }
 
@@ -39,7 +39,7 @@ export class PathIndex {
 
   /** Starts the migration to pages now. */
   expectMany(): void {
-    this.#most = 0;
+    this.#maxMapped = 0;
   }
 
   /** The slot of `path`, 0 when there is none. */
@@ -53,7 +53,7 @@ export class PathIndex {
   add(path: string, slot: number): boolean {
     const mapped = this.#mapped;
     if (this.#moving === null) {
-      if (mapped.size < this.#most) {
+      if (mapped.size < this.#maxMapped) {
         if (mapped.has(path)) return false;
         mapped.set(path, slot);
         return true;
@@ -77,7 +77,7 @@ export class PathIndex {
   }
 
   #move(left: IterableIterator<[string, number]>): void {
-    for (let i = 0; i < MOVED; i++) {
+    for (let i = 0; i < MIGRATED_PER_ADD; i++) {
       const next = left.next();
       if (next.done === true) return;
       const [path, slot] = next.value;
@@ -108,7 +108,7 @@ class PagedPaths {
   /** The entries of a page that is being split. */
   readonly #entries = new Int32Array(PAGE_WORDS);
   /** Overflow from pages that cannot be split: paths with nearly equal hashes. */
-  readonly #surplus = new Map<string, number>();
+  readonly #overflow = new Map<string, number>();
   size = 0;
 
   constructor(isPath: IsPath) {
@@ -129,9 +129,9 @@ class PagedPaths {
     const page = this.#directory[hash >>> this.#shift];
     const words = this.#blocks[page >>> BLOCK_BITS];
     const first = firstWord(page);
-    for (let at = placeOf(hash); ; at = after(at)) {
+    for (let at = homePosition(hash); ; at = after(at)) {
       const slot = words[first + at + 1];
-      if (slot === 0) return this.#surplus.size === 0 ? 0 : (this.#surplus.get(path) ?? 0);
+      if (slot === 0) return this.#overflow.size === 0 ? 0 : (this.#overflow.get(path) ?? 0);
       if (words[first + at] === hash && this.#isPath(slot, path)) return slot;
     }
   }
@@ -142,21 +142,21 @@ class PagedPaths {
    */
   add(hash: number, slot: number, path: string | null): boolean {
     let page = this.#directory[hash >>> this.#shift];
-    while (this.#counts[page] === THRESHOLDS.indexPageEntries && this.#depths[page] < MOST_DEPTH) {
+    while (this.#counts[page] === THRESHOLDS.indexPageEntries && this.#depths[page] < MAX_DEPTH) {
       this.#split(page, hash);
       page = this.#directory[hash >>> this.#shift];
     }
     const words = this.#blocks[page >>> BLOCK_BITS];
     const first = firstWord(page);
-    let at = placeOf(hash);
+    let at = homePosition(hash);
     for (; words[first + at + 1] !== 0; at = after(at))
       if (words[first + at] === hash && (path === null || this.#isPath(words[first + at + 1], path))) return false;
     const isFull = this.#counts[page] === THRESHOLDS.indexPageEntries;
-    if (path === null ? isFull || this.#surplus.size > 0 : this.#surplus.size > 0 && this.#surplus.has(path))
+    if (path === null ? isFull || this.#overflow.size > 0 : this.#overflow.size > 0 && this.#overflow.has(path))
       return false;
     this.size++;
     if (isFull && path !== null) {
-      this.#surplus.set(path, slot);
+      this.#overflow.set(path, slot);
       return true;
     }
     this.#counts[page]++;
@@ -167,18 +167,18 @@ class PagedPaths {
 
   remove(path: string, slot: number): void {
     this.size--;
-    if (this.#surplus.size > 0 && this.#surplus.delete(path)) return;
+    if (this.#overflow.size > 0 && this.#overflow.delete(path)) return;
     const hash = textHash(path);
     const page = this.#directory[hash >>> this.#shift];
     const words = this.#blocks[page >>> BLOCK_BITS];
     const first = firstWord(page);
-    let gap = placeOf(hash);
+    let gap = homePosition(hash);
     while (words[first + gap + 1] !== slot) gap = after(gap);
     this.#counts[page]--;
     // Shift back the entries that probed past this position.
     for (let at = after(gap); words[first + at + 1] !== 0; at = after(at)) {
       // Whether its home position lies after the gap, cyclically.
-      if (distance(placeOf(words[first + at]), at) < distance(gap, at)) continue;
+      if (distance(homePosition(words[first + at]), at) < distance(gap, at)) continue;
       words[first + gap] = words[first + at];
       words[first + gap + 1] = words[first + at + 1];
       gap = at;
@@ -195,9 +195,9 @@ class PagedPaths {
       this.#shift--;
     }
     const other = this.#newPage(depth);
-    const places = 1 << (32 - depth - this.#shift);
-    const start = ((hash >>> this.#shift) & -(2 * places)) + places;
-    this.#directory.fill(other, start, start + places);
+    const positions = 1 << (32 - depth - this.#shift);
+    const start = ((hash >>> this.#shift) & -(2 * positions)) + positions;
+    this.#directory.fill(other, start, start + positions);
     const first = firstWord(page);
     const words = this.#blocks[page >>> BLOCK_BITS];
     const entries = this.#entries;
@@ -212,7 +212,7 @@ class PagedPaths {
     const page = this.#directory[hash >>> this.#shift];
     const words = this.#blocks[page >>> BLOCK_BITS];
     const first = firstWord(page);
-    let at = placeOf(hash);
+    let at = homePosition(hash);
     while (words[first + at + 1] !== 0) at = after(at);
     words[first + at] = hash;
     words[first + at + 1] = slot;
@@ -224,8 +224,8 @@ class PagedPaths {
 const firstWord = (page: number): number => (page & ((1 << BLOCK_BITS) - 1)) * PAGE_WORDS;
 
 /** The home position of a hash in its page. */
-const placeOf = (hash: number): number => (hash << 1) & (PAGE_WORDS - 1);
+const homePosition = (hash: number): number => (hash << 1) & (PAGE_WORDS - 1);
 
-const after = (place: number): number => (place + 2) & (PAGE_WORDS - 1);
+const after = (position: number): number => (position + 2) & (PAGE_WORDS - 1);
 
 const distance = (from: number, to: number): number => (to - from) & (PAGE_WORDS - 1);

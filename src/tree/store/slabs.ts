@@ -6,9 +6,9 @@ const UNIT_BITS = 3;
 const SLAB_BITS = 15;
 const SLAB_UNITS = 1 << SLAB_BITS;
 /** A reference is a positive int32, which limits the number of slabs: 16 GiB in total. */
-const MOST_SLABS = 1 << (31 - SLAB_BITS);
+const MAX_SLABS = 1 << (31 - SLAB_BITS);
 /** The largest block, in bytes. */
-export const MOST_BLOCK = 8192;
+export const MAX_BLOCK = 8192;
 
 /** Blocks of one size. */
 class Slab {
@@ -29,11 +29,11 @@ class Slab {
     this.view = new DataView(this.words.buffer);
   }
 
-  get hasRoom(): boolean {
+  get hasFreeBlock(): boolean {
     return this.free !== 0 || this.fresh + this.units <= SLAB_UNITS;
   }
 
-  take(): number {
+  allocate(): number {
     this.used++;
     const unit = this.free - 1;
     if (unit >= 0) {
@@ -44,7 +44,7 @@ class Slab {
     return this.fresh - this.units;
   }
 
-  give(unit: number): void {
+  release(unit: number): void {
     this.used--;
     this.words[unit << 1] = this.free;
     this.free = unit + 1;
@@ -59,27 +59,27 @@ export class Slabs {
   /** By number. Number 0 is never used, so no reference is 0. */
   readonly #slabs: Slab[] = [new Slab(0)];
   /** The numbers of slabs that were dropped. */
-  readonly #gone: number[] = [];
+  readonly #freeNumbers: number[] = [];
   readonly #spare: Slab[] = [];
   /** By size in units: the slab that the next block comes from, and others with free blocks. */
-  readonly #current = new Int32Array((MOST_BLOCK >>> UNIT_BITS) + 1);
-  readonly #roomy = new Map<number, number[]>();
+  readonly #current = new Int32Array((MAX_BLOCK >>> UNIT_BITS) + 1);
+  readonly #partial = new Map<number, number[]>();
 
   /** Allocates a block of `size` bytes, up to {@link MAX_BLOCK}; returns 0 if no more slabs can be added. */
   alloc(size: number): number {
     const units = unitsFor(size);
     let number = this.#current[units];
-    if (number === 0 || !this.#slabs[number].hasRoom) {
-      number = this.#roomy.get(units)?.pop() ?? this.#add(units);
+    if (number === 0 || !this.#slabs[number].hasFreeBlock) {
+      number = this.#partial.get(units)?.pop() ?? this.#add(units);
       if (number === 0) return 0;
       this.#current[units] = number;
     }
-    return (number << SLAB_BITS) | this.#slabs[number].take();
+    return (number << SLAB_BITS) | this.#slabs[number].allocate();
   }
 
   #add(units: number): number {
-    const number = this.#gone.pop() ?? this.#slabs.length;
-    if (number === MOST_SLABS) return 0;
+    const number = this.#freeNumbers.pop() ?? this.#slabs.length;
+    if (number === MAX_SLABS) return 0;
     const slab = this.#spare.pop() ?? new Slab(SLAB_UNITS);
     slab.units = units;
     slab.fresh = 0;
@@ -91,16 +91,16 @@ export class Slabs {
   free(block: number): void {
     const number = block >>> SLAB_BITS;
     const slab = this.#slabs[number];
-    const { units, hasRoom } = slab;
-    slab.give(block & (SLAB_UNITS - 1));
+    const { units, hasFreeBlock } = slab;
+    slab.release(block & (SLAB_UNITS - 1));
     if (number === this.#current[units]) return;
-    let roomy = this.#roomy.get(units);
-    if (roomy === undefined) this.#roomy.set(units, (roomy = []));
-    if (!hasRoom) roomy.push(number);
+    let partial = this.#partial.get(units);
+    if (partial === undefined) this.#partial.set(units, (partial = []));
+    if (!hasFreeBlock) partial.push(number);
     if (slab.used > 0) return;
-    roomy.splice(roomy.indexOf(number), 1);
+    partial.splice(partial.indexOf(number), 1);
     this.#slabs[number] = this.#slabs[0];
-    this.#gone.push(number);
+    this.#freeNumbers.push(number);
     if (this.#spare.length < THRESHOLDS.spareSlabs) this.#spare.push(slab);
   }
 

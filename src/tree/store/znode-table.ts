@@ -35,7 +35,7 @@ export const PREVIOUS = STAT_WORDS + 5;
 export const CRC = STAT_WORDS + 6;
 const WORDS = STAT_WORDS + 7;
 /** The parent of a slot whose znode was deleted. */
-const NOBODY = -1;
+const DELETED = -1;
 /** Fewer children than this can be listed in a few milliseconds. */
 const MANY_CHILDREN = 10_000;
 
@@ -47,12 +47,12 @@ const TEXTS = 1;
 const CREATED = 2;
 const ROW_WORDS = 11;
 /** Each word's offset in a znode's row; 0 for words that are stored in the StatTable. */
-const PLACES = new Int32Array(WORDS);
-PLACES[ACL_KEY] = 6;
-PLACES[PARENT] = 7;
-PLACES[NEXT] = 8;
-PLACES[PREVIOUS] = 9;
-PLACES[CRC] = 10;
+const ROW_OFFSETS = new Int32Array(WORDS);
+ROW_OFFSETS[ACL_KEY] = 6;
+ROW_OFFSETS[PARENT] = 7;
+ROW_OFFSETS[NEXT] = 8;
+ROW_OFFSETS[PREVIOUS] = 9;
+ROW_OFFSETS[CRC] = 10;
 
 /** The offset of a slot's row within its page. */
 const rowOffset = (slot: number): number => (slot & (PAGE_ROWS - 1)) * ROW_WORDS;
@@ -214,20 +214,20 @@ export class ZnodeTable {
 
   /** Whether the slot has a znode. */
   isUsed(slot: number): boolean {
-    return this.get(slot, PARENT) !== NOBODY;
+    return this.get(slot, PARENT) !== DELETED;
   }
 
   /** One word of a znode: a stat word, or one such as {@link PARENT}. */
   get(slot: number, word: number): number {
-    const place = PLACES[word];
-    if (place !== 0) return this.#pages[slot >>> PAGE_BITS][rowOffset(slot) + place];
+    const offset = ROW_OFFSETS[word];
+    if (offset !== 0) return this.#pages[slot >>> PAGE_BITS][rowOffset(slot) + offset];
     return word === FIRST_CHILD ? this.#firstChild(slot) : this.words(slot)[word];
   }
 
   set(slot: number, word: number, value: number): void {
-    const place = PLACES[word];
-    if (place !== 0) {
-      this.#pages[slot >>> PAGE_BITS][rowOffset(slot) + place] = value;
+    const offset = ROW_OFFSETS[word];
+    if (offset !== 0) {
+      this.#pages[slot >>> PAGE_BITS][rowOffset(slot) + offset] = value;
       return;
     }
     const row = this.change(slot);
@@ -355,10 +355,10 @@ export class ZnodeTable {
   }
 
   /** The largest number of children that a znode has; 0 if none has many. */
-  get mostChildren(): number {
-    let most = 0;
-    for (const slot of this.#largeParents) most = Math.max(most, this.get(slot, CHILDREN));
-    return most;
+  get maxChildren(): number {
+    let max = 0;
+    for (const slot of this.#largeParents) max = Math.max(max, this.get(slot, CHILDREN));
+    return max;
   }
 
   /** The data size of a znode's descendants. */
@@ -394,7 +394,7 @@ export class ZnodeTable {
     this.#index.remove(path, slot);
     this.#bytes -= path.length + this.dataLength(slot);
     this.#texts.remove(this.#textsOf(slot));
-    this.set(slot, PARENT, NOBODY);
+    this.set(slot, PARENT, DELETED);
     this.set(slot, NEXT, this.#free);
     this.#free = slot;
     if (slot === this.#parent) this.#parent = 0;

@@ -1,5 +1,5 @@
 import { connect, type Session, type WatchEvent, ZabError } from 'zab-ensemble';
-import { answerCalls, tellParent } from '../../../examples/support/processes.ts';
+import { answerCalls, notifyParent } from '../../../examples/support/processes.ts';
 import { Load } from '../load.ts';
 import { type ClientHandlers, type MoveNote, monotonicNow } from './crowd.ts';
 
@@ -11,7 +11,7 @@ import { type ClientHandlers, type MoveNote, monotonicNow } from './crowd.ts';
 const loads: Load[] = [];
 const signals: Signals[] = [];
 
-const tell = (note: MoveNote): void => tellParent(note);
+const tell = (note: MoveNote): void => notifyParent(note);
 
 /** Begins a client; resolves when it has its session. */
 async function open(name: string, servers: string): Promise<void> {

@@ -1,7 +1,7 @@
 import type * as rules from '../../recipes/rules/barriers.ts';
 import type { RecipeMutant } from '../mutant.ts';
 
-const gathering = 'src/recipes/barriers/gathering.ts';
+const gathering = 'src/recipes/barriers/barrier-round.ts';
 
 export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
   {
@@ -9,7 +9,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'it may not know yet that the barrier was set',
     rule: 'barrier',
     file: 'src/recipes/barriers/barrier.ts',
-    find: '      await steadily(session, signal, () => session.sync(this.#path, { signal }));\n',
+    find: '      await retryOnConnectionLoss(session, signal, () => session.sync(this.#path, { signal }));\n',
     replace: '',
     seeds: 10,
   },
@@ -18,7 +18,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'a member may die or give up after the others have seen it',
     rule: 'doubleBarrier',
     file: gathering,
-    find: "members.map((name) => ({ type: 'check', path: inFolder(this.#folder, name) }));",
+    find: "members.map((name) => ({ type: 'check', path: childPath(this.#parent, name) }));",
     replace: '[];',
     seeds: 130,
   },

@@ -1,9 +1,9 @@
 import type * as rules from '../../recipes/rules/groups.ts';
 import type { RecipeMutant } from '../mutant.ts';
 
-const claim = 'src/recipes/groups/claim.ts';
+const claim = 'src/recipes/groups/path-claim.ts';
 const kept = 'src/recipes/groups/kept-znode.ts';
-const view = 'src/recipes/groups/folder-view.ts';
+const view = 'src/recipes/groups/children-view.ts';
 const choices = 'src/recipes/groups/choices.ts';
 
 export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
@@ -21,8 +21,8 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'others miss a process that lives',
     rule: 'group',
     file: kept,
-    find: '(isThere ? !isOf(session, znode?.stat ?? null) : znode === null)',
-    replace: '(!isThere && znode === null)',
+    find: '(isRegistered ? !isOwnedBy(session, znode?.stat ?? null) : znode === null)',
+    replace: '(!isRegistered && znode === null)',
     seeds: 10,
   },
   {
@@ -39,7 +39,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'two processes of one id delete the entries of each other for ever',
     rule: 'rivals',
     file: claim,
-    find: 'return this.#accepted === undefined || this.#makers.has(String(ephemeralOwner));',
+    find: 'return this.#accepted === undefined || this.#creators.has(String(ephemeralOwner));',
     replace: 'return true;',
     seeds: 10,
   },

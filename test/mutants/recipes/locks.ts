@@ -3,7 +3,7 @@ import type { RecipeMutant } from '../mutant.ts';
 
 type LockMutant = RecipeMutant<keyof typeof rules>;
 
-const line = 'src/recipes/locks/line.ts';
+const line = 'src/recipes/locks/ticket.ts';
 const hold = 'src/recipes/locks/hold.ts';
 const semaphore = 'src/recipes/locks/semaphore.ts';
 const pool = 'src/recipes/locks/lease-pool.ts';
@@ -93,8 +93,8 @@ const inLocks: readonly LockMutant[] = [
     why: 'two clients would wait for each other',
     rule: 'multiLock',
     file: multiLock,
-    find: 'this.#lines = sorted.map',
-    replace: 'this.#lines = paths.map',
+    find: 'this.#queues = sorted.map',
+    replace: 'this.#queues = paths.map',
     seeds: 10,
   },
   {
@@ -132,8 +132,8 @@ const inSemaphores: readonly LockMutant[] = [
     why: 'the lease and the place in the line change in one transaction',
     rule: 'semaphore',
     file: pool,
-    find: 'session.multi([...parents, lease, ...place.passing()])',
-    replace: 'place.pass().then(() => session.multi([...parents, lease]))',
+    find: 'session.multi([...parents, lease, ...ticket.passing()])',
+    replace: 'ticket.pass().then(() => session.multi([...parents, lease]))',
     seeds: 10,
   },
   {

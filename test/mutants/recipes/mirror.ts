@@ -1,7 +1,7 @@
 import type * as rules from '../../recipes/rules/mirror.ts';
 import type { RecipeMutant } from '../mutant.ts';
 
-const follower = 'src/recipes/mirror/follower.ts';
+const follower = 'src/recipes/mirror/subtree-tracker.ts';
 
 export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
   {
@@ -9,7 +9,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'the answer may be from before the change, and no other event follows',
     rule: 'mirror',
     file: follower,
-    find: '    else look.again = lists || look.again === true;\n',
+    find: '    else pending.again = lists || pending.again === true;\n',
     replace: '',
     seeds: 10,
   },
@@ -18,7 +18,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'servers do not repeat the events of a persistent watch',
     rule: 'mirror',
     file: follower,
-    find: "    if (type === 'overflow') return this.#survey();\n",
+    find: "    if (type === 'overflow') return this.#scan();\n",
     replace: "    if (type === 'overflow') return;\n",
     seeds: 10,
   },
@@ -27,7 +27,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'the parts of a transaction show one after the other',
     rule: 'mirror',
     file: follower,
-    find: "    if (this.#waiting.size + this.#looks.size > 0 || this.#session.state !== 'connected') return;\n",
+    find: "    if (this.#waiting.size + this.#pending.size > 0 || this.#session.state !== 'connected') return;\n",
     replace: "    if (this.#waiting.size > 0 || this.#session.state !== 'connected') return;\n",
     seeds: 10,
   },
@@ -36,7 +36,7 @@ export const mutants: readonly RecipeMutant<keyof typeof rules>[] = [
     why: 'they were deleted while there was no connection',
     rule: 'mirror',
     file: follower,
-    find: '      if (!this.#waiting.has(child) && !this.#looks.has(child)) this.#copy.missing(child);\n',
+    find: '      if (!this.#waiting.has(child) && !this.#pending.has(child)) this.#copy.missing(child);\n',
     replace: '',
     seeds: 10,
   },

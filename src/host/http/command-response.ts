@@ -1,0 +1,15 @@
+import { type Json, jsonText } from '../../admin/json.ts';
+import type { HttpRejection } from '../../admin/policy.ts';
+import type { HttpResponse } from './server.ts';
+
+/** The response to a command, in the format of ZooKeeper's admin server. */
+export const commandResponse = (fields: Readonly<Record<string, Json>>, status = 200): HttpResponse => ({
+  status,
+  type: 'application/json',
+  body: jsonText(fields),
+});
+
+export const commandRefusal =
+  (command: string) =>
+  ({ status, error }: HttpRejection): HttpResponse =>
+    commandResponse({ command, error }, status);

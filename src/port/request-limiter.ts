@@ -1,0 +1,68 @@
+import type { Clock } from '../seams/clock.ts';
+import { THRESHOLDS } from '../util/thresholds.ts';
+
+/** A connection that has paused reading until there is capacity. */
+export interface PausedConnection {
+  resume(): void;
+}
+
+/**
+ * Backpressure: limits the pending requests of all connections together. At the limit, connections pause reading. They
+ * resume in the order in which they paused.
+ */
+export class RequestLimiter {
+  /** The number of pending requests. */
+  requests = 0;
+  #bytes = 0;
+  readonly #maxRequests: number;
+  readonly #clock: Clock;
+  readonly #waiting = new Set<PausedConnection>();
+  #wakeScheduled = false;
+
+  constructor(clock: Clock, maxRequests: number) {
+    this.#clock = clock;
+    this.#maxRequests = maxRequests;
+  }
+
+  get isFull(): boolean {
+    return this.requests >= this.#maxRequests || this.#bytes >= THRESHOLDS.portRequestBytes;
+  }
+
+  enter(bytes: number): void {
+    this.requests++;
+    this.#bytes += bytes;
+  }
+
+  leave(bytes: number): void {
+    this.requests--;
+    this.#bytes -= bytes;
+    if (this.#waiting.size === 0 || this.#wakeScheduled || this.isFull) return;
+    this.#wakeScheduled = true;
+    this.#clock.defer(this.#wake);
+  }
+
+  /** Calls the connection's `resume` when there is capacity again. */
+  wait(connection: PausedConnection): void {
+    this.#waiting.add(connection);
+  }
+
+  isWaiting(connection: PausedConnection): boolean {
+    return this.#waiting.has(connection);
+  }
+
+  forget(connection: PausedConnection): void {
+    this.#waiting.delete(connection);
+  }
+
+  /**
+   * The connection that has waited longest goes first. If it reaches the limit again, it moves to the back of the
+   * queue, so a client that never stops sending does not starve the others.
+   */
+  readonly #wake = (): void => {
+    this.#wakeScheduled = false;
+    for (const connection of [...this.#waiting]) {
+      if (this.isFull) return;
+      if (this.#waiting.delete(connection)) connection.resume();
+    }
+  };
+}

@@ -1,0 +1,72 @@
+import type { Session } from '../../api/session.ts';
+import { getOrAdd } from '../../util/get-or-add.ts';
+import type { QueueEntry } from './entries.ts';
+import { Listing } from './listing.ts';
+
+/** A ticket as later tickets of the same session see it. */
+export interface Neighbour {
+  readonly entry: QueueEntry;
+  /** Resolves to whether it got its turn. */
+  readonly hasTurn: Promise<boolean>;
+}
+
+const queues = new WeakMap<Session, Map<string, SharedWaitQueue>>();
+
+/**
+ * State shared by one session's tickets in one wait queue, for as long as any exist. Without it, each of a thousand
+ * tasks would read a list of a thousand names.
+ */
+export class SharedWaitQueue {
+  /** The newest ticket, while it is in the queue. */
+  tail: Neighbour | undefined;
+  readonly #session: Session;
+  readonly #parent: string;
+  #tickets = 0;
+  /** Counts the calls of `now`. */
+  #time = 0;
+  #latest: { readonly listing: Promise<Listing>; sentAt: number } | undefined;
+
+  private constructor(session: Session, parent: string) {
+    this.#session = session;
+    this.#parent = parent;
+  }
+
+  /** Each call must be paired with a call of `leave`. */
+  static join(session: Session, parent: string): SharedWaitQueue {
+    const all = getOrAdd(queues, session, () => new Map<string, SharedWaitQueue>());
+    const queue = getOrAdd(all, parent, () => new SharedWaitQueue(session, parent));
+    queue.#tickets++;
+    return queue;
+  }
+
+  get isShared(): boolean {
+    return this.#tickets > 1;
+  }
+
+  leave(): void {
+    if (--this.#tickets === 0) queues.get(this.#session)?.delete(this.#parent);
+  }
+
+  /** A logical time that is later than every listing requested so far. */
+  now(): number {
+    return ++this.#time;
+  }
+
+  /** A listing that was requested after `time`. Calls in the same turn of the event loop share a request. */
+  listing(time: number): Promise<Listing> {
+    if (this.#latest !== undefined && this.#latest.sentAt >= time) return this.#latest.listing;
+    const listing = Promise.resolve().then(() => {
+      latest.sentAt = this.#time;
+      return Listing.read(this.#session, this.#parent);
+    });
+    listing.catch(() => {});
+    const latest = { listing, sentAt: Number.POSITIVE_INFINITY };
+    this.#latest = latest;
+    return listing;
+  }
+
+  /** Frees the listing unless another ticket might need it. */
+  trim(): void {
+    if (!this.isShared) this.#latest = undefined;
+  }
+}

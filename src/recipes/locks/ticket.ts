@@ -1,0 +1,270 @@
+import type { DataInput, MultiOperation } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
+import { ZabError } from '../../model/errors.ts';
+import { childStats } from '../child-stats.ts';
+import { awaitCleanup } from '../cleanup.ts';
+import { childPath, createOnce, type OwnZnode, remove, split } from '../own-znode.ts';
+import { inContainers, withParent } from '../parents.ts';
+import { DeletedError, Presence } from '../presence.ts';
+import { retryOnConnectionLoss, until } from '../waits.ts';
+import { watchedZnode, znodeWhen } from '../watched-state.ts';
+import { areAdjacent, compare, type EntryKind, entryOf, hasMark, isEntry, type QueueEntry } from './entries.ts';
+import { handedOver, handingOver, handOver, wakeLocalWaiters } from './hand-over.ts';
+import type { Listing } from './listing.ts';
+import { type Neighbour, SharedWaitQueue } from './shared-wait-queue.ts';
+
+/**
+ * Receives a function that describes what a call is waiting for, for its timeout error.
+ *
+ * Not part of the public API.
+ *
+ * @internal
+ */
+export type Report = (cause: () => string) => void;
+
+/** The parameters of one wait. */
+interface Turn {
+  readonly kind: EntryKind;
+  readonly family: readonly string[];
+  readonly isBlocking: boolean;
+  readonly signal: AbortSignal;
+  readonly report: Report | undefined;
+}
+
+/** The nearest blocking entry. */
+interface Predecessor {
+  readonly name: string;
+  /** Whether it is the only blocking entry. */
+  readonly isOnly: boolean;
+}
+
+/** The name prefixes of entries created by Curator, kazoo and this library. Other znodes rarely match. */
+const GENERATED = /^(?:_c_|[\da-f]{12})/;
+
+/** A position in a wait queue: an ephemeral sequential znode. Its predecessors determine when its turn comes. */
+export class Ticket implements OwnZnode {
+  readonly path: string;
+  readonly czxid: OwnZnode['czxid'];
+  readonly #session: Session;
+  readonly #parent: string;
+  readonly #entry: QueueEntry;
+  readonly #queue: SharedWaitQueue;
+  /** Only a listing requested after this logical time of the shared queue is valid. */
+  #since: number;
+  #presence: Presence | undefined;
+  #asNeighbour: Neighbour | undefined;
+  #hasLeft = false;
+  /** Whether its turn proves that all predecessors are gone. A reader's turn does not. */
+  #isExclusive = false;
+  /** Whether later waiters might have seen other entries ahead of this one, and so need the hand-over signal. */
+  #mustSignal = false;
+
+  private constructor(session: Session, { path, czxid }: OwnZnode, queue: SharedWaitQueue, since: number) {
+    const [parent, name] = split(path);
+    this.path = path;
+    this.czxid = czxid;
+    this.#session = session;
+    this.#parent = parent;
+    this.#entry = { ...entryOf(name)!, czxid };
+    this.#queue = queue;
+    this.#since = since;
+  }
+
+  /**
+   * Joins the end of the queue. `prefix` must be unique to this call. Missing parents are created, as containers if
+   * `hasContainers` is set.
+   */
+  static async take(
+    session: Session,
+    parent: string,
+    prefix: string,
+    data: DataInput,
+    signal?: AbortSignal,
+    hasContainers = false,
+  ): Promise<Ticket> {
+    const queue = SharedWaitQueue.join(session, parent);
+    let since = 0;
+    const sent = (): void => {
+      since = queue.now();
+      // Pipeline the listing directly after the create, without waiting for its reply.
+      if (!queue.isShared) queue.listing(since);
+    };
+    const create = (parents?: readonly MultiOperation[]): Promise<OwnZnode> =>
+      createOnce(session, childPath(parent, prefix), data, { mode: 'ephemeralSequential', parents }, signal, sent);
+    try {
+      const own = await (hasContainers
+        ? inContainers(session, parent, create, 'data')
+        : withParent(session, parent, create, signal));
+      return new Ticket(session, own, queue, since);
+    } catch (error) {
+      queue.leave();
+      throw error;
+    }
+  }
+
+  /** Watches the znode from first use until the ticket is discarded. */
+  get presence(): Presence {
+    return (this.#presence ??= new Presence(this.#session, this.path, () => this.forget()));
+  }
+
+  /**
+   * Resolves to true when no entry that blocks `kind` precedes this ticket. Otherwise a non-blocking call leaves the
+   * queue and resolves to false. An aborted wait also leaves the queue. `family` lists the markers of all entries
+   * allowed in this queue. Rejects with a `DeletedError` if the znode is deleted.
+   */
+  async turn(
+    kind: EntryKind,
+    family: readonly string[],
+    signal?: AbortSignal,
+    isBlocking = true,
+    report?: Report,
+  ): Promise<boolean> {
+    this.#isExclusive = family.every((mark) => kind.waitsFor.includes(mark));
+    const neighbour = this.#queue.tail;
+    const { presence } = this;
+    const hasTurn = presence.during(signal, async (limit) => {
+      if (!(await this.#advance({ kind, family, isBlocking, signal: limit, report }, neighbour))) return false;
+      await presence.confirm(limit);
+      return true;
+    });
+    this.#queue.tail = this.#asNeighbour = { entry: this.#entry, hasTurn: hasTurn.catch(() => false) };
+    try {
+      if (await hasTurn) return true;
+    } catch (error) {
+      this.leave().catch(() => {});
+      throw error;
+    }
+    await until(signal, awaitCleanup(this.#session, this.leave()));
+    return false;
+  }
+
+  /** Resolves to true when no blocking entry remains. */
+  async #advance(turn: Turn, neighbour: Neighbour | undefined): Promise<boolean> {
+    const floor = neighbour && turn.isBlocking && (await this.#follow(turn, neighbour)) ? neighbour.entry : undefined;
+    if (floor !== undefined && areAdjacent(floor, this.#entry)) return true;
+    for (let isFirst = neighbour === undefined || floor !== undefined; ; isFirst = false) {
+      const predecessor = await this.#predecessor(turn, floor, isFirst && turn.isBlocking);
+      if (predecessor === undefined) return true;
+      if (!turn.isBlocking) return false;
+      // No new entry can precede this ticket.
+      if ((await this.#awaitDeletion(turn, predecessor.name)) || predecessor.isOnly) return true;
+    }
+  }
+
+  /**
+   * Waits for an earlier ticket of the same session, which needs no listing. Resolves to true if neither that ticket
+   * nor any predecessor still blocks this one.
+   */
+  async #follow(turn: Turn, { entry, hasTurn }: Neighbour): Promise<boolean> {
+    const { kind, signal, report } = turn;
+    if (compare(entry, this.#entry) >= 0) return false;
+    if (hasMark(entry, kind.waitsFor)) return this.#awaitDeletion(turn, entry.name);
+    if (!hasMark(entry, [kind.mark]) || !areAdjacent(entry, this.#entry)) return false;
+    report?.(() => 'queued behind a writer');
+    // If the other reader still exists, the parent was not recreated between the two tickets.
+    return (
+      (await until(signal, hasTurn)) &&
+      (await znodeWhen(this.#session, childPath(this.#parent, entry.name), () => true, signal)) !== null
+    );
+  }
+
+  /** Waits until an entry is gone. Resolves to true if it handed over, which means that it had no predecessor. */
+  async #awaitDeletion({ signal, report }: Turn, name: string): Promise<boolean> {
+    const path = childPath(this.#parent, name);
+    this.#mustSignal = this.#isExclusive;
+    report?.(() => {
+      const label = watchedZnode(this.#session, path)?.text();
+      return `queued behind ${label ? `${JSON.stringify(label.slice(0, 100))} (${name})` : name}`;
+    });
+    if (await handedOver(this.#session, path, signal)) return true;
+    this.presence.recheck();
+    return false;
+  }
+
+  /**
+   * Separate from `#advance`, which would otherwise retain the listing while it waits. `mayGuess` saves a request, but
+   * the result might be already deleted or not an entry.
+   */
+  async #predecessor(
+    { kind, family, signal }: Turn,
+    floor: QueueEntry | undefined,
+    mayGuess: boolean,
+  ): Promise<Predecessor | undefined> {
+    const blockers = (await this.#checkedListing(family, signal)).select(kind.waitsFor);
+    const [nearest, second] = blockers.before(this.#entry, floor);
+    if (nearest === undefined) return undefined;
+    if (mayGuess && GENERATED.test(nearest.name)) return { name: nearest.name, isOnly: second === undefined };
+    this.#mustSignal = this.#isExclusive;
+    for await (const [{ name, index }, stat] of childStats(
+      this.#session,
+      this.#parent,
+      blockers.before(this.#entry, floor),
+      signal,
+    )) {
+      if (stat !== null && isEntry(name, stat)) return { name, isOnly: second === undefined };
+      blockers.drop(index);
+    }
+    return undefined;
+  }
+
+  /** The blocking entries. Throws if this ticket is gone, or is in the queue of another recipe. */
+  async before(kind: EntryKind, family: readonly string[], signal?: AbortSignal): Promise<readonly QueueEntry[]> {
+    const blockers = (await this.#checkedListing(family, signal)).select(kind.waitsFor);
+    this.#since = this.#queue.now();
+    return blockers.entries.slice(0, blockers.rankOf(this.#entry));
+  }
+
+  /** A listing that includes this ticket. Throws if the queue belongs to another recipe. */
+  async #checkedListing(family: readonly string[], signal?: AbortSignal): Promise<Listing> {
+    const listing = await this.#read(family, signal);
+    this.#queue.trim();
+    const intruder = await until(signal, listing.intruder(family));
+    if (intruder === undefined || compare(intruder, this.#entry) > 0) return listing;
+    const what = `BAD_ARGUMENTS: ${this.#parent} is used by another recipe or layout: it contains ${intruder.name}`;
+    throw new ZabError('BAD_ARGUMENTS', what, 'not-done', this.#parent);
+  }
+
+  async #read(family: readonly string[], signal?: AbortSignal): Promise<Listing> {
+    for (let isSynced = false; ; isSynced = true) {
+      const listing = await until(signal, this.#queue.listing(this.#since));
+      if (listing.select(family).has(this.#entry)) return listing;
+      if (isSynced) throw new DeletedError(this.path);
+      // The sync fails if the session has ended. Otherwise the server might have been lagging.
+      await retryOnConnectionLoss(this.#session, signal, () => this.#session.sync(this.#parent, { signal }));
+      this.#since = this.#queue.now();
+    }
+  }
+
+  /** Leaves the queue without having had a turn. Resolves when the znode is gone. */
+  leave(): Promise<void> {
+    this.forget();
+    return remove(this.#session, this.path);
+  }
+
+  /** Passes the turn to the next waiter. Resolves when the znode is gone. */
+  pass(): Promise<void> {
+    this.forget();
+    return this.#mustSignal ? handOver(this.#session, this.path) : this.leave();
+  }
+
+  /** Like {@link pass}, after a hold: a next waiter in the same session gets its turn immediately. */
+  release(): Promise<void> {
+    this.forget();
+    wakeLocalWaiters(this.#session, this.path, this.#isExclusive);
+    return this.pass();
+  }
+
+  /** {@link pass} as operations of a transaction. Call {@link forget} afterwards. */
+  passing(): MultiOperation[] {
+    return this.#mustSignal ? handingOver(this.path) : [{ type: 'delete', path: this.path }];
+  }
+
+  /** Frees the ticket's resources in this process. */
+  forget(): void {
+    if (this.#hasLeft) return;
+    this.#hasLeft = true;
+    this.#presence?.[Symbol.dispose]();
+    if (this.#queue.tail === this.#asNeighbour) this.#queue.tail = undefined;
+    this.#queue.leave();
+  }
+}

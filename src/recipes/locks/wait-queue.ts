@@ -1,0 +1,72 @@
+import type { DataInput } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
+import { ZabError } from '../../model/errors.ts';
+import type { Clock } from '../../seams/clock.ts';
+import { systemClock } from '../../seams/system-clock.ts';
+import { checkedPath } from '../../session/arguments.ts';
+import { copyOfData } from '../../session/copies.ts';
+import { uniqueId } from '../own-znode.ts';
+import { type Contender, contendersIn } from './contenders.ts';
+import type { EntryKind } from './entries.ts';
+import { LAYOUTS, type Layout, type QueueLayout } from './layouts.ts';
+import { type Report, Ticket } from './ticket.ts';
+
+/** Options of locks and semaphores. */
+export interface LockOptions {
+  /** Identifies this client in `contenders()` and in the timeout errors of other clients. @default '' */
+  readonly label?: DataInput;
+  /** @default 'curator' */
+  readonly layout?: Layout;
+  /** @default the system clock */
+  readonly clock?: Clock;
+}
+
+/** The naming scheme of a layout. Throws BAD_ARGUMENTS for an unknown layout. */
+export function layoutOf(layout: Layout = 'curator'): QueueLayout {
+  if (Object.hasOwn(LAYOUTS, layout)) return LAYOUTS[layout];
+  const known = Object.keys(LAYOUTS).join(' or ');
+  throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS: the layout must be ${known}, not ${String(layout)}`);
+}
+
+/** The wait queue of a lock: joins it, and lists its contenders. */
+export class WaitQueue {
+  readonly path: string;
+  readonly #label: DataInput;
+  readonly #clock: Clock;
+  readonly #layout: QueueLayout;
+  readonly #kind: EntryKind;
+  readonly #kinds: readonly EntryKind[];
+  readonly #family: readonly string[];
+
+  /** `kinds` lists all kinds of entry allowed in the queue, including `kind`. */
+  constructor(
+    path: string,
+    { label, layout, clock }: LockOptions,
+    kind: EntryKind,
+    kinds: readonly EntryKind[] = [kind],
+  ) {
+    this.path = checkedPath(path);
+    // Curator fails to list contenders if the data of one is null.
+    this.#label = copyOfData(label ?? '');
+    this.#clock = clock ?? systemClock();
+    this.#layout = layoutOf(layout);
+    this.#kind = kind;
+    this.#kinds = kinds;
+    this.#family = kinds.map(({ mark }) => mark);
+  }
+
+  /**
+   * Joins the end of the queue and waits for its turn. A non-blocking call resolves to undefined instead of waiting.
+   * Rejects with a `DeletedError` if its znode is deleted.
+   */
+  async take(session: Session, signal: AbortSignal, isBlocking: boolean, report?: Report): Promise<Ticket | undefined> {
+    const { before, after, hasContainers } = this.#layout;
+    const prefix = `${before}${uniqueId(session, this.#clock.wall())}${after}${this.#kind.mark}`;
+    const ticket = await Ticket.take(session, this.path, prefix, this.#label, signal, hasContainers);
+    return (await ticket.turn(this.#kind, this.#family, signal, isBlocking, report)) ? ticket : undefined;
+  }
+
+  contenders(session: Session, signal: AbortSignal): Promise<Contender[]> {
+    return contendersIn(session, this.path, this.#kinds, signal);
+  }
+}

@@ -1,0 +1,280 @@
+import type { ReadOptions } from '../../api/operations.ts';
+import type { Session } from '../../api/session.ts';
+import type { WatchEvent } from '../../api/watches.ts';
+import { ZabError } from '../../model/errors.ts';
+import type { Clock, TimerHandle } from '../../seams/clock.ts';
+import { outer, parentOf } from '../../tree/paths.ts';
+import type { ZnodeData } from '../../tree/znode-data.ts';
+import { childPath } from '../own-znode.ts';
+import { isOver, retryOnConnectionLoss, sleep } from '../waits.ts';
+import type { TreeCopy } from './tree-copy.ts';
+
+/** The maximum number of reads in flight. More would delay the session's other calls. */
+const MAX_READS = 256;
+/** The delay before a failed read is retried, in ms. */
+const RETRY_PAUSE = 10;
+
+/** A read of one znode that is in flight. */
+interface PendingRead {
+  /** Whether it lists the children even if they are known. */
+  readonly lists: boolean;
+  /**
+   * Set if the znode changed after the read was sent, so that the reply might be stale. The value is `lists` for the
+   * next read.
+   */
+  again?: boolean;
+}
+
+interface ReadReply {
+  readonly znode: ZnodeData;
+  readonly names?: readonly string[];
+}
+
+/** What a follower reports. */
+export interface TrackerHost {
+  /** The copy has everything up to the session's `lastZxid`. */
+  complete(): void;
+  /** The copy has not been complete at any moment for `maxDelay`. */
+  delayed(): void;
+  /** A znode cannot be read. It and its descendants are omitted from the copy. */
+  unreadable(error: ZabError): void;
+  /** Reading has stopped because of this error. */
+  failed(error: unknown): void;
+}
+
+export interface TrackerOptions {
+  readonly clock: Clock;
+  readonly maxDelay: number;
+}
+
+/**
+ * Keeps a copy of a subtree up to date through one session. It reads every znode once, and again whenever a watch
+ * reports a change to it.
+ *
+ * A session receives the event of a change before any reply that reflects that change or a later one. So when nothing
+ * remains to be read, the copy equals the subtree at the session's `lastZxid`.
+ */
+export class SubtreeTracker {
+  readonly #session: Session;
+  readonly #root: string;
+  readonly #copy: TreeCopy;
+  readonly #host: TrackerHost;
+  readonly #options: TrackerOptions;
+  #hasBegun = false;
+  /** False before the first full scan and after `stop`, when events are ignored. */
+  #isActive = false;
+  readonly #ending = new AbortController();
+  /** The znodes to read, in order, and whether to list their children even if they are known. */
+  readonly #waiting = new Map<string, boolean>();
+  /** Dequeues from `#waiting`. A new iterator each time would have to skip all deleted entries. */
+  #queue = this.#waiting.entries();
+  readonly #pending = new Map<string, PendingRead>();
+  #reads = 0;
+  #timer: TimerHandle | null = null;
+  #stopWatch = (): void => {};
+  /** Requests one-shot watches if the server does not support recursive ones. */
+  #readOptions: ReadOptions | undefined;
+
+  constructor(session: Session, root: string, copy: TreeCopy, host: TrackerHost, options: TrackerOptions) {
+    this.#session = session;
+    this.#root = root;
+    this.#copy = copy;
+    this.#host = host;
+    this.#options = options;
+  }
+
+  /**
+   * Starts, or resumes after a connection loss. The session must be connected. Always results in `complete`, even if
+   * nothing changed.
+   */
+  resume(): void {
+    if (this.#isActive) return this.#want(this.#root, false);
+    if (this.#hasBegun) return;
+    this.#hasBegun = true;
+    this.#begin().catch((error: unknown) => {
+      // A ZabError means that the session has ended, which its owner already knows.
+      if (!(error instanceof ZabError)) this.#host.failed(error);
+    });
+  }
+
+  /** Watches the subtree, syncs the server and starts reading. */
+  async #begin(): Promise<void> {
+    this.#stopWatch = this.#session.watch(this.#root, this.#changed, { recursive: true });
+    const probe = this.#session.watch(this.#root, { recursive: true, capacity: 1 });
+    let isRefused = false;
+    const listen = (): void => void probe.next().then(({ done }) => (done ? (isRefused = true) : listen()));
+    listen();
+    // A lagging server would roll the copy back to before what an earlier session read. The reply to the sync also
+    // arrives after the reply to the watch.
+    await this.#sync();
+    if (isRefused) this.#readOptions = { watch: this.#changed };
+    void probe.return?.();
+    this.#isActive = true;
+    this.#scan();
+  }
+
+  stop(): void {
+    this.#isActive = false;
+    this.#ending.abort();
+    this.#stopWatch();
+    this.#setTimer(false);
+  }
+
+  /** Results in `complete` with everything committed before this call, unless the session is lost. */
+  async refresh(): Promise<void> {
+    await this.#sync().catch(() => {});
+    this.resume();
+  }
+
+  async #sync(): Promise<void> {
+    const { signal } = this.#ending;
+    for (;;) {
+      try {
+        return await retryOnConnectionLoss(this.#session, signal, () => this.#session.sync(this.#root, { signal }));
+      } catch (error) {
+        if (!(error instanceof ZabError) || signal.aborted || isOver(this.#session)) throw error;
+        await sleep(this.#options.clock, RETRY_PAUSE, signal);
+      }
+    }
+  }
+
+  /** Reads the whole subtree. */
+  #scan(): void {
+    this.#waiting.clear();
+    this.#pending.clear();
+    this.#copy.forget();
+    this.#want(this.#root, true);
+  }
+
+  readonly #changed = ({ type, path }: WatchEvent): void => {
+    if (!this.#isActive) return;
+    if (type === 'overflow') return this.#scan();
+    if (path === this.#root) return this.#want(path, false);
+    if (type === 'deleted') {
+      // Another event follows if it is recreated, so memory is only used for znodes that exist.
+      this.#waiting.delete(path);
+      this.#pending.delete(path);
+      this.#copy.missing(path);
+    } else this.#want(path, false);
+    // The parent's Stat has changed too.
+    if (type === 'created' || type === 'deleted') this.#want(outer(parentOf(path)), false);
+  };
+
+  /** Schedules a read of a znode, or a second one if a read is in flight. */
+  #want(path: string, lists: boolean): void {
+    const pending = this.#pending.get(path);
+    if (pending === undefined) this.#waiting.set(path, lists || this.#waiting.get(path) === true);
+    else pending.again = lists || pending.again === true;
+    if (this.#timer === null) this.#setTimer(true);
+    this.#fillWindow();
+  }
+
+  readonly #fillWindow = (): void => {
+    while (this.#reads < MAX_READS && this.#waiting.size > 0 && this.#isActive && this.#session.state === 'connected') {
+      const next = this.#queue.next();
+      if (next.done) this.#queue = this.#waiting.entries();
+      else this.#fetch(...next.value).catch((error: unknown) => this.#host.failed(error));
+    }
+  };
+
+  async #fetch(path: string, lists: boolean): Promise<void> {
+    const pending: PendingRead = { lists };
+    const counts = (): boolean => this.#isActive && this.#pending.get(path) === pending;
+    this.#waiting.delete(path);
+    this.#pending.set(path, pending);
+    this.#reads++;
+    try {
+      const { znode, names } =
+        this.#readOptions === undefined ? await this.#read(path, lists) : await this.#readAndWatch(path);
+      if (counts()) {
+        this.#copy.found(path, znode);
+        if (names !== undefined) this.#compare(path, names, lists);
+      }
+    } catch (error) {
+      if (counts()) await this.#failed(path, pending, error);
+    }
+    // Deferred to the end of the turn: in-process reads complete immediately, and thousands in a row would block the
+    // event loop.
+    this.#options.clock.defer(this.#release);
+    if (!counts()) return;
+    this.#pending.delete(path);
+    if (pending.again !== undefined) this.#want(path, pending.again);
+    else this.#checkComplete();
+  }
+
+  readonly #release = (): void => {
+    this.#reads--;
+    this.#fillWindow();
+  };
+
+  /** Reads a znode, with the names of its children if it is new or `lists` is true. */
+  async #read(path: string, lists: boolean): Promise<ReadReply> {
+    const znode = await this.#session.getData(path);
+    if (!lists && this.#copy.has(path)) return { znode };
+    return { znode, names: znode.stat.numChildren === 0 ? [] : (await this.#session.getChildren(path)).children };
+  }
+
+  /** Like `#read`, with one-shot watches. The data is read last, so that its Stat is not older than the names. */
+  async #readAndWatch(path: string): Promise<ReadReply> {
+    // Parents report new children. A missing root needs a watch of its own for its creation.
+    if (path === this.#root) await this.#session.exists(path, this.#readOptions);
+    const { children } = await this.#session.getChildren(path, this.#readOptions);
+    return { znode: await this.#session.getData(path, this.#readOptions), names: children };
+  }
+
+  /** Reads the new children, or all of them during a full scan, and removes the deleted ones. */
+  #compare(path: string, names: readonly string[], isScan: boolean): void {
+    const left = new Set(this.#copy.childrenOf(path));
+    for (const name of names) {
+      const child = childPath(path, name);
+      left.delete(name);
+      if (isScan || !(this.#copy.has(child) || this.#pending.has(child))) this.#want(child, isScan);
+    }
+    for (const name of left) {
+      const child = childPath(path, name);
+      // A child created after the listing has been reported by the watch and is about to be read.
+      if (!this.#waiting.has(child) && !this.#pending.has(child)) this.#copy.missing(child);
+    }
+  }
+
+  async #failed(path: string, pending: PendingRead, error: unknown): Promise<void> {
+    if (!(error instanceof ZabError)) throw error;
+    if (error.code === 'NO_NODE') this.#copy.missing(path);
+    else if (error.code === 'NO_AUTH' || error.code === 'BAD_ARGUMENTS') {
+      this.#copy.missing(path);
+      this.#host.unreadable(error);
+    } else if (error.code === 'MARSHALLING_ERROR') {
+      // Omitting the znode would mean requesting the same oversized reply after each change below it.
+      this.#host.unreadable(error);
+      this.#host.failed(error);
+    } else {
+      // The session is disconnected, has too many calls in flight, or has ended.
+      await sleep(this.#options.clock, RETRY_PAUSE);
+      pending.again = pending.lists || pending.again === true;
+    }
+  }
+
+  #checkComplete(): void {
+    if (this.#waiting.size + this.#pending.size > 0 || this.#session.state !== 'connected') return;
+    this.#setTimer(false);
+    this.#host.complete();
+  }
+
+  /** The timer runs while reads are outstanding. */
+  #setTimer(runs: boolean): void {
+    const { clock, maxDelay } = this.#options;
+    if (this.#timer !== null) clock.clearTimer(this.#timer);
+    this.#timer = null;
+    if (!runs || maxDelay === Number.POSITIVE_INFINITY) return;
+    this.#timer = clock.setTimer(maxDelay, () => {
+      this.#setTimer(true);
+      if (this.#session.state === 'connected' && !this.#isScanning) this.#host.delayed();
+    });
+  }
+
+  get #isScanning(): boolean {
+    for (const lists of this.#waiting.values()) if (lists) return true;
+    for (const { lists } of this.#pending.values()) if (lists) return true;
+    return false;
+  }
+}

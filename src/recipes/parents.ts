@@ -1,0 +1,105 @@
+import type { CreateMode, DataInput, MultiOperation } from '../api/operations.ts';
+import type { Session } from '../api/session.ts';
+import type { WatchEvent } from '../api/watches.ts';
+import { ZabError } from '../model/errors.ts';
+import { childPath, split } from './own-znode.ts';
+import { retryOnConnectionLoss } from './waits.ts';
+
+/** Calls `write`, which creates a child of `parent`. If the parent is missing, creates it and retries. */
+export async function withParent<T>(
+  session: Session,
+  parent: string,
+  write: () => Promise<T>,
+  signal?: AbortSignal,
+  data?: DataInput,
+): Promise<T> {
+  for (;;) {
+    try {
+      return await write();
+    } catch (error) {
+      if (!(error instanceof ZabError) || error.code !== 'NO_NODE' || split(error.path ?? '')[0] !== parent)
+        throw error;
+      await createParent(session, parent, signal, data);
+    }
+  }
+}
+
+/**
+ * Creates a parent znode and its ancestors unless it exists. `data` defaults to empty rather than null, because kazoo's
+ * semaphore fails on a parent whose data is null.
+ */
+export async function createParent(
+  session: Session,
+  parent: string,
+  signal?: AbortSignal,
+  data: DataInput = '',
+): Promise<void> {
+  try {
+    await retryOnConnectionLoss(session, signal, () => session.createPath(parent, data, { signal }));
+  } catch (error) {
+    if (!(error instanceof ZabError) || error.code !== 'NODE_EXISTS') throw error;
+  }
+}
+
+/**
+ * A child that prevents the removal of a container. Curator sorts it after all lock entries, so it blocks no client.
+ */
+const ANCHOR = 'persistent';
+
+/** Makes a container permanent as soon as a client stores data in it. The data would otherwise be deleted with it. */
+function keepWhenWritten(session: Session, path: string): void {
+  let isKept = false;
+  // An event alone proves nothing: after a reconnect, a recreated container is reported as changed.
+  const watch = ({ type }: WatchEvent): void => {
+    if (type !== 'deleted' && !isKept) check().catch(() => {});
+  };
+  const check = (): Promise<void> =>
+    retryOnConnectionLoss(session, undefined, async () => {
+      const { stat } = await session.getData(path, { watch });
+      if (stat.version === 0) return;
+      await session.create(childPath(path, ANCHOR), '');
+      isKept = true;
+    });
+  check().catch(() => {});
+}
+
+/**
+ * Calls `write`, which creates a child of `parent`, until the parents exist. `write` must put the operations that it
+ * receives at the start of its transaction. They create the missing parents as containers, which the leader removes
+ * when they are empty.
+ *
+ * A single transaction is needed for two reasons: the leader cannot remove a container before the child exists, and a
+ * crashed client cannot leave a container that never had a child, which would never be removed.
+ *
+ * With `mayHave: 'data'`, `parent` itself becomes permanent when it is given data, like its ancestors. That adds a
+ * child, so it is unsuitable where children are counted.
+ */
+export async function inContainers<T>(
+  session: Session,
+  parent: string,
+  write: (parents: readonly MultiOperation[]) => Promise<T>,
+  mayHave?: 'data',
+): Promise<T> {
+  let mode: CreateMode = 'container';
+  /** The outermost comes first. */
+  const missing: string[] = [];
+  for (;;) {
+    try {
+      // Not null, because kazoo's semaphore fails on a parent whose data is null.
+      const result = await write(
+        missing.map((path): MultiOperation => ({ type: 'create', path, data: path === parent ? '' : null, mode })),
+      );
+      for (const path of missing)
+        if (mode === 'container' && (path !== parent || mayHave === 'data')) keepWhenWritten(session, path);
+      return result;
+    } catch (error) {
+      if (!(error instanceof ZabError)) throw error;
+      const { code, path = '' } = error;
+      const next = missing.length === 0 ? parent : split(missing[0])[0];
+      if (code === 'NO_NODE' && split(path)[0] === next && next !== '/') missing.unshift(next);
+      else if (code === 'NODE_EXISTS' && missing.includes(path)) missing.splice(0, missing.indexOf(path) + 1);
+      else if (code === 'UNIMPLEMENTED' && mode === 'container') mode = 'persistent';
+      else throw error;
+    }
+  }
+}

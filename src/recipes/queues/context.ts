@@ -1,0 +1,15 @@
+import type { Session } from '../../api/session.ts';
+import type { Clock } from '../../seams/clock.ts';
+import { ExactlyOnce } from '../exactly-once.ts';
+import type { QueueParents } from './layout.ts';
+
+/** What a session needs to operate on a queue. */
+export interface QueueContext {
+  readonly session: Session;
+  readonly parents: QueueParents;
+  readonly clock: Clock;
+}
+
+/** A session's transactions on a queue. Each is applied exactly once, even if its reply is lost. */
+export const transactions = ({ session, parents, clock }: QueueContext): ExactlyOnce =>
+  ExactlyOnce.of(session, parents.marks, clock);

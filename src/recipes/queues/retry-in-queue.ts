@@ -1,0 +1,86 @@
+import { ZabError } from '../../model/errors.ts';
+import { ChangeDetector } from '../change-detector.ts';
+import type { EntryKind } from '../locks/entries.ts';
+import { Ticket } from '../locks/ticket.ts';
+import { childPath, uniqueId } from '../own-znode.ts';
+import { withWaitOptions } from '../waits.ts';
+import { whenDeleted } from '../watched-state.ts';
+import type { QueueContext } from './context.ts';
+import { isMissing } from './layout.ts';
+
+/** A ticket's name ends in this marker and its sequence number. */
+const NEXT: EntryKind = { mark: 'next-', waitsFor: ['next-'] };
+
+/**
+ * How long the head of the wait queue has to act, in ms, in case its process is stalled. The second client tries after
+ * this long, the third after twice as long, and so on.
+ */
+const HEAD_TIMEOUT = 2000;
+
+export interface QueuedAttempt<T> {
+  /** The parent znode of the wait queue. */
+  readonly waitQueue: string;
+  /** The parent znodes whose children determine whether an attempt can succeed. */
+  readonly watched: readonly string[];
+  /** Resolves to undefined if there is nothing to get yet. */
+  readonly attempt: () => Promise<T | undefined>;
+  /** How long to wait for a change before the next attempt, in ms. @default no limit */
+  readonly pause?: () => number | undefined;
+}
+
+/**
+ * Retries until an attempt succeeds. Clients form a wait queue and only its head watches for changes, which avoids a
+ * thundering herd.
+ */
+export async function retryInQueue<T>(ticket: QueueContext, queued: QueuedAttempt<T>, signal: AbortSignal): Promise<T> {
+  for (;;) {
+    const result = await waitWithTicket(ticket, queued, signal);
+    if (result !== undefined) return result;
+  }
+}
+
+/** Resolves to undefined if the ticket was deleted. */
+async function waitWithTicket<T>(
+  { session, clock }: QueueContext,
+  { waitQueue, watched, attempt, pause }: QueuedAttempt<T>,
+  signal: AbortSignal,
+): Promise<T | undefined> {
+  const waited = (limit: number | undefined, wait: (signal: AbortSignal) => Promise<void>): Promise<boolean> =>
+    untilLimit(withWaitOptions({ clock }, { signal, timeout: limit }, (own) => wait(own.signal)));
+  const ticket = await Ticket.take(session, waitQueue, `${uniqueId(session, clock.wall())}-${NEXT.mark}`, null, signal);
+  try {
+    for (;;) {
+      const before = await ticket.before(NEXT, [NEXT.mark], signal).catch((error: unknown) => {
+        if (!isMissing(error)) throw error;
+      });
+      if (before === undefined) return undefined;
+      const last = before.at(-1);
+      if (last === undefined) break;
+      if (
+        await waited(HEAD_TIMEOUT * before.length, (own) => whenDeleted(session, childPath(waitQueue, last.name), own))
+      )
+        continue;
+      const result = await attempt();
+      if (result !== undefined) return result;
+    }
+    using changed = new ChangeDetector(session, watched, ['created', 'childrenChanged']);
+    for (;;) {
+      const result = await attempt();
+      if (result !== undefined) return result;
+      await waited(pause?.(), (own) => changed.next(own));
+    }
+  } finally {
+    ticket.leave().catch(() => {});
+  }
+}
+
+/** Resolves to false if the wait timed out. */
+async function untilLimit(wait: Promise<void>): Promise<boolean> {
+  try {
+    await wait;
+    return true;
+  } catch (error) {
+    if (error instanceof ZabError && error.code === 'OPERATION_TIMEOUT') return false;
+    throw error;
+  }
+}

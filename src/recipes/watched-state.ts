@@ -1,0 +1,164 @@
+import type { Session } from '../api/session.ts';
+import type { WatchEvent, Watcher } from '../api/watches.ts';
+import { ZabError } from '../model/errors.ts';
+import type { ZnodeData } from '../tree/znode-data.ts';
+import { getOrAdd } from '../util/get-or-add.ts';
+import { abortable, onEnd, retryOnConnectionLoss, sessionEndedError } from './waits.ts';
+
+interface Waiter<T> {
+  readonly update: (value: T | null) => void;
+  readonly fail: (error: unknown) => void;
+}
+
+/**
+ * A session's cached state of one znode, kept current by a one-shot watch. All waits for that znode share the watch, so
+ * repeatedly cancelled waits leak at most one.
+ */
+class WatchedState<T> {
+  readonly #waiting = new Set<Waiter<T>>();
+  readonly #session: Session;
+  readonly #read: (watch: Watcher) => Promise<T>;
+  readonly #evict: () => void;
+  /** The state after the last read or event; undefined during a read. */
+  #value: T | null | undefined;
+  /** Counts updates, so that the reply to an outdated read is ignored. */
+  #round = 0;
+
+  constructor(session: Session, read: (watch: Watcher) => Promise<T>, evict: () => void) {
+    this.#session = session;
+    this.#read = read;
+    this.#evict = evict;
+    this.#refresh();
+  }
+
+  when(accept: (value: T | null) => boolean, signal: AbortSignal | undefined): Promise<T | null> {
+    return abortable<T | null>(signal, (resolve, reject) => {
+      const update = (value: T | null): void => {
+        if (accept(value)) resolve(value);
+      };
+      const waiter = { update, fail: reject };
+      this.#waiting.add(waiter);
+      if (this.#value !== undefined) update(this.#value);
+      const stop = onEnd(this.#session, () => reject(sessionEndedError(this.#session)));
+      return () => {
+        this.#waiting.delete(waiter);
+        stop();
+      };
+    });
+  }
+
+  /** Undefined during a read. */
+  get value(): T | null | undefined {
+    return this.#value;
+  }
+
+  /** Records that the znode does not exist. It then has no watch. */
+  markDeleted(): void {
+    this.#update(null);
+  }
+
+  #refresh(): void {
+    const round = ++this.#round;
+    this.#value = undefined;
+    retryOnConnectionLoss(this.#session, undefined, () => this.#read(this.#changed)).then(
+      (value) => {
+        if (round === this.#round) this.#update(value);
+      },
+      (error: unknown) => {
+        if (round !== this.#round) return;
+        if (error instanceof ZabError && error.code === 'NO_NODE') return this.#update(null);
+        this.#evict();
+        for (const { fail } of [...this.#waiting]) fail(error);
+      },
+    );
+  }
+
+  readonly #changed = ({ type }: WatchEvent): void => {
+    if (type === 'deleted') this.markDeleted();
+    else if (this.#waiting.size > 0) this.#refresh();
+    else this.#evict();
+  };
+
+  #update(value: T | null): void {
+    this.#round++;
+    this.#value = value;
+    if (value === null) this.#evict();
+    for (const { update } of [...this.#waiting]) update(value);
+  }
+}
+
+class SessionCache {
+  readonly data = new Map<string, WatchedState<ZnodeData>>();
+  readonly children = new Map<string, WatchedState<string[]>>();
+}
+
+const caches = new WeakMap<Session, SessionCache>();
+
+function cacheOf(session: Session): SessionCache {
+  return getOrAdd(caches, session, () => new SessionCache());
+}
+
+function shared<T>(
+  all: Map<string, WatchedState<T>>,
+  session: Session,
+  path: string,
+  read: (watch: Watcher) => Promise<T>,
+): WatchedState<T> {
+  let known = all.get(path);
+  if (known === undefined) {
+    const made: WatchedState<T> = new WatchedState(session, read, () => {
+      if (all.get(path) === made) all.delete(path);
+    });
+    all.set(path, (known = made));
+  }
+  return known;
+}
+
+/**
+ * Resolves when the znode does not exist. The watch itself reports a deletion, without another
+ * read. Rejects with SESSION_EXPIRED when the session ends.
+ */
+export async function whenDeleted(session: Session, path: string, signal?: AbortSignal): Promise<void> {
+  await znodeWhen(session, path, (znode) => znode === null, signal);
+}
+
+/** The last read state of a znode that the session watches. Undefined if it is not known to exist. */
+export function watchedZnode(session: Session, path: string): ZnodeData | undefined {
+  return caches.get(session)?.data.get(path)?.value ?? undefined;
+}
+
+/**
+ * Resolves this session's {@link whenDeleted} waits early. For a recipe that is about to delete the znode and whose
+ * other tasks can continue immediately.
+ */
+export function announceDeletion(session: Session, path: string): void {
+  caches.get(session)?.data.get(path)?.markDeleted();
+}
+
+/**
+ * Resolves to a znode as soon as `accept` returns true for it; null stands for a missing znode. Rejects with
+ * SESSION_EXPIRED when the session ends.
+ */
+export function znodeWhen(
+  session: Session,
+  path: string,
+  accept: (znode: ZnodeData | null) => boolean,
+  signal?: AbortSignal,
+): Promise<ZnodeData | null> {
+  const read = (watch: Watcher) => session.getData(path, { watch });
+  return shared(cacheOf(session).data, session, path, read).when(accept, signal);
+}
+
+/**
+ * Resolves to the names of a znode's children as soon as `accept` returns true for them; null
+ * stands for a missing znode. Rejects with SESSION_EXPIRED when the session ends.
+ */
+export function childrenWhen(
+  session: Session,
+  path: string,
+  accept: (children: readonly string[] | null) => boolean,
+  signal?: AbortSignal,
+): Promise<readonly string[] | null> {
+  const read = async (watch: Watcher) => (await session.getChildren(path, { watch })).children;
+  return shared(cacheOf(session).children, session, path, read).when(accept, signal);
+}

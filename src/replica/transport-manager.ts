@@ -1,0 +1,106 @@
+import type { OpenTransport, ServerAddress, TransportHandler } from '../seams/transport.ts';
+import type { ConfigServer, EnsembleConfig } from '../zab/ensemble-config.ts';
+import type { ResolvedOptions } from './options.ts';
+
+/** A replica's transport, kept up to date with the ensemble's membership. */
+export class TransportManager {
+  readonly #options: ResolvedOptions;
+  readonly #ensemble: EnsembleConfig;
+  readonly #handler: TransportHandler;
+  /** Where the open transport listens. */
+  #listenAddress: ServerAddress;
+  #open: OpenTransport | null = null;
+  /** The servers that the open transport knows, as text. */
+  #known = '';
+  /** Whether the transport is being opened or closed. */
+  #isBusy = false;
+  #closed: (() => void) | null = null;
+  #opening = new AbortController();
+
+  constructor(options: ResolvedOptions, ensemble: EnsembleConfig, handler: TransportHandler) {
+    this.#options = options;
+    this.#ensemble = ensemble;
+    this.#handler = handler;
+    this.#listenAddress = options.self;
+  }
+
+  /**
+   * This server's address. A removed server keeps its old one: a server that missed the reconfiguration might know no
+   * other.
+   */
+  get self(): ServerAddress {
+    return this.#ensemble.known.find(({ id }) => id === this.#options.id) ?? this.#listenAddress;
+  }
+
+  /** Null while it is not open. */
+  get current(): OpenTransport | null {
+    return this.#open;
+  }
+
+  /** Opens the transport with the current members. `done` is not called after {@link close}. */
+  open(done: (error: Error | null) => void): void {
+    const { transport, clock, logger, election, initTime, electionPortBindRetry, maxRequestBytes } = this.#options;
+    const { known: servers, learnsFromVotes } = this.#ensemble;
+    this.#known = addressesOf(servers);
+    this.#listenAddress = this.self;
+    const options = {
+      self: this.#listenAddress,
+      servers,
+      acceptsOthers: learnsFromVotes,
+      clock,
+      logger,
+      election,
+      connectTimeout: Math.min(initTime, 5000),
+      electionPortBindRetry,
+      signal: this.#opening.signal,
+      maxPacket: maxRequestBytes * 2 + 65536,
+    };
+    this.#isBusy = true;
+    transport.open(options, this.#handler, (error, open) => {
+      this.#isBusy = false;
+      this.#open = open ?? null;
+      if (this.#closed !== null) this.close(this.#closed);
+      else done(error ?? (open === undefined ? new Error('the transport returned no result') : null));
+    });
+  }
+
+  /** Updates the open transport's members. Returns false if it has to be reopened for that. */
+  change(): boolean {
+    const open = this.#open;
+    if (open === null) return true;
+    const { known: servers } = this.#ensemble;
+    const before = this.#known;
+    this.#known = addressesOf(servers);
+    this.#listenAddress = this.self;
+    if (open.setServers === undefined) return this.#known === before;
+    open.setServers(servers, this.#listenAddress);
+    return true;
+  }
+
+  /** Closes the transport, which drops all links without notification, and reopens it. */
+  reopen(done: (error: Error | null) => void): void {
+    const open = this.#open;
+    if (open === null) return;
+    this.#open = null;
+    this.#isBusy = true;
+    open.close(() => {
+      this.#isBusy = false;
+      if (this.#closed !== null) this.close(this.#closed);
+      else this.open(done);
+    });
+  }
+
+  /** Closes the transport permanently. `done` is called only when its ports are free. */
+  close(done: () => void): void {
+    this.#closed = done;
+    this.#opening.abort();
+    if (this.#isBusy) return;
+    const open = this.#open;
+    this.#open = null;
+    if (open === null) done();
+    else open.close(done);
+  }
+}
+
+const addressesOf = (servers: readonly ConfigServer[]): string =>
+  servers.map(({ id, host, quorumPort, electionPort }) => `${id} ${host} ${quorumPort} ${electionPort}`).join();

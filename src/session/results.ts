@@ -1,0 +1,72 @@
+import type { MultiErrorResults, MultiResult } from '../api/operations.ts';
+import { Err, Op } from '../model/codes.ts';
+import { ZabError } from '../model/errors.ts';
+import type { MultiOp } from '../model/records.ts';
+import { outer, parentOf } from '../tree/paths.ts';
+import type { OpResult } from '../tree/tree.ts';
+import { brand } from '../util/brand.ts';
+
+/**
+ * The error of a failed multi. `code` and `path` are those of the operation that failed, and `results` has the error of
+ * each operation. None of the operations was applied.
+ */
+export class MultiError extends ZabError implements MultiErrorResults {
+  constructor(
+    error: ZabError,
+    part: number,
+    readonly results: readonly (ZabError | null)[],
+    of = 'a multi',
+  ) {
+    super(error.code, `${error.message} (part ${part} of ${of})`, 'not-done', error.path);
+  }
+}
+brand(MultiError, 'MultiError');
+
+/**
+ * The results of a multi that was applied, one for each operation
+ * (docs/internals/protocol/client-port.md#multi).
+ */
+export function multiResults(results: readonly OpResult[]): MultiResult[] {
+  return results.map(({ type, path, stat }) => {
+    switch (type) {
+      case Op.delete:
+        return { type: 'delete' };
+      case Op.check:
+        return { type: 'check' };
+      case Op.setData:
+        return { type: 'setData', stat: stat! };
+      case Op.create:
+        // No Stat, because this result has none over the network either.
+        return { type: 'create', path: path!, stat: null };
+      default:
+        return { type: 'create', path: path!, stat };
+    }
+  });
+}
+
+/**
+ * The error for a call that a server rejected. `NO_NODE` on a create refers to the parent, so the message names the
+ * parent.
+ */
+export function rejectionError(err: number, path: string | undefined, isCreate: boolean, chroot = ''): ZabError {
+  const isAboutParent = isCreate && err === Err.noNode && path !== undefined;
+  return ZabError.fromNumber(
+    err,
+    path,
+    chroot,
+    isAboutParent ? `its parent ${outer(parentOf(path))} does not exist` : '',
+  );
+}
+
+/**
+ * The error of a multi that failed at one operation. Earlier operations have null as their error,
+ * later ones RUNTIME_INCONSISTENCY.
+ */
+export function multiError(results: readonly OpResult[], ops: readonly MultiOp[], chroot = ''): ZabError {
+  const errors = results.map(({ err }, part) => {
+    const op = ops[part];
+    return err === Err.ok ? null : rejectionError(err, op?.path, op !== undefined && 'flags' in op, chroot);
+  });
+  const part = errors.findIndex((error) => error !== null);
+  return new MultiError(errors[part]!, part, errors);
+}

@@ -1,0 +1,96 @@
+import Long from 'long';
+import { Op } from '../../model/codes.ts';
+import { formatZxid } from '../../model/zxid.ts';
+import { getOrAdd } from '../../util/get-or-add.ts';
+import { Packet, type QuorumMessage } from '../../zab/messages.ts';
+import { NoopProbe } from '../probes/probe.ts';
+import type { Ledger } from './ledger.ts';
+
+const SYNC = 'sync';
+
+interface ForwardedRequest {
+  readonly session: Long;
+  /** {@link SYNC}, or session and cxid. */
+  readonly name: string;
+}
+
+interface Link {
+  /** Requests without a reply. */
+  readonly questions: ForwardedRequest[];
+  /** Whether the learner announced that order matters only within a session. */
+  sessionOrder: boolean;
+}
+
+/**
+ * AnswersInOrder: a learner receives the replies to forwarded requests in the order in which the leader received them:
+ * SYNC for a sync, COMMIT or INFORM for the rest. Apache ZooKeeper depends on this: after an out-of-order reply it
+ * never answers its clients again. For a learner that announced `sessionOrder`, no reply overtakes an earlier write of
+ * the same session.
+ */
+export class ReplyOrder extends NoopProbe {
+  readonly #ledger: Ledger;
+  /** By leader and number of its end of the link. */
+  readonly #asked = new Map<number, Map<number, Link>>();
+
+  constructor(ledger: Ledger) {
+    super();
+    this.#ledger = ledger;
+  }
+
+  override booted(server: number): void {
+    this.#asked.delete(server);
+  }
+
+  #link(leader: number, link: number): Link {
+    const links = getOrAdd(this.#asked, leader, () => new Map());
+    return getOrAdd(links, link, () => ({ questions: [], sessionOrder: false }));
+  }
+
+  override received(_from: number, to: number, link: number, message: QuorumMessage): void {
+    if (message.type === Packet.FOLLOWERINFO || message.type === Packet.OBSERVERINFO)
+      this.#link(to, link).sessionOrder = message.extension?.sessionOrder === true;
+    if (message.type !== Packet.REQUEST) return;
+    const { op, sessionId, cxid } = message.request;
+    this.#link(to, link).questions.push({ session: sessionId, name: op === Op.sync ? SYNC : nameOf(sessionId, cxid) });
+  }
+
+  override sent(from: number, to: number, link: number, message: QuorumMessage): void {
+    if (message.type === Packet.SYNC) this.#answered(from, to, link, SYNC, SYNC);
+    else if (message.type === Packet.INFORM || message.type === Packet.INFORMANDACTIVATE)
+      this.#committed(from, to, link, message.entry.zxid, message.entry.bytes);
+    else if (message.type === Packet.COMMIT || message.type === Packet.COMMITANDACTIVATE)
+      this.#committed(from, to, link, message.zxid, this.#ledger.proposals.find(message.zxid)?.bytes);
+  }
+
+  #committed(leader: number, learner: number, link: number, zxid: Long, bytes: Uint8Array | undefined): void {
+    // An entry that predates the run might have no bytes.
+    if (bytes === undefined || bytes.length < HEADER) return;
+    const view = new DataView(bytes.buffer, bytes.byteOffset);
+    const session = Long.fromBits(view.getInt32(4), view.getInt32(0), true);
+    this.#answered(leader, learner, link, nameOf(session, view.getInt32(8)), formatZxid(zxid));
+  }
+
+  #answered(leader: number, learner: number, link: number, question: string, answer: string): void {
+    const { questions, sessionOrder } = this.#link(leader, link);
+    const at = questions.findIndex(({ name }) => name === question);
+    // Not from this learner.
+    if (at < 0) return;
+    const comesFirst = ({ session, name }: ForwardedRequest): boolean =>
+      !sessionOrder || (name !== SYNC && session.equals(questions[at].session));
+    const passed = questions.slice(0, at).filter(comesFirst);
+    if (passed.length > 0) {
+      const names = passed.map(({ name }) => name).join(', ');
+      this.#ledger.violated(
+        'AnswersInOrder',
+        `server ${leader} answers server ${learner} with ${answer} (${question}) before ${names}`,
+      );
+    }
+    if (sessionOrder) questions.splice(at, 1);
+    else questions.splice(0, at + 1);
+  }
+}
+
+/** Session and cxid of a transaction's header, bytes. */
+const HEADER = 12;
+
+const nameOf = (session: Long, cxid: number): string => `0x${session.toUnsigned().toString(16)}/${cxid}`;

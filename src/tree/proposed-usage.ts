@@ -1,0 +1,77 @@
+import type Long from 'long';
+import { compareZxid, zxidEquals } from '../model/zxid.ts';
+import { Fifo } from '../util/fifo.ts';
+import { getOrAdd } from '../util/get-or-add.ts';
+import type { Use } from './quota.ts';
+import type { ZnodeTree } from './tree.ts';
+
+/** What the transaction `zxid` adds at an inner path; negative for what it frees. */
+interface UsageDelta extends Use {
+  readonly zxid: Long;
+  readonly path: string;
+}
+
+/**
+ * Checks hard quotas against the tree plus the changes that are proposed and not yet applied. With
+ * the tree's statistics alone, each part of a multi and each request in flight would find the same
+ * free space.
+ */
+export class ProposedUsage {
+  readonly #tree: ZnodeTree;
+  /** In transaction order, including paths without a quota: a quota might be proposed too. */
+  readonly #additions = new Fifo<UsageDelta>();
+  /** Their sums by the path of the quota, for the quotas of `#revision`. */
+  readonly #sums = new Map<string, { bytes: number; count: number }>();
+  #revision = 0;
+
+  constructor(tree: ZnodeTree) {
+    this.#tree = tree;
+  }
+
+  /** Whether `bytes` and `count` more at `path` would exceed a hard limit. */
+  exceeded(path: string, bytes: number, count: number): boolean {
+    const { quotas } = this.#tree;
+    const on = quotas.covering(path);
+    if (on === null) return false;
+    this.applied();
+    return quotas.exceeded(path, bytes, count, this.#sums.get(on));
+  }
+
+  add(zxid: Long, path: string, bytes: number, count: number): void {
+    const addition = { zxid, path, bytes, count };
+    this.#additions.push(addition);
+    this.#sum(addition, 1);
+  }
+
+  /** Reverts the additions of the latest transaction, a failed multi. */
+  rollBack(zxid: Long): void {
+    const additions = this.#additions;
+    let { length } = additions;
+    while (length > 0 && zxidEquals(additions.at(length - 1).zxid, zxid)) this.#sum(additions.at(--length), -1);
+    additions.truncate(length);
+  }
+
+  /** Drops the additions that the tree has now applied. */
+  applied(): void {
+    const { quotas, lastZxid } = this.#tree;
+    const additions = this.#additions;
+    while (additions.length > 0 && compareZxid(additions.at(0).zxid, lastZxid) <= 0) this.#sum(additions.shift()!, -1);
+    if (this.#revision === quotas.revision) return;
+    this.#revision = quotas.revision;
+    this.#sums.clear();
+    for (const addition of additions) this.#sum(addition, 1);
+  }
+
+  reset(): void {
+    this.#additions.clear();
+    this.#sums.clear();
+  }
+
+  #sum({ path, bytes, count }: UsageDelta, sign: 1 | -1): void {
+    const on = this.#tree.quotas.covering(path);
+    if (on === null) return;
+    const sum = getOrAdd(this.#sums, on, () => ({ bytes: 0, count: 0 }));
+    sum.bytes += sign * bytes;
+    sum.count += sign * count;
+  }
+}
