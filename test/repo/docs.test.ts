@@ -1,24 +1,17 @@
-import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { describe, expect, test } from 'vitest';
 import { createSimulation } from 'zab-ensemble/testing';
 import { anchorOf } from '../manual/anchors.ts';
+import { listFiles, readText as read, root } from './files.ts';
 
 /*
  * The manual's code compiles against the sources, and its links, commands and files exist. `test/manual` runs the code.
  */
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
-const read = (path: string): string => readFileSync(join(root, path), 'utf8');
-
-const listed = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard', '*.md'], {
-  cwd: root,
-  encoding: 'utf8',
-});
-const pages = listed.split('\n').filter((path) => path !== '' && existsSync(join(root, path)));
+const files = listFiles();
+const pages = files.filter((path) => path.endsWith('.md'));
 
 /** What a fragment can use without declaring it. */
 const PRELUDE = "import type { EnsembleNode, Session } from 'zab-ensemble';\ndeclare const node: EnsembleNode;\n";
@@ -86,12 +79,7 @@ describe.each(pages)('%s', (page) => {
   });
 });
 
-const code = execFileSync('git', ['ls-files', 'src/**.ts', 'test/**.ts', 'examples/**.ts'], {
-  cwd: root,
-  encoding: 'utf8',
-})
-  .split('\n')
-  .filter((path) => path !== '' && existsSync(join(root, path)));
+const code = files.filter((path) => /^(?:src|test|examples)\/.*\.ts$/.test(path));
 
 /** Pages that a comment cites and that do not exist, with the anchor. */
 const deadCitations = (text: string): string[] =>
