@@ -1,14 +1,10 @@
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { configDefaults, defineConfig } from 'vitest/config';
+import { LONG, PACKAGE } from './projects.ts';
 import { SkipReporter } from './skip-reporter.ts';
 
 const fromRoot = (path: string) => fileURLToPath(new URL(`../${path}`, import.meta.url));
-
-/** `npm run pack:check`: these need the built package. */
-const PACKAGE = ['test/package/*.test.ts', 'test/releases/programs.test.ts'];
-/** `npm run test:long`: long simulations, and tests that start processes, threads or a browser. */
-const LONG = ['{test,examples}/**/*.long.test.ts', 'test/{cli,corruption,ensemble,manual,thread}/*.test.ts'];
 
 export default defineConfig({
   root: fromRoot('.'),

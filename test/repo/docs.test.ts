@@ -103,7 +103,7 @@ test('the code in the manual compiles', () => {
 });
 
 test('every page is linked from the README', () => {
-  const links = [...read('README.md').matchAll(/\]\((docs\/[^)#]+)/g)].map((match) => match[1]);
+  const links = [...read('README.md').matchAll(/\]\((docs\/[^)#]+\.md)/g)].map((match) => match[1]);
   const reached = new Set(
     links.flatMap((link) => [
       link,

@@ -1,5 +1,6 @@
 import { builtinModules } from 'node:module';
 import ts from 'typescript';
+import { LONG_DIRECTORIES } from '../projects.ts';
 import {
   type Files,
   findInTree,
@@ -246,6 +247,14 @@ export const noMarks: Rule = (files) =>
 export const noLoopholes: Rule = (files) => findLines(files, isSource, LOOPHOLES);
 export const noSkippedTests: Rule = (files) =>
   findLines(files, (path) => /^(?:test|examples)\/.*\.ts$/.test(path), SKIPPED_TESTS);
+
+/** The quick project runs its files in shared workers, where a mocked module or timer would leak into other files. */
+export const mocksAreIsolated: Rule = (files) =>
+  findLines(
+    files,
+    (path) => /(?<!\.long)\.test\.ts$/.test(path) && !LONG_DIRECTORIES.some((name) => path.startsWith(`test/${name}/`)),
+    [/\bvi\.(?:moc[k]|doMock|resetModules|useFakeTimers)\(/],
+  );
 
 function findLines(files: Files, wanted: (path: string) => boolean, patterns: readonly RegExp[]): string[] {
   return [...files]

@@ -162,6 +162,11 @@ const cases: Record<string, Case> = {
     bad: { 'src/zab/m.ts': `export const x = 1 as ${'an'}y;` },
     says: /m\.ts:1/,
   },
+  'only long tests mock modules': {
+    rule: rules.mocksAreIsolated,
+    bad: { 'test/zab/m.test.ts': `vi.${'mock'}('./a.ts');`, 'test/zab/m.long.test.ts': `vi.${'mock'}('./a.ts');` },
+    says: /test\/zab\/m\.test\.ts:1/,
+  },
   'no skipped or focused tests': {
     rule: rules.noSkippedTests,
     bad: { 'test/m.test.ts': `${'it'}.${'only'}('x', () => {});` },

@@ -155,7 +155,7 @@ describe('watches', () => {
   test('an event that is not told', async () => {
     const now = from(40);
     const { rule, what } = await broken(onEvents((event, listener) => (now() ? undefined : listener(event))));
-    expect([rule, what]).toEqual(['Watches', expect.stringMatching(/not told|is due|did not get/)]);
+    expect([rule, what]).toEqual(['Watches', expect.stringMatching(/is due|did not get/)]);
   });
 
   test('an event that is told twice', async () => {

@@ -15,7 +15,7 @@ const runs = fixedRuns();
  * of the code below, since a run is every packet and every write to disk: then look whether the change should have
  * changed runs at all, and renew the file with
  *
- * npx vitest run --config test/vitest.config.ts test/testing/determinism.test.ts -u
+ * npx vitest run --config test/vitest.config.ts test/testing/determinism.long.test.ts -u
  *
  * What must never happen is that it differs between two machines, two versions of Node, or two times of the day.
  */
