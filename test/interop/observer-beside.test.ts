@@ -190,5 +190,5 @@ test('the observer goes along with whoever comes and goes, and keeps the members
   observer = new ServerProcess(file);
   await observer.says(/serving: observing/);
   await carries(observerPort, port, '/after-a-start');
-  expect(observer.stderr).not.toContain('out of date');
+  expect(observer.stderr).not.toMatch(/could not save the membership|no longer a member/);
 });

@@ -13,7 +13,7 @@ export interface Neighbour {
 const queues = new WeakMap<Session, Map<string, SharedWaitQueue>>();
 
 /**
- * State shared by one session's tickets in one wait queue, for as long as any exist. Without it, each of a thousand
+ * State shared by one session's tickets in one wait queue, while there are any. Without it, each of a thousand
  * tasks would read a list of a thousand names.
  */
 export class SharedWaitQueue {

@@ -45,17 +45,17 @@ export const CLIENT_REQUESTS = [
 
 /** Why a client port closes a connection, by the prefix of the logged reason. */
 export const PORT_EVENTS = {
-  'nothing has come for': 'port drops a connection that nothing comes from',
+  'no data received for': 'port drops a connection that nothing comes from',
   'Refusing session request: the client has seen zxid': 'port turns away a client that has seen more',
   'ZooKeeperServer not running': 'port turns away a client, for it does not serve',
   'Refusing session request for not-read-only client':
     'port turns away a client that wants to write, for it has no quorum',
-  'its client has connected again': 'port drops a connection whose client has come again',
-  'the session continues in the process of this server': 'port drops a connection whose session goes on in its process',
+  'its client has reconnected': 'port drops a connection whose client has come again',
+  'the session was resumed in process on this server': 'port drops a connection whose session goes on in its process',
   'the session has moved': 'port drops a connection whose session has moved',
   'the session has expired or was closed': 'port drops a connection whose session is over',
-  'the server has lost its ensemble': 'port drops a connection when it loses its ensemble',
-  'there is a quorum again': 'port drops a connection when it has a quorum again',
+  'the server has lost its quorum': 'port drops a connection when it loses its ensemble',
+  'the quorum is restored': 'port drops a connection when it has a quorum again',
 } as const;
 
 const THROTTLED = 'port stops reading from a client';
