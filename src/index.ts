@@ -1,4 +1,8 @@
-/* The main entry of the package, sorted by module. It only exports: the Node.js wiring is in host/. */
+/**
+ * The main entry point. Start with {@link createEnsembleNode} or {@link connect}.
+ *
+ * @module zab-ensemble
+ */
 
 export { default as Long } from 'long';
 export type { AuditEntry, AuditLog } from './api/audit.ts';
@@ -47,6 +51,7 @@ export { type FileStorageOptions, fileStorage } from './host/file-storage.ts';
 export type { NodeSocketsOptions } from './host/net/sockets.ts';
 export type { EnsembleNodeOptions, NodeOptions } from './host/options.ts';
 export { nodeSockets, type TcpTransportOptions, tcpTransport } from './host/tcp-transport.ts';
+export { CreateFlag, Err, EventType, type EventTypeCode, Op, Perms } from './model/codes.ts';
 export { DataError, type ErrorCode, type Outcome, TlsError, type TlsFault, ZabError } from './model/errors.ts';
 export type {
   Acl,
@@ -109,4 +114,7 @@ export { type CutOptions, type DelayRule, MemoryNetwork } from './transport/memo
 export { OPEN_ACL, READ_ACL } from './tree/acl.ts';
 export { ZnodeData } from './tree/znode-data.ts';
 export { InvariantError } from './util/assert.ts';
-export * from './wire/index.ts';
+export { type Octets, octetsFromBytes, octetsFromText, octetsToBytes, octetsToText } from './util/bytes.ts';
+export * from './wire/deprecated-aliases.ts';
+export { LogEntry } from './zab/entry.ts';
+export { type ElectionMessage, type Notification, Packet, PeerState, type QuorumMessage } from './zab/messages.ts';

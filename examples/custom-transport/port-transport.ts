@@ -1,20 +1,22 @@
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
+import type {
+  ElectionMessage,
+  OpenTransport,
+  QuorumLink,
+  QuorumLinkHandler,
+  QuorumMessage,
+  TimerHandle,
+  Transport,
+  TransportHandler,
+  TransportOptions,
+} from 'zab-ensemble';
 import {
   ElectionDecoder,
-  type ElectionMessage,
   encodeElectionMessage,
   encodeQuorumMessage,
   JuteWriter,
-  type OpenTransport,
   QuorumDecoder,
-  type QuorumLink,
-  type QuorumLinkHandler,
-  type QuorumMessage,
-  type TimerHandle,
-  type Transport,
-  type TransportHandler,
-  type TransportOptions,
-} from 'zab-ensemble';
+} from 'zab-ensemble/wire';
 
 /*
  * A transport between the threads of one process. Each pair of replicas shares one MessagePort, called a line, which

@@ -143,7 +143,7 @@ export interface PortableNodeOptions {
   readonly earlyCommit?: boolean;
   /**
    * If this server's files are corrupt or its history has diverged, quarantine them and resynchronise
-   * from a healthy quorum, instead of stopping with a {@link DataError}. @default false
+   * from a healthy quorum, instead of stopping with a `DataError`. @default false
    */
   readonly selfRepair?: boolean;
   /**
@@ -154,7 +154,7 @@ export interface PortableNodeOptions {
    */
   readonly autocreate?: boolean;
   /**
-   * The {@link EnsembleNode.ensembleId} of an existing ensemble. The server refuses to join any other ensemble, even if
+   * The `EnsembleNode.ensembleId` of an existing ensemble. The server refuses to join any other ensemble, even if
    * its disk is empty.
    *
    * @default the id in its storage, or else that of its first leader
@@ -204,7 +204,7 @@ export interface PortableNodeOptions {
   /** How often the leader deletes empty containers and expired TTL znodes, in ms. @default 60000 */
   readonly containerCheckInterval?: number;
   /**
-   * Functions that the leader runs for {@link Session.call}, by name. Every participant needs the same ones.
+   * Functions that the leader runs for `Session.call`, by name. Every participant needs the same ones.
    *
    * @default none
    */

@@ -94,4 +94,5 @@ export const EventType = Object.freeze({
   nodeDataChanged: 3,
   nodeChildrenChanged: 4,
 } as const);
+/** A value of {@link EventType}. */
 export type EventTypeCode = (typeof EventType)[keyof typeof EventType];

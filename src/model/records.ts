@@ -334,14 +334,17 @@ export interface SnapshotSource {
  * before.
  */
 export interface SnapshotSink {
+  /** Called once, before the znodes, with the sessions and ACLs. */
   begin(zxid: Long, head: SnapshotHead): void;
   /** An estimate of the snapshot's znode count. Called after `begin`, and again when the estimate improves. */
   expect?(znodes: number): void;
+  /** Called for each batch of znodes, parents first. */
   nodes(batch: readonly ZnodeRecord[]): void;
   /**
    * Accepts a znode directly from its bytes, which is faster than a record. Returns false if it must be delivered as a
    * record.
    */
   encoded?(znode: EncodedZnode): boolean;
+  /** Called once, after the last znode. */
   end(digest: SnapshotDigest | null): void;
 }

@@ -46,7 +46,9 @@ export function makeZxid(epoch: number, counter: number): Long {
   return new Long(counter | 0, epoch | 0, true);
 }
 
+/** The high 32 bits of a zxid: the epoch of the leader that proposed the transaction. */
 export const epochOf = (zxid: Long): number => zxid.high >>> 0;
+/** The low 32 bits of a zxid: the position of the transaction in its epoch. */
 export const counterOf = (zxid: Long): number => zxid.low >>> 0;
 
 /** Negative, zero or positive if `a` is before, equal to or after `b`. */
@@ -54,6 +56,7 @@ export function compareZxid(a: Long, b: Long): number {
   return a.high === b.high ? (a.low >>> 0) - (b.low >>> 0) : (a.high >>> 0) - (b.high >>> 0);
 }
 
+/** Whether two zxids are equal. */
 export const zxidEquals = (a: Long, b: Long): boolean => a.low === b.low && a.high === b.high;
 
 export const maxZxid = (a: Long, b: Long): Long => (compareZxid(a, b) >= 0 ? a : b);

@@ -1,4 +1,9 @@
-/* `zab-ensemble/recipes`: coordination services built on sessions, one directory per family. */
+/**
+ * Coordination services built on sessions: locks, elections, groups, queues, barriers, schedules and shared values.
+ *
+ * @module zab-ensemble/recipes
+ */
+
 export * from './barriers/index.ts';
 export * from './groups/index.ts';
 export { type KeepOptions, type KeptSession, type KeptSessionEvents, keepSession } from './kept-session.ts';

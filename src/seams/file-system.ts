@@ -55,6 +55,7 @@ export interface LockNotes {
  * its directory.
  */
 export interface FileSystem {
+  /** Opens a file. */
   open(path: string, mode: OpenMode, done: (error: Error | null, file?: OpenFile) => void): void;
   /** The names in a directory, in any order. */
   readdir(path: string, done: (error: Error | null, names?: readonly string[]) => void): void;
@@ -62,11 +63,13 @@ export interface FileSystem {
   stat(path: string, done: (error: Error | null, size?: number) => void): void;
   /** Replaces `to` if it exists. */
   rename(from: string, to: string, done: FileDone): void;
+  /** Deletes a file. */
   unlink(path: string, done: FileDone): void;
   /** Durably creates a directory and its parents; succeeds if it already exists. */
   mkdir(path: string, done: FileDone): void;
   /** Removes an empty directory. Without this method, evicted quarantines leave empty directories. */
   rmdir?(path: string, done: FileDone): void;
+  /** Makes a directory's entries durable. */
   fsyncDir(path: string, done: FileDone): void;
   /**
    * Acquires the lock `path` for this store object, excluding others in this and in other processes, or fails with an

@@ -1,3 +1,4 @@
+/** The severity of a log line. */
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 
 /** Receives a node's log lines. Must not throw or block. `fields` holds plain values. */

@@ -4,6 +4,7 @@ import type { Family } from '../metrics/families.ts';
 export interface ProcessMeter {
   /** Monitors the event loop until `stop`. `blocked` receives the duration of each stall, in ms. */
   start(blocked: (ms: number) => void): void;
+  /** Stops measuring. */
   stop(): void;
   /** The metrics that `mntr` also reports. */
   gauges(): Iterable<Family>;

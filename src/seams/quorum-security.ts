@@ -1,7 +1,13 @@
 import type { Renewable, TlsClientOptions, TlsServerOptions } from './tls.ts';
 
 /** Mutual TLS between servers. A server presents the same certificate on outgoing and incoming connections. */
-export interface QuorumTlsOptions extends TlsServerOptions, Pick<TlsClientOptions, 'checkServerIdentity'> {}
+export interface QuorumTlsOptions extends TlsServerOptions {
+  /**
+   * Verifies the name in the certificate of a server that this one connects to. Returning an error rejects it.
+   * @default the check of Node.js
+   */
+  checkServerIdentity?: TlsClientOptions['checkServerIdentity'];
+}
 
 /** Password authentication (SASL) between the servers of an ensemble. */
 export interface QuorumSaslOptions {

@@ -41,6 +41,7 @@ export interface Recovered {
  * with an older snapshot.
  */
 export interface RecoverySink extends SnapshotSink {
+  /** Called for each log entry after the snapshot, in order. */
   entry(entry: LogEntry): void;
 }
 
@@ -56,6 +57,7 @@ export interface DiskUsage {
   readonly logBytes: number;
 }
 
+/** What a replica passes to {@link Storage.open}. */
 export interface StorageOptions {
   readonly serverId: number;
   readonly clock: Clock;
@@ -98,6 +100,7 @@ export interface Storage {
   truncate(zxid: Long, done: Done): void;
   /** Durably replaces one epoch. Lowering an epoch is an error. */
   setAcceptedEpoch(epoch: number, done: Done): void;
+  /** Stores the current epoch durably. It must not decrease or exceed the accepted epoch. */
   setCurrentEpoch(epoch: number, done: Done): void;
   /**
    * Durably stores the configuration that the ensemble has agreed on, replacing the previous one. Only

@@ -76,6 +76,7 @@ export interface TransportHandler {
   electionLink(peer: number, up: boolean): void;
 }
 
+/** What a replica passes to {@link Transport.open}. */
 export interface TransportOptions {
   readonly self: ServerAddress;
   /** All servers of the ensemble, including this one. */

@@ -93,6 +93,7 @@ export class GuardedEmitter<Events extends GuardedEvents> extends EventEmitter<E
     return super.on(event, this.#guard(event, fn), context);
   }
 
+  /** Adds a listener, like `on`. */
   override addListener<Event extends Name<Events>>(event: Event, fn: Listener<Events, Event>, context?: unknown): this {
     return this.on(event, fn, context);
   }
@@ -101,6 +102,7 @@ export class GuardedEmitter<Events extends GuardedEvents> extends EventEmitter<E
     return super.once(event, this.#guard(event, fn), context);
   }
 
+  /** Removes a listener. */
   override off<Event extends Name<Events>>(
     event: Event,
     fn?: Listener<Events, Event>,

@@ -1,6 +1,8 @@
-/*
- * Published as `zab-ensemble/testing`: a deterministic simulator for code that uses an ensemble,
- * and test suites for authors of a clock, a storage or a transport.
+/**
+ * A deterministic simulator for code that uses an ensemble, and conformance suites for a custom clock, storage or
+ * transport.
+ *
+ * @module zab-ensemble/testing
  */
 
 // An ensemble in simulated time.

@@ -553,6 +553,7 @@ export class Simulation implements Disposable {
     this.kernel.close();
   }
 
+  /** Calls `close()`. */
   [Symbol.dispose](): void {
     this.close();
   }

@@ -2,11 +2,11 @@ import type Long from 'long';
 import { compareZxid, zxidEquals } from '../model/zxid.ts';
 import { Fifo } from '../util/fifo.ts';
 import { getOrAdd } from '../util/get-or-add.ts';
-import type { Use } from './quota.ts';
+import type { QuotaUse } from './quota.ts';
 import type { ZnodeTree } from './tree.ts';
 
 /** What the transaction `zxid` adds at an inner path; negative for what it frees. */
-interface UsageDelta extends Use {
+interface UsageDelta extends Pick<QuotaUse, 'count' | 'bytes'> {
   readonly zxid: Long;
   readonly path: string;
 }

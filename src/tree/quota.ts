@@ -38,19 +38,12 @@ function formatFields(fields: QuotaFields): Octets {
 }
 
 /**
- * Not part of the public API. A number of znodes and their data size in bytes.
- * @internal
- */
-export interface Use {
-  readonly count: number;
-  readonly bytes: number;
-}
-
-/**
  * Not part of the public API. A quota and its usage. A limit of -1 means unlimited.
  * @internal
  */
-export interface QuotaUse extends Use {
+export interface QuotaUse {
+  readonly count: number;
+  readonly bytes: number;
   readonly path: string;
   readonly countLimit: number;
   readonly bytesLimit: number;
@@ -128,12 +121,12 @@ export class Quotas {
    * Whether `bytes` and `count` more under `path` would exceed a hard limit (-125). Soft limits never reject.
    * `proposed` is the usage that the quota's stats do not show yet.
    */
-  exceeded(path: string, bytes: number, count: number, proposed?: Use): boolean {
+  exceeded(path: string, bytes: number, count: number, proposed?: Pick<QuotaUse, 'count' | 'bytes'>): boolean {
     const on = this.covering(path);
     if (on === null) return false;
     const limits = parseFields(this.table.data(this.table.find(QUOTA_ROOT + on + LIMITS)));
     const used = parseFields(this.table.data(this.table.find(QUOTA_ROOT + on + STATS)));
-    const breaks = (limit: string, name: keyof Use, more: number): boolean => {
+    const breaks = (limit: string, name: 'count' | 'bytes', more: number): boolean => {
       const hardLimit = limits.get(limit) ?? -1;
       return (
         more !== 0 &&

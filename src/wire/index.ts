@@ -1,7 +1,9 @@
-/*
- * `zab-ensemble/wire`: ZooKeeper's codecs and constants, for authors of transports and of tools
- * that read its protocols.
+/**
+ * ZooKeeper's codecs and constants, for authors of transports and of tools that read its protocols.
+ *
+ * @module zab-ensemble/wire
  */
+
 export { CreateFlag, Err, EventType, type EventTypeCode, Op, Perms } from '../model/codes.ts';
 export { type Octets, octetsFromBytes, octetsFromText, octetsToBytes, octetsToText } from '../util/bytes.ts';
 export { LogEntry } from '../zab/entry.ts';

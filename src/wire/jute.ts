@@ -37,15 +37,18 @@ export class JuteWriter {
     this.buf = grown;
   }
 
+  /** Writes a signed byte. */
   byte(v: number): void {
     this.reserve(1);
     this.buf[this.pos++] = v;
   }
 
+  /** Writes a boolean. */
   bool(v: boolean): void {
     this.byte(v ? 1 : 0);
   }
 
+  /** Writes a 32-bit integer. */
   int(v: number): void {
     this.reserve(4);
     this.setInt(this.pos, v);
@@ -61,16 +64,19 @@ export class JuteWriter {
     b[at + 3] = v;
   }
 
+  /** Overwrites a 64-bit integer that was already written. */
   setLong(at: number, v: Long): void {
     this.setInt(at, v.high);
     this.setInt(at + 4, v.low);
   }
 
+  /** Like `setLong`, for a safe integer. */
   setNumber(at: number, v: number): void {
     this.setInt(at, Math.floor(v / TWO_32) | 0);
     this.setInt(at + 4, v | 0);
   }
 
+  /** Writes a 64-bit integer. */
   long(v: Long): void {
     this.reserve(8);
     this.setLong(this.pos, v);
@@ -84,6 +90,7 @@ export class JuteWriter {
     this.pos += 8;
   }
 
+  /** Writes a length-prefixed buffer, or null. */
   octets(v: Octets | null): void {
     if (v === null) return this.int(-1);
     this.reserve(4 + v.length);
@@ -106,6 +113,7 @@ export class JuteWriter {
     this.pos += v.length;
   }
 
+  /** Writes a length-prefixed UTF-8 string, or null. */
   string(v: string | null): void {
     if (v === null) return this.int(-1);
     this.reserve(4 + 3 * v.length);
@@ -114,6 +122,7 @@ export class JuteWriter {
     this.pos += 4 + n;
   }
 
+  /** Writes a length-prefixed list, or null. */
   vector<T>(items: readonly T[] | null, write: (w: JuteWriter, item: T) => void): void {
     if (items === null) return this.int(-1);
     this.int(items.length);
@@ -132,6 +141,7 @@ export class JuteWriter {
     return out;
   }
 
+  /** Discards what was written, so that the writer can be reused. */
   reset(): void {
     this.pos = 0;
   }
@@ -169,14 +179,17 @@ export class JuteReader {
     return at;
   }
 
+  /** Reads a signed byte. */
   byte(): number {
     return this.buf[this.#take(1)];
   }
 
+  /** Reads a boolean. */
   bool(): boolean {
     return this.byte() !== 0;
   }
 
+  /** Reads a 32-bit integer. */
   int(): number {
     const at = this.#take(4);
     const b = this.buf;
@@ -213,6 +226,7 @@ export class JuteReader {
     return n;
   }
 
+  /** Reads a length-prefixed buffer as {@link Octets}, or null. */
   octets(): Octets | null {
     const n = this.length();
     if (n === -1) return null;
@@ -254,6 +268,7 @@ export class JuteReader {
     return n !== -1;
   }
 
+  /** Reads a length-prefixed UTF-8 string, or null. */
   string(): string | null {
     const n = this.length();
     if (n === -1) return null;
@@ -277,6 +292,7 @@ export class JuteReader {
     return n;
   }
 
+  /** Reads a length-prefixed list, or null. */
   vector<T>(read: (r: JuteReader) => T): T[] | null {
     const n = this.count();
     if (n === -1) return null;

@@ -143,6 +143,7 @@ export interface SnapshotEndMessage {
   readonly type: typeof Packet.SNAPSHOT_END;
 }
 
+/** A message of the quorum port. `zab-ensemble/wire` has its codec. */
 export type QuorumMessage =
   | ZxidMessage
   | RequestMessage
@@ -200,4 +201,5 @@ export interface VoteResponse {
   readonly zxid: Long;
 }
 
+/** A message of the election port. `zab-ensemble/wire` has its codec. */
 export type ElectionMessage = Notification | VoteRequest | VoteResponse;

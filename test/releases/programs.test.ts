@@ -72,12 +72,23 @@ function exportsOf(
   return new Map(entries.map((entry, i) => [entry, inFile(paths[i])]));
 }
 
+/**
+ * Codes of failures that were not `ZabError`s in the releases. No `ZabError` that a release reported has changed its
+ * code, and the changelog tells users that the union has grown.
+ */
+const ADDED_CODES = ['PORT_UNAVAILABLE', 'DIRECTORY_LOCKED', 'STORAGE_FAILED', 'CORRUPT', 'DIVERGED', 'FOREIGN']
+  .map((code) => `'${code}'`)
+  .concat(`\`E\${Uppercase<string>}\``);
+
+const withAddedCodes = (text: string): string => text.replace(/^type ErrorCode = /m, `$&${ADDED_CODES.join(' | ')} | `);
+
 /** Uses of the declarations `before` that the declarations `after` refuse. */
 function refused(before: ReadonlyMap<string, string>, after: ReadonlyMap<string, string>): string[] {
   const folder = join(root, 'compared');
   const memory = new Map<string, string>();
   for (const [side, files] of Object.entries({ before, after })) {
-    for (const [path, text] of files) memory.set(join(folder, side, path), comparable(path, text));
+    for (const [path, text] of files)
+      memory.set(join(folder, side, path), comparable(path, side === 'before' ? withAddedCodes(text) : text));
   }
   const checks = [...exportsOf(entriesOf(before), join(folder, 'before'), memory)].map(([entry, exported]) => {
     const module = entry.replace('.d.ts', '.js');

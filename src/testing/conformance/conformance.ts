@@ -1,6 +1,7 @@
 /** One test of a conformance suite. */
 export interface ConformanceCase {
   readonly name: string;
+  /** Runs the test, and rejects if it fails. */
   run(): Promise<void>;
 }
 

@@ -4,7 +4,7 @@ import { type End, sampleBytes } from './sockets-kit.ts';
 import { PAUSE_CASES } from './sockets-pause-cases.ts';
 
 /**
- * The conformance suite for {@link Sockets}, for any test runner. `make` is called once per test.
+ * The conformance suite for `Sockets`, for any test runner. `make` is called once per test.
  *
  * With Vitest: `for (const { name, run } of socketsConformance(make)) it(name, run);`
  */

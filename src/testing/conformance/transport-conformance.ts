@@ -22,7 +22,7 @@ export interface TransportAbilities {
 }
 
 /**
- * The conformance suite for a {@link Transport}, for any test runner. `make` is called once per test. Tests that need
+ * The conformance suite for a `Transport`, for any test runner. `make` is called once per test. Tests that need
  * an ability that the harness lacks pass without running, and their names say so. Over real sockets the suite takes a
  * few seconds.
  *

@@ -129,7 +129,7 @@ export class SimDisk implements FileSystem {
 
   /**
    * Calls `crash` once, during the next step whose text matches, or during the step with a given
-   * number (1 is the next step). `crash` should kill the process and call {@link crash}. If it does
+   * number (1 is the next step). `crash` should kill the process and call {@link SimDisk.crash}. If it does
    * neither, the step continues.
    */
   crashAt(pattern: StepPattern, moment: CrashMoment, crash: () => void): void {

@@ -23,9 +23,11 @@ export interface WireProbe {
   asks(server: number, request: ConnectRequest): void;
   /** The server has answered that request. A timeout of 0 means that the session does not exist. */
   answered(server: number, response: ConnectResponse): void;
+  /** The client sent a request. */
   sent(xid: number, op: number): void;
   /** `op` is the operation of the request. */
   replied(op: number, header: ReplyHeader): void;
+  /** The client received a watch event. */
   told(event: WatcherEvent): void;
   /** The client has ended or lost the connection on which it had asked. */
   ended(server: number): void;
