@@ -19,9 +19,9 @@ const LANES = 100;
 export const big: Row = {
   name: 'big',
   how:
-    'One replica creates znodes of 100 bytes with paths of 15 characters, 100 at a time, restarts from its log, writes a snapshot, restarts from that, and sends all to an observer with an empty folder. ' +
-    'Apache ZooKeeper starts on the same files, in turns. Times are from the fork of a process until it serves; CPU: the processor time of all its threads till then. The longest turn is that of the ' +
-    'event loop, in processor time. It is measured in a run of its own.',
+    'One replica creates znodes of 100 bytes with paths of 15 characters, 100 at a time, restarts from its log, writes a snapshot, restarts from that, and sends all to an observer with an empty directory. ' +
+    'Apache ZooKeeper starts on the same files, in turns. Times are from the fork of a process until it serves; CPU: the CPU time of all its threads till then. The longest turn is that of the ' +
+    'event loop, in CPU time. It is measured in a run of its own.',
   run: async ({ folder, quick, znodes = quick ? 100_000 : 1_000_000 }) => {
     const bench = new BigTree(await mkdtemp(join(folder, 'zab-bench-big-')), await loopbackServers(2), znodes);
     try {

@@ -5,15 +5,15 @@ import { Histogram, spread } from './stats.ts';
 /** The application of the leader stands still for so long in every so many, ms. */
 const BLOCK = { block: 100, every: 200 };
 const OUTSTANDING = 10;
-/** A block delays only the writes that are under way. On a fast machine they are fewer than one in a hundred. */
+/** A block delays only the writes that are in flight. On a fast machine they are fewer than one in a hundred. */
 const PERCENTILES = [99, 99.9];
 
 export const blocked: Row = {
   name: 'blocked',
   how:
-    'Two ensembles of three processes as above, one with `thread: true`. Clients at the followers keep 10 writes under way, while the application of the leader is ' +
+    'Two ensembles of three processes as above, one with `thread: true`. Clients at the followers keep 10 writes in flight, while the application of the leader is ' +
     'idle, and while it blocks its event loop for 100 ms in every 200 (it sleeps, so that it takes no processor from the others). All in turns. ' +
-    'Then one client at a time has one write under way.',
+    'Then one client at a time has one write in flight.',
   run: async ({ folder, quick }) => {
     const sides = await Promise.all([false, true].map((thread) => side(folder, thread)));
     try {

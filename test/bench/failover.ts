@@ -6,7 +6,7 @@ import { spread } from './stats.ts';
 export const failover: Row = {
   name: 'failover',
   how:
-    'Three processes as above. A client on a surviving follower keeps 10 writes under way; the leader is killed with SIGKILL; the gap is the longest wait between ' +
+    'Three processes as above. A client on a surviving follower keeps 10 writes in flight; the leader is killed with SIGKILL; the gap is the longest wait between ' +
     'two acknowledgements. Then the killed replica is started again for the next run.',
   run: async ({ folder, quick }) => {
     const cluster = await Cluster.create(folder, 3);
@@ -26,7 +26,7 @@ export const failover: Row = {
           unit: 'ms',
           value: spread(gaps),
           show: tenths,
-          mark: { value: 200, better: 'less' },
+          target: { value: 200, better: 'less' },
         },
         { what: 'time without a leader after kill -9', unit: 'ms', value: spread(leaderless), show: tenths },
       ];

@@ -43,11 +43,11 @@ const pause = (...values: number[]): Result => ({
   unit: 'ms',
   value: spread(values),
   show: whole,
-  mark: { value: 50, better: 'less' },
+  target: { value: 50, better: 'less' },
   limit: 250,
 });
 
-test('a mark is missed before the limit is exceeded', () => {
+test('a target is missed before the limit is exceeded', () => {
   expect(line(pause(40))).toMatch(/reached/);
   expect(line(pause(60))).toMatch(/MISSED/);
   expect(exceeded(pause(60))).toBe(false);

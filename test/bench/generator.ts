@@ -6,7 +6,7 @@ import { Histogram } from './stats.ts';
 
 /*
  * A load generator for any server of ZooKeeper's client protocol, in a process of its own: sessions that keep so many
- * requests under way each. It is lean: the frames are made once and only their numbers are put in, and of replies only
+ * requests in flight each. It is lean: the frames are made once and only their numbers are put in, and of replies only
  * the header is read.
  */
 
@@ -40,7 +40,7 @@ class Client {
   #left: Buffer = Buffer.alloc(0);
   #greeted: (() => void) | null = null;
   #xid = 0;
-  /** When each request under way was sent. */
+  /** When each request in flight was sent. */
   readonly #sent: number[] = [];
   #head = 0;
   onAnswer: (err: number, sentAt: number) => void = () => {};

@@ -11,7 +11,7 @@ const LIMIT = 250;
 export const join: Row = {
   name: 'join',
   how:
-    `Two replicas of an ensemble of three hold ${whole(ZNODES)} znodes; a client on the follower writes at about 1000 writes/s. The third starts with an empty folder and is sent a ` +
+    `Two replicas of an ensemble of three hold ${whole(ZNODES)} znodes; a client on the follower writes at about 1000 writes/s. The third starts with an empty directory and is sent a ` +
     "snapshot. The pause is the longest that the leader's event loop was late meanwhile (probe: perf_hooks, 1 ms).",
   run: async ({ folder, quick }) => {
     const cluster = await Cluster.create(folder, 3);
@@ -50,7 +50,7 @@ export const join: Row = {
           unit: 'ms',
           value: spread(pauses),
           show: tenths,
-          mark: { value: AIM, better: 'less' },
+          target: { value: AIM, better: 'less' },
           limit: LIMIT,
           note: `fails past ${LIMIT}`,
         },

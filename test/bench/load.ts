@@ -2,7 +2,7 @@ import { type CreateMode, type EnsembleNode, type Session, ZabError } from 'zab-
 import { Histogram } from './stats.ts';
 
 export interface LoadOptions {
-  /** Calls that this process keeps under way, over all its sessions. */
+  /** Calls that this process keeps in flight, over all its sessions. */
   readonly outstanding: number;
   /** How many of its sessions make them. @default all */
   readonly sessions?: number;
@@ -34,7 +34,7 @@ export async function prepareZnodes(node: EnsembleNode): Promise<void> {
   await session.close();
 }
 
-/** Clients on one replica: each session keeps its share of setData calls under way, on random znodes. */
+/** Clients on one replica: each session keeps its share of setData calls in flight, on random znodes. */
 export class Load {
   readonly #sessions: Session[] = [];
 
@@ -72,7 +72,7 @@ interface Measure {
 }
 
 /**
- * One session with a fixed number of calls under way. A session answers in order, so the oldest start belongs to the
+ * One session with a fixed number of calls in flight. A session answers in order, so the oldest start belongs to the
  * next answer.
  */
 class Lane {

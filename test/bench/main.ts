@@ -47,13 +47,13 @@ const ROWS: readonly Row[] = [
   measuring,
 ];
 
-const USAGE = `npm run bench -- [--quick] [--only NAME] [--znodes NUMBER] [--dir FOLDER] [--against FOLDER]
+const USAGE = `npm run bench -- [--quick] [--only NAME] [--znodes NUMBER] [--dir DIR] [--against DIR]
 
   --quick          one short run of each
   --only NAME      one row: ${ROWS.map((row) => row.name).join(', ')}; may be given more than once
-  --znodes NUMBER  how many the row "big" has (default: 1000000)
-  --dir FOLDER     where the replicas keep their data (default: the folder for temporary files)
-  --against FOLDER a checkout of an earlier release after "npm ci && npm run build": each row with both, in turns`;
+  --znodes NUMBER  tree size of the row "big" (default: 1000000)
+  --dir DIR        where the replicas keep their data (default: the temporary directory)
+  --against DIR    a checkout of an earlier release after "npm ci && npm run build"; alternates between both builds`;
 
 const FILE_SYSTEMS: Readonly<Record<number, string>> = {
   61267: 'ext4',
@@ -72,8 +72,7 @@ async function describe(folder: string): Promise<string> {
     `zab-ensemble ${version}, Node ${process.version}, V8 ${process.versions.v8}, ${platform()} ${release()} ${arch()}`,
     `${processors.length} x ${processors[0]?.model.trim() ?? 'unknown processor'}, ${(totalmem() / 2 ** 30).toFixed(0)} GiB`,
     `data on ${FILE_SYSTEMS[type] ?? `file system ${type.toString(16)}`} below ${folder}; replicas and clients share this machine`,
-    'Figures: min / median / max of n runs. For comparison, Apache ZooKeeper 3.8.0 on a machine of the kind that the marks were set on (2 cores of an Intel Xeon, 24 GiB,',
-    'clients on the same machine): 34,000 writes/s (100 B, 1000 outstanding), 442 heap bytes per znode, a gap of 370 ms after kill -9 of the leader.',
+    'Figures: min / median / max of n runs.',
   ].join('\n');
 }
 

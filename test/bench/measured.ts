@@ -31,7 +31,7 @@ class Client implements ByteSocket {
   handler!: SocketHandler;
   answered = 0;
   #xid = 0;
-  /** Bytes of the answer under way that are still to come. */
+  /** Bytes of the answer in flight that are still to come. */
   #rest = 0;
   #taken: (() => void)[] = [];
 
@@ -134,7 +134,7 @@ const handlers = {
     return spread(times).median;
   },
 
-  /** How much of a write's processor time measuring takes, %: the median of many short rounds in turns. */
+  /** How much of a write's CPU time measuring takes, %: the median of many short rounds in turns. */
   share: async ({ rounds }: { rounds: number }): Promise<number> => {
     for (let i = 0; i < 400; i++) await round(i % 2 === 0);
     const ratios: number[] = [];

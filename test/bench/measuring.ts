@@ -14,7 +14,7 @@ type Ensemble = Child<MeasuredHandlers>;
 export const measuring: Row = {
   name: 'measuring',
   how:
-    'Three replicas and 30 clients at their ports in one process, with a switch for all that counts and measures: processor time for each setData of 100 bytes, with it and without in short rounds ' +
+    'Three replicas and 30 clients at their ports in one process, with a switch for all that counts and measures: CPU time for each setData of 100 bytes, with it and without in short rounds ' +
     'in turns, in memory. Each value is the median of a new process. The share of a durable write is the same time beside what a write takes with files and TCP between the servers.',
   run: async ({ folder, quick }) => {
     const { file, dispose } = await buildWith('test/bench/measured.ts', SWITCHED);
@@ -47,7 +47,7 @@ export const measuring: Row = {
           value: ofDurable,
           show,
           note: `of ${durable.toFixed(1)} µs`,
-          mark: { value: 2, better: 'less' },
+          target: { value: 2, better: 'less' },
         },
       ];
     } finally {

@@ -61,7 +61,7 @@ export const reads: Row = {
         unit: 'reads/s',
         value: spread(rates[i]),
         show: whole,
-        mark: touch === 'nothing' ? ({ value: 3_000_000, better: 'more' } as const) : undefined,
+        target: touch === 'nothing' ? ({ value: 3_000_000, better: 'more' } as const) : undefined,
       }));
     } finally {
       await child.kill();
@@ -94,10 +94,10 @@ export const heap: Row = {
         await cluster.close();
       }
     }
-    const mark = { value: 400, better: 'less' } as const;
+    const target = { value: 400, better: 'less' } as const;
     return [
-      { what: 'heap per znode, after creation', unit: 'bytes', value: spread(created), show: whole, mark },
-      { what: 'heap per znode, after a restart', unit: 'bytes', value: spread(recovered), show: whole, mark },
+      { what: 'heap per znode, after creation', unit: 'bytes', value: spread(created), show: whole, target },
+      { what: 'heap per znode, after a restart', unit: 'bytes', value: spread(recovered), show: whole, target },
     ];
   },
 };

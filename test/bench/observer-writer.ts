@@ -11,7 +11,7 @@ let next = 1;
 export interface NumbersOptions {
   readonly path: string;
   readonly count: number;
-  /** Writes under way at a time. */
+  /** Writes in flight at a time. */
   readonly outstanding: number;
   /** Pause after each, ms. */
   readonly pause: number;

@@ -16,14 +16,14 @@ const NUMBER = '/number';
 type Pace = Omit<NumbersOptions, 'path'> & { readonly what: string };
 const PACES: readonly Pace[] = [
   { what: 'one write at a time', count: 500, outstanding: 1, pause: 5 },
-  { what: '30 writes under way', count: 5000, outstanding: 30, pause: 0 },
+  { what: '30 writes in flight', count: 5000, outstanding: 30, pause: 0 },
 ];
 
 export const observer: Row = {
   name: 'observer',
   how:
     `A replica as an observer beside three servers of Apache ZooKeeper (1 GiB of heap each) with ${whole(ZNODES)} znodes of 100 bytes, all of which know of it. Every run joins with an empty ` +
-    'folder (SNAP) and again with the folder that this has left (DIFF). The delay: a client (`connect`) of a Java follower writes numbers to one znode, and notes when each is acknowledged; the ' +
+    'directory (SNAP) and again with the resulting directory (DIFF). The delay: a client (`connect`) of a Java follower writes numbers to one znode, and notes when each is acknowledged; the ' +
     "observer's process notes, in a watch of its own tree, when it can read the number. One clock (CLOCK_MONOTONIC); below 0: the observer had it before the client had its answer.",
   run: async ({ folder, quick }) => {
     const apache = await Rival.start(folder, 1);
@@ -136,7 +136,7 @@ class ObserverBench {
       show: whole,
     });
     return [
-      joining('join with an empty folder, fork to serving', this.#joinings.empty),
+      joining('join with an empty directory, fork to serving', this.#joinings.empty),
       joining('join with its own data, fork to serving', this.#joinings.again),
       megabytes(
         'live heap and buffers',

@@ -19,8 +19,8 @@ export interface Result {
   readonly show: (n: number) => string;
   /** Further figures of the same runs. */
   readonly note?: string;
-  /** The mark to reach, and whether more is better. */
-  readonly mark?: { readonly value: number; readonly better: 'more' | 'less' };
+  /** The target to reach, and whether more is better. */
+  readonly target?: { readonly value: number; readonly better: 'more' | 'less' };
   /** Past this the command fails. */
   readonly limit?: number;
 }
@@ -45,14 +45,14 @@ export const whole = (n: number): string => Math.round(n).toLocaleString('en-GB'
 export const tenths = (n: number): string => n.toFixed(1);
 export const hundredths = (n: number): string => n.toFixed(2);
 
-export function line({ what, unit, value, show, note, mark }: Result): string {
+export function line({ what, unit, value, show, note, target }: Result): string {
   const figures = `${showSpread(value, show)} ${unit}`;
   const verdict =
-    mark === undefined ? '' : `mark ${show(mark.value)}: ${meets(value.median, mark) ? 'reached' : 'MISSED'}`;
+    target === undefined ? '' : `target ${show(target.value)}: ${meets(value.median, target) ? 'reached' : 'MISSED'}`;
   return `  ${what.padEnd(46)} ${figures.padEnd(46)} n=${value.runs}  ${[note ?? '', verdict].filter((s) => s !== '').join('; ')}`;
 }
 
-const meets = (median: number, mark: { value: number; better: 'more' | 'less' }): boolean =>
-  mark.better === 'more' ? median >= mark.value : median <= mark.value;
+const meets = (median: number, target: { value: number; better: 'more' | 'less' }): boolean =>
+  target.better === 'more' ? median >= target.value : median <= target.value;
 
 export const exceeded = ({ value, limit }: Result): boolean => limit !== undefined && value.median > limit;

@@ -22,7 +22,7 @@ export const silent: Row = {
     const version = etcdVersion();
     if (version === undefined) return [{ ...own, note: 'no comparison: etcd is not installed' }];
     const rival = result(`the same with etcd ${version}`, await etcdGaps(folder, runs));
-    return [{ ...own, mark: { value: rival.value.median, better: 'less' } }, rival];
+    return [{ ...own, target: { value: rival.value.median, better: 'less' } }, rival];
   },
 };
 

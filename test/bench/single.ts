@@ -18,7 +18,7 @@ const CONFIG = writes(1);
 export const single: Row = {
   name: 'single',
   how:
-    'Three processes with client ports on loopback, file storage with fsync, and one session that has one write under way. The same at three servers of Apache ZooKeeper, if Debian’s packages ' +
+    'Three processes with client ports on loopback, file storage with fsync, and one session that has one write in flight. The same at three servers of Apache ZooKeeper, if Debian’s packages ' +
     'are there, in many short turns. In each turn the floor is measured too: a round trip of as many bytes between two processes of Node, and one write with O_DSYNC to the same file system. ' +
     'And the same write by three processes of Node that only pass on its bytes as replicas do, and write them to their disks.',
   run: async ({ folder, quick, isAlone }) => {

@@ -1,7 +1,7 @@
 import { openSync, readSync } from 'node:fs';
 
 /**
- * Finds the longest turn of this process's event loop, during which nothing else can run: the most processor time that
+ * Finds the longest turn of this process's event loop, during which nothing else can run: the most CPU time that
  * its thread uses between two calls of a timer of 1 ms. So the result is up to 1 ms too long, and the time for which
  * other programs have the processor does not count.
  */
@@ -30,7 +30,7 @@ export class TurnMeter {
     this.#used = used;
   };
 
-  /** The thread's processor time, ms. */
+  /** The thread's CPU time, ms. */
   #read(): number {
     // This makes Linux bring the count up to date. Otherwise it is that of its last tick, up to 4 ms ago.
     process.cpuUsage();

@@ -96,6 +96,6 @@ function result({ outstanding, size }: Config, runs: readonly Run[]): Result {
     value: spread(runs.map((run) => run.perSecond)),
     show: whole,
     note: `p50 ${median((r) => r.p50)} ms, p99 ${median((r) => r.p99)} ms${failed > 0 ? `, ${failed} FAILED` : ''}`,
-    mark: outstanding === 1000 && size === 100 ? { value: 35_000, better: 'more' } : undefined,
+    target: outstanding === 1000 && size === 100 ? { value: 35_000, better: 'more' } : undefined,
   };
 }
