@@ -54,7 +54,7 @@ describe('a hunt', () => {
   );
 
   it('kills a fault in a recipe with the rule that it names', { timeout: 2 * MINUTES }, async () => {
-    const mutant = named('lock: who gives up counts as who has held');
+    const mutant = named('lock: a cancelled waiter is treated as a holder');
     expect(mutant.rule).toBe('locks/lock');
     expect((await hunt(mutant, [1, 2, 3], mutant)).failure).toContain('OneHolder');
     expect(await hunt(null, [1], mutant)).toEqual({ seeds: 1, seed: 1, failure: null });

@@ -14,11 +14,11 @@ const own = 'src/recipes/own-znode.ts';
 const waits = 'src/recipes/waits.ts';
 const kept = 'src/recipes/kept-session.ts';
 
-/** Faults in the line in front of a lock, and in what is held. */
+/** Faults in the wait queue of a lock and in its ownership. */
 const inLocks: readonly LockMutant[] = [
   {
-    name: 'lock: who gives up counts as who has held',
-    why: 'others may still be before the one behind it',
+    name: 'lock: a cancelled waiter is treated as a holder',
+    why: 'earlier waiters may still be ahead of its successor',
     rule: 'lock',
     file: line,
     find: 'if (await handedOver(this.#session, path, signal)) return true;',
@@ -26,8 +26,8 @@ const inLocks: readonly LockMutant[] = [
     seeds: 10,
   },
   {
-    name: 'lock: who gives up says that it has held',
-    why: 'others may still be before the one behind it',
+    name: 'lock: a cancelled waiter signals a handover',
+    why: 'earlier waiters may still be ahead of its successor',
     rule: 'lock',
     file: line,
     find: '      this.leave().catch(() => {});\n',
@@ -35,8 +35,8 @@ const inLocks: readonly LockMutant[] = [
     seeds: 10,
   },
   {
-    name: 'lock: a wait that is given up leaves its place',
-    why: 'the whole line would wait for it until the session ends',
+    name: 'lock: a cancelled waiter keeps its znode',
+    why: 'all later waiters would block until its session ends',
     rule: 'lock',
     file: line,
     find: '      this.leave().catch(() => {});\n',
@@ -44,8 +44,8 @@ const inLocks: readonly LockMutant[] = [
     seeds: 10,
   },
   {
-    name: 'lock: nobody is told that the znode is gone',
-    why: 'another client holds it then',
+    name: 'lock: the holder is not notified of the deletion of its znode',
+    why: 'another client then holds the lock',
     rule: 'lock',
     file: hold,
     find: '() => this.#end(new ZabError(',
@@ -53,8 +53,8 @@ const inLocks: readonly LockMutant[] = [
     seeds: 10,
   },
   {
-    name: 'read-write lock: a reader says that it has held alone',
-    why: 'a writer also waits for the other readers',
+    name: 'read-write lock: a reader signals an exclusive handover',
+    why: 'a writer must also wait for the other readers',
     rule: 'readWriteLock',
     file: line,
     find: 'family.every((mark) => kind.waitsFor.includes(mark))',
@@ -62,8 +62,8 @@ const inLocks: readonly LockMutant[] = [
     seeds: 10,
   },
   {
-    name: 'read-write lock: a reader tells the tasks of its session that it has held alone',
-    why: 'a writer also waits for the other readers',
+    name: 'read-write lock: a reader signals a local exclusive handover',
+    why: 'a writer must also wait for the other readers',
     rule: 'readWriteLock',
     file: 'src/recipes/locks/hand-over.ts',
     find: 'if (sign !== undefined && isAlone)',
@@ -71,8 +71,8 @@ const inLocks: readonly LockMutant[] = [
     seeds: 10,
   },
   {
-    name: 'lock: who gives up lets the next task of its session go on',
-    why: 'others may still be before it',
+    name: 'lock: a cancelled waiter admits the next task of its session',
+    why: 'earlier waiters may still be ahead of that task',
     rule: 'lock',
     file: line,
     find: '      this.leave().catch(() => {});\n',
@@ -80,8 +80,8 @@ const inLocks: readonly LockMutant[] = [
     seeds: 10,
   },
   {
-    name: 'read-write lock: writers pass readers',
-    why: 'a writer is alone',
+    name: 'read-write lock: writers overtake readers',
+    why: 'a write lock is exclusive',
     rule: 'readWriteLock',
     file: layouts,
     find: "waitsFor: ['__lock__', '__rlock__']",
@@ -89,8 +89,8 @@ const inLocks: readonly LockMutant[] = [
     seeds: 10,
   },
   {
-    name: 'multi lock: locks in the order of the request',
-    why: 'two clients would wait for each other',
+    name: 'multi lock: locks are acquired in request order',
+    why: 'two clients would deadlock',
     rule: 'multiLock',
     file: multiLock,
     find: 'this.#queues = sorted.map',
@@ -98,8 +98,8 @@ const inLocks: readonly LockMutant[] = [
     seeds: 10,
   },
   {
-    name: 'multi lock: those that it has stay when one fails',
-    why: 'all or none',
+    name: 'multi lock: acquired locks are kept after a failure',
+    why: 'acquisition is all or nothing',
     rule: 'multiLock',
     file: multiLock,
     find: '      passAll().catch(() => {});\n',
@@ -107,8 +107,8 @@ const inLocks: readonly LockMutant[] = [
     seeds: 10,
   },
   {
-    name: 'election: a lost term is not left',
-    why: 'a candidate stands once',
+    name: 'election: a lost leader keeps its znode',
+    why: 'a candidate has one znode at a time',
     rule: 'election',
     file: 'src/recipes/locks/election.ts',
     find: '        await awaitCleanupBriefly(this.#clock, signal, hold.release());\n',
@@ -120,7 +120,7 @@ const inLocks: readonly LockMutant[] = [
 const inSemaphores: readonly LockMutant[] = [
   {
     name: 'semaphore: one lease too many',
-    why: 'never more holders than the limit',
+    why: 'the holders never exceed the limit',
     rule: 'semaphore',
     file: pool,
     find: 'names.length < this.#limit',
@@ -128,8 +128,8 @@ const inSemaphores: readonly LockMutant[] = [
     seeds: 10,
   },
   {
-    name: 'semaphore: the next one looks before the lease is there',
-    why: 'the lease and the place in the line change in one transaction',
+    name: 'semaphore: the next waiter checks before the lease exists',
+    why: 'one transaction creates the lease and deletes the waiter znode',
     rule: 'semaphore',
     file: pool,
     find: 'session.multi([...parents, lease, ...ticket.passing()])',
@@ -137,8 +137,8 @@ const inSemaphores: readonly LockMutant[] = [
     seeds: 10,
   },
   {
-    name: 'semaphore: a lease that is given up stays',
-    why: 'it would be missing until the session ends',
+    name: 'semaphore: a cancelled lease is not released',
+    why: 'it would be unavailable until the session ends',
     rule: 'semaphore',
     file: semaphore,
     find: '      exchanged.then(() => remove(session, path)).catch(() => {});\n',
@@ -150,8 +150,8 @@ const inSemaphores: readonly LockMutant[] = [
 /** Faults that show when znodes are deleted or directories are nested. */
 const inRecovery: readonly LockMutant[] = [
   {
-    name: 'lock: a waiter does not notice that its znode is gone',
-    why: 'it would work beside the holder',
+    name: 'lock: a waiter ignores the deletion of its znode',
+    why: 'it would run concurrently with the holder',
     rule: 'lock',
     file: presence,
     find: 'if (!this.#isDisposed) this.#deletion.abort(new DeletedError(this.#path));',
@@ -159,8 +159,8 @@ const inRecovery: readonly LockMutant[] = [
     seeds: 20,
   },
   {
-    name: 'lock: a deletion ahead proves that the own znode exists',
-    why: 'one transaction may have deleted both',
+    name: 'lock: a waiter trusts the deletion of its predecessor',
+    why: 'one transaction may have deleted both znodes',
     rule: 'quietLock',
     file: line,
     find: '    this.presence.recheck();\n',
@@ -168,8 +168,8 @@ const inRecovery: readonly LockMutant[] = [
     seeds: 25,
   },
   {
-    name: 'lock: a hand-over in the session skips those in between',
-    why: 'other sessions may have joined between two tasks',
+    name: 'lock: a local handover skips other sessions',
+    why: 'other sessions may have queued between two tasks',
     rule: 'lock',
     file: line,
     find: 'floor !== undefined && areAdjacent(floor, this.#entry)',
@@ -177,8 +177,8 @@ const inRecovery: readonly LockMutant[] = [
     seeds: 10,
   },
   {
-    name: 'lock: a directory counts as an entry',
-    why: 'it would block or refuse the lock above it',
+    name: 'lock: a nested lock counts as a waiter',
+    why: 'it would block or reject the parent lock',
     rule: 'nestedLocks',
     file: 'src/recipes/locks/entries.ts',
     find: 'isEphemeral(stat) ||',
@@ -199,8 +199,8 @@ const inRecovery: readonly LockMutant[] = [
 /** Faults in what all recipes use. */
 const inCommonGround: readonly LockMutant[] = [
   {
-    name: 'create once: a lost answer counts as nothing done',
-    why: 'the znode is there, and others wait for it until the session ends',
+    name: 'create once: a lost reply is treated as a failure',
+    why: 'the znode exists, and others wait for it until the session ends',
     rule: 'lock',
     file: own,
     find: '      if (!isLost) continue;\n',
@@ -208,8 +208,8 @@ const inCommonGround: readonly LockMutant[] = [
     seeds: 70,
   },
   {
-    name: 'create once: what is given up on the way stays',
-    why: 'a wait that is given up leaves nothing behind',
+    name: 'create once: a create cancelled in flight is not undone',
+    why: 'a cancelled wait leaves no znode',
     rule: 'lock',
     file: own,
     find: '        if (isLost) removeLater(session, path, options);\n',
@@ -217,8 +217,8 @@ const inCommonGround: readonly LockMutant[] = [
     seeds: 45,
   },
   {
-    name: 'waits: a lost connection ends a call',
-    why: 'a call that may be repeated is made again',
+    name: 'waits: a connection loss fails the call',
+    why: 'an idempotent call is retried',
     rule: 'lock',
     file: waits,
     find: "      if (!(error instanceof ZabError) || error.code !== 'CONNECTION_LOSS') throw error;\n",
@@ -226,8 +226,8 @@ const inCommonGround: readonly LockMutant[] = [
     seeds: 50,
   },
   {
-    name: 'kept session: no next one',
-    why: 'it goes on after an expiry',
+    name: 'kept session: no new session after an expiry',
+    why: 'it must continue after an expiry',
     rule: 'lock',
     file: kept,
     find: "        if (!signal.aborted) this.emit('lost', session);\n",
