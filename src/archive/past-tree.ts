@@ -79,8 +79,8 @@ export function* readPast(files: DataFiles, moment: Moment, digest: boolean): St
     throw badArgument(`the files in ${directory} do not go back to ${formatZxid(limit)}`);
   }
   start ??= { tree: new ZnodeTree({ digest }), reach: ZXID_NONE };
-  const damage = yield* untilCorruption(complete(files, start, limit));
-  return { tree: start.tree, damage: damage === undefined ? undefined : [damage, ...faults].join('; ') };
+  const corruption = yield* untilCorruption(complete(files, start, limit));
+  return { tree: start.tree, damage: corruption === undefined ? undefined : [corruption, ...faults].join('; ') };
 }
 
 /** The tree of a fuzzy snapshot, and the last transaction that it partly contains. */

@@ -48,7 +48,7 @@ export interface ClientSetup {
   /** Turns server ids or a name into a connect string. */
   readonly addresses: (servers: readonly number[] | string) => string;
   readonly serverAt: (host: string) => number;
-  readonly did: (deed: Deed) => void;
+  readonly did: (event: Deed) => void;
   /** Called when the process is about to die. */
   readonly crashed: (how: CrashKind) => void;
   /** Called when a program has thrown an error. */
@@ -143,12 +143,12 @@ export class SimClient {
     ...options
   }: ClientOptions = {}): Promise<Session> {
     const { machine, sockets, chance, addresses, serverAt, did } = this.#setup;
-    const deeds = new WireEvents(did);
+    const events = new WireEvents(did);
     const session = await connectSession(addresses(servers) + chroot, {
       ...checkedOptions(options, CONNECT_SESSION_RULES, warnerOf(options)),
       clock: machine.clock,
       random: chance.fork(`session ${++this.#sessions}`),
-      sockets: tapSockets(sockets, serverAt, wire === undefined ? [deeds] : [deeds, wire]),
+      sockets: tapSockets(sockets, serverAt, wire === undefined ? [events] : [events, wire]),
       logger: (level, message, fields) => {
         if (level !== 'debug') machine.kernel.note(this.id, `${level}: ${message}`);
         if (message === LISTENER_FAILED) this.#setup.failed(fields?.error);
@@ -156,7 +156,7 @@ export class SimClient {
       },
     });
     session.on('state', (state) => {
-      if (state === 'expired') deeds.expired();
+      if (state === 'expired') events.expired();
     });
     return session;
   }

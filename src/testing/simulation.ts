@@ -156,7 +156,7 @@ export class Simulation implements Disposable {
       options: {
         ...this.#ensemble,
         servers,
-        sockets: tapPortSockets(sockets, (deed) => this.#probes.did(spec.id, deed)),
+        sockets: tapPortSockets(sockets, (event) => this.#probes.did(spec.id, event)),
       },
       transport: () => transport?.(parts) ?? tcpTransport({ sockets }),
       storage: () => storage?.(parts) ?? fileStorage({ dataDir: '/data', fs: disk, preAllocSize, logSizeLimit }),
@@ -363,7 +363,7 @@ export class Simulation implements Disposable {
       servers: this.servers,
       addresses: (servers) => this.#addresses(servers),
       serverAt: (host) => this.network.serverAt(host),
-      did: (deed) => this.#probes.did(machine.id, deed),
+      did: (event) => this.#probes.did(machine.id, event),
       crashed: (how) => this.network.crashed(machine, how),
       failed: (error) => this.kernel.fail(asError(error)),
     });

@@ -59,7 +59,7 @@ export class Player {
       closer: () => this.#timeline.zoom(0.5),
       wider: () => this.#timeline.zoom(2),
     };
-    for (const [id, deed] of Object.entries(actions)) this.#at(id).addEventListener('click', deed);
+    for (const [id, action] of Object.entries(actions)) this.#at(id).addEventListener('click', action);
     const keys: Readonly<Record<string, () => void>> = {
       ArrowLeft: actions.back,
       ArrowUp: actions.back,
@@ -97,10 +97,10 @@ export class Player {
     )
       return;
     if (isField && !['ArrowUp', 'ArrowDown', 'PageUp', 'PageDown'].includes(key)) return;
-    const deed = Object.hasOwn(keys, key) ? keys[key] : undefined;
-    if (deed === undefined) return;
+    const action = Object.hasOwn(keys, key) ? keys[key] : undefined;
+    if (action === undefined) return;
     event.preventDefault();
-    deed();
+    action();
   }
 
   /** Applies the search and filter fields. */
