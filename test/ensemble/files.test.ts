@@ -16,7 +16,9 @@ async function ensemble(options: Partial<DiskRigOptions> = {}): Promise<DiskRig>
 
 /** How the leader brought a server up to date since the log was last cleared, in order. */
 const plans = (id: number): string[] =>
-  rig.log.flatMap((line) => (line.includes(` server ${id} at `) ? (/gets ([A-Z]+)/.exec(line)?.slice(1) ?? []) : []));
+  rig.log.flatMap((line) =>
+    line.includes(`synchronising server ${id} `) ? (/ by ([A-Z]+)/.exec(line)?.slice(1) ?? []) : [],
+  );
 
 async function write(node: EnsembleNode, name: string, count: number): Promise<void> {
   const session = await node.openSession();

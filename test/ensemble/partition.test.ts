@@ -212,7 +212,7 @@ test('a learner that stalls in the middle of its snapshot stops no write, and is
   const starting = rig.start(away.id);
   starting.catch(() => {});
   await eventually('the snapshot begins', () =>
-    rig.log.some((line) => line.includes(`server ${away.id} at`) && line.includes('SNAP')),
+    rig.log.some((line) => line.includes(`synchronising server ${away.id} `) && line.includes('SNAP')),
   );
   rig.network.cut(leader.id, away.id, { stall: true });
   const pause = longestPause(writers);
@@ -220,7 +220,7 @@ test('a learner that stalls in the middle of its snapshot stops no write, and is
     rig.log.some(
       (line) =>
         line.includes(` ${leader.id} info closing the connection`) &&
-        line.includes(`server ${away.id}: not synchronised`),
+        line.includes(`server ${away.id}: synchronisation timed out`),
     );
   await eventually('the leader drops the learner', dropped);
   expect(leader.metrics().snapshotsSent).toBe(0);
@@ -254,7 +254,7 @@ test.each(['follows', 'is sent a snapshot'] as const)(
       starting = rig.start(away.id);
       starting.catch(() => {});
       await eventually('the snapshot begins', () =>
-        rig.log.some((line) => line.includes(`server ${away.id} at`) && line.includes('SNAP')),
+        rig.log.some((line) => line.includes(`synchronising server ${away.id} `) && line.includes('SNAP')),
       );
     }
     rig.network.cut(leader.id, away.id, { stall: true });
