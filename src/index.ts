@@ -65,19 +65,7 @@ export type {
   TxnDigest,
   ZnodeRecord,
 } from './model/records.ts';
-export {
-  compareZxid,
-  counterOf,
-  epochOf,
-  formatZxid,
-  type LongInput,
-  makeZxid,
-  parseZxidHex,
-  ZXID_NONE,
-  type Zxid,
-  zxidEquals,
-  zxidHex,
-} from './model/zxid.ts';
+export { type LongInput, makeZxid, parseZxidHex, ZXID_NONE, type Zxid } from './model/zxid.ts';
 export { createNode } from './node/create.ts';
 export { type LineLoggerOptions, lineLogger } from './node/line-logger.ts';
 export type { Clock, TimerHandle } from './seams/clock.ts';
@@ -107,6 +95,7 @@ export type {
 } from './seams/transport.ts';
 export { CREATOR_ALL_ACL } from './session/acl.ts';
 export { ProcedureError } from './session/procedures.ts';
+export { compareZxid, counterOf, epochOf, formatZxid, zxidEquals, zxidHex } from './session/public-zxid.ts';
 export { MultiError } from './session/results.ts';
 export { memoryStorage } from './storage/memory-storage.ts';
 export type { ThreadOptions } from './thread/sendable-options.ts';

@@ -84,7 +84,7 @@ export function zxidHex(zxid: Long): string {
   return high === 0 ? low : high.toString(16) + low.padStart(8, '0');
 }
 
-/** Reads what {@link zxidHex} writes; undefined when `text` is not 1 to 16 hex digits. */
+/** Parses the result of `zxidHex`. Returns undefined if `text` is not 1 to 16 hex digits. */
 export function parseZxidHex(text: string): Long | undefined {
   if (!/^[0-9a-f]{1,16}$/i.test(text)) return undefined;
   const high = text.length > 8 ? Number.parseInt(text.slice(0, -8), 16) : 0;

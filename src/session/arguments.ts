@@ -84,7 +84,7 @@ export function checkedString(path: string): string {
 export function checkedLong(what: string, value: LongInput): Long {
   const long = longOf(value);
   if (long === undefined)
-    throw badArgument(`${what} must be a Long, a bigint, a decimal string, or the JSON form of a Long`);
+    throw badArgument(`${what} must be a Long, a bigint, a decimal or 0x-prefixed string, or the JSON form of a Long`);
   return long;
 }
 
