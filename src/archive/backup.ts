@@ -9,7 +9,7 @@ import type { Steps } from '../storage/steps.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import { octetsFromText } from '../util/bytes.ts';
 import { SnapshotError } from '../wire/snapshot.ts';
-import { type ArchiveOptions, type DataFiles, findFiles } from './data-files.ts';
+import { type ArchiveOptions, checkPaths, type DataFiles, findFiles } from './data-files.ts';
 import { copyOfMoment, type Moment, readPast } from './past-tree.ts';
 import { READ_ATTEMPTS, runToCompletion } from './run-steps.ts';
 import { StateSink } from './state-sink.ts';
@@ -57,6 +57,7 @@ export const isServerDirectory = (directory: string, names: readonly string[]): 
   nameOf(directory) === 'version-2' || names.some((name) => SERVER_FILE.test(name));
 
 function* save(dataDir: string, target: string, options: BackupOptions): Steps<Backup> {
+  checkPaths({ dataDir, target }, options);
   const disk = new Disk(options.fs, true, options.gunzip);
   yield* disk.mkdir(target);
   if (isServerDirectory(target, yield* disk.readdir(target)))

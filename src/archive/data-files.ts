@@ -3,9 +3,9 @@ import { counterOf, epochOf, makeZxid, ZXID_NONE } from '../model/zxid.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { FileSystem } from '../seams/file-system.ts';
 import type { NewGunzip } from '../seams/gunzip.ts';
-import { badArgument } from '../session/arguments.ts';
+import { badArgument, show } from '../session/arguments.ts';
 import { corrupt } from '../storage/checksums.ts';
-import { Disk } from '../storage/disk.ts';
+import { Disk, DiskError } from '../storage/disk.ts';
 import {
   type LogFile,
   listLogs,
@@ -64,6 +64,24 @@ export function* locateLog(disk: Disk, dataDir: string, given: string | undefine
   return given ?? record.dataLogDir;
 }
 
+/** Throws BAD_ARGUMENTS unless each of the named arguments, and `dataLogDir` if it is set, is a file system path. */
+export function checkPaths(paths: Readonly<Record<string, unknown>>, { dataLogDir }: ArchiveOptions): void {
+  for (const [name, path] of Object.entries(dataLogDir === undefined ? paths : { ...paths, dataLogDir })) {
+    if (typeof path !== 'string' || path === '' || path.includes('\0'))
+      throw badArgument(`${name} must be a file system path, not ${show(path)}`);
+  }
+}
+
+/** The entries of a directory; undefined if the path does not exist or is not a directory. */
+export function* namesIfDirectory(disk: Disk, path: string): Steps<readonly string[] | undefined> {
+  try {
+    return yield* disk.readdir(path);
+  } catch (error) {
+    if (error instanceof DiskError && (error.code === 'ENOTDIR' || error.code === 'ENOENT')) return undefined;
+    throw error;
+  }
+}
+
 /** Whether a file next to the snapshots shows that the history there is obsolete. */
 export const marksReplacement = (name: string): boolean =>
   name === WAIT_FILE || isMarker(name) || name.startsWith('install.');
@@ -77,9 +95,9 @@ export function* findFiles(
   options: ArchiveOptions,
   snapshots = `${dataDir}/version-2`,
 ): Steps<DataFiles> {
-  if (typeof dataDir !== 'string' || dataDir === '') throw badArgument('the data directory must be a non-empty path');
+  checkPaths({ dataDir }, options);
   const disk = new Disk(options.fs, false, options.gunzip);
-  if ((yield* disk.size(snapshots)) < 0)
+  if ((yield* namesIfDirectory(disk, snapshots)) === undefined)
     throw badArgument(`${dataDir} is not a ZooKeeper data directory: ${snapshots} does not exist`);
   // Read before listing the files, which a running server keeps extending.
   const watermark = yield* readWatermark(disk, snapshots);

@@ -48,8 +48,11 @@ export async function openAt(dataDir: string, moment: Moment, options: ArchiveOp
 }
 
 /** A validated copy, because the moment is used only after the files have been listed. */
-export const copyOfMoment = (moment: Moment): Moment =>
-  'zxid' in moment ? { zxid: checkedLong('the zxid', moment.zxid) } : { time: checkedTime(moment.time) };
+export function copyOfMoment(moment: Moment): Moment {
+  if (typeof moment !== 'object' || moment === null)
+    throw badArgument(`the moment must be { zxid } or { time }, not ${show(moment)}`);
+  return 'zxid' in moment ? { zxid: checkedLong('the zxid', moment.zxid) } : { time: checkedTime(moment.time) };
+}
 
 function* read(dataDir: string, moment: Moment, options: ArchiveOptions): Steps<PastTree> {
   const { tree, damage } = yield* readPast(yield* findFiles(dataDir, options), moment, false);

@@ -2,7 +2,7 @@ import type Long from 'long';
 import { counterOf, formatZxid, makeZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
 import { EPOCH_TIME, epochAfterBackup, MAX_RESTORED_EPOCH, markRestored } from '../replica/restored-state.ts';
 import { badArgument } from '../session/arguments.ts';
-import { Disk, DiskError } from '../storage/disk.ts';
+import { Disk } from '../storage/disk.ts';
 import { listSnapshots, parentDirOf, type SnapshotFile, snapshotAt, WATERMARK_FILE } from '../storage/layout.ts';
 import { openDirs, storeDirsOf } from '../storage/placement.ts';
 import { type Steps, step } from '../storage/steps.ts';
@@ -10,7 +10,7 @@ import { EMPTY_WATERMARK, encodeSlot, SLOT_BYTES } from '../storage/watermark.ts
 import type { ZnodeTree } from '../tree/tree.ts';
 import { JuteWriter } from '../wire/jute.ts';
 import { type Backup, isServerDirectory, loadBackup, readWithRetry, store, summaryOf } from './backup.ts';
-import { type ArchiveOptions, findFiles } from './data-files.ts';
+import { type ArchiveOptions, checkPaths, findFiles, namesIfDirectory } from './data-files.ts';
 import { runToCompletion } from './run-steps.ts';
 
 /**
@@ -27,6 +27,7 @@ const NO_DATA = /^(?:myid|initialize|lost\+found|version-2|zab-ensemble\.lock.*|
 const NO_HISTORY = /^(?:lost\+found|tmp\.[\da-f]+)$/;
 
 function* put(source: string, dataDir: string, options: ArchiveOptions): Steps<Backup> {
+  checkPaths({ source, dataDir }, options);
   const { dataLogDir = dataDir, clock } = options;
   const disk = new Disk(options.fs, true, options.gunzip);
   const reading = yield* findSource(disk, source, { ...options, dataLogDir: undefined });
@@ -83,15 +84,6 @@ function* findSource(disk: Disk, source: string, options: ArchiveOptions): Steps
   if (newest === undefined)
     throw badArgument(`${source} holds no backup named snapshot.<zxid>: specify the file itself`);
   return loadBackup(disk, newest);
-}
-
-function* namesIfDirectory(disk: Disk, path: string): Steps<readonly string[] | undefined> {
-  try {
-    return yield* disk.readdir(path);
-  } catch (error) {
-    if (error instanceof DiskError && error.code === 'ENOTDIR') return undefined;
-    throw error;
-  }
 }
 
 function* readFile(disk: Disk, path: string, options: ArchiveOptions): Steps<ZnodeTree> {

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
+  backup,
   compareZxid,
   createEnsembleNode,
   type EnsembleNode,
@@ -11,6 +12,7 @@ import {
   type Long,
   openAt,
   type PastTree,
+  restore,
   type TreeReader,
   type ZnodeChange,
 } from '../../src/index.ts';
@@ -200,5 +202,26 @@ describe('damaged and foreign files', () => {
     await expect(history(join(root, 'nowhere'), '/a').next()).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
     await expect(openAt(root, { time: new Date('never') })).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
     await expect(history(root, 'a').next()).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
+  });
+
+  it.each([undefined, '', 7, 'a\0b'])('rejects %j as a path or a moment', async (value) => {
+    const bad = value as never;
+    const calls = [
+      () => backup(root, bad),
+      () => backup(bad, join(root, 'target')),
+      () => restore(root, bad),
+      () => restore(bad, join(root, 'target')),
+      () => openAt(bad, { time: 0 }),
+      () => openAt(root, bad),
+      () => history(bad, '/a').next(),
+    ];
+    for (const call of calls) await expect(call()).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
+  });
+
+  it('rejects a file as a data directory', async () => {
+    const file = join(root, 'file');
+    writeFileSync(file, '');
+    await expect(openAt(file, { time: 0 })).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
+    await expect(backup(file, join(root, 'target'))).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
   });
 });

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -111,6 +111,7 @@ describe('file storage errors', () => {
 describe('archive errors', () => {
   it('STORAGE_FAILED for a failure without a system code', async () => {
     const [from, to] = [directory(), directory()];
+    mkdirSync(join(from, 'version-2'));
     const options = { fs: failingStat(new Error('the device is gone')), clock };
     await expectCode(backup(from, to, options), 'STORAGE_FAILED');
     await expectCode(restore(from, to, options), 'STORAGE_FAILED');
