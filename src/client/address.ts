@@ -19,8 +19,8 @@ export interface ConnectString {
 
 const DEFAULT_PORT = 2181;
 
-function invalid(what: string, text: string): ZabError {
-  return new ZabError('BAD_OPTIONS', `servers: ${what} in ${JSON.stringify(text)}`);
+function invalid(what: string, text: string): SyntaxError {
+  return new SyntaxError(`${what} in ${JSON.stringify(text)}`);
 }
 
 /** Matches a comma followed by another host and port. The text before it is then not a chroot. */
@@ -28,11 +28,18 @@ const LATER_SERVER = /,\s*(?:\[[^\]]*\]|[^\s:,/[\]]+):\d+\s*(?:[,/]|$)/;
 
 /**
  * Parses `host:port,host,[::1]:port/chroot`, the format of all ZooKeeper clients. The same chroot can also follow every
- * server. Throws BAD_OPTIONS.
+ * server. Throws BAD_OPTIONS, naming `option`.
  */
-export function parseConnectString(text: string): ConnectString {
-  if (typeof text !== 'string')
-    throw new ZabError('BAD_OPTIONS', `servers: must be a string such as "host:2181", not ${typeof text}`);
+export function parseConnectString(text: string, option = 'servers'): ConnectString {
+  try {
+    return parse(text);
+  } catch (error) {
+    throw new ZabError('BAD_OPTIONS', `${option}: ${(error as Error).message}`);
+  }
+}
+
+function parse(text: string): ConnectString {
+  if (typeof text !== 'string') throw new TypeError(`must be a string such as "host:2181", not ${typeof text}`);
   if (text.includes('?')) throw invalid('unexpected query (pass options as the second argument)', text);
   const [list, path] = splitChroot(text);
   const servers = partsOf(list).map((part) => parseAddress(part, text));

@@ -50,7 +50,8 @@ export type TlsFault =
   | 'TLS_FAILED';
 
 /**
- * ZooKeeper's error names, and those of this library:
+ * ZooKeeper's error names, such as `NO_NODE`, `NODE_EXISTS`, `BAD_VERSION`, `NO_AUTH`, `CONNECTION_LOSS` and
+ * `SESSION_EXPIRED` (the manual's error reference has all of them), and those of this library:
  *
  * - `NODE_STOPPED`: `stop()` was called, or the replica failed.
  * - `OVERLOADED`: a limit on outstanding requests was reached. Nothing was sent.

@@ -88,7 +88,7 @@ export async function joinEnsemble(
 ): Promise<EnsembleNode> {
   const { join, self, id, signal, ...rest } = options;
   const logger = rest.logger ?? silent;
-  const { servers, chroot } = parseConnectString(join);
+  const { servers, chroot } = parseConnectString(join, 'join');
   if (chroot !== '') throw badOption('join', 'must be a list of host:electionPort', join);
   if ('standalone' in rest && rest.standalone === true) throw badOption('standalone', 'must be false with join', true);
   // Reports invalid options before the search.

@@ -129,6 +129,7 @@ export class MemberQuery implements SocketHandler {
     // Apache ZooKeeper does not indicate that it requires authentication.
     if (!this.#dialer.logins?.login) causes.push('requires SASL authentication (option quorumSasl)');
     causes.push(this.#sasl === null ? 'runs without reconfigEnabled' : 'runs without quorumSasl');
+    causes.push('is not an election port');
     return {
       reason: `it closed the connection: it ${causes.join(', or ')}; its log has the cause`,
       rejected: 'unexplained',

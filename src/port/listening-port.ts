@@ -64,6 +64,7 @@ export class ListeningPort {
     };
     const settings = {
       ...address,
+      setting: this.#setting,
       clock,
       logger,
       // Clients use only the new address, so it is retried indefinitely.

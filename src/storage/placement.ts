@@ -1,5 +1,5 @@
 import type Long from 'long';
-import { DataError } from '../model/errors.ts';
+import { DataError, ZabError } from '../model/errors.ts';
 import { compareZxid, formatZxid } from '../model/zxid.ts';
 import type { Logger } from '../seams/logger.ts';
 import { allocBytes } from '../util/bytes.ts';
@@ -69,6 +69,8 @@ export function* openDirs(
   lock: (directory: string) => Steps<void>,
 ): Steps<ConfiguredDirs> {
   const { snapshots, logs } = storeDirsOf({ dataDir, dataLogDir });
+  yield* rejectVersionDir(disk, 'dataDir', dataDir);
+  yield* rejectVersionDir(disk, 'dataLogDir', dataLogDir);
   yield* disk.mkdir(snapshots);
   yield* lock(dataDir);
   if (dataLogDir === dataDir) return { dataDir, dataLogDir };
@@ -76,6 +78,18 @@ export function* openDirs(
   if (yield* isSameDirectory(disk, snapshots, logs)) return { dataDir, dataLogDir: dataDir };
   yield* lock(dataLogDir);
   return { dataDir, dataLogDir };
+}
+
+/** Throws if an option names the `version-2` of a data directory. The server would start with an empty tree in it. */
+function* rejectVersionDir(disk: Disk, option: keyof ConfiguredDirs, directory: string): Steps<void> {
+  const path = directory.replace(/[\\/]+$/, '');
+  if (!/[\\/]version-2$/.test(path) || (yield* disk.size(path)) < 0) return;
+  if ((yield* disk.size(versionDirOf(path))) >= 0) return;
+  if ((yield* listSnapshots(disk, path)).length + (yield* listLogs(disk, path)).length === 0) return;
+  throw new ZabError(
+    'BAD_OPTIONS',
+    `option ${option}: ${path} holds a server's snapshots or logs. Specify its parent directory. Nothing was changed`,
+  );
 }
 
 /**

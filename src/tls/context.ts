@@ -109,7 +109,8 @@ function describeInvalidOption(options: TlsOptions, error: Error): string {
     try {
       createSecureContext(contextOptions({ [name]: value, passphrase }));
     } catch (own) {
-      return `${name} cannot be used: ${(own as Error).message}`;
+      const isPath = typeof value === 'string' && /\.(?:pem|crt|cer|key|crl)$/.test(value);
+      return `${name} cannot be used: ${isPath ? "pass the file's contents, not its path" : (own as Error).message}`;
     }
   }
   return error.message;

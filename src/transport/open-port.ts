@@ -21,6 +21,8 @@ export interface PortOptions {
   /** The address of `host`, if it is already known. */
   readonly address?: string;
   readonly port: number;
+  /** The setting that selects the port, for error messages. */
+  readonly setting: string;
   /** The number of attempts, one second apart, like ZooKeeper's electionPortBindRetry. 0 means no limit. */
   readonly bindRetry: number;
   /** The minimum time to keep retrying a name that does not resolve, in ms. */
@@ -128,7 +130,8 @@ class PortOpener {
     const { clock, logger } = this.#options;
     const now = clock.now();
     const left = this.#since + timeout - now;
-    if (this.#isCancelled || left <= 0) return this.#done(portUnavailable(this.#name, error, hint));
+    if (this.#isCancelled || left <= 0)
+      return this.#done(portUnavailable(this.#name, error, `${hint}. Check ${this.#options.setting}`));
     if (this.#throttle.admits(this.#name, now))
       logger('warn', `Couldn't bind to ${this.#name}, trying again`, { reason: error.message + hint });
     this.#timer = clock.setTimer(Math.min(this.#wait, left), this.attempt);

@@ -187,6 +187,7 @@ class TcpTransport implements OpenTransport {
         host: listenHost,
         address: this.#ownAddress,
         port,
+        setting: name,
         bindRetry,
         lookupTime: connectTimeout,
         waitsForPort: true,

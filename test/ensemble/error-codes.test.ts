@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -155,8 +155,48 @@ describe('a configuration error is BAD_OPTIONS', () => {
   });
 });
 
-test('keepMembers rejects with the system error if the file is missing', async () => {
-  await expect(keepMembers(join(directory, 'none'), '1', [server])).rejects.toMatchObject({ code: 'ENOENT' });
+test('keepMembers rejects with ENOENT if the file is missing', async () => {
+  expectCode(await rejectionOf(() => keepMembers(join(directory, 'none'), '1', [server])), 'ENOENT', 'none');
+});
+
+test('join names its own option, and reports a dataDir that is a file', async () => {
+  const { id: _id, ...self } = server;
+  const dataDir = join(directory, 'file');
+  writeFileSync(dataDir, '');
+  const joinAt = (address: string) => rejectionOf(() => createEnsembleNode({ join: address, self, dataDir }));
+  expectCode(await joinAt('127.0.0.1:abc'), 'BAD_OPTIONS', 'join: "127.0.0.1:abc" is not host:port');
+  expectCode(await joinAt(`127.0.0.1:${port}`), 'ENOTDIR', dataDir);
+});
+
+test('a dataDir with a null byte is BAD_OPTIONS', async () => {
+  expectCode(await rejectionOf(() => create({ dataDir: 'a\0b' })), 'BAD_OPTIONS', 'option dataDir');
+});
+
+test('the version-2 of a data directory is not accepted as dataDir', async () => {
+  const first = create({});
+  await first.start();
+  await first.openSession();
+  await first.stop();
+  const dataDir = join(directory, 'version-2');
+  const before = readdirSync(dataDir);
+  expectCode(await rejectionOf(() => create({ dataDir }).start()), 'BAD_OPTIONS', 'Specify its parent directory');
+  expect(readdirSync(dataDir)).toEqual(before);
+});
+
+test('a data directory can be named version-2', async () => {
+  const dataDir = join(directory, 'version-2');
+  for (const path of ['/first', '/second']) {
+    const node = create({ dataDir });
+    await node.start();
+    await (await node.openSession()).create(path);
+    expect(node.tree.exists('/first')).toBeTruthy();
+    await node.stop();
+  }
+});
+
+test('a path in place of a certificate is BAD_OPTIONS', async () => {
+  const error = await rejectionOf(() => tcpTransport({ quorumTls: { key: 'key.pem', cert: 'cert.pem' } }));
+  expectCode(error, 'BAD_OPTIONS', "pass the file's contents");
 });
 
 test('a DataError keeps its class and cause across threads', () => {

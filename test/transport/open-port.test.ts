@@ -20,6 +20,7 @@ function open(codes: string[]): Promise<{ error: Error | null; opened?: Listener
     logger,
     host: '127.0.0.1',
     port: 2888,
+    setting: 'quorumPort',
     bindRetry: 1,
     lookupTime: 0,
     waitsForPort: false,
@@ -36,5 +37,5 @@ test.each(['EMFILE', 'ENFILE'])('listening is retried after %s, whatever bindRet
 
 test('another error after a shortage of descriptors ends the attempts', async () => {
   const { error } = await open(['EMFILE', 'EACCES']);
-  expect(error?.message).toBe('cannot listen on 127.0.0.1:2888: EACCES');
+  expect(error?.message).toBe('cannot listen on 127.0.0.1:2888: EACCES. Check quorumPort');
 });

@@ -8,6 +8,7 @@ import { MemberLines } from '../../membership/member-lines.ts';
 import { ZabError } from '../../model/errors.ts';
 import { counterOf, type LongInput, zxidHex } from '../../model/zxid.ts';
 import { checkedLong } from '../../session/arguments.ts';
+import { storageError } from '../../storage/storage-error.ts';
 import { readTextFile } from '../../util/text-file.ts';
 import { configText } from '../../zab/ensemble-config.ts';
 
@@ -19,7 +20,7 @@ import { configText } from '../../zab/ensemble-config.ts';
  *
  * Resolves with the name of the new file. Server lines are left alone until a reconfiguration has changed the
  * membership, and the result is then undefined. Rejects with BAD_OPTIONS if the file has a syntax error, and with the
- * system error (such as ENOENT) if a file cannot be read or written.
+ * system's code (such as ENOENT) if a file cannot be read or written.
  *
  * @param path The configuration file.
  * @param version The configuration version, from the `config` event.
@@ -32,6 +33,19 @@ export async function keepMembers(
   version: LongInput,
   servers: readonly ServerSpec[],
   id?: number,
+): Promise<string | undefined> {
+  try {
+    return await saveMembers(path, version, servers, id);
+  } catch (error) {
+    throw storageError(error as Error);
+  }
+}
+
+async function saveMembers(
+  path: string,
+  version: LongInput,
+  servers: readonly ServerSpec[],
+  id: number | undefined,
 ): Promise<string | undefined> {
   const { text } = readTextFile(await readFile(path));
   const properties = propertiesOf(path, text);

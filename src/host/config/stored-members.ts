@@ -2,6 +2,7 @@ import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { MembershipStore } from '../../node/join.ts';
 import { CONFIG_FILE, PROPOSED_ID_FILE, readServerId } from '../../storage/layout.ts';
+import { storageError } from '../../storage/storage-error.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
 
 /** The id and membership that an earlier run stored in a data directory. As in ZooKeeper, the id is in `myid`. */
@@ -9,7 +10,7 @@ export function membershipStore(dataDir: string): MembershipStore {
   const myid = join(dataDir, 'myid');
   const proposed = join(dataDir, PROPOSED_ID_FILE);
   const proposeId = async (id: number): Promise<void> => {
-    if (readServerId(await textOf(proposed)) !== id) await writeFile(proposed, `${id}\n`, { flush: true });
+    if (readServerId(await textOf(proposed)) !== id) await writeFile(proposed, `${id}\n`, { flush: true }).catch(fail);
   };
   return {
     async read() {
@@ -22,7 +23,7 @@ export function membershipStore(dataDir: string): MembershipStore {
     proposeId,
     async commitId(id) {
       await proposeId(id);
-      await rename(proposed, myid);
+      await rename(proposed, myid).catch(fail);
     },
   };
 }
@@ -33,6 +34,10 @@ async function textOf(path: string): Promise<string> {
     return await readFile(path, 'utf8');
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return '';
-    throw error;
+    fail(error as Error);
   }
+}
+
+function fail(error: Error): never {
+  throw storageError(error);
 }
