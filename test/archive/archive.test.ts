@@ -197,7 +197,7 @@ describe('damaged and foreign files', () => {
     expect(last).toBeDefined();
   });
 
-  it('refuses what is no data directory, and moments that nobody can know', async () => {
+  it('rejects a missing data directory, an invalid time and an invalid path', async () => {
     await expect(openAt(join(root, 'nowhere'), { time: 0 })).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
     await expect(history(join(root, 'nowhere'), '/a').next()).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
     await expect(openAt(root, { time: new Date('never') })).rejects.toMatchObject({ code: 'BAD_ARGUMENTS' });
