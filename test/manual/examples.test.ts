@@ -46,7 +46,7 @@ test('the example of the README runs twice on one data directory', async () => {
   const directory = runner.directory();
   expect(await runner.run(examples[0], undefined, directory)).toBe('world\n');
   expect(await runner.run(examples[0], undefined, directory)).toBe('world\n');
-  expect(readdirSync(directory)).toContain('data');
+  expect(readdirSync(directory)).toContain('hello-data');
 });
 
 test('every section that has a setup or waits for ever has an example', () => {
