@@ -354,7 +354,8 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     return new Promise<T>((resolve, reject) => {
       const record = request();
       const signal = signalOf(options);
-      const refusal = this.refusal(path, signal, false) ?? (kind === CallKind.close ? null : this.#overload(path));
+      // A session is still suspended while it authenticates on a new connection, which can already carry its close.
+      const refusal = kind === CallKind.close ? null : (this.refusal(path, signal, false) ?? this.#overload(path));
       if (refusal !== null) return reject(refusal);
       const call = new RemoteCall(
         kind,
@@ -450,9 +451,9 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
     this.#remoteWatches.hasRead(outer(path), isAbsent || (err === Err.ok ? false : null));
   }
 
-  /** Enters the state `connected`. */
+  /** Enters the state `connected`, unless the session is being closed. */
   #becomeConnected(): void {
-    if (this.currentState === 'connected') return;
+    if (this.currentState === 'connected' || this.ending !== null) return;
     const opened = this.#opened;
     this.#opened = null;
     this.#setState('connected');

@@ -319,6 +319,29 @@ test('closing: asks the server, waits for the answer, and leaves nothing behind'
   await session.close();
 });
 
+test.each([
+  ['accepts the credential', Err.ok],
+  ['rejects the credential', Err.authFailed],
+  ['disconnects', null],
+])('closing: ends a session that is authenticating again, if the server then %s', async (_, err) => {
+  const lab = new Lab();
+  const { session, server, states } = await lab.session();
+  const added = session.addAuth('digest', 'a:b');
+  await lab.clock.turn();
+  server.reply(-4, 0);
+  await added;
+  server.close();
+  const next = await lab.reconnect();
+  const closing = session.close();
+  await lab.clock.turn();
+  expect(next.ops).toEqual([Op.auth, Op.closeSession]);
+  if (err === null) next.close();
+  else next.reply(-4, 0, err);
+  next.reply(next.last(Op.closeSession).xid);
+  await closing;
+  expect([states, lab.clock.timers.size]).toEqual([['suspended', 'closed'], 0]);
+});
+
 test('closing: does not wait for a server that is gone', async () => {
   const lab = new Lab();
   const { session, server, states } = await lab.session();

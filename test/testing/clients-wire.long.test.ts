@@ -139,6 +139,12 @@ describe('calls', () => {
     // Or it is taken for the next write.
     expect(['AcknowledgedWrites', 'SessionOrder']).toContain(rule);
   });
+
+  test('a close that rejects', async () => {
+    const close = () => Promise.reject(new ZabError('CONNECTION_LOSS', 'there is no connection'));
+    const { rule } = await broken(() => ({ close }), { plan: { sessionCalls: [1, 3] } });
+    expect(rule).toBe('CloseResolves');
+  });
 });
 
 /** Puts itself between a session and the listeners of its persistent watches. */

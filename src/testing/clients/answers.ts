@@ -62,11 +62,15 @@ export class AnswerChecks {
     if (outcome === 'ok' || outcome === 'refused') this.#inTurn(handle, call);
     if (kind === 'sync') return outcome === 'ok' ? this.#synced(handle, call) : undefined;
     if (kind === 'detach') return;
-    // Over the wire a close never rejects, and its answer does not say whether the session was
-    // closed.
-    if (kind === 'close') return outcome === 'ok' && handle.wire === null ? this.#closed(handle, call) : undefined;
+    if (kind === 'close' && handle.wire !== null) return this.#closedOverWire(call);
+    if (kind === 'close') return outcome === 'ok' ? this.#closed(handle, call) : undefined;
     if (call.parts.length > 0) return this.#written(handle, call);
     if (outcome === 'ok' || outcome === 'refused') this.#read(handle, call);
+  }
+
+  /** Over the wire a close never rejects, and its result does not say whether the session was closed. */
+  #closedOverWire(call: Call): void {
+    if (call.outcome !== 'ok') this.#violation('CloseResolves', `${describeCall(call)} was rejected`);
   }
 
   #inTurn(handle: Handle, call: Call): void {

@@ -83,7 +83,7 @@ interface LeftSession {
  *   result of the committed transactions. A second implementation of the tree computes it.
  * - Watches: each change is reported once, in order, and before a read shows it.
  * - TransparentFailover: a session with that option loses a call only where the log cannot decide it.
- * - OneAttempt: over the wire a call results in at most one request.
+ * - OneAttempt, CloseResolves: over the wire a call results in at most one request, and `close` never rejects.
  * - SessionExpiry, SessionMoved, NoHang: sessions end when they should and not before. Only one
  *   server at a time writes for a session, and every call in a living process is answered.
  */
