@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -61,6 +61,7 @@ test('two survivors of five restart with the data that they have', { timeout: LI
   expect(busy).toMatchObject({ code: 2, stdout: '' });
   expect(busy.stderr).toContain(`the data directory is in use by process ${process.pid}`);
   // Server 1 lacks the last write, and server 4 has it.
+  const lastOfFirst = running[0].tree.lastZxid.toString(16);
   await running[0].stop();
   const writer = await running[1].openSession();
   await writer.create('/last');
@@ -70,9 +71,8 @@ test('two survivors of five restart with the data that they have', { timeout: LI
 
   const plan = await run('members', fileOf(1), '1,4');
   expect(plan.code).toBe(0);
-  expect(plan.stdout).toMatch(
-    /^Server 1 is stopped\. Its last transaction is 0x1[0-9a-f]{8}, and its members are:\n( {2}server.*\n){5}/,
-  );
+  const summary = /^Server 1 is stopped\. Its last transaction is 0x(\w+), and its members are:\n( {2}server.*\n){5}/;
+  expect(summary.exec(plan.stdout)?.[1]).toBe(lastOfFirst);
   expect(plan.stdout).toMatch(
     /With --force it restarts with only these members:\n {2}server\.1=.*\n {2}server\.4=.*\n {2}version=.*\n/,
   );
@@ -133,7 +133,10 @@ test.each(['emptied', 'quarantined'])(
       await mkdir(dataDirOf(4));
       await writeFile(join(dataDirOf(4), 'myid'), '4');
     } else {
-      await rm(join(dataDirOf(4), 'version-2', 'log.100000001'));
+      // The name depends on the epoch, and servers that start at different times can need more than one election.
+      const files = join(dataDirOf(4), 'version-2');
+      const [firstLog] = (await readdir(files)).filter((name) => name.startsWith('log.')).sort();
+      await rm(join(files, firstLog));
       await using repairing = createEnsembleNode({ id: 4, servers, dataDir: dataDirOf(4), selfRepair: true });
       repairing.start().catch(() => {});
       await expect.poll(() => repairing.metrics().repairs).toBe(1);
