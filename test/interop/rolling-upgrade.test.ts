@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,34 +18,39 @@ import {
 import { IDENTITY_FILE } from '../../src/storage/layout.ts';
 import { treeOf } from '../releases/release.ts';
 
-/* One server after the other moves between the last release and this version, while clients write. */
+/* One server after the other moves between a release and this version, while clients write. */
 
-const RELEASE = 'b6114b9';
+const COMMITS = { '0.1.0': '12646c3', '0.2.0': 'b6114b9' };
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const PATIENCE = { timeout: 90_000 };
+const WAIT = { timeout: 90_000 };
 
 type Version = (options: EnsembleNodeOptions) => EnsembleNode;
 
 const folder = mkdtempSync(join(tmpdir(), 'zab-upgrade-'));
 const current: Version = createEnsembleNode;
-let released: Version;
+const releases = new Map<string, Version>();
 
-beforeAll(async () => {
-  execFileSync('git', ['archive', '--output', join(folder, 'release.tar'), RELEASE, 'src'], { cwd: ROOT });
-  execFileSync('tar', ['xf', 'release.tar'], { cwd: folder });
-  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+async function buildRelease(commit: string): Promise<Version> {
+  const dir = join(folder, commit);
+  mkdirSync(dir);
+  execFileSync('git', ['archive', '--output', join(dir, 'release.tar'), commit, 'src'], { cwd: ROOT });
+  execFileSync('tar', ['xf', 'release.tar'], { cwd: dir });
   await build({
     config: false,
-    entry: [join(folder, 'src/index.ts')],
-    outDir: join(folder, 'dist'),
+    entry: [join(dir, 'src/index.ts')],
+    outDir: join(dir, 'dist'),
     format: 'cjs',
     target: 'node20',
     shims: true,
     noExternal: [/^p-/],
     silent: true,
   });
-  released = (createRequire(import.meta.url)(join(folder, 'dist/index.cjs')) as { createEnsembleNode: Version })
-    .createEnsembleNode;
+  return createRequire(import.meta.url)(join(dir, 'dist/index.cjs')).createEnsembleNode;
+}
+
+beforeAll(async () => {
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+  for (const [release, commit] of Object.entries(COMMITS)) releases.set(release, await buildRelease(commit));
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -76,7 +81,7 @@ class Writers {
 
   async progress(): Promise<void> {
     const goal = this.acknowledged.length + 100;
-    await Promise.race([this.#running, vi.waitUntil(() => this.acknowledged.length >= goal, PATIENCE)]);
+    await Promise.race([this.#running, vi.waitUntil(() => this.acknowledged.length >= goal, WAIT)]);
   }
 
   async stop(): Promise<void> {
@@ -85,13 +90,19 @@ class Writers {
   }
 }
 
+// A member that returns is beyond the leader's log, and gets a snapshot.
+const SHORT_LOG = { snapCount: 20, commitLogCount: 1 };
+
 test.for([
-  { order: 'last', settings: {} },
-  // A member that returns is beyond the leader's log, and gets a snapshot.
-  { order: 'first', settings: { reconfigEnabled: true, snapCount: 20, commitLogCount: 1 } },
-])('upgrade, downgrade and upgrade, the leader $order', async ({ order, settings }, { onTestFinished }) => {
+  { release: '0.1.0', order: 'last', settings: {} },
+  { release: '0.1.0', order: 'first', settings: SHORT_LOG },
+  { release: '0.2.0', order: 'last', settings: {} },
+  { release: '0.2.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
+])('upgrade from $release, roll back and upgrade, the leader $order', async (scenario, { onTestFinished }) => {
+  const { release, order, settings } = scenario;
+  const released = releases.get(release)!;
   const [servers, ports] = [await loopbackServers(3), await freePorts(3)];
-  const dataDirOf = (id: number): string => join(folder, order, String(id));
+  const dataDirOf = (id: number): string => join(folder, release, order, String(id));
   const nodes: EnsembleNode[] = [];
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
   const start = (version: Version, id: number): Promise<void> => {
@@ -122,7 +133,7 @@ test.for([
       await writers.progress();
     }
     if (version === released) continue;
-    await vi.waitUntil(() => nodes.every(({ ensembleId }) => ensembleId !== undefined), PATIENCE);
+    await vi.waitUntil(() => nodes.every(({ ensembleId }) => ensembleId !== undefined), WAIT);
     for (const { ensembleId } of nodes) identities.add(ensembleId);
   }
   await writers.stop();
@@ -135,5 +146,5 @@ test.for([
   for (const { id } of servers)
     identities.add(readFileSync(join(dataDirOf(id), 'version-2', IDENTITY_FILE), 'utf8').split('\n')[0]);
   expect([...identities]).toEqual([expect.stringMatching(/^[\da-f]{16}$/)]);
-  console.log(`leader ${order}: 9 restarts, ${writers.acknowledged.length} acknowledged writes, none lost`);
+  console.log(`${release}, leader ${order}: 9 restarts, ${writers.acknowledged.length} acknowledged writes, none lost`);
 });
