@@ -44,18 +44,17 @@ export function multiResults(results: readonly OpResult[]): MultiResult[] {
   });
 }
 
-/**
- * The error for a call that a server rejected. `NO_NODE` on a create refers to the parent, so the message names the
- * parent.
- */
+/** The error for a call that a server rejected. */
 export function rejectionError(err: number, path: string | undefined, isCreate: boolean, chroot = ''): ZabError {
-  const isAboutParent = isCreate && err === Err.noNode && path !== undefined;
-  return ZabError.fromNumber(
-    err,
-    path,
-    chroot,
-    isAboutParent ? `its parent ${outer(parentOf(path))} does not exist` : '',
-  );
+  return ZabError.fromNumber(err, path, chroot, causeOf(err, path, isCreate));
+}
+
+/** The cause of a rejection if its code does not make it obvious, otherwise ''. Servers send only the code. */
+function causeOf(err: number, path: string | undefined, isCreate: boolean): string {
+  if (err === Err.invalidAcl) return 'the ACL is empty or malformed, or uses auth in a session without an identity';
+  if (!isCreate || path === undefined) return '';
+  if (err === Err.noNode) return `its parent ${outer(parentOf(path))} does not exist`;
+  return err === Err.unimplemented ? 'the ensemble does not support this mode; TTL znodes require extendedTypes' : '';
 }
 
 /**

@@ -170,6 +170,10 @@ const WRITES: Record<string, Case> = {
       expect(await refusal(call)).toMatch(/^NO_NODE not-done .*: its parent \S+\/x(\/y)? does not exist/);
     }
   },
+  'INVALID_ACL names its possible causes': async ({ session, base }) => {
+    for (const call of [() => session.create(`${base}/n`, null, { acl: [] }), () => session.setAcl(base, [])])
+      expect(await refusal(call)).toMatch(/^INVALID_ACL not-done .*: the ACL is empty or malformed, or uses auth/);
+  },
   'the stack of an error has the line that made the call': async ({ session, base }) => {
     const loadConfig = async () => await session.getData(`${base}/none`);
     const register = async () => await session.create(base);

@@ -236,9 +236,10 @@ test('without extended types there are no znodes with a TTL', async () => {
   const node = make({ ...inMemory(), extendedTypes: false });
   await within('start', node.start());
   const session = await node.openSession();
-  expect(await failureOf(session.create('/a', null, { mode: 'persistentTtl', ttl: 1000 }))).toEqual({
+  await expect(session.create('/a', null, { mode: 'persistentTtl', ttl: 1000 })).rejects.toMatchObject({
     code: 'UNIMPLEMENTED',
     outcome: 'not-done',
+    message: expect.stringContaining('TTL znodes require extendedTypes'),
   });
   await session.create('/a', null, { mode: 'container' });
 });

@@ -191,8 +191,8 @@ export class StreamCheck {
   }
 
   /**
-   * Called when the iterator has ended by itself, after all its events. It must have given
-   * everything that the node showed while the session was connected.
+   * Called when the iterator has ended after its last event. It must have delivered every change that the node showed
+   * while the session was connected.
    */
   drained(): void {
     if (this.#complete && !this.#reached.has(this.#due.length)) {

@@ -309,7 +309,7 @@ export class Workload {
         const atOnce = chance.chance(this.plan.pipelined) ? chance.between(2, this.plan.pipeline) : 1;
         await Promise.all(Array.from({ length: atOnce }, () => actions.one()));
         await stage.sleep(chance.between(...this.plan.pause));
-        // While the session is suspended every call fails at once, unless it waits.
+        // While the session is suspended every call fails immediately, unless it waits.
         if (handle.state === 'suspended' && !handle.isTransparent)
           await stage.sleep(chance.between(1, this.#options.tickTime));
       }

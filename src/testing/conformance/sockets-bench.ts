@@ -40,7 +40,7 @@ export class Bench {
     this.#harness = harness;
   }
 
-  /** Waits until `condition` holds. Throws at once if an event breaks the contract. */
+  /** Waits until `condition` holds. Throws immediately if an event breaks the contract. */
   async until(condition: () => boolean, what: string): Promise<void> {
     for (let tries = 0; ; tries++) {
       this.#watch.look();
