@@ -65,6 +65,7 @@ class BigTree {
   async run(): Promise<void> {
     await this.#grow();
     await this.#restart('log');
+    if (await this.#hasSnapshot()) throw new Error('the restarts from the log had a snapshot to start from');
     await this.#snapshot();
     await this.#restart('snapshot');
     await this.#synchronise();
@@ -147,7 +148,7 @@ class BigTree {
     if (nodeCount < this.#znodes) throw new Error(`a replica serves with ${nodeCount} znodes`);
   }
 
-  /** Starts a replica that writes a snapshot as soon as somebody writes. */
+  /** Starts a replica that writes a snapshot at the first write. */
   async #snapshot(): Promise<void> {
     const { replica } = await this.#start(1, { snapCount: 2 });
     await replica.call('longestTurn', undefined);
@@ -176,13 +177,13 @@ class BigTree {
     this.#add("  the new server's longest turn", 'ms', [await replica.call('longestTurn', undefined)]);
   }
 
-  /** Starts a replica and waits until it serves. It writes no snapshot by itself without `snapCount`. */
+  /** Starts a replica and waits until it serves. It writes no snapshot unless `snapCount` is given. */
   async #start(id: number, { snapCount = NEVER, isMeasured = false } = {}): Promise<Started> {
     const begin = sharedNow();
     const replica = new Child<BenchHandlers>(`replica ${id}`, new URL('replica.ts', import.meta.url), ['--expose-gc']);
     this.#replicas.add(replica);
     if (isMeasured) await this.#warmUp(replica);
-    const options = { snapCount, initLimit: 1000 };
+    const options = { snapCount, snapSizeLimitInKb: 0, initLimit: 1000 };
     await replica.call('start', { id, servers: this.#servers, dataDir: join(this.#folder, String(id)), options });
     return { replica, time: sharedNow() - begin, cpu: await processorTime(replica.pid) };
   }

@@ -40,11 +40,13 @@ const CASES: readonly Case[] = [
       const { cluster, leader } = stage;
       const snapshots = async (): Promise<number> => (await leader.call('status', undefined)).metrics.snapshotsSent;
       await cluster.start(3);
+      // The leader verifies a returning server by its last log entries, and sends a snapshot if there are none.
+      await cluster.get(3).call('fill', { parent: '/logged', znodes: 10 });
       await cluster.get(3).kill();
       await leader.call('fill', { parent: '/missed', znodes: 250_000 });
       const before = await snapshots();
       const turns = await startThird(stage);
-      if ((await snapshots()) !== before) throw new Error('the server has got a snapshot instead of the log');
+      if ((await snapshots()) !== before) throw new Error('the server received a snapshot instead of the log');
       return turns;
     },
   },
