@@ -288,13 +288,7 @@ test('identities: one that is refused at the start ends the opening, one that is
   expect(await opening).toMatchObject({ code: 'AUTH_FAILED' });
   expect(lab.clock.timers.size).toBe(0);
 
-  const { session, server, states } = await lab.session();
-  const added = session.addAuth('digest', 'a:b');
-  await lab.clock.turn();
-  server.reply(-4, 0);
-  await added;
-  server.close();
-  const next = await lab.reconnect();
+  const { session, server: next, states } = await lab.reauthenticating();
   next.reply(-4, 0, Err.authFailed);
   await settled();
   expect([states, lab.clock.timers.size]).toEqual([['suspended', 'closed'], 0]);

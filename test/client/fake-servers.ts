@@ -318,6 +318,17 @@ export class Lab {
     await this.clock.turn();
     return server;
   }
+
+  /** A session that has reconnected and sent its credential again, and the server that has yet to reply. */
+  async reauthenticating(): ReturnType<Lab['session']> {
+    const { session, server, states } = await this.session();
+    const added = session.addAuth('digest', 'a:b');
+    await this.clock.turn();
+    server.reply(-4, 0);
+    await added;
+    server.close();
+    return { session, server: await this.reconnect(), states };
+  }
 }
 
 /** What a call was refused or failed with. */

@@ -325,13 +325,7 @@ test.each([
   ['disconnects', null],
 ])('closing: ends a session that is authenticating again, if the server then %s', async (_, err) => {
   const lab = new Lab();
-  const { session, server, states } = await lab.session();
-  const added = session.addAuth('digest', 'a:b');
-  await lab.clock.turn();
-  server.reply(-4, 0);
-  await added;
-  server.close();
-  const next = await lab.reconnect();
+  const { session, server: next, states } = await lab.reauthenticating();
   const closing = session.close();
   await lab.clock.turn();
   expect(next.ops).toEqual([Op.auth, Op.closeSession]);
