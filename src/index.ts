@@ -7,6 +7,7 @@
 export { default as Long } from 'long';
 export type { AuditEntry, AuditLog } from './api/audit.ts';
 export type { AuthProvider, ConnectedClient } from './api/auth-provider.ts';
+export type { NodeSession } from './api/kept-session.ts';
 export type { Members, MembersChange, ReconfigureOptions, ServerSpec } from './api/members.ts';
 export type { EnsembleNode, NodeEvents, Role } from './api/node.ts';
 export type { EnsembleOptions, PortableNodeOptions } from './api/node-options.ts';

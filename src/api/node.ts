@@ -1,6 +1,7 @@
 import type { EventEmitter } from 'eventemitter3';
 import type Long from 'long';
 import type { DataError } from '../model/errors.ts';
+import type { NodeSession } from './kept-session.ts';
 import type { Members, MembersChange, ReconfigureOptions, ServerSpec } from './members.ts';
 import type { CallOptions } from './operations.ts';
 import type { Session, SessionOptions, SessionState } from './session.ts';
@@ -62,6 +63,12 @@ export interface EnsembleNode extends EventEmitter<NodeEvents>, AsyncDisposable 
   readonly serving: boolean;
   /** Synchronous reads of the local replica. They need no session and are not subject to ACLs. */
   readonly tree: TreeReader;
+  /**
+   * A kept session with `transparentFailover`, for writes and for recipes. It is opened on first use, and replaced when
+   * it expires. Calls wait while the node does not serve, also before `start()`, and reject with NODE_STOPPED once the
+   * node has stopped.
+   */
+  readonly session: NodeSession;
   /** The membership as known to this server. The `config` event reports changes. */
   readonly members: Members;
   /**
@@ -87,11 +94,20 @@ export interface EnsembleNode extends EventEmitter<NodeEvents>, AsyncDisposable 
   /**
    * Stops the replica and releases all resources. A leader first completes the calls in flight, and the other members
    * then elect a new leader immediately. In-process sessions are not closed: they stay open until they expire.
+   * {@link shutdown} closes them.
    *
    * If the disk hangs, it resolves after 5 s or two ticks, whichever is longer, and the data directory stays locked
    * until the pending write returns.
    */
   stop(): Promise<void>;
+  /**
+   * Shuts down gracefully: aborts the jobs and locks of recipes on in-process sessions and waits for them, closes those
+   * sessions, hands over leadership and stops.
+   *
+   * Resolves within `timeout` ms (by default 5000), also without a quorum or if a job ignores its signal. The last
+   * quarter of it, at most one second, is reserved for closing and stopping. Further calls join the first one.
+   */
+  shutdown(options?: { readonly timeout?: number }): Promise<void>;
   /**
    * Waits until this replica has applied every transaction that was committed before the call, and resolves with the
    * zxid reached. A quorum confirms the leader first, so a read after it is linearizable. Rejects with CONNECTION_LOSS

@@ -1,4 +1,5 @@
 import type Long from 'long';
+import type { NodeSession } from '../api/kept-session.ts';
 import type { Members, MembersChange, ReconfigureOptions } from '../api/members.ts';
 import type { EnsembleNode, NodeEvents, Role } from '../api/node.ts';
 import type { CallOptions } from '../api/operations.ts';
@@ -30,9 +31,11 @@ import { Watches } from '../session/watches.ts';
 import type { TxnResult, ZnodeTree } from '../tree/tree.ts';
 import { configText, serversIn } from '../zab/ensemble-config.ts';
 import type { SessionTouch } from '../zab/messages.ts';
+import { KeptNodeSession } from './node-session.ts';
 import { leaveEnsemble, reconfigureWithRetry } from './reconfiguration.ts';
 import type { Service, ServiceHost } from './service.ts';
 import { Sessions } from './sessions.ts';
+import { Shutdown } from './shutdown.ts';
 
 /** Event loop stalls of at least this length are logged, in ms. */
 const LONG_STALL = 1000;
@@ -65,6 +68,8 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   readonly id: number;
   readonly tree: TreeReader;
   readonly closed: Promise<void>;
+  /** The sequence of `shutdown()`, to which a layer above the node can add steps. */
+  readonly shutdownSequence: Shutdown;
   readonly #options: ResolvedOptions;
   readonly #engine: Engine;
   readonly #events = new TreeEvents();
@@ -85,6 +90,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   readonly #syncs = new Map<number, { readonly call: Call; awaited: number }>();
   readonly #settler = new CallSettler();
   readonly #ready = new ReadyCalls();
+  #session: KeptNodeSession | null = null;
   #lastCxid = 0;
   #starting: Promise<void> | null = null;
   #hasServed = false;
@@ -157,6 +163,27 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     });
     // A caller that awaits `closed` sees the rejection. Without one it must not end the process.
     this.closed.catch(() => {});
+    this.shutdownSequence = this.#newShutdown();
+  }
+
+  #newShutdown(): Shutdown {
+    return new Shutdown(this.#options, {
+      sessions: this.#sessions,
+      endKeptSession: (reason) => void this.#session?.end(reason),
+      stop: () => this.stop(),
+      halt: () => this.#end(null),
+    });
+  }
+
+  get session(): NodeSession {
+    const { stopped, drain } = this.#sessions;
+    const isEnding = stopped !== null || drain.signal.aborted;
+    // If the application has closed it, the next use gets a new one.
+    if (this.#session === null || (this.#session.isClosed && !isEnding)) {
+      this.#session = new KeptNodeSession(this.#sessions);
+      if (stopped !== null) void this.#session.end(stoppedError('not-done', stopped.cause));
+    }
+    return this.#session;
   }
 
   get role(): Role {
@@ -193,6 +220,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       return Promise.reject(stoppedError('not-done', this.#ended.cause));
     }
     if (this.#starting !== null) return this.#starting;
+    if (this.#sessions.drain.signal.aborted) return Promise.reject(stoppedError('not-done', null));
     this.#starting = new Promise((resolve, reject) => {
       this.#resolveStart = resolve;
       this.#rejectStart = reject;
@@ -231,6 +259,10 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     if (this.#ended === null && this.#leadsOthers) this.#handOver();
     else this.#end(null);
     return this.#released;
+  }
+
+  shutdown(options?: { readonly timeout?: number }): Promise<void> {
+    return this.shutdownSequence.run(options);
   }
 
   get #leadsOthers(): boolean {
@@ -277,6 +309,8 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#rejectStart(cause ?? stoppedError('not-done', null));
     this.#nodeWatches.end();
     this.#sessions.stop(cause);
+    void this.#session?.end(stoppedError('not-done', cause));
+    this.shutdownSequence.nodeEnded();
     this.#tree.stop(() => stoppedError('not-done', cause));
     this.#failSyncs(() => stoppedError('unknown', cause));
     this.#ready.fail(() => stoppedError('not-done', cause));

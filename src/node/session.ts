@@ -23,6 +23,7 @@ import type { Authentication } from '../session/authentication.ts';
 import { namesOf } from '../session/authentication.ts';
 import { BaseSession, DETACHED, TAKEN_OVER } from '../session/base-session.ts';
 import { Call, CallKind, type CallKindCode, lostError, nextCxid, notServing, stoppedError } from '../session/calls.ts';
+import type { Drain } from '../session/drain.ts';
 import type { ListenerErrors } from '../session/listeners.ts';
 import { checkSize, sizeBound } from '../session/operations.ts';
 import { sessionPassword } from '../session/session-id.ts';
@@ -50,6 +51,7 @@ export interface SessionHost {
   readonly authentication: Authentication;
   readonly audit: Audit | null;
   readonly outstanding: OutstandingCalls;
+  readonly drain: Drain;
   /** Rejects a call that `control` has not accepted. */
   refuse(path: string, signal: AbortSignal | undefined): Promise<never>;
   /** Null until the node has stopped. */
@@ -90,7 +92,7 @@ export class LocalSession extends BaseSession {
     { timeout, defaultAcl, transparentFailover }: SessionSettings,
     lastCxid: number,
   ) {
-    const { clock, maxRequestBytes, listenerFailed } = host;
+    const { clock, maxRequestBytes, listenerFailed, drain } = host;
     super({
       state: 'connected',
       isInProcess: true,
@@ -99,6 +101,7 @@ export class LocalSession extends BaseSession {
       maxRequestBytes,
       transparentFailover,
       listenerFailed,
+      drain,
     });
     this.#host = host;
     this.id = frozenLong(id);

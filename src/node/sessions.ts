@@ -13,6 +13,7 @@ import type { Audit } from '../session/audit.ts';
 import type { Authentication } from '../session/authentication.ts';
 import { abortError, notServing, overloaded, stoppedError } from '../session/calls.ts';
 import { checkedDefaultAcl } from '../session/default-acl.ts';
+import { Drain } from '../session/drain.ts';
 import type { ListenerErrors } from '../session/listeners.ts';
 import { checkedOptions, type Warn, warnerOf } from '../session/option-rules.ts';
 import { ReadyCalls } from '../session/ready.ts';
@@ -77,6 +78,7 @@ export class Sessions implements SessionHost, SessionHolder {
   readonly authentication: Authentication;
   readonly audit: Audit | null;
   readonly outstanding: OutstandingCalls;
+  readonly drain = new Drain();
   stopped: { readonly cause: Error | null } | null = null;
   readonly #options: ResolvedOptions;
   readonly #warn: Warn;
@@ -117,6 +119,15 @@ export class Sessions implements SessionHost, SessionHolder {
 
   get size(): number {
     return this.#sessions.size;
+  }
+
+  get maxOutstanding(): number {
+    return this.#options.maxOutstanding;
+  }
+
+  /** The sessions that have not ended. */
+  get all(): LocalSession[] {
+    return [...this.#sessions.values()];
   }
 
   /** The number of pending calls. */
@@ -262,7 +273,7 @@ export class Sessions implements SessionHost, SessionHolder {
 
   /** The replica has lost its quorum, and with it all requests in flight. */
   suspend(): void {
-    for (const session of [...this.#sessions.values()]) session.suspend();
+    for (const session of this.all) session.suspend();
     const message = 'the replica lost its quorum before the session was open; if it was created, it will expire';
     this.#failOpenings(new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: ${message}`, 'unknown'));
     this.#refused.succeed();
@@ -277,7 +288,7 @@ export class Sessions implements SessionHost, SessionHolder {
 
   /** The replica serves again: revalidates every session. A session stays suspended until the leader responds. */
   resume(): void {
-    for (const session of [...this.#sessions.values()]) session.revalidate();
+    for (const session of this.all) session.revalidate();
     this.#ready.succeed();
   }
 
@@ -321,7 +332,7 @@ export class Sessions implements SessionHost, SessionHolder {
   /** The node has stopped: fails all pending calls. */
   stop(cause: Error | null): void {
     this.stopped = { cause };
-    for (const session of [...this.#sessions.values()]) session.stop(cause);
+    for (const session of this.all) session.stop(cause);
     this.#failOpenings(stoppedError('unknown', cause));
     for (const calls of [this.#refused, this.#ready]) calls.fail(() => stoppedError('not-done', cause));
   }

@@ -2,6 +2,7 @@ import type { Session } from '../api/session.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import { listenToAbort, unlistenToAbort } from '../session/abort.ts';
 import { internalsOf } from '../session/internals.ts';
+import { shutdownSignal } from './shutdown.ts';
 import { abortable, clockOf, onState } from './waits.ts';
 
 /*
@@ -14,11 +15,12 @@ const AFTER_ABORT = 1000;
 
 /**
  * Settles as `cleanup` does, or resolves once the session has been suspended for its whole timeout: a healthy ensemble
- * has expired it by then. After `stop` is aborted, one second of suspension is enough.
+ * has expired it by then. After `stop` is aborted, and during a shutdown, one second of suspension is enough.
  */
 export function awaitCleanup(session: Session, cleanup: Promise<unknown>, stop?: AbortSignal): Promise<void> {
   return abortable<void>(undefined, (resolve, reject) => {
     const clock = clockOf(session);
+    const shutdown = shutdownSignal(session);
     let timer: TimerHandle | null = null;
     const clear = (): void => {
       if (timer !== null) clock.clearTimer(timer);
@@ -28,17 +30,19 @@ export function awaitCleanup(session: Session, cleanup: Promise<unknown>, stop?:
       clear();
       if (session.state !== 'suspended') return;
       const since = internalsOf(session).suspendedAt?.() ?? clock.now();
-      const limit = stop?.aborted ? Math.min(AFTER_ABORT, session.timeout) : session.timeout;
+      const limit = stop?.aborted || shutdown?.aborted ? Math.min(AFTER_ABORT, session.timeout) : session.timeout;
       timer = clock.setTimer(since + limit - clock.now(), () => resolve());
     };
     const stopped = { aborted: check };
     const unsubscribe = onState(session, check);
     listenToAbort(stop, stopped);
+    listenToAbort(shutdown, stopped);
     check();
     cleanup.then(() => resolve(), reject);
     return () => {
       unsubscribe();
       unlistenToAbort(stop, stopped);
+      unlistenToAbort(shutdown, stopped);
       clear();
     };
   });

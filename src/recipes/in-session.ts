@@ -1,6 +1,7 @@
+import type { KeptSession } from '../api/kept-session.ts';
 import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
-import { type KeptSession, sessionOf } from './kept-session.ts';
+import { sessionOf } from './kept-session.ts';
 import { isUnusable } from './waits.ts';
 
 /**

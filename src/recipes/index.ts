@@ -4,12 +4,12 @@
  * @module zab-ensemble/recipes
  */
 
+export type { KeptSession, KeptSessionEvents, WaitOptions } from '../api/kept-session.ts';
 export * from './barriers/index.ts';
 export * from './groups/index.ts';
-export { type KeepOptions, type KeptSession, type KeptSessionEvents, keepSession } from './kept-session.ts';
+export { type KeepOptions, keepSession } from './kept-session.ts';
 export * from './locks/index.ts';
 export * from './mirror/index.ts';
 export * from './queues/index.ts';
 export * from './shares/index.ts';
 export * from './values/index.ts';
-export type { WaitOptions } from './waits.ts';

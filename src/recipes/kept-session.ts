@@ -1,30 +1,16 @@
-import type { EventEmitter } from 'eventemitter3';
+import type { KeptSession, KeptSessionEvents, WaitOptions } from '../api/kept-session.ts';
 import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Clock } from '../seams/clock.ts';
 import { systemClock } from '../seams/system-clock.ts';
 import { listenToAbort, unlistenToAbort } from '../session/abort.ts';
 import { badArgument, show } from '../session/arguments.ts';
+import { Drain } from '../session/drain.ts';
 import { INTERNALS, internalsOf, type SessionInternals } from '../session/internals.ts';
-import { GuardedEmitter, logListenerErrors, silent } from '../session/listeners.ts';
+import { GuardedEmitter, type ListenerErrors, logListenerErrors, silent } from '../session/listeners.ts';
 import { awaitCleanup } from './cleanup.ts';
 import { checkedOptions } from './options.ts';
-import { abortable, isUnusable, onEnd, sleep, until, type WaitOptions, withWaitOptions } from './waits.ts';
-
-/** Events of a {@link KeptSession}. */
-export interface KeptSessionEvents {
-  /** A new session was opened. The ephemeral znodes and watches of the previous one are gone. */
-  session: [session: Session];
-  /** The session ended, other than by `close()` of this object. */
-  lost: [session: Session];
-  /** An attempt to open a session failed. It will be retried. */
-  failed: [error: unknown];
-  /**
-   * A listener of another event threw, or its promise rejected. If this event has no listener, the error is written to
-   * the console.
-   */
-  listenerError: [error: unknown, listener: string];
-}
+import { abortable, isUnusable, onEnd, sleep, until, withWaitOptions } from './waits.ts';
 
 /** Options of {@link keepSession}. */
 export interface KeepOptions {
@@ -32,19 +18,6 @@ export interface KeepOptions {
   readonly backoff?: { readonly min?: number; readonly max?: number };
   /** @default the system clock */
   readonly clock?: Clock;
-}
-
-/** A session that is replaced by a new one when it ends. */
-export interface KeptSession extends EventEmitter<KeptSessionEvents>, AsyncDisposable {
-  /** The current session; undefined while the next one is being opened. */
-  readonly current: Session | undefined;
-  /**
-   * Resolves to the current session, or to the next one. Rejects with SESSION_EXPIRED after
-   * `close()`.
-   */
-  ready(options?: WaitOptions): Promise<Session>;
-  /** Closes the session and stops opening new ones. */
-  close(): Promise<void>;
 }
 
 /** The session that a recipe should use now. */
@@ -61,7 +34,13 @@ export function keepSession(open: (signal: AbortSignal) => Promise<Session>, opt
   return new SessionLoop(open, checkedOptions(options));
 }
 
-class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSession {
+/** What the kept session of a node shares with that node. */
+interface Owner {
+  readonly drain: Drain;
+  readonly listenerFailed: ListenerErrors;
+}
+
+export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSession {
   current: Session | undefined;
   readonly #open: (signal: AbortSignal) => Promise<Session>;
   readonly #clock: Clock;
@@ -71,13 +50,15 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
   readonly #done: Promise<void>;
   /** Why the last attempt to open a session failed. */
   #failure: unknown;
-  readonly [INTERNALS]: Partial<SessionInternals> = {
-    unavailableReason: (): unknown =>
-      this.current ? internalsOf(this.current).unavailableReason?.() : (this.#failure ?? 'no session is open yet'),
-  };
+  readonly #drain: Drain;
+  readonly [INTERNALS]: Partial<SessionInternals>;
 
-  constructor(open: (signal: AbortSignal) => Promise<Session>, { backoff = {}, clock = systemClock() }: KeepOptions) {
-    super(logListenerErrors(silent));
+  constructor(
+    open: (signal: AbortSignal) => Promise<Session>,
+    { backoff = {}, clock = systemClock() }: KeepOptions,
+    owner?: Owner,
+  ) {
+    super(owner?.listenerFailed ?? logListenerErrors(silent));
     const { min = 50, max = Math.max(5000, min) } = backoff;
     if (!(min > 0 && max >= min))
       throw new ZabError('BAD_OPTIONS', 'option backoff: min must be greater than 0 and at most max');
@@ -85,15 +66,24 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
     this.#clock = clock;
     this.#min = min;
     this.#max = max;
+    this.#drain = owner?.drain ?? new Drain();
+    this[INTERNALS] = {
+      drain: this.#drain,
+      recipeClock: owner && clock,
+      unavailableReason: (): unknown =>
+        this.current ? internalsOf(this.current).unavailableReason?.() : (this.#failure ?? 'no session is open yet'),
+    };
     this.#done = this.#run();
+  }
+
+  get isClosed(): boolean {
+    return this.#closing.signal.aborted;
   }
 
   ready(options?: WaitOptions): Promise<Session> {
     return withWaitOptions({ clock: this.#clock, source: this }, options, ({ signal }) =>
       abortable<Session>(signal, (resolve, reject) => {
-        const closed = {
-          aborted: () => reject(new ZabError('SESSION_EXPIRED', 'SESSION_EXPIRED: the kept session was closed')),
-        };
+        const closed = { aborted: () => reject(this.#closing.signal.reason) };
         this.on('session', resolve);
         listenToAbort(this.#closing.signal, closed);
         if (this.#closing.signal.aborted) closed.aborted();
@@ -106,8 +96,13 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
     );
   }
 
-  async close(): Promise<void> {
-    this.#closing.abort();
+  close(): Promise<void> {
+    return this.end(new ZabError('SESSION_EXPIRED', 'SESSION_EXPIRED: the kept session was closed'));
+  }
+
+  /** Like `close`. Waits for a session reject with `reason`. */
+  async end(reason: ZabError): Promise<void> {
+    this.#closing.abort(reason);
     await this.#done;
   }
 
@@ -124,7 +119,11 @@ class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements KeptSessi
         this.#failure = undefined;
         if (!signal.aborted) this.emit('session', session);
         pause = this.#min;
+        const unfollow = this.#drain.follow(internalsOf(session).drain);
         await ended(session, signal);
+        unfollow();
+        // A node that shuts down opens no further session.
+        if (this.#drain.signal.aborted) this.#closing.abort(this.#drain.signal.reason);
         if (signal.aborted) await awaitCleanup(session, session.close(), signal).catch(() => {});
         this.current = undefined;
         if (!signal.aborted) this.emit('lost', session);

@@ -1,3 +1,4 @@
+import type { WaitOptions } from '../api/kept-session.ts';
 import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
@@ -7,14 +8,6 @@ import { badArgument, isSignal, show } from '../session/arguments.ts';
 import { internalsOf } from '../session/internals.ts';
 import { checkedOptions, refuseLookalikes } from './options.ts';
 
-/** Cancellation and timeout of a recipe's call. A wait that is aborted or times out undoes everything it started. */
-export interface WaitOptions {
-  /** Makes the wait reject with ABORTED. */
-  readonly signal?: AbortSignal;
-  /** Makes the wait reject with OPERATION_TIMEOUT after this many ms. @default no timeout */
-  readonly timeout?: number;
-}
-
 /** Describes a wait. Its timeout error names the path and the cause, if one is known. */
 export interface WaitSubject {
   readonly clock: Clock;
@@ -23,6 +16,8 @@ export interface WaitSubject {
   readonly path?: string;
   /** What the recipe is waiting for, as text, or its last error. A failure of `source` takes precedence. */
   readonly cause?: () => unknown;
+  /** Ends the wait like the caller's signal: the shutdown, for a wait that would start new work. */
+  readonly interrupt?: AbortSignal;
 }
 
 /** Other libraries' names for the options of a wait. */
@@ -52,14 +47,19 @@ export class Wait implements Abortable {
   readonly #limits = new AbortController();
   readonly #clock: Clock;
   readonly #caller: AbortSignal | undefined;
+  readonly #interrupt: AbortSignal | undefined;
   #timer: TimerHandle | null = null;
 
   constructor(subject: WaitSubject, options?: WaitOptions) {
     const { signal, timeout } = checkedWait(options, subject.path);
     this.#clock = subject.clock;
     this.#caller = signal;
-    if (signal?.aborted) this.aborted();
-    else listenToAbort(signal, this);
+    this.#interrupt = subject.interrupt;
+    if (signal?.aborted || this.#interrupt?.aborted) this.aborted();
+    else {
+      listenToAbort(signal, this);
+      listenToAbort(this.#interrupt, this);
+    }
     if (timeout !== undefined && timeout !== Number.POSITIVE_INFINITY) {
       this.#timer = this.#clock.setTimer(timeout, () => this.#limits.abort(timeoutError(subject, timeout)));
     }
@@ -69,9 +69,9 @@ export class Wait implements Abortable {
     return this.#limits.signal;
   }
 
-  /** Called when the caller's signal aborts. */
+  /** Called when the caller's signal or the interrupt aborts. */
   aborted(): void {
-    this.#limits.abort(this.#caller?.reason);
+    this.#limits.abort((this.#caller?.aborted ? this.#caller : this.#interrupt)?.reason);
   }
 
   /** The error to report: the abort reason or the timeout if that caused `error`, otherwise `error`. */
@@ -93,6 +93,7 @@ export class Wait implements Abortable {
 
   end(): void {
     unlistenToAbort(this.#caller, this);
+    unlistenToAbort(this.#interrupt, this);
     if (this.#timer !== null) this.#clock.clearTimer(this.#timer);
     this.#timer = null;
   }
@@ -181,6 +182,9 @@ export function sleep(clock: Clock, ms: number, signal?: AbortSignal): Promise<v
 
 /** The clock on which a session's timeout runs. */
 export const clockOf = (session: Session): Clock => internalsOf(session).clock ?? systemClock();
+
+/** The clock of a recipe without the option `clock`. The recipe might not have validated `source` yet. */
+export const defaultClock = (source: object): Clock => internalsOf(source ?? {}).recipeClock ?? systemClock();
 
 /** Whether `close()` was called. The state changes only when the reply arrives. */
 const isClosing = (session: Session): boolean => internalsOf(session).closing?.aborted === true;

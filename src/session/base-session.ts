@@ -23,6 +23,7 @@ import type { ZnodeData } from '../tree/znode-data.ts';
 import { type CallName, checkedKind, checkedPath, signalOf } from './arguments.ts';
 import { CallSettler } from './call-settler.ts';
 import { abortError, CallKind, type CallKindCode, untilAborted } from './calls.ts';
+import type { Drain } from './drain.ts';
 import { INTERNALS, type SessionInternals } from './internals.ts';
 import { GuardedEmitter, type ListenerErrors } from './listeners.ts';
 import { membersIn, reconfigure } from './members.ts';
@@ -50,6 +51,7 @@ export interface BaseSessionOptions {
   /** Whether the session reads the result of a procedure directly from the transaction, without a client port. */
   readonly isInProcess: boolean;
   readonly transparentFailover: boolean;
+  readonly drain?: Drain;
   /** Receives listener errors if the session has no `listenerError` listener. */
   readonly listenerFailed: ListenerErrors;
 }
@@ -84,6 +86,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
     this[INTERNALS] = {
       clock: options.clock,
       closing: this.closeCalled.signal,
+      drain: options.drain,
       retainsCalls: options.transparentFailover,
       suspendedAt: () => this.suspendedAt,
       unavailableReason: () => (this.currentState === 'suspended' ? this.suspensionReason() : undefined),

@@ -1,10 +1,10 @@
 import type Long from 'long';
+import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import { checkedTarget } from '../../session/arguments.ts';
-import type { KeptSession } from '../kept-session.ts';
-import { checkedWait, retryOnConnectionLoss, type WaitOptions } from '../waits.ts';
+import { checkedWait, retryOnConnectionLoss } from '../waits.ts';
 import { znodeWhen } from '../watched-state.ts';
 import { BarrierCalls, type BarrierOptions } from './calls.ts';
 

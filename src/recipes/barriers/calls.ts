@@ -1,14 +1,13 @@
+import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { systemClock } from '../../seams/system-clock.ts';
 import { inSession } from '../in-session.ts';
-import type { KeptSession } from '../kept-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';
-import { type WaitOptions, withWaitOptions } from '../waits.ts';
+import { defaultClock, withWaitOptions } from '../waits.ts';
 
 /** Options of all barriers. */
 export interface BarrierOptions {
-  /** @default the system clock */
+  /** @default the node's clock with `node.session`, otherwise the system clock */
   readonly clock?: Clock;
 }
 
@@ -25,7 +24,7 @@ export class BarrierCalls {
     checkSession(source);
     this.#source = source;
     this.#path = path;
-    this.clock = checkedOptions(options).clock ?? systemClock();
+    this.clock = checkedOptions(options).clock ?? defaultClock(source);
   }
 
   /** `cause` describes what the call is waiting for, for its timeout error. */

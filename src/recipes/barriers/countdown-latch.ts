@@ -1,12 +1,12 @@
+import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { MultiOperation } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { badArgument, checkedTarget, show } from '../../session/arguments.ts';
-import type { KeptSession } from '../kept-session.ts';
 import { childPath, uniqueId } from '../own-znode.ts';
 import { createParent } from '../parents.ts';
 import { Sentinel } from '../sentinel.ts';
-import { checkedWait, retryOnConnectionLoss, unlessAbandoned, type WaitOptions } from '../waits.ts';
+import { checkedWait, retryOnConnectionLoss, unlessAbandoned } from '../waits.ts';
 import { BarrierCalls, type BarrierOptions } from './calls.ts';
 import { serialized } from './serialized.ts';
 

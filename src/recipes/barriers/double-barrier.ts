@@ -1,13 +1,13 @@
 import type Long from 'long';
+import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { badArgument, checkedPath, show } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
-import type { KeptSession } from '../kept-session.ts';
 import { ZnodeHold } from '../locks/hold.ts';
 import type { OwnZnode } from '../own-znode.ts';
 import { DeletedError, Presence } from '../presence.ts';
-import { checkedWait, type WaitOptions } from '../waits.ts';
+import { checkedWait } from '../waits.ts';
 import { BarrierRound } from './barrier-round.ts';
 import { BarrierCalls, type BarrierOptions } from './calls.ts';
 

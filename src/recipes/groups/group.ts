@@ -1,6 +1,6 @@
+import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import type { KeptSession } from '../kept-session.ts';
 import { LiveList } from './live-list.ts';
 import { type MemberLayout, memberLayoutOf } from './member-layouts.ts';
 import { Membership, type MembershipOptions } from './membership.ts';

@@ -1,14 +1,13 @@
+import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { type ErrorCode, ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { systemClock } from '../../seams/system-clock.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
 import { awaitCleanup } from '../cleanup.ts';
-import type { KeptSession } from '../kept-session.ts';
 import { confirmed, onDoubt } from '../lease.ts';
 import { checkSession } from '../options.ts';
-import { anySignal, retryOnConnectionLoss, type WaitOptions, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { anySignal, defaultClock, retryOnConnectionLoss, type WaitSubject, withWaitOptions } from '../waits.ts';
 import { znodeWhen } from '../watched-state.ts';
 import { inEachSession } from './each-session.ts';
 import { isOwnedBy, PathClaim } from './path-claim.ts';
@@ -39,7 +38,7 @@ export interface RegistrationEvents {
 
 /** Options of {@link Registration}. */
 export interface RegistrationOptions {
-  /** @default the system clock */
+  /** @default the node's clock with `node.session`, otherwise the system clock */
   readonly clock?: Clock;
 }
 
@@ -70,7 +69,7 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
     source: Session | KeptSession,
     path: (session: Session) => string,
     data: DataInput,
-    clock: Clock = systemClock(),
+    clock: Clock = defaultClock(source),
     place?: { readonly path: string; readonly hasContainers?: boolean },
   ) {
     super(logListenerErrors(silent));

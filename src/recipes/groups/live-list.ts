@@ -1,14 +1,13 @@
+import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { systemClock } from '../../seams/system-clock.ts';
 import { badArgument, checkedPath } from '../../session/arguments.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import type { KeptSession } from '../kept-session.ts';
 import { checkSession } from '../options.ts';
 import { childPath } from '../own-znode.ts';
-import { onState, until, type WaitOptions, withWaitOptions } from '../waits.ts';
+import { defaultClock, onState, until, withWaitOptions } from '../waits.ts';
 import { ChildrenView } from './children-view.ts';
 import { inEachSession, isTooLong } from './each-session.ts';
 import { SortedEntries } from './sorted-entries.ts';
@@ -54,7 +53,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
   #isChanged = false;
   #isPublishing = false;
 
-  protected constructor(source: Session | KeptSession, parent: string, clock: Clock = systemClock()) {
+  protected constructor(source: Session | KeptSession, parent: string, clock: Clock = defaultClock(source)) {
     super(logListenerErrors(silent));
     checkSession(source);
     this.folder = checkedPath(parent);

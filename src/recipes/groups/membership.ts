@@ -1,10 +1,9 @@
+import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
-import { systemClock } from '../../seams/system-clock.ts';
 import { badArgument, checkedTarget, show } from '../../session/arguments.ts';
-import type { KeptSession } from '../kept-session.ts';
 import { childPath, uniqueId } from '../own-znode.ts';
-import type { WaitOptions } from '../waits.ts';
+import { defaultClock } from '../waits.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
 import { type GroupLayout, memberLayoutOf } from './member-layouts.ts';
 
@@ -28,7 +27,7 @@ export class Membership extends KeptZnode {
     source: Session | KeptSession,
     path: string,
     id: string,
-    { data, layout, clock = systemClock() }: MembershipOptions = {},
+    { data, layout, clock = defaultClock(source) }: MembershipOptions = {},
   ) {
     const { nameOf, isIdData, hasContainers } = memberLayoutOf(layout);
     if (typeof id !== 'string') throw badArgument(`the id must be a string, not ${show(id)}`);

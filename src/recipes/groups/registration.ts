@@ -1,8 +1,7 @@
+import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { checkedTarget } from '../../session/arguments.ts';
-import type { KeptSession } from '../kept-session.ts';
-import type { WaitOptions } from '../waits.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
 
 /** Announces this process to others through an ephemeral znode at `path`. Missing parents are created. */

@@ -1,10 +1,10 @@
+import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
-import { systemClock } from '../../seams/system-clock.ts';
 import { checkedPath } from '../../session/arguments.ts';
-import { type KeptSession, sessionOf } from '../kept-session.ts';
+import { sessionOf } from '../kept-session.ts';
 import { checkSession } from '../options.ts';
-import { retryOnConnectionLoss, type WaitOptions, withWaitOptions } from '../waits.ts';
+import { defaultClock, retryOnConnectionLoss, withWaitOptions } from '../waits.ts';
 import { ServiceInstances, type ServiceInstancesOptions } from './service-instances.ts';
 import { type NewService, ServiceRegistration } from './service-registration.ts';
 
@@ -40,7 +40,11 @@ export class ServiceDiscovery<Payload = unknown> {
 
   /** The names of all services that have ever had an instance. */
   names(options?: WaitOptions): Promise<string[]> {
-    const subject = { clock: this.#options.clock ?? systemClock(), source: this.#source, path: this.#basePath };
+    const subject = {
+      clock: this.#options.clock ?? defaultClock(this.#source),
+      source: this.#source,
+      path: this.#basePath,
+    };
     return withWaitOptions(subject, options, async ({ signal }) => {
       const session = await sessionOf(this.#source, signal);
       try {

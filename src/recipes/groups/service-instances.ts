@@ -1,9 +1,9 @@
+import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { Random } from '../../seams/random.ts';
 import { systemRandom } from '../../seams/system-clock.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
-import type { KeptSession } from '../kept-session.ts';
 import { childPath } from '../own-znode.ts';
 import { type Choice, type ChoiceName, choiceOf } from './choices.ts';
 import type { RegistrationOptions } from './kept-znode.ts';

@@ -1,10 +1,9 @@
+import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
-import { systemClock } from '../../seams/system-clock.ts';
 import { checkedTarget } from '../../session/arguments.ts';
-import type { KeptSession } from '../kept-session.ts';
 import { childPath } from '../own-znode.ts';
-import type { WaitOptions } from '../waits.ts';
+import { defaultClock } from '../waits.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
 import { checkedName, encodeInstance, type ServiceDetails, type ServiceInstance } from './service-instance.ts';
 
@@ -24,7 +23,7 @@ export class ServiceRegistration<Payload = unknown> extends KeptZnode {
     source: Session | KeptSession,
     basePath: string,
     service: NewService<Payload>,
-    { clock = systemClock() }: RegistrationOptions = {},
+    { clock = defaultClock(source) }: RegistrationOptions = {},
   ) {
     const { name, id } = service;
     const path = checkedTarget(childPath(childPath(basePath, checkedName('name', name)), checkedName('id', id)));

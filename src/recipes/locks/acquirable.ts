@@ -1,12 +1,13 @@
+import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { systemClock } from '../../seams/system-clock.ts';
 import { badArgument } from '../../session/arguments.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
-import { type KeptSession, sessionOf } from '../kept-session.ts';
+import { sessionOf } from '../kept-session.ts';
 import { checkSession } from '../options.ts';
 import { DeletedError } from '../presence.ts';
-import { isUnusable, Wait, type WaitOptions, withWaitOptions } from '../waits.ts';
+import { delayShutdown, shutdownSignal } from '../shutdown.ts';
+import { defaultClock, isUnusable, Wait, withWaitOptions } from '../waits.ts';
 import type { Contender } from './contenders.ts';
 import type { Held, Hold } from './hold.ts';
 import type { Report } from './ticket.ts';
@@ -18,7 +19,7 @@ export abstract class Acquirable<H extends Held = Hold> {
   readonly #path: string | undefined;
 
   /** `path` is used in error messages. */
-  protected constructor(source: Session | KeptSession, clock: Clock = systemClock(), path?: string) {
+  protected constructor(source: Session | KeptSession, clock: Clock = defaultClock(source), path?: string) {
     checkSession(source);
     this.source = source;
     this.clock = clock;
@@ -43,10 +44,13 @@ export abstract class Acquirable<H extends Held = Hold> {
     if (typeof work !== 'function') throw badArgument('the work must be a function');
     return this.#take(options, true, async (taken) => {
       const hold = taken as H;
+      const finished = delayShutdown(this.source);
       try {
         return await work(hold);
       } finally {
-        await awaitCleanupBriefly(this.clock, options?.signal || undefined, hold.release());
+        const releasing = hold.release();
+        finished();
+        await awaitCleanupBriefly(this.clock, options?.signal || undefined, releasing);
       }
     });
   }
@@ -80,7 +84,13 @@ export abstract class Acquirable<H extends Held = Hold> {
       cause = latest;
     };
     const wait = new Wait(
-      { clock: this.clock, source: this.source, path: this.#path, cause: () => cause?.() },
+      {
+        clock: this.clock,
+        source: this.source,
+        path: this.#path,
+        cause: () => cause?.(),
+        interrupt: shutdownSignal(this.source),
+      },
       options,
     );
     let hold: H | undefined;

@@ -1,11 +1,11 @@
+import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { systemClock } from '../../seams/system-clock.ts';
 import { badArgument } from '../../session/arguments.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
-import type { KeptSession } from '../kept-session.ts';
 import { checkedOptions } from '../options.ts';
-import { anySignal, checkedWait, type WaitOptions } from '../waits.ts';
+import { delayShutdown, isShuttingDown } from '../shutdown.ts';
+import { anySignal, checkedWait, defaultClock } from '../waits.ts';
 import type { Contender } from './contenders.ts';
 import type { Hold } from './hold.ts';
 import { LATCH, type Layout } from './layouts.ts';
@@ -39,7 +39,7 @@ export class Election {
   readonly #clock: Clock;
 
   constructor(source: Session | KeptSession, path: string, options: ElectionOptions = {}) {
-    const { layout = 'curator', label, clock = systemClock() } = checkedOptions(options);
+    const { layout = 'curator', label, clock = defaultClock(source) } = checkedOptions(options);
     const named = layout === 'curator-selector' ? 'curator' : layout;
     const kind = layout === 'curator' ? LATCH : layoutOf(named).lock;
     this.#lead = new QueuedLock(source, path, { label, clock, layout: named }, kind);
@@ -54,7 +54,8 @@ export class Election {
    * term is aborted; the process then becomes a candidate again, after the existing ones. If `work` returns earlier,
    * the process steps down and this resolves to its result.
    *
-   * `signal` withdraws from the election and aborts the term. `timeout` limits the wait for the first term.
+   * `signal` withdraws from the election and aborts the term, and so does a shutdown of the node. `timeout` limits the
+   * wait for the first term.
    */
   async lead<T>(work: (term: Term) => T | Promise<T>, options: WaitOptions = {}): Promise<T> {
     const { signal, timeout } = checkedWait(options, this.#path);
@@ -63,7 +64,8 @@ export class Election {
       const hold = await this.#lead.acquire({ signal, timeout: limit });
       const { token, lost } = hold;
       const end = anySignal([hold.signal, signal]);
-      const mustRejoin = (): boolean => hold.signal.aborted && !signal?.aborted;
+      const mustRejoin = (): boolean => hold.signal.aborted && !signal?.aborted && !isShuttingDown(this.#source);
+      const finished = delayShutdown(this.#source);
       try {
         // The connection can be lost, or the caller can abort, just before the work starts.
         if (end.signal.aborted) continue;
@@ -74,7 +76,9 @@ export class Election {
         if (!mustRejoin()) throw error;
       } finally {
         end.unsubscribe();
-        await awaitCleanupBriefly(this.#clock, signal, hold.release());
+        const releasing = hold.release();
+        finished();
+        await awaitCleanupBriefly(this.#clock, signal, releasing);
       }
     }
   }

@@ -1,10 +1,12 @@
 import type Long from 'long';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
+import { listenToAbort, unlistenToAbort } from '../../session/abort.ts';
 import { awaitCleanup } from '../cleanup.ts';
 import { fencingToken } from '../fencing-token.ts';
 import { onDoubt } from '../lease.ts';
 import { type OwnZnode, remove } from '../own-znode.ts';
+import { delayShutdown, shutdownSignal } from '../shutdown.ts';
 import { onEnd, sessionEndedError } from '../waits.ts';
 import { whenDeleted } from '../watched-state.ts';
 
@@ -12,7 +14,8 @@ import { whenDeleted } from '../watched-state.ts';
 export interface Held extends AsyncDisposable {
   /**
    * Aborted as soon as the hold is in doubt: the session is suspended or closing, the leader has not confirmed it
-   * recently, or the hold has ended. The reason is a `ZabError`. The protected work should then stop.
+   * recently, or the hold has ended. Also aborted when the node shuts down. The reason is a `ZabError`. The protected
+   * work should then stop.
    */
   readonly signal: AbortSignal;
   /** Aborted when the hold has definitely ended. A hold can survive a short connection loss. */
@@ -49,6 +52,11 @@ export class ZnodeHold implements Hold {
     this.#session = session;
     this.#path = path;
     this.#leave = leave;
+    const shutdown = shutdownSignal(session);
+    const listener = { aborted: (): void => this.#doubt.abort(shutdown?.reason) };
+    if (shutdown?.aborted) listener.aborted();
+    else listenToAbort(shutdown, listener);
+    this.#stops.push(delayShutdown(session), () => unlistenToAbort(shutdown, listener));
     this.#stops.push(onDoubt(session, path, (reason) => this.#doubt.abort(reason)));
     this.#stops.push(onEnd(session, () => this.#end(sessionEndedError(session))));
     whenDeleted(session, path, this.lost).then(
@@ -66,8 +74,13 @@ export class ZnodeHold implements Hold {
   }
 
   async release(): Promise<void> {
+    const finished = delayShutdown(this.#session);
     this.#end(new ZabError('NO_NODE', `NO_NODE: ${this.#path} was released`, 'not-done', this.#path));
-    await awaitCleanup(this.#session, this.#leave());
+    try {
+      await awaitCleanup(this.#session, this.#leave());
+    } finally {
+      finished();
+    }
   }
 
   [Symbol.asyncDispose](): Promise<void> {

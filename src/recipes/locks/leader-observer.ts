@@ -1,7 +1,9 @@
+import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { type KeptSession, sessionOf } from '../kept-session.ts';
-import { anySignal, isUnusable, onState, retryOnConnectionLoss, type WaitOptions, withWaitOptions } from '../waits.ts';
+import { sessionOf } from '../kept-session.ts';
+import { isShuttingDown, shutdownSignal } from '../shutdown.ts';
+import { anySignal, isUnusable, onState, retryOnConnectionLoss, withWaitOptions } from '../waits.ts';
 import type { Contender } from './contenders.ts';
 import { Succession } from './succession.ts';
 
@@ -32,16 +34,22 @@ export class LeaderObserver {
   }
 
   async *states({ signal, timeout }: WaitOptions): AsyncGenerator<Leadership, void> {
-    const subject = { clock: this.#clock, source: this.#source, path: this.#path };
+    const subject = {
+      clock: this.#clock,
+      source: this.#source,
+      path: this.#path,
+      interrupt: shutdownSignal(this.#source),
+    };
+    const isEnded = (): boolean => signal?.aborted || isShuttingDown(this.#source);
     for (let last: Leadership | undefined; ; ) {
       try {
         last = await withWaitOptions(subject, { signal, timeout: last ? undefined : timeout }, (wait) =>
           this.#next(last, wait.signal),
         );
       } catch (error) {
-        if (!signal?.aborted) throw error;
+        if (!isEnded()) throw error;
       }
-      if (last === undefined || signal?.aborted) return;
+      if (last === undefined || isEnded()) return;
       yield last;
     }
   }

@@ -1,5 +1,5 @@
+import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
-import type { KeptSession } from '../kept-session.ts';
 import { checkedOptions } from '../options.ts';
 import { Acquirable } from './acquirable.ts';
 import type { Contender } from './contenders.ts';
@@ -27,7 +27,7 @@ export class QueuedLock extends Acquirable {
     kinds?: readonly EntryKind[],
   ) {
     super(source, options.clock, path);
-    this.#queue = new WaitQueue(path, options, kind, kinds);
+    this.#queue = new WaitQueue(path, { ...options, clock: this.clock }, kind, kinds);
   }
 
   protected async enter(

@@ -1,8 +1,8 @@
 import type Long from 'long';
+import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { awaitCleanup } from '../cleanup.ts';
-import type { KeptSession } from '../kept-session.ts';
 import { checkedOptions } from '../options.ts';
 import { anySignal, until } from '../waits.ts';
 import { Acquirable } from './acquirable.ts';
@@ -33,7 +33,7 @@ export class MultiLock extends Acquirable<MultiHold> {
     if (twice !== undefined)
       throw new ZabError('BAD_ARGUMENTS', `BAD_ARGUMENTS: ${twice} is listed twice`, 'not-done', twice);
     const { lock } = layoutOf(checked.layout);
-    this.#queues = sorted.map((path) => new WaitQueue(path, checked, lock));
+    this.#queues = sorted.map((path) => new WaitQueue(path, { ...checked, clock: this.clock }, lock));
   }
 
   /** The holds start together at the end, so a connection loss during the wait puts none of them in doubt. */

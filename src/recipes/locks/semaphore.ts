@@ -1,8 +1,8 @@
+import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { checkedPath } from '../../session/arguments.ts';
 import { awaitCleanup } from '../cleanup.ts';
-import type { KeptSession } from '../kept-session.ts';
 import { checkedOptions } from '../options.ts';
 import { childPath, remove, uniqueId } from '../own-znode.ts';
 import { Presence } from '../presence.ts';
@@ -36,7 +36,7 @@ export class Semaphore extends Acquirable {
     const checked = checkedOptions(options);
     const queue = checked.layout === 'kazoo' ? `${checkedPath(path)}-__lock__` : childPath(checkedPath(path), 'locks');
     this.#limit = limit;
-    this.#queue = new WaitQueue(queue, checked, layoutOf(checked.layout).lock);
+    this.#queue = new WaitQueue(queue, { ...checked, clock: this.clock }, layoutOf(checked.layout).lock);
     this.#pool = new LeasePool(path, limit, checked);
   }
 

@@ -2,7 +2,6 @@ import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { systemClock } from '../../seams/system-clock.ts';
 import { checkedPath } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
 import { uniqueId } from '../own-znode.ts';
@@ -17,7 +16,7 @@ export interface LockOptions {
   readonly label?: DataInput;
   /** @default 'curator' */
   readonly layout?: Layout;
-  /** @default the system clock */
+  /** @default the node's clock with `node.session`, otherwise the system clock */
   readonly clock?: Clock;
 }
 
@@ -41,14 +40,14 @@ export class WaitQueue {
   /** `kinds` lists all kinds of entry allowed in the queue, including `kind`. */
   constructor(
     path: string,
-    { label, layout, clock }: LockOptions,
+    { label, layout, clock }: LockOptions & { readonly clock: Clock },
     kind: EntryKind,
     kinds: readonly EntryKind[] = [kind],
   ) {
     this.path = checkedPath(path);
     // Curator fails to list contenders if the data of one is null.
     this.#label = copyOfData(label ?? '');
-    this.#clock = clock ?? systemClock();
+    this.#clock = clock;
     this.#layout = layoutOf(layout);
     this.#kind = kind;
     this.#kinds = kinds;

@@ -1,12 +1,12 @@
 import type { EventEmitter } from 'eventemitter3';
 import type Long from 'long';
+import type { WaitOptions } from '../../api/kept-session.ts';
 import type { TreeReader } from '../../api/tree.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { LongInput } from '../../model/zxid.ts';
 import { checkedPath } from '../../session/arguments.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
 import { childPath } from '../own-znode.ts';
-import type { WaitOptions } from '../waits.ts';
 import type { MirrorChange } from './tree-copy.ts';
 
 /**

@@ -1,8 +1,9 @@
+import type { WaitOptions } from '../../api/kept-session.ts';
 import type { EnsembleNode } from '../../api/node.ts';
 import type { TreeReader } from '../../api/tree.ts';
 import type { WatchEvent } from '../../api/watches.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { type WaitOptions, withWaitOptions } from '../waits.ts';
+import { withWaitOptions } from '../waits.ts';
 import { closed, MirrorView } from './mirror-view.ts';
 
 /** The mirror in a process that has a replica: the replica's own tree. */

@@ -6,6 +6,7 @@ import { awaitCleanup } from '../cleanup.ts';
 import { fencingToken } from '../fencing-token.ts';
 import { onDoubt } from '../lease.ts';
 import type { Hold } from '../locks/hold.ts';
+import { delayShutdown } from '../shutdown.ts';
 import { checkedWait, isOver } from '../waits.ts';
 import type { Claim } from './claim.ts';
 
@@ -91,8 +92,11 @@ export class ElementDelivery<T> implements Delivery<T> {
     for (const name of ['done', 'release', 'setAside'] as const)
       Object.defineProperty(this, name, { value: this[name].bind(this), writable: true, configurable: true });
     const stopListening = onDoubt(context.session, takenPath, (reason) => this.#doubt.abort(reason));
+    // A shutdown waits without aborting the signal: a handler that returned early would remove an unfinished element.
+    const finished = delayShutdown(context.session);
     const end = (): void => {
       stopListening();
+      finished();
       this.#doubt.abort(lost.reason);
     };
     if (lost.aborted) end();

@@ -1,19 +1,26 @@
+import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import type { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { systemClock } from '../../seams/system-clock.ts';
 import { badArgument, checkedPath, show } from '../../session/arguments.ts';
 import { copyOfData } from '../../session/copies.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
 import { inSession } from '../in-session.ts';
-import type { KeptSession } from '../kept-session.ts';
 import { confirmed } from '../lease.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { checkSession } from '../options.ts';
 import { split } from '../own-znode.ts';
+import { delayShutdown, shutdownSignal } from '../shutdown.ts';
 import { type Codec, checkedCodec, decoded, encoded } from '../values/codecs.ts';
-import { checkedWait, retryOnConnectionLoss, until, type WaitOptions, withWaitOptions } from '../waits.ts';
+import {
+  checkedWait,
+  defaultClock,
+  retryOnConnectionLoss,
+  until,
+  type WaitSubject,
+  withWaitOptions,
+} from '../waits.ts';
 import type { Claim } from './claim.ts';
 import { Consumer } from './consumer.ts';
 import type { QueueContext } from './context.ts';
@@ -46,7 +53,7 @@ export interface QueueOptions<T> {
   readonly limit?: number;
   /** Identifies this consumer: the data of its claims. @default '' */
   readonly label?: DataInput;
-  /** @default the system clock */
+  /** @default the node's clock with `node.session`, otherwise the system clock */
   readonly clock?: Clock;
 }
 
@@ -109,7 +116,7 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
 
   constructor(source: Session | KeptSession, path: string, options: QueueOptions<T>) {
     super(logListenerErrors(silent));
-    const { codec, limit = Number.POSITIVE_INFINITY, label = '', clock = systemClock() } = options ?? {};
+    const { codec, limit = Number.POSITIVE_INFINITY, label = '', clock = defaultClock(source) } = options ?? {};
     checkSession(source);
     if (limit !== Number.POSITIVE_INFINITY && !(Number.isSafeInteger(limit) && limit > 0)) {
       throw badArgument(`the limit must be a positive integer, not ${show(limit)}`, path);
@@ -153,14 +160,15 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
 
   /** Takes an element if one is available. Otherwise resolves to undefined without waiting. */
   async tryTake(options?: WaitOptions): Promise<Delivery<T> | undefined> {
-    return this.#work(options, async (context, signal) => {
+    const take = async (context: QueueContext, signal: AbortSignal): Promise<Delivery<T> | undefined> => {
       for (;;) {
         const claims = await this.#consumer.tryTake(context, 1, signal);
         if (claims?.length === 0) return undefined;
         const [delivery] = claims === undefined ? [] : await this.#deliver(claims, signal);
         if (delivery !== undefined) return delivery;
       }
-    });
+    };
+    return this.#work(options, take, { interrupt: shutdownSignal(this.#source) });
   }
 
   /**
@@ -180,13 +188,14 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
   }
 
   /**
-   * Runs `handler` for each element until `signal` aborts, and resolves when the running handlers have finished. An
-   * element is removed when its handler returns. If the handler throws, the element is retried after a backoff, and
-   * dead-lettered after its last attempt.
+   * Runs `handler` for each element until `signal` aborts or the node shuts down, and resolves when the running
+   * handlers have finished. An element is removed when its handler returns. If the handler throws, the element is
+   * retried after a backoff, and dead-lettered after its last attempt.
    */
   async work(handler: (delivery: Delivery<T>, attempt: number) => unknown, options?: WorkOptions): Promise<void> {
     const host: WorkerHost<T> = {
       path: this.#path,
+      shutdown: shutdownSignal(this.#source),
       claim: (count, stop) =>
         this.#work({ signal: stop }, (context, signal) =>
           this.#consumer.take(context, Math.min(count, MAX_TAKE), signal),
@@ -195,7 +204,12 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
       failed: (error, id, attempt) => this.emit('failed', error, { id, attempt }),
       deadLettered: (id, why) => this.emit('deadLetter', { id, ...why }),
     };
-    await new Worker(host, handler, options).run();
+    const finished = delayShutdown(this.#source);
+    try {
+      await new Worker(host, handler, options).run();
+    } finally {
+      finished();
+    }
   }
 
   /** Yields the dead letters that existed when the iteration started. A `timeout` applies to each read. */
@@ -262,7 +276,7 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
     let where: QueueContext | undefined;
     const cause = (): unknown =>
       where && Producer.isFull(where, terms) ? `the queue is full at its limit of ${this.#limit}` : undefined;
-    return this.#work(options, (context, signal) => Producer.put((where = context), terms, batch, signal), cause);
+    return this.#work(options, (context, signal) => Producer.put((where = context), terms, batch, signal), { cause });
   }
 
   /** After `stop`, ending the deliveries waits only briefly. */
@@ -273,7 +287,8 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
         if (deliveries.length > 0) return deliveries;
       }
     };
-    return this.#work(options, take, () => (this.#consumer.isWaiting ? 'no element is available' : undefined));
+    const cause = (): unknown => (this.#consumer.isWaiting ? 'no element is available' : undefined);
+    return this.#work(options, take, { cause, interrupt: shutdownSignal(this.#source) });
   }
 
   /** Runs in the call that wants the elements, so that the codec has that call's asynchronous context. */
@@ -318,10 +333,10 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
   #work<R>(
     options: WaitOptions | undefined,
     work: (context: QueueContext, signal: AbortSignal) => Promise<R>,
-    cause?: () => unknown,
+    subject?: Pick<WaitSubject, 'cause' | 'interrupt'>,
   ): Promise<R> {
     return withWaitOptions(
-      { clock: this.#clock, source: this.#source, path: this.#path, cause },
+      { clock: this.#clock, source: this.#source, path: this.#path, ...subject },
       options,
       ({ signal }) =>
         inSession(this.#source, signal, async (session) => {

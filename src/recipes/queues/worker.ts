@@ -29,6 +29,8 @@ export type Handler<T> = (delivery: Delivery<T>, attempt: number) => unknown;
 /** What a worker needs from its queue. */
 export interface WorkerHost<T> {
   readonly path: string;
+  /** Stops the worker like its own signal. */
+  readonly shutdown: AbortSignal | undefined;
   /** Waits for an element, and claims at most `count`. */
   claim(count: number, signal: AbortSignal): Promise<Claim[]>;
   /** Undefined for an element that the codec cannot decode, which is then dead-lettered. */
@@ -84,7 +86,7 @@ export class Worker<T> {
   /** Ends when the signal has aborted, or an error has stopped the worker, and no handler runs. */
   async run(): Promise<void> {
     const fatal = new AbortController();
-    const { signal: stop, unsubscribe: forget } = anySignal([this.#signal, fatal.signal]);
+    const { signal: stop, unsubscribe: forget } = anySignal([this.#signal, this.#host.shutdown, fatal.signal]);
     const running = new Set<Promise<void>>();
     let slotFreed = (): void => {};
     const start = (claim: Claim): void => {

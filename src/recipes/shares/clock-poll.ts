@@ -1,3 +1,4 @@
+import type { KeptSession } from '../../api/kept-session.ts';
 import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
@@ -8,7 +9,7 @@ import type { ZnodeData } from '../../tree/znode-data.ts';
 import { ChangeDetector } from '../change-detector.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
 import { inSession } from '../in-session.ts';
-import { type KeptSession, sessionOf } from '../kept-session.ts';
+import { sessionOf } from '../kept-session.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { childPath, remove, uniqueId } from '../own-znode.ts';
 import { retryOnConnectionLoss, sleep } from '../waits.ts';

@@ -1,9 +1,9 @@
+import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { octetsFromText } from '../../util/bytes.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
 import { Group } from '../groups/group.ts';
-import type { KeptSession } from '../kept-session.ts';
 import { Election } from '../locks/election.ts';
 import { childPath } from '../own-znode.ts';
 import { json } from '../values/codecs.ts';

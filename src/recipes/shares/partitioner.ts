@@ -1,12 +1,13 @@
+import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { systemClock } from '../../seams/system-clock.ts';
 import { badArgument, checkedPath, show } from '../../session/arguments.ts';
-import { type KeptSession, sessionOf } from '../kept-session.ts';
+import { sessionOf } from '../kept-session.ts';
 import type { Term } from '../locks/election.ts';
 import { checkedOptions, checkSession } from '../options.ts';
 import { uniqueId } from '../own-znode.ts';
-import { anySignal, checkedWait } from '../waits.ts';
+import { delayShutdown, isShuttingDown, shutdownSignal } from '../shutdown.ts';
+import { anySignal, checkedWait, defaultClock } from '../waits.ts';
 import { Division, lockBytes } from './division.ts';
 import { shareSlots, slotsPath } from './slot-gate.ts';
 import { SLOTS, slotWork } from './slots.ts';
@@ -15,7 +16,7 @@ import { SLOTS, slotWork } from './slots.ts';
 export interface PartitionerOptions {
   /** A unique name for this process. @default a new name for each `run` */
   readonly id?: string;
-  /** @default the system clock */
+  /** @default the node's clock with `node.session`, otherwise the system clock */
   readonly clock?: Clock;
 }
 
@@ -44,7 +45,7 @@ export class Partitioner {
   /** All processes should pass the same `items`. If they differ, the oldest process's list applies. */
   constructor(source: Session | KeptSession, path: string, items: readonly string[], options: PartitionerOptions = {}) {
     checkSession(source);
-    const { id, clock = systemClock() } = checkedOptions(options, path);
+    const { id, clock = defaultClock(source) } = checkedOptions(options, path);
     this.#source = source;
     this.#path = checkedPath(path);
     this.#items = checkedItems(items);
@@ -60,9 +61,9 @@ export class Partitioner {
   }
 
   /**
-   * Participates until `signal` is aborted, and resolves when all work has finished. `work` is called for each item
-   * assigned to this process. It should return soon after the signal of its term is aborted, because only then does the
-   * item move to another process. If `work` throws, `run` stops and rejects with that error.
+   * Participates until `signal` is aborted or the node shuts down, and resolves when all work has finished. `work` is
+   * called for each item assigned to this process. It should return soon after the signal of its term is aborted,
+   * because only then does the item move to another process. If `work` throws, `run` stops and rejects with that error.
    */
   async run(
     work: (item: string, term: Term) => unknown,
@@ -71,8 +72,11 @@ export class Partitioner {
     if (typeof work !== 'function') throw badArgument('the work must be a function');
     const { signal } = checkedWait(options, this.#path);
     const failure = new AbortController();
-    const end = anySignal([signal, failure.signal]);
-    const fail = (error: unknown): void => failure.abort(error);
+    const end = anySignal([signal, failure.signal, shutdownSignal(this.#source)]);
+    const fail = (error: unknown): void => {
+      if (!isShuttingDown(this.#source)) failure.abort(error);
+    };
+    const finished = delayShutdown(this.#source);
     try {
       const id = this.#id ?? uniqueId(await sessionOf(this.#source, end.signal), this.#clock.wall());
       const [source, path, clock] = [this.#source, this.#path, this.#clock];
@@ -81,9 +85,10 @@ export class Partitioner {
       else await new Division(source, path, this.#items, clock).participate({ id, work, fail }, end.signal);
     } catch (error) {
       if (failure.signal.aborted) throw failure.signal.reason;
-      if (!signal?.aborted) throw error;
+      if (!signal?.aborted && !isShuttingDown(this.#source)) throw error;
     } finally {
       end.unsubscribe();
+      finished();
     }
   }
 }

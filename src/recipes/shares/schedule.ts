@@ -1,16 +1,16 @@
+import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { systemClock } from '../../seams/system-clock.ts';
 import { badArgument, checkedPath } from '../../session/arguments.ts';
 import { GuardedEmitter, logListenerErrors, silent } from '../../session/listeners.ts';
-import type { KeptSession } from '../kept-session.ts';
 import { Election, type Term } from '../locks/election.ts';
 import { checkedOptions, refuseLookalikes } from '../options.ts';
 import { childPath } from '../own-znode.ts';
+import { delayShutdown, isShuttingDown } from '../shutdown.ts';
 import { json } from '../values/codecs.ts';
 import { SharedValue } from '../values/shared-value.ts';
 import { unlessUnknown } from '../values/unknown-outcome.ts';
-import { anySignal, checkedWait, sleep } from '../waits.ts';
+import { anySignal, checkedWait, defaultClock, sleep } from '../waits.ts';
 import { ClockPoll } from './clock-poll.ts';
 import { type Timetable, timetableOf } from './timetable.ts';
 
@@ -22,7 +22,7 @@ export interface ScheduleOptions {
   readonly offset?: number;
   /** Identifies this process in the schedule's election. @default '' */
   readonly label?: string;
-  /** @default the system clock */
+  /** @default the node's clock with `node.session`, otherwise the system clock */
   readonly clock?: Clock;
 }
 
@@ -71,6 +71,7 @@ const MAX_AHEAD = 30_000;
  * immediately. Of several missed occurrences only the last one runs.
  */
 export class Schedule extends GuardedEmitter<ScheduleEvents> {
+  readonly #source: Session | KeptSession;
   readonly #election: Election;
   /** The last time for which the job was started, in ms since the Unix epoch. */
   readonly #last: SharedValue<number>;
@@ -83,12 +84,13 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
 
   constructor(source: Session | KeptSession, path: string, options: ScheduleOptions | CronScheduleOptions) {
     super(logListenerErrors(silent));
-    const { label, clock = systemClock() } = checkedOptions(options, path);
+    const { label, clock = defaultClock(source) } = checkedOptions(options, path);
     const time = (name: string): SharedValue<number> =>
       new SharedValue(source, childPath(path, name), { codec: json(), initial: 0, clock });
     if (options && 'cron' in options) refuseLookalikes(options, { timezone: 'timeZone', tz: 'timeZone' }, path);
     this.#times = timetableOf(options ?? {});
     this.#path = checkedPath(path);
+    this.#source = source;
     this.#election = new Election(source, childPath(path, 'leader'), { label, clock });
     this.#last = time('last');
     this.#beforeReset = time('before-reset');
@@ -97,22 +99,24 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
   }
 
   /**
-   * Participates until `signal` is aborted, and then resolves when the running job has finished. If the event `failed`
-   * has no listener, an error of the job stops `run`, which rejects with it.
+   * Participates until `signal` is aborted or the node shuts down, and then resolves when the running job has finished.
+   * If the event `failed` has no listener, an error of the job stops `run`, which rejects with it.
    */
   async run(job: (occurrence: Occurrence) => unknown, options: { readonly signal?: AbortSignal } = {}): Promise<void> {
     if (typeof job !== 'function') throw badArgument('the job must be a function');
     const { signal } = checkedWait(options, this.#path);
     const over = new AbortController();
     const end = anySignal([signal, over.signal]);
+    const finished = delayShutdown(this.#source);
     const voting = this.#poll.participate(end.signal);
     try {
       await this.#election.lead((term) => this.#lead(job, term), { signal });
     } catch (error) {
-      if (!signal?.aborted) throw error;
+      if (!signal?.aborted && !isShuttingDown(this.#source)) throw error;
     } finally {
       over.abort();
       end.unsubscribe();
+      voting.then(finished, finished);
       await voting;
     }
   }

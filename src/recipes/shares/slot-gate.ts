@@ -1,10 +1,10 @@
+import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { compareZxid } from '../../model/zxid.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { awaitCleanup, awaitCleanupBriefly } from '../cleanup.ts';
 import { inSession } from '../in-session.ts';
-import type { KeptSession } from '../kept-session.ts';
 import { namesIn } from '../locks/contenders.ts';
 import { childPath, createOnce, type OwnZnode, remove, split, uniqueId } from '../own-znode.ts';
 import { createParent } from '../parents.ts';

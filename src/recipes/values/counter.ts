@@ -1,10 +1,9 @@
+import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { systemClock } from '../../seams/system-clock.ts';
 import { badArgument, show } from '../../session/arguments.ts';
-import type { KeptSession } from '../kept-session.ts';
 import { checkedOptions } from '../options.ts';
-import type { WaitOptions } from '../waits.ts';
+import { defaultClock } from '../waits.ts';
 import { type Codec, decimal } from './codecs.ts';
 import { SharedValue } from './shared-value.ts';
 import { Updates } from './updates.ts';
@@ -19,7 +18,7 @@ export interface CounterOptions {
   readonly codec?: Codec<number>;
   /** @default 0 */
   readonly initial?: number;
-  /** @default the system clock */
+  /** @default the node's clock with `node.session`, otherwise the system clock */
   readonly clock?: Clock;
 }
 
@@ -32,7 +31,7 @@ export class Counter {
   readonly #updates: Updates<number>;
 
   constructor(source: Session | KeptSession, path: string, options: CounterOptions = {}) {
-    const { codec = decimal, initial = 0, clock = systemClock() } = checkedOptions(options, path);
+    const { codec = decimal, initial = 0, clock = defaultClock(source) } = checkedOptions(options, path);
     this.#value = new SharedValue(source, path, { codec, initial, clock });
     this.#updates = new Updates(source, new ValueZnode(path, codec, initial, clock), clock);
   }

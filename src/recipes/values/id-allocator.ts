@@ -1,13 +1,12 @@
 import type Long from 'long';
+import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { systemClock } from '../../seams/system-clock.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { inSession } from '../in-session.ts';
-import type { KeptSession } from '../kept-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';
-import { retryOnConnectionLoss, until, type WaitOptions, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { defaultClock, retryOnConnectionLoss, until, type WaitSubject, withWaitOptions } from '../waits.ts';
 import { type Codec, decimal } from './codecs.ts';
 import { unlessUnknown } from './unknown-outcome.ts';
 import { MISSING, type Reading, ValueZnode } from './value-znode.ts';
@@ -18,7 +17,7 @@ export interface IdAllocatorOptions {
   readonly block?: number;
   /** How the last reserved id is stored. @default decimal */
   readonly codec?: Codec<number>;
-  /** @default the system clock */
+  /** @default the node's clock with `node.session`, otherwise the system clock */
   readonly clock?: Clock;
 }
 
@@ -48,7 +47,7 @@ export class IdAllocator {
 
   constructor(source: Session | KeptSession, path: string, options: IdAllocatorOptions = {}) {
     checkSession(source);
-    const { block = 1000, codec = decimal, clock = systemClock() } = checkedOptions(options, path);
+    const { block = 1000, codec = decimal, clock = defaultClock(source) } = checkedOptions(options, path);
     if (!Number.isSafeInteger(block) || block < 1)
       throw badArgument(`option block must be a positive integer, not ${show(block)}`, path);
     this.#source = source;

@@ -1,9 +1,9 @@
+import type { KeptSession, WaitOptions } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { inSession } from '../in-session.ts';
-import type { KeptSession } from '../kept-session.ts';
-import { abortable, retryOnConnectionLoss, type WaitOptions, withWaitOptions } from '../waits.ts';
+import { abortable, retryOnConnectionLoss, withWaitOptions } from '../waits.ts';
 import { PendingUpdate, type UpdateResult, type Updater } from './pending-update.ts';
 import type { Stored, ValueZnode } from './value-znode.ts';
 

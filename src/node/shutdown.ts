@@ -1,0 +1,106 @@
+import type { Session } from '../api/session.ts';
+import { ZabError } from '../model/errors.ts';
+import { awaitCleanup } from '../recipes/cleanup.ts';
+import { abortable, checkedWait, onState, until } from '../recipes/waits.ts';
+import type { ResolvedOptions } from '../replica/options.ts';
+import { badArgument } from '../session/arguments.ts';
+import type { Sessions } from './sessions.ts';
+
+const DEFAULT_TIMEOUT = 5000;
+/** The most time that is reserved for the steps after the recipes, in ms. */
+const MAX_RESERVE = 1000;
+
+/** The parts of a node that its shutdown uses. */
+export interface ShutdownHost {
+  readonly sessions: Pick<Sessions, 'all' | 'drain'>;
+  /** Closes `node.session`, if it exists. */
+  endKeptSession(reason: ZabError): void;
+  /** Hands over leadership and stops. Resolves when everything is released. */
+  stop(): Promise<void>;
+  /** Stops without waiting for the handover. */
+  halt(): void;
+}
+
+/** `signal` aborts when the step's time is up. The shutdown then continues, as it does if the step fails. */
+export type ShutdownStep = (signal: AbortSignal) => Promise<unknown>;
+
+/** The sequence of {@link EnsembleNode.shutdown}. */
+export class Shutdown {
+  /** Runs after the sessions are closed, unless the node has already ended. It can open a session of its own. */
+  beforeStop: ShutdownStep = async () => {};
+  /** Runs when the node has ended. */
+  afterStop: ShutdownStep = async () => {};
+  readonly #options: ResolvedOptions;
+  readonly #host: ShutdownHost;
+  readonly #ended = new AbortController();
+  #done: Promise<void> | null = null;
+
+  constructor(options: ResolvedOptions, host: ShutdownHost) {
+    this.#options = options;
+    this.#host = host;
+  }
+
+  /** Rejects only for invalid options. */
+  async run(options: { readonly timeout?: number } | undefined): Promise<void> {
+    const { timeout = DEFAULT_TIMEOUT, signal } = checkedWait<{ timeout?: number; signal?: AbortSignal }>(options);
+    if (signal !== undefined) throw badArgument('a shutdown cannot be cancelled: bound it with timeout');
+    // An abort listener can call this again before the sequence has returned its promise.
+    if (this.#done === null && this.#host.sessions.drain.signal.aborted) await null;
+    this.#done ??= this.#sequence(timeout);
+    return this.#done;
+  }
+
+  /** The node has stopped or failed, which makes the steps before the stop pointless. */
+  nodeEnded(): void {
+    this.#ended.abort();
+  }
+
+  async #sequence(timeout: number): Promise<void> {
+    const host = this.#host;
+    const end = this.#options.clock.now() + timeout;
+    const reserve = Math.min(timeout / 4, MAX_RESERVE);
+    const reason = new ZabError('NODE_STOPPED', 'NODE_STOPPED: the node is shutting down', 'not-done');
+    const ended = this.#ended.signal;
+    const drained = host.sessions.drain.start(reason);
+    await this.#step('waiting for jobs and locks', end - reserve, () => drained, ended);
+    host.endKeptSession(reason);
+    const closeAll: ShutdownStep = (signal) => Promise.all(host.sessions.all.map((one) => close(one, signal)));
+    await this.#step('closing the sessions', end - 0.6 * reserve, closeAll, ended);
+    await this.#step('preparing to stop', end - 0.4 * reserve, this.beforeStop, ended);
+    const released = host.stop();
+    await this.#step('handing over leadership', end - 0.3 * reserve, () => released, ended);
+    host.halt();
+    await this.#step('releasing the ports and the data directory', end, () => released);
+    await this.#step('cleaning up', end, this.afterStop);
+  }
+
+  /** Waits for `step` until the time `deadline`, or until `skip` aborts. */
+  async #step(name: string, deadline: number, step: ShutdownStep, skip?: AbortSignal): Promise<void> {
+    if (skip?.aborted) return;
+    const { clock, logger, id } = this.#options;
+    const over = new AbortController();
+    const timer = Number.isFinite(deadline)
+      ? clock.setTimer(Math.max(0, deadline - clock.now()), () => over.abort())
+      : null;
+    try {
+      await until(skip, until(over.signal, step(over.signal)));
+    } catch (error) {
+      if (over.signal.aborted) logger('warn', `the shutdown timed out while ${name}`, { server: id });
+      else if (!skip?.aborted) logger('warn', `the shutdown failed while ${name}`, { server: id, error });
+    } finally {
+      if (timer !== null) clock.clearTimer(timer);
+      over.abort();
+    }
+  }
+}
+
+/** Waits through a short election, after which the node repeats a lost close, but not for a quorum that is gone. */
+function close(session: Session, signal: AbortSignal): Promise<void> {
+  const closed = abortable<void>(signal, (resolve) =>
+    onState(session, () => {
+      if (session.state === 'closed' || session.state === 'expired') resolve();
+    }),
+  );
+  session.close().catch(() => {});
+  return awaitCleanup(session, closed);
+}

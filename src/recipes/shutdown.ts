@@ -1,0 +1,9 @@
+import { internalsOf } from '../session/internals.ts';
+
+/** Aborted when the node behind a session or kept session starts to shut down. */
+export const shutdownSignal = (source: object): AbortSignal | undefined => internalsOf(source).drain?.signal;
+
+export const isShuttingDown = (source: object): boolean => shutdownSignal(source)?.aborted === true;
+
+/** Makes a shutdown keep the session open until the returned function is called, or until it times out. */
+export const delayShutdown = (source: object): (() => void) => internalsOf(source).drain?.enter() ?? (() => {});
