@@ -69,7 +69,9 @@ export class HttpService implements Service {
       const text = `${this.#name} cannot listen on ${address}; the replica continues without it`;
       host.logger('error', text, { ...fields, error: portUnavailable(address, cause) });
     });
-    server.listen({ port, host: listenHost }, () => host.logger('info', `${this.#name} on ${url}`, fields));
+    server.listen({ port, host: listenHost, exclusive: true }, () =>
+      host.logger('info', `${this.#name} on ${url}`, fields),
+    );
     this.#server = server;
   }
 

@@ -108,7 +108,8 @@ function listen(
     // Node.js would treat an empty host as all addresses.
     if (host === '') throw new Error('no address to listen on');
     // Without a host, Node.js listens on all IPv4 and IPv6 addresses, or only on IPv4 if IPv6 is disabled.
-    server.listen({ port, backlog: BACKLOG, ...(host === '::' ? {} : { host }) }, () => {
+    // Without `exclusive`, the primary of `node:cluster` would own the port and share it between its workers.
+    server.listen({ port, backlog: BACKLOG, exclusive: true, ...(host === '::' ? {} : { host }) }, () => {
       server.off('error', done);
       server.on('error', (error) => acceptFailed(textOf(error)));
       done(null, {
