@@ -18,8 +18,8 @@ export interface PortOptions {
   readonly logger: Logger;
   /** An address or a name of this machine; `::` for all addresses. */
   readonly host: string;
-  /** The address of `host`, if it is already known. */
-  readonly address?: string;
+  /** The addresses of `host` to listen on, if they are already known. */
+  readonly addresses?: readonly string[];
   readonly port: number;
   /** The setting that selects the port, for error messages. */
   readonly setting: string;
@@ -34,8 +34,8 @@ export interface PortOptions {
   readonly accept: (socket: ByteSocket) => SocketHandler;
 }
 
-/** Called with an error, or with the listener and the address on which it listens. */
-type PortDone = (error: Error | null, listener?: Listener, address?: string) => void;
+/** Called with an error, or with the listener and the addresses on which it listens. */
+type PortDone = (error: Error | null, listener?: Listener, addresses?: readonly string[]) => void;
 
 /**
  * Listens on a local port. Each attempt resolves the name again, because the name of a starting container can be
@@ -76,8 +76,8 @@ class PortOpener {
 
   readonly attempt = (): void => {
     this.#timer = null;
-    const { sockets, clock, host, address: known, lookupTime } = this.#options;
-    if (known !== undefined || isIpAddress(host)) return this.#listen(known ?? host);
+    const { sockets, clock, host, addresses: known, lookupTime } = this.#options;
+    if (known !== undefined || isIpAddress(host)) return this.#listen(known?.[0] ?? host);
     const timer = clock.setTimer(LOOKUP_TIMEOUT, () =>
       answered(new Error(`no response from DNS within ${LOOKUP_TIMEOUT} ms`), undefined, true),
     );
@@ -108,7 +108,7 @@ class PortOpener {
       if (listener === undefined)
         return this.#refused(error ?? new Error('listen returned neither a listener nor an error'));
       if (this.#throttle.forget(this.#name)) logger('info', `listening on ${this.#name}`);
-      this.#done(null, listener, address);
+      this.#done(null, listener, [address]);
     };
     sockets.listen(address, port, accept, listening, acceptFailed);
   }

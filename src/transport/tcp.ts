@@ -91,8 +91,8 @@ class TcpTransport implements OpenTransport {
   readonly #listeners = new Map<PortName, { readonly port: number; readonly listener: Listener }>();
   /** Number of ports that are opening, open or closing. */
   #openPorts = 0;
-  /** The address on which the first port listens. */
-  #ownAddress: string | undefined;
+  /** The addresses on which the first port listens. */
+  #ownAddresses: readonly string[] | undefined;
   /** Cancels the attempts to open the ports of a changed configuration. */
   #moving = new AbortController();
   /** Whether both ports are open. */
@@ -185,7 +185,7 @@ class TcpTransport implements OpenTransport {
         clock,
         logger,
         host: listenHost,
-        address: this.#ownAddress,
+        addresses: this.#ownAddresses,
         port,
         setting: name,
         bindRetry,
@@ -194,7 +194,7 @@ class TcpTransport implements OpenTransport {
         settingForAll: 'quorumListenOnAllIPs=true (option listenHost "::")',
         accept: name === 'quorumPort' ? (socket) => this.#accept(socket) : (socket) => this.#election.accept(socket),
       },
-      (error, listener, address) => {
+      (error, listener, addresses) => {
         signal?.removeEventListener('abort', cancel);
         if (listener === undefined) {
           this.#portClosed();
@@ -202,7 +202,7 @@ class TcpTransport implements OpenTransport {
         }
         // The configuration changed again while this port was opening.
         if (this.#isOpen && signal?.aborted) return this.#closePort(listener);
-        this.#ownAddress = address;
+        this.#ownAddresses = addresses;
         const old = this.#listeners.get(name);
         this.#listeners.set(name, { port, listener });
         if (old !== undefined) this.#closePort(old.listener);
