@@ -77,7 +77,8 @@ export interface Sockets {
   /**
    * Listens on an address. `accept` returns the handler of each new connection. `done` is called once, never
    * synchronously, with the listener or an error (port in use, no such address, invalid port). An error with the `code`
-   * EADDRINUSE or EADDRNOTAVAIL might be transient, and a server can retry. `onError` reports that a connection could
+   * EADDRINUSE or EADDRNOTAVAIL might be transient, and a server can retry. After EADDRNOTAVAIL or EAFNOSUPPORT, a
+   * server whose name has an address of the other family listens only there. `onError` reports that a connection could
    * not be accepted, for example for lack of file descriptors or because of its certificate; listening continues.
    */
   listen(

@@ -4,6 +4,7 @@ import type { Logger } from '../seams/logger.ts';
 import type { ByteSocket, Listener, SocketHandler, Sockets } from '../seams/sockets.ts';
 import { isIpAddress } from '../util/ip-address.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
+import { firstOfEachFamily, type ListenDone, listenOnEach, logSkipped } from './listen-addresses.ts';
 
 /** Wait before the next attempt, ms. It doubles from the first value to the last. */
 const RETRY_FIRST = 50;
@@ -77,19 +78,19 @@ class PortOpener {
   readonly attempt = (): void => {
     this.#timer = null;
     const { sockets, clock, host, addresses: known, lookupTime } = this.#options;
-    if (known !== undefined || isIpAddress(host)) return this.#listen(known?.[0] ?? host);
+    if (known !== undefined || isIpAddress(host)) return this.#listen(known ?? [host]);
     const timer = clock.setTimer(LOOKUP_TIMEOUT, () =>
-      answered(new Error(`no response from DNS within ${LOOKUP_TIMEOUT} ms`), undefined, true),
+      answered(new Error(`no response from DNS within ${LOOKUP_TIMEOUT} ms`), [], true),
     );
-    const answered = (error: Error | null, address?: string, isLate = false): void => {
+    const answered = (error: Error | null, addresses: readonly string[], isLate = false): void => {
       if (this.#timer !== timer) return;
       clock.clearTimer(timer);
       this.#timer = null;
-      if (error === null) this.#listen(address ?? host);
+      if (error === null) this.#listen(firstOfEachFamily(addresses));
       else this.#failed(error, isLate ? Number.POSITIVE_INFINITY : Math.max(this.#bindTime, lookupTime));
     };
     this.#timer = timer;
-    sockets.lookup(host, (error, address) => answered(error, address));
+    sockets.lookup(host, (error, address = host, all = []) => answered(error, [address, ...all]));
   };
 
   /** How long to try again, ms. */
@@ -98,19 +99,20 @@ class PortOpener {
     return bindRetry === 0 ? Number.POSITIVE_INFINITY : (bindRetry - 1) * 1000;
   }
 
-  #listen(address: string): void {
+  #listen(addresses: readonly string[]): void {
     const { sockets, port, accept, clock, logger } = this.#options;
     const acceptFailed = (reason: string): void => {
       if (this.#throttle.admits(reason, clock.now()))
         logger('warn', `could not accept a connection on ${this.#name}`, { reason });
     };
-    const listening = (error: Error | null, listener?: Listener): void => {
-      if (listener === undefined)
-        return this.#refused(error ?? new Error('listen returned neither a listener nor an error'));
+    const listen = (address: string, done: ListenDone): void =>
+      sockets.listen(address, port, accept, done, acceptFailed);
+    listenOnEach(addresses, listen, (result) => {
+      if (!('listener' in result)) return this.#refused(result);
       if (this.#throttle.forget(this.#name)) logger('info', `listening on ${this.#name}`);
-      this.#done(null, listener, [address]);
-    };
-    sockets.listen(address, port, accept, listening, acceptFailed);
+      logSkipped(logger, this.#name, result.skipped);
+      this.#done(null, result.listener, result.addresses);
+    });
   }
 
   #refused(error: Error): void {

@@ -4,12 +4,15 @@ import { pipeline, Readable } from 'node:stream';
 import { ZabError } from '../../model/errors.ts';
 import type { Service, ServiceHost } from '../../node/service.ts';
 import type { HttpAddress } from '../../seams/http.ts';
+import type { Logger } from '../../seams/logger.ts';
 import type { Renewable, TlsServerOptions } from '../../seams/tls.ts';
 import { badOption, integerOption } from '../../session/options.ts';
 import { type Acceptor, Handshakes } from '../../tls/handshakes.ts';
+import { logSkipped } from '../../transport/listen-addresses.ts';
 import { portUnavailable } from '../../transport/open-port.ts';
 import { monotonicNow, setImmediate } from '../../util/host-timers.ts';
 import { LogThrottle } from '../../util/log-throttle.ts';
+import { CLOSING, HttpPort } from './port.ts';
 
 /** An HTTP response. `type` is the content type of `body`. */
 export interface HttpResponse {
@@ -28,8 +31,6 @@ const IDLE_TIMEOUT = 30_000;
 const MAX_HEADERS = 8192;
 /** The maximum number of pipelined requests waiting on one connection. Exceeding it closes the connection. */
 const MAX_PIPELINED = 100;
-/** Further connections are closed immediately, so that this port cannot exhaust the replica's file descriptors. */
-const MAX_CONNECTIONS = 1000;
 
 /** Serves HTTP or HTTPS alongside a replica. If the port cannot be opened, that is logged and the replica continues. */
 export class HttpService implements Service {
@@ -39,8 +40,7 @@ export class HttpService implements Service {
   /** Null without TLS. */
   readonly #handshakes: Handshakes | null;
   readonly #pipelined = new WeakMap<Socket, number>();
-  #server: Server | null = null;
-  #endHandshakes = (): void => {};
+  #port: HttpPort | null = null;
 
   /** `option` is the name of the option that `address` came from. Throws BAD_OPTIONS. */
   constructor(option: string, name: string, address: HttpAddress, handler: HttpHandler) {
@@ -52,8 +52,29 @@ export class HttpService implements Service {
   }
 
   open(host: ServiceHost): void {
-    const { port, host: listenHost = '127.0.0.1', idleTimeout = IDLE_TIMEOUT } = this.#address;
-    const fields = { server: host.node.id };
+    const { port, host: listenHost = '127.0.0.1' } = this.#address;
+    const logger: Logger = (level, text, fields) => host.logger(level, text, { server: host.node.id, ...fields });
+    const address = `${listenHost}:${port}`;
+    const url = `${this.#handshakes === null ? 'http' : 'https'}://${listenHost.includes(':') ? `[${listenHost}]` : listenHost}:${port}`;
+    this.#port = new HttpPort({
+      host: listenHost,
+      port,
+      createServer: () => this.#createServer(host),
+      listening: (skipped) => {
+        logger('info', `${this.#name} on ${url}`);
+        logSkipped(logger, url, skipped);
+      },
+      failed: (cause, isRetried) => {
+        const text = `${this.#name} cannot listen on ${address}; the replica continues without it`;
+        logger('error', isRetried ? `${text} until the port is free` : text, {
+          error: portUnavailable(address, cause),
+        });
+      },
+    });
+  }
+
+  #createServer(host: ServiceHost): Server {
+    const { idleTimeout = IDLE_TIMEOUT } = this.#address;
     const server = createServer(
       // A large body can take any time, as long as data keeps arriving.
       { maxHeaderSize: MAX_HEADERS, requestTimeout: 0, headersTimeout: idleTimeout },
@@ -61,18 +82,8 @@ export class HttpService implements Service {
     );
     server.keepAliveTimeout = idleTimeout;
     server.timeout = idleTimeout;
-    server.maxConnections = MAX_CONNECTIONS;
     if (this.#handshakes !== null) this.#secure(server, this.#handshakes, host);
-    const url = `${this.#handshakes === null ? 'http' : 'https'}://${listenHost.includes(':') ? `[${listenHost}]` : listenHost}:${port}`;
-    server.on('error', (cause) => {
-      const address = `${listenHost}:${port}`;
-      const text = `${this.#name} cannot listen on ${address}; the replica continues without it`;
-      host.logger('error', text, { ...fields, error: portUnavailable(address, cause) });
-    });
-    server.listen({ port, host: listenHost, exclusive: true }, () =>
-      host.logger('info', `${this.#name} on ${url}`, fields),
-    );
-    this.#server = server;
+    return server;
   }
 
   /** Runs the client port's TLS handshake, with its limits and trust rules, before the HTTP parser. */
@@ -91,7 +102,7 @@ export class HttpService implements Service {
     };
     server.removeAllListeners('connection');
     server.on('connection', (socket) => handshakes.begin(socket, acceptor));
-    this.#endHandshakes = () => handshakes.end(acceptor);
+    server.once(CLOSING, () => handshakes.end(acceptor));
   }
 
   /** Handles the requests of a connection one at a time, so a client that reads no responses causes no work. */
@@ -125,15 +136,10 @@ export class HttpService implements Service {
     send(response, answer);
   }
 
-  close(): Promise<void> {
-    const server = this.#server;
-    this.#server = null;
-    return new Promise((resolve) => {
-      if (server === null) return resolve();
-      server.close(() => resolve());
-      server.closeAllConnections();
-      this.#endHandshakes();
-    });
+  async close(): Promise<void> {
+    const port = this.#port;
+    this.#port = null;
+    await port?.close();
   }
 }
 

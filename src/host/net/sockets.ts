@@ -6,6 +6,7 @@ import { TlsClient } from '../../tls/client.ts';
 import { textOf } from '../../tls/faults.ts';
 import { type Acceptor, Handshakes } from '../../tls/handshakes.ts';
 import { setImmediate } from '../../util/host-timers.ts';
+import { listenOptions } from './listen-options.ts';
 import { NetSocket } from './socket.ts';
 
 /**
@@ -72,7 +73,8 @@ function dial(host: string, port: number, lookup: LookupFunction, tls: TlsClient
   try {
     // Node.js would treat an empty host as localhost.
     if (host === '') throw new Error('no host to connect to');
-    const target = { ...SOCKET_OPTIONS, host, port, lookup };
+    // The peer may listen on only one family of its name, so both are tried, whatever the default of the process is.
+    const target = { ...SOCKET_OPTIONS, host, port, lookup: listing(lookup), autoSelectFamily: true };
     if (tls !== null) return tls.connect(target, name);
     // The types of Node.js are incomplete here: a socket accepts the same options as a server.
     return new Socket(SOCKET_OPTIONS as SocketConstructorOpts).connect(target);
@@ -83,6 +85,15 @@ function dial(host: string, port: number, lookup: LookupFunction, tls: TlsClient
     return none;
   }
 }
+
+/** A custom lookup function might ignore `all` and return a single address. Node.js would reject that. */
+const listing =
+  (resolve: LookupFunction): LookupFunction =>
+  (host, options, done) =>
+    resolve(host, options, (error, found, family) => {
+      if (error || !options.all || Array.isArray(found)) done(error, found, family);
+      else done(null, [{ address: found, family: isIP(found) }]);
+    });
 
 function listen(
   host: string,
@@ -107,9 +118,7 @@ function listen(
   try {
     // Node.js would treat an empty host as all addresses.
     if (host === '') throw new Error('no address to listen on');
-    // Without a host, Node.js listens on all IPv4 and IPv6 addresses, or only on IPv4 if IPv6 is disabled.
-    // Without `exclusive`, the primary of `node:cluster` would own the port and share it between its workers.
-    server.listen({ port, backlog: BACKLOG, exclusive: true, ...(host === '::' ? {} : { host }) }, () => {
+    server.listen({ ...listenOptions(host, port), backlog: BACKLOG }, () => {
       server.off('error', done);
       server.on('error', (error) => acceptFailed(textOf(error)));
       done(null, {
