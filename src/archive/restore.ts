@@ -88,7 +88,8 @@ function* findSource(disk: Disk, source: string, options: ArchiveOptions): Steps
 
 function* readFile(disk: Disk, path: string, options: ArchiveOptions): Steps<ZnodeTree> {
   const named = snapshotAt(path);
-  const directory = path.includes('/') ? parentDirOf(path) || '/' : '.';
+  // A root keeps its slash: on Windows, `C:` alone is the current directory of that drive.
+  const directory = path.includes('/') ? parentDirOf(path).replace(/^(?:[a-z]:)?$/i, '$&/') : '.';
   if (named === undefined || !isServerDirectory(directory, yield* disk.readdir(directory))) {
     return yield* loadBackup(disk, { path, zxid: ZXID_NONE, compression: yield* compressionOf(disk, path) });
   }

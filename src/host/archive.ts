@@ -59,7 +59,7 @@ export interface BackupOptions extends Omit<PortableBackupOptions, HostParts> {}
  * Rejects with BAD_ARGUMENTS if `dataDir` is not a data directory, and with a DataError if data is corrupt or missing.
  */
 export function backup(dataDir: string, target: string, options: BackupOptions = {}): Promise<Backup> {
-  return portableBackup(dataDir, target, { ...options, ...hostParts() });
+  return portableBackup(dataDir, withSlashes(target), { ...options, ...hostParts() });
 }
 
 /**
@@ -72,8 +72,12 @@ export function backup(dataDir: string, target: string, options: BackupOptions =
  * the process, if the directory is in use.
  */
 export function restore(source: string, dataDir: string, options: ArchiveOptions = {}): Promise<Backup> {
-  return portableRestore(source, dataDir, { ...options, ...hostParts() });
+  return portableRestore(withSlashes(source), dataDir, { ...options, ...hostParts() });
 }
+
+/** For a path that archive/ splits into directory and name, which it does at `/`. Invalid values pass unchanged. */
+const withSlashes = (path: string): string =>
+  process.platform === 'win32' && typeof path === 'string' ? path.replaceAll('\\', '/') : path;
 
 /**
  * Not part of the public API. The options of the archive functions that the Node.js host supplies.

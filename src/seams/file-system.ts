@@ -69,7 +69,7 @@ export interface FileSystem {
   mkdir(path: string, done: FileDone): void;
   /** Removes an empty directory. Without this method, evicted quarantines leave empty directories. */
   rmdir?(path: string, done: FileDone): void;
-  /** Makes a directory's entries durable. */
+  /** Makes a directory's entries durable. Succeeds if the file system has no such operation: an error is fatal. */
   fsyncDir(path: string, done: FileDone): void;
   /**
    * Acquires the lock `path` for this store object, excluding others in this and in other processes, or fails with an

@@ -1,6 +1,7 @@
-import { existsSync, type Stats } from 'node:fs';
-import { open, readFile, realpath, rename, rm, stat } from 'node:fs/promises';
+import * as fs from 'node:fs';
+import { open, readFile, realpath, rm, stat } from 'node:fs/promises';
 import { dirname, isAbsolute, resolve } from 'node:path';
+import { promisify } from 'node:util';
 import type { ServerSpec } from '../../api/members.ts';
 import { type Property, readProperties } from '../../config/properties.ts';
 import { VERSION_SUFFIX } from '../../config/settings.ts';
@@ -11,6 +12,8 @@ import { checkedLong } from '../../session/arguments.ts';
 import { storageError } from '../../storage/storage-error.ts';
 import { readTextFile } from '../../util/text-file.ts';
 import { configText } from '../../zab/ensemble-config.ts';
+import { renameFile } from '../disk/busy-files.ts';
+import { syncDirectory } from '../disk/sync-directory.ts';
 
 /**
  * Saves the membership after a reconfiguration, so that the next start finds it. As in ZooKeeper, it is written to a
@@ -57,7 +60,7 @@ async function saveMembers(
   if (line === undefined || (dynamic === undefined && counterOf(zxid) === 0)) return undefined;
   const implied = dynamic === undefined ? impliedSettings(properties, servers, id) : [];
   // After `process.chdir`, a relative name points to a directory that the next start does not read.
-  const isReachable = dynamic !== undefined && (isAbsolute(dynamic.value) || existsSync(dynamic.value));
+  const isReachable = dynamic !== undefined && (isAbsolute(dynamic.value) || fs.existsSync(dynamic.value));
   const stem = isReachable ? dynamic.value.replace(VERSION_SUFFIX, '') : `${resolve(path)}.dynamic`;
   const file = `${stem}.${zxidHex(zxid)}`;
   const access = await stat(path);
@@ -108,7 +111,7 @@ function impliedSettings(
  * Replaces a file durably, including its directory entry, because the next file to be replaced can refer to it. Writes
  * ASCII with `\u` escapes, which ZooKeeper can read.
  */
-async function replace(path: string, text: string, { mode, uid, gid }: Stats): Promise<void> {
+async function replace(path: string, text: string, { mode, uid, gid }: fs.Stats): Promise<void> {
   const temporary = `${path}.tmp`;
   const octets = text.replaceAll(/[^\0-\xff]/g, (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`);
   await rm(temporary, { force: true });
@@ -127,10 +130,9 @@ async function replace(path: string, text: string, { mode, uid, gid }: Stats): P
     await file.chmod(hasGroup ? mode & 0o7777 : mode & (0o707 | ((mode & 0o7) << 3)));
     await file.writeFile(octets, 'latin1');
     await file.sync();
-    await rename(temporary, path);
+    await promisify(renameFile)(fs, temporary, path);
   } finally {
     await rm(temporary, { force: true });
   }
-  await using directory = await open(dirname(path), 'r');
-  await directory.sync();
+  await promisify(syncDirectory)(fs, dirname(path));
 }

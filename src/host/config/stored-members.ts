@@ -1,9 +1,12 @@
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import * as fs from 'node:fs';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import type { MembershipStore } from '../../node/join.ts';
 import { CONFIG_FILE, PROPOSED_ID_FILE, readServerId } from '../../storage/layout.ts';
 import { storageError } from '../../storage/storage-error.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
+import { renameFile } from '../disk/busy-files.ts';
 
 /** The id and membership that an earlier run stored in a data directory. As in ZooKeeper, the id is in `myid`. */
 export function membershipStore(dataDir: string): MembershipStore {
@@ -23,7 +26,7 @@ export function membershipStore(dataDir: string): MembershipStore {
     proposeId,
     async commitId(id) {
       await proposeId(id);
-      await rename(proposed, myid).catch(fail);
+      await promisify(renameFile)(fs, proposed, myid).catch(fail);
     },
   };
 }

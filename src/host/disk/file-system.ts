@@ -1,10 +1,12 @@
 import * as fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { FileDone, FileSystem, OpenFile, OpenMode } from '../../seams/file-system.ts';
-import { setImmediate } from '../../util/host-timers.ts';
+import { emitHostWarning } from '../../util/host-warning.ts';
+import { deleteFile, openFile, renameFile } from './busy-files.ts';
 import type { FileCalls } from './file-calls.ts';
 import { startIoThread } from './io-thread.ts';
 import { takeLock } from './process-lock.ts';
+import { syncDirectory } from './sync-directory.ts';
 
 /**
  * O_DSYNC where it makes each write durable. On macOS only F_FULLFSYNC does, which `fsync` uses
@@ -40,10 +42,21 @@ export function threadedFileSystem(): FileSystem {
 
 function fileSystemOn(lanes: () => Lanes): FileSystem {
   const unsynced = new Map<string, string>();
+  let hasWarned = false;
+  const fsyncDir: FileSystem['fsyncDir'] = (path, done) =>
+    syncDirectory(lanes().urgent, path, (error, refusal) => {
+      if (refusal !== undefined && !hasWarned) {
+        hasWarned = true;
+        emitHostWarning(
+          `${path}: the file system cannot sync directories (${refusal}), so a power loss might lose new files`,
+        );
+      }
+      done(error);
+    });
   return {
     open(path, mode, done) {
       const calls = mode === 'createDurable' ? lanes().urgent : lanes().bulk;
-      calls.open(path, flagsOf(mode), 0o644, (error, fd) => {
+      openFile(calls, path, flagsOf(mode), (error, fd) => {
         if (error) done(error);
         else done(null, new NodeFile(calls, fd, mode === 'createDurable' && DSYNC !== 0));
       });
@@ -56,11 +69,11 @@ function fileSystemOn(lanes: () => Lanes): FileSystem {
         else done(error);
       });
     },
-    rename: (from, to, done) => lanes().urgent.rename(from, to, normalized(done)),
-    unlink: (path, done) => lanes().bulk.unlink(path, normalized(done)),
-    mkdir: (path, done) => mkdir(lanes().urgent, path, unsynced, done),
+    rename: (from, to, done) => renameFile(lanes().urgent, from, to, done),
+    unlink: (path, done) => deleteFile(lanes().bulk, path, done),
+    mkdir: (path, done) => mkdir(lanes().urgent, fsyncDir, path, unsynced, done),
     rmdir: (path, done) => lanes().bulk.rmdir(path, normalized(done)),
-    fsyncDir: (path, done) => fsyncDir(lanes().urgent, path, done),
+    fsyncDir,
     lock: (path, done, notes) => takeLock(path, done, notes, undefined, lanes().urgent),
   };
 }
@@ -80,32 +93,26 @@ function flagsOf(mode: OpenMode): number {
 }
 
 /** `unsynced` maps a path to the first directory that a failed call created for it. The next call syncs from there. */
-function mkdir(calls: FileCalls, path: string, unsynced: Map<string, string>, done: FileDone): void {
+function mkdir(
+  calls: FileCalls,
+  fsyncDir: FileSystem['fsyncDir'],
+  path: string,
+  unsynced: Map<string, string>,
+  done: FileDone,
+): void {
   calls.mkdir(path, { recursive: true }, (error, created) => {
     const first = created ?? unsynced.get(path);
     if (error || first === undefined) return done(error ?? null);
     unsynced.delete(path);
     const top = resolve(first);
     const syncAbove = (directory: string): void =>
-      fsyncDir(calls, dirname(directory), (syncError) => {
+      fsyncDir(dirname(directory), (syncError) => {
         if (syncError) unsynced.set(path, first);
         const above = dirname(directory);
         if (syncError || directory === top || directory === above) done(syncError);
         else syncAbove(above);
       });
     syncAbove(resolve(path));
-  });
-}
-
-/** Windows cannot open a directory to sync it. There, a rename is durable with the next flush of the volume. */
-function fsyncDir(calls: FileCalls, path: string, done: FileDone): void {
-  if (process.platform === 'win32') {
-    setImmediate(done, null);
-    return;
-  }
-  calls.open(path, fs.constants.O_RDONLY, 0, (openError, fd) => {
-    if (openError) return done(openError);
-    calls.fsync(fd, (syncError) => calls.close(fd, (closeError) => done(syncError ?? closeError ?? null)));
   });
 }
 

@@ -1,54 +1,74 @@
 import * as fs from 'node:fs/promises';
 import { connect, createServer, type Server } from 'node:net';
-import { dirname } from 'node:path';
+import { basename } from 'node:path';
+import { withShortPath } from './short-socket-path.ts';
 
 /**
- * The longest path of a Unix socket: 104 bytes on macOS and 108 on Linux, with the final zero byte.
- */
-const MAX_ADDRESS_BYTES = 103;
-
-/**
- * A Unix socket that shows that a thread is alive. The system closes it when the thread ends for
- * any reason, and accepts connections even while the thread is busy or stopped. It can be reached
+ * A Unix socket, or a named pipe on Windows, that shows that a thread is alive. The system closes it when the thread
+ * ends for any reason, and accepts connections even while the thread is busy or stopped. A Unix socket can be reached
  * from every container on the machine.
  */
 export interface LivenessSocket {
   end(): Promise<void>;
 }
 
-/** Listens at `path`. Null if the file system or the host has no Unix sockets. */
+/** Listens at `path`. Null if the file system or the host does not support that. */
 export async function openLivenessSocket(path: string): Promise<LivenessSocket | null> {
-  // Listen under a temporary name first, so that other processes never find a socket that does not accept connections
-  // yet. When the thread ends, Node.js removes only the temporary name, so the final one remains and refuses
-  // connections.
+  // `path` appears last, so that other processes never find a socket that does not accept connections yet. When the
+  // thread ends, Node.js removes only the temporary name, so the final one remains and refuses connections.
   const first = `${path}.new`;
+  let server: Server | undefined;
   try {
-    const server = await withAddress(first, listen);
-    await fs.rename(first, path);
+    if (process.platform === 'win32') {
+      server = await listen(pipeOf(path));
+      await fs.writeFile(path, '', { flag: 'wx' });
+      await fs.writeFile(path, await fileIdOf(path), { flag: 'r+' });
+    } else {
+      server = await withShortPath(first, listen);
+      await fs.rename(first, path);
+    }
     return {
       async end() {
-        server.close();
+        server?.close();
         await fs.rm(path, { force: true });
       },
     };
   } catch {
-    await fs.rm(first, { force: true }).catch(() => {});
+    server?.close();
+    for (const name of [first, path]) await fs.rm(name, { force: true }).catch(() => {});
     return null;
   }
 }
 
 /** Whether the thread that listens at `path` is alive; null if unknown. */
-export function isListening(path: string): Promise<boolean | null> {
-  const probe = (address: string): Promise<boolean | null> =>
-    new Promise((resolve) => {
-      const socket = connect(address);
-      socket.once('connect', () => {
-        socket.destroy();
-        resolve(true);
-      });
-      socket.once('error', (error: NodeJS.ErrnoException) => resolve(error.code === 'ECONNREFUSED' ? false : null));
+export async function isListening(path: string): Promise<boolean | null> {
+  try {
+    if (process.platform !== 'win32') return await withShortPath(path, (address) => probe(address, 'ECONNREFUSED'));
+    const ownsPipe = (await fs.readFile(path, 'utf8')) === (await fileIdOf(path));
+    return ownsPipe ? await probe(pipeOf(path), 'ENOENT') : null;
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * A named pipe is not in a directory, and leaves no trace when it closes. So a file at `path` records that the holder
+ * has opened one. It contains its own file id, because the holder does not lock a copy of the directory.
+ */
+const pipeOf = (path: string): string => `\\\\.\\pipe\\${basename(path)}`;
+
+const fileIdOf = async (path: string): Promise<string> => `${(await fs.stat(path, { bigint: true })).ino}\n`;
+
+/** `closedCode` is the error that shows that nothing listens any more. */
+function probe(address: string, closedCode: string): Promise<boolean | null> {
+  return new Promise((resolve) => {
+    const socket = connect(address);
+    socket.once('connect', () => {
+      socket.destroy();
+      resolve(true);
     });
-  return withAddress(path, probe).catch(() => null);
+    socket.once('error', (error: NodeJS.ErrnoException) => resolve(error.code === closedCode ? false : null));
+  });
 }
 
 function listen(address: string): Promise<Server> {
@@ -64,15 +84,4 @@ function listen(address: string): Promise<Server> {
       resolve(server);
     });
   });
-}
-
-/** Calls `use` with a path to the same socket that is short enough. */
-async function withAddress<T>(path: string, use: (address: string) => Promise<T>): Promise<T> {
-  if (Buffer.byteLength(path) <= MAX_ADDRESS_BYTES) return use(path);
-  const directory = await fs.open(dirname(path));
-  try {
-    return await use(`/proc/self/fd/${directory.fd}${path.slice(dirname(path).length)}`);
-  } finally {
-    await directory.close();
-  }
 }

@@ -4,10 +4,12 @@ import { existsSync, readFileSync, readlinkSync } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { basename, dirname } from 'node:path';
+import { promisify } from 'node:util';
 import { ZabError } from '../../model/errors.ts';
 import type { FileDone, LockNotes } from '../../seams/file-system.ts';
 import { lacksDescriptor } from '../../storage/descriptor-wait.ts';
 import { clearTimeout, monotonicNow, setTimeout } from '../../util/host-timers.ts';
+import { deleteFile } from './busy-files.ts';
 import type { FileCalls } from './file-calls.ts';
 import { isListening, type LivenessSocket, openLivenessSocket } from './liveness-socket.ts';
 
@@ -121,7 +123,7 @@ class ProcessLock {
     clearTimeout(this.#beating);
     try {
       // The file first: without its socket, another process would have to wait for its heartbeat.
-      if (own !== null) await fs.unlink(own.file);
+      if (own !== null) await promisify(deleteFile)(pooled, own.file);
     } finally {
       await this.#socket?.end();
     }
@@ -200,8 +202,9 @@ class ProcessLock {
     const isLocalDisk = other.liveness.isLocalDisk && own.liveness!.isLocalDisk;
     const seesIt = isSameBoot && other.liveness.pidNamespace === own.liveness!.pidNamespace;
     // Without a local disk, a refused connection proves nothing: two mounts of a network file system do not share their
-    // sockets.
-    if (listens === false && (isLocalDisk || (seesIt && other.pid === own.pid))) return false;
+    // sockets. A named pipe of Windows belongs to the machine, whatever the mount.
+    const sharesSockets = isLocalDisk || (seesIt && (other.pid === own.pid || process.platform === 'win32'));
+    if (listens === false && sharesSockets) return false;
     if (seesIt && !isRunning(other)) return false;
     return this.#hasHeartbeat(other);
   }
