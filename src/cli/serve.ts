@@ -53,7 +53,7 @@ async function saveMembers(
     return log('warn', 'this server is no longer a member of the ensemble: it follows without voting until stopped');
   try {
     const file = await keepMembers(command.file, version, servers, id);
-    if (file !== undefined) log('info', `the membership changed and was saved in ${file}`);
+    if (file !== undefined) log('info', `the new members of the ensemble are saved in ${file}`);
   } catch (error) {
     log('error', 'could not save the membership in the configuration file: it is stored only in dataDir', { error });
   }

@@ -179,7 +179,7 @@ test('the observer goes along with whoever comes and goes, and keeps the members
   ] as const) {
     observer.forget();
     await python('reconfig.py', String(port), SUPER, what);
-    const [, kept] = await observer.says(/the membership changed and was saved in (.*\.dynamic\.[0-9a-f]+)/);
+    const [, kept] = await observer.says(/the new members of the ensemble are saved in (.*\.dynamic\.[0-9a-f]+)/);
     await carries(port, observerPort, path);
     const { options } = await configFromZooCfg(file);
     expect(options.servers.map(({ id }) => id).sort()).toEqual(members);
