@@ -1,10 +1,17 @@
-import { cpSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { runInNewContext } from 'node:vm';
+import { type BuildOptions, build, type Plugin } from 'esbuild';
 import { defineConfig, type Options } from 'tsup';
 
-// The builds write there concurrently, so none of them may clean it.
-rmSync('dist', { recursive: true, force: true });
-cpSync('src/admin/page/index.html', 'dist/page/index.html');
-cpSync('src/tls/load-forge.cjs', 'dist/load-forge.cjs');
+const TARGET = 'node20';
+
+/**
+ * Node.js defines these symbols from 20.4 on, with these values. Without them, the library's disposable objects would
+ * have a method named "undefined", and its `using` declarations would throw.
+ */
+const DISPOSE_SYMBOLS = `Symbol.dispose ??= Symbol.for("nodejs.dispose");
+Symbol.asyncDispose ??= Symbol.for("nodejs.asyncDispose");`;
 
 /**
  * Gives every declaration file the global names that not every project has: `Disposable` comes from a `lib`,
@@ -21,14 +28,16 @@ const [FORGE_LICENSE] = /New BSD License \(3-clause\).*?SUCH DAMAGE\.\n/s.exec(
   readFileSync('node_modules/node-forge/LICENSE', 'utf8'),
 )!;
 
-/** Bundles croner with its license, which its own build leaves out. */
-const croner: Plugin = {
-  name: 'croner',
-  setup: (build) =>
-    build.onLoad({ filter: /[\\/]croner[\\/]dist[\\/]croner\.js$/ }, ({ path }) => ({
-      contents: `/*! croner\n${readFileSync('node_modules/croner/LICENSE', 'utf8')}*/\n${readFileSync(path, 'utf8')}`,
+/** Bundles a package with its license, which its main file leaves out. */
+const licensed = (name: string, mainFile: RegExp): Plugin => ({
+  name,
+  setup: ({ onLoad }) =>
+    onLoad({ filter: mainFile }, ({ path }) => ({
+      contents: `/*! ${name}\n${readFileSync(`node_modules/${name}/LICENSE`, 'utf8')}*/\n${readFileSync(path, 'utf8')}`,
     })),
-};
+});
+
+const croner = licensed('croner', /[\\/]croner[\\/]dist[\\/]croner\.js$/);
 
 /** The public entry points. */
 const PUBLISHED = {
@@ -38,27 +47,124 @@ const PUBLISHED = {
   'wire/index': 'src/wire/index.ts',
 };
 
-type Plugin = NonNullable<Options['esbuildPlugins']>[number];
-
 /** Resolves the matching imports to another file of the build, instead of bundling them. */
 const external = (filter: RegExp, path: string): Plugin => ({
   name: path,
-  setup: (build) => build.onResolve({ filter }, () => ({ path, external: true })),
+  setup: ({ onResolve }) => onResolve({ filter }, () => ({ path, external: true })),
 });
 
 /** It stays a CommonJS file, so that node-forge is read only when a PKCS12 store is. */
 const forgeLoader = external(/\/load-forge\.cjs$/, './load-forge.cjs');
 
+const packageFiles = external(/\/package-files\.ts$/, './package-files.cjs');
+
+/** Marks each `import()` of a computed path, so that an application's bundler leaves it to Node.js without a warning. */
+const runtimeImports: Plugin = {
+  name: 'runtime imports',
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /\.ts$/ }, ({ path }) => {
+      const source = readFileSync(path, 'utf8');
+      const contents = source.replaceAll(/\bimport\((?=\w)/g, '$&/* webpackIgnore: true */ /* @vite-ignore */ ');
+      return contents === source ? undefined : { contents, loader: 'ts' };
+    }),
+};
+
+async function bundleToText(entry: string, options: BuildOptions): Promise<string> {
+  const { outputFiles } = await build({ ...options, entryPoints: [entry], bundle: true, write: false });
+  return outputFiles[0].text;
+}
+
+/** Replaces the module that computes the player's script with the result. */
+const playerScript: Plugin = {
+  name: 'player script',
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /[\\/]player[\\/]script\.ts$/ }, async ({ path }) => {
+      const code = await bundleToText(path, { target: 'es2022', globalName: 'exported' });
+      return {
+        contents: `export const PLAYER_SCRIPT = ${JSON.stringify(runInNewContext(`${code}exported.PLAYER_SCRIPT`))};`,
+      };
+    }),
+};
+
+/** Writes a module that exports text. No bundler looks into a string, so it arrives in a bundle unchanged. */
+function embed(name: string, value: string | Record<string, string>): void {
+  mkdirSync('dist/embedded', { recursive: true });
+  writeFileSync(`dist/embedded/${name}.cjs`, `module.exports = ${JSON.stringify(value)};\n`);
+}
+
+/** The page of the admin port, for browsers. */
+async function buildPage(): Promise<void> {
+  cpSync('src/admin/page/index.html', 'dist/page/index.html');
+  await build({
+    entryPoints: { app: 'src/admin/page/app.ts', style: 'src/admin/page/app.css' },
+    outdir: 'dist/page',
+    bundle: true,
+    target: 'es2022',
+    format: 'esm',
+    minify: true,
+  });
+  const names = readdirSync('dist/page');
+  embed('page', Object.fromEntries(names.map((name) => [name, readFileSync(`dist/page/${name}`, 'utf8')])));
+}
+
+async function buildForge(): Promise<void> {
+  await build({
+    entryPoints: ['src/tls/node-forge.cjs'],
+    outfile: 'dist/node-forge.cjs',
+    bundle: true,
+    target: TARGET,
+    // Leaves out its `require('crypto')`, which fails in an application that is bundled as an ES module.
+    platform: 'browser',
+    format: 'cjs',
+    minify: true,
+    banner: { js: `/*! node-forge\n${FORGE_LICENSE}*/` },
+  });
+}
+
+/** Gives the worker script the built node-forge and page, but no copy of itself. */
+const builtFiles: Plugin = {
+  name: 'built files',
+  setup({ onResolve }) {
+    onResolve({ filter: /\/node-forge\.cjs$/ }, () => ({ path: resolve('dist/node-forge.cjs') }));
+    onResolve({ filter: /\/package-files\.ts$/ }, () => ({ path: resolve('dist/package-files.cjs') }));
+    onResolve({ filter: /\/embedded\/worker\.cjs$/ }, () => ({ external: true }));
+  },
+};
+
+/** The replica thread with all its dependencies as one script, for an application that has no `worker.js`. */
+async function buildWorkerScript(): Promise<void> {
+  const code = await bundleToText('src/worker.ts', {
+    target: TARGET,
+    platform: 'node',
+    format: 'cjs',
+    plugins: [builtFiles, licensed('eventemitter3', /[\\/]eventemitter3[\\/]index\.js$/)],
+    // Names and short lines keep its stack traces readable.
+    minifySyntax: true,
+    minifyWhitespace: true,
+    lineLimit: 120,
+  });
+  // A thread inherits `--input-type=module`, so the script cannot rely on a global `require`.
+  embed(
+    'worker',
+    `"use strict";
+import("node:module").then(({ createRequire }) => {
+const require = createRequire(process.execPath);
+${DISPOSE_SYMBOLS}
+${code}});
+//# sourceURL=zab-ensemble-worker.js`,
+  );
+}
+
 const common: Options = {
-  target: 'node20',
+  target: TARGET,
   platform: 'node',
   removeNodeProtocol: false,
-  esbuildPlugins: [forgeLoader],
+  banner: { js: DISPOSE_SYMBOLS },
 };
 
 const library: Options = {
   ...common,
-  esbuildPlugins: [forgeLoader, croner],
+  esbuildPlugins: [forgeLoader, packageFiles, croner, playerScript, runtimeImports],
   // `npm run check` does the type checking. Skipping it here cuts the build time to a third.
   dts: { banner: GLOBAL_TYPES, compilerOptions: { noCheck: true }, entry: PUBLISHED },
   sourcemap: true,
@@ -66,13 +172,11 @@ const library: Options = {
   minifySyntax: true,
   // One copy of each class for all entry points, so that `instanceof` works, also in CJS.
   splitting: true,
-  // The admin port locates its page relative to its own file.
-  shims: true,
   // p-queue is published as ESM only: a CJS build that required it would fail. The runtime dependencies stay outside.
   noExternal: ['croner', 'p-queue', 'p-timeout'],
 };
 
-export default defineConfig([
+const BUILDS: Options[] = [
   // The replica thread's entry point sits next to the library that starts it, also from CJS.
   { ...library, entry: { ...PUBLISHED, worker: 'src/worker.ts' }, format: ['esm'] },
   // `treeshake` lets Rollup write the CommonJS modules. tsup's own way replaces private fields and `??` by slower code.
@@ -84,25 +188,14 @@ export default defineConfig([
     // The command imports the built library next to it.
     esbuildPlugins: [forgeLoader, external(/^(?:\.\.?\/)+index\.ts$/, './index.js')],
   },
-  {
-    entry: { 'node-forge': 'src/tls/node-forge.cjs' },
-    target: 'node20',
-    // Leaves out its `require('crypto')`, which fails in an application that is bundled as an ES module.
-    platform: 'browser',
-    esbuildOptions: (options) => void (options.platform = 'browser'),
-    format: ['cjs'],
-    noExternal: ['node-forge'],
-    minifyWhitespace: true,
-    banner: { js: `/*! node-forge\n${FORGE_LICENSE}*/` },
-  },
-  {
-    // The page of the admin port, for browsers.
-    entry: { app: 'src/admin/page/app.ts', style: 'src/admin/page/app.css' },
-    outDir: 'dist/page',
-    target: 'es2022',
-    platform: 'browser',
-    format: ['esm'],
-    minify: true,
-    noExternal: ['uplot'],
-  },
-]);
+];
+
+export default defineConfig(async () => {
+  // The builds write there concurrently, so none of them may clean it.
+  rmSync('dist', { recursive: true, force: true });
+  cpSync('src/tls/load-forge.cjs', 'dist/load-forge.cjs');
+  cpSync('src/host/package-files.cjs', 'dist/package-files.cjs');
+  await Promise.all([buildPage(), buildForge()]);
+  await buildWorkerScript();
+  return BUILDS;
+});

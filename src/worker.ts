@@ -26,9 +26,12 @@ const warn = (text: string): void => port.postMessage({ kind: 'optionWarning', t
 
 const link: ApplicationLink = { post, listen: (received) => void port.on('message', received) };
 
+const BUNDLING_ADVICE =
+  'If the application is bundled, build this module as a separate entry point that keeps its named exports, and pass the path of the output file.';
+
 function loadModule(url: string): Promise<object> {
   return import(url).catch((cause: unknown) => {
-    const message = `option thread.module: cannot load ${url}: ${asError(cause).message}`;
+    const message = `option thread.module: cannot load ${url}: ${asError(cause).message}. ${BUNDLING_ADVICE}`;
     throw new ZabError('BAD_OPTIONS', message, 'not-done', undefined, { cause });
   });
 }
@@ -36,8 +39,10 @@ function loadModule(url: string): Promise<object> {
 async function optionsOf({ options, module, exported }: ThreadStart): Promise<EnsembleNodeOptions> {
   const own = module === null ? {} : exportedOptions(await loadModule(module), warn);
   const missing = exported.find((name) => own[name] === undefined);
-  if (missing !== undefined)
-    throw new ZabError('BAD_OPTIONS', `option ${missing}: the module ${module} must export it for the replica`);
+  if (missing !== undefined) {
+    const message = `option ${missing}: the module ${module} must export it for the replica. ${BUNDLING_ADVICE}`;
+    throw new ZabError('BAD_OPTIONS', message);
+  }
   return checkedNodeOptions({ ...options, ...own } as unknown as EnsembleNodeOptions, warn);
 }
 

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'n
 import { dirname, join, relative } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
-import { install, root, run, runFirstExample, temporaryFolder } from './project.ts';
+import { install, NODE, root, run, runFirstExample, temporaryFolder } from './project.ts';
 
 /*
  * What a user gets: the packed tarball, installed by npm in an empty project. Needs `npm run build` first (`npm run
@@ -17,7 +17,7 @@ let tarball = '';
 let installed = '';
 let printed = '';
 
-const node = (...command: string[]): string => run(project, process.execPath, ...command);
+const node = (...command: string[]): string => run(project, NODE, ...command);
 const tool = (name: string, ...args: string[]): string =>
   run(project, join(root, 'node_modules', '.bin', name), ...args);
 
@@ -316,7 +316,8 @@ test('the tests in the manual run as they stand there, as TypeScript and as plai
   });
   const vitest = join(root, 'node_modules', 'vitest', 'vitest.mjs');
   // A user's machine may do one thing at a time; this one has other tests beside.
-  const report = JSON.parse(node(vitest, 'run', '--root', project, '--reporter=json', '--testTimeout=60000')) as {
+  const args = [vitest, 'run', '--root', project, '--reporter=json', '--testTimeout=60000'];
+  const report = JSON.parse(run(project, process.execPath, ...args)) as {
     numPassedTests: number;
     numFailedTests: number;
   };

@@ -8,6 +8,9 @@ import { freePorts } from '../../examples/support/ports.ts';
 /** The repository. */
 export const root = fileURLToPath(new URL('../..', import.meta.url));
 
+/** The Node.js that runs the programs under test. `npm run test:node -- VERSION --package` sets another one. */
+export const NODE: string = process.env.TESTED_NODE ?? process.execPath;
+
 /** A folder that is removed by whoever asked for it. */
 export const temporaryFolder = (): string => mkdtempSync(join(tmpdir(), 'zab-package-'));
 
@@ -47,5 +50,5 @@ export async function runFirstExample(folder: string, installed: string): Promis
   // In one go: a free port may have the digits of the other.
   const onFreePorts = example.replace(/2888|3888/g, (port) => `${port === '2888' ? quorumPort : electionPort}`);
   writeFileSync(join(folder, 'example.js'), onFreePorts);
-  return run(folder, process.execPath, 'example.js');
+  return run(folder, NODE, 'example.js');
 }

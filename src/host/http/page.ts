@@ -7,6 +7,8 @@ import { overview, sessions, watches } from '../../admin/page-server.ts';
 import { PageTree } from '../../admin/page-tree.ts';
 import { anyone, clients, operators, type Policy } from '../../admin/policy.ts';
 import { isStorageError, ZabError } from '../../model/errors.ts';
+import { installedFile } from '../installed-file.ts';
+import { pageText } from '../package-files.ts';
 import { queryMember } from './members.ts';
 import type { HttpExchange, Route } from './router.ts';
 import { bodyOf, type HttpResponse } from './server.ts';
@@ -17,9 +19,6 @@ const FILES: readonly (readonly [path: string, name: string, type: string])[] = 
   ['/app.js', 'app.js', 'text/javascript; charset=utf-8'],
   ['/style.css', 'style.css', 'text/css; charset=utf-8'],
 ];
-
-/** The location of these files, relative to the built library or to the source. */
-const PAGE_DIRECTORY = new URL(import.meta.url.endsWith('.ts') ? '../../../dist/page/' : './page/', import.meta.url);
 
 /** The page loads nothing from other origins and cannot be framed. */
 const CONTENT_POLICY =
@@ -75,9 +74,14 @@ const fileRoute = ([path, name, type]: (typeof FILES)[number]): Route => ({
   answer: async () => ({
     type,
     headers: { 'Content-Security-Policy': CONTENT_POLICY },
-    body: await readFile(new URL(name, PAGE_DIRECTORY)),
+    body: await readPageFile(name),
   }),
 });
+
+async function readPageFile(name: string): Promise<string | Uint8Array> {
+  const path = installedFile(`page/${name}`);
+  return path === undefined ? pageText(name) : readFile(path);
+}
 
 const apiRoute = (name: string, policy: Policy, answer: (exchange: HttpExchange) => unknown): Route => ({
   paths: [`/api/${name}`],

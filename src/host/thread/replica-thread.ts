@@ -8,13 +8,8 @@ import { badOption } from '../../session/options.ts';
 import type { ReplicaLink, ToApplication, ToReplica } from '../../thread/link.ts';
 import { type SendableOptions, sendableOptions, type ThreadOptions } from '../../thread/sendable-options.ts';
 import { transferred } from '../../thread/transferred.ts';
-
-/** The worker script, next to the built library. */
-const FILE = new URL('./worker.js', import.meta.url);
-/** The worker script when running from source, as this library's tests do. It needs a loader. */
-const SOURCE = import.meta.url.endsWith('.ts')
-  ? `import('tsx/esm/api').then(({ register }) => (register(), import('${new URL('../../worker.ts', import.meta.url).href}')))`
-  : null;
+import { installedFile } from '../installed-file.ts';
+import { workerScript } from '../package-files.ts';
 
 /** The `workerData` of a replica thread. */
 export interface ThreadStart extends SendableOptions {
@@ -73,9 +68,14 @@ function moduleOf(thread: unknown): string | null {
   throw badOption('thread', 'must be true, false or an object', thread);
 }
 
-/** Starts the thread of a replica. */
+/**
+ * Starts the thread of a replica. It prefers the installed file, which has a source map and shares its classes with a
+ * `thread.module` that imports the package.
+ */
 export function startThread(name: string, start: ThreadStart, warn: Warn): ReplicaLink {
-  return new WorkerLink(new Worker(SOURCE ?? FILE, { workerData: start, name, eval: SOURCE !== null }), warn);
+  const file = installedFile('worker.js');
+  const worker = new Worker(file ?? workerScript(), { workerData: start, name, eval: file === undefined });
+  return new WorkerLink(worker, warn);
 }
 
 class WorkerLink implements ReplicaLink {

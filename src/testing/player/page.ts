@@ -1,7 +1,5 @@
-import { Player } from './player.ts';
 import type { Recording } from './recording.ts';
-import { Timeline } from './timeline.ts';
-import { TraceList } from './trace-list.ts';
+import { PLAYER_SCRIPT } from './script.ts';
 
 const STYLE = `
 :root { color-scheme: light dark; --back: #fff; --text: #1c2024; --soft: #667; --line: #e3e5e9; --panel: #f5f6f8; --mark: #d6336c;
@@ -67,9 +65,6 @@ const NAMES: Readonly<Record<string, string>> = {
   bad: 'lost',
 };
 
-/** A helper that some compilers reference in the source text of the classes. */
-const HELPERS = 'const __name = (named) => named;';
-
 const escaped = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
 
 /** A recorded run as one self-contained HTML file. */
@@ -110,11 +105,7 @@ export function playerPage(run: Recording): string {
 <p class="soft">Keys: arrows for one event, Page Up and Page Down for twenty, Home, End, space to play, + and - to zoom, / to find.</p>
 <script id="run" type="application/json">${JSON.stringify(run).replaceAll('<', '\\u003c')}</script>
 <script>
-${HELPERS}
-const parts = { Timeline: ${scriptOf(Timeline)}, TraceList: ${scriptOf(TraceList)} };
-new (${scriptOf(Player)})(window, JSON.parse(document.getElementById('run').textContent), parts);
+${PLAYER_SCRIPT}
 </script></body></html>
 `;
 }
-
-const scriptOf = (part: { toString(): string }): string => part.toString().replaceAll('</', '<\\/');

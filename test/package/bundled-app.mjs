@@ -1,0 +1,71 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { createEnsembleNode, ZabError } from 'zab-ensemble';
+import { Counter, Lock } from 'zab-ensemble/recipes';
+import { playerOf, runSeed } from 'zab-ensemble/testing';
+import { octetsFromText } from 'zab-ensemble/wire';
+
+/*
+ * An application that uses every entry point and every file that the library loads on demand. It prints what it
+ * observed as JSON. Its argument is a JSON object with four free `ports` and the directory of the test's key `stores`.
+ */
+
+const { ports, stores } = JSON.parse(process.argv[2]);
+const [quorumPort, electionPort, adminPort, securePort] = ports;
+const host = '127.0.0.1';
+const base = { id: 1, servers: [{ id: 1, host, quorumPort, electionPort }] };
+
+async function withNode(options, use) {
+  const node = createEnsembleNode({ ...base, ...options });
+  try {
+    await node.start();
+    return await use(node);
+  } finally {
+    await node.stop();
+  }
+}
+
+function serve(thread) {
+  const clientTls = { pfx: readFileSync(`${stores}/server.p12`), passphrase: 'secret', clientAuth: 'none' };
+  const options = {
+    dataDir: 'data',
+    thread,
+    admin: { host, port: adminPort },
+    clientTls,
+    secureClientHost: host,
+    secureClientPort: securePort,
+  };
+  return withNode(options, async (node) => {
+    const session = await node.openSession();
+    const count = await new Lock(session, '/lock').run(() => new Counter(session, '/count').add(1));
+    const refusal = await session.delete('/none').catch((error) => error instanceof ZabError && error.code);
+    const page = {};
+    for (const path of ['', 'app.js', 'style.css']) {
+      const response = await fetch(`http://${host}:${adminPort}/${path}`, { headers: { connection: 'close' } });
+      page[path || 'index.html'] = await response.text();
+    }
+    return { count, refusal, page };
+  });
+}
+
+const callProcedure = (module) =>
+  withNode({ dataDir: 'data', thread: { module: resolve(module) } }, async (node) =>
+    (await node.openSession()).call('answer').then(({ result }) => result),
+  );
+
+async function main() {
+  const simulation = { simulation: { servers: 1 }, duration: 10, faults: [], scenario: async () => {} };
+  const player = await playerOf(await runSeed(1, simulation), simulation);
+  writeFileSync('procedures.mjs', 'export const procedures = { answer: () => ({ operations: [], result: 42 }) };');
+  const report = {
+    inProcess: await serve(false),
+    inThread: await serve(true),
+    procedure: await callProcedure('procedures.mjs'),
+    missingModule: await callProcedure('missing.mjs').catch(({ code, message, stack }) => ({ code, message, stack })),
+    playerScript: player.slice(player.lastIndexOf('<script>')),
+    octets: octetsFromText('é'),
+  };
+  console.log(JSON.stringify(report));
+}
+
+main();
