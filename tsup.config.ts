@@ -58,16 +58,19 @@ const forgeLoader = external(/\/load-forge\.cjs$/, './load-forge.cjs');
 
 const packageFiles = external(/\/package-files\.ts$/, './package-files.cjs');
 
-/** Marks each `import()` of a computed path, so that an application's bundler leaves it to Node.js without a warning. */
-const runtimeImports: Plugin = {
-  name: 'runtime imports',
+/** Replaces the start of each `import()` of a computed path. */
+const computedImports = (replacement: string): Plugin => ({
+  name: 'computed imports',
   setup: ({ onLoad }) =>
     onLoad({ filter: /\.ts$/ }, ({ path }) => {
       const source = readFileSync(path, 'utf8');
-      const contents = source.replaceAll(/\bimport\((?=\w)/g, '$&/* webpackIgnore: true */ /* @vite-ignore */ ');
+      const contents = source.replaceAll(/\bimport\((?=\w)/g, replacement);
       return contents === source ? undefined : { contents, loader: 'ts' };
     }),
-};
+});
+
+/** Tells an application's bundler to leave these imports to Node.js, without a warning. */
+const runtimeImports = computedImports('import(/* webpackIgnore: true */ /* @vite-ignore */ ');
 
 async function bundleToText(entry: string, options: BuildOptions): Promise<string> {
   const { outputFiles } = await build({ ...options, entryPoints: [entry], bundle: true, write: false });
@@ -137,17 +140,23 @@ async function buildWorkerScript(): Promise<void> {
     target: TARGET,
     platform: 'node',
     format: 'cjs',
-    plugins: [builtFiles, licensed('eventemitter3', /[\\/]eventemitter3[\\/]index\.js$/)],
+    plugins: [
+      builtFiles,
+      computedImports('importModule('),
+      licensed('eventemitter3', /[\\/]eventemitter3[\\/]index\.js$/),
+    ],
     // Names and short lines keep its stack traces readable.
     minifySyntax: true,
     minifyWhitespace: true,
     lineLimit: 120,
   });
-  // A thread inherits `--input-type=module`, so the script cannot rely on a global `require`.
+  // A thread inherits `--input-type=module`, so the script cannot rely on a global `require`. Early versions of
+  // Node.js 20 crash if an evaluated script calls `import()` after a garbage collection, so a module makes that call.
   embed(
     'worker',
     `"use strict";
-import("node:module").then(({ createRequire }) => {
+Promise.all([import("node:module"), import("data:text/javascript,export default (url) => import(url)")])
+.then(([{ createRequire }, { default: importModule }]) => {
 const require = createRequire(process.execPath);
 ${DISPOSE_SYMBOLS}
 ${code}});
