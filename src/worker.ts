@@ -31,7 +31,9 @@ const BUNDLING_ADVICE =
 
 function loadModule(url: string): Promise<object> {
   return import(url).catch((cause: unknown) => {
-    const message = `option thread.module: cannot load ${url}: ${asError(cause).message}. ${BUNDLING_ADVICE}`;
+    // Node.js names the importer, which is an internal detail.
+    const reason = asError(cause).message.replace(/ imported from data:.*/, '');
+    const message = `option thread.module: cannot load ${url}: ${reason}. ${BUNDLING_ADVICE}`;
     throw new ZabError('BAD_OPTIONS', message, 'not-done', undefined, { cause });
   });
 }
