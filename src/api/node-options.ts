@@ -231,6 +231,13 @@ export interface PortableNodeOptions {
    * @default 3
    */
   readonly electionPortBindRetry?: number;
+  /**
+   * How long `start()` waits for the previous process to release the data directory and the ports, in ms. It then
+   * rejects with DIRECTORY_LOCKED or PORT_UNAVAILABLE, also for an admin or Prometheus port.
+   *
+   * @default 0
+   */
+  readonly releaseTimeout?: number;
   /** The sockets for the client port. Required with `clientPort`. */
   readonly sockets?: Sockets;
   /** The port on which to serve clients over TLS. @default no port */

@@ -83,7 +83,8 @@ export interface EnsembleNode extends EventEmitter<NodeEvents>, AsyncDisposable 
    *
    * Rejects with PORT_UNAVAILABLE if a client, quorum or election port cannot be opened, with DIRECTORY_LOCKED if the
    * data directory is in use, with a `DataError` if the data is corrupt, and with NODE_STOPPED if the node is stopped
-   * first. An admin or Prometheus port that cannot be opened is only logged.
+   * first. An admin or Prometheus port that cannot be opened is only logged, unless the option `releaseTimeout` makes
+   * the start wait for the directory and all ports.
    */
   start(): Promise<void>;
   /**

@@ -32,6 +32,7 @@ import type { TxnResult, ZnodeTree } from '../tree/tree.ts';
 import { configText, serversIn } from '../zab/ensemble-config.ts';
 import type { SessionTouch } from '../zab/messages.ts';
 import { KeptNodeSession } from './node-session.ts';
+import { PortOpening } from './port-opening.ts';
 import { leaveEnsemble, reconfigureWithRetry } from './reconfiguration.ts';
 import type { Service, ServiceHost } from './service.ts';
 import { Sessions } from './sessions.ts';
@@ -81,6 +82,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   readonly #servesClients: boolean;
   readonly #services: readonly Service[];
   readonly #serviceHost: ServiceHost;
+  readonly #opening: PortOpening;
   /** All parts of this process that have sessions. */
   readonly #holders: readonly SessionHolder[];
   /** Represents the sessions of an application in another thread. */
@@ -118,6 +120,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   ) {
     super(logListenerErrors(options.logger));
     this.#services = services;
+    this.#opening = new PortOpening(options);
     this.id = options.id;
     this.#options = options;
     this.#members = { version: options.configVersion, servers: serversIn(configText(options.servers)) ?? [] };
@@ -229,7 +232,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       if (error !== null) this.#fail(error);
     };
     this.#options.processMeter.start((ms) => this.#blocked(ms));
-    for (const service of this.#services) service.open(this.#serviceHost);
+    this.#opening.begin(this.#services, this.#serviceHost);
     try {
       this.#engine.start(done);
     } catch (error) {
@@ -304,6 +307,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   #end(cause: Error | null): void {
     if (this.#ended !== null) return;
     this.#ended = { cause };
+    this.#opening.cancel();
     if (this.#hasServed) this.#options.audit?.server('serverStop', 'invoked');
     else if (cause !== null) this.#options.audit?.server('serverStart', 'failure');
     this.#rejectStart(cause ?? stoppedError('not-done', null));
@@ -511,8 +515,8 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
         this.#port.isLeaving = this.#isLeaving && own === undefined;
         this.emit('config', frozenLong(version), copyOfServers(servers));
       },
-      located: () => {
-        if (this.#ended === null) this.#port.open((error) => this.#fail(error));
+      located: (proceed) => {
+        if (this.#ended === null) this.#opening.finish(this.#port, (error) => this.#fail(error), proceed);
       },
       identified: (ensembleId) => {
         this.#ensembleId = ensembleId;

@@ -168,6 +168,7 @@ export const NODE_RULES = {
   clientPort: checkedOnUse,
   clientHost: checkedOnUse,
   electionPortBindRetry: checkedOnUse,
+  releaseTimeout: checkedOnUse,
   sockets: orNull(sockets),
   secureClientPort: checkedOnUse,
   secureClientHost: checkedOnUse,

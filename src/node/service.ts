@@ -32,6 +32,8 @@ export interface ServiceHost {
 
 /** Runs alongside a replica from start to stop, such as the admin port. */
 export interface Service {
+  /** Resolves to PORT_UNAVAILABLE if another process has the service's port, and otherwise to null. */
+  checkPort?(): Promise<Error | null>;
   /** Must not throw: a server serves its clients even if a service fails. */
   open(host: ServiceHost): void;
   /** Never rejects. */

@@ -2,6 +2,7 @@ import type { ServerSpec } from '../api/members.ts';
 import { formatZxid } from '../model/zxid.ts';
 import type { HolderHost } from '../replica/hooks.ts';
 import type { PortAddress, ResolvedOptions, ResolvedPort } from '../replica/options.ts';
+import type { ReleaseWait } from '../replica/release-wait.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
 import type { ByteSocket, SocketHandler } from '../seams/sockets.ts';
 import type { Authentication } from '../session/authentication.ts';
@@ -89,12 +90,16 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     return this.#ports.length > 0;
   }
 
-  /** Opens the ports. `failed` is called if that is not possible. */
-  open(failed: (error: Error) => void): void {
+  /** Opens the ports, and resolves when they are open. `failed` is called if that is not possible within `wait`. */
+  async open(failed: (error: Error) => void, wait: ReleaseWait): Promise<void> {
     if (!this.isEnabled) return;
     this.sessions.begin();
     this.#sweepLater();
-    for (const port of this.#ports) port.open(failed);
+    const open = (port: ListeningPort, opened: () => void): void =>
+      port.open(opened, (error) => {
+        if (!wait.retries(error, () => open(port, opened))) failed(error);
+      });
+    await Promise.all(this.#ports.map((port) => new Promise<void>((resolve) => open(port, resolve))));
   }
 
   /** Moves the plaintext port to the client address in the configuration. */

@@ -11,6 +11,7 @@ export class ListeningPort {
   #address: PortAddress;
   /** Null before {@link open}. */
   #failed: ((error: Error) => void) | null = null;
+  #opened: () => void = () => {};
   #listener: Listener | null = null;
   /** Cancels opening the port. Null if no attempt is in progress. */
   #cancelOpen: (() => void) | null = null;
@@ -33,7 +34,8 @@ export class ListeningPort {
   }
 
   /** Opens the port. `failed` is called if that is not possible. */
-  open(failed: (error: Error) => void): void {
+  open(opened: () => void, failed: (error: Error) => void): void {
+    this.#opened = opened;
     this.#failed = failed;
     this.#listen();
   }
@@ -61,6 +63,7 @@ export class ListeningPort {
       }
       if (this.#closed !== null) this.#closeListener(this.#closed);
       else if (error !== null) this.#failed?.(error);
+      else this.#opened();
     };
     const settings = {
       ...address,

@@ -51,8 +51,9 @@ export interface ReplicaHooks {
   configChanged(version: Long, servers: readonly ConfigServer[]): void;
   /**
    * The store is open, so this server's addresses are known: those in its options, or those in the last configuration.
+   * The start continues when `proceed` is called, which never happens if the node ends first.
    */
-  located(): void;
+  located(proceed: () => void): void;
   /** The sessions of this process that must be kept alive, read at each heartbeat. */
   liveSessions(): readonly SessionTouch[];
   /** The identity of the ensemble is known. */

@@ -53,6 +53,7 @@ export interface ResolvedOptions {
   readonly finalizeWait: number;
   /** 0: no limit. */
   readonly electionPortBindRetry: number;
+  readonly releaseTimeout: number;
   readonly minSessionTimeout: number;
   readonly maxSessionTimeout: number;
   readonly snapCount: number;
@@ -261,6 +262,7 @@ function resolveTimes(options: PortableNodeOptions) {
     maxSessionTimeout,
     finalizeWait: integerOption('finalizeWait', options.finalizeWait ?? 200, 0),
     electionPortBindRetry: integerOption('electionPortBindRetry', options.electionPortBindRetry ?? 3, 0),
+    releaseTimeout: integerOption('releaseTimeout', options.releaseTimeout ?? 0, 0),
     containerCheckInterval: integerOption('containerCheckInterval', options.containerCheckInterval ?? 60_000, 1),
   };
 }

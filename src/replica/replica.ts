@@ -26,6 +26,7 @@ import type { ResolvedOptions } from './options.ts';
 import { PackedEntries } from './packed-entries.ts';
 import { Persistence } from './persistence.ts';
 import { ProtocolTime } from './protocol-time.ts';
+import { ReleaseWait } from './release-wait.ts';
 import { ReplicaMetrics } from './replica-metrics.ts';
 import { ReplicaState } from './replica-state.ts';
 import { Restore, type RestoreDone, type SavedState } from './restore.ts';
@@ -68,6 +69,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   readonly #links = new Set<QuorumLink>();
   readonly #ensemble: EnsembleConfig;
   readonly #transport: TransportManager;
+  readonly #releaseWait: ReleaseWait;
   readonly #integrity: Integrity;
   #isRepairing = false;
   #restore: Restore | null = null;
@@ -94,6 +96,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     this.#ensemble = ensemble;
     this.#integrity = new Integrity(options, ensemble, (error) => hooks.dataError(error));
     this.#transport = new TransportManager(options, ensemble, this);
+    this.#releaseWait = new ReleaseWait(options);
     this.#time = new ProtocolTime(options.clock, options.tickTime / 2, () => this.#tick());
     this.#state = new ReplicaState(options, ensemble, {
       now: () => this.#time.now(),
@@ -234,16 +237,16 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
    * before any role starts.
    */
   start(done: (error: Error | null) => void): void {
-    const { storage, clock, logger, id } = this.#options;
+    const { clock, logger, id } = this.#options;
     const failed = (error: Error) => this.stop(() => done(error));
     const flushed = (ms: number): void => this.#replicaMetrics.flushed(ms);
-    storage.open({ serverId: id, clock, logger, flushed }, (error, config) => {
+    this.#releaseWait.begin();
+    this.#releaseWait.openStorage({ serverId: id, clock, logger, flushed }, (error, config) => {
       if (error !== null) return failed(error);
       if (this.#stopped) return;
       if (config !== undefined && this.#ensemble.restore(config)) {
         this.#hooks.configChanged(this.#ensemble.version, this.#ensemble.servers);
       }
-      this.#hooks.located();
       this.#recover((failure) => {
         if (failure !== null) return failed(failure);
         if (this.#stopped) return;
@@ -253,7 +256,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
           if (refusal !== null) return failed(refusal);
           done(null);
           this.#step((peer) => peer.start());
-        });
+        }, this.#releaseWait.bindAttempts);
       });
     });
   }
@@ -269,6 +272,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
     this.#stopping = waiting;
     this.#step((peer) => peer.stop());
     this.#stopped = true;
+    this.#releaseWait.end();
     this.#restore?.end(new ZabError('NODE_STOPPED', 'NODE_STOPPED: the node stopped during the restore', 'unknown'));
     for (const link of this.#links) this.#forget(link);
     this.#state.stopLeading();
@@ -281,11 +285,12 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   }
 
   #recover(done: Done): void {
-    this.#load((error) => {
+    const loaded: Done = (error) => {
       if (error instanceof DataError) this.#integrity.report(error);
       if (this.#stopped || !this.#integrity.isRepairable(error)) return done(error);
       this.#quarantineAndReload(error, done);
-    });
+    };
+    this.#hooks.located(() => this.#load(loaded));
   }
 
   #load(done: Done): void {

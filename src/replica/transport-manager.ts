@@ -38,8 +38,8 @@ export class TransportManager {
   }
 
   /** Opens the transport with the current members. `done` is not called after {@link close}. */
-  open(done: (error: Error | null) => void): void {
-    const { transport, clock, logger, election, initTime, electionPortBindRetry, maxRequestBytes } = this.#options;
+  open(done: (error: Error | null) => void, electionPortBindRetry = this.#options.electionPortBindRetry): void {
+    const { transport, clock, logger, election, initTime, maxRequestBytes } = this.#options;
     const { known: servers, learnsFromVotes } = this.#ensemble;
     this.#known = addressesOf(servers);
     this.#listenAddress = this.self;

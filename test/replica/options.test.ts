@@ -47,6 +47,7 @@ test('defaults are filled in', () => {
     election: 'fast',
     finalizeWait: 200,
     electionPortBindRetry: 3,
+    releaseTimeout: 0,
     minSessionTimeout: 4000,
     maxSessionTimeout: 40_000,
     snapCount: 100_000,

@@ -1,8 +1,10 @@
+import { createServer } from 'node:net';
 import type { PageArchive } from '../../admin/page-archive.ts';
 import { anyone } from '../../admin/policy.ts';
 import { prometheusText } from '../../metrics/prometheus.ts';
 import type { Service, ServiceHost } from '../../node/service.ts';
-import type { AdminOptions, PrometheusOptions } from '../../seams/http.ts';
+import type { AdminOptions, HttpAddress, PrometheusOptions } from '../../seams/http.ts';
+import { portUnavailable } from '../../transport/open-port.ts';
 import { commandRoutes, unknownCommand } from './commands.ts';
 import { pageRoutes } from './page.ts';
 import { type Route, router } from './router.ts';
@@ -40,6 +42,7 @@ export function adminService(options: AdminOptions, { archive, needsCertificate 
       if (isExposed) host.logger('warn', warning, { server: host.node.id });
       http.open(host);
     },
+    checkPort: () => checkPort(options),
     close: () => http.close(),
   };
 }
@@ -70,10 +73,19 @@ export const prometheusRoutes = ({ processMetrics = true }: PrometheusOptions): 
   },
 ];
 
-export const prometheusService = (options: PrometheusOptions, { needsCertificate }: ServiceContext): Service =>
-  new HttpService(
-    'prometheus',
-    'metrics for Prometheus',
-    options,
-    router(prometheusRoutes(options), { hosts: [], needsCertificate }),
-  );
+export function prometheusService(options: PrometheusOptions, { needsCertificate }: ServiceContext): Service {
+  const handler = router(prometheusRoutes(options), { hosts: [], needsCertificate });
+  const http = new HttpService('prometheus', 'metrics for Prometheus', options, handler);
+  return { open: (host) => http.open(host), checkPort: () => checkPort(options), close: () => http.close() };
+}
+
+/** See {@link Service.checkPort}. The service itself reports any other failure when it opens the port. */
+function checkPort({ host = '127.0.0.1', port }: HttpAddress): Promise<Error | null> {
+  return new Promise((resolve) => {
+    const probe = createServer((socket) => socket.destroy());
+    probe.on('error', (cause: NodeJS.ErrnoException) =>
+      resolve(cause.code === 'EADDRINUSE' ? portUnavailable(`${host}:${port}`, cause) : null),
+    );
+    probe.listen({ host, port, exclusive: true }, () => probe.close(() => resolve(null)));
+  });
+}
