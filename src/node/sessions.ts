@@ -159,6 +159,8 @@ export class Sessions implements SessionHost, SessionHolder {
     checkOptions('openSession', options);
     checkedOptions(options ?? {}, SESSION_RULES, this.#warn);
     const signal = options?.signal;
+    // This error ends a kept session, which would otherwise retry for ever.
+    if (this.stopped?.cause === null && this.drain.signal.aborted) return Promise.reject(this.drain.signal.reason);
     if (this.stopped !== null) return Promise.reject(stoppedError('not-done', this.stopped.cause));
     if (signal?.aborted) return Promise.reject(abortError(signal, undefined, 'not-done'));
     const { tickTime, minSessionTimeout, maxSessionTimeout } = this.#options;

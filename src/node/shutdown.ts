@@ -1,9 +1,10 @@
 import type { Session } from '../api/session.ts';
-import { ZabError } from '../model/errors.ts';
+import type { ZabError } from '../model/errors.ts';
 import { awaitCleanup } from '../recipes/cleanup.ts';
 import { abortable, checkedWait, onState, until } from '../recipes/waits.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import { badArgument } from '../session/arguments.ts';
+import { ShutdownError } from '../session/drain.ts';
 import type { Sessions } from './sessions.ts';
 
 const DEFAULT_TIMEOUT = 5000;
@@ -12,7 +13,7 @@ const MAX_RESERVE = 1000;
 
 /** The parts of a node that its shutdown uses. */
 export interface ShutdownHost {
-  readonly sessions: Pick<Sessions, 'all' | 'drain'>;
+  readonly sessions: Pick<Sessions, 'all' | 'drain' | 'control'>;
   /** Closes `node.session`, if it exists. */
   endKeptSession(reason: ZabError): void;
   /** Hands over leadership and stops. Resolves when everything is released. */
@@ -59,12 +60,12 @@ export class Shutdown {
     const host = this.#host;
     const end = this.#options.clock.now() + timeout;
     const reserve = Math.min(timeout / 4, MAX_RESERVE);
-    const reason = new ZabError('NODE_STOPPED', 'NODE_STOPPED: the node is shutting down', 'not-done');
+    const reason = new ShutdownError();
     const ended = this.#ended.signal;
     const drained = host.sessions.drain.start(reason);
     await this.#step('waiting for jobs and locks', end - reserve, () => drained, ended);
     host.endKeptSession(reason);
-    const closeAll: ShutdownStep = (signal) => Promise.all(host.sessions.all.map((one) => close(one, signal)));
+    const closeAll: ShutdownStep = (signal) => Promise.all(host.sessions.all.map((one) => this.#close(one, signal)));
     await this.#step('closing the sessions', end - 0.6 * reserve, closeAll, ended);
     await this.#step('preparing to stop', end - 0.4 * reserve, this.beforeStop, ended);
     const released = host.stop();
@@ -72,6 +73,21 @@ export class Shutdown {
     host.halt();
     await this.#step('releasing the ports and the data directory', end, () => released);
     await this.#step('cleaning up', end, this.afterStop);
+  }
+
+  /**
+   * The node repeats a lost close when it has a quorum again. That is worth the whole wait only if the session has
+   * ephemeral znodes, which would block other processes until it expires.
+   */
+  #close(session: Session, signal: AbortSignal): Promise<void> {
+    const closed = abortable<void>(signal, (resolve) =>
+      onState(session, () => {
+        if (session.state === 'closed' || session.state === 'expired') resolve();
+      }),
+    );
+    session.close().catch(() => {});
+    const hasEphemerals = this.#host.sessions.control.tree.getEphemerals(session.id, '/').length > 0;
+    return hasEphemerals ? closed : awaitCleanup(session, closed);
   }
 
   /** Waits for `step` until the time `deadline`, or until `skip` aborts. */
@@ -92,15 +108,4 @@ export class Shutdown {
       over.abort();
     }
   }
-}
-
-/** Waits through a short election, after which the node repeats a lost close, but not for a quorum that is gone. */
-function close(session: Session, signal: AbortSignal): Promise<void> {
-  const closed = abortable<void>(signal, (resolve) =>
-    onState(session, () => {
-      if (session.state === 'closed' || session.state === 'expired') resolve();
-    }),
-  );
-  session.close().catch(() => {});
-  return awaitCleanup(session, closed);
 }

@@ -5,7 +5,7 @@ import type { Clock } from '../seams/clock.ts';
 import { systemClock } from '../seams/system-clock.ts';
 import { listenToAbort, unlistenToAbort } from '../session/abort.ts';
 import { badArgument, show } from '../session/arguments.ts';
-import { Drain } from '../session/drain.ts';
+import { Drain, ShutdownError } from '../session/drain.ts';
 import { INTERNALS, internalsOf, type SessionInternals } from '../session/internals.ts';
 import { GuardedEmitter, type ListenerErrors, logListenerErrors, silent } from '../session/listeners.ts';
 import { awaitCleanup } from './cleanup.ts';
@@ -128,6 +128,10 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
         this.current = undefined;
         if (!signal.aborted) this.emit('lost', session);
       } catch (error) {
+        if (error instanceof ShutdownError) {
+          void this.#drain.start(error);
+          this.#closing.abort(error);
+        }
         if (signal.aborted) return;
         this.#failure = error;
         this.emit('failed', error);

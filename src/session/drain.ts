@@ -1,4 +1,12 @@
+import { ZabError } from '../model/errors.ts';
 import { listenToAbort, unlistenToAbort } from './abort.ts';
+
+/** The reason with which a shutdown aborts work and rejects calls. */
+export class ShutdownError extends ZabError {
+  constructor() {
+    super('NODE_STOPPED', 'NODE_STOPPED: the node is shutting down', 'not-done');
+  }
+}
 
 /** Counts running work, so that a shutdown can tell it to end and then wait for it. */
 export class Drain {

@@ -78,7 +78,7 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'sessions are not revalidated after an election',
     why: 'a session resumes when the leader confirms that it is alive',
     file: 'src/node/sessions.ts',
-    find: 'for (const session of [...this.#sessions.values()]) session.revalidate();',
+    find: 'for (const session of this.all) session.revalidate();',
     replace: '',
     seeds: 10,
   },

@@ -216,14 +216,24 @@ test.each(inEachMode([0, 400, 5000]))(
   },
 );
 
-test.each(MODES)('shutdown does not use up its timeout waiting for a quorum that is gone (%s)', async (mode) => {
+test.each(MODES)('shutdown waits for a lost quorum only to release ephemeral znodes (%s)', async (mode) => {
   const { sim, node, other, third } = await ensemble(mode);
+  await sim.run(other.session.create('/persistent'));
   const run = new Schedule(node.session, '/s', { every: 100 }).run(({ signal }) => aborted(signal));
   await sim.advance(500);
-  for (const { id } of [other, third]) sim.crash(id);
-  await sim.until(() => !node.serving);
-  expect(await shutDown(sim, node, 60_000)).toBeLessThan(2500);
-  await run;
+  sim.crash(third.id);
+  sim.isolate(node.id);
+  await sim.until(() => !node.serving && !other.serving);
+  expect(await shutDown(sim, other, 60_000)).toBeLessThan(1200);
+
+  const shutdown = node.shutdown({ timeout: 60_000 });
+  await sim.run(run);
+  await sim.advance(5000);
+  sim.heal();
+  for (const { id } of [other, third]) sim.restart(id);
+  await sim.run(shutdown);
+  await sim.settled();
+  expect(sim.node(other.id).tree.getChildren('/s/leader') ?? []).toEqual([]);
 });
 
 test.each(MODES)(
@@ -246,6 +256,18 @@ test.each(MODES)(
     expect(seen).toEqual(['closed leading', 'stopped']);
   },
 );
+
+test('shutdown ends a kept session that has not opened a session yet', async () => {
+  const { sim, node } = await ensemble(MODES[0]);
+  const { clock } = sim.machine(node.id);
+  sim.isolate(node.id);
+  await sim.until(() => !node.serving);
+  const kept = keepSession((signal) => node.openSession({ signal }), { clock });
+  const schedule = new Schedule(kept, '/s', { every: 1000, clock }).run(() => {});
+  await shutDown(sim, node);
+  expect(await sim.run(outcome(kept.ready({ timeout: 10_000 })))).toBe('NODE_STOPPED');
+  await sim.run(schedule);
+});
 
 test('shutdown before start() ends what waits for the node, and prevents a start', async () => {
   const { node } = makeRig();

@@ -111,8 +111,8 @@ const inLocks: readonly LockMutant[] = [
     why: 'a candidate has one znode at a time',
     rule: 'election',
     file: 'src/recipes/locks/election.ts',
-    find: '        await awaitCleanupBriefly(this.#clock, signal, hold.release());\n',
-    replace: '',
+    find: 'const releasing = hold.release();',
+    replace: 'const releasing = Promise.resolve();',
     seeds: 10,
   },
 ];
