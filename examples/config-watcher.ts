@@ -9,7 +9,7 @@ import { inMemoryEnsemble } from './support/in-memory.ts';
 
 await using ensemble = await inMemoryEnsemble(3);
 const [admin, ...applications] = ensemble.nodes;
-const session = await admin.openSession();
+const { session } = admin;
 await session.create('/config');
 await session.create('/config/rate-limit', JSON.stringify(100));
 const { stat: created } = await session.create('/config/feature-x', JSON.stringify({ on: false }));
@@ -49,4 +49,3 @@ for (const config of configs) {
   await config.close();
 }
 for (const { id } of applications) assert.deepEqual(heard.filter((line) => line.startsWith(`${id} `)).length, 3);
-await session.close();

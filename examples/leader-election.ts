@@ -8,17 +8,14 @@ import { inMemoryEnsemble } from './support/in-memory.ts';
  */
 
 await using ensemble = await inMemoryEnsemble(3);
-const setup = await ensemble.nodes[0].openSession();
-await setup.create('/job');
-await setup.close();
+await ensemble.nodes[0].session.create('/job');
 
 const history: string[] = [];
 let leaders = 0;
 
 await Promise.all(
-  ensemble.nodes.map(async (node, i) => {
+  ensemble.nodes.map(async ({ session }, i) => {
     const name = `instance-${i + 1}`;
-    const session = await node.openSession();
     const election = new Election(session, '/election', { label: name });
     await election.lead(async () => {
       assert.equal(++leaders, 1, 'two leaders at a time');

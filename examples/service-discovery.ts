@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { keepSession, ServiceDiscovery } from 'zab-ensemble/recipes';
+import { ServiceDiscovery } from 'zab-ensemble/recipes';
 import { inMemoryEnsemble } from './support/in-memory.ts';
 
 /*
@@ -14,9 +14,8 @@ interface Payload {
 await using ensemble = await inMemoryEnsemble(3);
 const [shop, ...hosts] = ensemble.nodes;
 
-// Two processes provide the service. A kept session registers them again after an expiry.
-const sessions = hosts.map((node) => keepSession((signal) => node.openSession({ signal })));
-const registrations = sessions.map((session, i) =>
+// Two processes provide the service. The node's kept session registers them again after an expiry.
+const registrations = hosts.map(({ session }, i) =>
   new ServiceDiscovery<Payload>(session, '/services').register({
     name: 'payment',
     id: `host-${i + 1}`,
@@ -27,8 +26,7 @@ const registrations = sessions.map((session, i) =>
 );
 
 // A third one uses it.
-const session = await shop.openSession();
-const payment = new ServiceDiscovery<Payload>(session, '/services').instancesOf('payment');
+const payment = new ServiceDiscovery<Payload>(shop.session, '/services').instancesOf('payment');
 payment.on('change', (instances) =>
   console.log('payment is offered by', instances.map(({ id }) => id).join(' and ') || 'nobody'),
 );
@@ -49,7 +47,7 @@ const [updated] = await payment.when(([first]) => first.payload?.version === '1.
 console.log(`${updated.id} has version ${updated.payload?.version}`);
 
 // The process of host-2 exits, and its registration ends with its session.
-await sessions[1].close();
+await hosts[1].shutdown();
 const left = await payment.when((instances) => instances.length === 1);
 assert.deepEqual(
   left.map(({ id }) => id),
@@ -57,6 +55,3 @@ assert.deepEqual(
 );
 // It is avoided, but it is the only instance left.
 assert.equal(payment.choose()?.id, 'host-1');
-
-await Promise.all([payment.close(), ...registrations.map((one) => one.close())]);
-await Promise.all([session.close(), ...sessions.map((one) => one.close())]);

@@ -40,6 +40,6 @@ export async function inMemoryEnsemble(size: number): Promise<InMemoryEnsemble> 
     nodes,
     leader,
     followers,
-    [Symbol.asyncDispose]: async () => void (await Promise.all(nodes.map((node) => node.stop()))),
+    [Symbol.asyncDispose]: async () => void (await Promise.all(nodes.map((node) => node.shutdown()))),
   };
 }
