@@ -145,6 +145,7 @@ export class DataError extends ZabError {
     super(code, message, 'not-done', undefined, options);
   }
 }
+brand(DataError, 'DataError');
 
 /** Whether an error concerns the server's own storage, as opposed to a request. Its message can name files. */
 export const isStorageError = ({ code }: ZabError): boolean =>

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
+import { NODE } from '../package/project.ts';
 
 export const root = fileURLToPath(new URL('../..', import.meta.url));
 export const releases = fileURLToPath(new URL('.', import.meta.url));
@@ -25,7 +26,7 @@ export function runProgram(release: string, name: string): string {
       compilerOptions: { target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.ESNext },
     });
     writeFileSync(join(project, `${name}.mjs`), outputText);
-    return execFileSync(process.execPath, [`${name}.mjs`], { cwd: project, encoding: 'utf8', timeout: 240_000 });
+    return execFileSync(NODE, [`${name}.mjs`], { cwd: project, encoding: 'utf8', timeout: 240_000 });
   } finally {
     rmSync(project, { recursive: true });
   }

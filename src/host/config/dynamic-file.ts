@@ -117,7 +117,9 @@ async function replace(path: string, text: string, { mode, uid, gid }: fs.Stats)
   await rm(temporary, { force: true });
   try {
     // The file can contain passwords, so it is private until its final mode is set.
-    await using file = await open(temporary, 'wx', 0o600);
+    const file = await open(temporary, 'wx', 0o600);
+    // A FileHandle is not disposable before Node.js 20.4.
+    await using _closing = { [Symbol.asyncDispose]: () => file.close() };
     // Only root can change the owner. Other users can keep the group if they belong to it.
     const hasGroup = await file
       .chown(uid, gid)

@@ -22,7 +22,9 @@ export function queryMember({ host, client }: ServerSpec): Promise<MemberState |
   const isWildcard = client.host === '0.0.0.0' || client.host === '::';
   return new Promise((resolve) => {
     let text = '';
-    const socket = connect({ host: isWildcard ? host : client.host, port: client.port }, () => socket.write('srvr'));
+    const socket = connect({ host: isWildcard ? host : client.host, port: client.port, autoSelectFamily: true }, () =>
+      socket.write('srvr'),
+    );
     socket.setTimeout(QUERY_TIMEOUT, () => socket.destroy());
     socket.on('data', (chunk) => {
       text += chunk;
