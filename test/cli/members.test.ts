@@ -5,6 +5,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { loopbackServers } from '../../examples/support/ports.ts';
 import type { EnsembleNode, ServerSpec } from '../../src/index.ts';
 import { createEnsembleNode } from '../../src/index.ts';
+import { eventually } from '../ensemble/client.ts';
 import { run } from './server-process.ts';
 
 /* Servers that are left when most of an ensemble is lost. */
@@ -50,8 +51,16 @@ async function ensemble(count: number): Promise<readonly ServerSpec[]> {
   );
   await using session = await running[0].openSession();
   await session.create('/before', 'kept');
-  // Every server has it.
+  // A server can apply a transaction before its own log has it, and a stop abandons pending writes.
+  const isLogged = async (id: number): Promise<boolean> => {
+    const directory = join(dataDirOf(id), 'version-2');
+    const logs = (await readdir(directory)).filter((name) => name.startsWith('log.'));
+    return (await Promise.all(logs.map((name) => readFile(join(directory, name))))).some((log) =>
+      log.includes('/before'),
+    );
+  };
   await Promise.all(running.map((node) => node.sync()));
+  for (const { id } of running) await eventually(`server ${id} has logged it`, () => isLogged(id));
   return servers;
 }
 
