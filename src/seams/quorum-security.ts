@@ -7,6 +7,11 @@ export interface QuorumTlsOptions extends TlsServerOptions {
    * @default the check of Node.js
    */
   checkServerIdentity?: TlsClientOptions['checkServerIdentity'];
+  /**
+   * A name that the certificates of all servers have. It replaces the host in the check of a server that this one
+   * connects to, and is also accepted from a server that connects. Use it if the servers have no stable host names.
+   */
+  readonly servername?: string;
 }
 
 /** Password authentication (SASL) between the servers of an ensemble. */

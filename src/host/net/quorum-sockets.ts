@@ -2,14 +2,17 @@ import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { ZabError } from '../../model/errors.ts';
 import type { QuorumSecurity, QuorumTlsOptions } from '../../seams/quorum-security.ts';
 import type { Sockets } from '../../seams/sockets.ts';
-import type { Renewable, ShownCertificate, TlsServerOptions } from '../../seams/tls.ts';
+import type { Renewable, TlsServerOptions } from '../../seams/tls.ts';
 import type { ServerAddress } from '../../seams/transport.ts';
 import { emitHostWarning } from '../../util/host-warning.ts';
 import { type NodeSocketsOptions, nodeSockets } from './sockets.ts';
 
+type IdentityCheck = (servername: string | undefined) => NonNullable<TlsServerOptions['checkClientIdentity']>;
+
 /**
  * The sockets for connections between servers. Call `setMembers` with the current membership: a connecting server must
- * have a certificate for the host of a member, or for its source address. Throws BAD_OPTIONS for invalid TLS options.
+ * have a certificate for the host of a member, for `servername`, or for its source address. Throws BAD_OPTIONS for
+ * invalid TLS options.
  */
 export function quorumSockets(
   { quorumTls, sslQuorum = quorumTls !== undefined, portUnification = false }: QuorumSecurity,
@@ -19,17 +22,17 @@ export function quorumSockets(
     if (value && quorumTls === undefined) throw new ZabError('BAD_OPTIONS', `option ${name}: requires quorumTls`);
   }
   let hosts: readonly string[] = [];
-  const checkClientIdentity = (address: string, certificate: ShownCertificate): Error | undefined => {
+  const checkOf: IdentityCheck = (servername) => (address, certificate) => {
     const fits = (name: string): boolean => checkServerIdentity(name, certificate as PeerCertificate) === undefined;
     // On a dual-stack port, IPv4 addresses have this prefix.
-    const names = [address.replace(/^::ffff:/, ''), ...hosts];
+    const names = [address.replace(/^::ffff:/, ''), ...hosts, ...(servername === undefined ? [] : [servername])];
     return names.some(fits) ? undefined : new Error(`it matches neither ${names[0]} nor the host of any member`);
   };
   return {
     sockets: nodeSockets({
       ...options,
       connectTls: sslQuorum && quorumTls ? withWarning(quorumTls) : undefined,
-      listenTls: quorumTls && withCheck(quorumTls, checkClientIdentity),
+      listenTls: quorumTls && withCheck(quorumTls, checkOf),
       portUnification,
     }),
     setMembers(members) {
@@ -56,16 +59,13 @@ function withWarning(source: Renewable<QuorumTlsOptions>): () => QuorumTlsOption
 }
 
 /** Adds `checkClientIdentity` to options that lack it. Returns the same object while the source does. */
-function withCheck(
-  source: Renewable<QuorumTlsOptions>,
-  checkClientIdentity: NonNullable<TlsServerOptions['checkClientIdentity']>,
-): () => TlsServerOptions {
+function withCheck(source: Renewable<QuorumTlsOptions>, checkOf: IdentityCheck): () => TlsServerOptions {
   let given: QuorumTlsOptions | undefined;
   let checked: TlsServerOptions = {};
   return () => {
     const options = typeof source === 'function' ? source() : source;
     if (options !== given)
-      checked = { ...options, checkClientIdentity: options.checkClientIdentity ?? checkClientIdentity };
+      checked = { ...options, checkClientIdentity: options.checkClientIdentity ?? checkOf(options.servername) };
     given = options;
     return checked;
   };
