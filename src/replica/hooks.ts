@@ -79,6 +79,8 @@ export interface ReplicaReport {
   readonly learners: readonly LearnerReport[];
   /** The last snapshot that this server has written since its start. */
   readonly lastSnapshot: WrittenSnapshot | null;
+  /** Set if the server was started with `discover`. */
+  readonly failuresTolerated?: number;
 }
 
 export interface LearnerReport {

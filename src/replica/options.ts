@@ -61,6 +61,8 @@ export interface ResolvedOptions {
   readonly snapSizeLimitInKb: number;
   /** The range of session ids that this node allocates. */
   readonly sessionIds: SessionIdShare;
+  /** The default of the session option. */
+  readonly transparentFailover: boolean;
   /** Infinity: keep all. */
   readonly snapRetainCount: number;
   readonly commitLogCount: number;
@@ -138,6 +140,7 @@ export function resolveOptions(options: PortableNodeOptions): ResolvedOptions {
     servers,
     configVersion,
     sessionIds: 'all',
+    transparentFailover: false,
     reconfigEnabled: flag('reconfigEnabled', options.reconfigEnabled ?? !configVersion.isZero()),
     standalone: resolveStandalone(options.standalone, servers),
     standaloneEnabled: flag('standaloneEnabled', options.standaloneEnabled ?? false),

@@ -1,20 +1,26 @@
 import { ZabError } from '../model/errors.ts';
 import type { TimerHandle } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
-import type { StorageOptions } from '../seams/storage.ts';
+import type { Storage, StorageOptions } from '../seams/storage.ts';
+import { abortError } from '../session/calls.ts';
 import type { ResolvedOptions } from './options.ts';
 
 /** The shortest delay between attempts, in ms. It varies, because two attempts at the same lock can both fail. */
 const RETRY_DELAY = 50;
 
+/** A server that joins waits before it knows its id. */
+type ReleaseOptions = Pick<ResolvedOptions, 'clock' | 'random' | 'logger' | 'releaseTimeout'> & {
+  readonly id?: number;
+};
+
 /** The wait of a start for the previous process to release the data directory and the ports: `releaseTimeout`. */
 export class ReleaseWait {
-  readonly #options: ResolvedOptions;
+  readonly #options: ReleaseOptions;
   readonly #timers = new Set<TimerHandle>();
   readonly #logged = new Set<string>();
   #deadline = Number.NEGATIVE_INFINITY;
 
-  constructor(options: ResolvedOptions) {
+  constructor(options: ReleaseOptions) {
     this.#options = options;
   }
 
@@ -35,8 +41,7 @@ export class ReleaseWait {
   }
 
   /** `electionPortBindRetry`, raised so that the transport's attempts, one per second, outlast this wait. */
-  get bindAttempts(): number {
-    const { electionPortBindRetry: attempts } = this.#options;
+  bindAttempts(attempts: number): number {
     return attempts === 0 ? 0 : Math.max(attempts, Math.ceil(this.#remaining / 1000) + 1);
   }
 
@@ -48,7 +53,11 @@ export class ReleaseWait {
     // The message names the holder of a lock, which can change.
     const subject = error.code === 'DIRECTORY_LOCKED' ? error.code : error.message;
     if (this.#isNew(subject))
-      logger('info', `waiting up to ${releaseTimeout} ms for the previous process: ${error.message}`, { server: id });
+      logger(
+        'info',
+        `waiting up to ${releaseTimeout} ms for the previous process: ${error.message}`,
+        id === undefined ? {} : { server: id },
+      );
     const timer = clock.setTimer(Math.min(RETRY_DELAY + random.below(RETRY_DELAY), remaining), () => {
       this.#timers.delete(timer);
       attempt();
@@ -57,15 +66,26 @@ export class ReleaseWait {
     return true;
   }
 
+  /** Repeats `attempt` while {@link retries} allows it. Rejects with ABORTED if `signal` aborts between attempts. */
+  repeat<T>(attempt: () => Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const next = (): void => {
+        if (signal?.aborted) return reject(abortError(signal, undefined, 'not-done'));
+        attempt().then(resolve, (error: Error) => this.retries(error, next) || reject(error));
+      };
+      next();
+    });
+  }
+
   /** Opens the storage, retrying while it is locked. `done` is not called if the wait ends between two attempts. */
-  openStorage(options: StorageOptions, done: (error: Error | null, config?: string) => void): void {
+  openStorage(storage: Storage, options: StorageOptions, done: (error: Error | null, config?: string) => void): void {
     let isOpen = this.#options.releaseTimeout === 0;
     // Every attempt would repeat the storage's own lines about the holder of the lock.
     const logger: Logger = (level, message, fields) => {
       if (isOpen || this.#isNew(message)) options.logger(level, message, fields);
     };
     const attempt = (): void =>
-      this.#options.storage.open({ ...options, logger }, (error, config) => {
+      storage.open({ ...options, logger }, (error, config) => {
         if (error !== null && this.retries(error, attempt)) return;
         isOpen = true;
         done(error, config);
@@ -80,7 +100,7 @@ export class ReleaseWait {
   }
 }
 
-function isInUse(error: Error): error is ZabError {
+export function isInUse(error: Error): error is ZabError {
   if (!(error instanceof ZabError)) return false;
   const { code } = (error.cause ?? {}) as { readonly code?: unknown };
   return error.code === 'DIRECTORY_LOCKED' || (error.code === 'PORT_UNAVAILABLE' && code === 'EADDRINUSE');

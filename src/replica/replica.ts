@@ -18,6 +18,7 @@ import { Backpressure } from './backpressure.ts';
 import { DiskMonitor } from './disk-monitor.ts';
 import { DurableSends } from './durable-sends.ts';
 import type { SessionMessage } from './fair-queue.ts';
+import { type Guidance, type Guided, type HealthyLearner, healthyLearners } from './guidance.ts';
 import type { ReplicaControl, ReplicaHooks, ReplicaReport } from './hooks.ts';
 import { Integrity } from './integrity.ts';
 import { LinkHandler, type LinkOwner } from './link-handler.ts';
@@ -46,7 +47,7 @@ const MAX_FORWARDED = 1 << 30;
  * executes the outbox after each. The ordering between disk and network is enforced only here. After `stop` or a
  * failure it does nothing more, because a late write could make the stored data inconsistent.
  */
-export class Replica implements ReplicaControl, TransportHandler, LinkOwner, StreamHost {
+export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOwner, StreamHost {
   readonly #options: ResolvedOptions;
   readonly #hooks: ReplicaHooks;
   readonly #out = new Outbox();
@@ -71,6 +72,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   readonly #transport: TransportManager;
   readonly #releaseWait: ReleaseWait;
   readonly #integrity: Integrity;
+  #guidance: Guidance | undefined;
   #isRepairing = false;
   #restore: Restore | null = null;
   readonly #unbatchedWrites = new UnbatchedWrites();
@@ -214,7 +216,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
 
   report(): ReplicaReport {
     const { pendingSyncs, learners } = this.#peer;
-    return { ...this.#state.report(learners.values()), pendingSyncs, lastSnapshot: this.#schedule.last };
+    const lastSnapshot = this.#schedule.last;
+    return { ...this.#state.report(learners.values()), pendingSyncs, lastSnapshot, ...this.#fleetMetrics };
   }
 
   metrics(): Record<string, number> {
@@ -227,7 +230,30 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       znodes: nodeCount,
       sessions: sessions.size,
       digestMismatches,
+      ...this.#fleetMetrics,
     };
+  }
+
+  // ---- Guided ----
+
+  guide(guidance: Guidance): void {
+    this.#guidance = guidance;
+    this.#transport.guide(guidance);
+    this.#learnConfig();
+  }
+
+  /** A learner is pinged twice per tick, so it can miss two pings. */
+  get healthyLearners(): readonly HealthyLearner[] {
+    return healthyLearners(this.#peer.learners.values(), this.#peer.now - 1.5 * this.#options.tickTime);
+  }
+
+  get #fleetMetrics(): { readonly failuresTolerated?: number } {
+    return this.#guidance === undefined ? {} : { failuresTolerated: this.#guidance.failuresTolerated };
+  }
+
+  #learnConfig(): void {
+    const text = this.#guidance?.config;
+    if (text !== undefined && this.#peer.kind === 'looking') this.#step((peer) => peer.learnConfig(text));
   }
 
   // ---- lifecycle ----
@@ -237,11 +263,11 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
    * before any role starts.
    */
   start(done: (error: Error | null) => void): void {
-    const { clock, logger, id } = this.#options;
+    const { storage, clock, logger, id, electionPortBindRetry } = this.#options;
     const failed = (error: Error) => this.stop(() => done(error));
     const flushed = (ms: number): void => this.#replicaMetrics.flushed(ms);
     this.#releaseWait.begin();
-    this.#releaseWait.openStorage({ serverId: id, clock, logger, flushed }, (error, config) => {
+    this.#releaseWait.openStorage(storage, { serverId: id, clock, logger, flushed }, (error, config) => {
       if (error !== null) return failed(error);
       if (this.#stopped) return;
       if (config !== undefined && this.#ensemble.restore(config)) {
@@ -256,7 +282,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
           if (refusal !== null) return failed(refusal);
           done(null);
           this.#step((peer) => peer.start());
-        }, this.#releaseWait.bindAttempts);
+        }, this.#releaseWait.bindAttempts(electionPortBindRetry));
       });
     });
   }
@@ -302,6 +328,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
       state: this.#state,
       schedule: this.#schedule,
       measures: this.#replicaMetrics,
+      isNew: this.#guidance?.isNew === true,
     };
     recoverStore(this.#options, parts, done);
   }
@@ -447,6 +474,7 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
 
   /** Time has passed. This runs after the I/O of the turn. */
   #tick(): void {
+    this.#learnConfig();
     this.#step((peer) => {
       peer.tick();
       if (peer.now < this.#nextMaintenance) return;
@@ -709,6 +737,8 @@ export class Replica implements ReplicaControl, TransportHandler, LinkOwner, Str
   #beginServing(): void {
     const old = this.#state.publishIncoming();
     if (this.#peer.kind === 'leading') this.#state.startLeading();
+    // The founders of a fleet have adopted no configuration, and `members --force` needs a stored one.
+    if (this.#guidance?.isNew) this.#keepConfig();
     if (old !== null) this.#hooks.treeReplaced(old, this.#state.tree);
     if (old !== null) this.#integrity.watchDigests(this.#state.tree, () => this.#step((peer) => peer.digestMismatch()));
     if (this.#restore !== null) this.#options.clock.defer(() => this.#continueRestore());

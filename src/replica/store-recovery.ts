@@ -19,12 +19,15 @@ export interface RecoveredParts {
   readonly state: ReplicaState;
   readonly schedule: SnapshotSchedule;
   readonly measures: ReplicaMetrics;
+  /** Whether this server id is known never to have served. */
+  readonly isNew: boolean;
 }
 
 /** Reads the open store into `parts`: at startup, and again after a quarantine. */
 export function recoverStore(options: ResolvedOptions, parts: RecoveredParts, done: Done): void {
   const { storage, logger, id, autocreate } = options;
   const { history, identity, state, schedule, measures } = parts;
+  const whenEmpty = parts.isNew ? 'vote' : autocreate ? 'new' : 'wait';
   const times = measures.start();
   history.reset(ZXID_NONE);
   const sink = new TreeRecovery(state, {
@@ -47,7 +50,7 @@ export function recoverStore(options: ResolvedOptions, parts: RecoveredParts, do
     // A restored directory gets a later epoch and an identity from its first leader.
     const isRestored =
       endsInRestore(sink.tree) && found.identity === undefined && found.currentEpoch === epochOf(found.lastZxid);
-    history.emptyMode = isRestored ? 'restored' : (found.whenEmpty ?? (autocreate ? 'new' : 'wait'));
+    history.emptyMode = isRestored ? 'restored' : (found.whenEmpty ?? whenEmpty);
     history.mismatchEpoch = undefined;
     identity.load(parseIdentity(found.identity));
     schedule.recovered(found.logFiles ?? 0);

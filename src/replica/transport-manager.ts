@@ -1,5 +1,8 @@
 import type { OpenTransport, ServerAddress, TransportHandler } from '../seams/transport.ts';
-import type { ConfigServer, EnsembleConfig } from '../zab/ensemble-config.ts';
+import { addressedAuth } from '../transport/quorum-handshake.ts';
+import type { TcpOpenOptions } from '../transport/tcp.ts';
+import type { EnsembleConfig } from '../zab/ensemble-config.ts';
+import type { Guidance } from './guidance.ts';
 import type { ResolvedOptions } from './options.ts';
 
 /** A replica's transport, kept up to date with the ensemble's membership. */
@@ -16,6 +19,7 @@ export class TransportManager {
   #isBusy = false;
   #closed: (() => void) | null = null;
   #opening = new AbortController();
+  #guidance: Guidance | undefined;
 
   constructor(options: ResolvedOptions, ensemble: EnsembleConfig, handler: TransportHandler) {
     this.#options = options;
@@ -29,7 +33,26 @@ export class TransportManager {
    * other.
    */
   get self(): ServerAddress {
-    return this.#ensemble.known.find(({ id }) => id === this.#options.id) ?? this.#listenAddress;
+    return this.#located(this.#ensemble.known.find(({ id }) => id === this.#options.id) ?? this.#listenAddress);
+  }
+
+  get #servers(): readonly ServerAddress[] {
+    return this.#ensemble.known.map((server) => this.#located(server));
+  }
+
+  #located(server: ServerAddress): ServerAddress {
+    return this.#guidance?.addresses.find(({ id }) => id === server.id) ?? server;
+  }
+
+  /** Uses the credentials and addresses of `guidance` from now on. */
+  guide(guidance: Guidance): void {
+    this.#guidance = guidance;
+    this.#relocate();
+  }
+
+  #relocate(): void {
+    const isCurrent = addressesOf([...this.#servers, this.self]) === this.#known;
+    if (!isCurrent && this.#guidance !== undefined) this.change();
   }
 
   /** Null while it is not open. */
@@ -39,14 +62,16 @@ export class TransportManager {
 
   /** Opens the transport with the current members. `done` is not called after {@link close}. */
   open(done: (error: Error | null) => void, electionPortBindRetry = this.#options.electionPortBindRetry): void {
-    const { transport, clock, logger, election, initTime, maxRequestBytes } = this.#options;
-    const { known: servers, learnsFromVotes } = this.#ensemble;
-    this.#known = addressesOf(servers);
+    const { id, transport, clock, random, logger, election, initTime, maxRequestBytes } = this.#options;
+    const servers = this.#servers;
+    const guidance = this.#guidance;
     this.#listenAddress = this.self;
-    const options = {
+    this.#known = addressesOf([...servers, this.#listenAddress]);
+    const options: TcpOpenOptions = {
       self: this.#listenAddress,
       servers,
-      acceptsOthers: learnsFromVotes,
+      acceptsOthers: this.#ensemble.learnsFromVotes,
+      ...(guidance && { logins: addressedAuth(id, { username: guidance.name, password: guidance.secret }, random) }),
       clock,
       logger,
       election,
@@ -59,8 +84,9 @@ export class TransportManager {
     transport.open(options, this.#handler, (error, open) => {
       this.#isBusy = false;
       this.#open = open ?? null;
-      if (this.#closed !== null) this.close(this.#closed);
-      else done(error ?? (open === undefined ? new Error('the transport returned no result') : null));
+      if (this.#closed !== null) return this.close(this.#closed);
+      this.#relocate();
+      done(error ?? (open === undefined ? new Error('the transport returned no result') : null));
     });
   }
 
@@ -68,10 +94,10 @@ export class TransportManager {
   change(): boolean {
     const open = this.#open;
     if (open === null) return true;
-    const { known: servers } = this.#ensemble;
+    const servers = this.#servers;
     const before = this.#known;
-    this.#known = addressesOf(servers);
     this.#listenAddress = this.self;
+    this.#known = addressesOf([...servers, this.#listenAddress]);
     if (open.setServers === undefined) return this.#known === before;
     open.setServers(servers, this.#listenAddress);
     return true;
@@ -102,5 +128,5 @@ export class TransportManager {
   }
 }
 
-const addressesOf = (servers: readonly ConfigServer[]): string =>
+const addressesOf = (servers: readonly ServerAddress[]): string =>
   servers.map(({ id, host, quorumPort, electionPort }) => `${id} ${host} ${quorumPort} ${electionPort}`).join();

@@ -1,13 +1,12 @@
 import type { ZabConfig } from '../zab/context.ts';
 import type { EnsembleConfig } from '../zab/ensemble-config.ts';
-import { Identity } from '../zab/identity.ts';
+import { Identity, newEnsembleId } from '../zab/identity.ts';
 import type { Outbox } from '../zab/outbox.ts';
 import type { ResolvedOptions } from './options.ts';
 import { clockEpoch } from './restored-state.ts';
 
 export function identityOf({ storage, random, ensembleId }: ResolvedOptions, out: Outbox): Identity {
-  const draw = (): string => Array.from({ length: 16 }, () => random.below(16).toString(16)).join('');
-  return new Identity(out, storage.keepIdentity === undefined ? null : draw, ensembleId);
+  return new Identity(out, storage.keepIdentity === undefined ? null : () => newEnsembleId(random), ensembleId);
 }
 
 /** The options that the protocol uses. */

@@ -72,8 +72,9 @@ export interface Sockets {
    * like any other failure. With TLS, the server's certificate must be valid for `name`.
    *
    * @param name the name that was resolved, if `host` is its address
+   * @param source the local address to connect from. An implementation can ignore it.
    */
-  connect(host: string, port: number, handler: SocketHandler, name?: string): ByteSocket;
+  connect(host: string, port: number, handler: SocketHandler, name?: string, source?: string): ByteSocket;
   /**
    * Listens on an address. `accept` returns the handler of each new connection. `done` is called once, never
    * synchronously, with the listener or an error (port in use, no such address, invalid port). An error with the `code`

@@ -1,6 +1,7 @@
 import type Long from 'long';
 import type { AuditEntry } from '../api/audit.ts';
 import type { Role } from '../api/node.ts';
+import type { Guidance, HealthyLearner } from '../replica/guidance.ts';
 import type { LogLevel } from '../seams/logger.ts';
 import type { Octets } from '../util/bytes.ts';
 import type { ConfigServer } from '../zab/ensemble-config.ts';
@@ -52,7 +53,11 @@ export type ToApplication =
   | { readonly kind: 'dataError'; readonly error: ErrorRecord }
   /** A client of the replica's port has taken over the session. */
   | { readonly kind: 'taken'; readonly sessionId: Long }
-  | { readonly kind: 'metrics'; readonly metrics: Readonly<Record<string, number>> }
+  | {
+      readonly kind: 'metrics';
+      readonly metrics: Readonly<Record<string, number>>;
+      readonly learners: readonly HealthyLearner[];
+    }
   | {
       readonly kind: 'log';
       readonly level: LogLevel;
@@ -66,6 +71,7 @@ export type ToApplication =
 /** Messages from the application to the replica. */
 export type ToReplica =
   | PacketsMessage
+  | { readonly kind: 'guide'; readonly guidance: Guidance }
   | { readonly kind: 'start' }
   | { readonly kind: 'stop' }
   /** Acknowledges this many bytes of packets. */

@@ -6,6 +6,7 @@ import { type DataError, ZabError } from '../model/errors.ts';
 import type { Request, Txn } from '../model/records.ts';
 import { zxidEquals } from '../model/zxid.ts';
 import type { Engine } from '../node/ensemble-node.ts';
+import type { Guidance, Guided, HealthyLearner } from '../replica/guidance.ts';
 import type { ReplicaHooks, ReplicaReport } from '../replica/hooks.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import { RequestWindow } from '../replica/request-window.ts';
@@ -41,7 +42,7 @@ export interface RemoteReplicaParts {
  * The proxy, in the application's thread, for a replica in another thread. It has its own tree, which follows the
  * replica's tree as an observer's would.
  */
-export class RemoteReplica implements Engine {
+export class RemoteReplica implements Engine, Guided {
   role: Role = 'stopped';
   leaderId: number | undefined;
   epoch = 0;
@@ -49,6 +50,7 @@ export class RemoteReplica implements Engine {
   tree = new ZnodeTree();
   servers: readonly ConfigServer[];
   readonly self: ConfigServer;
+  healthyLearners: readonly HealthyLearner[] = [];
   readonly #options: ResolvedOptions;
   readonly #hooks: ReplicaHooks;
   readonly #parts: RemoteReplicaParts;
@@ -65,6 +67,7 @@ export class RemoteReplica implements Engine {
   readonly #syncs = new LongMap<Fifo<Request>>();
   readonly #window = new RequestWindow((message) => this.#packets.add(message));
   #metrics: Readonly<Record<string, number>> = {};
+  #guidance: Guidance | undefined;
   #hasEnded = false;
   #stopped: (() => void) | null = null;
 
@@ -90,6 +93,7 @@ export class RemoteReplica implements Engine {
       (message) => inbox.add(() => this.#guarded(message), message.kind === 'packets' && message.generation === 0),
       (error) => inbox.add(() => this.#ended(error), false),
     );
+    if (this.#guidance !== undefined) this.guide(this.#guidance);
     this.#link.post({ kind: 'start' });
     this.#options.clock.defer(() => done(null));
   }
@@ -123,7 +127,13 @@ export class RemoteReplica implements Engine {
   }
 
   metrics(): Record<string, number> {
-    return { ...this.#metrics, queued: (this.#metrics.queued ?? 0) + this.#window.queue.length };
+    const queued = (this.#metrics.queued ?? 0) + this.#window.queue.length;
+    return { ...this.#metrics, queued, ...(this.#guidance && { failuresTolerated: this.#guidance.failuresTolerated }) };
+  }
+
+  guide(guidance: Guidance): void {
+    this.#guidance = guidance;
+    if (!this.#hasEnded) this.#link?.post({ kind: 'guide', guidance });
   }
 
   /** The node in the other thread has the ports that report this. */
@@ -180,6 +190,7 @@ export class RemoteReplica implements Engine {
         return this.#hooks.taken(Long.fromValue(message.sessionId));
       case 'metrics':
         this.#metrics = message.metrics;
+        this.healthyLearners = message.learners;
         return this.#link?.post({ kind: 'metricsRead' });
       case 'log':
         this.#link?.post({ kind: 'lineRead' });

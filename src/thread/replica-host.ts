@@ -1,6 +1,7 @@
 import Long from 'long';
 import { type Engine, LocalNode } from '../node/ensemble-node.ts';
 import type { Service } from '../node/service.ts';
+import type { Guided } from '../replica/guidance.ts';
 import type { HolderHost, ReplicaHooks } from '../replica/hooks.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import type { TimerHandle } from '../seams/clock.ts';
@@ -37,7 +38,7 @@ export class ReplicaHost {
   readonly #options: ResolvedOptions;
   readonly #node: LocalNode;
   readonly #feed: StateFeed;
-  #engine!: Engine;
+  #engine!: Engine & Partial<Guided>;
   #guests!: GuestSessions;
   readonly #decoder = new QuorumDecoder('leader', ANY_LENGTH);
   readonly #hangTimeout: number;
@@ -77,6 +78,8 @@ export class ReplicaHost {
     this.#silence = 0;
     this.#guests.isHung = false;
     switch (message.kind) {
+      case 'guide':
+        return this.#engine.guide?.(message.guidance);
       case 'start':
         return this.#start();
       case 'stop':
@@ -129,7 +132,11 @@ export class ReplicaHost {
     this.#checkForHang();
     if (this.#feed.isRead && !this.#areMetricsUnread) {
       this.#areMetricsUnread = true;
-      this.#feed.notify({ kind: 'metrics', metrics: this.#node.metrics() });
+      this.#feed.notify({
+        kind: 'metrics',
+        metrics: this.#node.metrics(),
+        learners: this.#engine.healthyLearners ?? [],
+      });
     }
     this.#metricsTimer = this.#options.clock.setTimer(METRICS_PERIOD, () => this.#postMetrics());
   }

@@ -81,11 +81,11 @@ export class AddressCache implements Sockets {
     });
   };
 
-  connect(host: string, port: number, handler: SocketHandler, name?: string): ByteSocket {
+  connect(host: string, port: number, handler: SocketHandler, name?: string, source?: string): ByteSocket {
     const known = this.#known.get(host);
     if (known === undefined) {
       this.refresh(host);
-      return this.#sockets.connect(host, port, handler, name);
+      return this.#sockets.connect(host, port, handler, name, source);
     }
     const lookup = this.#resolve(host);
     const wait = lookup.startedAt + LOOKUP_WAIT - this.#clock.now();
@@ -98,7 +98,7 @@ export class AddressCache implements Sockets {
       if (!socket.isWaiting) return;
       this.#clock.clearTimer(timer);
       const target = failure === null ? this.#resolved(host) : this.#fallback(host, known, failure);
-      socket.attach(this.#sockets.connect(target, port, handler, name ?? host));
+      socket.attach(this.#sockets.connect(target, port, handler, name ?? host, source));
     };
     lookup.waiters.push(dial);
     return socket;

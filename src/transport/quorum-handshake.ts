@@ -28,6 +28,8 @@ export const NO_SASL_RESPONSE = 'no response to the authentication request; is S
 export interface QuorumAuth {
   /** The credentials for outgoing connections. Null if this server does not authenticate. */
   readonly login: SaslLogin | null;
+  /** Replaces `login` for a connection to one particular server. */
+  readonly loginTo?: (server: number) => SaslLogin;
   /** The users that can connect to this server. */
   readonly users: SaslUsers;
   /** Whether incoming connections must authenticate. */
@@ -60,6 +62,20 @@ export function resolveQuorumAuth(options: QuorumSaslOptions, random: Random): Q
     random,
   };
 }
+
+/**
+ * Settings under which the user name contains the id of the server that accepts the connection. ZooKeeper's protocols
+ * identify only the connecting side, so a server that has taken over another's address would get that server's vote.
+ */
+export function addressedAuth(id: number, { username, password }: SaslLogin, random: Random): QuorumAuth {
+  const loginTo = (server: number): SaslLogin => ({ username: `${username}/${server}`, password });
+  const login = loginTo(id);
+  return { login, loginTo, users: new Map([[login.username, password]]), isRequired: true, random };
+}
+
+/** The settings for a connection to `server`. */
+export const authTo = (auth: QuorumAuth | null, server: number): QuorumAuth | null =>
+  auth?.loginTo === undefined ? auth : { ...auth, login: auth.loginTo(server) };
 
 /** Called once when the exchange ends, with the reason for a failure or with the bytes that followed the exchange. */
 type HandshakeCallback = (error: string | null, rest: Uint8Array) => void;

@@ -17,6 +17,7 @@ import { startsAuthentication } from '../wire/quorum-auth.ts';
 import type { ElectionMessage } from '../zab/messages.ts';
 import type { AddressCache } from './address-cache.ts';
 import {
+  authTo,
   NO_SASL_RESPONSE,
   NOT_AUTHENTICATED,
   type QuorumAuth,
@@ -49,6 +50,8 @@ export interface ElectionManagerOptions {
   readonly acceptsOthers: boolean;
   readonly sockets: AddressCache;
   readonly logins: QuorumAuth | null;
+  /** The address on which this server listens, unless it listens on all. */
+  readonly ownAddress: () => string | undefined;
   /** Called for every new socket, so that the transport can wait for its end. */
   readonly socketCreated: (socket: ByteSocket) => void;
   /** Called once for each socket when it is fully closed. */
@@ -254,8 +257,9 @@ export class ElectionManager {
   #connect(peer: Peer): void {
     this.#stopRetry(peer);
     if (this.#closed || peer.attempt !== null || peer.link !== null) return;
-    const { clock, sockets, connectTimeout, socketClosed, logins } = this.#options;
+    const { clock, sockets, connectTimeout, socketClosed } = this.#options;
     const { id, host, electionPort, name } = peer.knockedFrom ?? peer.address;
+    const logins = authTo(this.#options.logins, id);
     peer.knockedFrom = null;
     const connection = new ElectionConnection(socketClosed);
     let failure = '';
@@ -288,7 +292,10 @@ export class ElectionManager {
       },
     };
     peer.attempt = connection;
-    this.#attachSocket(connection, sockets.connect(host, electionPort, connection, name));
+    // A server that does not know this one connects back to the source of the knock. On a host with several addresses,
+    // that might not be where this server listens.
+    const source = peer.reachedSince === null ? undefined : this.#options.ownAddress();
+    this.#attachSocket(connection, sockets.connect(host, electionPort, connection, name, source));
   }
 
   #attachSocket(connection: ElectionConnection, socket: ByteSocket): void {

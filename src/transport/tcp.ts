@@ -12,7 +12,7 @@ import { LogThrottle } from '../util/log-throttle.ts';
 import type { ElectionMessage } from '../zab/messages.ts';
 import { AddressCache, type KnownAddresses } from './address-cache.ts';
 import { openPort } from './open-port.ts';
-import type { QuorumAuth } from './quorum-handshake.ts';
+import { authTo, type QuorumAuth } from './quorum-handshake.ts';
 import { ElectionManager } from './tcp-election.ts';
 import { TcpQuorumLink } from './tcp-quorum.ts';
 
@@ -43,6 +43,12 @@ export interface TcpTransportOptions {
   readonly setMembers?: (members: readonly ServerAddress[]) => void;
 }
 
+/** The options with which a replica opens a TCP transport. */
+export interface TcpOpenOptions extends TransportOptions {
+  /** Replaces the SASL settings of the transport. */
+  readonly logins?: QuorumAuth;
+}
+
 /** How a transport connects to other servers. */
 export interface Dialer {
   readonly sockets: Sockets;
@@ -66,8 +72,9 @@ export function tcpTransport(options: TcpTransportOptions): DialingTransport {
   return {
     // A function, so that printing the transport shows no password.
     [DIALER]: () => ({ sockets, logins }),
-    open(openOptions, handler, done) {
-      const transport = new TcpTransport(options, new AddressCache(sockets, known, openOptions), openOptions, handler);
+    open(openOptions: TcpOpenOptions, handler, done) {
+      const tcp = { ...options, logins: openOptions.logins ?? logins };
+      const transport = new TcpTransport(tcp, new AddressCache(sockets, known, openOptions), openOptions, handler);
       transport.listen((error) => (error === null ? done(null, transport) : done(error)));
     },
   };
@@ -125,6 +132,7 @@ class TcpTransport implements OpenTransport {
         acceptsOthers,
         sockets,
         logins,
+        ownAddress: () => this.#ownAddresses?.find((address) => !/^[0.:]+$/.test(address)),
         socketCreated: made,
         socketClosed: this.#socketClosed,
       },
@@ -216,7 +224,7 @@ class TcpTransport implements OpenTransport {
   // ---- quorum links ----
 
   #accept(socket: ByteSocket): SocketHandler {
-    const link = this.#newLink('leader', socket.remote);
+    const link = this.#newLink('leader', socket.remote, this.#tcp.logins ?? null);
     this.#attachSocket(link, socket);
     // The election port is not open yet. The learner will connect again.
     if (this.#closed || !this.#isOpen) link.close('the transport is not open');
@@ -228,7 +236,8 @@ class TcpTransport implements OpenTransport {
     const address = this.#servers.find((server) => server.id === peer);
     if (this.#closed || address === undefined)
       return this.#deadLink(peer, handler, this.#closed ? null : `server ${peer} is not in the ensemble`);
-    const link = this.#newLink('learner', `${address.host}:${address.quorumPort}`, (reason) =>
+    const logins = authTo(this.#tcp.logins ?? null, peer);
+    const link = this.#newLink('learner', `${address.host}:${address.quorumPort}`, logins, (reason) =>
       this.#dialled(address, reason),
     );
     this.#attachSocket(link, this.#sockets.connect(address.host, address.quorumPort, link));
@@ -254,6 +263,7 @@ class TcpTransport implements OpenTransport {
   #newLink(
     side: 'leader' | 'learner',
     remote: string,
+    logins: QuorumAuth | null,
     dialled: (reason: string | null) => void = () => {},
   ): TcpQuorumLink {
     const { clock, logger, connectTimeout } = this.#options;
@@ -263,7 +273,6 @@ class TcpTransport implements OpenTransport {
       this.#links.delete(link);
       logger('debug', 'quorum link closed', { remote, reason });
     };
-    const { logins = null } = this.#tcp;
     const link = new TcpQuorumLink({
       clock,
       side,

@@ -14,6 +14,9 @@ export interface IdentityRecord {
 export const isEnsembleId = (value: unknown): value is string =>
   typeof value === 'string' && /^[0-9a-f]{16}$/.test(value);
 
+export const newEnsembleId = (random: { below(bound: number): number }): string =>
+  Array.from({ length: 16 }, () => random.below(16).toString(16)).join('');
+
 export function formatIdentity({ id, proposedEpoch, forced, isAlone }: IdentityRecord): string {
   if (isAlone) return `${id} alone`;
   if (forced !== undefined) return `${id} forced ${forced.epoch} ${forced.from}`;

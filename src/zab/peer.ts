@@ -366,6 +366,17 @@ export class Peer implements ZabContext {
     this.#settle();
   }
 
+  /**
+   * Adopts a committed configuration that was learned outside an election. A server needs this if none of the members
+   * that it knows is left to send it a vote.
+   */
+  learnConfig(text: string): void {
+    if (this.#role.kind !== 'looking' || this.config.ensemble.compare(text) !== 'changed') return;
+    this.#adoptConfig(text);
+    this.#startElection();
+    this.#settle();
+  }
+
   /** Whether this server leads and may {@link replace} the state. */
   get mayReplace(): boolean {
     return this.#role.kind === 'leading' && this.#role.mayReplace;

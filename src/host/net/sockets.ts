@@ -58,8 +58,8 @@ export function nodeSockets(options: NodeSocketsOptions = {}): Sockets {
   const handshakes = listenTls === undefined ? null : new Handshakes(listenTls, portUnification);
   return {
     handshakes: handshakes ?? undefined,
-    connect(host, port, handler, name = host) {
-      const socket = dial(host, port, resolve, tls, name);
+    connect(host, port, handler, name = host, source = undefined) {
+      const socket = dial({ host, port, localAddress: source }, resolve, tls, name);
       const dialled = new NetSocket(socket, `${host}:${port}`, tls?.explain);
       dialled.setHandler(handler);
       return dialled;
@@ -69,12 +69,20 @@ export function nodeSockets(options: NodeSocketsOptions = {}): Sockets {
   };
 }
 
-function dial(host: string, port: number, lookup: LookupFunction, tls: TlsClient | null, name: string): Socket {
+interface Route {
+  readonly host: string;
+  readonly port: number;
+  readonly localAddress: string | undefined;
+}
+
+function dial(route: Route, lookup: LookupFunction, tls: TlsClient | null, name: string): Socket {
+  const { host, localAddress } = route;
   try {
     // Node.js would treat an empty host as localhost.
     if (host === '') throw new Error('no host to connect to');
     // The peer may listen on only one family of its name, so both are tried, whatever the default of the process is.
-    const target = { ...SOCKET_OPTIONS, host, port, lookup: listing(lookup), autoSelectFamily: true };
+    const family = localAddress === undefined ? { autoSelectFamily: true } : { family: isIP(localAddress) };
+    const target = { ...SOCKET_OPTIONS, ...route, ...family, lookup: listing(lookup) };
     if (tls !== null) return tls.connect(target, name);
     // The types of Node.js are incomplete here: a socket accepts the same options as a server.
     return new Socket(SOCKET_OPTIONS as SocketConstructorOpts).connect(target);
