@@ -28,6 +28,16 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
+/** Reserves `count` ranges of `length` consecutive ports, and returns the first port of each. */
+export async function freePortRanges(count: number, length: number): Promise<number[]> {
+  const firsts: number[] = [];
+  while (firsts.length < count) {
+    const ports = await freePorts(length);
+    if (ports.every((port, i) => port === ports[0] + i)) firsts.push(ports[0]);
+  }
+  return firsts;
+}
+
 /** Addresses on loopback for servers 1..count, on ports that are free right now. */
 export async function loopbackServers(count: number): Promise<ServerSpec[]> {
   const ports = await freePorts(2 * count);

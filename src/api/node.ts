@@ -38,6 +38,11 @@ export interface NodeEvents {
    * cannot continue. A persistent condition is reported once a minute.
    */
   dataError: [error: DataError];
+  /**
+   * With `discover`: the number of voters that can still fail without a loss of the quorum has changed. It is 0 while
+   * this server does not serve. `metrics().failuresTolerated` has the current value.
+   */
+  failuresTolerated: [count: number];
   /** The replica stopped because of this error. The node cannot be started again. */
   fatal: [error: Error];
   /**

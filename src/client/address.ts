@@ -69,10 +69,11 @@ function splitAtSlash(text: string): [before: string, path: string] {
   return slash === -1 ? [text, ''] : [text.slice(0, slash), text.slice(slash)];
 }
 
-function parseAddress(part: string, text: string): ClientAddress {
+/** Parses `host`, `host:port` or `[address]:port`, which is a part of `text`. Throws a SyntaxError. */
+export function parseAddress(part: string, text: string, defaultPort = DEFAULT_PORT): ClientAddress {
   const match = /^(?:\[([^\]]+)\]|([^:[\]]+))(?::(\d+))?$/.exec(part);
   if (match === null) throw invalid(`${JSON.stringify(part)} is not host:port (an IPv6 address needs brackets)`, text);
-  const port = match[3] === undefined ? DEFAULT_PORT : Number(match[3]);
+  const port = match[3] === undefined ? defaultPort : Number(match[3]);
   if (port < 1 || port > 65535) throw invalid(`port ${match[3]} is out of range`, text);
   return { host: match[1] ?? match[2], port };
 }

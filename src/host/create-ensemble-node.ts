@@ -1,17 +1,21 @@
 import type { EnsembleNode } from '../api/node.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
-import { createServedNode } from '../node/create.ts';
-import { LocalNode } from '../node/ensemble-node.ts';
+import { ZabError } from '../model/errors.ts';
 import { type DiscoveredOptions, type JoinSettings, joinEnsemble } from '../node/join.ts';
 import { type FoundEnsemble, MemberSearch, type SearchTarget } from '../node/member-search.ts';
-import { resolveOptions } from '../replica/options.ts';
-import { type Warn, warnerOf } from '../session/option-rules.ts';
-import { applicationOptions } from '../thread/application-options.ts';
-import { RemoteReplica } from '../thread/remote-replica.ts';
+import { type Warn, warnerOf, warnIneffective } from '../session/option-rules.ts';
+import { buildNode } from './build-node.ts';
 import { membershipStore } from './config/stored-members.ts';
-import { checkedNodeOptions, servicesOf, withDefaults, withoutModuleParts } from './defaults.ts';
+import {
+  createCopy,
+  createSingleServer,
+  FLEET_ONLY,
+  type FleetOptions,
+  type SingleServerOptions,
+} from './create-copy.ts';
+import { type AnyOptions, checkedNodeOptions, servicesOf, withDefaults, withoutModuleParts } from './defaults.ts';
 import type { EnsembleNodeOptions } from './options.ts';
-import { startThread, threadStart } from './thread/replica-thread.ts';
+import { threadStart } from './thread/replica-thread.ts';
 import { searchInThread } from './thread/search-thread.ts';
 
 /** Options of {@link createEnsembleNode} for a server that joins a running ensemble. */
@@ -23,6 +27,17 @@ export interface JoinOptions extends Omit<EnsembleNodeOptions, DiscoveredOptions
  */
 export function createEnsembleNode(options: EnsembleNodeOptions): EnsembleNode;
 /**
+ * Starts one of several identical copies of an application, and resolves once it serves as a member of their ensemble.
+ * The copies find each other through `discover`, form one ensemble, and replace members that fail. The options are the
+ * same on every start. It keeps waiting while there are too few copies or there is no quorum, and logs why.
+ *
+ * Rejects with BAD_OPTIONS, with ABORTED if the signal aborts, with DIRECTORY_LOCKED or PORT_UNAVAILABLE after
+ * `releaseTimeout`, and with a {@link DataError} if the data directory belongs to another server or ensemble.
+ */
+export function createEnsembleNode(options: FleetOptions): Promise<EnsembleNode>;
+/** Starts a single server that opens no port for other servers, and resolves once it serves. */
+export function createEnsembleNode(options: SingleServerOptions): Promise<EnsembleNode>;
+/**
  * Starts a replica that joins a running ensemble, and resolves once it is a member. Calling it again with the same
  * options restarts that member. While no member responds it keeps waiting, and it never bootstraps an ensemble of its
  * own. Every server needs `reconfigEnabled`.
@@ -32,32 +47,28 @@ export function createEnsembleNode(options: EnsembleNodeOptions): EnsembleNode;
  * directory belongs to another ensemble.
  */
 export function createEnsembleNode(options: JoinOptions): Promise<EnsembleNode>;
-export function createEnsembleNode(options: JoinOptions | EnsembleNodeOptions): Promise<EnsembleNode> | EnsembleNode {
+export function createEnsembleNode(options: AnyOptions): Promise<EnsembleNode> | EnsembleNode {
   const warn = warnerOf(options);
-  if (isJoining(options)) return join(options, warn);
-  const checked = checkedNodeOptions(options, warn);
-  const { standalone, thread = false } = checked;
-  return thread === false
-    ? createServedNode(withDefaults(checked, standalone === true), servicesOf(checked))
-    : threadedNode(checked, warn);
+  if (options?.discover !== undefined) return createCopy(options as FleetOptions, warn);
+  const fleetOnly = FLEET_ONLY.filter((name) => options?.[name] !== undefined);
+  if (isSingleServer(options)) {
+    if (fleetOnly.length === 0) return createSingleServer(options as SingleServerOptions, warn);
+    // Most likely an unset variable. Every copy would serve a tree of its own.
+    return Promise.reject(new ZabError('BAD_OPTIONS', `option discover: required with ${fleetOnly.join(', ')}`));
+  }
+  const own: AnyOptions = fleetOnly.length === 0 ? options : withoutFleetOptions(options, warn);
+  if (own?.join !== undefined) return join(own as JoinOptions, warn);
+  return buildNode(checkedNodeOptions(own as EnsembleNodeOptions, warn), warn).node;
 }
 
-const isJoining = (options: JoinOptions | EnsembleNodeOptions): options is JoinOptions =>
-  (options as JoinOptions)?.join !== undefined;
+/** Whether the options name no ensemble, not even through a variable that is unset. */
+const isSingleServer = (options: AnyOptions): boolean =>
+  (options?.dataDir ?? options?.storage) !== undefined &&
+  ['id', 'servers', 'join', 'self', 'transport'].every((name) => !(name in options));
 
-/** A node whose replica runs in a worker thread, which is created on start. */
-function threadedNode(options: EnsembleNodeOptions, warn: Warn): EnsembleNode {
-  const start = threadStart(options);
-  const { id, standalone, audit } = options;
-  const local = start.module === null ? options : withoutModuleParts(options);
-  const own = applicationOptions(resolveOptions(withDefaults(local, standalone === true)));
-  // Reports invalid options of the HTTP ports now instead of on start.
-  servicesOf(options);
-  const parts = {
-    open: () => startThread(`replica ${id}`, start, warn),
-    audit: typeof audit === 'function' ? audit : undefined,
-  };
-  return new LocalNode(own, (hooks) => new RemoteReplica(own, hooks, parts));
+function withoutFleetOptions(options: AnyOptions, warn: Warn): AnyOptions {
+  warnIneffective(options, FLEET_ONLY, 'without discover', warn);
+  return { ...options, ...Object.fromEntries(FLEET_ONLY.map((name) => [name, undefined])) };
 }
 
 async function join(given: JoinOptions, warn: Warn): Promise<EnsembleNode> {
@@ -65,14 +76,13 @@ async function join(given: JoinOptions, warn: Warn): Promise<EnsembleNode> {
   const { join: _join, self: _self, signal: _signal, ...own } = options;
   const { dataDir, thread = false } = own;
   const start = thread === false ? null : threadStart(own);
-  const services = servicesOf(options);
+  // Reports invalid options of the HTTP ports before the search.
+  servicesOf(options);
   const parts = withDefaults(start?.module ? withoutModuleParts(options) : options, false);
   const search = (target: SearchTarget): Promise<FoundEnsemble> =>
     start?.module ? searchInThread(start, target, parts, warn) : new MemberSearch(target, parts).found;
-  const create = (learnt: PortableNodeOptions): EnsembleNode => {
-    const { id, servers, configVersion, reconfigEnabled, ensembleId } = learnt;
-    if (thread === false) return createServedNode(learnt, services);
-    return threadedNode({ ...own, id, servers, configVersion, reconfigEnabled, ensembleId }, warn);
-  };
-  return joinEnsemble(parts, { memory: dataDir === undefined ? null : membershipStore(dataDir), search, create });
+  const create = ({ id, servers, configVersion, reconfigEnabled, ensembleId }: PortableNodeOptions): EnsembleNode =>
+    buildNode({ ...own, id, servers, configVersion, reconfigEnabled, ensembleId }, warn).node;
+  const memory = dataDir === undefined ? null : membershipStore(dataDir);
+  return joinEnsemble(parts, { memory, hasStorage: start === null, search, create });
 }

@@ -1,3 +1,4 @@
+import type { FleetSettings } from '../api/fleet-settings.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import { ZabError } from '../model/errors.ts';
 import type { DiscoveredOptions, JoinSettings } from '../node/join.ts';
@@ -20,18 +21,16 @@ import { QUORUM_TLS, uncheckedTransport } from './tcp-transport.ts';
 
 /* Turns the options of `createEnsembleNode` into those of the portable node, with Node.js implementations. */
 
+/** The options of every form of `createEnsembleNode`. */
+export type AnyOptions = Partial<EnsembleNodeOptions & JoinSettings & FleetSettings>;
+
 /**
  * Returns a validated copy of the options of `createEnsembleNode`, with absolute paths. Throws BAD_OPTIONS for a value
  * of the wrong type, and warns about options that are unknown or have no effect.
  */
-export function checkedNodeOptions<T extends Partial<EnsembleNodeOptions & JoinSettings>>(given: T, warn: Warn): T {
+export function checkedNodeOptions<T extends AnyOptions>(given: T, warn: Warn): T {
   const required = given?.join === undefined ? [] : (['self'] as const);
-  const options = checkedOptions<Partial<EnsembleNodeOptions & JoinSettings>>(
-    given,
-    ENSEMBLE_NODE_RULES,
-    warn,
-    required,
-  );
+  const options = checkedOptions<AnyOptions>(given, ENSEMBLE_NODE_RULES, warn, required);
   const { transport, standalone, join, reconfigEnabled } = options;
   const security = [...QUORUM_TLS, 'quorumSasl'] as const;
   if (transport)

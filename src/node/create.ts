@@ -5,7 +5,6 @@ import { Replica } from '../replica/replica.ts';
 import { checkedOptions, warnerOf } from '../session/option-rules.ts';
 import { LocalNode } from './ensemble-node.ts';
 import { NODE_RULES } from './option-tables.ts';
-import type { Service } from './service.ts';
 
 /**
  * Creates a replica whose transport, storage, clock and random numbers the caller supplies: for runtimes other than
@@ -13,11 +12,6 @@ import type { Service } from './service.ts';
  * invalid option.
  */
 export function createNode(options: PortableNodeOptions): EnsembleNode {
-  return createServedNode(checkedOptions(options, NODE_RULES, warnerOf(options)), []);
-}
-
-/** Like {@link createNode} for validated options, with services that run alongside the replica. */
-export function createServedNode(options: PortableNodeOptions, services: readonly Service[]): EnsembleNode {
-  const resolved = resolveOptions(options);
-  return new LocalNode(resolved, (hooks) => new Replica(resolved, hooks), services);
+  const resolved = resolveOptions(checkedOptions(options, NODE_RULES, warnerOf(options)));
+  return new LocalNode(resolved, (hooks) => new Replica(resolved, hooks));
 }

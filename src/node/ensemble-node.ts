@@ -432,7 +432,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   }
 
   async #openSessionAs(ids: readonly Id[], options: CallOptions | undefined): Promise<Session> {
-    const session = await this.#sessions.open({ signal: options?.signal });
+    const session = await this.#sessions.open({ signal: options?.signal, transparentFailover: false });
     session.actAs(ids);
     return session;
   }
@@ -513,6 +513,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
         const own = servers.find(({ id }) => id === this.id);
         this.#port.follow(own?.client);
         this.#port.isLeaving = this.#isLeaving && own === undefined;
+        this.#notifyServices();
         this.emit('config', frozenLong(version), copyOfServers(servers));
       },
       located: (proceed) => {
@@ -532,6 +533,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     this.#role = role;
     this.#leaderId = leaderId;
     this.#epoch = epoch;
+    this.#notifyServices();
     if (roleIsNew) this.emit('role', role);
     if (leaderIsNew) this.emit('leader', leaderId, epoch);
   }
@@ -557,7 +559,12 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       for (const holder of this.#holders) holder.suspend();
       this.#failSyncs(lostError);
     }
+    this.#notifyServices();
     this.emit('serving', serving);
+  }
+
+  #notifyServices(): void {
+    for (const service of this.#services) service.changed?.();
   }
 
   /**

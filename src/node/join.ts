@@ -1,14 +1,21 @@
 import type { Members, MembersChange, ServerSpec } from '../api/members.ts';
 import type { EnsembleNode } from '../api/node.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
+import { md5Hex } from '../auth/md5.ts';
 import { parseConnectString } from '../client/address.ts';
 import { Timer } from '../client/timer.ts';
 import { resolveServer } from '../membership/resolve-servers.ts';
 import { ZabError } from '../model/errors.ts';
 import { resolveOptions } from '../replica/options.ts';
+import { ReleaseWait } from '../replica/release-wait.ts';
+import type { Random } from '../seams/random.ts';
+import type { Sockets } from '../seams/sockets.ts';
+import type { Storage } from '../seams/storage.ts';
 import { silent } from '../session/listeners.ts';
 import { isApplied } from '../session/members.ts';
 import { badOption } from '../session/options.ts';
+import { octetsFromText } from '../util/bytes.ts';
+import { serversIn, versionOf } from '../zab/ensemble-config.ts';
 import { MIN_QUERY_ID } from './member-query.ts';
 import type { FoundEnsemble, SearchTarget } from './member-search.ts';
 
@@ -17,8 +24,11 @@ const MIN_RANDOM_ID = 1000;
 /** The delay before retrying the reconfiguration that adds this server, in ms. */
 const RETRY_DELAY = 200;
 
+export const randomServerId = (random: Random): number => MIN_RANDOM_ID + random.below(MIN_QUERY_ID - MIN_RANDOM_ID);
+
 /** The id and membership that an earlier run stored in the data directory. */
 export interface MembershipStore {
+  /** Rejects with DIRECTORY_LOCKED while another server, which could still change them, has the directory. */
   read(): Promise<StoredMembership>;
   /** Lets the server run under a new id, which replaces the stored one only on `commitId`. */
   proposeId(id: number): Promise<void>;
@@ -31,6 +41,8 @@ export interface StoredMembership {
   readonly proposedId?: number;
   /** Undefined if the server has never seen a reconfiguration. */
   readonly members?: Members;
+  /** Whether it has run as the only member of its ensemble. */
+  readonly isAlone?: boolean;
 }
 
 /**
@@ -63,17 +75,26 @@ export interface JoinSettings {
    * `clientHost` and `clientPort`.
    */
   readonly self: Omit<ServerSpec, 'id'>;
-  /** A server id that no other server has ever used. @default a random id, which is stored for later starts */
+  /**
+   * A server id that no other server has ever used.
+   *
+   * @default a random id, which is stored in `dataDir` for later starts; without `dataDir`, one derived from `self`
+   */
   readonly id?: number;
   /** Cancels the join and stops the server. */
   readonly signal?: AbortSignal;
 }
 
-export interface JoiningNodeOptions extends Omit<PortableNodeOptions, DiscoveredOptions>, JoinSettings {}
+export interface JoiningNodeOptions extends Omit<PortableNodeOptions, DiscoveredOptions>, JoinSettings {
+  readonly sockets: Sockets;
+}
 
 /** What joining needs from the host. */
 export interface JoinHost {
+  /** Null if there is no data directory. */
   readonly memory: MembershipStore | null;
+  /** Whether the storage can be opened in this thread. */
+  readonly hasStorage: boolean;
   search(target: SearchTarget): Promise<FoundEnsemble>;
   create(options: PortableNodeOptions): EnsembleNode;
 }
@@ -84,7 +105,7 @@ export interface JoinHost {
  */
 export async function joinEnsemble(
   options: JoiningNodeOptions,
-  { memory, search, create }: JoinHost,
+  { memory, hasStorage, search, create }: JoinHost,
 ): Promise<EnsembleNode> {
   const { join, self, id, signal, ...rest } = options;
   const logger = rest.logger ?? silent;
@@ -98,12 +119,18 @@ export async function joinEnsemble(
     weight: undefined,
     id: id ?? MIN_RANDOM_ID,
   };
-  resolveOptions({ ...rest, id: placeholder.id, servers: [placeholder] });
+  const resolved = resolveOptions({ ...rest, id: placeholder.id, servers: [placeholder] });
+  const release = new ReleaseWait({ ...resolved, id });
+  release.begin();
 
-  const stored = (await memory?.read()) ?? {};
+  const stored = await (memory === null
+    ? storedIn(hasStorage ? rest.storage : null, options)
+    : release.repeat(memory.read, signal));
   const ownIds = id === undefined ? [stored.id, stored.proposedId] : [id];
   const isMember = stored.members?.servers.some((server) => ownIds.includes(server.id));
-  const members: FoundEnsemble = isMember ? (stored.members as Members) : await search({ servers, self });
+  const members: FoundEnsemble = isMember
+    ? (stored.members as Members)
+    : await search({ servers, self, sole: await soleMember(options, stored) });
   const ownId = chooseId(options, stored, members);
   // The first id is stored by the storage itself.
   const isProposed = stored.id !== undefined && (ownId !== stored.id || stored.proposedId !== undefined);
@@ -132,13 +159,45 @@ export async function joinEnsemble(
   }
 }
 
+/**
+ * What a storage without a data directory knows. It cannot store an id, so that is derived from the address: the server
+ * is then the same member on every start, and one that has lost its data is an empty voter.
+ */
+async function storedIn(storage: Storage | null, options: JoiningNodeOptions): Promise<StoredMembership> {
+  const { self, clock, logger = silent } = options;
+  const hash = Number.parseInt(
+    md5Hex(octetsFromText(`${self.host} ${self.quorumPort} ${self.electionPort}`)).slice(0, 8),
+    16,
+  );
+  const { id = MIN_RANDOM_ID + (hash % (MIN_QUERY_ID - MIN_RANDOM_ID)) } = options;
+  if (storage === null) return { id };
+  // The node's own start reports a storage that cannot be opened, or waits for it.
+  const text = await new Promise<string>((resolve) =>
+    storage.open({ serverId: id, clock, logger }, (error, config = '') =>
+      error === null ? storage.close(() => resolve(config)) : resolve(''),
+    ),
+  );
+  const [servers, version] = [serversIn(text), versionOf(text)];
+  return { id, members: servers === null || version === undefined ? undefined : { version, servers } };
+}
+
+/** No member can tell the first server about its ensemble until another server has joined. */
+async function soleMember(options: JoiningNodeOptions, stored: StoredMembership): Promise<SearchTarget['sole']> {
+  const { self, sockets } = options;
+  if (!stored.isAlone || stored.id === undefined || (options.id ?? stored.id) !== stored.id) return undefined;
+  const addresses = await new Promise<readonly string[]>((resolve) =>
+    sockets.lookup(self.host, (_error, address = self.host, all = [address]) => resolve(all)),
+  );
+  return { server: { client: clientOf(options), ...self, id: stored.id }, addresses };
+}
+
 /** A member whose address has changed needs a new id, because the others expect the old id at the old address. */
 function chooseId({ id, self, random }: JoiningNodeOptions, stored: StoredMembership, members: Members): number {
   const storedIds = [stored.id, stored.proposedId];
   if (id === undefined) {
     const present = members.servers.find((server) => storedIds.includes(server.id) && isAt(server, self));
     const unused = storedIds.find((one) => one !== undefined && memberOf(members, one) === undefined);
-    return present?.id ?? unused ?? MIN_RANDOM_ID + random.below(MIN_QUERY_ID - MIN_RANDOM_ID);
+    return present?.id ?? unused ?? randomServerId(random);
   }
   const member = memberOf(members, id);
   if (member === undefined) return id;
@@ -175,7 +234,11 @@ const memberOf = ({ servers }: Members, id: number | undefined): ServerSpec | un
 const isAt = (server: ServerSpec, { host, quorumPort, electionPort }: Omit<ServerSpec, 'id'>): boolean =>
   server.host === host && server.quorumPort === quorumPort && server.electionPort === electionPort;
 
-const clientOf = ({ clientPort: port, clientHost = '::' }: Partial<PortableNodeOptions>): ServerSpec['client'] =>
+/** The address of the client port, as it is published. */
+export const clientOf = ({
+  clientPort: port,
+  clientHost = '::',
+}: Pick<PortableNodeOptions, 'clientPort' | 'clientHost'>): ServerSpec['client'] =>
   port === undefined ? undefined : { host: clientHost === '::' ? '0.0.0.0' : clientHost, port };
 
 /** Retries the reconfiguration until enough of the new members are synchronised. */

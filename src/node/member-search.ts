@@ -29,6 +29,11 @@ export interface SearchTarget {
   readonly servers: readonly ClientAddress[];
   /** The addresses of this server. */
   readonly self: Omit<ServerSpec, 'id'>;
+  /**
+   * Set if this server has run as the only member of its ensemble: its entry, and the IP addresses of its host. It is
+   * the result if `servers` includes this server and no other responds.
+   */
+  readonly sole?: { readonly server: ServerSpec; readonly addresses: readonly string[] };
 }
 
 /** The options of a node that the search uses. */
@@ -57,6 +62,9 @@ export class MemberSearch implements Abortable {
   readonly #parts: SearchDependencies;
   readonly #queryParts: QueryDependencies;
   readonly #servers: ServerList;
+  readonly #sole: SearchTarget['sole'];
+  /** Whether the servers to query include this one. */
+  #hasQueriedSelf = false;
   readonly #timer: Timer;
   readonly #logThrottle = new LogThrottle();
   /** The failures of the current pass. */
@@ -65,9 +73,10 @@ export class MemberSearch implements Abortable {
   #resolve!: (found: FoundEnsemble) => void;
   #reject!: (error: ZabError) => void;
 
-  constructor({ servers, self }: SearchTarget, parts: SearchDependencies) {
+  constructor({ servers, self, sole }: SearchTarget, parts: SearchDependencies) {
     const { transport, sockets, clock, random, signal } = parts;
     this.#parts = parts;
+    this.#sole = sole;
     this.#queryParts = { self, random, dialer: dialerOf(transport) ?? { sockets, logins: null } };
     this.#servers = new ServerList({ servers, sockets, clock, random });
     this.#timer = new Timer(clock);
@@ -121,6 +130,8 @@ export class MemberSearch implements Abortable {
   #failed(server: ServerEndpoint, failure: QueryFailure): void {
     server.failure = failure.reason;
     server.fault = failure.fault;
+    const sole = this.#sole;
+    this.#hasQueriedSelf ||= server.port === sole?.server.electionPort && sole.addresses.includes(server.address);
     this.#failures.push(failure);
     if (this.#servers.isRoundOver) this.#endRound();
     else this.#queryNext();
@@ -136,9 +147,13 @@ export class MemberSearch implements Abortable {
     if (failures.length > 0 && failures.every(({ rejected }) => rejected === 'login')) {
       return this.#fail(new ZabError('AUTH_FAILED', `AUTH_FAILED: cannot join the ensemble: ${failure}`));
     }
+    const isRejected = failures.some(({ rejected }) => rejected !== undefined);
+    if (this.#sole !== undefined && this.#hasQueriedSelf && !isRejected) {
+      this.#end();
+      return this.#resolve({ version: ZXID_NONE, servers: [this.#sole.server] });
+    }
     // Before the report, because a logger might abort the search.
     this.#timer.set(ROUND_DELAY, () => this.#queryNext());
-    const isRejected = failures.some(({ rejected }) => rejected !== undefined);
     this.#report(`no member of the ensemble responded: ${failure}`, isRejected);
   }
 

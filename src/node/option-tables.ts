@@ -196,7 +196,7 @@ const isHostName = (value: unknown): boolean =>
 const threadFields: OptionRule = fields({ module: checkedOnUse, hangTimeout: checkedOnUse });
 const { secureSockets: _, ...HOSTED_NODE } = NODE_RULES;
 
-/** The options of `createEnsembleNode`, with or without `join`. */
+/** The options of `createEnsembleNode`, in all its forms. */
 export const ENSEMBLE_NODE_RULES = {
   ...HOSTED_NODE,
   ...QUORUM_SECURITY,
@@ -218,6 +218,16 @@ export const ENSEMBLE_NODE_RULES = {
   prometheus: fields<PrometheusOptions>({ ...HTTP, processMetrics: boolean }),
   join: string,
   self: fields(SERVER),
+  discover: typed(
+    'a string, a list or a function',
+    (value) => Array.isArray(value) || /string|function/.test(typeof value),
+  ),
+  name: string,
+  voters: number,
+  secret: string,
+  host: string,
+  port: number,
+  replaceAfter: number,
   signal: orNull(withMethods('addEventListener')),
 } satisfies Record<string, OptionRule>;
 

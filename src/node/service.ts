@@ -36,6 +36,8 @@ export interface Service {
   checkPort?(): Promise<Error | null>;
   /** Must not throw: a server serves its clients even if a service fails. */
   open(host: ServiceHost): void;
+  /** The node's role, serving state or membership has changed. Called in the replica's turn. */
+  changed?(): void;
   /** Never rejects. */
   close(): Promise<void>;
 }

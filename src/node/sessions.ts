@@ -167,7 +167,8 @@ export class Sessions implements SessionHost, SessionHolder {
     const wanted = checkedTimeout(options?.timeout ?? 10 * tickTime);
     const timeout = Math.min(Math.max(wanted, minSessionTimeout), maxSessionTimeout);
     const defaultAcl = checkedDefaultAcl(options?.defaultAcl, this.#options.auth);
-    const settings = { timeout, defaultAcl, transparentFailover: options?.transparentFailover === true };
+    const transparentFailover = options?.transparentFailover ?? this.#options.transparentFailover;
+    const settings = { timeout, defaultAcl, transparentFailover };
     const saved = options?.resume === undefined ? null : checkedId(options.resume);
     if (!settings.transparentFailover)
       return saved === null ? this.#create(this.#newId(), settings, signal) : this.#resume(saved, settings, signal);

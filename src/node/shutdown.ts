@@ -29,8 +29,6 @@ export type ShutdownStep = (signal: AbortSignal) => Promise<unknown>;
 export class Shutdown {
   /** Runs after the sessions are closed, unless the node has already ended. It can open a session of its own. */
   beforeStop: ShutdownStep = async () => {};
-  /** Runs when the node has ended. */
-  afterStop: ShutdownStep = async () => {};
   readonly #options: ResolvedOptions;
   readonly #host: ShutdownHost;
   readonly #ended = new AbortController();
@@ -72,7 +70,6 @@ export class Shutdown {
     await this.#step('handing over leadership', end - 0.3 * reserve, () => released, ended);
     host.halt();
     await this.#step('releasing the ports and the data directory', end, () => released);
-    await this.#step('cleaning up', end, this.afterStop);
   }
 
   /**

@@ -14,6 +14,7 @@ import { checkEpoch, type EpochName, type Epochs, readEpochs, writeEpoch } from 
 import {
   bytesIn,
   CONFIG_FILE,
+  LOCK_FILE,
   PROPOSED_ID_FILE,
   readServerId,
   removeLeftovers,
@@ -172,7 +173,7 @@ export class DataDirectory implements Store {
   }
 
   *#lock(directory: string): Steps<void> {
-    this.#unlocks.push(yield* this.#disk.lock(`${directory}/zab-ensemble.lock`, this.#lockNotes));
+    this.#unlocks.push(yield* this.#disk.lock(`${directory}/${LOCK_FILE}`, this.#lockNotes));
   }
 
   /** Rejects a directory that was the `dataDir` of another server. */

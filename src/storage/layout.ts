@@ -19,10 +19,14 @@ const LEFTOVER =
 /** The same in the parent directory, which the application might use too. */
 const PARENT_LEFTOVER = /^(?:myid|zab-ensemble\.(?:config|log-id|log-owner))\.tmp$/;
 
+/** The prefix of the lock files in `dataDir` and `dataLogDir`. */
+export const LOCK_FILE = 'zab-ensemble.lock';
 /** In `dataDir`: the configuration text that the ensemble has agreed on. */
 export const CONFIG_FILE = 'zab-ensemble.config';
 /** In `dataDir`: the id under which the server rejoins. It becomes `myid` once the join is committed. */
 export const PROPOSED_ID_FILE = 'zab-ensemble.proposed-id';
+/** In `dataDir`: the state of a server that was started with `discover`. */
+export const COPY_FILE = 'zab-ensemble.copy';
 /** Next to the snapshots: the ensemble's identity. */
 export const IDENTITY_FILE = 'zab-ensemble.identity';
 /** Next to the snapshots: a lower bound on what the directory holds. */

@@ -1,10 +1,10 @@
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
 import type { EnsembleNode, ServerSpec } from '../../src/index.ts';
-import { connect, createEnsembleNode, type JoinOptions } from '../../src/index.ts';
+import { connect, createEnsembleNode, fileStorage, type JoinOptions } from '../../src/index.ts';
 import { eventually, failureOf, within } from './client.ts';
 
 /* Servers that know one member and their own addresses join its ensemble, on real sockets and disks. */
@@ -166,6 +166,70 @@ test('a client follows the membership to servers that are not in its connect str
   }
   expect(old.tree.getChildren('/')?.filter((name) => name !== 'zookeeper')).toHaveLength(4);
   await session.close();
+});
+
+test('the first server restarts with join before another server has joined', async () => {
+  const [home, other] = await Promise.all([place(), place()]);
+  const founder = first(home);
+  await founder.start();
+  await founder.session.create('/kept');
+  await stop(founder);
+  const list = { join: `${addressOf(other)},localhost:${home.electionPort}` };
+  const again = kept(await within('it restarts', createEnsembleNode({ ...options(home, home), ...list })));
+  expect([again.id, again.ensembleId]).toEqual([1, founder.ensembleId]);
+  expect((await joined(home, other)).tree.exists('/kept')).toBeDefined();
+});
+
+test('a first server does not serve alone if join names only other servers', async () => {
+  const [home, nobody] = await Promise.all([place(), place()]);
+  const founder = first(home);
+  await founder.start();
+  await stop(founder);
+  const ending = new AbortController();
+  const logger = (_level: string, text: string) => text.startsWith('no member') && ending.abort();
+  const start = createEnsembleNode({ ...options(nobody, home), logger, signal: ending.signal });
+  expect(await failureOf(start)).toMatchObject({ code: 'ABORTED' });
+});
+
+test('servers with a custom storage keep their ids, even if they all restart', async () => {
+  const [home, ...places] = await Promise.all([place(), place(), place()]);
+  const founder = first(home);
+  await founder.start();
+  const start = async (self: Place) => {
+    const { dataDir, ...rest } = options(home, self);
+    return kept(await within('it joins', createEnsembleNode({ ...rest, storage: fileStorage({ dataDir: dataDir! }) })));
+  };
+  const before = [await start(places[0]), await start(places[1])];
+  await founder.session.create('/kept');
+  await Promise.all(before.map((node) => node.sync()));
+  for (const node of [founder, ...before]) await stop(node);
+  const after = await Promise.all(places.map(start));
+  expect(after.map(({ id }) => id)).toEqual(before.map(({ id }) => id));
+  expect(after[0].tree.exists('/kept')).toBeDefined();
+});
+
+test.skipIf(process.platform !== 'linux')('a server with a low id joins from a second address', async () => {
+  const [home, self] = await Promise.all([place(), place()]);
+  const servers = [{ ...home, id: 5000 }];
+  const founder = kept(createEnsembleNode({ ...TIMES, id: 5000, servers, reconfigEnabled: true, dataDir: folder }));
+  await founder.start();
+  kept(await within('it joins', createEnsembleNode({ ...options(home, { ...self, host: '127.0.0.2' }), id: 2000 })));
+  expect(ids(founder)).toEqual([2000, 5000]);
+});
+
+test('a reload reads the id only after the previous process has released the directory', async () => {
+  const [home, self] = await Promise.all([place(), place()]);
+  await first(home).start();
+  const old = await joined(home, self);
+  const { dataDir } = options(home, self);
+  await rm(join(dataDir!, 'myid'));
+  const logger = async (_level: string, text: string) => {
+    if (!text.includes('for the previous process')) return;
+    await writeFile(join(dataDir!, 'myid'), `${old.id}`);
+    await stop(old);
+  };
+  const next = kept(await createEnsembleNode({ ...options(home, self), releaseTimeout: 60_000, logger }));
+  expect(next.id).toBe(old.id);
 });
 
 test('a server that has lost its disk replaces itself under a new id', async () => {

@@ -37,6 +37,7 @@ const RANKS: Readonly<Record<string, number>> = {
   replica: 8,
   port: 9,
   node: 10,
+  fleet: 11,
   thread: 11,
   archive: 11,
   config: 11,

@@ -1,27 +1,32 @@
 import * as fs from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { MembershipStore } from '../../node/join.ts';
-import { CONFIG_FILE, PROPOSED_ID_FILE, readServerId } from '../../storage/layout.ts';
+import { CONFIG_FILE, IDENTITY_FILE, LOCK_FILE, PROPOSED_ID_FILE, readServerId } from '../../storage/layout.ts';
 import { storageError } from '../../storage/storage-error.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
+import { parseIdentity } from '../../zab/identity.ts';
 import { renameFile } from '../disk/busy-files.ts';
+import { takeLock } from '../disk/process-lock.ts';
 
 /** The id and membership that an earlier run stored in a data directory. As in ZooKeeper, the id is in `myid`. */
 export function membershipStore(dataDir: string): MembershipStore {
   const myid = join(dataDir, 'myid');
   const proposed = join(dataDir, PROPOSED_ID_FILE);
   const proposeId = async (id: number): Promise<void> => {
-    if (readServerId(await textOf(proposed)) !== id) await writeFile(proposed, `${id}\n`, { flush: true }).catch(fail);
+    if (readServerId(await textOf(proposed)) !== id) await writeDurably(proposed, `${id}\n`).catch(fail);
   };
   return {
     async read() {
+      if (fs.existsSync(dataDir)) await checkUnlocked(dataDir).catch(fail);
       const text = await textOf(join(dataDir, CONFIG_FILE));
       const servers = serversIn(text);
       const version = versionOf(text);
       const members = servers === null || version === undefined ? undefined : { version, servers };
-      return { id: readServerId(await textOf(myid)), proposedId: readServerId(await textOf(proposed)), members };
+      const [identity] = (await textOf(join(dataDir, 'version-2', IDENTITY_FILE))).split('\n');
+      const ids = { id: readServerId(await textOf(myid)), proposedId: readServerId(await textOf(proposed)) };
+      return { ...ids, members, isAlone: parseIdentity(identity)?.isAlone };
     },
     proposeId,
     async commitId(id) {
@@ -29,6 +34,25 @@ export function membershipStore(dataDir: string): MembershipStore {
       await promisify(renameFile)(fs, proposed, myid).catch(fail);
     },
   };
+}
+
+function checkUnlocked(dataDir: string): Promise<void> {
+  return new Promise((resolve, reject) =>
+    takeLock(`${dataDir}/${LOCK_FILE}`, (error, unlock) =>
+      unlock === undefined ? reject(error) : unlock(() => resolve()),
+    ),
+  );
+}
+
+/** `writeFile` ignores its `flush` option before Node.js 20.10. */
+async function writeDurably(path: string, text: string): Promise<void> {
+  const file = await open(path, 'w');
+  try {
+    await file.writeFile(text);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
 }
 
 /** Empty if there is no such file. */

@@ -1,0 +1,43 @@
+/**
+ * Not part of the public API: use `FleetOptions`, which includes these options.
+ *
+ * @internal
+ */
+export interface FleetSettings {
+  /**
+   * Where the copies are: a DNS name that resolves to all of them, a list of `host` or `host:port` as an array or
+   * separated by commas, or a function that returns such a list. It is consulted repeatedly.
+   */
+  readonly discover:
+    | string
+    | readonly string[]
+    | (() => string | readonly string[] | Promise<string | readonly string[]>);
+  /** The name of the application. Copies with different names refuse each other. @default 'default' */
+  readonly name?: string;
+  /** How many copies vote, from 1 to 15. The others are observers. @default 3 */
+  readonly voters?: number;
+  /**
+   * Authenticates the copies to each other. Use a long random string.
+   *
+   * @default none, which lets any process that reaches the ports join, and causes a warning
+   */
+  readonly secret?: string;
+  /** Holds the id of this copy and its data. Every copy needs a directory of its own. */
+  readonly dataDir: string;
+  /**
+   * The address at which the other copies reach this one.
+   *
+   * @default the discovered address that leads to this copy, or else the source address that other copies see
+   */
+  readonly host?: string;
+  /**
+   * The discovery port. The next two ports are the quorum port and the election port.
+   *
+   * @default the port in `discover`, or 2880
+   */
+  readonly port?: number;
+  /** How long a member can be down before it is replaced or removed, in ms. @default 5000 */
+  readonly replaceAfter?: number;
+  /** Cancels the start and stops the server. */
+  readonly signal?: AbortSignal;
+}

@@ -1,0 +1,113 @@
+import type { ServerSpec } from '../api/members.ts';
+import type { EnsembleNode } from '../api/node.ts';
+import type { Guided } from '../replica/guidance.ts';
+import type { Clock } from '../seams/clock.ts';
+import type { Logger } from '../seams/logger.ts';
+import { asError } from '../util/assert.ts';
+import { LogThrottle } from '../util/log-throttle.ts';
+import type { ResolvedFleet } from './options.ts';
+import type { Peers } from './peers.ts';
+import { type Change, type CopyHealth, type FleetView, failuresTolerated, nextChange } from './policy.ts';
+import { specOf } from './status.ts';
+import { Wakeup } from './wakeup.ts';
+
+/** How often the leader looks at its learners, in ms. */
+const PERIOD = 100;
+/** The delay after a reconfiguration has failed, in ms. */
+const RETRY_DELAY = 500;
+
+export interface AutopilotHost {
+  readonly fleet: ResolvedFleet;
+  readonly node: EnsembleNode;
+  readonly replica: Guided;
+  readonly peers: Peers;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** The leader's own entry, and whether it is shutting down. */
+  self(): { readonly spec: ServerSpec | undefined; readonly isLeaving: boolean };
+  /** `failuresTolerated` has changed. */
+  changed(): void;
+}
+
+/** Observes the learners during one term of a leader, and carries out the changes of the policy, one at a time. */
+export class Autopilot {
+  failuresTolerated = 0;
+  readonly #host: AutopilotHost;
+  readonly #wakeup: Wakeup;
+  readonly #stop = new AbortController();
+  readonly #throttle = new LogThrottle();
+  /** Whether each copy is up, and since when, in monotonic ms. */
+  readonly #states = new Map<number, { readonly isUp: boolean; readonly since: number }>();
+  /** When the next change can start; Infinity while one is in flight. */
+  #changeAt = 0;
+
+  constructor(host: AutopilotHost) {
+    this.#host = host;
+    this.#wakeup = new Wakeup(host.clock);
+    this.failuresTolerated = failuresTolerated(this.#view());
+    void this.#run();
+  }
+
+  stop(): void {
+    this.#stop.abort();
+    this.#wakeup.notify();
+  }
+
+  async #run(): Promise<void> {
+    for (await this.#wakeup.wait(0); !this.#stop.signal.aborted; await this.#wakeup.wait(PERIOD)) {
+      const view = this.#view();
+      const change = this.#host.clock.now() < this.#changeAt ? null : nextChange(view);
+      if (change !== null) void this.#apply(change);
+      const before = this.failuresTolerated;
+      this.failuresTolerated = failuresTolerated(view);
+      if (this.failuresTolerated !== before) this.#host.changed();
+    }
+  }
+
+  /** The change is conditional on the membership from which it was computed, and is abandoned when the term ends. */
+  async #apply({ servers, reason }: Change): Promise<void> {
+    const { node, clock, logger } = this.#host;
+    const { signal } = this.#stop;
+    this.#changeAt = Number.POSITIVE_INFINITY;
+    logger('info', `autopilot: ${reason}`, { server: node.id });
+    try {
+      await node.reconfigure({ servers }, { version: node.members.version, signal });
+      this.#changeAt = 0;
+      this.#wakeup.notify();
+    } catch (error) {
+      this.#changeAt = clock.now() + RETRY_DELAY;
+      const { message } = asError(error);
+      if (!signal.aborted && this.#throttle.admits(message, clock.now()))
+        logger('warn', `autopilot: ${reason} failed, and will be retried: ${message}`, { server: node.id });
+    }
+  }
+
+  #view(): FleetView {
+    const { fleet, node, replica, peers, clock } = this.#host;
+    const { servers: members } = node.members;
+    const learners = new Map(replica.healthyLearners.map((learner) => [learner.id, learner]));
+    const now = clock.now();
+    const copies: CopyHealth[] = [{ id: node.id, isUp: true, duration: 0, isFollower: true, ...this.#host.self() }];
+    for (const id of new Set([...members.map((server) => server.id), ...learners.keys(), ...this.#states.keys()])) {
+      if (id === node.id) continue;
+      const isUp = learners.has(id);
+      const before = this.#states.get(id);
+      const state = before?.isUp === isUp ? before : { isUp, since: now };
+      const duration = now - state.since;
+      if (isUp || duration < fleet.replaceAfter || members.some((server) => server.id === id))
+        this.#states.set(id, state);
+      else this.#states.delete(id);
+      const peer = peers.get(id);
+      copies.push({
+        id,
+        isUp,
+        duration,
+        isFollower: learners.get(id)?.isFollower === true,
+        isLeaving: peer?.status.isLeaving === true,
+        spec: peer && specOf(id, peer.address, peer.status.client),
+      });
+    }
+    const { voters, replaceAfter, stableAfter } = fleet;
+    return { leaderId: node.id, members, copies, voters, replaceAfter, stableAfter };
+  }
+}

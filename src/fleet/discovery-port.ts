@@ -1,0 +1,85 @@
+import type { Logger } from '../seams/logger.ts';
+import type { ByteSocket, Listener, SocketHandler } from '../seams/sockets.ts';
+import { portUnavailable } from '../transport/open-port.ts';
+import { LogThrottle } from '../util/log-throttle.ts';
+import { Exchange, type ExchangeParts } from './exchange.ts';
+import { type Address, type CopyStatus, formatAddress } from './status.ts';
+
+/** The maximum number of incoming connections. Beyond it, the oldest is closed. */
+const MAX_CONNECTIONS = 256;
+
+/** Returns the response to a request from the address `source`. */
+export type Responder = (request: CopyStatus, source: string) => CopyStatus;
+
+/** The port on which a copy exchanges its status with the others. */
+export class DiscoveryPort {
+  /** Connections are refused until it is set. */
+  responder: Responder | null = null;
+  readonly #parts: ExchangeParts;
+  readonly #logger: Logger;
+  readonly #incoming = new Set<Exchange>();
+  readonly #outgoing = new Set<Exchange>();
+  readonly #throttle = new LogThrottle();
+  #listener: Listener | undefined;
+  #isClosed = false;
+
+  constructor(parts: ExchangeParts, logger: Logger) {
+    this.#parts = parts;
+    this.#logger = logger;
+  }
+
+  /** Rejects with PORT_UNAVAILABLE. */
+  listen(address: Address): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const listening = (error: Error | null, listener?: Listener): void => {
+        this.#listener = listener;
+        if (error === null) resolve();
+        else
+          reject(
+            portUnavailable(formatAddress(address), error, '. Check the options host, listenHost, port and discover'),
+          );
+      };
+      const failed = (reason: string): void => this.#logRefusal(reason, reason);
+      this.#parts.sockets.listen(address.host, address.port, (socket) => this.#accept(socket), listening, failed);
+    });
+  }
+
+  /** Resolves with the status of the copy at `address`, or with the reason why there is none. */
+  query(address: Address, request: () => CopyStatus): Promise<CopyStatus | string> {
+    return new Promise((resolve) => {
+      if (this.#isClosed) return resolve('this copy has stopped');
+      const exchange = Exchange.dial(this.#parts, address, request, resolve, () => this.#outgoing.delete(exchange));
+      this.#outgoing.add(exchange);
+    });
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true;
+    for (const exchange of [...this.#incoming, ...this.#outgoing]) exchange.close('this copy has stopped');
+    const listener = this.#listener;
+    this.#listener = undefined;
+    return new Promise((resolve) => (listener === undefined ? resolve() : listener.close(resolve)));
+  }
+
+  #accept(socket: ByteSocket): SocketHandler {
+    // On a dual-stack port, IPv4 addresses have this prefix.
+    const source = socket.remote.slice(0, socket.remote.lastIndexOf(':')).replace(/^::ffff:/, '');
+    const received = (request: CopyStatus | string): void => {
+      if (typeof request === 'string') {
+        if (exchange.isRejected) this.#logRefusal(source, `${source}: ${request}`);
+      } else if (this.responder === null) exchange.close('');
+      else exchange.respond(this.responder(request, source));
+    };
+    const exchange = Exchange.accept(this.#parts, socket, received, () => this.#incoming.delete(exchange));
+    const [oldest] = this.#incoming;
+    if (this.#incoming.size >= MAX_CONNECTIONS) oldest.close('too many connections');
+    this.#incoming.add(exchange);
+    if (this.#isClosed) exchange.close('');
+    return exchange;
+  }
+
+  #logRefusal(kind: string, reason: string): void {
+    if (this.#throttle.admits(kind, this.#parts.clock.now()))
+      this.#logger('warn', 'refused a connection to the discovery port', { reason });
+  }
+}

@@ -1,0 +1,135 @@
+import type { SaslLogin } from '../auth/sasl-client.ts';
+import { Timer } from '../client/timer.ts';
+import type { Clock } from '../seams/clock.ts';
+import type { Random } from '../seams/random.ts';
+import type { ByteSocket, SocketHandler, Sockets } from '../seams/sockets.ts';
+import { QuorumHandshake } from '../transport/quorum-handshake.ts';
+import { readUtf8 } from '../util/bytes.ts';
+import { FrameInput } from '../wire/frame-input.ts';
+import { JuteWriter } from '../wire/jute.ts';
+import { type Address, type CopyStatus, isCopyStatus, parseJson } from './status.ts';
+
+/** The time limit of a whole exchange, in ms. */
+const TIMEOUT = 4000;
+const MAX_MESSAGE_BYTES = 1 << 20;
+
+export interface ExchangeParts {
+  readonly sockets: Sockets;
+  readonly clock: Clock;
+  readonly random: Random;
+  /** The name and the secret of the fleet. */
+  readonly login: SaslLogin;
+}
+
+/** Called once, with the other copy's status or with the reason for the failure. */
+type Result = (result: CopyStatus | string) => void;
+
+/** One connection to a discovery port: mutual authentication, and then one status in each direction. */
+export class Exchange implements SocketHandler {
+  /** Whether authentication has failed. */
+  isRejected = false;
+  readonly #parts: ExchangeParts;
+  readonly #released: () => void;
+  readonly #timer: Timer;
+  readonly #input = new FrameInput();
+  #socket!: ByteSocket;
+  #sasl: QuorumHandshake | null = null;
+  #request: (() => CopyStatus) | null = null;
+  #done: Result | null;
+
+  private constructor(parts: ExchangeParts, done: Result, released: () => void) {
+    this.#released = released;
+    this.#parts = parts;
+    this.#done = done;
+    this.#timer = new Timer(parts.clock);
+    this.#timer.set(TIMEOUT, () => this.close(`no response within ${TIMEOUT} ms`));
+  }
+
+  /** Sends `request` to another copy. `released` is called when the connection is closed. */
+  static dial(
+    parts: ExchangeParts,
+    { host, port }: Address,
+    request: () => CopyStatus,
+    done: Result,
+    released: () => void,
+  ): Exchange {
+    const exchange = new Exchange(parts, done, released);
+    exchange.#request = request;
+    exchange.#socket = parts.sockets.connect(host, port, exchange);
+    return exchange;
+  }
+
+  /** Reads a request. If `done` gets a status, it must call {@link respond}. */
+  static accept(parts: ExchangeParts, socket: ByteSocket, done: Result, released: () => void): Exchange {
+    const { login, random } = parts;
+    const exchange = new Exchange(parts, done, released);
+    const auth = { login, users: new Map([[login.username, login.password]]), isRequired: true, random };
+    exchange.#socket = socket;
+    exchange.#sasl = QuorumHandshake.accept(socket, auth, exchange.#authenticated);
+    return exchange;
+  }
+
+  respond(status: CopyStatus): void {
+    this.#send(status);
+    this.#socket.end();
+  }
+
+  close(reason: string): void {
+    this.#timer.clear();
+    this.#socket.destroy();
+    this.#released();
+    this.#finish(reason);
+  }
+
+  opened(): void {
+    this.#sasl = QuorumHandshake.dial(this.#socket, this.#parts.login, this.#parts.random, this.#authenticated);
+  }
+
+  data(chunk: Uint8Array): void {
+    if (this.#done === null) return;
+    if (this.#sasl !== null) return this.#sasl.data(chunk);
+    const input = this.#input;
+    input.push(chunk);
+    const size = input.length < 4 ? 0 : input.peekInt(0);
+    if (size < 0 || size > MAX_MESSAGE_BYTES) return this.close(`its message exceeds ${MAX_MESSAGE_BYTES} bytes`);
+    if (input.length < 4 + size) return input.keep();
+    const status = parseJson(readUtf8(input.buf, input.pos + 4, input.pos + 4 + size));
+    if (!isCopyStatus(status)) return this.close('its message is not a valid status');
+    this.#finish(status);
+    if (this.#request !== null) this.close('');
+  }
+
+  ended(): void {
+    this.closed('');
+  }
+
+  closed(reason: string): void {
+    const failure = this.#sasl?.failure ?? null;
+    if (failure !== null) this.#reject(failure);
+    else this.close(reason || 'it closed the connection: it is stopping, is not a copy, or has other TLS options');
+  }
+
+  readonly #authenticated = (error: string | null, rest: Uint8Array): void => {
+    this.#sasl = null;
+    if (error !== null) return this.#reject(error);
+    if (this.#request !== null) this.#send(this.#request());
+    this.data(rest);
+  };
+
+  #reject(cause: string): void {
+    this.isRejected = true;
+    this.close(`authentication failed, so check the options name and secret: ${cause}`);
+  }
+
+  #send(status: CopyStatus): void {
+    const writer = new JuteWriter(1024);
+    writer.string(JSON.stringify(status));
+    this.#socket.write(writer.copy());
+  }
+
+  #finish(result: CopyStatus | string): void {
+    const done = this.#done;
+    this.#done = null;
+    done?.(result);
+  }
+}

@@ -1,0 +1,83 @@
+import type { FleetSettings } from '../api/fleet-settings.ts';
+import { ZabError } from '../model/errors.ts';
+import type { Warn } from '../session/option-rules.ts';
+import { badOption, integerOption } from '../session/options.ts';
+import { asError } from '../util/assert.ts';
+import { isLoopback, parseList } from './discovery.ts';
+import { type Address, formatAddress, isHost, MAX_PORT, PORTS_PER_COPY } from './status.ts';
+
+const DEFAULT_PORT = 2880;
+/** A replacement needs the old and the new voters together, and more would only slow down every write. */
+const MAX_VOTERS = 15;
+const MAX_STABLE_AFTER = 1000;
+
+/** Where a copy can listen. Without `host` it listens on all addresses, and finds out which one the others use. */
+export interface Slot {
+  readonly host: string | undefined;
+  readonly port: number;
+}
+
+/** {@link FleetSettings} after validation, with every default filled in. Times are in ms. */
+export interface ResolvedFleet {
+  readonly discover: FleetSettings['discover'];
+  readonly name: string;
+  readonly secret: string;
+  readonly voters: number;
+  /** The copy takes the first that is free. */
+  readonly slots: readonly Slot[];
+  /** The port of discovered addresses that have none. */
+  readonly defaultPort: number;
+  readonly replaceAfter: number;
+  readonly stableAfter: number;
+}
+
+/** Validates the options of a fleet. Throws BAD_OPTIONS. */
+export function resolveFleet(settings: FleetSettings, warn: Warn): ResolvedFleet {
+  const { discover, name = 'default', secret, host } = settings;
+  if (!/^[\w.-]{1,100}$/.test(name)) throw badOption('name', 'must have 1 to 100 letters, digits, _, - or .', name);
+  if (secret === '') throw new ZabError('BAD_OPTIONS', 'option secret: must not be empty');
+  if (host !== undefined && (!isHost(host) || /^[0.:]+$/.test(host) || host.split(':').length === 2))
+    throw badOption('host', 'must be a name or an address, without a port, at which others reach this copy', host);
+  const defaultPort = integerOption('port', settings.port ?? DEFAULT_PORT, 1, MAX_PORT);
+  const replaceAfter = integerOption('replaceAfter', settings.replaceAfter ?? 5000, 100);
+  const slots = slotsOf(settings, typeof discover === 'function' ? [] : listed(discover, defaultPort), defaultPort);
+  if (secret === undefined && !slots.every((slot) => isLoopback(slot.host ?? '')))
+    warn('option secret is not set, so any process that reaches this copy can join its ensemble');
+  return {
+    discover,
+    name,
+    // SASL needs a password.
+    secret: secret ?? name,
+    voters: integerOption('voters', settings.voters ?? 3, 1, MAX_VOTERS),
+    slots,
+    defaultPort,
+    replaceAfter,
+    stableAfter: Math.min(replaceAfter, MAX_STABLE_AFTER),
+  };
+}
+
+function listed(list: string | readonly string[], port: number): readonly Address[] {
+  try {
+    const addresses = parseList(list, port);
+    if (addresses.length === 0) throw new RangeError('must name at least one host');
+    for (const a of addresses) {
+      const b = addresses.find(({ host, port }) => host === a.host && port > a.port && port < a.port + PORTS_PER_COPY);
+      if (b === undefined) continue;
+      const both = `${formatAddress(a)} and ${formatAddress(b)}`;
+      throw new RangeError(`${both} overlap, because each copy uses ${PORTS_PER_COPY} consecutive ports`);
+    }
+    return addresses;
+  } catch (error) {
+    throw new ZabError('BAD_OPTIONS', `option discover: ${asError(error).message}`);
+  }
+}
+
+/** Copies that share a machine need different addresses or ports, so each takes one entry of the list. */
+function slotsOf({ host, port }: FleetSettings, addresses: readonly Address[], defaultPort: number): readonly Slot[] {
+  const isOneMachine = addresses.length > 0 && addresses.every((address) => isLoopback(address.host));
+  const isOnePort = addresses.every((address) => address.port === addresses[0].port);
+  const own = addresses.filter((a) => (host ?? a.host) === a.host && (port ?? a.port) === a.port);
+  if (own.length > 0 && (isOneMachine || !isOnePort))
+    return own.map((a) => ({ host: a.host === 'localhost' ? '127.0.0.1' : a.host, port: a.port }));
+  return [{ host, port: port ?? (isOnePort ? addresses[0]?.port : undefined) ?? defaultPort }];
+}

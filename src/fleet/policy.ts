@@ -1,0 +1,180 @@
+import type { ServerSpec } from '../api/members.ts';
+
+/* The autopilot's decisions, as pure functions of what the leader knows. */
+
+/** A voter without a replacement is removed only if this many remain. With fewer, a failure would stop the ensemble. */
+const MIN_VOTERS = 3;
+
+/** The state of a member, or of a copy that follows the leader without being one. */
+export interface CopyHealth {
+  readonly id: number;
+  /** Whether it is the leader, or a synchronised learner that responds. */
+  readonly isUp: boolean;
+  /** How long `isUp` has had its value, in ms. */
+  readonly duration: number;
+  /** Whether it acknowledges proposals: false for an observer. */
+  readonly isFollower: boolean;
+  /** Whether it has announced its shutdown. */
+  readonly isLeaving: boolean;
+  /** Its current addresses, if known. */
+  readonly spec?: ServerSpec;
+}
+
+export interface FleetView {
+  readonly leaderId: number;
+  readonly members: readonly ServerSpec[];
+  /** Contains at least the members. */
+  readonly copies: readonly CopyHealth[];
+  /** The target number of voters. */
+  readonly voters: number;
+  /** How long a member is down before it counts as dead, in ms. */
+  readonly replaceAfter: number;
+  /** How long a copy is up before it can get a vote, in ms. */
+  readonly stableAfter: number;
+}
+
+/** The next membership, and the reason for the log. */
+export interface Change {
+  readonly servers: readonly ServerSpec[];
+  readonly reason: string;
+}
+
+/** How many more voters can fail before the quorum is lost. */
+export const failuresTolerated = (view: FleetView): number => Math.max(0, marginOf(view.members, view));
+
+/**
+ * The most urgent change after which the connected followers still form a quorum; null if there is nothing to do. It
+ * adds at most one member or voter, removes at most one, and updates the addresses of members that have moved.
+ */
+export function nextChange(view: FleetView): Change | null {
+  for (const { servers, reason } of candidateChanges(view)) {
+    const next = relocated(servers, view);
+    const isSame = next.length === view.members.length && next.every((server) => view.members.includes(server));
+    if (!isSame && marginOf(next, view) >= 0 && !next.some((server) => collides(server, next)))
+      return { servers: next, reason };
+  }
+  return null;
+}
+
+function* candidateChanges(view: FleetView): Generator<Change> {
+  const { members, copies } = view;
+  const voters = copies.filter(({ id }) => has(members.filter(isVoter), id));
+  const others = copies.filter((copy) => !voters.includes(copy));
+  const spares = others.filter(({ isUp, isLeaving, spec }) => isUp && !isLeaving && spec !== undefined);
+  spares.sort((a, b) => b.duration - a.duration || a.id - b.id);
+  yield* voterChanges(view, voters, spares);
+  yield { servers: members, reason: 'updating the addresses of members that have moved' };
+  for (const copy of others) {
+    if (has(members, copy.id) && isGone(copy, view))
+      yield { servers: without(members, copy), reason: `removing observer ${copy.id}, which ${stateOf(copy)}` };
+  }
+  // A new copy reports that it is ready once it is a member, so it is not admitted while its vote might be needed.
+  if (voters.length < view.voters || voters.some(({ isUp, isLeaving }) => !isUp || isLeaving)) return;
+  for (const copy of spares) {
+    if (!has(members, copy.id))
+      yield { servers: withRole(members, copy, 'observer'), reason: `adding server ${copy.id} as an observer` };
+  }
+}
+
+function* voterChanges(view: FleetView, voters: CopyHealth[], spares: CopyHealth[]): Generator<Change> {
+  const { members, leaderId } = view;
+  const gone = voters.filter((voter) => isGone(voter, view));
+  const stable = spares.filter(({ duration }) => duration >= view.stableAfter);
+  if (voters.length > view.voters) {
+    for (const voter of gone) yield removal(members, voter);
+    const rank = ({ id, isUp }: CopyHealth): number => (id === leaderId ? 2 : isUp ? 1 : 0);
+    for (const voter of [...voters].sort((a, b) => rank(a) - rank(b)))
+      yield { servers: withRole(members, voter, 'observer'), reason: `demoting voter ${voter.id}, which is surplus` };
+    return;
+  }
+  for (const voter of gone) {
+    // A voter that is shutting down cannot wait for a spare to prove stable.
+    for (const spare of voter.isLeaving ? spares : stable) {
+      const reason = `replacing voter ${voter.id}, which ${stateOf(voter)}, with server ${spare.id}`;
+      yield { servers: withRole(without(members, voter), spare, 'participant'), reason };
+    }
+  }
+  const isShort = voters.length < view.voters;
+  for (const spare of isShort ? stable : [])
+    yield { servers: withRole(members, spare, 'participant'), reason: `promoting server ${spare.id} to a voter` };
+  // With one voter, the next quorum depends on the spare, and an observer cannot acknowledge its own promotion. Once it
+  // is not a member, it reconnects as a follower.
+  const isReconnecting = view.copies.some(({ id, isLeaving }) => !has(members, id) && !isLeaving);
+  if (voters.length === 1 && (isShort || gone.length > 0) && !isReconnecting) {
+    for (const spare of spares)
+      yield { servers: without(members, spare), reason: `removing observer ${spare.id}, to add it as a voter` };
+  }
+  if (voters.length > MIN_VOTERS && spares.length === 0) for (const voter of gone) yield removal(members, voter);
+}
+
+/** Whether a member is shutting down, has been down for long, or is down and has lost its address to another copy. */
+function isGone({ id, isUp, duration, isLeaving }: CopyHealth, view: FleetView): boolean {
+  if (isUp || isLeaving) return isLeaving;
+  const running = view.copies.flatMap((copy) => (copy.isUp && copy.spec !== undefined ? [copy.spec] : []));
+  const isDisplaced = view.members.some((member) => member.id === id && collides(member, running));
+  return duration >= (isDisplaced ? view.stableAfter : view.replaceAfter);
+}
+
+/** Gives the running members their current addresses, unless the entry of another member would still have them. */
+function relocated(servers: readonly ServerSpec[], { copies }: FleetView): readonly ServerSpec[] {
+  const moves = new Map<number, ServerSpec>();
+  for (const server of servers) {
+    const spec = copies.find(({ id, isUp }) => id === server.id && isUp)?.spec;
+    if (spec !== undefined && addressesOf(spec) !== addressesOf(server))
+      moves.set(server.id, { ...spec, role: server.role });
+  }
+  for (;;) {
+    const next = servers.map((server) => moves.get(server.id) ?? server);
+    const blocked = [...moves.values()].find((server) => collides(server, next));
+    if (blocked === undefined) return next;
+    moves.delete(blocked.id);
+  }
+}
+
+/** By how many the connected followers exceed a quorum of `servers`. */
+function marginOf(servers: readonly ServerSpec[], { copies }: FleetView): number {
+  const voters = servers.filter(isVoter);
+  const present = copies.filter(({ id, isUp, isFollower }) => isUp && isFollower && has(voters, id));
+  return present.length - (Math.floor(voters.length / 2) + 1);
+}
+
+/** Whether another of `servers` uses one of this server's ports. */
+function collides({ id, host, quorumPort, electionPort }: ServerSpec, servers: readonly ServerSpec[]): boolean {
+  const isOwn = (port: number): boolean => port === quorumPort || port === electionPort;
+  return servers.some(
+    (other) => other.id !== id && other.host === host && (isOwn(other.quorumPort) || isOwn(other.electionPort)),
+  );
+}
+
+const addressesOf = ({ host, quorumPort, electionPort, client }: ServerSpec): string =>
+  [host, quorumPort, electionPort, client?.host, client?.port].join();
+
+const isVoter = ({ role }: ServerSpec): boolean => role !== 'observer';
+
+const has = (servers: readonly ServerSpec[], id: number): boolean => servers.some((server) => server.id === id);
+
+const without = (servers: readonly ServerSpec[], { id }: CopyHealth): ServerSpec[] =>
+  servers.filter((server) => server.id !== id);
+
+function withRole(servers: readonly ServerSpec[], copy: CopyHealth, role: ServerSpec['role']): ServerSpec[] {
+  const entry = servers.find(({ id }) => id === copy.id) ?? (copy.spec as ServerSpec);
+  return [...without(servers, copy), { ...entry, role }];
+}
+
+const stateOf = ({ isLeaving, duration }: CopyHealth): string =>
+  isLeaving ? 'is shutting down' : `has been down for ${Math.round(duration)} ms`;
+
+const removal = (members: readonly ServerSpec[], voter: CopyHealth): Change => ({
+  servers: without(members, voter),
+  reason: `removing voter ${voter.id}, which ${stateOf(voter)}`,
+});
+
+/**
+ * Whether the autopilot can be expected to remove a member that announces its shutdown. `staying` are the other copies
+ * that have not announced theirs.
+ */
+export function isDispensable(id: number, members: readonly ServerSpec[], staying: readonly number[]): boolean {
+  const voters = members.filter(isVoter);
+  if (!has(voters, id)) return has(members, id);
+  return voters.length > MIN_VOTERS || staying.some((other) => !has(voters, other));
+}

@@ -1,0 +1,117 @@
+import type { ServerSpec } from '../api/members.ts';
+import { MAX_SERVER_ID } from '../session/session-id.ts';
+import { serversIn, versionOf } from '../zab/ensemble-config.ts';
+import { isEnsembleId } from '../zab/identity.ts';
+import type { BallotState, EnsembleInfo } from './ballots.ts';
+
+/* The messages of the discovery port (docs/internals/protocol/discovery.md). */
+
+/** The number of consecutive ports that a copy uses: for discovery, the quorum and elections. */
+export const PORTS_PER_COPY = 3;
+export const MAX_PORT = 65536 - PORTS_PER_COPY;
+
+/** The address of a discovery port. */
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** What a copy reports about itself. */
+export interface CopyState extends BallotState {
+  /** Set once it belongs to an ensemble. */
+  readonly ensemble?: EnsembleInfo;
+  /** Set while it is the leader. */
+  readonly leader?: { readonly failuresTolerated: number };
+  readonly isLeaving?: boolean;
+  readonly client?: Address;
+}
+
+/** A request, or a response. */
+export interface CopyStatus extends CopyState {
+  /** A random number that identifies the process. */
+  readonly run: number;
+  /** Orders the messages of one run. */
+  readonly seq: number;
+  /** Undefined until the copy knows its own address. */
+  readonly host?: string;
+  readonly port: number;
+  /** The addresses that it knows, each with the ms since it was last discovered or reached. */
+  readonly known: readonly (Address & { readonly age: number })[];
+  /** In a response: the source address of the request. */
+  readonly source?: string;
+}
+
+/** The entry of a copy in the configuration. */
+export const specOf = (id: number, { host, port }: Address, client?: Address): ServerSpec => ({
+  id,
+  host,
+  quorumPort: port + 1,
+  electionPort: port + 2,
+  ...(client && { client }),
+});
+
+export const addressOf = ({ host, quorumPort }: ServerSpec): Address => ({ host, port: quorumPort - 1 });
+
+export const formatAddress = ({ host, port }: Address): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
+
+type Check = (value: unknown) => boolean;
+
+const integer =
+  (min: number, max = Number.MAX_SAFE_INTEGER): Check =>
+  (value) =>
+    Number.isInteger(value) && (value as number) >= min && (value as number) <= max;
+
+const optional =
+  (check: Check): Check =>
+  (value) =>
+    value === undefined || check(value);
+
+const shape =
+  (checks: Readonly<Record<string, Check>>): Check =>
+  (value) =>
+    typeof value === 'object' &&
+    value !== null &&
+    Object.entries(checks).every(([name, check]) => check((value as Record<string, unknown>)[name]));
+
+/** Excludes the characters that would change the meaning of a configuration line. */
+export const isHost: Check = (value) => typeof value === 'string' && /^[\w.:%-]{1,255}$/.test(value);
+
+const isFlag: Check = (value) => typeof value === 'boolean';
+const isId = integer(0, MAX_SERVER_ID);
+const isPort = integer(1, MAX_PORT);
+const isConfig: Check = (text) => typeof text === 'string' && serversIn(text) !== null && versionOf(text) !== undefined;
+const isEnsemble = shape({ id: isEnsembleId, config: isConfig });
+const isBallot = shape({ round: integer(1), by: isId });
+const isKnown = shape({ host: isHost, port: isPort, age: integer(0) });
+
+const STATE = {
+  id: isId,
+  promised: optional(isBallot),
+  accepted: optional(shape({ ballot: isBallot, plan: isEnsemble })),
+  ensemble: optional(isEnsemble),
+};
+
+export const isCopyState = shape(STATE) as (value: unknown) => value is CopyState;
+
+/** Unknown fields are allowed, for later releases. */
+export const isCopyStatus = shape({
+  ...STATE,
+  leader: optional(shape({ failuresTolerated: integer(0) })),
+  isLeaving: optional(isFlag),
+  client: optional(shape({ host: isHost, port: integer(1, 65535) })),
+  run: integer(0),
+  seq: integer(0),
+  host: optional(isHost),
+  port: isPort,
+  known: (list) => Array.isArray(list) && list.every(isKnown),
+  source: optional(isHost),
+}) as (value: unknown) => value is CopyStatus;
+
+/** Undefined if the text is not JSON. */
+export function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

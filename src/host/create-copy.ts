@@ -1,0 +1,101 @@
+import type { FleetSettings } from '../api/fleet-settings.ts';
+import type { EnsembleNode } from '../api/node.ts';
+import { type CopyHost, startCopy } from '../fleet/copy.ts';
+import { resolveFleet } from '../fleet/options.ts';
+import { ZabError } from '../model/errors.ts';
+import { clientOf, type DiscoveredOptions } from '../node/join.ts';
+import { systemClock, systemRandom } from '../seams/system-clock.ts';
+import type { Warn } from '../session/option-rules.ts';
+import { buildNode } from './build-node.ts';
+import { type AnyOptions, checkedNodeOptions } from './defaults.ts';
+import { nodeFileSystem } from './disk/file-system.ts';
+import { quorumSockets } from './net/quorum-sockets.ts';
+import type { EnsembleNodeOptions } from './options.ts';
+
+/**
+ * Options of `createEnsembleNode` for identical copies that form one ensemble. Four options have other defaults here:
+ * `selfRepair` is true, `leaderTimeout` is 1000 (600 with `thread`), `releaseTimeout` is 60000, and sessions have
+ * `transparentFailover`.
+ */
+export interface FleetOptions
+  extends Omit<EnsembleNodeOptions, DiscoveredOptions | 'dataDir' | 'transport' | 'quorumSasl' | 'autocreate'>,
+    FleetSettings {}
+
+/**
+ * Options of `createEnsembleNode` for a single server, for development. As with {@link FleetOptions}, `releaseTimeout`
+ * is 60000 by default, and sessions have `transparentFailover`.
+ */
+export interface SingleServerOptions extends Omit<EnsembleNodeOptions, DiscoveredOptions | 'transport'> {
+  /** Not available: with `id` and `servers`, the call returns a node that has not started. */
+  readonly servers?: undefined;
+}
+
+const RELEASE_TIMEOUT = 60_000;
+/** Without a thread, the timeout must also cover the pauses of the application. */
+const LEADER_TIMEOUT = { thread: 600, shared: 1000 };
+
+/** The options that only a fleet has. */
+export const FLEET_ONLY = ['name', 'voters', 'secret', 'host', 'port', 'replaceAfter'] as const;
+
+/** The options that a fleet determines, with what to use instead. */
+const NOT_WITH_DISCOVER: Readonly<Partial<Record<keyof AnyOptions, string>>> = {
+  id: 'each copy generates its id',
+  servers: 'the autopilot determines the members',
+  configVersion: 'the autopilot determines the members',
+  join: 'list those servers in discover',
+  self: 'use host and port',
+  standalone: 'omit discover for a single server',
+  standaloneEnabled: 'omit discover for a single server',
+  transport: 'the copies connect over TCP',
+  quorumSasl: 'use secret',
+  autocreate: 'set ensembleId to prevent a new ensemble',
+};
+
+/** The entry of a server that opens no port for other servers. */
+const SOLE_SERVER = { id: 1, host: '127.0.0.1', quorumPort: 2888, electionPort: 3888 };
+
+export async function createCopy(given: FleetOptions, warn: Warn): Promise<EnsembleNode> {
+  for (const [option, advice] of Object.entries(NOT_WITH_DISCOVER)) {
+    if ((given as AnyOptions)[option as keyof AnyOptions] !== undefined)
+      throw new ZabError('BAD_OPTIONS', `option ${option}: not available with discover: ${advice}`);
+  }
+  const checked = checkedNodeOptions(given, warn);
+  const { discover, name, voters, secret, host, port, replaceAfter, signal, ...rest } = checked;
+  const { dataDir, storage, thread = false } = rest;
+  if (!dataDir)
+    throw new ZabError('BAD_OPTIONS', 'option dataDir: required with discover, to store the id of this copy');
+  const fleet = resolveFleet({ discover, name, voters, secret, host, port, replaceAfter, dataDir }, warn);
+  const options = {
+    selfRepair: storage === undefined || storage.quarantine !== undefined,
+    leaderTimeout: thread === false ? LEADER_TIMEOUT.shared : LEADER_TIMEOUT.thread,
+    releaseTimeout: RELEASE_TIMEOUT,
+    ...rest,
+  };
+  // Reports invalid options before the discovery.
+  buildNode({ ...options, id: SOLE_SERVER.id, servers: [SOLE_SERVER] }, warn);
+  const create: CopyHost['create'] = (own, service) =>
+    buildNode({ ...options, ...own }, warn, { service, transparentFailover: true });
+  return startCopy(fleet, {
+    ...options,
+    fs: nodeFileSystem(),
+    sockets: quorumSockets(options, {}).sockets,
+    clock: options.clock ?? systemClock(),
+    random: options.random ?? systemRandom(),
+    client: clientOf(options),
+    signal,
+    create,
+  });
+}
+
+export async function createSingleServer(given: SingleServerOptions, warn: Warn): Promise<EnsembleNode> {
+  const checked = checkedNodeOptions({ ...given, standalone: true }, warn);
+  const options = { releaseTimeout: RELEASE_TIMEOUT, ...checked, id: SOLE_SERVER.id, servers: [SOLE_SERVER] };
+  const { node } = buildNode(options, warn, { transparentFailover: true });
+  try {
+    await node.start();
+    return node;
+  } catch (error) {
+    await node.stop();
+    throw error;
+  }
+}

@@ -1,0 +1,122 @@
+import { expect, test } from 'vitest';
+import { type CopyHealth, type FleetView, failuresTolerated, nextChange } from '../../src/fleet/policy.ts';
+import { specOf } from '../../src/fleet/status.ts';
+import { resolveServers } from '../../src/membership/resolve-servers.ts';
+import { Chance } from '../../src/testing/time/chance.ts';
+
+type Row = Partial<CopyHealth> & { role?: 'voter' | 'observer'; listedAt?: number; at?: number };
+
+const spec = (id: number, at: number) => specOf(id, { host: `10.0.0.${at}`, port: 2880 });
+const voter: Row = { role: 'voter' };
+const observer: Row = { role: 'observer' };
+const outsider: Row = {};
+const down = (row: Row, duration = 5000): Row => ({ ...row, isUp: false, duration });
+
+/** Row i describes server i + 1. Server 1 leads. */
+function viewOf(rows: readonly Row[], voters = 3): FleetView {
+  const all = rows.map((row, i) => ({ id: i + 1, ...row }));
+  return {
+    leaderId: 1,
+    voters,
+    replaceAfter: 5000,
+    stableAfter: 1000,
+    members: all
+      .filter(({ role }) => role !== undefined)
+      .map(({ id, role, listedAt = id }) => ({ ...spec(id, listedAt), role: role === 'voter' ? 'participant' : role })),
+    copies: all.map((row) => ({
+      isUp: true,
+      duration: 60_000,
+      isFollower: row.role !== 'observer',
+      isLeaving: false,
+      spec: spec(row.id, row.at ?? row.id),
+      ...row,
+    })),
+  };
+}
+
+/** The next members as text: `2` is a voter, `2o` an observer, and `2@7` is listed at another address. */
+function next(rows: readonly Row[], voters?: number): string | undefined {
+  return nextChange(viewOf(rows, voters))
+    ?.servers.map(({ id, role, host }) => {
+      const at = Number(host.split('.')[3]);
+      return `${id}${role === 'observer' ? 'o' : ''}${at === id ? '' : `@${at}`}`;
+    })
+    .sort()
+    .join(' ');
+}
+
+test.each<[string, Row[], string | undefined, number?]>([
+  ['leaves a healthy ensemble alone', [voter, voter, voter, observer], undefined],
+  ['admits a further copy as an observer', [voter, voter, voter, outsider, outsider], '1 2 3 4o'],
+  ['waits for a voter that has just gone down', [voter, voter, down(voter, 4999), observer], undefined],
+  ['admits nobody while a voter is down', [voter, voter, down(voter, 10), outsider], undefined],
+  ['replaces a dead voter with an observer', [voter, voter, down(voter), observer], '1 2 4'],
+  [
+    'prefers the spare that has been up longest',
+    [voter, voter, down(voter), { ...observer, duration: 2000 }, observer],
+    '1 2 4o 5',
+  ],
+  ['does not promote an unstable copy', [voter, voter, down(voter), { ...observer, duration: 999 }], undefined],
+  ['does not promote a copy that is down', [voter, voter, down(voter), down(observer, 10)], undefined],
+  ['does not promote a copy that is leaving', [voter, voter, down(voter), { ...observer, isLeaving: true }], '1 2 3'],
+  ['keeps a dead voter of three that has no replacement', [voter, voter, down(voter)], undefined],
+  [
+    'removes a dead voter of five that has no replacement',
+    [voter, voter, voter, down(voter), down(voter)],
+    '1 2 3 5',
+    5,
+  ],
+  ['removes a dead observer', [voter, voter, voter, down(observer)], '1 2 3'],
+  [
+    'replaces a leaving leader at once',
+    [{ ...voter, isLeaving: true }, voter, voter, { ...observer, duration: 0 }],
+    '2 3 4',
+  ],
+  ['promotes one copy at a time', [voter, voter, voter, observer, observer], '1 2 3 4 5o', 5],
+  ['demotes a surplus voter that is down first', [voter, voter, down(voter, 10), voter], '1 2 3o 4'],
+  ['does not demote the leader', [voter, voter], '1 2o', 1],
+  ['releases an observer whose acknowledgement a single voter needs', [voter, observer], '1'],
+  ['releases no second observer while the first reconnects', [voter, observer, down(outsider, 10)], undefined],
+  ['promotes a released observer', [voter, observer, outsider], '1 2o 3'],
+  ['updates addresses that were exchanged', [voter, { ...voter, at: 3 }, { ...voter, at: 2 }], '1 2@3 3@2'],
+  ['replaces a voter early whose address is taken', [voter, voter, down(voter, 1000), { at: 3 }], '1 2 4@3'],
+  ['resolves a chain of reused addresses', [voter, { ...voter, at: 3 }, down(voter), { at: 2 }], '1 2@3 4@2'],
+  ['keeps the address of a voter that might return', [voter, { ...voter, at: 3 }, down(voter)], undefined],
+  ['makes no change that would lack a quorum', [voter, down(voter), down(voter), observer], undefined],
+])('%s', (_name, rows, expected, voters) => {
+  expect(next(rows, voters)).toBe(expected);
+});
+
+test('counts the voters that can still fail', () => {
+  const counts = [
+    [voter],
+    [voter, voter, voter, observer],
+    [voter, voter, down(voter, 0), observer],
+    [voter, voter, voter, voter],
+    [voter, voter, voter, voter, voter],
+  ].map((rows) => failuresTolerated(viewOf(rows)));
+  expect(counts).toEqual([0, 1, 0, 1, 2]);
+});
+
+test('every change is a valid configuration, alters one voter at most, and keeps a quorum up', () => {
+  const chance = new Chance(1, 'policy');
+  let changes = 0;
+  for (let i = 0; i < 1000; i++) {
+    const places = chance.shuffle([1, 2, 3, 4, 5, 6, 7, 8, 9]);
+    const rows = Array.from({ length: chance.between(1, 9) }, (_, k): Row => {
+      const row = k === 0 ? voter : chance.pick([voter, voter, observer, outsider, down(voter), down(observer)]);
+      return { ...row, isLeaving: chance.chance(0.1), at: i % 2 === 0 ? places[k] : undefined };
+    });
+    const view = viewOf(rows, chance.pick([1, 3, 5]));
+    const change = nextChange(view);
+    if (change === null) continue;
+    changes++;
+    const [before, after] = [view.members, resolveServers(change.servers)].map((servers) =>
+      servers.filter(({ role }) => role !== 'observer').map(({ id }) => id),
+    );
+    expect(before.filter((id) => !after.includes(id)).length).toBeLessThan(2);
+    expect(after.filter((id) => !before.includes(id)).length).toBeLessThan(2);
+    expect(after.filter((id) => view.copies[id - 1].isUp).length).toBeGreaterThan(after.length / 2);
+  }
+  expect(changes).toBeGreaterThan(300);
+});

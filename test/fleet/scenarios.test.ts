@@ -1,0 +1,197 @@
+import { expect, test } from 'vitest';
+import { type SimCopy, World, type WorldOptions } from '../sim/fleet/world.ts';
+
+/* Identical copies in simulated time. Every test also has the invariants of the world, such as OneEnsemble. */
+
+async function started(size: number, options: Partial<WorldOptions> = {}): Promise<World> {
+  const world = new World({ seed: 1, voters: 3, writes: true, ...options });
+  for (let i = 0; i < size; i++) world.boot(world.add());
+  await world.settle();
+  return world;
+}
+
+const withRole = (world: World, role: string): SimCopy => world.copies.find(({ node }) => node?.role === role)!;
+const until = (world: World, condition: () => boolean) => world.kernel.until(condition, 60_000, () => `${condition}`);
+const hasLine = (world: World, pattern: RegExp): boolean => world.lines.some((line) => pattern.test(line));
+
+test('more copies than voters form one ensemble with observers', async () => {
+  using world = await started(7);
+  const roles = world.copies.map(({ node }) => node!.role).sort();
+  expect(roles.join()).toBe('following,following,leading,observing,observing,observing,observing');
+});
+
+test('two groups that discover only one common copy form one ensemble', async () => {
+  using world = new World({ seed: 2, voters: 3 });
+  const copies = Array.from({ length: 7 }, () => world.add());
+  const addresses = copies.map(({ address }) => address);
+  world.dns = (copy) => (copies.indexOf(copy) < 4 ? addresses.slice(0, 4) : addresses.slice(3));
+  for (const copy of copies) world.boot(copy);
+  await world.settle();
+  expect(world.leader!.node!.members.servers).toHaveLength(7);
+});
+
+test('too few copies wait, and say so', async () => {
+  using world = new World({ seed: 1, voters: 3 });
+  for (let i = 0; i < 2; i++) world.boot(world.add());
+  await world.kernel.sleep(60_000);
+  expect(world.ensembleId).toBeUndefined();
+  expect(hasLine(world, /^shop is waiting to start: found 2 of the 3 copies that a new ensemble needs$/)).toBe(true);
+  world.boot(world.add());
+  await world.settle();
+});
+
+test('empty copies found nothing while a discovered copy is unreachable, and then join it', async () => {
+  using world = await started(3);
+  const old = [...world.copies];
+  for (const copy of old) world.crash(copy, 'power');
+  for (let i = 0; i < 3; i++) world.boot(world.add());
+  await world.kernel.sleep(90_000);
+  expect(world.leader).toBeUndefined();
+  expect(hasLine(world, /an unreachable copy might have one; 10\.1\.0\.1:2880 does not respond/)).toBe(true);
+  world.boot(old[0]);
+  await world.kernel.sleep(10_000);
+  expect(world.leader).toBeUndefined();
+  world.boot(old[1]);
+  world.boot(old[2]);
+  await world.settle();
+});
+
+test('a stale address delays the bootstrap only until discovery drops it', async () => {
+  using world = new World({ seed: 1, voters: 3 });
+  const accurate = world.dns;
+  world.dns = (copy) => [...accurate(copy)!, '10.9.9.9'];
+  for (let i = 0; i < 3; i++) world.boot(world.add());
+  await world.kernel.sleep(40_000);
+  expect(world.ensembleId).toBeUndefined();
+  world.dns = accurate;
+  await world.settle();
+});
+
+test('a single voter founds nothing while discovery fails or hangs', async () => {
+  using world = new World({ seed: 1, voters: 1 });
+  const accurate = world.dns;
+  const copy = world.add();
+  world.dns = () => [copy.address, '10.9.9.9'];
+  world.boot(copy);
+  await world.kernel.sleep(2000);
+  world.dnsDelay = () => 1e9;
+  await world.kernel.sleep(60_000);
+  Object.assign(world, { dns: () => null, dnsDelay: () => 1 });
+  await world.kernel.sleep(20_000);
+  expect(world.ensembleId).toBeUndefined();
+  world.dns = accurate;
+  await world.settle();
+});
+
+test('with ensembleId, copies never found an ensemble', async () => {
+  using world = new World({ seed: 1, voters: 3, ensembleId: '0123456789abcdef' });
+  for (let i = 0; i < 3; i++) world.boot(world.add());
+  await world.kernel.sleep(20_000);
+  expect(world.copies.map(({ node }) => node)).toEqual([null, null, null]);
+  expect(hasLine(world, /no copy of ensemble 0123456789abcdef has responded/)).toBe(true);
+});
+
+test('a founding voter that has never served completes the quorum', async () => {
+  using world = new World({ seed: 1, voters: 3, writes: true });
+  const copies = [world.add(), world.add(), world.add()];
+  for (const copy of copies) world.boot(copy);
+  await until(world, () => copies.some(({ node }) => node !== null));
+  const late = copies.find(({ node }) => node === null)!;
+  world.crash(late);
+  await until(world, () => world.acknowledged.length > 3);
+  world.destroy(world.leader!);
+  world.boot(late);
+  world.boot(world.add());
+  await world.settle();
+});
+
+test.each([false, true])(
+  'each copy in turn is lost as soon as its predecessor is replaced (thread: %s)',
+  async (thread) => {
+    using world = await started(3, { thread });
+    for (const old of [...world.copies]) {
+      const address = world.destroy(old);
+      const next = world.add(thread ? address : undefined);
+      world.boot(next);
+      await until(world, () => next.isReady);
+    }
+    await world.settle();
+    expect(world.acknowledged.length).toBeGreaterThan(10);
+  },
+);
+
+test('every copy reports the failures that are tolerated', async () => {
+  using world = await started(6, { voters: 5 });
+  const observer = withRole(world, 'observing');
+  const counts: number[] = [];
+  withRole(world, 'following').node!.on('failuresTolerated', (count) => counts.push(count));
+  world.destroy(world.copies.findLast(({ node }) => node?.role === 'following')!, 'power');
+  await until(world, () => counts.length === 2);
+  expect([counts, observer.node!.role]).toEqual([[1, 2], 'following']);
+});
+
+test('members keep their ids when they exchange their addresses', async () => {
+  using world = await started(5);
+  const addresses = world.copies.map(({ address }) => address);
+  for (const copy of world.copies) world.crash(copy, 'power');
+  for (const [i, copy] of world.copies.entries()) world.move(copy, addresses[(i + 1) % 5]);
+  for (const copy of world.copies) world.boot(copy);
+  await world.settle();
+  expect(hasLine(world, /autopilot: (replacing|removing)/)).toBe(false);
+});
+
+test('a copy at the address of a member does not get the connections for that member', async () => {
+  using world = await started(3);
+  const [first, second, third] = [...world.copies].sort((a, b) => b.id! - a.id!);
+  for (const copy of world.copies) world.crash(copy);
+  const { address } = second;
+  world.move(second, world.newAddress());
+  world.move(third, address);
+  const refused = new RegExp(`Cannot open channel to ${second.id} at election address ${address}`);
+  world.boot(third);
+  await world.kernel.sleep(1000);
+  world.boot(first);
+  await until(world, () => first.isReady && third.isReady);
+  expect(hasLine(world, refused)).toBe(true);
+});
+
+test('a copy that was cut off while all others were replaced rejoins without a restart', async () => {
+  using world = await started(4);
+  const away = withRole(world, 'following');
+  const { node } = away;
+  world.network.isolate(away.machine.id);
+  await until(world, () => world.leader?.node?.members.servers.length === 3);
+  for (const old of world.copies.filter((copy) => copy !== away)) {
+    const next = world.add();
+    world.destroy(old);
+    world.boot(next);
+    await until(world, () => next.isReady);
+  }
+  world.network.heal();
+  await world.settle();
+  expect([away.node === node, node!.role]).toEqual([true, 'observing']);
+});
+
+test.each([1, 3])('a shutdown passes the vote on, so that %i voters can end in quick succession', async (voters) => {
+  using world = await started(2 * voters, { voters });
+  for (const copy of world.copies.filter(({ node }) => node!.role !== 'observing')) {
+    await world.kernel.keepRunning(copy.node!.shutdown());
+    world.destroy(copy);
+  }
+  await world.settle();
+  expect(hasLine(world, /replacing voter \d+, which is shutting down/)).toBe(true);
+});
+
+test('a rolling restart changes the number of voters', async () => {
+  using world = await started(5, { voters: 1 });
+  for (const voters of [5, 3]) {
+    world.voters = voters;
+    for (const copy of world.copies) {
+      world.crash(copy);
+      world.boot(copy);
+      await until(world, () => copy.isReady);
+    }
+    await world.settle();
+  }
+  expect(world.leader!.node!.members.servers.filter(({ role }) => role === 'observer')).toHaveLength(2);
+});

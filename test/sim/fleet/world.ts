@@ -1,0 +1,254 @@
+import type { ServerSpec } from '../../../src/api/members.ts';
+import type { EnsembleNode } from '../../../src/api/node.ts';
+import { type CopyHost, startCopy } from '../../../src/fleet/copy.ts';
+import { resolveFleet } from '../../../src/fleet/options.ts';
+import { LocalNode } from '../../../src/node/ensemble-node.ts';
+import type { Guided } from '../../../src/replica/guidance.ts';
+import { resolveOptions } from '../../../src/replica/options.ts';
+import { Replica } from '../../../src/replica/replica.ts';
+import type { Logger } from '../../../src/seams/logger.ts';
+import type { Sockets } from '../../../src/seams/sockets.ts';
+import { fileStorage } from '../../../src/storage/file-storage.ts';
+import { SimDisk } from '../../../src/testing/disk/disk.ts';
+import { SimNetwork } from '../../../src/testing/network/network.ts';
+import { Violation } from '../../../src/testing/probes/probe.ts';
+import { inTwoThreads } from '../../../src/testing/threads.ts';
+import { Chance } from '../../../src/testing/time/chance.ts';
+import { Kernel } from '../../../src/testing/time/kernel.ts';
+import { Machine } from '../../../src/testing/time/machine.ts';
+import { formatLine, Trace } from '../../../src/testing/time/trace.ts';
+import { applicationOptions } from '../../../src/thread/application-options.ts';
+import { tcpTransport } from '../../../src/transport/tcp.ts';
+
+/** A machine with a disk, on which the application runs. */
+export interface SimCopy {
+  readonly machine: Machine;
+  readonly disk: SimDisk;
+  readonly sockets: Sockets;
+  address: string;
+  /** The node of the running process, once it exists. */
+  node: EnsembleNode | null;
+  /** Whether the start of the running process has resolved. */
+  isReady: boolean;
+  /** The server id, once a node has existed. */
+  id?: number;
+  downSince: number;
+}
+
+export interface WorldOptions {
+  readonly seed: number;
+  readonly voters: number;
+  readonly thread?: boolean;
+  readonly ensembleId?: string;
+  /** Whether each copy writes a znode several times a second. */
+  readonly writes?: boolean;
+}
+
+/** Identical copies on simulated machines, with the invariants of a fleet. */
+export class World implements Disposable {
+  readonly kernel = new Kernel(new Trace(5000), 20_000_000);
+  readonly chance: Chance;
+  readonly network: SimNetwork;
+  /** The copies whose disks exist. */
+  readonly copies: SimCopy[] = [];
+  readonly acknowledged: string[] = [];
+  /** Every membership that an autopilot has requested, with the version that it was to replace. */
+  readonly proposals: { readonly after: bigint; readonly servers: readonly ServerSpec[] }[] = [];
+  readonly lostIds = new Set<number>();
+  readonly lines: string[] = [];
+  /** The result of a DNS lookup by `copy`; null if it fails. */
+  dns: (copy: SimCopy) => readonly string[] | null = () => this.copies.map(({ address }) => address);
+  dnsDelay = (): number => 1;
+  /** The target that copies get when they start. */
+  voters: number;
+  machines = 0;
+  ensembleId: string | undefined;
+  readonly #options: WorldOptions;
+  readonly #leaders = new Map<number, number>();
+  #addresses = 0;
+
+  constructor(options: WorldOptions) {
+    this.#options = options;
+    this.voters = options.voters;
+    this.chance = new Chance(options.seed, 'fleet');
+    this.network = new SimNetwork(this.kernel, this.chance.fork('network'));
+  }
+
+  get leader(): SimCopy | undefined {
+    const leaders = this.copies.filter(({ node }) => node?.role === 'leading' && node.serving);
+    return leaders.sort((a, b) => b.node!.epoch - a.node!.epoch)[0];
+  }
+
+  newAddress(): string {
+    return `10.1.${++this.#addresses >> 8}.${this.#addresses & 255}`;
+  }
+
+  /** Adds a machine with an empty disk. Its process is not started. */
+  add(address = this.newAddress()): SimCopy {
+    const machine = new Machine(this.kernel, ++this.machines, this.chance.below(1_000_000));
+    const disk = new SimDisk(machine, this.chance.fork(`disk ${machine.id}`));
+    const sockets = this.network.attach(machine, `machine${machine.id}`);
+    const copy: SimCopy = { machine, disk, sockets, address, node: null, isReady: false, downSince: this.kernel.now };
+    this.move(copy, address);
+    this.copies.push(copy);
+    return copy;
+  }
+
+  move(copy: SimCopy, address: string): void {
+    copy.address = address;
+    this.network.readdress(copy.machine.id, address);
+  }
+
+  crash(copy: SimCopy, how: 'process' | 'power' = 'process'): void {
+    if (!copy.machine.up) return;
+    this.kernel.note(copy.machine.id, `crashes (${how})`);
+    this.network.crashed(copy.machine, how);
+    copy.machine.kill();
+    copy.disk.crash(how);
+    Object.assign(copy, { node: null, isReady: false, downSince: this.kernel.now });
+  }
+
+  /** Ends a copy for good, and returns the address that it has left. */
+  destroy(copy: SimCopy, how: 'process' | 'power' = 'process'): string {
+    const { address } = copy;
+    this.crash(copy, how);
+    this.kernel.note(copy.machine.id, 'loses its disk');
+    this.copies.splice(this.copies.indexOf(copy), 1);
+    if (copy.id !== undefined) this.lostIds.add(copy.id);
+    this.move(copy, this.newAddress());
+    return address;
+  }
+
+  /** Starts the application. A start that rejects, or a node that fails, ends the run unless `failed` handles it. */
+  boot(copy: SimCopy, failed = (error: Error): void => this.kernel.fail(error)): void {
+    const { machine } = copy;
+    if (machine.up) return;
+    machine.boot();
+    this.kernel.note(machine.id, `starts at ${copy.address}`);
+    const settings = { discover: 'app', name: 'shop', secret: 'secret', voters: this.voters, dataDir: '/data' };
+    startCopy(
+      resolveFleet(settings, () => {}),
+      this.#hostOf(copy),
+    ).then((node) => {
+      copy.isReady = true;
+      node.on('fatal', failed);
+      if (this.#options.writes) void this.#write(copy, node);
+    }, failed);
+  }
+
+  #hostOf(copy: SimCopy): CopyHost {
+    const { machine, disk: fs } = copy;
+    const { clock } = machine;
+    const random = this.chance.fork(`machine ${machine.id} life ${machine.life}`);
+    const logger: Logger = (level, text) => {
+      if (level === 'debug') return;
+      this.kernel.note(machine.id, `${level}: ${text}`);
+      this.lines.push(text);
+    };
+    const lookup: Sockets['lookup'] = (name, done) => {
+      if (name !== 'app') return copy.sockets.lookup(name, done);
+      machine.after(this.dnsDelay(), 'lookup', () => {
+        const all = this.dns(copy) ?? [];
+        if (all.length === 0) done(new Error('getaddrinfo ENOTFOUND app'));
+        else done(null, all[0], all);
+      });
+    };
+    const sockets = { ...copy.sockets, lookup };
+    const create: CopyHost['create'] = ({ listenHost, ...own }, service) => {
+      const transport = tcpTransport({ sockets, listenHost });
+      const storage = fileStorage({ dataDir: '/data', fs, preAllocSize: 65536, logSizeLimit: 65536 });
+      const given = { ...own, transport, storage, clock, random, logger, selfRepair: true, leaderTimeout: 1000 };
+      const resolved = {
+        ...resolveOptions({ ...given, snapCount: 200, commitLogCount: 50 }),
+        transparentFailover: true,
+      };
+      const local = (hooks: ConstructorParameters<typeof Replica>[1]) => new Replica(resolved, hooks);
+      const { thread } = this.#options;
+      const delay = (deliver: () => void): void => void clock.setTimer(0.5, deliver);
+      const engine = thread ? inTwoThreads(resolved, { engine: local, delay }) : local;
+      let replica!: Guided;
+      const keep: typeof engine = (hooks) => {
+        const made = engine(hooks) as Replica;
+        replica = made;
+        return made;
+      };
+      const node = new LocalNode(thread ? applicationOptions(resolved) : resolved, keep, [service]);
+      this.#observe(copy, node);
+      return { node, replica };
+    };
+    const { ensembleId } = this.#options;
+    return { dataDir: '/data', fs, sockets, clock, random, logger, ensembleId, releaseTimeout: 0, create };
+  }
+
+  #observe(copy: SimCopy, node: LocalNode): void {
+    const fail = (rule: string, text: string): void => this.kernel.fail(new Violation(rule, text));
+    if ((copy.id ?? node.id) !== node.id) fail('StableIdentity', `server ${copy.id} has become ${node.id}`);
+    Object.assign(copy, { node, id: node.id });
+    node.on('serving', (serving) => {
+      if (!serving) return;
+      this.ensembleId ??= node.ensembleId;
+      if (node.ensembleId !== this.ensembleId) fail('OneEnsemble', `${this.ensembleId} and ${node.ensembleId} serve`);
+      const leader = this.#leaders.get(node.epoch) ?? node.leaderId!;
+      if (leader !== node.leaderId) fail('OneLeader', `${leader} and ${node.leaderId} lead epoch ${node.epoch}`);
+      this.#leaders.set(node.epoch, leader);
+    });
+    const reconfigure = node.reconfigure.bind(node);
+    node.reconfigure = (change, options) => {
+      this.proposals.push({ after: BigInt(node.members.version.toString()), servers: change.servers! });
+      return reconfigure(change, options);
+    };
+  }
+
+  async #write({ machine }: SimCopy, node: EnsembleNode): Promise<void> {
+    for (let i = 0; node.role !== 'stopped'; i++) {
+      const path = `/w-${machine.id}-${machine.life}-${i}`;
+      await node.session.create(path, 'x').then(
+        () => this.acknowledged.push(path),
+        () => {},
+      );
+      await new Promise<void>((resolve) => machine.clock.setTimer(100 + this.chance.below(1500), resolve));
+    }
+  }
+
+  /** What distinguishes the fleet from a healthy one; null if nothing does. */
+  get defect(): string | null {
+    const { copies, leader } = this;
+    const waiting = copies.find(({ node, isReady }) => !isReady || !node?.serving || node.leaderId !== leader?.id);
+    if (waiting !== undefined) return `machine ${waiting.machine.id} does not serve`;
+    const { servers } = leader!.node!.members;
+    const voters = servers.filter(({ role }) => role !== 'observer').length;
+    if (voters !== Math.min(this.voters, copies.length)) return `there are ${voters} voters`;
+    if (servers.length !== copies.length) return `there are ${servers.length} members`;
+    for (const { id, address, node } of copies) {
+      if (servers.find((server) => server.id === id)?.host !== address)
+        return `server ${id} is not listed at ${address}`;
+      const { failuresTolerated } = node!.metrics();
+      if (failuresTolerated !== Math.floor((voters - 1) / 2)) return `server ${id} tolerates ${failuresTolerated}`;
+    }
+    return null;
+  }
+
+  /** Waits until the fleet is healthy, and checks that every copy has every acknowledged write. */
+  async settle(within = 120_000): Promise<void> {
+    const deadline = this.kernel.now + within;
+    while (this.defect !== null) {
+      if (this.kernel.now > deadline) throw new Violation('Restored', `after ${within} ms, ${this.defect}`);
+      await this.kernel.sleep(100);
+    }
+    const expected = [...this.acknowledged];
+    for (const { node, id } of this.copies) {
+      const sync = (): Promise<unknown> => node!.sync().catch(() => node!.ready().then(sync));
+      await this.kernel.keepRunning(sync());
+      const lost = expected.find((path) => node!.tree.exists(path) === undefined);
+      if (lost !== undefined) throw new Violation('Durable', `server ${id} lacks the acknowledged ${lost}`);
+    }
+  }
+
+  story(lines: number): string {
+    return this.kernel.trace.lines().slice(-lines).map(formatLine).join('\n');
+  }
+
+  [Symbol.dispose](): void {
+    this.kernel.close();
+  }
+}
