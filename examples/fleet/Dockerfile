@@ -1,0 +1,13 @@
+# Build it in a directory that has service.ts, and a package.json that depends on zab-ensemble.
+# Checked: the esbuild command and the bundle that it produces. The image has not been built.
+FROM node:22-slim AS build
+WORKDIR /app
+COPY . .
+RUN npm install && npx --yes esbuild service.ts --bundle --platform=node --format=esm --target=node22 --outfile=service.mjs
+
+FROM node:22-slim
+RUN install --directory --owner=node /data
+USER 1000
+COPY --from=build /app/service.mjs /app/service.mjs
+ENV DATA_DIR=/data
+CMD ["node", "/app/service.mjs"]

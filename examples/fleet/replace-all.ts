@@ -1,0 +1,117 @@
+import assert from 'node:assert/strict';
+import { type ChildProcess, fork } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { build } from 'esbuild';
+import { freePortRanges, freePorts } from '../support/ports.ts';
+import { count, say } from '../support/print.ts';
+
+/*
+ * Bundles service.ts and starts five copies. Under load, it kills each with SIGKILL, deletes its disk and starts an
+ * empty one. It fails if an acknowledged write is lost, or if the scheduled job runs twice for one due time.
+ */
+
+interface Copy {
+  readonly child: ChildProcess;
+  readonly url: string;
+  readonly dataDir: string;
+}
+
+const root = mkdtempSync(join(tmpdir(), 'zab-fleet-'));
+const bundle = join(root, 'service.mjs');
+const DISCOVER = (await freePortRanges(5, 3)).map((port) => `127.0.0.1:${port}`).join();
+const running = new Set<Copy>();
+const acknowledged: string[] = [];
+const reports: string[] = [];
+const log: string[] = [];
+let isDone = false;
+
+process.on('exit', (code) => {
+  for (const { child } of running) child.kill('SIGKILL');
+  rmSync(root, { recursive: true, force: true, maxRetries: 5 });
+  if (code !== 0) console.error(log.slice(-100).join('\n'));
+});
+
+async function start(): Promise<Copy> {
+  const [port] = await freePorts(1);
+  const dataDir = join(root, `${port}`);
+  const env = { ...process.env, DISCOVER, SECRET: 'example', DATA_DIR: dataDir, HOST: '127.0.0.1', PORT: `${port}` };
+  const child = fork(bundle, { env, execArgv: [], silent: true });
+  for (const input of [child.stdout!, child.stderr!]) {
+    createInterface({ input }).on('line', (line) => {
+      log.push(`${port}: ${line}`);
+      if (line.startsWith('report ')) reports.push(line.split(': ')[0]);
+      if (line.includes('autopilot: ')) say(`  ${line.slice(line.indexOf('autopilot: ')).replace(/ server=\d+$/, '')}`);
+    });
+  }
+  const copy = { child, url: `http://127.0.0.1:${port}`, dataDir };
+  running.add(copy);
+  return copy;
+}
+
+/** Null if the copy is down or has refused the request. */
+const request = (url: string, init?: RequestInit): Promise<Record<string, unknown> | null> =>
+  fetch(url, init)
+    .then((response) => (response.ok ? (response.json() as Promise<Record<string, unknown>>) : null))
+    .catch(() => null);
+
+async function until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
+  const deadline = performance.now() + 60_000;
+  while (!(await condition())) {
+    assert(performance.now() < deadline, `timed out waiting until ${what}`);
+    await sleep(100);
+  }
+}
+
+const everyCopy = (what: string, path: string, holds: (body: Record<string, unknown>) => boolean): Promise<void> =>
+  until(`every copy ${what}`, async () => {
+    const bodies = await Promise.all([...running].map(({ url }) => request(url + path)));
+    return bodies.every((body) => body !== null && holds(body));
+  });
+
+const healthy = (): Promise<void> => everyCopy('is healthy', '/health', (body) => body.failuresTolerated === 1);
+
+async function write(writer: number): Promise<void> {
+  for (let i = 0; !isDone; i++) {
+    const { url } = [...running][i % running.size];
+    const name = `flag-${writer}-${i}`;
+    if (await request(`${url}/flags/${name}`, { method: 'PUT', body: name })) acknowledged.push(name);
+    await sleep(20);
+  }
+}
+
+const entryPoints = [fileURLToPath(new URL('./service.ts', import.meta.url))];
+await build({ entryPoints, bundle: true, platform: 'node', format: 'esm', target: 'node20', outfile: bundle });
+const originals = await Promise.all(Array.from({ length: 5 }, start));
+await healthy();
+say('five copies have formed one ensemble');
+const writers = [0, 1, 2, 3].map(write);
+await until('writes and the job run', () => acknowledged.length > 0 && reports.length > 0);
+
+for (const [i, copy] of originals.entries()) {
+  copy.child.kill('SIGKILL');
+  await once(copy.child, 'exit');
+  running.delete(copy);
+  rmSync(copy.dataDir, { recursive: true });
+  say(`killed copy ${i + 1} and deleted its disk, after ${count(acknowledged.length)} acknowledged writes`);
+  await start();
+  await healthy();
+}
+
+const earlierReports = reports.length;
+isDone = true;
+await Promise.all(writers);
+await everyCopy('has every write', '/flags', (flags) => acknowledged.every((name) => flags[name] === name));
+await until('a replacement has run the job', () => reports.length > earlierReports);
+assert.equal(new Set(reports).size, reports.length, 'the job ran twice for one due time');
+say(`none of the first copies is left, and all five have the ${count(acknowledged.length)} acknowledged writes`);
+say(`the job ran ${reports.length} times, never twice for one due time`);
+
+for (const { child } of running) child.kill('SIGTERM');
+const codes = await Promise.all([...running].map(async ({ child }) => (await once(child, 'exit'))[0]));
+assert.deepEqual(codes, [0, 0, 0, 0, 0], 'a copy did not shut down cleanly');
