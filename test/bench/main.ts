@@ -8,6 +8,7 @@ import { crowd } from './crowd.ts';
 import { distant } from './distant.ts';
 import { compare } from './earlier.ts';
 import { failover } from './failover.ts';
+import { fleet } from './fleet.ts';
 import { endurance, flood } from './flood.ts';
 import { join } from './join.ts';
 import { measuring } from './measuring.ts';
@@ -39,6 +40,7 @@ const ROWS: readonly Row[] = [
   failover,
   silent,
   join,
+  fleet,
   big,
   pauses,
   observer,
