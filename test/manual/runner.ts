@@ -23,7 +23,9 @@ const fromRoot = (path: string): string => fileURLToPath(new URL(`../../${path}`
 
 /** Why an example must not be started: it names an address that is not the test's. */
 export function foreignAddresses(code: string): string[] {
-  const hosts = [...code.matchAll(/(?:[hH]ost: ?'|(?:connect\(|join: |fetch\()'(?:http:\/\/)?)([^':]+)/g)];
+  const hosts = [
+    ...code.matchAll(/(?:[hH]ost: ?'|(?:connect\(|join: |discover: \[?|fetch\()'(?:http:\/\/)?)([^':]+)/g),
+  ];
   const ports = [...code.matchAll(/(?:[pP]ort: ?|127\.0\.0\.1:|listen\()(\d+)/g)];
   const lists = [...code.matchAll(/:\d+,([\w.-]+):\d/g)];
   return [

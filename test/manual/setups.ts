@@ -1,4 +1,5 @@
 import { writeFileSync } from 'node:fs';
+import { freePortRanges } from '../../examples/support/ports.ts';
 import { createEnsembleNode, digestId, type EnsembleNode, type ServerSpec, type Session } from '../../src/index.ts';
 import { Authority } from '../tls/certificates.ts';
 
@@ -61,6 +62,14 @@ async function startNewcomer(ports: Ports): Promise<void> {
   await createEnsembleNode({ id: 4, servers, reconfigEnabled: true, dataDir: './data/4' }).start();
 }
 
+/** Starts two copies, which wait for the third. */
+async function startCopies(): Promise<void> {
+  const discover = (await freePortRanges(3, 3)).map((port) => `${host}:${port}`).join();
+  Object.assign(process.env, { DISCOVER: discover, SECRET: 'secret' });
+  for (const dataDir of ['./data/1', './data/2'])
+    void createEnsembleNode({ name: 'shop', discover, secret: 'secret', dataDir, logger: () => {} });
+}
+
 function writeCertificates(): void {
   const ca = new Authority('Example CA');
   writeFileSync('ca.pem', ca.cert);
@@ -86,6 +95,7 @@ export const SETUPS: Readonly<Record<string, (ports: Ports) => unknown>> = {
     writeFileSync('procedures.js', 'export const procedures = { nothing: () => [] };'),
   'docs/guides/recipes/locks.md#in-sql': () =>
     Object.assign(globalThis, { db: { query: async () => ({ rowCount: 1 }) } }),
+  'docs/operations/fleet.md#identical-copies': startCopies,
   'docs/operations/history.md#read-a-past-tree': writeHistory,
   'docs/operations/history.md#read-the-changes-of-a-znode': writeHistory,
   'docs/operations/membership.md#join': startServer,
