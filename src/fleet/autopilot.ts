@@ -1,5 +1,7 @@
+import type Long from 'long';
 import type { ServerSpec } from '../api/members.ts';
 import type { EnsembleNode } from '../api/node.ts';
+import { compareZxid, ZXID_NONE } from '../model/zxid.ts';
 import type { Guided } from '../replica/guidance.ts';
 import type { Clock } from '../seams/clock.ts';
 import type { Logger } from '../seams/logger.ts';
@@ -7,7 +9,15 @@ import { asError } from '../util/assert.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
 import type { ResolvedFleet } from './options.ts';
 import type { Peers } from './peers.ts';
-import { type Change, type CopyHealth, type FleetView, failuresTolerated, nextChange } from './policy.ts';
+import {
+  type Change,
+  type CopyHealth,
+  type FleetView,
+  failuresTolerated,
+  isHandoverPending,
+  isVoter,
+  nextChange,
+} from './policy.ts';
 import { specOf } from './status.ts';
 import { Wakeup } from './wakeup.ts';
 
@@ -40,12 +50,24 @@ export class Autopilot {
   readonly #states = new Map<number, { readonly isUp: boolean; readonly since: number }>();
   /** When the next change can start; Infinity while one is in flight. */
   #changeAt = 0;
+  /** The version of the last change. The node can report its membership slightly later than its result. */
+  #version: Long = ZXID_NONE;
+  #isChangingVoters = false;
 
   constructor(host: AutopilotHost) {
     this.#host = host;
     this.#wakeup = new Wakeup(host.clock);
     this.failuresTolerated = failuresTolerated(this.#view());
     void this.#run();
+  }
+
+  /** Whether a copy that is shutting down must wait, because it might be about to lose its vote or to get one. */
+  get isBusy(): boolean {
+    return this.#isChangingVoters || this.#isBehind || isHandoverPending(this.#view());
+  }
+
+  get #isBehind(): boolean {
+    return compareZxid(this.#host.node.members.version, this.#version) < 0;
   }
 
   stop(): void {
@@ -56,7 +78,7 @@ export class Autopilot {
   async #run(): Promise<void> {
     for (await this.#wakeup.wait(0); !this.#stop.signal.aborted; await this.#wakeup.wait(PERIOD)) {
       const view = this.#view();
-      const change = this.#host.clock.now() < this.#changeAt ? null : nextChange(view);
+      const change = this.#host.clock.now() < this.#changeAt || this.#isBehind ? null : nextChange(view);
       if (change !== null) void this.#apply(change);
       const before = this.failuresTolerated;
       this.failuresTolerated = failuresTolerated(view);
@@ -68,10 +90,14 @@ export class Autopilot {
   async #apply({ servers, reason }: Change): Promise<void> {
     const { node, clock, logger } = this.#host;
     const { signal } = this.#stop;
+    const { version, servers: before } = node.members;
+    const voters = voterIds(servers);
     this.#changeAt = Number.POSITIVE_INFINITY;
-    logger('info', `autopilot: ${reason}`, { server: node.id });
+    this.#isChangingVoters = voters.join() !== voterIds(before).join();
     try {
-      await node.reconfigure({ servers }, { version: node.members.version, signal });
+      if (this.#isChangingVoters) await this.#confirmQuorum(voters);
+      logger('info', `autopilot: ${reason}`, { server: node.id });
+      this.#version = (await node.reconfigure({ servers }, { version, signal })).version;
       this.#changeAt = 0;
       this.#wakeup.notify();
     } catch (error) {
@@ -80,6 +106,22 @@ export class Autopilot {
       if (!signal.aborted && this.#throttle.admits(message, clock.now()))
         logger('warn', `autopilot: ${reason} failed, and will be retried: ${message}`, { server: node.id });
     }
+    this.#isChangingVoters = false;
+  }
+
+  /**
+   * Resolves when a majority of `voters` has responded. A dead machine looks healthy for some seconds, and a logged
+   * reconfiguration whose voters lack a quorum blocks the ensemble until they return.
+   */
+  #confirmQuorum(voters: readonly number[]): Promise<void> {
+    const { node, peers } = this.#host;
+    return new Promise((resolve, reject) => {
+      let missing = Math.floor(voters.length / 2) + 1;
+      const queries = voters.map(async (id) => {
+        if ((id === node.id || (await peers.query(id)) !== undefined) && --missing === 0) resolve();
+      });
+      void Promise.all(queries).then(() => reject(new Error('most of the new voters do not respond')));
+    });
   }
 
   #view(): FleetView {
@@ -111,3 +153,9 @@ export class Autopilot {
     return { leaderId: node.id, members, copies, voters, replaceAfter, stableAfter };
   }
 }
+
+const voterIds = (servers: readonly ServerSpec[]): number[] =>
+  servers
+    .filter(isVoter)
+    .map(({ id }) => id)
+    .sort((a, b) => a - b);

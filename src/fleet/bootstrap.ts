@@ -47,7 +47,11 @@ export function nextRecord(view: BootstrapView, random: Random): CopyRecord {
 export function obstacleOf({ round, voters, ensembleId }: BootstrapView): string | null {
   const { peers, gaps, quietFor } = round;
   const count = `found ${peers.length + 1} of the ${voters} copies that a new ensemble needs`;
-  if (ensembleId !== undefined) return withGaps(`no copy of ensemble ${ensembleId} has responded`, round);
+  if (ensembleId !== undefined) {
+    const other = peers.find(({ status }) => status.ensemble !== undefined)?.status.ensemble?.id;
+    const hint = other === undefined ? '' : `, but one of ensemble ${other}: check the option ensembleId`;
+    return withGaps(`no copy of ensemble ${ensembleId} has responded${hint}`, round);
+  }
   if (peers.length + 1 < voters) return withGaps(count, round);
   if (gaps.length > 0) return withGaps('not founding an ensemble, because an unreachable copy might have one', round);
   return quietFor < SETTLE_TIME ? 'discovery is still finding new addresses' : null;

@@ -25,6 +25,7 @@ import { DiscoveryPort } from './discovery-port.ts';
 import { Membership } from './membership.ts';
 import type { ResolvedFleet, Slot } from './options.ts';
 import { Peers, type Round, withGaps } from './peers.ts';
+import { isVoter } from './policy.ts';
 import { type Address, addressOf, type CopyState, formatAddress, specOf } from './status.ts';
 import { Wakeup } from './wakeup.ts';
 
@@ -259,13 +260,14 @@ class Copy {
     const service: Service = { open: () => {}, changed, close: () => this.#close() };
     const { node, replica } = this.#host.create(this.#optionsOf(ensemble, address()), service);
     const parts = { fleet: this.#fleet, peers: this.#peers, logger: this.#logger, clock, client, address };
-    const membership = new Membership({ ...parts, node, replica, ensemble, isNew: !hasServed });
+    const isNew = !hasServed && node.members.servers.some((server) => server.id === id && isVoter(server));
+    const membership = new Membership({ ...parts, node, replica, ensemble, isNew });
     this.#node = node;
     this.#membership = membership;
     node.shutdownSequence.beforeStop = (signal) => membership.handOver(signal);
     this.#logger('info', `starting as a copy of ensemble ${ensemble.id}`, { server: id });
     // The founders tell the others. If every copy did, the number of messages would be quadratic.
-    if (!hasServed && membership.isMember) this.#peers.announce();
+    if (isNew) this.#peers.announce();
     let failure: Error | undefined;
     const fail = (error: unknown): void => {
       failure = asError(error);
@@ -284,7 +286,7 @@ class Copy {
   }
 
   #waitForEnsemble({ serving, members }: EnsembleNode): Promise<void> {
-    const voters = members.servers.filter(({ role }) => role !== 'observer').map(({ id }) => id);
+    const voters = members.servers.filter(isVoter).map(({ id }) => id);
     const quorum = withGaps(`no leader among the voters ${voters.join(', ')}`, this.#round);
     this.#reportWait(serving ? 'the leader has not added this copy yet' : quorum);
     return this.#next();

@@ -11,12 +11,12 @@ import { Autopilot } from './autopilot.ts';
 import type { EnsembleInfo } from './ballots.ts';
 import type { ResolvedFleet } from './options.ts';
 import type { Peers } from './peers.ts';
-import { isDispensable } from './policy.ts';
 import { type Address, type CopyState, formatAddress, specOf } from './status.ts';
 import { Wakeup } from './wakeup.ts';
 
-/** How long a copy that shuts down waits to be replaced, in ms. Its replacement might be dead. */
-const HANDOVER_TIMEOUT = 3000;
+/** How often a copy that shuts down queries the leader, and how long it waits for there to be one, in ms. */
+const HANDOVER_PERIOD = 100;
+const ELECTION_WAIT = 3000;
 
 export interface MembershipHost {
   readonly fleet: ResolvedFleet;
@@ -27,6 +27,7 @@ export interface MembershipHost {
   readonly logger: Logger;
   /** The ensemble that the copy has stored. */
   readonly ensemble: EnsembleInfo;
+  /** Whether it is one of the first voters and has never served. */
   readonly isNew: boolean;
   readonly client: Address | undefined;
   /** The address of this copy, or a guess while that is unknown. */
@@ -36,7 +37,6 @@ export interface MembershipHost {
 /** The part of a copy that runs alongside its node: it guides the replica, and runs the autopilot on the leader. */
 export class Membership {
   readonly #host: MembershipHost;
-  readonly #wakeup: Wakeup;
   readonly #throttle = new LogThrottle();
   #autopilot: Autopilot | null = null;
   #failuresTolerated = 0;
@@ -47,27 +47,23 @@ export class Membership {
   constructor(host: MembershipHost) {
     this.#host = host;
     this.#isNew = host.isNew;
-    this.#wakeup = new Wakeup(host.clock);
     this.update();
   }
 
   /** Whether the node serves as a member. */
   get isActive(): boolean {
-    return this.#host.node.serving && this.isMember;
-  }
-
-  get isMember(): boolean {
     const { node } = this.#host;
-    return node.members.servers.some(({ id }) => id === node.id);
+    return node.serving && node.members.servers.some(({ id }) => id === node.id);
   }
 
   get state(): Omit<CopyState, 'id'> {
     const { node, ensemble } = this.#host;
     const { version, servers } = node.members;
+    const autopilot = this.#autopilot;
     const config = version.isZero() ? ensemble.config : configText(servers, version);
     return {
       ensemble: { id: this.ensembleId, config },
-      ...(this.#autopilot && { leader: { failuresTolerated: this.#autopilot.failuresTolerated } }),
+      ...(autopilot && { leader: { failuresTolerated: autopilot.failuresTolerated, isBusy: autopilot.isBusy } }),
       isLeaving: this.#isLeaving,
     };
   }
@@ -90,27 +86,24 @@ export class Membership {
     const hasChanged = this.#failuresTolerated !== before;
     this.#guide();
     this.#reportConflicts();
-    this.#wakeup.notify();
     if (isLeader && (hasChanged || !wasLeader)) peers.announce();
     if (hasChanged) node.emit('failuresTolerated', this.#failuresTolerated);
   }
 
-  /** Announces the shutdown, and waits until the leader has removed this member, if it can. */
+  /** Announces the shutdown, and waits until the leader has passed this copy's vote on, if it can. */
   async handOver(signal: AbortSignal): Promise<void> {
-    const { peers, clock } = this.#host;
-    const deadline = clock.now() + HANDOVER_TIMEOUT;
+    const { node, peers, clock } = this.#host;
+    const pause = new Wakeup(clock);
+    signal.addEventListener('abort', pause.notify);
     this.#isLeaving = true;
     peers.announce();
-    signal.addEventListener('abort', this.#wakeup.notify);
-    while (!this.#canStop && !signal.aborted && clock.now() < deadline) await this.#wakeup.wait(deadline - clock.now());
-  }
-
-  get #canStop(): boolean {
-    const { node, peers } = this.#host;
-    // A leader that has removed itself serves again once its successor leads.
-    if (!this.isMember) return node.serving;
-    const staying = peers.all.filter(({ status }) => !status.isLeaving).map(({ status }) => status.id);
-    return !isDispensable(node.id, node.members.servers, staying);
+    for (let ledAt = clock.now(); !signal.aborted; await pause.wait(HANDOVER_PERIOD)) {
+      const leader = this.#autopilot ?? (await peers.query(node.leaderId))?.leader;
+      if (leader?.isBusy === false) return;
+      if (leader !== undefined) ledAt = clock.now();
+      // An election is worth waiting for only if some copy will remain.
+      else if (clock.now() - ledAt >= ELECTION_WAIT || peers.all.every(({ status }) => status.isLeaving)) return;
+    }
   }
 
   stop(): void {

@@ -117,6 +117,13 @@ export class Peers {
     for (const { address } of this.#peers.values()) void this.#query(address);
   }
 
+  /** Exchanges the status with one copy. Undefined if it does not respond at its last known address. */
+  async query(id: number | undefined): Promise<CopyStatus | undefined> {
+    const peer = this.get(id);
+    const result = peer && (await this.#query(peer.address));
+    return typeof result === 'object' && result.id === id ? result : undefined;
+  }
+
   async round(): Promise<Round> {
     await this.#discover();
     this.#forgetOld();

@@ -56,16 +56,29 @@ export function nextChange(view: FleetView): Change | null {
   return null;
 }
 
+/** Whether a voter that is shutting down can expect to be replaced or removed, and should wait for that. */
+export function isHandoverPending(view: FleetView): boolean {
+  const voters = votersOf(view);
+  // A copy that has just gone down might only be reconnecting, to a new leader or in a new role.
+  const isPresent = ({ isUp, duration }: CopyHealth): boolean => isUp || duration < view.stableAfter;
+  const hasSpare = view.copies.some((copy) => !voters.includes(copy) && !copy.isLeaving && isPresent(copy));
+  const canShrink = voters.length > MIN_VOTERS && voters.every(isPresent);
+  return voters.some(({ isUp, isLeaving }) => isUp && isLeaving) && (hasSpare || canShrink);
+}
+
+const votersOf = ({ members, copies }: FleetView): CopyHealth[] =>
+  copies.filter(({ id }) => has(members.filter(isVoter), id));
+
 function* candidateChanges(view: FleetView): Generator<Change> {
   const { members, copies } = view;
-  const voters = copies.filter(({ id }) => has(members.filter(isVoter), id));
+  const voters = votersOf(view);
   const others = copies.filter((copy) => !voters.includes(copy));
   const spares = others.filter(({ isUp, isLeaving, spec }) => isUp && !isLeaving && spec !== undefined);
   spares.sort((a, b) => b.duration - a.duration || a.id - b.id);
   yield* voterChanges(view, voters, spares);
   yield { servers: members, reason: 'updating the addresses of members that have moved' };
   for (const copy of others) {
-    if (has(members, copy.id) && isGone(copy, view))
+    if (has(members, copy.id) && !copy.isUp && isGone(copy, view))
       yield { servers: without(members, copy), reason: `removing observer ${copy.id}, which ${stateOf(copy)}` };
   }
   // A new copy reports that it is ready once it is a member, so it is not admitted while its vote might be needed.
@@ -78,12 +91,14 @@ function* candidateChanges(view: FleetView): Generator<Change> {
 
 function* voterChanges(view: FleetView, voters: CopyHealth[], spares: CopyHealth[]): Generator<Change> {
   const { members, leaderId } = view;
+  // The leader is last, because replacing it interrupts the service and the other changes.
+  const rank = ({ id, isUp }: CopyHealth): number => (id === leaderId ? 2 : isUp ? 1 : 0);
+  voters.sort((a, b) => rank(a) - rank(b));
   const gone = voters.filter((voter) => isGone(voter, view));
   const stable = spares.filter(({ duration }) => duration >= view.stableAfter);
   if (voters.length > view.voters) {
     for (const voter of gone) yield removal(members, voter);
-    const rank = ({ id, isUp }: CopyHealth): number => (id === leaderId ? 2 : isUp ? 1 : 0);
-    for (const voter of [...voters].sort((a, b) => rank(a) - rank(b)))
+    for (const voter of voters)
       yield { servers: withRole(members, voter, 'observer'), reason: `demoting voter ${voter.id}, which is surplus` };
     return;
   }
@@ -104,7 +119,9 @@ function* voterChanges(view: FleetView, voters: CopyHealth[], spares: CopyHealth
     for (const spare of spares)
       yield { servers: without(members, spare), reason: `removing observer ${spare.id}, to add it as a voter` };
   }
-  if (voters.length > MIN_VOTERS && spares.length === 0) for (const voter of gone) yield removal(members, voter);
+  if (voters.length <= MIN_VOTERS || spares.length > 0) return;
+  // A voter that is shutting down might return, and would be needed if one that is down does not.
+  for (const voter of gone) if (!voter.isUp || voters.every(({ isUp }) => isUp)) yield removal(members, voter);
 }
 
 /** Whether a member is shutting down, has been down for long, or is down and has lost its address to another copy. */
@@ -149,7 +166,7 @@ function collides({ id, host, quorumPort, electionPort }: ServerSpec, servers: r
 const addressesOf = ({ host, quorumPort, electionPort, client }: ServerSpec): string =>
   [host, quorumPort, electionPort, client?.host, client?.port].join();
 
-const isVoter = ({ role }: ServerSpec): boolean => role !== 'observer';
+export const isVoter = ({ role }: ServerSpec): boolean => role !== 'observer';
 
 const has = (servers: readonly ServerSpec[], id: number): boolean => servers.some((server) => server.id === id);
 
@@ -168,13 +185,3 @@ const removal = (members: readonly ServerSpec[], voter: CopyHealth): Change => (
   servers: without(members, voter),
   reason: `removing voter ${voter.id}, which ${stateOf(voter)}`,
 });
-
-/**
- * Whether the autopilot can be expected to remove a member that announces its shutdown. `staying` are the other copies
- * that have not announced theirs.
- */
-export function isDispensable(id: number, members: readonly ServerSpec[], staying: readonly number[]): boolean {
-  const voters = members.filter(isVoter);
-  if (!has(voters, id)) return has(members, id);
-  return voters.length > MIN_VOTERS || staying.some((other) => !has(voters, other));
-}

@@ -20,8 +20,8 @@ export interface Address {
 export interface CopyState extends BallotState {
   /** Set once it belongs to an ensemble. */
   readonly ensemble?: EnsembleInfo;
-  /** Set while it is the leader. */
-  readonly leader?: { readonly failuresTolerated: number };
+  /** Set while it is the leader. Copies that are shutting down wait while it `isBusy` with changing the voters. */
+  readonly leader?: { readonly failuresTolerated: number; readonly isBusy: boolean };
   readonly isLeaving?: boolean;
   readonly client?: Address;
 }
@@ -96,7 +96,7 @@ export const isCopyState = shape(STATE) as (value: unknown) => value is CopyStat
 /** Unknown fields are allowed, for later releases. */
 export const isCopyStatus = shape({
   ...STATE,
-  leader: optional(shape({ failuresTolerated: integer(0) })),
+  leader: optional(shape({ failuresTolerated: integer(0), isBusy: isFlag })),
   isLeaving: optional(isFlag),
   client: optional(shape({ host: isHost, port: integer(1, 65535) })),
   run: integer(0),

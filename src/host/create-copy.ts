@@ -1,11 +1,13 @@
 import type { FleetSettings } from '../api/fleet-settings.ts';
 import type { EnsembleNode } from '../api/node.ts';
 import { type CopyHost, startCopy } from '../fleet/copy.ts';
-import { resolveFleet } from '../fleet/options.ts';
+import { type ResolvedFleet, resolveFleet } from '../fleet/options.ts';
+import { PORTS_PER_COPY } from '../fleet/status.ts';
 import { ZabError } from '../model/errors.ts';
 import { clientOf, type DiscoveredOptions } from '../node/join.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
 import type { Warn } from '../session/option-rules.ts';
+import { badOption } from '../session/options.ts';
 import { buildNode } from './build-node.ts';
 import { type AnyOptions, checkedNodeOptions } from './defaults.ts';
 import { nodeFileSystem } from './disk/file-system.ts';
@@ -28,6 +30,8 @@ export interface FleetOptions
 export interface SingleServerOptions extends Omit<EnsembleNodeOptions, DiscoveredOptions | 'transport'> {
   /** Not available: with `id` and `servers`, the call returns a node that has not started. */
   readonly servers?: undefined;
+  /** Not available: see {@link FleetOptions}. */
+  readonly discover?: undefined;
 }
 
 const RELEASE_TIMEOUT = 60_000;
@@ -73,6 +77,7 @@ export async function createCopy(given: FleetOptions, warn: Warn): Promise<Ensem
   };
   // Reports invalid options before the discovery.
   buildNode({ ...options, id: SOLE_SERVER.id, servers: [SOLE_SERVER] }, warn);
+  checkOtherPorts(checked, fleet);
   const create: CopyHost['create'] = (own, service) =>
     buildNode({ ...options, ...own }, warn, { service, transparentFailover: true });
   return startCopy(fleet, {
@@ -85,6 +90,23 @@ export async function createCopy(given: FleetOptions, warn: Warn): Promise<Ensem
     signal,
     create,
   });
+}
+
+/** The start would otherwise wait for the copy itself to release the port. */
+function checkOtherPorts(
+  { clientPort, secureClientPort, admin, prometheus }: FleetOptions,
+  fleet: ResolvedFleet,
+): void {
+  const ports = { clientPort, secureClientPort, 'admin.port': admin?.port, 'prometheus.port': prometheus?.port };
+  for (const [option, other = 0] of Object.entries(ports)) {
+    const slot = fleet.slots.find(({ port }) => other >= port && other < port + PORTS_PER_COPY);
+    if (slot !== undefined)
+      throw badOption(
+        option,
+        `must be outside a copy's ports ${slot.port} to ${slot.port + PORTS_PER_COPY - 1}`,
+        other,
+      );
+  }
 }
 
 export async function createSingleServer(given: SingleServerOptions, warn: Warn): Promise<EnsembleNode> {

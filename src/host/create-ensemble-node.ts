@@ -29,14 +29,13 @@ export function createEnsembleNode(options: EnsembleNodeOptions): EnsembleNode;
 /**
  * Starts one of several identical copies of an application, and resolves once it serves as a member of their ensemble.
  * The copies find each other through `discover`, form one ensemble, and replace members that fail. The options are the
- * same on every start. It keeps waiting while there are too few copies or there is no quorum, and logs why.
+ * same on every start. It keeps waiting while there are too few copies or there is no quorum, and logs why. Without
+ * `discover`, it starts a single server that opens no port for other servers.
  *
  * Rejects with BAD_OPTIONS, with ABORTED if the signal aborts, with DIRECTORY_LOCKED or PORT_UNAVAILABLE after
  * `releaseTimeout`, and with a {@link DataError} if the data directory belongs to another server or ensemble.
  */
-export function createEnsembleNode(options: FleetOptions): Promise<EnsembleNode>;
-/** Starts a single server that opens no port for other servers, and resolves once it serves. */
-export function createEnsembleNode(options: SingleServerOptions): Promise<EnsembleNode>;
+export function createEnsembleNode(options: FleetOptions | SingleServerOptions): Promise<EnsembleNode>;
 /**
  * Starts a replica that joins a running ensemble, and resolves once it is a member. Calling it again with the same
  * options restarts that member. While no member responds it keeps waiting, and it never bootstraps an ensemble of its

@@ -30,6 +30,8 @@ export interface QuorumAuth {
   readonly login: SaslLogin | null;
   /** Replaces `login` for a connection to one particular server. */
   readonly loginTo?: (server: number) => SaslLogin;
+  /** The likely cause of a rejection, if it is not the usual one. */
+  readonly rejection?: string;
   /** The users that can connect to this server. */
   readonly users: SaslUsers;
   /** Whether incoming connections must authenticate. */
@@ -70,7 +72,8 @@ export function resolveQuorumAuth(options: QuorumSaslOptions, random: Random): Q
 export function addressedAuth(id: number, { username, password }: SaslLogin, random: Random): QuorumAuth {
   const loginTo = (server: number): SaslLogin => ({ username: `${username}/${server}`, password });
   const login = loginTo(id);
-  return { login, loginTo, users: new Map([[login.username, password]]), isRequired: true, random };
+  const rejection = 'another copy has this address now';
+  return { login, loginTo, rejection, users: new Map([[login.username, password]]), isRequired: true, random };
 }
 
 /** The settings for a connection to `server`. */
@@ -96,15 +99,19 @@ export class QuorumHandshake {
   }
 
   /** Authenticates on an outgoing connection. */
-  static dial(socket: ByteSocket, login: SaslLogin, random: Random, done: HandshakeCallback): QuorumHandshake {
+  static dial(
+    socket: ByteSocket,
+    login: SaslLogin,
+    random: Random,
+    done: HandshakeCallback,
+    rejection = 'wrong user or password, or SASL is disabled there',
+  ): QuorumHandshake {
     const client = new SaslClient(QUORUM_SERVICE, login, random);
     socket.write(encodeAuthPacket(AuthStatus.inProgress, SaslClient.first));
     const take = (packet: AuthPacket | null): boolean => {
       if (packet === null) throw new Error('the other server does not accept SASL authentication');
       if (packet.status === AuthStatus.error)
-        throw new Error(
-          'the other server rejected the authentication: wrong user or password, or SASL is disabled there',
-        );
+        throw new Error(`the other server rejected the authentication: ${rejection}`);
       const answer = client.answer(packet.token);
       if (answer !== null) socket.write(encodeAuthPacket(AuthStatus.inProgress, answer));
       return answer === null;

@@ -282,7 +282,7 @@ export class ElectionManager {
         if (logins === null || logins.login === null) return ready(NOTHING);
         const done = (error: string | null, rest: Uint8Array): void => (error === null ? ready(rest) : abandon(error));
         failure = NO_SASL_RESPONSE;
-        const login = QuorumHandshake.dial(connection.socket, logins.login, logins.random, done);
+        const login = QuorumHandshake.dial(connection.socket, logins.login, logins.random, done, logins.rejection);
         connection.phase.data = (chunk) => login.data(chunk);
         connection.phase.ended = () => abandon(login.failure ?? failure);
       },

@@ -132,7 +132,8 @@ export class TcpQuorumLink implements QuorumLink, SocketHandler {
   opened(): void {
     if (this.#closed) return;
     if (this.#logins === null || this.#logins.login === null) return this.#ready();
-    this.#sasl = QuorumHandshake.dial(this.#socket, this.#logins.login, this.#logins.random, this.#authenticated);
+    const { login, random, rejection } = this.#logins;
+    this.#sasl = QuorumHandshake.dial(this.#socket, login, random, this.#authenticated, rejection);
   }
 
   readonly #connectTimedOut = (): void => this.fail(this.#sasl === null ? 'connect timeout' : NO_SASL_RESPONSE);

@@ -216,6 +216,7 @@ test.each<[object, string]>([
   [{ host: '0.0.0.0' }, 'option host: '],
   [{ id: 1 }, 'option id: not available with discover'],
   [{ dataDir: undefined }, 'option dataDir: required with discover'],
+  [{ admin: { port: 2882 } }, "option admin.port: must be outside a copy's ports 2880 to 2882"],
   [{ tickTime: -1 }, 'option tickTime: '],
 ])('%j is refused before anything starts', async (wrong, message) => {
   await expect(start(0, { discover: '127.0.0.1', ...wrong })).rejects.toMatchObject({

@@ -10,6 +10,7 @@ const spec = (id: number, at: number) => specOf(id, { host: `10.0.0.${at}`, port
 const voter: Row = { role: 'voter' };
 const observer: Row = { role: 'observer' };
 const outsider: Row = {};
+const leaving: Row = { ...voter, isLeaving: true };
 const down = (row: Row, duration = 5000): Row => ({ ...row, isUp: false, duration });
 
 /** Row i describes server i + 1. Server 1 leads. */
@@ -58,13 +59,21 @@ test.each<[string, Row[], string | undefined, number?]>([
   ],
   ['does not promote an unstable copy', [voter, voter, down(voter), { ...observer, duration: 999 }], undefined],
   ['does not promote a copy that is down', [voter, voter, down(voter), down(observer, 10)], undefined],
-  ['does not promote a copy that is leaving', [voter, voter, down(voter), { ...observer, isLeaving: true }], '1 2 3'],
+  ['does not promote a copy that is leaving', [voter, voter, down(voter), { ...observer, isLeaving: true }], undefined],
   ['keeps a dead voter of three that has no replacement', [voter, voter, down(voter)], undefined],
   [
     'removes a dead voter of five that has no replacement',
     [voter, voter, voter, down(voter), down(voter)],
     '1 2 3 5',
     5,
+  ],
+  ['removes a leaving voter of five', [voter, leaving, voter, voter, voter], '1 3 4 5', 5],
+  ['keeps a leaving voter while another is down', [voter, leaving, voter, voter, down(voter, 10)], undefined, 5],
+  ['replaces a leaving leader last', [leaving, leaving, voter, observer], '1 3 4'],
+  [
+    'removes an observer that has shut down at once',
+    [voter, voter, voter, down({ ...observer, isLeaving: true }, 0)],
+    '1 2 3',
   ],
   ['removes a dead observer', [voter, voter, voter, down(observer)], '1 2 3'],
   [

@@ -182,6 +182,29 @@ test.each([1, 3])('a shutdown passes the vote on, so that %i voters can end in q
   expect(hasLine(world, /replacing voter \d+, which is shutting down/)).toBe(true);
 });
 
+test('most copies, including all voters, can shut down at the same time', async () => {
+  using world = await started(9);
+  const staying = world.copies.filter(({ node }) => node!.role === 'observing').slice(-3);
+  const leaving = world.copies.filter((copy) => !staying.includes(copy));
+  const end = (copy: SimCopy) => copy.node!.shutdown().then(() => world.destroy(copy));
+  await world.kernel.keepRunning(Promise.all(leaving.map(end)));
+  await world.settle();
+  expect(hasLine(world, /timed out|will be retried/)).toBe(false);
+});
+
+test('votes do not move to machines that have just lost power', async () => {
+  using world = await started(4);
+  const leader = world.leader!;
+  const lost = [withRole(world, 'following'), withRole(world, 'observing')];
+  for (const copy of lost) world.destroy(copy, 'power');
+  await world.kernel.keepRunning(leader.node!.shutdown());
+  world.crash(leader);
+  world.boot(leader);
+  world.boot(world.add());
+  await world.settle();
+  expect(world.proposals.some(({ servers }) => !servers.some(({ id }) => id === leader.id))).toBe(false);
+});
+
 test('a rolling restart changes the number of voters', async () => {
   using world = await started(5, { voters: 1 });
   for (const voters of [5, 3]) {

@@ -5,6 +5,7 @@ import { inspect } from 'node:util';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { createSimulation } from 'zab-ensemble/testing';
 import { freePorts, loopbackServers } from '../../examples/support/ports.ts';
+import { FLEET_ONLY } from '../../src/host/create-copy.ts';
 import {
   configFromZooCfg,
   connect,
@@ -62,6 +63,8 @@ const CALLS = {
   thread: (more: Options) => createEnsembleNode({ id: 1, servers: [server], dataDir: folder, thread: true, ...more }),
   join: (more: Options) =>
     unlessAborted(createEnsembleNode({ join: '127.0.0.1:3', self, dataDir: folder, signal, ...more })),
+  fleet: (more: Options) =>
+    unlessAborted(createEnsembleNode({ discover: '127.0.0.1', dataDir: folder, signal, ...more })),
   createNode: (more: Options) =>
     createNode({ id: 1, servers: [server], transport, storage: memoryStorage(), clock, random, ...more }),
   connect: (more: Options) => unlessAborted(connect('127.0.0.1:3', { signal, ...more })),
@@ -214,15 +217,16 @@ describe('an unknown option', () => {
   });
 });
 
-const { join: _join, self: _self, signal: _signal, ...STATIC_RULES } = ENSEMBLE_NODE_RULES;
+const FLEET = ['discover', ...FLEET_ONLY];
 const without = (rules: object, ...names: string[]): string[] =>
   Object.keys(rules).filter((name) => !names.includes(name));
 
 /** The options that each function uses. */
 const NAMES: [Call, readonly string[]][] = [
-  ['createEnsembleNode', without(STATIC_RULES)],
-  ['thread', without(STATIC_RULES)],
-  ['join', without(ENSEMBLE_NODE_RULES, 'configVersion')],
+  ['createEnsembleNode', without(ENSEMBLE_NODE_RULES, 'join', 'self', 'signal', ...FLEET)],
+  ['thread', without(ENSEMBLE_NODE_RULES, 'join', 'self', 'signal', ...FLEET)],
+  ['join', without(ENSEMBLE_NODE_RULES, 'configVersion', ...FLEET)],
+  ['fleet', without(ENSEMBLE_NODE_RULES)],
   ['createNode', without(NODE_RULES)],
   ['connect', without(CONNECT_RULES, ...Object.keys(SESSION_RULES))],
   ['connectSession', without(CONNECT_SESSION_RULES, ...Object.keys(SESSION_RULES))],
@@ -276,10 +280,21 @@ const NESTED: [Call, string, readonly string[], (wrong: Options) => Options][] =
 
 const refusal = (name: string): object => ({ code: 'BAD_OPTIONS', message: expect.stringContaining(name) });
 
-describe('a value of a wrong type', () => {
-  /** Options for which any text is of the right type. */
-  const TEXTS = ['dataDir', 'dataLogDir', 'listenHost', 'clientHost', 'secureClientHost', 'join'];
+/** Options for which any text is of the right type. */
+const TEXTS = [
+  'dataDir',
+  'dataLogDir',
+  'listenHost',
+  'clientHost',
+  'secureClientHost',
+  'join',
+  'discover',
+  'name',
+  'secret',
+  'host',
+];
 
+describe('a value of a wrong type', () => {
   test.each(NAMES)('is refused in every option of %s', async (name, options) => {
     for (const option of options) {
       for (const value of TEXTS.includes(option) ? [5, {}] : ['false', Symbol.iterator]) {
@@ -364,6 +379,7 @@ describe('undefined', () => {
     createEnsembleNode: ['id', 'servers', 'dataDir'],
     thread: ['id', 'servers', 'dataDir'],
     join: ['join', 'self', 'dataDir', 'signal'],
+    fleet: ['discover', 'dataDir', 'signal'],
     createNode: ['id', 'servers', 'transport', 'storage', 'clock', 'random'],
     connectSession: ['sockets', 'clock', 'random'],
     fileStorage: ['dataDir'],

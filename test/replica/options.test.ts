@@ -81,6 +81,7 @@ test('defaults are filled in', () => {
     procedures: new Map(),
     procedureReads: 'all',
     sessionIds: 'all',
+    transparentFailover: false,
   });
 });
 
