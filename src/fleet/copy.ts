@@ -285,10 +285,11 @@ class Copy {
     }
   }
 
-  #waitForEnsemble({ serving, members }: EnsembleNode): Promise<void> {
+  #waitForEnsemble({ serving, role, members }: EnsembleNode): Promise<void> {
     const voters = members.servers.filter(isVoter).map(({ id }) => id);
     const quorum = withGaps(`no leader among the voters ${voters.join(', ')}`, this.#round);
-    this.#reportWait(serving ? 'the leader has not added this copy yet' : quorum);
+    const opening = 'it is loading its data, or another process has one of its ports, such as the client or admin port';
+    this.#reportWait(serving ? 'the leader has not added this copy yet' : role === 'stopped' ? opening : quorum);
     return this.#next();
   }
 

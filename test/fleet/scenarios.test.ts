@@ -56,11 +56,12 @@ test('empty copies found nothing while a discovered copy is unreachable, and the
   await world.settle();
 });
 
-test('a stale address delays the bootstrap only until discovery drops it', async () => {
+// One of the two is not the proposer.
+test.each([0, 1])('a stale address that only copy %i discovers delays the bootstrap until it is dropped', async (i) => {
   using world = new World({ seed: 1, voters: 3 });
   const accurate = world.dns;
-  world.dns = (copy) => [...accurate(copy)!, '10.9.9.9'];
-  for (let i = 0; i < 3; i++) world.boot(world.add());
+  world.dns = (copy) => [...accurate(copy)!, ...(copy === world.copies[i] ? ['10.9.9.9'] : [])];
+  for (let k = 0; k < 3; k++) world.boot(world.add());
   await world.kernel.sleep(40_000);
   expect(world.ensembleId).toBeUndefined();
   world.dns = accurate;
@@ -147,7 +148,9 @@ test('a copy at the address of a member does not get the connections for that me
   const { address } = second;
   world.move(second, world.newAddress());
   world.move(third, address);
-  const refused = new RegExp(`Cannot open channel to ${second.id} at election address ${address}`);
+  const refused = new RegExp(
+    `Cannot open channel to ${second.id} at election address ${address}.*another copy has this address`,
+  );
   world.boot(third);
   await world.kernel.sleep(1000);
   world.boot(first);

@@ -140,8 +140,9 @@ export class World implements Disposable {
     const { machine, disk: fs } = copy;
     const { clock } = machine;
     const random = this.chance.fork(`machine ${machine.id} life ${machine.life}`);
-    const logger: Logger = (level, text) => {
+    const logger: Logger = (level, message, { reason } = {}) => {
       if (level === 'debug') return;
+      const text = reason === undefined ? message : `${message} (${reason})`;
       this.kernel.note(machine.id, `${level}: ${text}`);
       this.lines.push(text);
     };
