@@ -1,6 +1,7 @@
 import type { KeptSession, NodeSession } from '../api/kept-session.ts';
 import type { CallOptions } from '../api/operations.ts';
 import type { Session } from '../api/session.ts';
+import { ZabError } from '../model/errors.ts';
 import { SessionLoop } from '../recipes/kept-session.ts';
 import { isUnusable } from '../recipes/waits.ts';
 import { overloaded } from '../session/calls.ts';
@@ -42,8 +43,17 @@ export class KeptNodeSession extends SessionLoop implements NodeSession {
       const { signal } = (args[optionsAt] ?? {}) as CallOptions;
       return this.#whenOpen((session) => Reflect.apply(session[name], session, copies), signal);
     };
-    return forwarded as Session[N];
+    return ((...args: unknown[]) => forwarded(...args).catch(this.#rethrow)) as Session[N];
   }
+
+  /** A call of several steps finds its session closed if a shutdown comes between them. */
+  readonly #rethrow = (error: unknown): never => {
+    const isExpiry = error instanceof ZabError && error.code === 'SESSION_EXPIRED';
+    if (!isExpiry || !this.#sessions.drain.signal.aborted) throw error;
+    throw new ZabError('NODE_STOPPED', 'NODE_STOPPED: the node is shutting down', error.outcome, error.path, {
+      cause: error,
+    });
+  };
 
   #whenOpen(call: (session: Session) => Promise<unknown>, signal: AbortSignal | undefined): Promise<unknown> {
     return new Promise((resolve, reject) => {

@@ -253,6 +253,14 @@ test.each(MODES)(
   },
 );
 
+test('a call of several steps that a shutdown interrupts rejects with NODE_STOPPED', async () => {
+  const { sim, node } = await ensemble(MODES[0]);
+  await sim.run(node.session.ready());
+  const result = outcome(node.session.createPath('/a/b/c'));
+  await shutDown(sim, node, 1000);
+  expect(await result).toBe('NODE_STOPPED');
+});
+
 test('shutdown ends a kept session that has not opened a session yet', async () => {
   const { sim, node } = await ensemble(MODES[0]);
   const { clock } = sim.machine(node.id);
