@@ -15,8 +15,8 @@ import {
   type FleetView,
   failuresTolerated,
   isHandoverPending,
-  isVoter,
   nextChange,
+  voterIds,
 } from './policy.ts';
 import { specOf } from './status.ts';
 import { Wakeup } from './wakeup.ts';
@@ -24,7 +24,7 @@ import { Wakeup } from './wakeup.ts';
 /** How often the leader looks at its learners, in ms. */
 const PERIOD = 100;
 /** The delay after a reconfiguration has failed, in ms. */
-const RETRY_DELAY = 500;
+const RETRY_DELAY = 200;
 
 export interface AutopilotHost {
   readonly fleet: ResolvedFleet;
@@ -52,7 +52,8 @@ export class Autopilot {
   #changeAt = 0;
   /** The version of the last change. The node can report its membership slightly later than its result. */
   #version: Long = ZXID_NONE;
-  #isChangingVoters = false;
+  /** The voters of the last change; empty if it did not alter them. */
+  #nextVoters: readonly number[] = [];
 
   constructor(host: AutopilotHost) {
     this.#host = host;
@@ -61,9 +62,12 @@ export class Autopilot {
     void this.#run();
   }
 
-  /** Whether a copy that is shutting down must wait, because it might be about to lose its vote or to get one. */
-  get isBusy(): boolean {
-    return this.#isChangingVoters || this.#isBehind || isHandoverPending(this.#view());
+  /** The copies that must not stop yet, because they might be about to lose their vote or to get one. */
+  get needed(): readonly number[] {
+    const isChanging = this.#changeAt === Number.POSITIVE_INFINITY || this.#isBehind;
+    const next = isChanging ? this.#nextVoters : [];
+    if (next.length === 0 && !isHandoverPending(this.#view())) return [];
+    return [...voterIds(this.#host.node.members.servers), ...next];
   }
 
   get #isBehind(): boolean {
@@ -91,11 +95,12 @@ export class Autopilot {
     const { node, clock, logger } = this.#host;
     const { signal } = this.#stop;
     const { version, servers: before } = node.members;
-    const voters = voterIds(servers);
+    const [voters, current] = [voterIds(servers), voterIds(before)];
     this.#changeAt = Number.POSITIVE_INFINITY;
-    this.#isChangingVoters = voters.join() !== voterIds(before).join();
+    this.#nextVoters = voters.join() === current.join() ? [] : voters;
     try {
-      if (this.#isChangingVoters) await this.#confirmQuorum(voters);
+      const added = voters.find((id) => !current.includes(id));
+      if (this.#nextVoters.length > 0) await this.#confirm(voters, added);
       logger('info', `autopilot: ${reason}`, { server: node.id });
       this.#version = (await node.reconfigure({ servers }, { version, signal })).version;
       this.#changeAt = 0;
@@ -106,22 +111,18 @@ export class Autopilot {
       if (!signal.aborted && this.#throttle.admits(message, clock.now()))
         logger('warn', `autopilot: ${reason} failed, and will be retried: ${message}`, { server: node.id });
     }
-    this.#isChangingVoters = false;
   }
 
   /**
-   * Resolves when a majority of `voters` has responded. A dead machine looks healthy for some seconds, and a logged
-   * reconfiguration whose voters lack a quorum blocks the ensemble until they return.
+   * Rejects unless a majority of `voters` responds, and a new voter is staying. A dead machine looks healthy for some
+   * seconds, and a logged reconfiguration whose voters lack a quorum blocks the ensemble until they return.
    */
-  #confirmQuorum(voters: readonly number[]): Promise<void> {
-    const { node, peers } = this.#host;
-    return new Promise((resolve, reject) => {
-      let missing = Math.floor(voters.length / 2) + 1;
-      const queries = voters.map(async (id) => {
-        if ((id === node.id || (await peers.query(id)) !== undefined) && --missing === 0) resolve();
-      });
-      void Promise.all(queries).then(() => reject(new Error('most of the new voters do not respond')));
-    });
+  async #confirm(voters: readonly number[], added: number | undefined): Promise<void> {
+    const { peers } = this.#host;
+    const [hasMajority, status] = await Promise.all([peers.reachesMajority(voters), peers.query(added)]);
+    if (!hasMajority) throw new Error('most of the new voters do not respond');
+    if (added !== undefined && (status === undefined || status.isLeaving))
+      throw new Error(`server ${added} is gone or leaving`);
   }
 
   #view(): FleetView {
@@ -153,9 +154,3 @@ export class Autopilot {
     return { leaderId: node.id, members, copies, voters, replaceAfter, stableAfter };
   }
 }
-
-const voterIds = (servers: readonly ServerSpec[]): number[] =>
-  servers
-    .filter(isVoter)
-    .map(({ id }) => id)
-    .sort((a, b) => a - b);

@@ -25,7 +25,7 @@ import { DiscoveryPort } from './discovery-port.ts';
 import { Membership } from './membership.ts';
 import type { ResolvedFleet, Slot } from './options.ts';
 import { Peers, type Round, withGaps } from './peers.ts';
-import { isVoter } from './policy.ts';
+import { voterIds } from './policy.ts';
 import { type Address, addressOf, type CopyState, formatAddress, specOf } from './status.ts';
 import { Wakeup } from './wakeup.ts';
 
@@ -235,10 +235,7 @@ class Copy {
     while (this.#record.ensemble === undefined) {
       const record = nextRecord(this.#view, this.#host.random);
       if (record !== this.#record) await this.#store(record);
-      else {
-        this.#reportWait(obstacleOf(this.#view) ?? 'the copies are agreeing on the first members');
-        await this.#next();
-      }
+      else await this.#wait(obstacleOf(this.#view) ?? 'the copies are agreeing on the first members');
     }
     return this.#record.ensemble;
   }
@@ -260,7 +257,7 @@ class Copy {
     const service: Service = { open: () => {}, changed, close: () => this.#close() };
     const { node, replica } = this.#host.create(this.#optionsOf(ensemble, address()), service);
     const parts = { fleet: this.#fleet, peers: this.#peers, logger: this.#logger, clock, client, address };
-    const isNew = !hasServed && node.members.servers.some((server) => server.id === id && isVoter(server));
+    const isNew = !hasServed && voterIds(node.members.servers).includes(id);
     const membership = new Membership({ ...parts, node, replica, ensemble, isNew });
     this.#node = node;
     this.#membership = membership;
@@ -281,16 +278,17 @@ class Copy {
       if (node.serving && !isRecorded)
         await this.#store({ ...this.#record, hasServed: true, ensemble: membership.state.ensemble });
       else if (membership.isActive) return node;
-      else await this.#waitForEnsemble(node);
+      else await this.#wait(this.#waitReason(node));
     }
   }
 
-  #waitForEnsemble({ serving, role, members }: EnsembleNode): Promise<void> {
-    const voters = members.servers.filter(isVoter).map(({ id }) => id);
-    const quorum = withGaps(`no leader among the voters ${voters.join(', ')}`, this.#round);
-    const opening = 'it is loading its data, or another process has one of its ports, such as the client or admin port';
-    this.#reportWait(serving ? 'the leader has not added this copy yet' : role === 'stopped' ? opening : quorum);
-    return this.#next();
+  #waitReason({ serving, role, members }: EnsembleNode): string {
+    if (serving) return 'the leader has not added this copy yet';
+    if (role === 'stopped')
+      return 'it is loading its data, or another process has one of its ports, such as the client or admin port';
+    const leader = this.#round.peers.find(({ status }) => status.leader !== undefined);
+    if (leader !== undefined) return `not yet synchronised with the leader at ${formatAddress(leader.address)}`;
+    return withGaps(`no leader among the voters ${voterIds(members.servers).join(', ')}`, this.#round);
   }
 
   /** A server must be in its own options. A non-member is listed as an observer in version 0, which nobody adopts. */
@@ -304,6 +302,11 @@ class Copy {
     // The entry of a dead member might still have this copy's address. The guidance supplies the real one.
     const own = { ...specOf(id, { ...address, host: 'localhost.' }), role: 'observer' } as const;
     return { ...common, ...identity, servers: [...members, own] };
+  }
+
+  #wait(reason: string): Promise<void> {
+    this.#reportWait(reason);
+    return this.#next();
   }
 
   #reportWait(reason: string): void {

@@ -11,6 +11,7 @@ import { Autopilot } from './autopilot.ts';
 import type { EnsembleInfo } from './ballots.ts';
 import type { ResolvedFleet } from './options.ts';
 import type { Peers } from './peers.ts';
+import { voterIds } from './policy.ts';
 import { type Address, type CopyState, formatAddress, specOf } from './status.ts';
 import { Wakeup } from './wakeup.ts';
 
@@ -63,7 +64,7 @@ export class Membership {
     const config = version.isZero() ? ensemble.config : configText(servers, version);
     return {
       ensemble: { id: this.ensembleId, config },
-      ...(autopilot && { leader: { failuresTolerated: autopilot.failuresTolerated, isBusy: autopilot.isBusy } }),
+      ...(autopilot && { leader: { failuresTolerated: autopilot.failuresTolerated, needed: autopilot.needed } }),
       isLeaving: this.#isLeaving,
     };
   }
@@ -90,19 +91,19 @@ export class Membership {
     if (hasChanged) node.emit('failuresTolerated', this.#failuresTolerated);
   }
 
-  /** Announces the shutdown, and waits until the leader has passed this copy's vote on, if it can. */
+  /** Reports the shutdown to the leader, and waits until that has passed this copy's vote on, if it can. */
   async handOver(signal: AbortSignal): Promise<void> {
     const { node, peers, clock } = this.#host;
     const pause = new Wakeup(clock);
     signal.addEventListener('abort', pause.notify);
     this.#isLeaving = true;
-    peers.announce();
     for (let ledAt = clock.now(); !signal.aborted; await pause.wait(HANDOVER_PERIOD)) {
       const leader = this.#autopilot ?? (await peers.query(node.leaderId))?.leader;
-      if (leader?.isBusy === false) return;
-      if (leader !== undefined) ledAt = clock.now();
-      // An election is worth waiting for only if some copy will remain.
-      else if (clock.now() - ledAt >= ELECTION_WAIT || peers.all.every(({ status }) => status.isLeaving)) return;
+      if (leader !== undefined) {
+        if (!leader.needed.includes(node.id)) return;
+        ledAt = clock.now();
+      } else if (clock.now() - ledAt >= ELECTION_WAIT || !(await peers.reachesMajority(voterIds(node.members.servers))))
+        return;
     }
   }
 

@@ -124,6 +124,18 @@ export class Peers {
     return typeof result === 'object' && result.id === id ? result : undefined;
   }
 
+  /** Resolves as soon as it is known whether a majority of these copies responds. This copy counts as responding. */
+  reachesMajority(ids: readonly number[]): Promise<boolean> {
+    const own = this.#host.state().id;
+    return new Promise((resolve) => {
+      let missing = Math.floor(ids.length / 2) + 1;
+      const queries = ids.map(async (id) => {
+        if ((id === own || (await this.query(id)) !== undefined) && --missing === 0) resolve(true);
+      });
+      void Promise.all(queries).then(() => resolve(false));
+    });
+  }
+
   async round(): Promise<Round> {
     await this.#discover();
     this.#forgetOld();

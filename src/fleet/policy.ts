@@ -166,7 +166,7 @@ function collides({ id, host, quorumPort, electionPort }: ServerSpec, servers: r
 const addressesOf = ({ host, quorumPort, electionPort, client }: ServerSpec): string =>
   [host, quorumPort, electionPort, client?.host, client?.port].join();
 
-export const isVoter = ({ role }: ServerSpec): boolean => role !== 'observer';
+const isVoter = ({ role }: ServerSpec): boolean => role !== 'observer';
 
 const has = (servers: readonly ServerSpec[], id: number): boolean => servers.some((server) => server.id === id);
 
@@ -185,3 +185,9 @@ const removal = (members: readonly ServerSpec[], voter: CopyHealth): Change => (
   servers: without(members, voter),
   reason: `removing voter ${voter.id}, which ${stateOf(voter)}`,
 });
+
+export const voterIds = (servers: readonly ServerSpec[]): number[] =>
+  servers
+    .filter(isVoter)
+    .map(({ id }) => id)
+    .sort((a, b) => a - b);

@@ -20,8 +20,8 @@ export interface Address {
 export interface CopyState extends BallotState {
   /** Set once it belongs to an ensemble. */
   readonly ensemble?: EnsembleInfo;
-  /** Set while it is the leader. Copies that are shutting down wait while it `isBusy` with changing the voters. */
-  readonly leader?: { readonly failuresTolerated: number; readonly isBusy: boolean };
+  /** Set while it is the leader. A copy that is shutting down waits while its id is `needed`. */
+  readonly leader?: { readonly failuresTolerated: number; readonly needed: readonly number[] };
   readonly isLeaving?: boolean;
   readonly client?: Address;
 }
@@ -66,6 +66,11 @@ const optional =
   (value) =>
     value === undefined || check(value);
 
+const listOf =
+  (check: Check): Check =>
+  (value) =>
+    Array.isArray(value) && value.every(check);
+
 const shape =
   (checks: Readonly<Record<string, Check>>): Check =>
   (value) =>
@@ -96,14 +101,14 @@ export const isCopyState = shape(STATE) as (value: unknown) => value is CopyStat
 /** Unknown fields are allowed, for later releases. */
 export const isCopyStatus = shape({
   ...STATE,
-  leader: optional(shape({ failuresTolerated: integer(0), isBusy: isFlag })),
+  leader: optional(shape({ failuresTolerated: integer(0), needed: listOf(isId) })),
   isLeaving: optional(isFlag),
   client: optional(shape({ host: isHost, port: integer(1, 65535) })),
   run: integer(0),
   seq: integer(0),
   host: optional(isHost),
   port: isPort,
-  known: (list) => Array.isArray(list) && list.every(isKnown),
+  known: listOf(isKnown),
   source: optional(isHost),
 }) as (value: unknown) => value is CopyStatus;
 

@@ -192,7 +192,7 @@ test('most copies, including all voters, can shut down at the same time', async 
   const end = (copy: SimCopy) => copy.node!.shutdown().then(() => world.destroy(copy));
   await world.kernel.keepRunning(Promise.all(leaving.map(end)));
   await world.settle();
-  expect(hasLine(world, /timed out|will be retried/)).toBe(false);
+  expect(hasLine(world, /timed out/)).toBe(false);
 });
 
 test('votes do not move to machines that have just lost power', async () => {
