@@ -46,10 +46,10 @@ export {
 export { keepMembers } from './host/config/dynamic-file.ts';
 export { configFromZooCfg, type ZooCfgFile } from './host/config/zoo-cfg-file.ts';
 export { type ConnectOptions, connect, connectSession } from './host/connect.ts';
-export type { FleetOptions, SingleServerOptions } from './host/create-copy.ts';
 export { createEnsembleNode, type JoinOptions } from './host/create-ensemble-node.ts';
 export { digestId } from './host/digest.ts';
 export { type FileStorageOptions, fileStorage } from './host/file-storage.ts';
+export type { FleetOptions, SingleServerOptions } from './host/fleet-options.ts';
 export type { NodeSocketsOptions } from './host/net/sockets.ts';
 export type { EnsembleNodeOptions, NodeOptions } from './host/options.ts';
 export { nodeSockets, type TcpTransportOptions, tcpTransport } from './host/tcp-transport.ts';

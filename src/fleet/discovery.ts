@@ -1,9 +1,12 @@
-import type { FleetSettings } from '../api/fleet-settings.ts';
 import { parseAddress } from '../client/address.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import { asError } from '../util/assert.ts';
 import { isIpAddress } from '../util/ip-address.ts';
 import { type Address, isHost, MAX_PORT } from './status.ts';
+
+type List = string | readonly string[];
+/** The option `discover`. */
+export type DiscoverySource = List | (() => List | Promise<List>);
 
 /** The addresses that `discover` has produced, and what prevented others. */
 export interface Discovered {
@@ -28,7 +31,7 @@ export function parseList(list: unknown, port: number): Address[] {
 }
 
 /** Evaluates `discover` and resolves its names. Never rejects. */
-export async function discover(source: FleetSettings['discover'], port: number, sockets: Sockets): Promise<Discovered> {
+export async function discover(source: DiscoverySource, port: number, sockets: Sockets): Promise<Discovered> {
   try {
     const listed = parseList(typeof source === 'function' ? await source() : source, port);
     if (listed.length === 0) return { addresses: [], failures: ['discover has returned no address'] };

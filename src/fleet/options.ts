@@ -1,15 +1,25 @@
-import type { FleetSettings } from '../api/fleet-settings.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Warn } from '../session/option-rules.ts';
 import { badOption, integerOption } from '../session/options.ts';
 import { asError } from '../util/assert.ts';
-import { isLoopback, parseList } from './discovery.ts';
+import { type DiscoverySource, isLoopback, parseList } from './discovery.ts';
 import { type Address, formatAddress, isHost, MAX_PORT, PORTS_PER_COPY } from './status.ts';
 
 const DEFAULT_PORT = 2880;
 /** A replacement needs the old and the new voters together, and more would only slow down every write. */
 const MAX_VOTERS = 15;
 const MAX_STABLE_AFTER = 1000;
+
+/** The options of `FleetOptions` that this layer interprets. */
+interface FleetSettings {
+  readonly discover: DiscoverySource;
+  readonly name?: string;
+  readonly voters?: number;
+  readonly secret?: string;
+  readonly host?: string;
+  readonly port?: number;
+  readonly replaceAfter?: number;
+}
 
 /** Where a copy can listen. Without `host` it listens on all addresses, and finds out which one the others use. */
 export interface Slot {
@@ -19,7 +29,7 @@ export interface Slot {
 
 /** {@link FleetSettings} after validation, with every default filled in. Times are in ms. */
 export interface ResolvedFleet {
-  readonly discover: FleetSettings['discover'];
+  readonly discover: DiscoverySource;
   readonly name: string;
   readonly secret: string;
   readonly voters: number;

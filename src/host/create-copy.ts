@@ -1,38 +1,17 @@
-import type { FleetSettings } from '../api/fleet-settings.ts';
 import type { EnsembleNode } from '../api/node.ts';
 import { type CopyHost, startCopy } from '../fleet/copy.ts';
 import { type ResolvedFleet, resolveFleet } from '../fleet/options.ts';
 import { PORTS_PER_COPY } from '../fleet/status.ts';
 import { ZabError } from '../model/errors.ts';
-import { clientOf, type DiscoveredOptions } from '../node/join.ts';
+import { clientOf } from '../node/join.ts';
 import { systemClock, systemRandom } from '../seams/system-clock.ts';
 import type { Warn } from '../session/option-rules.ts';
 import { badOption } from '../session/options.ts';
 import { buildNode } from './build-node.ts';
 import { type AnyOptions, checkedNodeOptions } from './defaults.ts';
 import { nodeFileSystem } from './disk/file-system.ts';
+import type { FleetOptions, SingleServerOptions } from './fleet-options.ts';
 import { quorumSockets } from './net/quorum-sockets.ts';
-import type { EnsembleNodeOptions } from './options.ts';
-
-/**
- * Options of `createEnsembleNode` for identical copies that form one ensemble. Four options have other defaults here:
- * `selfRepair` is true, `leaderTimeout` is 1000 (600 with `thread`), `releaseTimeout` is 60000, and sessions have
- * `transparentFailover`.
- */
-export interface FleetOptions
-  extends Omit<EnsembleNodeOptions, DiscoveredOptions | 'dataDir' | 'transport' | 'quorumSasl' | 'autocreate'>,
-    FleetSettings {}
-
-/**
- * Options of `createEnsembleNode` for a single server, for development. As with {@link FleetOptions}, `releaseTimeout`
- * is 60000 by default, and sessions have `transparentFailover`.
- */
-export interface SingleServerOptions extends Omit<EnsembleNodeOptions, DiscoveredOptions | 'transport'> {
-  /** Not available: with `id` and `servers`, the call returns a node that has not started. */
-  readonly servers?: undefined;
-  /** Not available: see {@link FleetOptions}. */
-  readonly discover?: undefined;
-}
 
 const RELEASE_TIMEOUT = 60_000;
 /** Without a thread, the timeout must also cover the pauses of the application. */
@@ -68,7 +47,7 @@ export async function createCopy(given: FleetOptions, warn: Warn): Promise<Ensem
   const { dataDir, storage, thread = false } = rest;
   if (!dataDir)
     throw new ZabError('BAD_OPTIONS', 'option dataDir: required with discover, to store the id of this copy');
-  const fleet = resolveFleet({ discover, name, voters, secret, host, port, replaceAfter, dataDir }, warn);
+  const fleet = resolveFleet({ discover, name, voters, secret, host, port, replaceAfter }, warn);
   const options = {
     selfRepair: storage === undefined || storage.quarantine !== undefined,
     leaderTimeout: thread === false ? LEADER_TIMEOUT.shared : LEADER_TIMEOUT.thread,

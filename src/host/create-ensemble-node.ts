@@ -6,14 +6,9 @@ import { type FoundEnsemble, MemberSearch, type SearchTarget } from '../node/mem
 import { type Warn, warnerOf, warnIneffective } from '../session/option-rules.ts';
 import { buildNode } from './build-node.ts';
 import { membershipStore } from './config/stored-members.ts';
-import {
-  createCopy,
-  createSingleServer,
-  FLEET_ONLY,
-  type FleetOptions,
-  type SingleServerOptions,
-} from './create-copy.ts';
+import { createCopy, createSingleServer, FLEET_ONLY } from './create-copy.ts';
 import { type AnyOptions, checkedNodeOptions, servicesOf, withDefaults, withoutModuleParts } from './defaults.ts';
+import type { FleetOptions, SingleServerOptions } from './fleet-options.ts';
 import type { EnsembleNodeOptions } from './options.ts';
 import { threadStart } from './thread/replica-thread.ts';
 import { searchInThread } from './thread/search-thread.ts';

@@ -1,4 +1,3 @@
-import type { FleetSettings } from '../api/fleet-settings.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import { ZabError } from '../model/errors.ts';
 import type { DiscoveredOptions, JoinSettings } from '../node/join.ts';
@@ -13,6 +12,7 @@ import { hashOf } from './digest.ts';
 import { withAbsolutePaths } from './disk/absolute-path.ts';
 import { hostEnvironment } from './environment.ts';
 import { fileStorage } from './file-storage.ts';
+import type { FleetOptions } from './fleet-options.ts';
 import { adminService, prometheusService, type ServiceContext } from './http/services.ts';
 import { nodeSockets as uncheckedSockets } from './net/sockets.ts';
 import type { EnsembleNodeOptions } from './options.ts';
@@ -22,7 +22,7 @@ import { QUORUM_TLS, uncheckedTransport } from './tcp-transport.ts';
 /* Turns the options of `createEnsembleNode` into those of the portable node, with Node.js implementations. */
 
 /** The options of every form of `createEnsembleNode`. */
-export type AnyOptions = Partial<EnsembleNodeOptions & JoinSettings & FleetSettings>;
+export type AnyOptions = Partial<EnsembleNodeOptions & JoinSettings & FleetOptions>;
 
 /**
  * Returns a validated copy of the options of `createEnsembleNode`, with absolute paths. Throws BAD_OPTIONS for a value

@@ -371,7 +371,7 @@ export class Peer implements ZabContext {
    * that it knows is left to send it a vote.
    */
   learnConfig(text: string): void {
-    if (this.#role.kind !== 'looking' || this.config.ensemble.compare(text) !== 'changed') return;
+    if (this.kind !== 'looking' || this.config.ensemble.compare(text) !== 'changed') return;
     this.#adoptConfig(text);
     this.#startElection();
     this.#settle();

@@ -125,7 +125,7 @@ export class World implements Disposable {
     if (machine.up) return;
     machine.boot();
     this.kernel.note(machine.id, `starts at ${copy.address}`);
-    const settings = { discover: 'app', name: 'shop', secret: 'secret', voters: this.voters, dataDir: '/data' };
+    const settings = { discover: 'app', name: 'shop', secret: 'secret', voters: this.voters };
     startCopy(
       resolveFleet(settings, () => {}),
       this.#hostOf(copy),

@@ -1,9 +1,13 @@
+import type { DiscoveredOptions } from '../node/join.ts';
+import type { EnsembleNodeOptions } from './options.ts';
+
 /**
- * Not part of the public API: use `FleetOptions`, which includes these options.
- *
- * @internal
+ * Options of `createEnsembleNode` for identical copies that form one ensemble. Four options have other defaults here:
+ * `selfRepair` is true, `leaderTimeout` is 1000 (600 with `thread`), `releaseTimeout` is 60000, and sessions have
+ * `transparentFailover`.
  */
-export interface FleetSettings {
+export interface FleetOptions
+  extends Omit<EnsembleNodeOptions, DiscoveredOptions | 'dataDir' | 'transport' | 'quorumSasl' | 'autocreate'> {
   /**
    * Where the copies are: a DNS name that resolves to all of them, a list of `host` or `host:port` as an array or
    * separated by commas, or a function that returns such a list. It is consulted repeatedly.
@@ -40,4 +44,15 @@ export interface FleetSettings {
   readonly replaceAfter?: number;
   /** Cancels the start and stops the server. */
   readonly signal?: AbortSignal;
+}
+
+/**
+ * Options of `createEnsembleNode` for a single server, for development. As with {@link FleetOptions}, `releaseTimeout`
+ * is 60000 by default, and sessions have `transparentFailover`.
+ */
+export interface SingleServerOptions extends Omit<EnsembleNodeOptions, DiscoveredOptions | 'transport'> {
+  /** Not available: with `id` and `servers`, the call returns a node that has not started. */
+  readonly servers?: undefined;
+  /** Not available: see {@link FleetOptions}. */
+  readonly discover?: undefined;
 }
