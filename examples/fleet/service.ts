@@ -32,5 +32,6 @@ const server = createServer(async (request, response) => {
 const report = new Schedule(session, '/jobs/report', { every: 2000 }).on('failed', console.error);
 report.run(({ due }) => console.log(`report ${due.toISOString()}: ${Object.keys(flags()).length} flags`));
 
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => server.close(() => node.shutdown()));
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => node.shutdown());
 await node.closed;
+server.close().closeAllConnections();
