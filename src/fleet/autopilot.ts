@@ -121,8 +121,10 @@ export class Autopilot {
     const { peers } = this.#host;
     const [hasMajority, status] = await Promise.all([peers.reachesMajority(voters), peers.query(added)]);
     if (!hasMajority) throw new Error('most of the new voters do not respond');
-    if (added !== undefined && (status === undefined || status.isLeaving))
-      throw new Error(`server ${added} is gone or leaving`);
+    if (added === undefined || (status !== undefined && !status.isLeaving)) return;
+    // It has to prove stable again, so the next attempt prefers another spare.
+    this.#states.delete(added);
+    throw new Error(`server ${added} does not respond, or is shutting down`);
   }
 
   #view(): FleetView {

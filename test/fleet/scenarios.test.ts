@@ -208,6 +208,17 @@ test('votes do not move to machines that have just lost power', async () => {
   expect(world.proposals.some(({ servers }) => !servers.some(({ id }) => id === leader.id))).toBe(false);
 });
 
+test('a spare that the leader cannot reach does not keep another from getting the vote', async () => {
+  using world = await started(4);
+  world.blocked.add(`${withRole(world, 'observing').address}:2880`);
+  const spare = world.add();
+  world.boot(spare);
+  await until(world, () => spare.isReady);
+  world.destroy(withRole(world, 'following'));
+  await world.settle();
+  expect(spare.node!.role).toBe('following');
+});
+
 test('a rolling restart changes the number of voters', async () => {
   using world = await started(5, { voters: 1 });
   for (const voters of [5, 3]) {

@@ -58,6 +58,8 @@ export class World implements Disposable {
   readonly lines: string[] = [];
   /** The result of a DNS lookup by `copy`; null if it fails. */
   dns: (copy: SimCopy) => readonly string[] | null = () => this.copies.map(({ address }) => address);
+  /** Addresses, as `host:port`, to which a firewall refuses connections. */
+  readonly blocked = new Set<string>();
   dnsDelay = (): number => 1;
   /** The target that copies get when they start. */
   voters: number;
@@ -154,7 +156,9 @@ export class World implements Disposable {
         else done(null, all[0], all);
       });
     };
-    const sockets = { ...copy.sockets, lookup };
+    const connect: Sockets['connect'] = (host, port, handler) =>
+      copy.sockets.connect(host, this.blocked.has(`${host}:${port}`) ? 1 : port, handler);
+    const sockets = { ...copy.sockets, connect, lookup };
     const create: CopyHost['create'] = ({ listenHost, ...own }, service) => {
       const transport = tcpTransport({ sockets, listenHost });
       const storage = fileStorage({ dataDir: '/data', fs, preAllocSize: 65536, logSizeLimit: 65536 });
