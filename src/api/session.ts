@@ -67,7 +67,7 @@ export interface SessionOptions {
    * does `openSession`. Calls in flight are resolved from the new leader's history or resent, exactly once and in
    * order. In-process sessions only: `connect` rejects it with BAD_OPTIONS.
    *
-   * @default false
+   * @default false; true on a node that was created with `discover`, or as a single server
    */
   readonly transparentFailover?: boolean;
   /** Cancels opening the session, with ABORTED. It has no effect once the session is open. */
