@@ -2,16 +2,23 @@ import { type EnsembleNode, type ErrorCode, type Session, ZabError } from '../..
 
 /* What a test needs outside of vitest's own process too. */
 
-/** Awaits a condition; fails with its name after `limit` ms. */
+/**
+ * Awaits a condition; fails with its name after `limit` ms. An asynchronous condition usually queries a server, so it is
+ * polled with backoff: otherwise the queries take the processor from the server that the test waits for.
+ */
 export async function eventually(
   what: string,
   condition: () => boolean | Promise<boolean>,
   limit = 60_000,
 ): Promise<void> {
-  const end = performance.now() + limit;
-  while (!(await condition())) {
-    if (performance.now() > end) throw new Error(`not within ${limit} ms: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 2));
+  const begin = performance.now();
+  for (;;) {
+    const result = condition();
+    if (await result) return;
+    const elapsed = performance.now() - begin;
+    if (elapsed > limit) throw new Error(`not within ${limit} ms: ${what}`);
+    const delay = result instanceof Promise ? Math.min(2 + elapsed / 5, 150) : 2;
+    await new Promise((resolve) => setTimeout(resolve, delay));
   }
 }
 
