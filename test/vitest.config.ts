@@ -3,6 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { configDefaults, defineConfig } from 'vitest/config';
 import { LONG, PACKAGE } from './projects.ts';
 import { SkipReporter } from './skip-reporter.ts';
+import { SlowFirst } from './slow-first.ts';
 
 const fromRoot = (path: string) => fileURLToPath(new URL(`../${path}`, import.meta.url));
 
@@ -22,6 +23,7 @@ export default defineConfig({
     hookTimeout: 150_000,
     expect: { poll: { timeout: 60_000 } },
     reporters: ['default', new SkipReporter()],
+    sequence: { sequencer: SlowFirst },
     projects: [
       {
         extends: true,

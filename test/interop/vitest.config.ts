@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
+import { SlowFirst } from '../slow-first.ts';
 
 const fromRoot = (path: string) => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 
@@ -22,5 +23,8 @@ export default defineConfig({
     hookTimeout: 400_000,
     pool: 'forks',
     maxWorkers: 3,
+    // Loading the library again for each file would take seconds.
+    isolate: false,
+    sequence: { sequencer: SlowFirst },
   },
 });
