@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
 import { has } from '../prerequisites.ts';
+import { COMMAND } from './server-process.ts';
 
 /* The commands of docs/operations/security.md do what the page says, on ports that are free. */
 
@@ -22,11 +23,7 @@ beforeAll(() => {
   // As npm installs the command.
   const bin = join(folder, 'node_modules/.bin');
   mkdirSync(bin, { recursive: true });
-  const loader = import.meta.resolve('tsx');
-  writeFileSync(
-    join(bin, 'zab-ensemble'),
-    `#!/bin/sh\nexec '${process.execPath}' --import '${loader}' '${fromRoot('src/cli.ts')}' "$@"\n`,
-  );
+  writeFileSync(join(bin, 'zab-ensemble'), `#!/bin/sh\nexec '${process.execPath}' '${COMMAND}' "$@"\n`);
   chmodSync(join(bin, 'zab-ensemble'), 0o755);
 });
 afterAll(async () => {

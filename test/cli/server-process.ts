@@ -1,10 +1,12 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
+import { bundle } from '../bundle.ts';
 import { within } from '../ensemble/client.ts';
 
-const COMMAND = fileURLToPath(new URL('../../src/cli.ts', import.meta.url));
-/** A process that reads TypeScript first takes seconds on a busy machine. */
+/** The script of the command `zab-ensemble`. */
+export const COMMAND: string = fileURLToPath(await bundle(new URL('../../src/cli.ts', import.meta.url)));
+/** A start takes seconds on a busy machine. */
 const PATIENCE = 60_000;
 
 /** How a process has ended. */
@@ -24,7 +26,7 @@ export class ServerProcess implements AsyncDisposable {
   readonly #waiting = new Set<() => void>();
 
   constructor(...args: readonly string[]) {
-    this.process = spawn(process.execPath, ['--import', 'tsx', COMMAND, ...args], {
+    this.process = spawn(process.execPath, [COMMAND, ...args], {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     this.process.stdout?.on('data', (chunk) => {
@@ -95,7 +97,7 @@ export async function run(...args: readonly string[]): Promise<Ended> {
 export async function runUnprivileged(...args: readonly string[]): Promise<Pick<Ended, 'code' | 'stdout' | 'stderr'>> {
   const nobody = process.getuid?.() === 0 ? { uid: 65534, gid: 65534 } : {};
   return new Promise((resolve) => {
-    execFile(process.execPath, ['--import', 'tsx', COMMAND, ...args], nobody, (error, stdout, stderr) =>
+    execFile(process.execPath, [COMMAND, ...args], nobody, (error, stdout, stderr) =>
       resolve({ code: error === null ? 0 : Number(error.code), stdout, stderr }),
     );
   });

@@ -1,11 +1,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
 import { Arguments, wordsOf } from '../../src/cli/shell/words.ts';
 import { connect, createEnsembleNode, type EnsembleNode, memoryStorage, type Session } from '../../src/index.ts';
-import { run } from './server-process.ts';
+import { COMMAND, run } from './server-process.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
 
@@ -89,8 +88,7 @@ describe('against a server', () => {
   });
 
   it('reads commands and prints events', async () => {
-    const command = fileURLToPath(new URL('../../src/cli.ts', import.meta.url));
-    const shell = spawn(process.execPath, ['--import', 'tsx', command, 'shell', host]);
+    const shell = spawn(process.execPath, [COMMAND, 'shell', host]);
     let printed = '';
     const changed = new Promise<void>((resolve) => {
       shell.stdout.on('data', (chunk) => {

@@ -1,8 +1,11 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { Child } from '../../examples/support/processes.ts';
+import { bundle } from '../bundle.ts';
 import { type ApacheServer, ask, modeOf } from './apache.ts';
 import type { HostHandlers, HostOptions } from './host.ts';
 import type { Note } from './load.ts';
+
+const HOST = await bundle(new URL('host.ts', import.meta.url));
 
 export type Mode = 'leader' | 'follower' | 'observer';
 
@@ -88,10 +91,7 @@ export class OurMember implements Member {
   }
   async start(): Promise<void> {
     mkdirSync(this.dataDir, { recursive: true });
-    const child = new Child<HostHandlers>(`server ${this.id}`, new URL('host.ts', import.meta.url), [
-      '--import',
-      'tsx',
-    ]);
+    const child = new Child<HostHandlers>(`server ${this.id}`, HOST);
     child.onNote = (note) => this.onNote(note as Note);
     this.#child = child;
     await child.call('start', this.options);

@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts, loopbackServers } from '../../examples/support/ports.ts';
 import { Child } from '../../examples/support/processes.ts';
-import type { ServerSpec } from '../../src/index.ts';
+import { connect, type ServerSpec } from '../../src/index.ts';
+import { bundle } from '../bundle.ts';
 import { eventually, within } from '../ensemble/client.ts';
 import { type ApacheOptions, apacheServer, requirePackages } from './apache.ts';
 import type { ClientHandlers } from './clients.ts';
@@ -11,9 +12,11 @@ import type { HostOptions } from './host.ts';
 import { type DumpedZnode, Ledger } from './ledger.ts';
 import type { Note } from './load.ts';
 import { ApacheMember, type Member, type Mode, OurMember } from './members.ts';
-import { dump, equalTrees } from './trees.ts';
+import { equalTrees } from './trees.ts';
 
 /* Ensembles of Apache ZooKeeper servers and of our replicas, and clients that use all of them. */
+
+const CLIENTS = await bundle(new URL('clients.ts', import.meta.url));
 
 /** The identity that passes every ACL, for looking at the trees. */
 export const SUPER = 'super:secret';
@@ -182,10 +185,7 @@ export class MixedEnsemble {
     const names = (name: string) => Array.from({ length: width }, (_, k) => `${name}-${k}`);
     const at = (of: readonly Member[]) => of.map((m) => `127.0.0.1:${m.clientPort}`).join(',');
     for (const name of ['closing', 'leaving']) {
-      const child = new Child<ClientHandlers>(`${name} clients`, new URL('clients.ts', import.meta.url), [
-        '--import',
-        'tsx',
-      ]);
+      const child = new Child<ClientHandlers>(`${name} clients`, CLIENTS);
       child.onNote = (note) => this.ledger.take(note as Note);
       this.#clients.push(child);
       if (name === 'closing') await child.call('makeParents', { servers: at(members) });
@@ -229,10 +229,10 @@ export class MixedEnsemble {
     for (const m of this.ours) m.clients.length = 0;
     const areGone = async (): Promise<boolean> => {
       await this.settled();
-      const tree = await dump(this.members[0], SUPER).catch(() => undefined);
-      return tree !== undefined && ![...tree.keys()].some((path) => path.startsWith('/eph/'));
+      await using session = await connect(`127.0.0.1:${this.members[0].clientPort}`);
+      return (await session.exists('/eph'))?.numChildren === 0;
     };
-    await eventually('sessions that were left expire', areGone, 60_000);
+    await eventually('sessions that were left expire', () => areGone().catch(() => false), 60_000);
   }
 
   /** Waits until clients have been told of `count` more writes. */

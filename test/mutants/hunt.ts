@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
+import { LARGE_NURSERY } from '../node-options.ts';
 import { RUN_TIMEOUT } from '../sim/run-timeout.ts';
 import { buildWith, type Change } from './build.ts';
 import type { Mutant } from './mutant.ts';
@@ -57,7 +58,7 @@ async function* reports(
 ): AsyncGenerator<Report> {
   const entry = `test/mutants/${rule === undefined ? 'worker' : 'rule-worker'}.ts`;
   const { file, dispose } = await buildWith(entry, change === null ? [] : [change]);
-  const child = spawn(process.execPath, [file, rule ?? plan, ...seeds.map(String)], {
+  const child = spawn(process.execPath, [LARGE_NURSERY, file, rule ?? plan, ...seeds.map(String)], {
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   const closed = new Promise<number | null>((resolve) => child.on('close', resolve));

@@ -1,12 +1,13 @@
 import { fork } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { report, shrink, traceOf } from '../../src/testing/explore/explore.ts';
 import { type RunResult, runSeed } from '../../src/testing/explore/run.ts';
 import { playerOf } from '../../src/testing/player/record.ts';
 import { formatLine } from '../../src/testing/time/trace.ts';
+import { bundle } from '../bundle.ts';
+import { LARGE_NURSERY } from '../node-options.ts';
 import { PLANS, planNamed, planOf, runOf } from './plans.ts';
 import { regressions } from './regressions.ts';
 import { RUN_TIMEOUT } from './run-timeout.ts';
@@ -131,14 +132,17 @@ async function many(): Promise<void> {
     const first = values.fixed ? regressions.map(({ seed }) => seed).filter((_, i) => i % jobs === k) : [];
     return { first, from: from + k, step: jobs, seeds, until: began + minutes * 60_000 };
   });
-  await Promise.all(shares.map((share) => worker(share, totals)));
+  const program = await bundle(new URL(import.meta.url));
+  await Promise.all(shares.map((share) => worker(program, share, totals)));
   printTotals(totals, (Date.now() - began) / 1000);
   if (totals.failed.length > 0) process.exitCode = 1;
 }
 
-function worker(share: Share, totals: Totals): Promise<void> {
+function worker(program: URL, share: Share, totals: Totals): Promise<void> {
   return new Promise((resolve, reject) => {
-    const child = fork(fileURLToPath(import.meta.url), [...process.argv.slice(2), '--worker', JSON.stringify(share)]);
+    const child = fork(program, [...process.argv.slice(2), '--worker', JSON.stringify(share)], {
+      execArgv: [LARGE_NURSERY],
+    });
     let finished = 0;
     const watchdog = setTimeout(() => {
       const seed = seedAt(share, finished);

@@ -11,6 +11,9 @@ import { fileStorage } from '../../src/index.ts';
 import type { FileDone, FileSystem } from '../../src/seams/file-system.ts';
 import { systemClock } from '../../src/seams/system-clock.ts';
 import { StorageCalls, sampleEntry, showEntry } from '../../src/testing/conformance/storage-kit.ts';
+import { bundle } from '../bundle.ts';
+
+const APPENDER = fileURLToPath(await bundle(new URL('appender.ts', import.meta.url)));
 
 const clock = systemClock();
 let dataDir = '';
@@ -28,8 +31,7 @@ const storage = () => new StorageCalls(fileStorage({ dataDir }), clock);
 
 /** A process that appends; resolves with the highest counter it has reported after `lines` lines, when it is dead. */
 async function appendAndKill(lines: number): Promise<{ started: number; durable: number }> {
-  const program = fileURLToPath(new URL('appender.ts', import.meta.url));
-  const child = spawn(process.execPath, ['--import', 'tsx', program, dataDir], {
+  const child = spawn(process.execPath, [APPENDER, dataDir], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   children.push(child);
@@ -76,8 +78,7 @@ describe('the lock of a data directory', () => {
   });
 
   it('keeps out another process, until that is killed', async () => {
-    const program = fileURLToPath(new URL('appender.ts', import.meta.url));
-    const child = spawn(process.execPath, ['--import', 'tsx', program, dataDir], {
+    const child = spawn(process.execPath, [APPENDER, dataDir], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     children.push(child);
