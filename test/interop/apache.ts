@@ -4,6 +4,7 @@ import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 
 /* Apache ZooKeeper servers as Debian packages them, each in a process and a folder of its own. */
 
@@ -52,6 +53,12 @@ export interface ApacheOptions {
   /** Options of the virtual machine. @default a small heap, and what starts quickly */
   readonly jvm?: readonly string[];
 }
+
+/** Options for a virtual machine that runs only briefly. */
+export const QUICK_START: readonly string[] = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
+
+/** The server's classes, already parsed, which halves the cost of a start. Java ignores it if it is missing or stale. */
+export const CLASS_ARCHIVE: string = fileURLToPath(new URL('../../tmp/zookeeper.jsa', import.meta.url));
 
 const JARS = '/usr/share/java';
 const PACKAGES: Readonly<Record<string, string>> = {
@@ -213,7 +220,7 @@ class DebianServer implements ApacheServer {
   #spawn(): void {
     const { heapMb = 256, properties = {}, jvm } = this.#options;
     const output = openSync(join(this.dir, 'stdout'), 'a');
-    const flags = jvm ?? [`-Xmx${heapMb}m`, '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
+    const flags = jvm ?? [`-Xmx${heapMb}m`, ...QUICK_START, `-XX:SharedArchiveFile=${CLASS_ARCHIVE}`];
     const settings = { 'log4j.configuration': `file:${join(this.dir, 'log4j.properties')}`, ...properties };
     const main = [
       '-cp',

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { apacheClassPath, requirePackages } from '../apache.ts';
+import { apacheClassPath, QUICK_START, requirePackages } from '../apache.ts';
 import { type Driver, ProcessDriver } from './driver.ts';
 import { OurDriver } from './our-driver.ts';
 
@@ -10,7 +10,8 @@ import { OurDriver } from './our-driver.ts';
 
 const source = (name: string): string => fileURLToPath(new URL(`drivers/${name}`, import.meta.url));
 
-export const JAVA_FLAGS = ['-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
+export const JAVA_FLAGS = ['-Xmx256m', ...QUICK_START];
+export const JAVAC_FLAGS = ['-nowarn', ...QUICK_START.map((flag) => `-J${flag}`)];
 
 export interface DriverKind {
   readonly name: string;
@@ -29,7 +30,9 @@ export const javaDriver: DriverKind = {
   name: 'java',
   build(dir) {
     requirePackages('/usr/bin/javac', '/usr/bin/java');
-    execFileSync('javac', ['-nowarn', '-cp', apacheClassPath, '-d', dir, source('Driver.java')], { stdio: 'pipe' });
+    execFileSync('javac', [...JAVAC_FLAGS, '-cp', apacheClassPath, '-d', dir, source('Driver.java')], {
+      stdio: 'pipe',
+    });
   },
   start: (dir) => new ProcessDriver('java', 'java', [...JAVA_FLAGS, '-cp', `${dir}:${apacheClassPath}`, 'Driver']),
 };

@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
 import { apacheClassPath, requirePackages } from '../apache.ts';
-import { JAVA_FLAGS } from '../matrix/tools.ts';
+import { JAVA_FLAGS, JAVAC_FLAGS } from '../matrix/tools.ts';
 
 /* Programs of this folder that use the recipes of Curator and kazoo. */
 
@@ -39,7 +39,7 @@ export class Program {
   /** Compiles `NAME.java` into `dir` and runs it. */
   static java(dir: string, name: string, ...args: string[]): Program {
     requirePackages('/usr/bin/javac', ...JARS);
-    execFileSync('javac', ['-nowarn', '-cp', classPath, '-d', dir, source(`${name}.java`)], { stdio: 'pipe' });
+    execFileSync('javac', [...JAVAC_FLAGS, '-cp', classPath, '-d', dir, source(`${name}.java`)], { stdio: 'pipe' });
     return new Program(['java', ...JAVA_FLAGS, '-cp', `${dir}:${classPath}`, name, ...args]);
   }
 
