@@ -227,12 +227,16 @@ export class MixedEnsemble {
     await this.#clients.pop()?.kill();
     await this.#all('close');
     for (const m of this.ours) m.clients.length = 0;
+    const countEphemerals = async (): Promise<number | undefined> => {
+      await using session = await connect(`127.0.0.1:${this.members[0].clientPort}`);
+      return (await session.exists('/eph'))?.numChildren;
+    };
     const areGone = async (): Promise<boolean> => {
       await this.settled();
-      await using session = await connect(`127.0.0.1:${this.members[0].clientPort}`);
-      return (await session.exists('/eph'))?.numChildren === 0;
+      // The read fails if another election has begun.
+      return (await countEphemerals().catch(() => undefined)) === 0;
     };
-    await eventually('sessions that were left expire', () => areGone().catch(() => false), 60_000);
+    await eventually('sessions that were left expire', areGone, 60_000);
   }
 
   /** Waits until clients have been told of `count` more writes. */
