@@ -1,6 +1,6 @@
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-/** The files that take minutes, longest first. */
+/** The files that take minutes, in the order in which they start. */
 const SLOW = [
   'test/interop/matrix/matrix.test.ts',
   'test/interop/mixed-config.test.ts',

@@ -57,7 +57,7 @@ export interface ApacheOptions {
 /** Options for a virtual machine that runs only briefly. */
 export const QUICK_START: readonly string[] = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
 
-/** The server's classes, already parsed, which halves the cost of a start. Java ignores it if it is missing or stale. */
+/** The server's classes, already parsed, for a cheaper start. Java ignores it if it is missing or stale. */
 export const CLASS_ARCHIVE: string = fileURLToPath(new URL('../../tmp/zookeeper.jsa', import.meta.url));
 
 const JARS = '/usr/share/java';
