@@ -302,7 +302,7 @@ test('a CommonJS module can simulate an ensemble', () => {
 });
 
 test('the tests in the manual run as they stand there, as TypeScript and as plain JavaScript', () => {
-  const page = readFileSync(join(installed, 'docs', 'guides', 'testing.md'), 'utf8');
+  const page = readFileSync(join(installed, 'docs', 'guides', 'simulation.md'), 'utf8');
   const blocks = [...page.matchAll(/^```ts\n(.*?)^```$/gms)].map((match) => match[1]);
   expect(blocks.length).toBeGreaterThan(2);
   symlinkSync(join(root, 'node_modules', 'vitest'), join(project, 'node_modules', 'vitest'));
