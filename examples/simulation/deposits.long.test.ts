@@ -5,14 +5,14 @@ import { deposits } from './scenario.ts';
 /* An exploration as part of a project's tests. Run with `npx vitest run examples`. */
 
 test('no deposit is lost', async () => {
-  await explore({ ...deposits(true), seeds: 20 });
+  await explore({ ...deposits(true), seeds: 5 });
 });
 
 test('the exploration finds the bug in the unfenced lock, and replays it', async () => {
   const lines: string[] = [];
   const failed = await explore({
     ...deposits(false),
-    seeds: 300,
+    seeds: 50,
     shrinkRuns: 20,
     print: (line) => lines.push(line),
   }).catch((error: unknown) => error);

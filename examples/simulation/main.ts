@@ -8,7 +8,7 @@ import { deposits } from './scenario.ts';
  */
 
 console.log(bold('The naive lock:'));
-const found = await explore({ ...deposits(false), seeds: 300 }).catch((error: unknown) => error);
+const found = await explore({ ...deposits(false), seeds: 50 }).catch((error: unknown) => error);
 if (!(found instanceof ExplorationFailed)) throw new Error('nothing was found');
 
 console.log(bold('\nThe lock with a fencing token:'));

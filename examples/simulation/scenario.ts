@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ZabError } from 'zab-ensemble';
 import { keepSession, Lock } from 'zab-ensemble/recipes';
 import type { Program, RunOptions, Simulation } from 'zab-ensemble/testing';
@@ -10,9 +11,13 @@ import { type Account, deposit, Ledger, Refused } from './deposits.ts';
 
 const AMOUNT = 10;
 
+/** With `simulateGlobals`, the timer runs in simulated time and the random number follows the seed. */
+const delay = (min: number, max: number): Promise<void> => sleep(min + Math.random() * (max - min));
+
 /** The options of an exploration, or of the replay of one of its seeds. */
 export function deposits(isFenced: boolean): RunOptions {
   return {
+    simulateGlobals: true,
     simulation: { ensemble: { tickTime: 200 } },
     faults: { kinds: ['pause'], density: 8, longest: 10_000 },
     scenario: async (sim, control) => {
@@ -40,10 +45,10 @@ async function checkLiveness(sim: Simulation, ledger: Ledger): Promise<void> {
 
 /** What runs in each process. */
 async function teller(program: Program, ledger: Ledger, isFenced: boolean): Promise<void> {
-  const { node, clock, sleep, chance } = program;
+  const { node } = program;
   await node.start();
-  const session = keepSession((signal) => node.openSession({ signal, timeout: 1000 }), { clock });
-  const lock = new Lock(session, '/lock', { clock });
+  const session = keepSession((signal) => node.openSession({ signal, timeout: 1000 }));
+  const lock = new Lock(session, '/lock');
   for (;;) {
     try {
       await deposit(lock, remote(program, ledger), AMOUNT, isFenced);
@@ -52,25 +57,24 @@ async function teller(program: Program, ledger: Ledger, isFenced: boolean): Prom
       if (!isExpected) throw error;
       program.note(`no deposit: ${error.message}`);
     }
-    await sleep(chance.between(1, 100));
+    await delay(1, 100);
   }
 }
 
 /** The other service as a process sees it, with latency in both directions. */
 function remote(program: Program, ledger: Ledger): Account {
-  const { sleep, chance } = program;
   return {
     read: async (token) => {
-      await sleep(chance.between(5, 50));
+      await delay(5, 50);
       const balance = ledger.read(token);
-      await sleep(chance.between(5, 50));
+      await delay(5, 50);
       return balance;
     },
     write: async (balance, token) => {
-      await sleep(chance.between(5, 50));
+      await delay(5, 50);
       ledger.write(balance, AMOUNT, token);
       program.note(`writes ${balance}`);
-      await sleep(chance.between(5, 50));
+      await delay(5, 50);
     },
   };
 }

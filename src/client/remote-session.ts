@@ -70,6 +70,7 @@ export class RemoteSession extends BaseSession implements KeeperHost, WatchHost 
       state: 'suspended',
       isInProcess: false,
       clock: options.clock,
+      random: options.random,
       defaultAcl: options.defaultAcl,
       maxRequestBytes: options.maxRequestBytes,
       transparentFailover: false,

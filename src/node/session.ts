@@ -8,6 +8,7 @@ import type { Acl, Id, LeaderRequest, MultiOp, Request, Stat, SyncRequest, Txn }
 import { frozenLong } from '../model/zxid.ts';
 import type { ReplicaControl } from '../replica/hooks.ts';
 import type { Clock } from '../seams/clock.ts';
+import type { Random } from '../seams/random.ts';
 import type { Access } from '../session/access.ts';
 import {
   type CallName,
@@ -43,6 +44,7 @@ import type { OutstandingCalls } from './outstanding-calls.ts';
 export interface SessionHost {
   readonly control: ReplicaControl;
   readonly clock: Clock;
+  readonly random: Random;
   readonly watches: Watches;
   /** Receives listener errors if the session has no `listenerError` listener. */
   readonly listenerFailed: ListenerErrors;
@@ -92,11 +94,12 @@ export class LocalSession extends BaseSession {
     { timeout, defaultAcl, transparentFailover }: SessionSettings,
     lastCxid: number,
   ) {
-    const { clock, maxRequestBytes, listenerFailed, drain } = host;
+    const { clock, random, maxRequestBytes, listenerFailed, drain } = host;
     super({
       state: 'connected',
       isInProcess: true,
       clock,
+      random,
       defaultAcl,
       maxRequestBytes,
       transparentFailover,

@@ -6,6 +6,7 @@ import type { Request, Txn, TxnHeader } from '../model/records.ts';
 import type { HolderHost, ReplicaControl, SessionHolder } from '../replica/hooks.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import type { Clock } from '../seams/clock.ts';
+import type { Random } from '../seams/random.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../session/abort.ts';
 import type { Access } from '../session/access.ts';
 import { checkedTimeout, checkOptions } from '../session/arguments.ts';
@@ -71,6 +72,7 @@ const OPENING_CXID = 0;
 export class Sessions implements SessionHost, SessionHolder {
   readonly control: ReplicaControl;
   readonly clock: Clock;
+  readonly random: Random;
   readonly watches: Watches;
   readonly listenerFailed: ListenerErrors;
   readonly maxRequestBytes: number;
@@ -107,6 +109,7 @@ export class Sessions implements SessionHost, SessionHolder {
     this.#host = host;
     this.control = host.control;
     this.clock = options.clock;
+    this.random = options.random;
     this.watches = watches;
     this.listenerFailed = listenerFailed;
     this.maxRequestBytes = options.maxRequestBytes;
@@ -315,7 +318,7 @@ export class Sessions implements SessionHost, SessionHolder {
     this.#sessions.get(sessionId)?.moved();
     this.#host.taken(sessionId, this);
     // Requests of an earlier handle might still complete. A random starting cxid avoids collisions with them.
-    this.#add(opening, this.#options.random.below(0x40000000));
+    this.#add(opening, this.random.below(0x40000000));
   }
 
   /**

@@ -2,7 +2,8 @@ import type { KeptSession, KeptSessionEvents, WaitOptions } from '../api/kept-se
 import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Clock } from '../seams/clock.ts';
-import { systemClock } from '../seams/system-clock.ts';
+import type { Random } from '../seams/random.ts';
+import { systemClock, systemRandom } from '../seams/system-clock.ts';
 import { listenToAbort, unlistenToAbort } from '../session/abort.ts';
 import { badArgument, show } from '../session/arguments.ts';
 import { Drain, ShutdownError } from '../session/drain.ts';
@@ -10,13 +11,14 @@ import { INTERNALS, internalsOf, type SessionInternals } from '../session/intern
 import { GuardedEmitter, type ListenerErrors, logListenerErrors, silent } from '../session/listeners.ts';
 import { awaitCleanup } from './cleanup.ts';
 import { checkedOptions } from './options.ts';
+import { SessionClock } from './session-clock.ts';
 import { abortable, isUnusable, onEnd, sleep, until, withWaitOptions } from './waits.ts';
 
 /** Options of {@link keepSession}. */
 export interface KeepOptions {
   /** Exponential backoff between attempts to open a session, in ms. @default 50 to 5000 */
   readonly backoff?: { readonly min?: number; readonly max?: number };
-  /** @default the system clock */
+  /** The clock of the backoff, and the default of recipes. @default the clock of the latest session */
   readonly clock?: Clock;
 }
 
@@ -37,6 +39,7 @@ export function keepSession(open: (signal: AbortSignal) => Promise<Session>, opt
 /** What the kept session of a node shares with that node. */
 interface Owner {
   readonly drain: Drain;
+  readonly random: Random;
   readonly listenerFailed: ListenerErrors;
 }
 
@@ -44,6 +47,7 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
   current: Session | undefined;
   readonly #open: (signal: AbortSignal) => Promise<Session>;
   readonly #clock: Clock;
+  #random: Random;
   readonly #min: number;
   readonly #max: number;
   readonly #closing = new AbortController();
@@ -55,7 +59,7 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
 
   constructor(
     open: (signal: AbortSignal) => Promise<Session>,
-    { backoff = {}, clock = systemClock() }: KeepOptions,
+    { backoff = {}, clock = new SessionClock(systemClock()) }: KeepOptions,
     owner?: Owner,
   ) {
     super(owner?.listenerFailed ?? logListenerErrors(silent));
@@ -64,12 +68,14 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
       throw new ZabError('BAD_OPTIONS', 'option backoff: min must be greater than 0 and at most max');
     this.#open = open;
     this.#clock = clock;
+    this.#random = owner?.random ?? systemRandom();
     this.#min = min;
     this.#max = max;
     this.#drain = owner?.drain ?? new Drain();
     this[INTERNALS] = {
       drain: this.#drain,
-      recipeClock: owner && clock,
+      clock,
+      random: { below: (bound) => this.#random.below(bound) },
       unavailableReason: (): unknown =>
         this.current ? internalsOf(this.current).unavailableReason?.() : (this.#failure ?? 'no session is open yet'),
     };
@@ -115,6 +121,7 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
     for (let pause = this.#min; !signal.aborted; ) {
       try {
         const session = await this.#openUnless(signal);
+        this.#follow(session);
         this.current = session;
         this.#failure = undefined;
         if (!signal.aborted) this.emit('session', session);
@@ -139,6 +146,12 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
         pause = Math.min(2 * pause, this.#max);
       }
     }
+  }
+
+  #follow(session: Session): void {
+    const { clock, random = this.#random } = internalsOf(session);
+    if (clock !== undefined && this.#clock instanceof SessionClock) this.#clock.follow(clock);
+    this.#random = random;
   }
 
   /** The caller's function might ignore the signal. A session that it opens too late is closed. */

@@ -2,7 +2,8 @@ import type { WaitOptions } from '../api/kept-session.ts';
 import type { Session } from '../api/session.ts';
 import { ZabError } from '../model/errors.ts';
 import type { Clock, TimerHandle } from '../seams/clock.ts';
-import { systemClock } from '../seams/system-clock.ts';
+import type { Random } from '../seams/random.ts';
+import { systemClock, systemRandom } from '../seams/system-clock.ts';
 import { type Abortable, listenToAbort, unlistenToAbort } from '../session/abort.ts';
 import { badArgument, isSignal, show } from '../session/arguments.ts';
 import { internalsOf } from '../session/internals.ts';
@@ -180,11 +181,11 @@ export function sleep(clock: Clock, ms: number, signal?: AbortSignal): Promise<v
   });
 }
 
-/** The clock on which a session's timeout runs. */
-export const clockOf = (session: Session): Clock => internalsOf(session).clock ?? systemClock();
+/** The clock of a session or a kept session. A recipe might not have validated `source` yet. */
+export const clockOf = (source: object): Clock => internalsOf(source ?? {}).clock ?? systemClock();
 
-/** The clock of a recipe without the option `clock`. The recipe might not have validated `source` yet. */
-export const defaultClock = (source: object): Clock => internalsOf(source ?? {}).recipeClock ?? systemClock();
+/** Like {@link clockOf}, for random numbers. */
+export const randomOf = (source: object): Random => internalsOf(source ?? {}).random ?? systemRandom();
 
 /** Whether `close()` was called. The state changes only when the reply arrives. */
 const isClosing = (session: Session): boolean => internalsOf(session).closing?.aborted === true;

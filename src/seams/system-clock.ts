@@ -5,15 +5,20 @@ import type { Random } from './random.ts';
 /** The longest delay that the host's timers support, in ms. A longer one would fire immediately. */
 const MAX_DELAY = 0x7fffffff;
 
+/** While a simulation runs, `current` returns the simulated process that the calling code belongs to, if any. */
+export const simulatedHost: { current?: () => { readonly clock: Clock; readonly random: Random } | undefined } = {};
+
 /**
  * The host's clock. Functions deferred in one turn share one wake-up and run in order. Functions that they defer run
  * after the event loop has handled I/O again. If a deferred function or a timer throws, the others still run, and the
  * host receives the error as an uncaught exception.
  *
  * It uses the timers that the host had when this library was loaded, so a test's fake timers do not stop it. `wall`
- * follows a faked `Date`.
+ * follows a faked `Date`. In a program of the simulator it returns the clock of the simulated process.
  */
 export function systemClock(): Clock {
+  const simulated = simulatedHost.current?.();
+  if (simulated !== undefined) return simulated.clock;
   let queue: (() => void)[] = [];
   let running: (() => void)[] = [];
   const wake = afterTurn(() => {
@@ -48,8 +53,10 @@ export function systemClock(): Clock {
   };
 }
 
-/** The host's cryptographically secure random numbers. */
+/** The host's cryptographically secure random numbers. In a program of the simulator they follow the seed instead. */
 export function systemRandom(): Random {
+  const simulated = simulatedHost.current?.();
+  if (simulated !== undefined) return simulated.random;
   const numbers = new Uint32Array(64);
   let left = 0;
   return {

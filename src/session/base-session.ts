@@ -18,6 +18,7 @@ import { Err, Op } from '../model/codes.ts';
 import { type Outcome, ZabError } from '../model/errors.ts';
 import type { Acl, Id, LeaderRequest, MultiOp, Stat, SyncRequest } from '../model/records.ts';
 import type { Clock } from '../seams/clock.ts';
+import type { Random } from '../seams/random.ts';
 import { CONFIG_PATH } from '../tree/paths.ts';
 import type { ZnodeData } from '../tree/znode-data.ts';
 import { type CallName, checkedKind, checkedPath, signalOf } from './arguments.ts';
@@ -46,6 +47,7 @@ export const TAKEN_OVER: EndReason = { code: 'SESSION_MOVED', why: 'another hand
 export interface BaseSessionOptions {
   readonly state: SessionState;
   readonly clock: Clock;
+  readonly random: Random;
   readonly defaultAcl: readonly Acl[];
   readonly maxRequestBytes: number;
   /** Whether the session reads the result of a procedure directly from the transaction, without a client port. */
@@ -85,6 +87,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
     this.currentState = options.state;
     this[INTERNALS] = {
       clock: options.clock,
+      random: options.random,
       closing: this.closeCalled.signal,
       drain: options.drain,
       retainsCalls: options.transparentFailover,

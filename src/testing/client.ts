@@ -51,6 +51,8 @@ export interface ClientSetup {
   readonly did: (event: Deed) => void;
   /** Called when the process is about to die. */
   readonly crashed: (how: CrashKind) => void;
+  /** Runs a program in the scope of the process. */
+  readonly inScope: (program: () => void) => void;
   /** Called when a program has thrown an error. */
   readonly failed: (error: unknown) => void;
 }
@@ -96,7 +98,7 @@ export class SimClient {
    */
   spawn(program: (program: ClientProgram) => unknown): void {
     this.#programs.push(program);
-    if (this.machine.up) this.#run(program);
+    if (this.machine.up) this.#setup.inScope(() => this.#run(program));
   }
 
   /** Kills the process, like kill -9. With `power` its machine also goes down and stops responding. */
@@ -117,7 +119,7 @@ export class SimClient {
     machine.boot();
     machine.kernel.note(this.id, `process of ${name} starts`);
     this.#boots++;
-    for (const program of this.#programs) this.#run(program);
+    for (const program of this.#programs) this.#setup.inScope(() => this.#run(program));
   }
 
   async #run(program: (program: ClientProgram) => unknown): Promise<void> {

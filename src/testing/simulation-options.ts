@@ -82,6 +82,14 @@ export interface SimulationOptions {
    * made durable, as a real one does. @default `fileStorage` on the simulated disk
    */
   readonly storage?: (parts: ProcessParts) => Storage;
+  /**
+   * Makes the timers, `Date`, `performance.now`, `Math.random` and `crypto.randomUUID` of a simulated process its own:
+   * they pause, drift and die with it, and follow the seed. Other code is unaffected, and `close()` restores the
+   * globals. Without it, a process that waits for a real timer fails the run. Requires Node.js 20.16 or later.
+   *
+   * @default false
+   */
+  readonly simulateGlobals?: boolean;
   /** How many trace lines are retained, and as many detail lines. @default 1000 */
   readonly story?: number;
   /** The run fails after this many events, as a guard against endless runs. @default 20000000 */

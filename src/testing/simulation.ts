@@ -19,6 +19,7 @@ import { type Probe, Violation } from './probes/probe.ts';
 import type { SendFilter, VoteFilter } from './probes/taps.ts';
 import { tapPortSockets } from './probes/wire-events.ts';
 import type { Program } from './program.ts';
+import { Scopes } from './scopes/scopes.ts';
 import { SimServer } from './server.ts';
 import {
   ENSEMBLE_NAME,
@@ -78,6 +79,9 @@ export class Simulation implements Disposable {
   readonly #servers = new Map<number, SimServer>();
   readonly #clients = new Map<string, SimClient>();
   readonly #root: Chance;
+  /** The machine of {@link clock}. */
+  readonly #own: Machine;
+  readonly #scopes: Scopes;
   readonly #ensemble: SharedOptions;
   readonly #probes: ProbeFanOut;
   /** The tick of every node, ms. */
@@ -100,7 +104,9 @@ export class Simulation implements Disposable {
     this.specs = specs;
     this.servers = specs.map((spec) => spec.id);
     this.participants = specs.filter((spec) => spec.role !== 'observer').map((spec) => spec.id);
-    this.clock = new Machine(this.kernel, 0).clock;
+    this.#own = new Machine(this.kernel, 0);
+    this.clock = this.#own.clock;
+    this.#scopes = new Scopes(this.kernel, root.fork('scopes'), options.simulateGlobals ?? false);
     this.network = new SimNetwork(this.kernel, root.fork('network'));
     const [min, max] = options.latency ?? [0.1, 2];
     this.network.latency = { min, max };
@@ -131,8 +137,7 @@ export class Simulation implements Disposable {
     const { kernel } = this;
     const options = this.#options;
     const chance = this.#root.fork(`server ${spec.id}`);
-    // The monotonic clocks of the servers start at different values.
-    const machine = new Machine(kernel, spec.id, chance.below(1_000_000));
+    const machine = this.#newMachine(spec.id, chance);
     const disk = new SimDisk(machine, chance.fork('disk'));
     const [min, max] = options.diskLatency ?? [0.05, 1];
     disk.latency = { cached: [min / 10, min], durable: [min, max] };
@@ -168,6 +173,16 @@ export class Simulation implements Disposable {
           ? null
           : this.#threadDelay(machine, chance.fork('threads'), options.threadLatency),
     });
+  }
+
+  /**
+   * The clocks of the machines start at different values. Ordinary code compares dates across machines, so with
+   * simulated globals the wall clocks agree until a fault moves one.
+   */
+  #newMachine(id: number, chance: Chance): Machine {
+    const machine = new Machine(this.kernel, id, chance.below(1_000_000));
+    if (this.#options.simulateGlobals) machine.jumpWall(this.now - machine.clock.now());
+    return machine;
   }
 
   #threadDelay({ clock }: Machine, chance: Chance, [min, max]: readonly [number, number]): Delay {
@@ -322,7 +337,7 @@ export class Simulation implements Disposable {
    * otherwise.
    */
   run<T>(work: Promise<T> | (() => Promise<T>)): Promise<T> {
-    return this.kernel.keepRunning(typeof work === 'function' ? work() : work);
+    return this.kernel.keepRunning(typeof work === 'function' ? this.#scopes.scenario(this.#own, work) : work);
   }
 
   /** Opens a session in the process of a server. */
@@ -354,7 +369,7 @@ export class Simulation implements Disposable {
     const called = name ?? `client${number}`;
     if (this.network.serverAt(called) !== 0) throw new RangeError(`another machine already has the name ${called}`);
     const chance = this.#root.fork(`client ${number}`);
-    const machine = new Machine(this.kernel, FIRST_CLIENT + number - 1, chance.below(1_000_000));
+    const machine = this.#newMachine(FIRST_CLIENT + number - 1, chance);
     const client = new SimClient({
       name: called,
       machine,
@@ -365,6 +380,7 @@ export class Simulation implements Disposable {
       serverAt: (host) => this.network.serverAt(host),
       did: (event) => this.#probes.did(machine.id, event),
       crashed: (how) => this.network.crashed(machine, how),
+      inScope: (program) => this.#scopes.program(machine, program),
       failed: (error) => this.kernel.fail(asError(error)),
     });
     this.#clients.set(called, client);
@@ -392,9 +408,8 @@ export class Simulation implements Disposable {
    * If it throws, the simulation fails, unless the error only says that its node has stopped.
    */
   spawn(id: number, program: (program: Program) => unknown): void {
-    this.#server(id).install((context) => {
-      this.#begin(context, program);
-    });
+    const server = this.#server(id);
+    server.install((context) => void this.#scopes.program(server.machine, () => this.#begin(context, program)));
   }
 
   async #begin(context: Program, program: (program: Program) => unknown): Promise<void> {
@@ -454,8 +469,7 @@ export class Simulation implements Disposable {
     const server = this.#server(id);
     if (server.node !== null) return;
     if (server.error !== null && !options.node) this.crash(id);
-    if (server.machine.up) server.startNode();
-    else server.boot();
+    this.#scopes.boot(server.machine, () => (server.machine.up ? server.startNode() : server.boot()));
   }
 
   /**
@@ -547,10 +561,11 @@ export class Simulation implements Disposable {
 
   /**
    * Ends the simulation. Nothing more happens, and promises that are awaited never settle, as in a
-   * process that has died.
+   * process that has died. The globals that it has replaced are restored.
    */
   close(): void {
     this.kernel.close();
+    this.#scopes.close();
   }
 
   /** Calls `close()`. */

@@ -3,11 +3,11 @@ import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { inSession } from '../in-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';
-import { defaultClock, withWaitOptions } from '../waits.ts';
+import { clockOf, withWaitOptions } from '../waits.ts';
 
 /** Options of all barriers. */
 export interface BarrierOptions {
-  /** @default the node's clock with `node.session`, otherwise the system clock */
+  /** @default the session's clock */
   readonly clock?: Clock;
 }
 
@@ -24,7 +24,7 @@ export class BarrierCalls {
     checkSession(source);
     this.#source = source;
     this.#path = path;
-    this.clock = checkedOptions(options).clock ?? defaultClock(source);
+    this.clock = checkedOptions(options).clock ?? clockOf(source);
   }
 
   /** `cause` describes what the call is waiting for, for its timeout error. */

@@ -7,7 +7,7 @@ import { GuardedEmitter, logListenerErrors, silent } from '../../session/listene
 import { awaitCleanup } from '../cleanup.ts';
 import { confirmed, onDoubt } from '../lease.ts';
 import { checkSession } from '../options.ts';
-import { anySignal, defaultClock, retryOnConnectionLoss, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { anySignal, clockOf, retryOnConnectionLoss, type WaitSubject, withWaitOptions } from '../waits.ts';
 import { znodeWhen } from '../watched-state.ts';
 import { inEachSession } from './each-session.ts';
 import { isOwnedBy, PathClaim } from './path-claim.ts';
@@ -38,7 +38,7 @@ export interface RegistrationEvents {
 
 /** Options of {@link Registration}. */
 export interface RegistrationOptions {
-  /** @default the node's clock with `node.session`, otherwise the system clock */
+  /** @default the session's clock */
   readonly clock?: Clock;
 }
 
@@ -69,7 +69,7 @@ export abstract class KeptZnode extends GuardedEmitter<RegistrationEvents> imple
     source: Session | KeptSession,
     path: (session: Session) => string,
     data: DataInput,
-    clock: Clock = defaultClock(source),
+    clock: Clock = clockOf(source),
     place?: { readonly path: string; readonly hasContainers?: boolean },
   ) {
     super(logListenerErrors(silent));

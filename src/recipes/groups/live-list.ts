@@ -7,7 +7,7 @@ import { GuardedEmitter, logListenerErrors, silent } from '../../session/listene
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { checkSession } from '../options.ts';
 import { childPath } from '../own-znode.ts';
-import { defaultClock, onState, until, withWaitOptions } from '../waits.ts';
+import { clockOf, onState, until, withWaitOptions } from '../waits.ts';
 import { ChildrenView } from './children-view.ts';
 import { inEachSession, isTooLong } from './each-session.ts';
 import { SortedEntries } from './sorted-entries.ts';
@@ -53,7 +53,7 @@ export abstract class LiveList<Item extends { readonly id: string }>
   #isChanged = false;
   #isPublishing = false;
 
-  protected constructor(source: Session | KeptSession, parent: string, clock: Clock = defaultClock(source)) {
+  protected constructor(source: Session | KeptSession, parent: string, clock: Clock = clockOf(source)) {
     super(logListenerErrors(silent));
     checkSession(source);
     this.folder = checkedPath(parent);

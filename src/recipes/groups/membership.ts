@@ -3,7 +3,7 @@ import type { DataInput } from '../../api/operations.ts';
 import type { Session } from '../../api/session.ts';
 import { badArgument, checkedTarget, show } from '../../session/arguments.ts';
 import { childPath, uniqueId } from '../own-znode.ts';
-import { defaultClock } from '../waits.ts';
+import { clockOf } from '../waits.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
 import { type GroupLayout, memberLayoutOf } from './member-layouts.ts';
 
@@ -27,7 +27,7 @@ export class Membership extends KeptZnode {
     source: Session | KeptSession,
     path: string,
     id: string,
-    { data, layout, clock = defaultClock(source) }: MembershipOptions = {},
+    { data, layout, clock = clockOf(source) }: MembershipOptions = {},
   ) {
     const { nameOf, isIdData, hasContainers } = memberLayoutOf(layout);
     if (typeof id !== 'string') throw badArgument(`the id must be a string, not ${show(id)}`);

@@ -4,7 +4,7 @@ import { ZabError } from '../../model/errors.ts';
 import { checkedPath } from '../../session/arguments.ts';
 import { sessionOf } from '../kept-session.ts';
 import { checkSession } from '../options.ts';
-import { defaultClock, retryOnConnectionLoss, withWaitOptions } from '../waits.ts';
+import { clockOf, retryOnConnectionLoss, withWaitOptions } from '../waits.ts';
 import { ServiceInstances, type ServiceInstancesOptions } from './service-instances.ts';
 import { type NewService, ServiceRegistration } from './service-registration.ts';
 
@@ -41,7 +41,7 @@ export class ServiceDiscovery<Payload = unknown> {
   /** The names of all services that have ever had an instance. */
   names(options?: WaitOptions): Promise<string[]> {
     const subject = {
-      clock: this.#options.clock ?? defaultClock(this.#source),
+      clock: this.#options.clock ?? clockOf(this.#source),
       source: this.#source,
       path: this.#basePath,
     };

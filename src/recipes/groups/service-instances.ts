@@ -1,10 +1,10 @@
 import type { KeptSession } from '../../api/kept-session.ts';
 import type { Session } from '../../api/session.ts';
 import type { Random } from '../../seams/random.ts';
-import { systemRandom } from '../../seams/system-clock.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import type { ZnodeData } from '../../tree/znode-data.ts';
 import { childPath } from '../own-znode.ts';
+import { randomOf } from '../waits.ts';
 import { type Choice, type ChoiceName, choiceOf } from './choices.ts';
 import type { RegistrationOptions } from './kept-znode.ts';
 import { LiveList } from './live-list.ts';
@@ -14,7 +14,7 @@ import { checkedName, decodeInstance, type ServiceInstance } from './service-ins
 export interface ServiceInstancesOptions<Payload = unknown> extends RegistrationOptions {
   /** The load-balancing strategy of `choose()`. @default 'round-robin' */
   readonly choice?: ChoiceName | Choice<Payload>;
-  /** @default the system's random numbers */
+  /** @default the session's random numbers */
   readonly random?: Random;
 }
 
@@ -39,7 +39,7 @@ export class ServiceInstances<Payload = unknown> extends LiveList<ServiceInstanc
     name: string,
     options: ServiceInstancesOptions<Payload> = {},
   ) {
-    const choice = choiceOf(options.choice ?? 'round-robin', options.random ?? systemRandom());
+    const choice = choiceOf(options.choice ?? 'round-robin', options.random ?? randomOf(source));
     super(source, childPath(basePath, checkedName('name', name)), options.clock);
     this.name = name;
     this.#choice = choice;

@@ -3,7 +3,7 @@ import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import { checkedTarget } from '../../session/arguments.ts';
 import { childPath } from '../own-znode.ts';
-import { defaultClock } from '../waits.ts';
+import { clockOf } from '../waits.ts';
 import { KeptZnode, type RegistrationOptions } from './kept-znode.ts';
 import { checkedName, encodeInstance, type ServiceDetails, type ServiceInstance } from './service-instance.ts';
 
@@ -23,7 +23,7 @@ export class ServiceRegistration<Payload = unknown> extends KeptZnode {
     source: Session | KeptSession,
     basePath: string,
     service: NewService<Payload>,
-    { clock = defaultClock(source) }: RegistrationOptions = {},
+    { clock = clockOf(source) }: RegistrationOptions = {},
   ) {
     const { name, id } = service;
     const path = checkedTarget(childPath(childPath(basePath, checkedName('name', name)), checkedName('id', id)));

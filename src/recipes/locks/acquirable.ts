@@ -7,7 +7,7 @@ import { sessionOf } from '../kept-session.ts';
 import { checkSession } from '../options.ts';
 import { DeletedError } from '../presence.ts';
 import { delayShutdown, shutdownSignal } from '../shutdown.ts';
-import { defaultClock, isUnusable, Wait, withWaitOptions } from '../waits.ts';
+import { clockOf, isUnusable, Wait, withWaitOptions } from '../waits.ts';
 import type { Contender } from './contenders.ts';
 import type { Held, Hold } from './hold.ts';
 import type { Report } from './ticket.ts';
@@ -19,7 +19,7 @@ export abstract class Acquirable<H extends Held = Hold> {
   readonly #path: string | undefined;
 
   /** `path` is used in error messages. */
-  protected constructor(source: Session | KeptSession, clock: Clock = defaultClock(source), path?: string) {
+  protected constructor(source: Session | KeptSession, clock: Clock = clockOf(source), path?: string) {
     checkSession(source);
     this.source = source;
     this.clock = clock;

@@ -5,7 +5,7 @@ import { badArgument } from '../../session/arguments.ts';
 import { awaitCleanupBriefly } from '../cleanup.ts';
 import { checkedOptions } from '../options.ts';
 import { delayShutdown, isShuttingDown } from '../shutdown.ts';
-import { anySignal, checkedWait, defaultClock } from '../waits.ts';
+import { anySignal, checkedWait, clockOf } from '../waits.ts';
 import type { Contender } from './contenders.ts';
 import type { Hold } from './hold.ts';
 import { LATCH, type Layout } from './layouts.ts';
@@ -39,7 +39,7 @@ export class Election {
   readonly #clock: Clock;
 
   constructor(source: Session | KeptSession, path: string, options: ElectionOptions = {}) {
-    const { layout = 'curator', label, clock = defaultClock(source) } = checkedOptions(options);
+    const { layout = 'curator', label, clock = clockOf(source) } = checkedOptions(options);
     const named = layout === 'curator-selector' ? 'curator' : layout;
     const kind = layout === 'curator' ? LATCH : layoutOf(named).lock;
     this.#lead = new QueuedLock(source, path, { label, clock, layout: named }, kind);

@@ -16,7 +16,7 @@ export interface LockOptions {
   readonly label?: DataInput;
   /** @default 'curator' */
   readonly layout?: Layout;
-  /** @default the node's clock with `node.session`, otherwise the system clock */
+  /** @default the session's clock */
   readonly clock?: Clock;
 }
 

@@ -3,7 +3,7 @@ import type { EnsembleNode } from '../../api/node.ts';
 import type { Session } from '../../api/session.ts';
 import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
-import { defaultClock } from '../waits.ts';
+import { clockOf } from '../waits.ts';
 import { CopiedMirror } from './copied-mirror.ts';
 import type { TreeMirror } from './mirror-view.ts';
 import { NodeMirror } from './node-mirror.ts';
@@ -17,7 +17,7 @@ export interface MirrorOptions {
    * @default 1000
    */
   readonly maxDelay?: number;
-  /** @default the node's clock with `node.session`, otherwise the system clock */
+  /** @default the session's clock */
   readonly clock?: Clock;
 }
 
@@ -31,7 +31,7 @@ export function mirrorTree(
   path: string,
   options: MirrorOptions = {},
 ): TreeMirror {
-  const { maxDelay = 1000, clock = defaultClock(source) } = options;
+  const { maxDelay = 1000, clock = clockOf(source) } = options;
   if (typeof source?.on !== 'function') {
     throw new ZabError('BAD_ARGUMENTS', 'BAD_ARGUMENTS: the first argument must be a node or a session');
   }

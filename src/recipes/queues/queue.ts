@@ -13,14 +13,7 @@ import { checkSession } from '../options.ts';
 import { split } from '../own-znode.ts';
 import { delayShutdown, shutdownSignal } from '../shutdown.ts';
 import { type Codec, checkedCodec, decoded, encoded } from '../values/codecs.ts';
-import {
-  checkedWait,
-  defaultClock,
-  retryOnConnectionLoss,
-  until,
-  type WaitSubject,
-  withWaitOptions,
-} from '../waits.ts';
+import { checkedWait, clockOf, retryOnConnectionLoss, until, type WaitSubject, withWaitOptions } from '../waits.ts';
 import type { Claim } from './claim.ts';
 import { Consumer } from './consumer.ts';
 import type { QueueContext } from './context.ts';
@@ -53,7 +46,7 @@ export interface QueueOptions<T> {
   readonly limit?: number;
   /** Identifies this consumer: the data of its claims. @default '' */
   readonly label?: DataInput;
-  /** @default the node's clock with `node.session`, otherwise the system clock */
+  /** @default the session's clock */
   readonly clock?: Clock;
 }
 
@@ -116,7 +109,7 @@ export class Queue<T> extends GuardedEmitter<QueueEvents> {
 
   constructor(source: Session | KeptSession, path: string, options: QueueOptions<T>) {
     super(logListenerErrors(silent));
-    const { codec, limit = Number.POSITIVE_INFINITY, label = '', clock = defaultClock(source) } = options ?? {};
+    const { codec, limit = Number.POSITIVE_INFINITY, label = '', clock = clockOf(source) } = options ?? {};
     checkSession(source);
     if (limit !== Number.POSITIVE_INFINITY && !(Number.isSafeInteger(limit) && limit > 0)) {
       throw badArgument(`the limit must be a positive integer, not ${show(limit)}`, path);

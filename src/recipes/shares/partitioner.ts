@@ -7,7 +7,7 @@ import type { Term } from '../locks/election.ts';
 import { checkedOptions, checkSession } from '../options.ts';
 import { uniqueId } from '../own-znode.ts';
 import { delayShutdown, isShuttingDown, shutdownSignal } from '../shutdown.ts';
-import { anySignal, checkedWait, defaultClock } from '../waits.ts';
+import { anySignal, checkedWait, clockOf } from '../waits.ts';
 import { Division, lockBytes } from './division.ts';
 import { shareSlots, slotsPath } from './slot-gate.ts';
 import { SLOTS, slotWork } from './slots.ts';
@@ -16,7 +16,7 @@ import { SLOTS, slotWork } from './slots.ts';
 export interface PartitionerOptions {
   /** A unique name for this process. @default a new name for each `run` */
   readonly id?: string;
-  /** @default the node's clock with `node.session`, otherwise the system clock */
+  /** @default the session's clock */
   readonly clock?: Clock;
 }
 
@@ -45,7 +45,7 @@ export class Partitioner {
   /** All processes should pass the same `items`. If they differ, the oldest process's list applies. */
   constructor(source: Session | KeptSession, path: string, items: readonly string[], options: PartitionerOptions = {}) {
     checkSession(source);
-    const { id, clock = defaultClock(source) } = checkedOptions(options, path);
+    const { id, clock = clockOf(source) } = checkedOptions(options, path);
     this.#source = source;
     this.#path = checkedPath(path);
     this.#items = checkedItems(items);

@@ -10,7 +10,7 @@ import { delayShutdown, isShuttingDown } from '../shutdown.ts';
 import { json } from '../values/codecs.ts';
 import { SharedValue } from '../values/shared-value.ts';
 import { unlessUnknown } from '../values/unknown-outcome.ts';
-import { anySignal, checkedWait, defaultClock, sleep } from '../waits.ts';
+import { anySignal, checkedWait, clockOf, sleep } from '../waits.ts';
 import { ClockPoll } from './clock-poll.ts';
 import { type Timetable, timetableOf } from './timetable.ts';
 
@@ -22,7 +22,7 @@ export interface ScheduleOptions {
   readonly offset?: number;
   /** Identifies this process in the schedule's election. @default '' */
   readonly label?: string;
-  /** @default the node's clock with `node.session`, otherwise the system clock */
+  /** @default the session's clock */
   readonly clock?: Clock;
 }
 
@@ -84,7 +84,7 @@ export class Schedule extends GuardedEmitter<ScheduleEvents> {
 
   constructor(source: Session | KeptSession, path: string, options: ScheduleOptions | CronScheduleOptions) {
     super(logListenerErrors(silent));
-    const { label, clock = defaultClock(source) } = checkedOptions(options, path);
+    const { label, clock = clockOf(source) } = checkedOptions(options, path);
     const time = (name: string): SharedValue<number> =>
       new SharedValue(source, childPath(path, name), { codec: json(), initial: 0, clock });
     if (options && 'cron' in options) refuseLookalikes(options, { timezone: 'timeZone', tz: 'timeZone' }, path);

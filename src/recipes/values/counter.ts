@@ -3,7 +3,7 @@ import type { Session } from '../../api/session.ts';
 import type { Clock } from '../../seams/clock.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { checkedOptions } from '../options.ts';
-import { defaultClock } from '../waits.ts';
+import { clockOf } from '../waits.ts';
 import { type Codec, decimal } from './codecs.ts';
 import { SharedValue } from './shared-value.ts';
 import { Updates } from './updates.ts';
@@ -18,7 +18,7 @@ export interface CounterOptions {
   readonly codec?: Codec<number>;
   /** @default 0 */
   readonly initial?: number;
-  /** @default the node's clock with `node.session`, otherwise the system clock */
+  /** @default the session's clock */
   readonly clock?: Clock;
 }
 
@@ -31,7 +31,7 @@ export class Counter {
   readonly #updates: Updates<number>;
 
   constructor(source: Session | KeptSession, path: string, options: CounterOptions = {}) {
-    const { codec = decimal, initial = 0, clock = defaultClock(source) } = checkedOptions(options, path);
+    const { codec = decimal, initial = 0, clock = clockOf(source) } = checkedOptions(options, path);
     this.#value = new SharedValue(source, path, { codec, initial, clock });
     this.#updates = new Updates(source, new ValueZnode(path, codec, initial, clock), clock);
   }

@@ -6,7 +6,7 @@ import type { Clock } from '../../seams/clock.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { inSession } from '../in-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';
-import { defaultClock, retryOnConnectionLoss, until, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { clockOf, retryOnConnectionLoss, until, type WaitSubject, withWaitOptions } from '../waits.ts';
 import { type Codec, decimal } from './codecs.ts';
 import { unlessUnknown } from './unknown-outcome.ts';
 import { MISSING, type Reading, ValueZnode } from './value-znode.ts';
@@ -17,7 +17,7 @@ export interface IdAllocatorOptions {
   readonly block?: number;
   /** How the last reserved id is stored. @default decimal */
   readonly codec?: Codec<number>;
-  /** @default the node's clock with `node.session`, otherwise the system clock */
+  /** @default the session's clock */
   readonly clock?: Clock;
 }
 
@@ -47,7 +47,7 @@ export class IdAllocator {
 
   constructor(source: Session | KeptSession, path: string, options: IdAllocatorOptions = {}) {
     checkSession(source);
-    const { block = 1000, codec = decimal, clock = defaultClock(source) } = checkedOptions(options, path);
+    const { block = 1000, codec = decimal, clock = clockOf(source) } = checkedOptions(options, path);
     if (!Number.isSafeInteger(block) || block < 1)
       throw badArgument(`option block must be a positive integer, not ${show(block)}`, path);
     this.#source = source;

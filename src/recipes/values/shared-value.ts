@@ -4,7 +4,7 @@ import type { Clock } from '../../seams/clock.ts';
 import { badArgument, show } from '../../session/arguments.ts';
 import { inSession } from '../in-session.ts';
 import { checkedOptions, checkSession } from '../options.ts';
-import { defaultClock, type WaitSubject, withWaitOptions } from '../waits.ts';
+import { clockOf, type WaitSubject, withWaitOptions } from '../waits.ts';
 import type { Codec } from './codecs.ts';
 import { follow, type LiveValue } from './live-value.ts';
 import { Updates } from './updates.ts';
@@ -16,7 +16,7 @@ export interface SharedValueOptions<T> {
   readonly codec: Codec<T>;
   /** The value until one is set. All clients should pass the same. */
   readonly initial: T;
-  /** @default the node's clock with `node.session`, otherwise the system clock */
+  /** @default the session's clock */
   readonly clock?: Clock;
 }
 
@@ -33,7 +33,7 @@ export class SharedValue<T> {
 
   constructor(source: Session | KeptSession, path: string, options: SharedValueOptions<T>) {
     checkSession(source);
-    const { codec, initial, clock = defaultClock(source) } = checkedOptions(options, path);
+    const { codec, initial, clock = clockOf(source) } = checkedOptions(options, path);
     this.#source = source;
     this.#subject = { clock, source, path };
     this.#znode = new ValueZnode(path, codec, initial, clock);

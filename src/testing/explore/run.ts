@@ -44,6 +44,8 @@ export interface RunOptions {
    * creates.
    */
   readonly setup?: (sim: Simulation) => Promise<unknown>;
+  /** Short for {@link SimulationOptions.simulateGlobals} in `simulation`. */
+  readonly simulateGlobals?: boolean;
   /** How to generate faults, an explicit plan, or false for none. @default generated from all kinds */
   readonly faults?: FaultMix | readonly Fault[] | false;
   /** How long faults happen after the setup, simulated ms. @default 20000 */
@@ -92,8 +94,9 @@ export async function runWatched(
   options: RunOptions,
   watch: (sim: Simulation) => void,
 ): Promise<RunResult> {
-  const { simulation = {}, duration = 20_000 } = options;
-  const sim = createSimulation({ ...(typeof simulation === 'function' ? simulation(seed) : simulation), seed });
+  const { simulation = {}, duration = 20_000, simulateGlobals } = options;
+  const drawn = typeof simulation === 'function' ? simulation(seed) : simulation;
+  const sim = createSimulation({ simulateGlobals, ...drawn, seed });
   const coverage = new Coverage();
   sim.addProbe(coverage);
   watch(sim);
@@ -139,7 +142,7 @@ function drawPlan(sim: Simulation, duration: number, mix?: FaultMix): readonly W
 
 async function run(sim: Simulation, nemesis: Nemesis, begin: () => void, duration: number, options: RunOptions) {
   await sim.start();
-  if (options.setup !== undefined) await sim.run(options.setup(sim));
+  if (options.setup !== undefined) await sim.run(() => options.setup!(sim));
   begin();
   const control: RunControl = {
     duration,
@@ -149,7 +152,7 @@ async function run(sim: Simulation, nemesis: Nemesis, begin: () => void, duratio
       return nemesis.isIntact;
     },
   };
-  const counts = await sim.run(options.scenario(sim, control));
+  const counts = await sim.run(() => options.scenario(sim, control));
   nemesis.end();
   await finale(sim);
   return counts instanceof Map ? (counts as ReadonlyMap<string, number>) : new Map<string, number>();

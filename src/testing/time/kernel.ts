@@ -9,6 +9,8 @@ export interface Owner {
   readonly life: number;
   /** Simulated ms before which none of its events happens. */
   readonly pausedUntil: number;
+  /** Runs an event in the async context of the process, if it has one. */
+  readonly inScope?: (event: () => void) => void;
 }
 
 /** A future event. */
@@ -38,6 +40,8 @@ export class Kernel {
   readonly trace: Trace;
   /** What has ended the simulation: a broken rule, or an error that would have ended a process. */
   failure: Error | null = null;
+  /** Runs `fn` outside the async context of any simulated process. The event loop itself must stay there. */
+  outside = (fn: () => void): void => fn();
   readonly #heap: Scheduled[] = [];
   #seq = 0;
   #waiting = 0;
@@ -184,13 +188,13 @@ export class Kernel {
 
   /** Rejects in a later turn, because a caller that retries forever would otherwise block the host. */
   #refuse(error: Error): Promise<never> {
-    return new Promise((_, reject) => afterTurn(() => reject(error))());
+    return new Promise((_, reject) => this.outside(afterTurn(() => reject(error))));
   }
 
   #wake(): void {
     if (this.#running) return;
     this.#running = true;
-    this.#next();
+    this.outside(this.#next);
   }
 
   #turn(): void {
@@ -216,7 +220,8 @@ export class Kernel {
     if (this.trace.events > this.#maxEvents) return this.fail(new Error(`more than ${this.#maxEvents} events`));
     event.run = null;
     try {
-      run();
+      if (owner?.inScope === undefined) run();
+      else owner.inScope(run);
     } catch (error) {
       const cause = error instanceof Error ? error : new Error(String(error));
       this.fail(

@@ -30,6 +30,8 @@ export class Machine implements Owner {
    */
   #isDead = false;
   pausedUntil = 0;
+  /** @internal */
+  inScope: ((event: () => void) => void) | undefined;
   #rate = 1;
   /** Own monotonic time at the simulated time `#since`. */
   #base: number;

@@ -1,0 +1,52 @@
+import type { Chance } from '../time/chance.ts';
+import type { Builtins } from './builtins.ts';
+import type { Patches } from './patches.ts';
+import type { Scope } from './scope.ts';
+
+/**
+ * Replaces the globals that tell the time or return random numbers. They behave as before wherever `current` returns
+ * undefined.
+ */
+export function patchGlobals(patches: Patches, builtins: Builtins, current: () => Scope | undefined): void {
+  const simulate = (owner: object, key: string, value: (scope: Scope, args: unknown[]) => unknown): void =>
+    patches.intercept(owner, key, (original, args) => {
+      const scope = current();
+      return scope === undefined ? original() : value(scope, args);
+    });
+
+  patches.replace(globalThis, 'Date', (original) => simulatedDate(original as unknown as DateConstructor, current));
+  patches.replace(Date.prototype, 'constructor', () => Date);
+  simulate(Date, 'now', ({ clock }) => clock.wall());
+  // A test environment can have a `performance` or a `crypto` of its own.
+  for (const owner of [globalThis.performance, builtins.perfHooks.performance])
+    simulate(owner, 'now', ({ uptime }) => uptime);
+  simulate(builtins.process, 'uptime', ({ uptime }) => uptime / 1000);
+  simulate(builtins.process, 'hrtime', ({ uptime }, [since]) => hrtime(uptime, since as number[] | undefined));
+  simulate(builtins.process.hrtime, 'bigint', ({ uptime }) => BigInt(Math.round(uptime * 1e6)));
+  simulate(Math, 'random', ({ random }) => (random.below(2 ** 21) * 2 ** 32 + random.below(2 ** 32)) / 2 ** 53);
+  for (const owner of [globalThis.crypto ?? {}, builtins.crypto.webcrypto, builtins.crypto])
+    simulate(owner, 'randomUUID', ({ random }) => uuid(random));
+}
+
+function simulatedDate(original: DateConstructor, current: () => Scope | undefined): DateConstructor {
+  const now = (): number[] => {
+    const scope = current();
+    return scope === undefined ? [] : [scope.clock.wall()];
+  };
+  return new Proxy(original, {
+    construct: (target, args, newTarget) => Reflect.construct(target, args.length === 0 ? now() : args, newTarget),
+    apply: (target) => String(Reflect.construct(target, now())),
+  });
+}
+
+function hrtime(ms: number, [seconds, nanoseconds]: readonly number[] = [0, 0]): [number, number] {
+  const elapsed = Math.round(ms * 1e6) - seconds * 1e9 - nanoseconds;
+  const whole = Math.floor(elapsed / 1e9);
+  return [whole, elapsed - whole * 1e9];
+}
+
+/** A version 4 UUID. */
+const uuid = (random: Chance): string =>
+  'xxxxxxxx-xxxx-4xxx-vxxx-xxxxxxxxxxxx'.replace(/[xv]/g, (digit) =>
+    (digit === 'x' ? random.below(16) : 8 + random.below(4)).toString(16),
+  );

@@ -1,0 +1,141 @@
+import { simulatedHost } from '../../seams/system-clock.ts';
+import { afterTurn } from '../../util/host-timers.ts';
+import { type AsyncHook, type AsyncStorage, type Builtins, loadBuiltins } from './builtins.ts';
+import { patchGlobals } from './globals.ts';
+import { Patches } from './patches.ts';
+import { callSite, isJob, REAL_IO } from './real-waits.ts';
+import type { Scope } from './scope.ts';
+import type { HostImmediate, HostTimeout } from './timers.ts';
+
+const CONSOLE_METHODS = ['log', 'info', 'debug', 'warn', 'error', 'trace', 'dir', 'table'];
+
+/**
+ * Knows the scope of the running code, and gives that scope the timers and the I/O that the code starts. There is one
+ * for all simulations. It changes nothing in the host while none of them uses it.
+ */
+export class Tracker {
+  readonly #builtins: Builtins;
+  readonly #storage: AsyncStorage;
+  readonly #creations: AsyncHook;
+  readonly #callbacks: AsyncHook;
+  /** The report for each job that might be running in the thread pool, by async id. */
+  readonly #jobs = new Map<number, () => void>();
+  readonly #patches = new Patches();
+  readonly #users = new Set<object>();
+  #hasPatchedGlobals = false;
+  #isTracking = false;
+
+  constructor(builtins: Builtins) {
+    const { AsyncLocalStorage, createHook } = builtins.asyncHooks;
+    this.#builtins = builtins;
+    this.#storage = new AsyncLocalStorage();
+    this.#creations = createHook({ init: this.#created });
+    this.#callbacks = createHook({ before: (id) => this.#jobs.get(id)?.() });
+  }
+
+  readonly #current = (): Scope | undefined => this.#storage.getStore() as Scope | undefined;
+
+  isInScope(): boolean {
+    return this.#current() !== undefined;
+  }
+
+  /** Runs `fn` in a scope, or outside all scopes. */
+  run<T>(scope: Scope | undefined, fn: () => T): T {
+    return this.#isTracking ? this.#storage.run(scope, fn) : fn();
+  }
+
+  /** Tracks scopes until `user` is released. */
+  acquire(user: object, simulatesGlobals: boolean): void {
+    this.#users.add(user);
+    this.#isTracking = true;
+    this.#creations.enable();
+    simulatedHost.current = this.#current;
+    // A test runner captures the output with timers and I/O of its own.
+    for (const name of CONSOLE_METHODS) this.#patches.intercept(console, name, (call) => this.run(undefined, call));
+    this.#patches.intercept(this.#builtins.net.Socket.prototype, 'write', this.#writeToSocket);
+    if (!simulatesGlobals) return;
+    this.#hasPatchedGlobals = true;
+    patchGlobals(this.#patches, this.#builtins, () => {
+      const scope = this.#current();
+      return scope?.kind === 'simulated' ? scope : undefined;
+    });
+    this.#builtins.module.syncBuiltinESMExports();
+  }
+
+  release(user: object): void {
+    if (!this.#users.delete(user) || this.#users.size > 0) return;
+    this.#patches.restore();
+    if (this.#hasPatchedGlobals) this.#builtins.module.syncBuiltinESMExports();
+    this.#hasPatchedGlobals = false;
+    // The microtasks of the last event can still set timers, which must not become real ones.
+    this.run(undefined, this.#stopAfterTurn);
+  }
+
+  readonly #stopAfterTurn = afterTurn(() => {
+    if (this.#users.size > 0) return;
+    this.#isTracking = false;
+    this.#creations.disable();
+    this.#callbacks.disable();
+    this.#storage.disable();
+    this.#jobs.clear();
+    simulatedHost.current = undefined;
+  });
+
+  /** Whether the global `setTimeout` creates no timer of Node.js. */
+  hasFakeTimers(): boolean {
+    let isFake = true;
+    const init = (_: number, type: string): void => {
+      if (type === 'Timeout') isFake = false;
+    };
+    const hook = this.#builtins.asyncHooks.createHook({ init }).enable();
+    this.run(undefined, () => clearTimeout(setTimeout(() => {})));
+    hook.disable();
+    return isFake;
+  }
+
+  readonly #created = (id: number, type: string, _trigger: number, resource: object): void => {
+    if (type === 'PROMISE') return;
+    const scope = this.#current();
+    if (scope === undefined) return;
+    const { AsyncLocalStorage } = this.#builtins.asyncHooks;
+    const io = REAL_IO.get(type);
+    if (scope.kind === 'simulated' && type === 'Timeout') {
+      scope.simulateTimer(resource as HostTimeout, AsyncLocalStorage.snapshot());
+    } else if (scope.kind === 'simulated' && type === 'Immediate') {
+      scope.simulateImmediate(resource as HostImmediate, AsyncLocalStorage.snapshot());
+    } else if (type === 'Timeout') {
+      const site = callSite(this.#created);
+      this.run(undefined, () => scope.reportTimer(resource as HostTimeout, site));
+    } else if (io !== undefined) {
+      const site = callSite(this.#created);
+      this.run(undefined, () => scope.reportIo(io, site));
+    } else if (isJob(type)) {
+      const site = callSite(this.#created);
+      this.#jobs.set(id, () => this.run(undefined, () => scope.reportIo('a job in the thread pool', site)));
+      this.#callbacks.enable();
+    }
+  };
+
+  /** A write to a connection that was opened outside the scope, such as that of a database pool, creates no resource. */
+  readonly #writeToSocket = (write: () => unknown, _args: unknown[], socket: unknown): unknown => {
+    const scope = this.#current();
+    if (scope === undefined) return write();
+    const { stdout, stderr } = this.#builtins.process;
+    if (socket !== stdout && socket !== stderr) {
+      const site = callSite(this.#writeToSocket);
+      this.run(undefined, () => scope.reportIo('network I/O', site));
+    }
+    return this.run(undefined, write);
+  };
+}
+
+const shared: { tracker?: Tracker | null } = {};
+
+/** Null if the host cannot track async contexts. */
+export function sharedTracker(): Tracker | null {
+  if (shared.tracker === undefined) {
+    const builtins = loadBuiltins();
+    shared.tracker = builtins && new Tracker(builtins);
+  }
+  return shared.tracker;
+}
