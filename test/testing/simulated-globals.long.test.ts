@@ -71,6 +71,8 @@ test('timers can be cleared, refreshed and given arguments', async () => {
     clearTimeout(+setTimeout(log, 5, 'cleared by id'));
     clearImmediate(setImmediate(log, 'cleared immediate'));
     setImmediate(log, 'immediate');
+    setImmediate(() => clearImmediate(late));
+    const late = setImmediate(log, 'cleared late');
     outside = setTimeout(log, 5, 'cleared by the test');
     const interval = setInterval(log, 40, 'interval');
     const refreshed = setTimeout(log, 50, 'refreshed').unref();

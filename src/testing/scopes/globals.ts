@@ -2,6 +2,7 @@ import type { Chance } from '../time/chance.ts';
 import type { Builtins } from './builtins.ts';
 import type { Patches } from './patches.ts';
 import type { Scope } from './scope.ts';
+import { waitingImmediates } from './timers.ts';
 
 /**
  * Replaces the globals that tell the time or return random numbers. They behave as before wherever `current` returns
@@ -14,6 +15,10 @@ export function patchGlobals(patches: Patches, builtins: Builtins, current: () =
       return scope === undefined ? original() : value(scope, args);
     });
 
+  patches.intercept(globalThis, 'clearImmediate', (clear, [immediate]) => {
+    waitingImmediates.delete(immediate as object);
+    return clear();
+  });
   patches.replace(globalThis, 'Date', (original) => simulatedDate(original as unknown as DateConstructor, current));
   patches.replace(Date.prototype, 'constructor', () => Date);
   simulate(Date, 'now', ({ clock }) => clock.wall());

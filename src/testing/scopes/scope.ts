@@ -4,7 +4,7 @@ import type { Chance } from '../time/chance.ts';
 import type { Machine } from '../time/machine.ts';
 import { whoIs } from '../time/trace.ts';
 import { warnOnce } from './real-waits.ts';
-import { AdoptedTimers, type HostImmediate, type HostTimeout } from './timers.ts';
+import { AdoptedTimers, type HostImmediate, type HostTimeout, type InContext } from './timers.ts';
 
 /**
  * - `simulated`: a process whose timers, time and random numbers are simulated.
@@ -12,9 +12,6 @@ import { AdoptedTimers, type HostImmediate, type HostTimeout } from './timers.ts
  * - `scenario`: the test's own code, which only gets warnings.
  */
 export type ScopeKind = 'simulated' | 'checked' | 'scenario';
-
-/** Runs a callback in the async context in which its timer was set. */
-export type InContext = (callback: () => void) => void;
 
 const USE_THE_OPTION = "Set the option simulateGlobals, or use the program's sleep() or clock.";
 

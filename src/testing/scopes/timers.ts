@@ -17,15 +17,21 @@ export interface HostTimeout extends NodeJS.Timeout {
 
 /** An `Immediate` of Node.js that is not yet in its queue. */
 export interface HostImmediate {
-  _onImmediate: ((...args: unknown[]) => void) | null;
+  _onImmediate: ((...args: unknown[]) => void) | null | undefined;
   readonly _argv: unknown[] | undefined;
 }
 
 /** The longest delay of a Node.js timer, ms. */
 const NEVER = 2 ** 31 - 1;
 
+/** The immediates that have left Node's queue and wait for their process. `clearImmediate` must remove them. */
+export const waitingImmediates = new WeakSet<object>();
+
+/** Runs a callback in the async context in which its timer was set. */
+export type InContext = (callback: () => void) => void;
+
 /** Gets the callback of a timer that is due, and whether the timer keeps its process alive. */
-export type OnDue = (callback: () => void, hasRef: boolean) => void;
+type OnDue = (callback: () => void, hasRef: boolean) => void;
 
 /** The Node.js timers of one simulated process. They run on its clock, and never in real time. */
 export class AdoptedTimers {
@@ -77,15 +83,13 @@ export class AdoptedTimers {
     timeout._onTimeout = parked;
   }
 
-  adoptImmediate(immediate: HostImmediate, onDue: OnDue): void {
+  adoptImmediate(immediate: HostImmediate, inContext: InContext): void {
     const { _onImmediate: callback, _argv: args = [] } = immediate;
-    // Node.js removes the callback both when it is cleared and after it has run.
-    let wasDue = false;
-    immediate._onImmediate = () => {
-      wasDue = true;
-    };
+    const parked = (): void => void waitingImmediates.add(immediate);
+    immediate._onImmediate = parked;
     this.#clock.defer(() => {
-      if (wasDue || immediate._onImmediate !== null) onDue(() => Reflect.apply(callback!, immediate, args), true);
+      if (immediate._onImmediate === parked || waitingImmediates.has(immediate))
+        inContext(() => Reflect.apply(callback!, immediate, args));
     });
   }
 
