@@ -179,6 +179,14 @@ test('the test keeps real time while a simulation runs', async () => {
   expect(sim.now).toBe(3_600_000);
 });
 
+test('a program can wait for the simulation, which outlives it', async () => {
+  const { sim, client } = bed();
+  client.spawn(() => sim.advance(1000));
+  client.crash();
+  await sim.advance(2000);
+  expect(sim.now).toBe(2000);
+});
+
 describe('restoring the globals', () => {
   const globals = () => [
     ...[Date, Date.now, Date.prototype.constructor, Math.random, performance.now, console.log],
