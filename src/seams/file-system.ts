@@ -38,6 +38,7 @@ export interface OpenFile {
   truncate(size: number, done: FileDone): void;
   /** Makes the written data and the file's size durable. */
   datasync(done: FileDone): void;
+  /** Releases the file. It does not make anything durable. */
   close(done: FileDone): void;
 }
 
@@ -52,28 +53,35 @@ export interface LockNotes {
 /**
  * The byte-level interface below the file storage. It lets a simulator tear writes, lose unsynced data and fill disks
  * underneath the real code. Paths use `/`. A new name, a rename or an unlink is durable only after {@link fsyncDir} of
- * its directory.
+ * its directory. No method throws, and every callback is called like a {@link FileDone}.
+ *
+ * The storage acts on error codes. A missing file or directory must be `ENOENT`, except in {@link stat}. After `EMFILE`
+ * or `ENFILE` it waits for a file descriptor and retries.
  */
 export interface FileSystem {
   /** Opens a file. */
   open(path: string, mode: OpenMode, done: (error: Error | null, file?: OpenFile) => void): void;
-  /** The names in a directory, in any order. */
+  /** The names of the files and directories in a directory, without its path, in any order. */
   readdir(path: string, done: (error: Error | null, names?: readonly string[]) => void): void;
   /** Size of a file in bytes; -1 if there is no such file. */
   stat(path: string, done: (error: Error | null, size?: number) => void): void;
-  /** Replaces `to` if it exists. */
+  /** Renames a file atomically, also into another directory. Replaces `to` if it exists. */
   rename(from: string, to: string, done: FileDone): void;
   /** Deletes a file. */
   unlink(path: string, done: FileDone): void;
   /** Durably creates a directory and its parents; succeeds if it already exists. */
   mkdir(path: string, done: FileDone): void;
-  /** Removes an empty directory. Without this method, evicted quarantines leave empty directories. */
+  /**
+   * Removes an empty directory, or fails with `ENOTEMPTY`. Without this method, evicted quarantines leave empty
+   * directories.
+   */
   rmdir?(path: string, done: FileDone): void;
   /** Makes a directory's entries durable. Succeeds if the file system has no such operation: an error is fatal. */
   fsyncDir(path: string, done: FileDone): void;
   /**
    * Acquires the lock `path` for this store object, excluding others in this and in other processes, or fails with an
-   * error that names the holder. A dead process's lock is ignored. `unlock` releases it.
+   * error that names the holder. If that is a `ZabError` with the code `DIRECTORY_LOCKED`, a node retries until its
+   * `releaseTimeout`. A dead process's lock is ignored. `unlock` releases it.
    */
   lock(path: string, done: (error: Error | null, unlock?: (done: FileDone) => void) => void, notes?: LockNotes): void;
 }

@@ -17,7 +17,7 @@ export interface ServerAddress {
  * protocol event: messages in flight are lost, and nothing is ever resent on another link.
  */
 export interface QuorumLink {
-  /** The peer's address, for logs. */
+  /** The peer's address, for logs. Never empty, even if the link could not be established. */
   readonly remote: string;
   /**
    * Queues a message, even before the link is established and inside `incoming`. Everything queued in one turn is sent
@@ -26,10 +26,14 @@ export interface QuorumLink {
    * must not be changed afterwards.
    */
   send(message: QuorumMessage, isUrgent?: boolean): void;
-  /** Bytes queued but not yet accepted by the network: the memory that a slow reader costs. */
+  /**
+   * Bytes queued but not yet accepted by the network: the memory that a slow reader costs. It can be an estimate, but
+   * it counts a message from `send` on, also before the link is established.
+   */
   readonly buffered: number;
   /**
-   * Closes immediately; queued messages can be lost. The handler is not called again, not even `closed`. Idempotent.
+   * Closes immediately; queued messages can be lost. The handler is not called again, not even `closed`. The peer
+   * receives a prefix of the messages, then `closed`. Idempotent.
    */
   close(reason: string): void;
 }
@@ -42,17 +46,19 @@ export interface QuorumLinkHandler {
   /**
    * One or more messages, in the order sent. One call holds all messages that one chunk of bytes completed; the array
    * is reused after the call. A message arrives unchanged, except that a request can have its `body` instead of its
-   * `record`, and a snapshot's znodes can be batched differently.
+   * `record`, and a snapshot's znodes can be batched differently. A custom encoding must carry every field, including
+   * `extension`, without which identities and histories are not compared. `zab-ensemble/wire` has the standard codecs.
    */
   messages(batch: readonly QuorumMessage[]): void;
   /**
-   * The network has accepted everything that was queued (`buffered` is 0 again after being above 0 at the end of a
-   * turn).
+   * The network has accepted everything that was queued (`buffered` is 0). It follows every `send`, once for any number
+   * of them, even if the network accepted the bytes immediately. It is not called if nothing was sent since the last
+   * call.
    */
   drained(): void;
   /**
    * The link was closed by the peer, an error or invalid input. Called exactly once and last; not called after a local
-   * `close`.
+   * `close`. `reason` is never empty.
    */
   closed(reason: string): void;
 }
@@ -71,7 +77,8 @@ export interface TransportHandler {
   election(from: number, message: ElectionMessage): void;
   /**
    * The election link to `peer` has come up or gone down (or a connection attempt has failed), consistent with
-   * `electionLinkUp` at this moment. The same state can be reported repeatedly.
+   * `electionLinkUp` at this moment. Both ends report a link, whichever of them connected. The same state can be
+   * reported repeatedly.
    */
   electionLink(peer: number, up: boolean): void;
 }
@@ -88,7 +95,7 @@ export interface TransportOptions {
    * different meaning in each.
    */
   readonly election: 'fast' | 'basic';
-  /** The timeout of a connection attempt, in ms. */
+  /** The timeout of a connection attempt, in ms, for quorum and election links. An unanswered attempt then fails. */
   readonly connectTimeout: number;
   /**
    * Whether election messages are also exchanged with servers that are not in `servers` and have connected to this one.
@@ -105,8 +112,9 @@ export interface TransportOptions {
   /** Aborts an `open` that is waiting for a port or a name. `done` is then called promptly. */
   readonly signal?: AbortSignal;
   /**
-   * The largest packet data that is accepted from a learner, in bytes. A larger packet closes the link. A leader's
-   * packets can be as large as the largest transaction.
+   * The largest packet data that is accepted from a learner, in bytes; for a request, that is its body plus 16. A
+   * larger packet closes the link, with `closed` on both sides, after the messages before it were delivered. A leader's
+   * packets are not limited by it, and can be as large as the largest transaction.
    */
   readonly maxPacket: number;
 }
@@ -117,12 +125,16 @@ export interface OpenTransport {
    * Sends an election message to `peer`, connecting first if needed. At most one message per peer is queued, and a
    * newer one replaces it. A message can be lost with its link. When a link comes up and nothing is queued, the last
    * message to that peer is resent. Once a link has been needed, it is retried until it is established, and
-   * re-established when it breaks. Nothing is sent to an id outside the ensemble.
+   * re-established when it breaks. For this server's own id, and for an id outside the ensemble that has not connected
+   * (see `acceptsOthers`), nothing is sent or reported.
    */
   sendElection(peer: number, message: ElectionMessage): void;
-  /** Whether an election link to `peer` is up right now. */
+  /** Whether an election link to `peer` is up right now. False from the call of `close` on. */
   electionLinkUp(peer: number): boolean;
-  /** Immediately retries connecting to every peer without an election link. */
+  /**
+   * Immediately tries to connect to every peer without an election link, even if nothing was sent to it yet. Links that
+   * are up are not affected.
+   */
   reconnectElection(): void;
   /**
    * The election link to `peer` leads to a server of another ensemble. If it breaks, it should be re-established only
@@ -131,7 +143,8 @@ export interface OpenTransport {
   backOffElection?(peer: number): void;
   /**
    * Connects to the quorum port of `peer`; messages sent before the connection is established are queued. A connection
-   * failure is reported through `closed`, as is an id that is not in the ensemble. Every call creates a separate link.
+   * failure is reported through `closed`, as is an id that is not in the ensemble. Every call creates a separate link,
+   * which the peer gets through `incoming` even if nothing is sent.
    */
   dial(peer: number, handler: QuorumLinkHandler): QuorumLink;
   /**
@@ -143,16 +156,20 @@ export interface OpenTransport {
   /**
    * Stops listening and closes every link without notifying their handlers. `done` is called once, never synchronously,
    * when the ports are free and no handle is left. From then on no call has any effect, and `dial` returns an already
-   * closed link. Each further `close` has its own `done` called.
+   * closed link. Each further `close` has its own `done` called. The peers see their links break.
    */
   close(done: () => void): void;
 }
 
-/** Opens ports or joins a network for one server. A transport object can be reopened after it is closed. */
+/**
+ * Opens ports or joins a network for one server. A transport object can be reopened after it is closed. Test an
+ * implementation with `transportConformance` from `zab-ensemble/testing`.
+ */
 export interface Transport {
   /**
-   * Starts listening. `done` is called exactly once, never synchronously: with the open transport, or with an error
-   * (for example, a port in use), in which case nothing stays open. The handler can be called from then on, not before.
+   * Starts listening. `done` is called exactly once, never synchronously: with the open transport, or with an error,
+   * in which case nothing stays open. It fails if another transport is open at the same address, and leaves that one
+   * working. The handler can be called from `done` on, not before.
    */
   open(
     options: TransportOptions,

@@ -1,12 +1,14 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { threadedFileSystem } from '../../src/host/disk/file-system.ts';
 import { type FileStorageOptions, fileStorage } from '../../src/index.ts';
+import { makeZxid } from '../../src/model/zxid.ts';
 import { systemClock } from '../../src/seams/system-clock.ts';
 import { memoryStorage } from '../../src/storage/memory-storage.ts';
 import { type StorageHarness, storageConformance } from '../../src/testing/conformance/storage-conformance.ts';
+import { SampleSource, StorageCalls } from '../../src/testing/conformance/storage-kit.ts';
 
 const clock = systemClock();
 
@@ -34,5 +36,16 @@ const kinds: Record<string, () => Promise<StorageHarness>> = {
 for (const [kind, make] of Object.entries(kinds)) {
   describe(kind, () => {
     for (const { name, run } of storageConformance(make)) it(name, run);
+
+    it('rejects a snapshot while another is being saved', async () => {
+      const { storage, dispose } = await make();
+      const calls = new StorageCalls(storage, clock);
+      await calls.open();
+      await calls.recover();
+      const save = () => calls.saveSnapshot(new SampleSource(makeZxid(0, 0)));
+      await Promise.all([save(), expect(save()).rejects.toThrow('another call is already in progress')]);
+      await calls.close();
+      await dispose();
+    });
   });
 }

@@ -57,6 +57,15 @@ class Bench {
     return new Promise((resolve, reject) => void this.timer(ms, resolve, reject));
   }
 
+  /**
+   * Sleeps for `ms`, and then for up to a second until `isComplete`, because the timer of a sleep can overtake other
+   * callbacks.
+   */
+  async settle(ms: number, isComplete: () => boolean): Promise<void> {
+    await this.sleep(ms);
+    for (let i = 0; i < 100 && !isComplete(); i++) await this.sleep(10);
+  }
+
   defer(fn: () => void, failed: (error: Error) => void): void {
     this.#call(() =>
       this.clock.defer(() => {
@@ -123,7 +132,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     const runs: number[] = [];
     for (const ms of [0, 1, 2, 5, 10, 20]) bench.timer(ms, () => runs.push(ms), failures.add);
     same(runs, [], 'timers that ran synchronously');
-    await bench.sleep(60);
+    await bench.settle(60, () => runs.length >= 6);
     failures.check();
     runs.sort((a, b) => a - b);
     same(runs, [0, 1, 2, 5, 10, 20], 'timers that ran');
@@ -138,7 +147,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
       bench.timer(ms / 3, () => runs++, failures.add);
     }
     for (const ms of [0, -0, -1, -1e9]) bench.timer(Math.min(0, ms), () => runs++, failures.add);
-    await bench.sleep(40);
+    await bench.settle(40, () => runs >= 10);
     failures.check();
     same(runs, 10, 'timers that ran');
   },
@@ -157,7 +166,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     for (let i = 0; i < 20; i++) {
       for (const [at, ms] of [0, 3, 3.25, 10].entries()) bench.timer(ms, () => runs.push(100 * at + i), failures.add);
     }
-    await bench.sleep(60);
+    await bench.settle(60, () => runs.length >= 80);
     failures.check();
     for (let at = 0; at < 4; at++) {
       same(
@@ -179,7 +188,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
       },
       failures.add,
     );
-    await bench.sleep(30);
+    await bench.settle(30, () => runs.length >= 2);
     failures.check();
     same(runs, ['outer', 'inner'], 'timers that ran');
   },
@@ -189,7 +198,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     const runs: number[] = [];
     const handles = Array.from({ length: 9 }, (_, i) => bench.timer(i % 3, () => runs.push(i), failures.add));
     for (let i = 0; i < 9; i += 2) bench.clock.clearTimer(handles[i]);
-    await bench.sleep(30);
+    await bench.settle(30, () => runs.length >= 4);
     failures.check();
     runs.sort();
     same(runs, [1, 3, 5, 7], 'timers that ran');
@@ -203,7 +212,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     bench.timer(5, clear, failures.add);
     handles.push(bench.timer(5, () => runs.push('cleared'), failures.add));
     bench.timer(5, () => runs.push('kept'), failures.add);
-    await bench.sleep(40);
+    await bench.settle(40, () => runs.length >= 1);
     failures.check();
     same(runs, ['kept'], 'timers that ran');
   },
@@ -220,11 +229,11 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
       bench.clock.clearTimer(handles[0]);
     };
     handles.push(bench.timer(1, self, failures.add));
-    await bench.sleep(10);
+    await bench.settle(10, () => runs >= 1);
     // A used handle must not stand for a later timer.
     const later = Array.from({ length: 5 }, () => bench.timer(2, () => runs++, failures.add));
     for (const handle of [cleared, ...handles]) bench.clock.clearTimer(handle);
-    await bench.sleep(20);
+    await bench.settle(20, () => runs >= 6);
     for (const handle of later) bench.clock.clearTimer(handle);
     failures.check();
     same(runs, 6, 'timers that ran');
@@ -239,7 +248,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     for (let i = 0; i < 20; i++) bench.defer(() => runs.push(`${i}`), failures.add);
     void settled.then(() => bench.defer(() => runs.push('deferred by a microtask'), failures.add));
     same(runs, [], 'functions that ran synchronously');
-    await bench.sleep(5);
+    await bench.settle(5, () => runs.length >= 24);
     failures.check();
     const numbers = Array.from({ length: 20 }, (_, i) => `${i}`);
     same(runs, ['microtask', 'its microtask', 'a', ...numbers, 'deferred by a microtask'], 'order');
@@ -255,7 +264,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     bench.defer(chain('a', 2), failures.add);
     bench.defer(chain('b', 2), failures.add);
     bench.defer(() => void Promise.resolve().then(() => runs.push('microtask')), failures.add);
-    await bench.sleep(10);
+    await bench.settle(10, () => runs.length >= 7);
     failures.check();
     const deferred = runs.filter((run) => run !== 'microtask');
     same(deferred, ['a2', 'b2', 'a1', 'b1', 'a0', 'b0'], 'order');
@@ -290,7 +299,7 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
         bench.timer(i % 7, () => bench.defer(() => runs++, failures.add), failures.add);
       }, failures.add);
     }
-    await bench.sleep(60);
+    await bench.settle(60, () => runs >= 300);
     await bench.turn();
     failures.check();
     same(runs, 300, 'timers that ran');

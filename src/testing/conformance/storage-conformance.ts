@@ -89,6 +89,21 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     same((await (await bench.restart()).recover()).entries.length, 63, 'entries after the second restart');
   },
 
+  async 'zxids and epochs are unsigned'(bench) {
+    const [low, high] = [2 ** 31 - 1, 2 ** 31];
+    await bench.calls.recover();
+    await bench.calls.setAcceptedEpoch(high);
+    await bench.calls.append(...sampleEntries(low, 1, 3), ...sampleEntries(high, 1, 3));
+    await bench.calls.saveSnapshot(new SampleSource(z(low, 2)));
+    const expected = [...shown(low, 3, 3), ...shown(high, 1, 2)];
+    same(await bench.calls.readLog(z(low, 2), z(high, 2)), expected, 'the log across epoch 2^31');
+    await bench.calls.truncate(z(high, 2));
+    const found = await (await bench.restart()).recover();
+    same([found.snapshot, found.entries], ['0x7fffffff00000002 with 10 znodes', expected], 'history');
+    same([found.acceptedEpoch, found.currentEpoch], [high, high], 'epochs');
+    check(found.lastZxid.unsigned && found.snapshotZxid.unsigned, 'a recovered zxid is a signed Long');
+  },
+
   async 'callbacks of appends come in order, with all earlier entries readable'({ calls, storage }) {
     await calls.recover();
     const order: number[] = [];
@@ -307,11 +322,12 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     await bench.calls.append(...sampleEntries(1, 1, 10));
     const source = new SampleSource(z(1, 10), 2000);
     const saved = bench.calls.saveSnapshot(source);
-    const refused = new SampleSource(z(1, 10));
-    await fails(bench.calls.saveSnapshot(refused), 'a second snapshot at the same time');
+    const second = new SampleSource(z(1, 10), 2000);
+    // A store can reject it, or save it too.
+    await settled(bench.calls.saveSnapshot(second));
     const meanwhile = sampleEntries(1, 11, 40).map((entry) => bench.calls.append(entry));
     await Promise.all([saved, ...meanwhile]);
-    check(source.closed > 0 && refused.closed > 0, 'a source was not closed');
+    check(source.closed > 0 && second.closed > 0, 'a source was not closed');
     same(await bench.calls.readLog(z(1, 2), z(1, 12)), shown(1, 3, 12), 'the log across the snapshot');
     const found = await (await bench.restart()).recover();
     same([found.snapshot, found.entries], ['0x10000000a with 2000 znodes', shown(1, 11, 40)], 'history');
@@ -416,15 +432,18 @@ const CASES: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
     const late = settled(bench.calls.saveSnapshot(new SampleSource(z(1, 20), 5000)));
     const read = settled(bench.calls.readLog(z(1, 1), z(1, 20)));
     await bench.calls.close();
-    const results = await Promise.all([...outcomes, late, read]);
-    const durable = results.slice(0, 200).lastIndexOf(true) + 1;
+    await read;
+    const durable = (await Promise.all(outcomes)).lastIndexOf(true) + 1;
     await bench.restart();
-    const { entries } = await bench.calls.recover();
-    check(
-      entries.length >= durable && durable >= 21,
-      `${entries.length} entries after ${durable} were reported durable`,
-    );
-    await bench.calls.append(sampleEntry(1, entries.length + 1));
+    const { snapshot, entries } = await bench.calls.recover();
+    // The snapshot was completed or abandoned. It can be durable even if its call failed.
+    const hasSnapshot = (await late) || snapshot !== 'none';
+    if (hasSnapshot) same(snapshot, '0x100000014 with 5000 znodes', 'the snapshot');
+    const first = hasSnapshot ? 21 : 1;
+    const last = first + entries.length - 1;
+    check(last >= durable && durable >= 21, `the history ends at entry ${last} after ${durable} were reported durable`);
+    same(entries, shown(1, first, last), 'entries');
+    await bench.calls.append(sampleEntry(1, last + 1));
   },
 };
 

@@ -1,7 +1,7 @@
-import type Long from 'long';
+import Long from 'long';
 import { Op } from '../../model/codes.ts';
 import type { SnapshotDigest, SnapshotHead, SnapshotSource, ZnodeRecord } from '../../model/records.ts';
-import { formatZxid, makeZxid, ZXID_NONE } from '../../model/zxid.ts';
+import { formatZxid, makeZxid, ZXID_NONE, zxidEquals } from '../../model/zxid.ts';
 import type { Clock } from '../../seams/clock.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Recovered, RecoverySink, Storage } from '../../seams/storage.ts';
@@ -110,17 +110,17 @@ export class RecordingSink implements RecoverySink {
     if (this.snapshot === 'none') return;
     for (const node of batch) {
       const expected = sampleNode(this.#nodes, this.#zxid, node.data?.length ?? 0);
-      if (show(node) !== show(expected)) throw new Error(`znode ${this.#nodes} was recovered as ${show(node)}`);
+      if (!matches(node, expected)) throw new Error(`znode ${this.#nodes} was recovered as ${JSON.stringify(node)}`);
       this.#nodes++;
     }
   }
 
   end(digest: SnapshotDigest | null): void {
     if (this.snapshot === 'none') return;
-    if (show(this.#head) !== show(sampleHead(this.#zxid)))
-      throw new Error('the head of the snapshot changed in storage');
-    if (digest === null || show(digest) !== show(new SampleSource(this.#zxid).digest()))
-      throw new Error('the digest changed in storage');
+    if (!matches(this.#head, sampleHead(this.#zxid)))
+      throw new Error(`the head of the snapshot was recovered as ${JSON.stringify(this.#head)}`);
+    if (!matches(digest, new SampleSource(this.#zxid).digest()))
+      throw new Error(`the digest was recovered as ${JSON.stringify(digest)}`);
     this.snapshot = `${formatZxid(this.#zxid)} with ${this.#nodes} znodes`;
   }
 
@@ -132,7 +132,15 @@ export class RecordingSink implements RecoverySink {
 /** An entry as text: zxid and bytes. */
 export const showEntry = (entry: LogEntry): string => `${formatZxid(entry.zxid)} ${octetsFromBytes(entry.bytes)}`;
 
-const show = (value: unknown): string => JSON.stringify(value);
+/** Whether `actual` has every field of `expected` with an equal value, at any depth and in any order. */
+function matches(actual: unknown, expected: unknown): boolean {
+  if (actual === expected) return true;
+  if (typeof actual !== 'object' || actual === null || typeof expected !== 'object' || expected === null) return false;
+  if (Array.isArray(expected) && (actual as unknown[]).length !== expected.length) return false;
+  if (Long.isLong(expected))
+    return Long.isLong(actual) && zxidEquals(actual, expected) && actual.unsigned === expected.unsigned;
+  return Object.keys(expected).every((key) => matches(Reflect.get(actual, key), Reflect.get(expected, key)));
+}
 
 /** What {@link StorageCalls.recover} gives. */
 export interface RecoveredHistory extends Recovered {
