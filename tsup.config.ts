@@ -2,7 +2,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } f
 import { resolve } from 'node:path';
 import { runInNewContext } from 'node:vm';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
-import { defineConfig, type Options } from 'tsup';
+import { build as buildWithTsup, defineConfig, type Options } from 'tsup';
 
 const TARGET = 'node20';
 
@@ -164,6 +164,18 @@ ${code}});
   );
 }
 
+/** Builds the declarations once. Those for CommonJS differ only in the extensions of their files and imports. */
+async function buildDeclarations(silent: boolean | undefined): Promise<void> {
+  // `npm run check` does the type checking. Skipping it here cuts the build time to a third.
+  const dts = { only: true, banner: GLOBAL_TYPES, compilerOptions: { noCheck: true } };
+  await buildWithTsup({ config: false, entry: PUBLISHED, format: ['esm'], dts, silent });
+  const names = readdirSync('dist', { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.d.ts'));
+  for (const name of names) {
+    const text = readFileSync(`dist/${name}`, 'utf8').replaceAll(/(['"]\.\.?\/[\w./-]+)\.js(?=['"])/g, '$1.cjs');
+    writeFileSync(`dist/${name.replace(/ts$/, 'cts')}`, text);
+  }
+}
+
 const common: Options = {
   target: TARGET,
   platform: 'node',
@@ -174,8 +186,6 @@ const common: Options = {
 const library: Options = {
   ...common,
   esbuildPlugins: [forgeLoader, packageFiles, croner, playerScript, runtimeImports],
-  // `npm run check` does the type checking. Skipping it here cuts the build time to a third.
-  dts: { banner: GLOBAL_TYPES, compilerOptions: { noCheck: true }, entry: PUBLISHED },
   sourcemap: true,
   // Inlines constants. V8 would otherwise look up a module variable at each use.
   minifySyntax: true,
@@ -199,12 +209,14 @@ const BUILDS: Options[] = [
   },
 ];
 
-export default defineConfig(async () => {
+export default defineConfig(async ({ dts, silent }) => {
   // The builds write there concurrently, so none of them may clean it.
   rmSync('dist', { recursive: true, force: true });
   cpSync('src/tls/load-forge.cjs', 'dist/load-forge.cjs');
   cpSync('src/host/package-files.cjs', 'dist/package-files.cjs');
-  await Promise.all([buildPage(), buildForge()]);
-  await buildWorkerScript();
+  await Promise.all([
+    Promise.all([buildPage(), buildForge()]).then(buildWorkerScript),
+    dts === false ? undefined : buildDeclarations(silent),
+  ]);
   return BUILDS;
 });
