@@ -24,7 +24,15 @@ export type {
   ReadResult,
   VersionOptions,
 } from './api/operations.ts';
-export type { Procedure, ProcedureCaller, ProcedureResult, ProcedureReturn, ProcedureTree } from './api/procedures.ts';
+export type {
+  JsonOf,
+  Procedure,
+  ProcedureCaller,
+  ProcedureResult,
+  ProcedureReturn,
+  ProcedureTree,
+  SessionCall,
+} from './api/procedures.ts';
 export type { BytesInput, SavedSession, Session, SessionEvents, SessionOptions, SessionState } from './api/session.ts';
 export type { TreeReader } from './api/tree.ts';
 export type { WatchEvent, Watcher, WatchKind, WatchOptions } from './api/watches.ts';

@@ -1,3 +1,4 @@
+// biome-ignore-all lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
 import type { EventEmitter } from 'eventemitter3';
 import type { Session } from './session.ts';
 
@@ -10,11 +11,11 @@ export interface WaitOptions {
 }
 
 /** Events of a {@link KeptSession}. */
-export interface KeptSessionEvents {
+export interface KeptSessionEvents<Procedures = any> {
   /** A new session was opened. The ephemeral znodes and watches of the previous one are gone. */
-  session: [session: Session];
+  session: [session: Session<Procedures>];
   /** The session ended, other than by `close()` of this object. */
-  lost: [session: Session];
+  lost: [session: Session<Procedures>];
   /** An attempt to open a session failed. It will be retried. */
   failed: [error: unknown];
   /**
@@ -24,15 +25,15 @@ export interface KeptSessionEvents {
   listenerError: [error: unknown, listener: string];
 }
 
-/** A session that is replaced by a new one when it ends. */
-export interface KeptSession extends EventEmitter<KeptSessionEvents>, AsyncDisposable {
+/** A session that is replaced by a new one when it ends. `Procedures` is that of its {@link Session}. */
+export interface KeptSession<Procedures = any> extends EventEmitter<KeptSessionEvents<Procedures>>, AsyncDisposable {
   /** The current session; undefined while the next one is being opened. */
-  readonly current: Session | undefined;
+  readonly current: Session<Procedures> | undefined;
   /**
    * Resolves to the current session, or to the next one. Rejects with SESSION_EXPIRED after
    * `close()`.
    */
-  ready(options?: WaitOptions): Promise<Session>;
+  ready(options?: WaitOptions): Promise<Session<Procedures>>;
   /** Closes the session and stops opening new ones. */
   close(): Promise<void>;
 }
@@ -42,10 +43,10 @@ export interface KeptSession extends EventEmitter<KeptSessionEvents>, AsyncDispo
  * order in the current session. While none is open they wait, until their `signal` aborts or the node stops. For other
  * calls, use the session that `ready()` resolves to.
  */
-export interface NodeSession
-  extends KeptSession,
+export interface NodeSession<Procedures = any>
+  extends KeptSession<Procedures>,
     Pick<
-      Session,
+      Session<Procedures>,
       | 'create'
       | 'createPath'
       | 'delete'

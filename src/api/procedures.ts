@@ -1,6 +1,6 @@
 import type Long from 'long';
 import type { Id } from '../model/records.ts';
-import type { MultiOperation, MultiResult } from './operations.ts';
+import type { CallOptions, MultiOperation, MultiResult } from './operations.ts';
 import type { TreeReader } from './tree.ts';
 
 /**
@@ -53,3 +53,75 @@ export interface ProcedureResult<Result = unknown> {
   /** The procedure's own `result`, after a JSON round trip. */
   readonly result: Result;
 }
+
+/**
+ * The type of a `T` after a JSON round trip. A `Date` becomes a string, a `Uint8Array` or a `Map` becomes a plain
+ * object, methods are dropped, and a `bigint` cannot be sent. `Omitted` replaces what JSON leaves out, such as
+ * `undefined`: in an array it is `null`.
+ */
+export type JsonOf<T, Omitted = undefined> = unknown extends T
+  ? T
+  : T extends string | number | boolean | null
+    ? T
+    : T extends bigint
+      ? never
+      : // biome-ignore lint/suspicious/noConfusingVoidType: `void` also covers `undefined`
+        T extends void | symbol | ((...args: never) => unknown)
+        ? Omitted
+        : T extends { toJSON(...args: never): infer Replacement }
+          ? JsonOf<Replacement, Omitted>
+          : T extends Uint8Array
+            ? Record<string, number> | { type: 'Buffer'; data: number[] }
+            : T extends ReadonlyMap<unknown, unknown> | ReadonlySet<unknown> | RegExp | ArrayBuffer
+              ? Record<string, never>
+              : T extends readonly (infer Element)[]
+                ? Element[] extends T
+                  ? T extends unknown[]
+                    ? JsonOf<Element, null>[]
+                    : readonly JsonOf<Element, null>[]
+                  : { [Index in keyof T]: JsonOf<T[Index], null> }
+                : {
+                    [Key in keyof T as Key extends symbol
+                      ? never
+                      : T[Key] extends (...args: never) => unknown
+                        ? never
+                        : Key]: JsonOf<T[Key]>;
+                  };
+
+/**
+ * The signature of {@link Session.call}. If `Procedures` is the type of a `procedures` object, it accepts only its
+ * names, each with the type of that procedure's `args`, and its result is the {@link JsonOf} the procedure's `result`.
+ * A procedure cannot be called if JSON does not preserve the type of its `args`. If the names are not known, it accepts
+ * any name and arguments, and the caller states the type of the result.
+ */
+export type SessionCall<Procedures> = string extends (unknown extends Procedures ? string : keyof Procedures)
+  ? {
+      call<Result = unknown>(
+        procedure: string,
+        args?: unknown,
+        options?: CallOptions,
+      ): Promise<ProcedureResult<Result>>;
+    }['call']
+  : (<Name extends keyof Procedures & string>(
+      procedure: Name,
+      ...rest: Procedures[Name] extends (...parameters: infer Parameters) => unknown
+        ? [JsonOf<Parameters[1]>] extends [Parameters[1]]
+          ? undefined extends Parameters[1]
+            ? [args?: JsonOf<Parameters[1]>, options?: CallOptions]
+            : [args: JsonOf<Parameters[1]>, options?: CallOptions]
+          : [args: { 'JSON does not preserve the type of these arguments': never }, options?: CallOptions]
+        : never
+    ) => Promise<
+      ProcedureResult<
+        Procedures[Name] extends (...parameters: never) => infer Returned
+          ? Returned extends unknown
+            ? 'result' extends keyof Returned
+              ? JsonOf<Returned['result']>
+              : undefined
+            : never
+          : never
+      >
+    >) & {
+      /** Never set. It makes the compiler compare the procedures of two typed sessions. */
+      readonly '~procedures'?: Procedures;
+    };

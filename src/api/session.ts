@@ -15,7 +15,7 @@ import type {
   ReadResult,
   VersionOptions,
 } from './operations.ts';
-import type { ProcedureResult } from './procedures.ts';
+import type { SessionCall } from './procedures.ts';
 import type { WatchEvent, WatchKind, WatchOptions } from './watches.ts';
 
 /**
@@ -93,8 +93,12 @@ export interface SessionEvents {
  * Calls reject with a `ZabError`, whose `outcome` says whether a write certainly was not applied. They reject with
  * CONNECTION_LOSS while the session is `suspended`, with SESSION_EXPIRED once it has `expired`, with NO_AUTH if an ACL
  * denies them, and with BAD_ARGUMENTS for an invalid path or option.
+ *
+ * @typeParam Procedures The type of the servers' `procedures` object, which makes {@link Session.call} type-safe. Typed
+ * and untyped sessions are assignable to each other.
  */
-export interface Session extends EventEmitter<SessionEvents>, AsyncDisposable {
+// biome-ignore lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
+export interface Session<Procedures = any> extends EventEmitter<SessionEvents>, AsyncDisposable {
   /**
    * The session id. It changes only for a network session that was opened on a read-only server and then reaches a
    * server with a quorum.
@@ -170,13 +174,14 @@ export interface Session extends EventEmitter<SessionEvents>, AsyncDisposable {
    */
   multi(operations: readonly MultiOperation[], options?: CallOptions): Promise<MultiResult[]>;
   /**
-   * Runs a procedure on the leader (see {@link PortableNodeOptions.procedures}) and applies the operations that it
-   * returns as one atomic write. `args` is serialised as JSON. Paths are absolute, even if the session has a chroot.
+   * `call(procedure, args?, options?)` runs a procedure on the leader (see {@link PortableNodeOptions.procedures}) and
+   * applies the operations that it returns as one atomic write. `args` is serialised as JSON. Paths are absolute, even
+   * if the session has a chroot.
    *
    * Rejects with a `ProcedureError` if the procedure fails or the leader does not have it, like {@link multi} if an
    * operation is rejected, and with NO_AUTH if a read is denied.
    */
-  call<Result = unknown>(procedure: string, args?: unknown, options?: CallOptions): Promise<ProcedureResult<Result>>;
+  call: SessionCall<Procedures>;
 
   /**
    * Resolves with the Stat of a znode, or null if it does not exist. A `watch` fires when the znode is created, changed
