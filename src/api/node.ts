@@ -54,8 +54,14 @@ export interface NodeEvents {
   listenerError: [error: unknown, listener: string];
 }
 
-/** A replica of the ensemble that runs in this process. Create one with `createEnsembleNode`. */
-export interface EnsembleNode extends EventEmitter<NodeEvents>, AsyncDisposable {
+/**
+ * A replica of the ensemble that runs in this process. Create one with `createEnsembleNode`.
+ *
+ * @typeParam Procedures The type of the `procedures` option, which makes {@link Session.call} type-safe on the node's
+ * sessions: `createEnsembleNode<typeof procedures>(options)`.
+ */
+// biome-ignore lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
+export interface EnsembleNode<Procedures = any> extends EventEmitter<NodeEvents>, AsyncDisposable {
   /** The id of this server. */
   readonly id: number;
   /** The current role. The `role` event reports changes. */
@@ -73,7 +79,7 @@ export interface EnsembleNode extends EventEmitter<NodeEvents>, AsyncDisposable 
    * it expires. Calls wait while the node does not serve, also before `start()`, and reject with NODE_STOPPED once the
    * node has stopped.
    */
-  readonly session: NodeSession;
+  readonly session: NodeSession<Procedures>;
   /** The membership as known to this server. The `config` event reports changes. */
   readonly members: Members;
   /**
@@ -132,7 +138,7 @@ export interface EnsembleNode extends EventEmitter<NodeEvents>, AsyncDisposable 
    */
   leave(options?: CallOptions): Promise<void>;
   /** Opens an in-process session, or resumes an existing session by its id and password. */
-  openSession(options?: SessionOptions): Promise<Session>;
+  openSession(options?: SessionOptions): Promise<Session<Procedures>>;
   /**
    * Adds a persistent watch that needs no session. `listener` is called for every change from now on, or from when the
    * node first serves. Returns a function that removes the watch.

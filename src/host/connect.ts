@@ -1,3 +1,4 @@
+// biome-ignore-all lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
 import type { Session } from '../api/session.ts';
 import { connectSession as uncheckedConnect } from '../client/connect.ts';
 import type { ConnectOptions as PortableConnectOptions } from '../client/options.ts';
@@ -29,8 +30,13 @@ export interface ConnectOptions extends Omit<PortableConnectOptions, 'sockets' |
  * Rejects with CONNECTION_LOSS if no server opens the session within `openTimeout`, with a TlsError as soon as TLS has
  * failed on every server, with SESSION_EXPIRED if the session to resume does not exist, with ABORTED if the signal
  * aborts, with AUTH_FAILED, and with BAD_OPTIONS.
+ *
+ * @typeParam Procedures The type of the servers' `procedures` object, which makes {@link Session.call} type-safe.
  */
-export async function connect(servers: string, options: ConnectOptions = {}): Promise<Session> {
+export async function connect<Procedures = any>(
+  servers: string,
+  options: ConnectOptions = {},
+): Promise<Session<Procedures>> {
   checkOptions('connect', options);
   const warn = warnerOf(options);
   const checked = checkedOptions(options ?? {}, CONNECT_RULES, warn);
@@ -49,7 +55,10 @@ export async function connect(servers: string, options: ConnectOptions = {}): Pr
 /**
  * Like {@link connect}, but the caller supplies sockets, clock and random numbers: for other runtimes, and for tests.
  */
-export async function connectSession(servers: string, options: PortableConnectOptions): Promise<Session> {
+export async function connectSession<Procedures = any>(
+  servers: string,
+  options: PortableConnectOptions,
+): Promise<Session<Procedures>> {
   checkOptions('connect', options);
   return uncheckedConnect(
     servers,

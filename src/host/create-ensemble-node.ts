@@ -1,3 +1,4 @@
+// biome-ignore-all lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
 import type { EnsembleNode } from '../api/node.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import { ZabError } from '../model/errors.ts';
@@ -20,7 +21,7 @@ export interface JoinOptions extends Omit<EnsembleNodeOptions, DiscoveredOptions
  * Creates a replica of an ensemble in this process. It does nothing until `start()` is called. Throws a ZabError with
  * code BAD_OPTIONS for an invalid option, and emits a warning for an unknown one.
  */
-export function createEnsembleNode(options: EnsembleNodeOptions): EnsembleNode;
+export function createEnsembleNode<Procedures = any>(options: EnsembleNodeOptions): EnsembleNode<Procedures>;
 /**
  * Starts one of several identical copies of an application, and resolves once it serves as a member of their ensemble.
  * The copies find each other through `discover`, form one ensemble, and replace members that fail. The options are the
@@ -30,7 +31,9 @@ export function createEnsembleNode(options: EnsembleNodeOptions): EnsembleNode;
  * Rejects with BAD_OPTIONS, with ABORTED if the signal aborts, with DIRECTORY_LOCKED or PORT_UNAVAILABLE after
  * `releaseTimeout`, and with a {@link DataError} if the data directory belongs to another server or ensemble.
  */
-export function createEnsembleNode(options: FleetOptions | SingleServerOptions): Promise<EnsembleNode>;
+export function createEnsembleNode<Procedures = any>(
+  options: FleetOptions | SingleServerOptions,
+): Promise<EnsembleNode<Procedures>>;
 /**
  * Starts a replica that joins a running ensemble, and resolves once it is a member. Calling it again with the same
  * options restarts that member. While no member responds it keeps waiting, and it never bootstraps an ensemble of its
@@ -40,7 +43,7 @@ export function createEnsembleNode(options: FleetOptions | SingleServerOptions):
  * {@link TlsError} if SASL or TLS fails on every member that it contacts, and with a {@link DataError} if the data
  * directory belongs to another ensemble.
  */
-export function createEnsembleNode(options: JoinOptions): Promise<EnsembleNode>;
+export function createEnsembleNode<Procedures = any>(options: JoinOptions): Promise<EnsembleNode<Procedures>>;
 export function createEnsembleNode(options: AnyOptions): Promise<EnsembleNode> | EnsembleNode {
   const warn = warnerOf(options);
   if (options?.discover !== undefined) return createCopy(options as FleetOptions, warn);

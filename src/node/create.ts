@@ -11,7 +11,8 @@ import { NODE_RULES } from './option-tables.ts';
  * Node.js, and for tests. It does nothing until `start()` is called. Throws a ZabError with code BAD_OPTIONS for an
  * invalid option.
  */
-export function createNode(options: PortableNodeOptions): EnsembleNode {
+// biome-ignore lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
+export function createNode<Procedures = any>(options: PortableNodeOptions): EnsembleNode<Procedures> {
   const resolved = resolveOptions(checkedOptions(options, NODE_RULES, warnerOf(options)));
   return new LocalNode(resolved, (hooks) => new Replica(resolved, hooks));
 }

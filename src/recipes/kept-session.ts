@@ -30,7 +30,11 @@ export const sessionOf = (source: Session | KeptSession, signal?: AbortSignal): 
  * Keeps a session open by opening a new one whenever it expires. `open` is, for example, `(signal) =>
  * connect('zk1:2181', { signal })` or `(signal) => node.openSession({ signal })`.
  */
-export function keepSession(open: (signal: AbortSignal) => Promise<Session>, options: KeepOptions = {}): KeptSession {
+// biome-ignore lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
+export function keepSession<Procedures = any>(
+  open: (signal: AbortSignal) => Promise<Session<Procedures>>,
+  options: KeepOptions = {},
+): KeptSession<Procedures> {
   if (typeof open !== 'function')
     throw badArgument(`keepSession takes a function that opens a session, not ${show(open)}`);
   return new SessionLoop(open, checkedOptions(options));

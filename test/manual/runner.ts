@@ -88,7 +88,7 @@ export class Runner {
       .replace(/from '(zab-ensemble[/\w]*|vitest)'/g, (_, name: string) => `from '../${name.replace('/', '-')}.js'`);
     writeFileSync(join(cwd, 'example.js'), program);
 
-    const job = JSON.stringify({ section, ports, isFragment: !code.includes('createEnsembleNode(') });
+    const job = JSON.stringify({ section, ports, isFragment: !/createEnsembleNode[(<]/.test(code) });
     const child = spawn(process.execPath, [join(this.#root, 'main.js'), job], { cwd, timeout: TIMEOUT });
     let output = '';
     for (const stream of [child.stdout, child.stderr]) {

@@ -18,7 +18,7 @@ const PRELUDE = "import type { EnsembleNode, Session } from 'zab-ensemble';\ndec
 const SESSION = 'declare const session: Session;\n';
 
 function complete(block: string): string {
-  if (block.includes('createEnsembleNode(')) return block;
+  if (/createEnsembleNode[(<]/.test(block)) return block;
   return PRELUDE + (block.includes('const session =') ? '' : SESSION) + block;
 }
 

@@ -16,7 +16,7 @@ function suiteOf(change: Change = () => ({})) {
       const overrides = change(inner);
       return new Proxy(inner, {
         get(_, name: keyof Storage) {
-          const member = overrides[name] ?? inner[name];
+          const member = overrides[name] ?? Reflect.get(inner, name);
           return typeof member === 'function' ? member.bind(inner) : member;
         },
       });
