@@ -146,6 +146,11 @@ it('the right clock is found right', async () => {
   expect(await caught(() => ({}))).toEqual([]);
 });
 
+it('accepts a clock whose short timers are overtaken by longer ones', async () => {
+  const late = (clock: Clock): Partial<Clock> => ({ setTimer: (ms, fn) => clock.setTimer(ms < 4 ? ms + 70 : ms, fn) });
+  expect(await caught(late)).toEqual([]);
+});
+
 it.each(Object.entries(mutants))('finds %s', async (_name, spoil) => {
   expect(await caught(spoil)).not.toEqual([]);
 });
