@@ -68,7 +68,7 @@ export type JsonOf<T, Omitted = undefined> = unknown extends T
       : // biome-ignore lint/suspicious/noConfusingVoidType: `void` also covers `undefined`
         T extends void | symbol | ((...args: never) => unknown)
         ? Omitted
-        : T extends { toJSON(...args: never): infer Replacement }
+        : T extends Record<'toJSON', (...args: never) => infer Replacement>
           ? JsonOf<Replacement, Omitted>
           : T extends Uint8Array
             ? Record<string, number> | { type: 'Buffer'; data: number[] }
@@ -96,6 +96,7 @@ export type JsonOf<T, Omitted = undefined> = unknown extends T
  */
 export type SessionCall<Procedures> = string extends (unknown extends Procedures ? string : keyof Procedures)
   ? {
+      /** The untyped form. It is declared as a method, so that an implementation can narrow its parameters. */
       call<Result = unknown>(
         procedure: string,
         args?: unknown,

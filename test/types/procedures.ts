@@ -153,6 +153,19 @@ export async function untypedCalls(options: EnsembleNodeOptions, name: string): 
   expectTypeOf<Parameters<Session['call']>>().toEqualTypeOf<[string, unknown?, CallOptions?]>();
 }
 
+interface ExtendedSession extends Session {
+  readonly label: string;
+}
+
+/** The compiler must not infer procedures from the context of an untyped call. */
+export async function untypedContexts(extended: ExtendedSession, mock: Omit<Session, 'id'> & Pick<Session, 'id'>) {
+  const narrow: Pick<Session, 'call'> = await connect('host');
+  const [first] = await Promise.all([connect('host')]);
+  const kept = await keepSession(async () => extended).ready();
+  const keptMock = await keepSession(async () => mock).ready();
+  return [narrow, first, kept, keptMock].map((session) => session.call<number>('anything', 1));
+}
+
 export class Wrapper implements Pick<Session, 'call'> {
   constructor(readonly inner: Session) {}
 
