@@ -216,7 +216,12 @@ export interface PortableNodeOptions {
    * @default 'all'
    */
   readonly procedureReads?: 'all' | 'caller';
-  /** The port on which to serve ZooKeeper's client protocol, for clients in any language. @default no port */
+  /**
+   * The port on which to serve ZooKeeper's client protocol, for clients in any language. 0 selects a free port, which
+   * `EnsembleNode.ports` reports.
+   *
+   * @default no port
+   */
   readonly clientPort?: number;
   /**
    * The address of the client port: '::' for all IPv4 and IPv6 addresses, '0.0.0.0' for all IPv4 addresses.
@@ -240,7 +245,7 @@ export interface PortableNodeOptions {
   readonly releaseTimeout?: number;
   /** The sockets for the client port. Required with `clientPort`. */
   readonly sockets?: Sockets;
-  /** The port on which to serve clients over TLS. @default no port */
+  /** The port on which to serve clients over TLS. 0 selects a free port. @default no port */
   readonly secureClientPort?: number;
   /** The address of the secure client port. @default '::' */
   readonly secureClientHost?: string;

@@ -87,6 +87,11 @@ export interface EnsembleNode<Procedures = any> extends EventEmitter<NodeEvents>
    * servers do not do.
    */
   readonly ensembleId: string | undefined;
+  /**
+   * The numbers of the open ports. For a port that was configured as 0, this is the number that the operating system
+   * chose, which is known when `start()` resolves. A port that is not open is absent.
+   */
+  readonly ports: Readonly<Partial<Record<'client' | 'secureClient' | 'admin' | 'prometheus', number>>>;
   /** Resolves after the node has been stopped. If the node fails, it rejects with the error that stopped it. */
   readonly closed: Promise<void>;
   /**

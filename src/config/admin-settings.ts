@@ -38,7 +38,7 @@ const metricsProvider: Setting = (value, { admin }, warn) => {
 export const ADMIN_SETTINGS: ReadonlyMap<string, Setting> = new Map([
   ['admin.enableServer', enableServer],
   ['admin.serverAddress', set(({ admin }, value) => void (admin.host = hostOf(value)))],
-  ['admin.serverPort', set(({ admin }, value) => void (admin.port = parseInteger(value, 1, 65535)))],
+  ['admin.serverPort', set(({ admin }, value) => void (admin.port = parseInteger(value, 0, 65535)))],
   ['admin.idleTimeout', set(({ admin }, value) => void (admin.idleTimeout = parseInteger(value, 1)))],
   ['admin.commandURL', set(({ admin }, value) => void (admin.commandUrl = nonEmpty(value)))],
   ['admin.page.changes.enabled', set(({ admin }, value) => void (admin.pageChanges = trueOrFalse(value)))],
@@ -51,7 +51,7 @@ export const ADMIN_SETTINGS: ReadonlyMap<string, Setting> = new Map([
   ['admin.needClientAuth', set((settings, value) => void (settings.needClientAuth = trueOrFalse(value)))],
   ['metricsProvider.className', metricsProvider],
   ['metricsProvider.httpHost', set(({ prometheus }, value) => void (prometheus.host = hostOf(value)))],
-  ['metricsProvider.httpPort', set(({ prometheus }, value) => void (prometheus.port = parseInteger(value, 1, 65535)))],
+  ['metricsProvider.httpPort', set(({ prometheus }, value) => void (prometheus.port = parseInteger(value, 0, 65535)))],
   [
     'metricsProvider.exportJvmInfo',
     set(({ prometheus }, value) => void (prometheus.processMetrics = trueOrFalse(value))),

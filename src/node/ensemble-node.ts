@@ -34,7 +34,7 @@ import type { SessionTouch } from '../zab/messages.ts';
 import { KeptNodeSession } from './node-session.ts';
 import { PortOpening } from './port-opening.ts';
 import { leaveEnsemble, reconfigureWithRetry } from './reconfiguration.ts';
-import type { Service, ServiceHost } from './service.ts';
+import type { PortName, Service, ServiceHost } from './service.ts';
 import { Sessions } from './sessions.ts';
 import { Shutdown } from './shutdown.ts';
 
@@ -62,6 +62,8 @@ export interface Engine extends ReplicaControl {
    */
   stop(done: () => void): void;
   metrics(): Record<string, number>;
+  /** The open ports, if they belong to a node in another thread. */
+  readonly ports?: EnsembleNode['ports'];
 }
 
 /** The public interface of a replica, with its sessions, watches and events. */
@@ -71,6 +73,8 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   readonly closed: Promise<void>;
   /** The sequence of `shutdown()`, to which a layer above the node can add steps. */
   readonly shutdownSequence: Shutdown;
+  /** Called when a port has opened or moved. */
+  portsChanged: () => void = () => {};
   readonly #options: ResolvedOptions;
   readonly #engine: Engine;
   readonly #events = new TreeEvents();
@@ -102,6 +106,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
   #epoch = 0;
   #members: Members;
   #ensembleId: string | undefined;
+  #ports: EnsembleNode['ports'] = {};
   #isLeaving = false;
   /** Set when the node has been stopped, or has stopped because of `cause`. */
   #ended: { readonly cause: Error | null } | null = null;
@@ -153,6 +158,7 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
       fourLetterWords: options.port.fourLetterWords,
       audit: options.audit,
       logger: options.logger,
+      listening: this.#listening,
       openSession: (ids, call) => this.#openSessionAs(ids, call),
       restore,
     };
@@ -214,6 +220,15 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     return { version: frozenLong(version), servers: copyOfServers(servers) };
   }
 
+  get ports(): EnsembleNode['ports'] {
+    return this.#ended === null ? { ...(this.#engine.ports ?? this.#ports) } : {};
+  }
+
+  readonly #listening = (name: PortName, port: number): void => {
+    this.#ports = { ...this.#ports, [name]: port };
+    this.portsChanged();
+  };
+
   // ---- lifecycle ----
 
   start(): Promise<void> {
@@ -231,9 +246,9 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
     const done = (error: Error | null) => {
       if (error !== null) this.#fail(error);
     };
-    this.#options.processMeter.start((ms) => this.#blocked(ms));
-    this.#opening.begin(this.#services, this.#serviceHost);
     try {
+      this.#options.processMeter.start((ms) => this.#blocked(ms));
+      this.#opening.begin(this.#services, this.#serviceHost);
       this.#engine.start(done);
     } catch (error) {
       this.#fail(error as Error);
@@ -517,7 +532,8 @@ export class LocalNode extends GuardedEmitter<NodeEvents> implements EnsembleNod
         this.emit('config', frozenLong(version), copyOfServers(servers));
       },
       located: (proceed) => {
-        if (this.#ended === null) this.#opening.finish(this.#port, (error) => this.#fail(error), proceed);
+        if (this.#ended === null)
+          this.#opening.finish(this.#port, this.#listening, (error) => this.#fail(error), proceed);
       },
       identified: (ensembleId) => {
         this.#ensembleId = ensembleId;

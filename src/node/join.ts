@@ -234,12 +234,12 @@ const memberOf = ({ servers }: Members, id: number | undefined): ServerSpec | un
 const isAt = (server: ServerSpec, { host, quorumPort, electionPort }: Omit<ServerSpec, 'id'>): boolean =>
   server.host === host && server.quorumPort === quorumPort && server.electionPort === electionPort;
 
-/** The address of the client port, as it is published. */
+/** The address of the client port, as it is published. Port 0 is not published, because it changes at each start. */
 export const clientOf = ({
   clientPort: port,
   clientHost = '::',
 }: Pick<PortableNodeOptions, 'clientPort' | 'clientHost'>): ServerSpec['client'] =>
-  port === undefined ? undefined : { host: clientHost === '::' ? '0.0.0.0' : clientHost, port };
+  port === undefined || port === 0 ? undefined : { host: clientHost === '::' ? '0.0.0.0' : clientHost, port };
 
 /** Retries the reconfiguration until enough of the new members are synchronised. */
 async function add(node: EnsembleNode, change: MembersChange, { clock, signal }: JoiningNodeOptions): Promise<void> {

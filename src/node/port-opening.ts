@@ -1,4 +1,4 @@
-import type { ClientPort } from '../port/client-port.ts';
+import type { ClientPort, PortListener } from '../port/client-port.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import { ReleaseWait } from '../replica/release-wait.ts';
 import type { Service, ServiceHost } from './service.ts';
@@ -7,20 +7,26 @@ import type { Service, ServiceHost } from './service.ts';
 export class PortOpening {
   readonly #wait: ReleaseWait;
   readonly #waits: boolean;
-  /** For each service, resolves when it is open, or to the reason why it is not. */
+  /** Whether the operating system chooses a client port. */
+  readonly #hasPortZero: boolean;
+  /** For each service that the start waits for, resolves when it is open, or to the reason why it is not. */
   #services: Promise<Error | null>[] = [];
   #isCancelled = false;
 
   constructor(options: ResolvedOptions) {
     this.#wait = new ReleaseWait(options);
     this.#waits = options.releaseTimeout > 0;
+    this.#hasPortZero = options.port.plain?.port === 0 || options.port.secure?.port === 0;
   }
 
   /** The services open first, so that a liveness probe succeeds during a long recovery. */
   begin(services: readonly Service[], host: ServiceHost): void {
     this.#wait.begin();
-    if (this.#waits) this.#services = services.map((service) => this.#openWhenFree(service, host));
-    else for (const service of services) service.open(host);
+    this.#services = services.flatMap((service) => {
+      if (this.#waits) return this.#openWhenFree(service, host);
+      const opened = service.open(host);
+      return opened instanceof Promise ? opened.then(() => null) : [];
+    });
   }
 
   #openWhenFree(service: Service, host: ServiceHost): Promise<Error | null> {
@@ -28,7 +34,7 @@ export class PortOpening {
       const attempt = async (): Promise<void> => {
         const error = (await service.checkPort?.()) ?? null;
         if (this.#isCancelled || (error !== null && this.#wait.retries(error, attempt))) return;
-        if (error === null) service.open(host);
+        if (error === null) await service.open(host);
         resolve(error);
       };
       void attempt();
@@ -37,11 +43,11 @@ export class PortOpening {
 
   /**
    * Opens the client ports once the data directory is locked, whose error therefore takes precedence. `proceed` is
-   * called when all ports are open, or immediately without `releaseTimeout`.
+   * called when all ports are open, or immediately if there is neither a `releaseTimeout` nor a port 0.
    */
-  finish(port: ClientPort, failed: (error: Error) => void, proceed: () => void): void {
-    const clientPorts = port.open(failed, this.#wait);
-    if (!this.#waits) return proceed();
+  finish(port: ClientPort, listening: PortListener, failed: (error: Error) => void, proceed: () => void): void {
+    const clientPorts = port.open(failed, this.#wait, listening);
+    if (!this.#waits && !this.#hasPortZero && this.#services.length === 0) return proceed();
     const services = this.#services.map(async (opening) => {
       const error = await opening;
       if (error !== null) failed(error);

@@ -10,6 +10,8 @@ import type { Access } from '../session/access.ts';
 import type { Audit } from '../session/audit.ts';
 import type { Authentication } from '../session/authentication.ts';
 
+export type PortName = keyof EnsembleNode['ports'];
+
 /** The parts of a node that a {@link Service} can use. */
 export interface ServiceHost {
   readonly node: EnsembleNode;
@@ -21,6 +23,8 @@ export interface ServiceHost {
   /** Null if the audit log is disabled. */
   readonly audit: Audit | null;
   readonly logger: Logger;
+  /** Reports the port that the service has opened. */
+  listening(name: PortName, port: number): void;
   /** Opens a session of this process whose requests have the rights of `ids`. */
   openSession(ids: readonly Id[], options?: CallOptions): Promise<Session>;
   /**
@@ -34,8 +38,11 @@ export interface ServiceHost {
 export interface Service {
   /** Resolves to PORT_UNAVAILABLE if another process has the service's port, and otherwise to null. */
   checkPort?(): Promise<Error | null>;
-  /** Must not throw: a server serves its clients even if a service fails. */
-  open(host: ServiceHost): void;
+  /**
+   * Must not throw or reject: a server serves its clients even if a service fails. If it returns a promise, the node's
+   * start waits for it.
+   */
+  open(host: ServiceHost): Promise<void> | void;
   /** The node's role, serving state or membership has changed. Called in the replica's turn. */
   changed?(): void;
   /** Never rejects. */

@@ -25,6 +25,8 @@ const HANDSHAKE_TIMEOUT = 10_000;
 /** How often all connections are checked for silence, ms. */
 const SWEEP_INTERVAL = 1000;
 
+export type PortListener = (name: 'client' | 'secureClient', port: number) => void;
+
 /**
  * Serves ZooKeeper clients: accepts their connections within the limits and closes idle ones. {@link ClientSessions}
  * and {@link ClientReads} handle their requests.
@@ -90,15 +92,23 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
     return this.#ports.length > 0;
   }
 
-  /** Opens the ports, and resolves when they are open. `failed` is called if that is not possible within `wait`. */
-  async open(failed: (error: Error) => void, wait: ReleaseWait): Promise<void> {
+  /**
+   * Opens the ports, and resolves when they are open. `failed` is called if that is not possible within `wait`.
+   * `listening` is called for each port when it has opened or moved.
+   */
+  async open(failed: (error: Error) => void, wait: ReleaseWait, listening: PortListener): Promise<void> {
     if (!this.isEnabled) return;
     this.sessions.begin();
     this.#sweepLater();
-    const open = (port: ListeningPort, opened: () => void): void =>
+    const open = (port: ListeningPort, resolve: () => void): void => {
+      const opened = (): void => {
+        listening(port === this.#plain ? 'client' : 'secureClient', port.port);
+        resolve();
+      };
       port.open(opened, (error) => {
-        if (!wait.retries(error, () => open(port, opened))) failed(error);
+        if (!wait.retries(error, () => open(port, resolve))) failed(error);
       });
+    };
     await Promise.all(this.#ports.map((port) => new Promise<void>((resolve) => open(port, resolve))));
   }
 

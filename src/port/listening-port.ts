@@ -13,6 +13,8 @@ export class ListeningPort {
   #failed: ((error: Error) => void) | null = null;
   #opened: () => void = () => {};
   #listener: Listener | null = null;
+  /** The port of the listener. */
+  #boundPort = 0;
   /** Cancels opening the port. Null if no attempt is in progress. */
   #cancelOpen: (() => void) | null = null;
   #closed: (() => void) | null = null;
@@ -29,11 +31,12 @@ export class ListeningPort {
     this.#accept = accept;
   }
 
+  /** The configured port, or the one that the operating system chose for port 0. */
   get port(): number {
-    return this.#address.port;
+    return this.#address.port || this.#boundPort;
   }
 
-  /** Opens the port. `failed` is called if that is not possible. */
+  /** Opens the port. `opened` is called again after each move, and `failed` if the port cannot be opened. */
   open(opened: () => void, failed: (error: Error) => void): void {
     this.#opened = opened;
     this.#failed = failed;
@@ -53,13 +56,14 @@ export class ListeningPort {
     const { clock, logger, initTime, electionPortBindRetry } = this.#options;
     const address = this.#address;
     const isFirst = this.#listener === null;
-    const opened = (error: Error | null, listener?: Listener) => {
+    const opened = (error: Error | null, listener?: Listener, _addresses?: readonly string[], port = 0) => {
       // The address has changed again.
       if (address !== this.#address) return listener?.close(() => {});
       this.#cancelOpen = null;
       if (listener !== undefined) {
         this.#listener?.close(() => {});
         this.#listener = listener;
+        this.#boundPort = port;
       }
       if (this.#closed !== null) this.#closeListener(this.#closed);
       else if (error !== null) this.#failed?.(error);

@@ -230,7 +230,7 @@ function resolveAddress(
   if (options[port] === undefined) return null;
   return {
     host: address,
-    port: integerOption(port, options[port], 1, 65535),
+    port: integerOption(port, options[port], 0, 65535),
     sockets: seam(sockets, options[sockets], ['connect', 'listen', 'lookup']),
   };
 }

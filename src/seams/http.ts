@@ -2,6 +2,7 @@ import type { Renewable, TlsServerOptions } from './tls.ts';
 
 /** The address of one of a server's HTTP ports. */
 export interface HttpAddress {
+  /** 0 selects a free port, which `EnsembleNode.ports` reports. */
   readonly port: number;
   /** `::` for all addresses. @default '127.0.0.1' */
   readonly host?: string;

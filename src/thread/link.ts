@@ -1,6 +1,6 @@
 import type Long from 'long';
 import type { AuditEntry } from '../api/audit.ts';
-import type { Role } from '../api/node.ts';
+import type { EnsembleNode, Role } from '../api/node.ts';
 import type { Guidance, HealthyLearner } from '../replica/guidance.ts';
 import type { LogLevel } from '../seams/logger.ts';
 import type { Octets } from '../util/bytes.ts';
@@ -50,6 +50,7 @@ export type ToApplication =
   | { readonly kind: 'configZnode'; readonly data: Octets; readonly version: Long; readonly time: number }
   | { readonly kind: 'config'; readonly version: Long; readonly servers: readonly ConfigServer[] }
   | { readonly kind: 'identified'; readonly ensembleId: string }
+  | { readonly kind: 'ports'; readonly ports: EnsembleNode['ports'] }
   | { readonly kind: 'dataError'; readonly error: ErrorRecord }
   /** A client of the replica's port has taken over the session. */
   | { readonly kind: 'taken'; readonly sessionId: Long }

@@ -1,6 +1,6 @@
 import Long from 'long';
 import type { AuditLog } from '../api/audit.ts';
-import type { Role } from '../api/node.ts';
+import type { EnsembleNode, Role } from '../api/node.ts';
 import { Op } from '../model/codes.ts';
 import { type DataError, ZabError } from '../model/errors.ts';
 import type { Request, Txn } from '../model/records.ts';
@@ -51,6 +51,7 @@ export class RemoteReplica implements Engine, Guided {
   servers: readonly ConfigServer[];
   readonly self: ConfigServer;
   healthyLearners: readonly HealthyLearner[] = [];
+  ports: EnsembleNode['ports'] = {};
   readonly #options: ResolvedOptions;
   readonly #hooks: ReplicaHooks;
   readonly #parts: RemoteReplicaParts;
@@ -184,6 +185,9 @@ export class RemoteReplica implements Engine, Guided {
         return this.#hooks.configChanged(Long.fromValue(message.version), message.servers);
       case 'identified':
         return this.#hooks.identified(message.ensembleId);
+      case 'ports':
+        this.ports = message.ports;
+        return;
       case 'dataError':
         return this.#hooks.dataError(errorOf(message.error) as DataError);
       case 'taken':

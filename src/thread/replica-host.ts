@@ -71,6 +71,7 @@ export class ReplicaHost {
       return this.#guests;
     };
     this.#node = new LocalNode({ ...options, sessionIds: 'odd' }, newEngine, services, newGuests);
+    this.#node.portsChanged = () => this.#feed.notify({ kind: 'ports', ports: this.#node.ports });
     link.listen((message) => this.#received(message));
   }
 

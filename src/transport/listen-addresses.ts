@@ -1,12 +1,19 @@
 import type { Logger } from '../seams/logger.ts';
 import type { Listener } from '../seams/sockets.ts';
 
-export type ListenDone = (error: Error | null, listener?: Listener) => void;
+/** A listener that can report its port, which it must do if it was opened on port 0. */
+export interface BoundListener extends Listener {
+  readonly port?: number;
+}
+
+export type ListenDone = (error: Error | null, listener?: BoundListener) => void;
 
 /** A port that listens on at least one of the requested addresses. */
 export interface MultiListener {
   readonly listener: Listener;
   readonly addresses: readonly string[];
+  /** Never 0. */
+  readonly port: number;
   /** The errors for the addresses that this machine does not have. */
   readonly skipped: ReadonlyMap<string, Error>;
 }
@@ -29,23 +36,29 @@ export function firstOfEachFamily(addresses: readonly string[]): string[] {
 /**
  * Listens on each address that this machine has, and fails with the first error if it has none. Any other error, such
  * as a port in use, closes what was opened: peers that prefer that address would not reach this server.
+ * With port 0, all addresses get the port that the first one got.
  */
 export function listenOnEach(
   addresses: readonly string[],
-  listen: (address: string, done: ListenDone) => void,
+  requestedPort: number,
+  listen: (address: string, port: number, done: ListenDone) => void,
   done: (result: MultiListener | Error) => void,
 ): void {
   const opened = new Map<string, Listener>();
   const skipped = new Map<string, Error>();
+  let port = requestedPort;
   const next = (index: number): void => {
     if (index === addresses.length) {
       const [firstError] = skipped.values();
       const listener = combine([...opened.values()]);
-      return done(opened.size === 0 ? firstError : { listener, addresses: [...opened.keys()], skipped });
+      return done(opened.size === 0 ? firstError : { listener, addresses: [...opened.keys()], port, skipped });
     }
-    listen(addresses[index], (error, single) => {
-      if (single !== undefined) opened.set(addresses[index], single);
-      else {
+    listen(addresses[index], port, (error, single) => {
+      if (single !== undefined) {
+        port ||= single.port ?? 0;
+        if (port === 0) return single.close(() => done(new Error('the listener does not report the port that it got')));
+        opened.set(addresses[index], single);
+      } else {
         const failure = error ?? new Error('listen returned neither a listener nor an error');
         if (!UNAVAILABLE.includes((failure as { code?: unknown }).code))
           return combine([...opened.values()]).close(() => done(failure));

@@ -35,8 +35,8 @@ export interface PortOptions {
   readonly accept: (socket: ByteSocket) => SocketHandler;
 }
 
-/** Called with an error, or with the listener and the addresses on which it listens. */
-type PortDone = (error: Error | null, listener?: Listener, addresses?: readonly string[]) => void;
+/** Called with an error, or with the listener and the addresses and the port on which it listens. */
+type PortDone = (error: Error | null, listener?: Listener, addresses?: readonly string[], port?: number) => void;
 
 /**
  * Listens on a local port. Each attempt resolves the name again, because the name of a starting container can be
@@ -71,7 +71,11 @@ class PortOpener {
   }
 
   get #name(): string {
-    const { host, port } = this.#options;
+    return this.#nameAt(this.#options.port);
+  }
+
+  #nameAt(port: number): string {
+    const { host } = this.#options;
     return `${host.includes(':') ? `[${host}]` : host}:${port}`;
   }
 
@@ -101,22 +105,24 @@ class PortOpener {
 
   #listen(addresses: readonly string[]): void {
     const { sockets, port, accept, clock, logger } = this.#options;
+    let name = this.#name;
     const acceptFailed = (reason: string): void => {
       if (this.#throttle.admits(reason, clock.now()))
-        logger('warn', `could not accept a connection on ${this.#name}`, { reason });
+        logger('warn', `could not accept a connection on ${name}`, { reason });
     };
-    const listen = (address: string, done: ListenDone): void =>
-      sockets.listen(address, port, accept, done, acceptFailed);
-    listenOnEach(addresses, listen, (result) => {
+    const listen = (address: string, at: number, done: ListenDone): void =>
+      sockets.listen(address, at, accept, done, acceptFailed);
+    listenOnEach(addresses, port, listen, (result) => {
       if (!('listener' in result)) return this.#refused(result);
-      if (this.#throttle.forget(this.#name)) logger('info', `listening on ${this.#name}`);
-      logSkipped(logger, this.#name, result.skipped);
-      this.#done(null, result.listener, result.addresses);
+      name = this.#nameAt(result.port);
+      if (this.#throttle.forget(this.#name) || port === 0) logger('info', `listening on ${name}`);
+      logSkipped(logger, name, result.skipped);
+      this.#done(null, result.listener, result.addresses, result.port);
     });
   }
 
   #refused(error: Error): void {
-    const { settingForAll, waitsForPort } = this.#options;
+    const { settingForAll, waitsForPort, port } = this.#options;
     const code = (error as { code?: unknown }).code;
     if (code === 'EADDRNOTAVAIL') {
       const hint = `this machine does not have this address; ${settingForAll} listens on all addresses`;
@@ -124,7 +130,8 @@ class PortOpener {
     }
     // The application has exhausted the file descriptors, which must not stop the replica.
     if (code === 'EMFILE' || code === 'ENFILE') return this.#failed(error, Number.POSITIVE_INFINITY);
-    this.#failed(error, code === 'EADDRINUSE' && waitsForPort ? this.#bindTime : 0);
+    // With port 0, the port of the first address is in use on the second one. The next attempt gets another.
+    this.#failed(error, code === 'EADDRINUSE' && (waitsForPort || port === 0) ? this.#bindTime : 0);
   }
 
   /** Retries until `timeout` ms after the first attempt. `hint` is appended to the error message. */

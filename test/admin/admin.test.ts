@@ -225,6 +225,6 @@ it('refuses an address that is none', () => {
       dataDir: folder,
       admin: admin as never,
     });
-  expect(make({ port: 0 })).toThrow('option admin.port');
+  expect(make({ port: -1 })).toThrow('option admin.port');
   expect(make({ port: 8080, host: '' })).toThrow('option admin.host');
 });

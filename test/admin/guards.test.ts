@@ -147,7 +147,9 @@ describe('pipelined requests', () => {
     const [port] = await freePorts(1);
     const handler = vi.fn(async () => ({ body }));
     const service = new HttpService('admin', 'test', { port }, handler);
-    await new Promise((listening) => service.open({ node: { id: 1 }, logger: listening } as unknown as ServiceHost));
+    await new Promise((listening) =>
+      service.open({ node: { id: 1 }, listening, logger: () => {} } as unknown as ServiceHost),
+    );
     return { port, handler, service };
   }
 

@@ -71,7 +71,9 @@ it('a client that waits for its response is not idle', async () => {
     timeout = socket.timeout;
     return { body: '' };
   });
-  await new Promise((listening) => service.open({ node: { id: 1 }, logger: listening } as unknown as ServiceHost));
+  await new Promise((listening) =>
+    service.open({ node: { id: 1 }, listening, logger: () => {} } as unknown as ServiceHost),
+  );
   await ask(port, '/');
   expect(timeout).toBe(0);
   await ask(port, '/', { body: 'x' });

@@ -151,7 +151,7 @@ test.each<[string, Partial<Record<keyof PortableNodeOptions, unknown>>]>([
   ['superDigest: must be user:base64', { superDigest: 'root:pw' }],
   ['digest: must be true or false, not "yes"', { digest: 'yes' }],
   ['configVersion: must be a Long, a bigint, decimal text, or the JSON form of a Long, not 7', { configVersion: 7 }],
-  ['clientPort: must be an integer from 1 to 65535, not 65536', { clientPort: 65_536 }],
+  ['clientPort: must be an integer from 0 to 65535, not 65536', { clientPort: 65_536 }],
   ['clientHost: must be a host name', { clientHost: '' }],
   ['sockets: must be an object with connect, listen, lookup, not undefined', { clientPort: 1 }],
   ['maxClientCnxns: must be an integer from 0', { maxClientCnxns: -1 }],

@@ -1,5 +1,5 @@
 import type { Server } from 'node:http';
-import { isIP } from 'node:net';
+import { type AddressInfo, isIP } from 'node:net';
 import type { Listener } from '../../seams/sockets.ts';
 import {
   firstOfEachFamily,
@@ -24,7 +24,7 @@ export interface HttpPortOptions {
   readonly port: number;
   /** Called for each address of `host`. */
   createServer(): Server;
-  listening(skipped: MultiListener['skipped']): void;
+  listening(result: MultiListener): void;
   /** Not repeated while the port stays in use. */
   failed(error: Error, isRetried: boolean): void;
 }
@@ -51,28 +51,29 @@ export class HttpPort {
   }
 
   #bind(addresses: readonly string[]): void {
-    const listen = (address: string, done: ListenDone): void =>
-      this.#listen(address, MAX_CONNECTIONS / addresses.length, done);
-    this.#bound = new Promise<MultiListener | Error>((resolve) => listenOnEach(addresses, listen, resolve)).then(
-      (result) => {
-        if ('listener' in result) this.#listener = result.listener;
-        if (this.#isClosed) return;
-        if ('listener' in result) return this.#options.listening(result.skipped);
-        const isInUse = (result as NodeJS.ErrnoException).code === 'EADDRINUSE';
-        if (!isInUse || this.#retry === undefined) this.#options.failed(result, isInUse);
-        if (isInUse) this.#retry = setTimeout(() => this.#isClosed || this.#bind(addresses), RETRY_DELAY);
-      },
-    );
+    const listen = (address: string, port: number, done: ListenDone): void =>
+      this.#listen(address, port, MAX_CONNECTIONS / addresses.length, done);
+    this.#bound = new Promise<MultiListener | Error>((resolve) =>
+      listenOnEach(addresses, this.#options.port, listen, resolve),
+    ).then((result) => {
+      if ('listener' in result) this.#listener = result.listener;
+      if (this.#isClosed) return;
+      if ('listener' in result) return this.#options.listening(result);
+      const isInUse = (result as NodeJS.ErrnoException).code === 'EADDRINUSE';
+      if (!isInUse || this.#retry === undefined) this.#options.failed(result, isInUse);
+      if (isInUse) this.#retry = setTimeout(() => this.#isClosed || this.#bind(addresses), RETRY_DELAY);
+    });
   }
 
-  #listen(address: string, maxConnections: number, done: ListenDone): void {
+  #listen(address: string, port: number, maxConnections: number, done: ListenDone): void {
     const server = this.#options.createServer();
     server.maxConnections = maxConnections;
     server.once('error', done);
-    server.listen(listenOptions(address, this.#options.port), () => {
+    server.listen(listenOptions(address, port), () => {
       server.off('error', done);
       server.on('error', (error) => this.#options.failed(error, false));
       done(null, {
+        port: (server.address() as AddressInfo).port,
         close(closed) {
           server.close(() => closed());
           server.closeAllConnections();

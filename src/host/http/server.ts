@@ -2,7 +2,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Socket } from 'node:net';
 import { pipeline, Readable } from 'node:stream';
 import { ZabError } from '../../model/errors.ts';
-import type { Service, ServiceHost } from '../../node/service.ts';
+import type { PortName, Service, ServiceHost } from '../../node/service.ts';
 import type { HttpAddress } from '../../seams/http.ts';
 import type { Logger } from '../../seams/logger.ts';
 import type { Renewable, TlsServerOptions } from '../../seams/tls.ts';
@@ -34,6 +34,7 @@ const MAX_PIPELINED = 100;
 
 /** Serves HTTP or HTTPS alongside a replica. If the port cannot be opened, that is logged and the replica continues. */
 export class HttpService implements Service {
+  readonly #option: PortName;
   readonly #name: string;
   readonly #address: HttpAddress;
   readonly #handler: HttpHandler;
@@ -43,34 +44,41 @@ export class HttpService implements Service {
   #port: HttpPort | null = null;
 
   /** `option` is the name of the option that `address` came from. Throws BAD_OPTIONS. */
-  constructor(option: string, name: string, address: HttpAddress, handler: HttpHandler) {
+  constructor(option: PortName, name: string, address: HttpAddress, handler: HttpHandler) {
     checkAddress(option, address);
+    this.#option = option;
     this.#name = name;
     this.#address = address;
     this.#handler = handler;
     this.#handshakes = handshakesOf(option, address);
   }
 
-  open(host: ServiceHost): void {
+  open(host: ServiceHost): Promise<void> | undefined {
     const { port, host: listenHost = '127.0.0.1' } = this.#address;
     const logger: Logger = (level, text, fields) => host.logger(level, text, { server: host.node.id, ...fields });
     const address = `${listenHost}:${port}`;
-    const url = `${this.#handshakes === null ? 'http' : 'https'}://${listenHost.includes(':') ? `[${listenHost}]` : listenHost}:${port}`;
-    this.#port = new HttpPort({
-      host: listenHost,
-      port,
-      createServer: () => this.#createServer(host),
-      listening: (skipped) => {
-        logger('info', `${this.#name} on ${url}`);
-        logSkipped(logger, url, skipped);
-      },
-      failed: (cause, isRetried) => {
-        const text = `${this.#name} cannot listen on ${address}; the replica continues without it`;
-        logger('error', isRetried ? `${text} until the port is free` : text, {
-          error: portUnavailable(address, cause),
-        });
-      },
+    const origin = `${this.#handshakes === null ? 'http' : 'https'}://${listenHost.includes(':') ? `[${listenHost}]` : listenHost}`;
+    const settled = new Promise<void>((resolve) => {
+      this.#port = new HttpPort({
+        host: listenHost,
+        port,
+        createServer: () => this.#createServer(host),
+        listening: ({ port: bound, skipped }) => {
+          host.listening(this.#option, bound);
+          logger('info', `${this.#name} on ${origin}:${bound}`);
+          logSkipped(logger, `${origin}:${bound}`, skipped);
+          resolve();
+        },
+        failed: (cause, isRetried) => {
+          const text = `${this.#name} cannot listen on ${address}; the replica continues without it`;
+          logger('error', isRetried ? `${text} until the port is free` : text, {
+            error: portUnavailable(address, cause),
+          });
+          resolve();
+        },
+      });
     });
+    return port === 0 ? settled : undefined;
   }
 
   #createServer(host: ServiceHost): Server {
@@ -156,7 +164,7 @@ export async function* bodyOf(request: IncomingMessage): AsyncGenerator<Uint8Arr
 }
 
 function checkAddress(option: string, { port, host = '127.0.0.1', idleTimeout = 1 }: HttpAddress): void {
-  integerOption(`${option}.port`, port, 1, 65535);
+  integerOption(`${option}.port`, port, 0, 65535);
   integerOption(`${option}.idleTimeout`, idleTimeout, 1);
   if (typeof host !== 'string' || host === '')
     throw badOption(`${option}.host`, 'must be a host name or an IP address', host);

@@ -40,7 +40,7 @@ export function adminService(options: AdminOptions, { archive, needsCertificate 
     open: (host) => {
       const warning = `admin server accepts plain HTTP on ${listenHost}: credentials and data are not encrypted (admin.forceHttps, option admin.tls)`;
       if (isExposed) host.logger('warn', warning, { server: host.node.id });
-      http.open(host);
+      return http.open(host);
     },
     checkPort: () => checkPort(options),
     close: () => http.close(),

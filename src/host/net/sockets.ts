@@ -1,13 +1,14 @@
 import { lookup as defaultLookup } from 'node:dns';
-import { createServer, isIP, Socket, type SocketConstructorOpts } from 'node:net';
-import type { ByteSocket, Listener, SocketHandler, Sockets } from '../../seams/sockets.ts';
+import { type AddressInfo, createServer, isIP, Socket, type SocketConstructorOpts } from 'node:net';
+import type { ByteSocket, SocketHandler, Sockets } from '../../seams/sockets.ts';
 import type { Renewable, TlsClientOptions, TlsServerOptions } from '../../seams/tls.ts';
 import { TlsClient } from '../../tls/client.ts';
 import { textOf } from '../../tls/faults.ts';
 import { type Acceptor, Handshakes } from '../../tls/handshakes.ts';
+import type { ListenDone } from '../../transport/listen-addresses.ts';
+import { NetSocket } from '../../transport/net-socket.ts';
 import { setImmediate } from '../../util/host-timers.ts';
 import { listenOptions } from './listen-options.ts';
-import { NetSocket } from './socket.ts';
 
 /**
  * Not part of the public API. The signature of `dns.lookup`, declared here so that the published types do not depend on
@@ -108,7 +109,7 @@ function listen(
   port: number,
   handshakes: Handshakes | null,
   accept: (socket: ByteSocket) => SocketHandler,
-  done: (error: Error | null, listener?: Listener) => void,
+  done: ListenDone,
   acceptFailed: (reason: string) => void,
 ): void {
   const acceptor: Acceptor = {
@@ -130,6 +131,7 @@ function listen(
       server.off('error', done);
       server.on('error', (error) => acceptFailed(textOf(error)));
       done(null, {
+        port: (server.address() as AddressInfo).port,
         close(closed) {
           // The callback of `close` would wait for all open connections. The port is free at the
           // end of this turn or the next.

@@ -1,15 +1,30 @@
-import type { Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
-import type { ByteSocket, SocketHandler } from '../../seams/sockets.ts';
-import { type ConnectionFault, type SystemError, textOf } from '../../tls/faults.ts';
-import { Fifo } from '../../util/fifo.ts';
-import { setImmediate } from '../../util/host-timers.ts';
+import type { ByteSocket, SocketHandler } from '../seams/sockets.ts';
+import { type ConnectionFault, type SystemError, textOf } from '../tls/faults.ts';
+import { Fifo } from '../util/fifo.ts';
+import { setImmediate } from '../util/host-timers.ts';
+
+/** The part of a `net.Socket` or `tls.TLSSocket` that is used, so that this file imports nothing of Node.js. */
+export interface NodeStream {
+  readonly destroyed: boolean;
+  readonly writableLength: number;
+  readonly encrypted?: boolean;
+  readonly authorized?: boolean;
+  getPeerX509Certificate?(): { readonly raw: Uint8Array } | undefined;
+  on(event: 'data', listener: (chunk: Uint8Array) => void): unknown;
+  on(event: 'error', listener: (error: Error) => void): unknown;
+  on(event: string, listener: () => void): unknown;
+  write(bytes: Uint8Array, taken?: (error?: Error | null) => void): unknown;
+  end(): unknown;
+  pause(): unknown;
+  resume(): unknown;
+  destroy(): unknown;
+}
 
 /** A Node.js connection, with or without TLS. */
 export class NetSocket implements ByteSocket {
   readonly remote: string;
   readonly isSecure: boolean;
-  readonly #socket: Socket;
+  readonly #socket: NodeStream;
   readonly #explain: (error: SystemError, isOpen: boolean) => ConnectionFault;
   /** Callbacks to run when the network has accepted each write, in write order. */
   readonly #writeCallbacks = new Fifo<() => void>();
@@ -27,19 +42,19 @@ export class NetSocket implements ByteSocket {
 
   /** `explain` translates a connection error into a fault. */
   constructor(
-    socket: Socket,
+    socket: NodeStream,
     remote: string,
     explain: (error: SystemError, isOpen: boolean) => ConnectionFault = plainFault,
   ) {
     this.#socket = socket;
     this.remote = remote;
-    this.isSecure = socket instanceof TLSSocket;
+    this.isSecure = socket.encrypted === true;
     this.#explain = explain;
   }
 
   get peerCertificate(): Uint8Array | undefined {
     const socket = this.#socket;
-    return socket instanceof TLSSocket && socket.authorized ? socket.getPeerX509Certificate()?.raw : undefined;
+    return socket.authorized ? socket.getPeerX509Certificate?.()?.raw : undefined;
   }
 
   /** Sets the handler. Call this in the turn that created the socket. */
