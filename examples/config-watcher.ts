@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { mirrorTree } from 'zab-ensemble/recipes';
-import { inMemoryEnsemble } from './support/in-memory.ts';
+import { createTestEnsemble } from 'zab-ensemble/testing';
 
 /*
  * Shared configuration that changes at run time. Each process reads its settings from its own replica, without a round
  * trip, and is notified of changes. A process without a replica passes a session instead of its node.
  */
 
-await using ensemble = await inMemoryEnsemble(3);
+await using ensemble = await createTestEnsemble();
 const [admin, ...applications] = ensemble.nodes;
 const { session } = admin;
 await session.create('/config');

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { Election } from 'zab-ensemble/recipes';
-import { inMemoryEnsemble } from './support/in-memory.ts';
+import { createTestEnsemble } from 'zab-ensemble/testing';
 
 /*
  * Several instances of an application elect one at a time to do a job. This leader is unrelated to the leader of the
  * ensemble.
  */
 
-await using ensemble = await inMemoryEnsemble(3);
+await using ensemble = await createTestEnsemble();
 await ensemble.nodes[0].session.create('/job');
 
 const history: string[] = [];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { formatZxid, type Session } from 'zab-ensemble';
+import { formatZxid } from 'zab-ensemble';
 import { type Hold, Lock } from 'zab-ensemble/recipes';
-import { inMemoryEnsemble } from './support/in-memory.ts';
+import { createTestEnsemble } from 'zab-ensemble/testing';
 
 /*
  * A lock, and why it needs a fencing token. A holder can be paused, by a long garbage collection or a suspended
@@ -23,17 +23,8 @@ class GuardedResource {
   }
 }
 
-/**
- * Ends a session from outside, as the ensemble does when its owner has been silent for the session timeout. Here the
- * third server does it, using the session's password.
- */
-async function endWithout({ id, password }: Session): Promise<void> {
-  const session = await third.openSession({ resume: { id, password } });
-  await session.close();
-}
-
-await using ensemble = await inMemoryEnsemble(3);
-const [first, second, third] = ensemble.nodes;
+await using ensemble = await createTestEnsemble();
+const [first, second] = ensemble.nodes;
 const resource = new GuardedResource();
 
 const slow = await first.openSession();
@@ -41,12 +32,12 @@ const held = await new Lock(slow, '/locks/printer', { label: 'A' }).acquire();
 console.log(`A holds the lock with token ${formatZxid(held.token)}`);
 resource.write(held.token, 'A: page 1');
 
-// C's session ends while C is waiting for the lock, which ends the wait.
+// C's session expires while C is waiting for the lock, which ends the wait.
 const unlucky = await second.openSession();
 const lockOfC = new Lock(unlucky, '/locks/printer', { label: 'C' });
 const refused = assert.rejects(lockOfC.acquire(), { code: 'SESSION_EXPIRED' });
 while ((await lockOfC.contenders()).length !== 2) await second.sync();
-await endWithout(unlucky);
+await ensemble.expire(unlucky);
 await refused;
 console.log('C lost its session and is no longer waiting');
 
@@ -57,8 +48,8 @@ const waiting = new Lock(quick, '/locks/printer', { label: 'B' }).run(({ token }
   return token;
 });
 
-console.log('A is paused for a long time, and its session ends');
-await endWithout(slow);
+console.log('A is paused for a long time, and its session expires');
+await ensemble.expire(slow);
 const tokenOfB = await waiting;
 
 // A resumes, unaware that it has lost the lock.

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Session } from 'zab-ensemble';
 import { json, Queue } from 'zab-ensemble/recipes';
-import { inMemoryEnsemble } from './support/in-memory.ts';
+import { createTestEnsemble } from 'zab-ensemble/testing';
 
 /*
  * A work queue of orders. One consumer crashes after taking an order, so it is redelivered. The invoice is created in
@@ -17,7 +17,7 @@ interface Order {
 const ordersOf = (session: Session): Queue<Order> =>
   new Queue(session, '/orders', { codec: json<Order>(), limit: 1000 });
 
-await using ensemble = await inMemoryEnsemble(3);
+await using ensemble = await createTestEnsemble();
 const [shop, unlucky, lucky] = await Promise.all(ensemble.nodes.map((node) => node.openSession()));
 await shop.create('/invoices');
 await ordersOf(shop).putAll([

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { ServiceDiscovery } from 'zab-ensemble/recipes';
-import { inMemoryEnsemble } from './support/in-memory.ts';
+import { createTestEnsemble } from 'zab-ensemble/testing';
 
 /*
  * Service discovery. Each provider registers its address under a service name, and each consumer keeps a live list of
@@ -11,7 +11,7 @@ interface Payload {
   readonly version: string;
 }
 
-await using ensemble = await inMemoryEnsemble(3);
+await using ensemble = await createTestEnsemble();
 const [shop, ...hosts] = ensemble.nodes;
 
 // Two processes provide the service. The node's kept session registers them again after an expiry.

@@ -1,6 +1,6 @@
 /**
- * A deterministic simulator for code that uses an ensemble, and conformance suites for a custom clock, storage or
- * transport.
+ * An in-memory ensemble and a deterministic simulator for code that uses an ensemble, and conformance suites for a
+ * custom clock, storage or transport.
  *
  * @module zab-ensemble/testing
  */
@@ -23,6 +23,9 @@ export type { TransportHarness } from './conformance/transport-bench.ts';
 export { type TransportAbilities, transportConformance } from './conformance/transport-conformance.ts';
 export { type DiskImage, type DiskLatency, type Remains, SimDisk } from './disk/disk.ts';
 export type { CrashMoment, DiskCounts, DiskFault, StepPattern } from './disk/disk-faults.ts';
+// An ensemble in real time.
+export type { TestEnsemble, TestEnsembleOptions } from './ensemble/api.ts';
+export { createTestEnsemble } from './ensemble/create.ts';
 // Exploring many seeds, repeating one and shrinking a failure.
 export {
   type Exploration,

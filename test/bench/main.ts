@@ -21,6 +21,7 @@ import { recipes } from './recipes.ts';
 import { exceeded, line, type Row, type Settings } from './report.ts';
 import { silent } from './silent.ts';
 import { single } from './single.ts';
+import { testEnsemble } from './test-ensemble.ts';
 import { tls } from './tls.ts';
 import { writes } from './writes.ts';
 
@@ -47,6 +48,7 @@ const ROWS: readonly Row[] = [
   recipes,
   queue,
   measuring,
+  testEnsemble,
 ];
 
 const USAGE = `npm run bench -- [--quick] [--only NAME] [--znodes NUMBER] [--dir DIR] [--against DIR]

@@ -44,6 +44,19 @@ test('a replica and a client work while a test has fake timers in place', async 
   await replica().stop();
 });
 
+test('fake timers can be installed before the library is imported', async () => {
+  fakeTimers();
+  vi.resetModules();
+  const library = await import('../../src/index.ts');
+  const node = await library.createEnsembleNode({ dataDir, clientPort: port, clientHost: '127.0.0.1' });
+  const session = await library.connect(`127.0.0.1:${port}`);
+  await session.create('/a');
+  await session.close();
+  await node.stop();
+  const late = library.connect(`127.0.0.1:${port}`, { openTimeout: 20 });
+  await expect(late).rejects.toMatchObject({ code: 'CONNECTION_LOSS' });
+});
+
 test('a client that was connected before goes on', async () => {
   const node = replica();
   await node.start();

@@ -30,7 +30,7 @@ export function foreignAddresses(code: string): string[] {
   const lists = [...code.matchAll(/:\d+,([\w.-]+):\d/g)];
   return [
     ...[...hosts, ...lists].map(([, host]) => host).filter((host) => host !== '127.0.0.1'),
-    ...ports.map(([, port]) => port).filter((port) => !PRINTED_PORTS.includes(Number(port))),
+    ...ports.map(([, port]) => port).filter((port) => port !== '0' && !PRINTED_PORTS.includes(Number(port))),
   ];
 }
 
@@ -88,7 +88,11 @@ export class Runner {
       .replace(/from '(zab-ensemble[/\w]*|vitest)'/g, (_, name: string) => `from '../${name.replace('/', '-')}.js'`);
     writeFileSync(join(cwd, 'example.js'), program);
 
-    const job = JSON.stringify({ section, ports, isFragment: !/createEnsembleNode[(<]/.test(code) });
+    const job = JSON.stringify({
+      section,
+      ports,
+      isFragment: !/create(?:EnsembleNode|TestEnsemble|Simulation)[(<]/.test(code),
+    });
     const child = spawn(process.execPath, [join(this.#root, 'main.js'), job], { cwd, timeout: TIMEOUT });
     let output = '';
     for (const stream of [child.stdout, child.stderr]) {

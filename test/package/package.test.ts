@@ -1,5 +1,6 @@
-import { readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import { transformSync } from 'esbuild';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
 import { install, NODE, root, run, runFirstExample, temporaryFolder } from './project.ts';
@@ -301,27 +302,103 @@ test('a CommonJS module can simulate an ensemble', () => {
   expect(node('simulate.cjs')).toBe(SIMULATED);
 });
 
-test('the tests in the manual run as they stand there, as TypeScript and as plain JavaScript', () => {
-  const page = readFileSync(join(installed, 'docs', 'guides', 'simulation.md'), 'utf8');
-  const blocks = [...page.matchAll(/^```ts\n(.*?)^```$/gms)].map((match) => match[1]);
-  expect(blocks.length).toBeGreaterThan(2);
+/** The `ts` blocks of a guide in the package. */
+function blocksOf(guide: string): string[] {
+  const page = readFileSync(join(installed, 'docs', 'guides', guide), 'utf8');
+  return [...page.matchAll(/^```ts\n(.*?)^```$/gms)].map((match) => match[1]);
+}
+
+const countsOf = (json: string): number[] => {
+  const { numFailedTests, numPassedTests } = JSON.parse(json) as { numFailedTests: number; numPassedTests: number };
+  return [numFailedTests, numPassedTests];
+};
+
+test('the tests in the guides run under Vitest as they are printed, as TypeScript and as JavaScript', () => {
+  const [testing, simulation] = [blocksOf('testing.md'), blocksOf('simulation.md')];
+  expect(Math.min(testing.length, simulation.length)).toBeGreaterThan(2);
   symlinkSync(join(root, 'node_modules', 'vitest'), join(project, 'node_modules', 'vitest'));
-  const names = blocks.flatMap((block, i) => {
-    // What is left without types is the same text, if there are none in it.
-    const kinds = /\btype |: Promise</.test(block) ? ['ts'] : ['ts', 'js'];
-    return kinds.map((kind) => {
-      writeFileSync(join(project, `manual-${i}.test.${kind}`), block);
-      return `manual-${i}.test.${kind}`;
-    });
-  });
+  const blocks = [...testing, ...simulation];
+  for (const [i, block] of blocks.entries()) {
+    const asTypeScript = transformSync(block, { loader: 'ts' }).code;
+    // A block without types must compile to the same program in both languages, so one run covers both.
+    if (!/\btype |: Promise</.test(block)) expect(transformSync(block, { loader: 'js' }).code).toBe(asTypeScript);
+    writeFileSync(join(project, `manual-${i}.test.ts`), block);
+  }
   const vitest = join(root, 'node_modules', 'vitest', 'vitest.mjs');
-  // A user's machine may do one thing at a time; this one has other tests beside.
-  const args = [vitest, 'run', '--root', project, '--reporter=json', '--testTimeout=60000'];
-  const report = JSON.parse(run(project, process.execPath, ...args)) as {
-    numPassedTests: number;
-    numFailedTests: number;
+  // One process for all files loads and optimises the library once. The timeout allows for other tests running too.
+  const args = ['--no-isolate', '--maxWorkers=1', '--testTimeout=60000', '--reporter=json'];
+  const report = run(project, process.execPath, vitest, 'run', '--root', project, ...args);
+  expect(countsOf(report)).toEqual([0, blocks.length]);
+});
+
+/** The first test of the testing guide, with the import that the guide prescribes for another runner. */
+function firstTest(runnerImport: string): string {
+  const [block] = blocksOf('testing.md');
+  expect(block.trimEnd().split('\n').length).toBeLessThanOrEqual(12);
+  expect(block).toContain("import { test } from 'vitest';\n");
+  return block.replace("import { test } from 'vitest';\n", runnerImport);
+}
+
+const withRequire = (code: string): string => code.replace(/^import (.+) from ('.+');$/gm, 'const $1 = require($2);');
+
+/** A test that needs real timers and real sockets. `prelude` installs fake timers and then loads the library. */
+const underFakeTimers = (prelude: string): string => `${prelude}
+test('fake timers', async () => {
+  const ensemble = await testing.createTestEnsemble({ clientPorts: true });
+  await ensemble.isolate((await ensemble.leader()).id);
+  const client = await library.connect(ensemble.connectString, { connectTimeout: 200 });
+  await client.create('/a');
+  await client.close();
+  await ensemble.close();
+});
+`;
+const REQUIRES = "const library = require('zab-ensemble'), testing = require('zab-ensemble/testing');";
+const IMPORTS = "const library = await import('zab-ensemble'), testing = await import('zab-ensemble/testing');";
+
+/** Writes files into a new directory of the project, and returns it. */
+function directoryWith(name: string, contents: Readonly<Record<string, string>>): string {
+  const directory = join(project, name);
+  mkdirSync(directory);
+  for (const [file, text] of Object.entries(contents)) writeFileSync(join(directory, file), text);
+  return directory;
+}
+
+test('the first test of the testing guide runs under node:test, as an ES module and as CommonJS', () => {
+  const code = firstTest("import { test } from 'node:test';\n");
+  const directory = directoryWith('node-test', { 'first.mjs': code, 'first.cjs': withRequire(code) });
+  for (const file of ['first.mjs', 'first.cjs']) expect(run(directory, NODE, file)).toMatch(/ pass 1\n. fail 0\n/);
+});
+
+test('the mock timers of node:test can be enabled before the package is loaded', () => {
+  const enable = "import { mock, test } from 'node:test';\nmock.timers.enable();\n";
+  const directory = directoryWith('mock-timers', {
+    'mocked.mjs': underFakeTimers(enable + IMPORTS),
+    'mocked.cjs': underFakeTimers(withRequire(enable) + REQUIRES),
+  });
+  // Not on the tested Node.js, which can be older than 20.16.
+  for (const file of ['mocked.mjs', 'mocked.cjs'])
+    expect(run(directory, process.execPath, file)).toMatch(/ pass 1\n. fail 0\n/);
+});
+
+test('the first test of the testing guide runs under Jest, whose fake timers can precede the package', () => {
+  const config = '{ "jest": { "transform": {}, "testRegex": "\\\\.[cm]js$", "testTimeout": 60000 } }';
+  const jest = (directory: string, ...flags: string[]): number[] => {
+    const bin = join(root, 'node_modules', 'jest', 'bin', 'jest.js');
+    const args = ['--json', '--runInBand', '--no-watchman', `--cacheDirectory=${join(project, 'jest-cache')}`];
+    return countsOf(run(directory, process.execPath, ...flags, bin, ...args));
   };
-  expect([report.numFailedTests, report.numPassedTests]).toEqual([0, names.length]);
+  const commonJs = directoryWith('jest-cjs', {
+    'package.json': config,
+    'first.cjs': withRequire(firstTest('')),
+    'faked.cjs': underFakeTimers(`jest.useFakeTimers();\n${REQUIRES}`),
+  });
+  expect(jest(commonJs)).toEqual([0, 2]);
+  const modules = directoryWith('jest-esm', {
+    'package.json': config,
+    'first.mjs': firstTest(''),
+    'faked.mjs': underFakeTimers(`import.meta.jest.useFakeTimers();\n${IMPORTS}`),
+  });
+  expect(jest(modules, '--experimental-vm-modules')).toEqual([0, 2]);
 });
 
 test('a TypeScript project can use its types, by either module system, without other types and with `skipLibCheck` off', () => {

@@ -1,0 +1,91 @@
+import type { EnsembleNode } from '../../api/node.ts';
+import type { PortableNodeOptions } from '../../api/node-options.ts';
+import type { Session, SessionOptions } from '../../api/session.ts';
+import type { LongInput } from '../../model/zxid.ts';
+
+/**
+ * Options of `createTestEnsemble`. The node options among them apply to every node.
+ *
+ * Some defaults differ from those of a production node: `maxClientCnxns` is 0 and `fourLetterWords` is `['*']`. Unless
+ * `tickTime` is set, it is 100, with `initLimit` 200, `syncLimit` 100 and session timeouts from 4000 to 40000 ms.
+ */
+export interface TestEnsembleOptions
+  extends Omit<
+    PortableNodeOptions,
+    | 'id'
+    | 'servers'
+    | 'standalone'
+    | 'autocreate'
+    | 'transport'
+    | 'storage'
+    | 'clock'
+    | 'random'
+    | 'sockets'
+    | 'clientPort'
+    | 'clientHost'
+    | 'secureSockets'
+    | 'secureClientPort'
+    | 'secureClientHost'
+  > {
+  /** The number of voting nodes, from 1 to 31. Their ids start at 1. @default 3 */
+  readonly size?: number;
+  /** The number of observers, from 0 to 100. Their ids follow those of the voting nodes. @default 0 */
+  readonly observers?: number;
+  /** Gives every node a client port on 127.0.0.1. See {@link TestEnsemble.connectString}. @default false */
+  readonly clientPorts?: boolean;
+}
+
+/**
+ * An ensemble that runs in this process, in real time, with its storage and the links between its nodes in memory.
+ *
+ * `stop`, `restart`, `isolate` and `heal` resolve when the ensemble has settled: the nodes that can form a quorum serve
+ * under one leader and have applied all earlier writes, and the other nodes do not serve. Methods fail with
+ * BAD_ARGUMENTS for an unknown node id, and with NODE_STOPPED after `close`.
+ */
+export interface TestEnsemble extends AsyncDisposable {
+  /** All nodes in the order of their ids, including stopped ones. A restart replaces a node's object. */
+  readonly nodes: readonly EnsembleNode[];
+  /**
+   * The client ports of all nodes in the order of their ids, such as `127.0.0.1:40001,127.0.0.1:40002`, for any
+   * ZooKeeper client. It never changes. Throws BAD_OPTIONS without the option `clientPorts`.
+   */
+  readonly connectString: string;
+  /** The current object of the node with this id. */
+  node(id: number): EnsembleNode;
+  /**
+   * Resolves with the leader when the ensemble has settled. Rejects with CONNECTION_LOSS if too many nodes are stopped
+   * or isolated for a quorum.
+   */
+  leader(): Promise<EnsembleNode>;
+  /** Resolves with the voting nodes that follow the leader. It waits and rejects as {@link leader} does. */
+  followers(): Promise<EnsembleNode[]>;
+  /**
+   * Opens an in-process session on a follower, so that it survives a stop of the current leader, or on the leader if
+   * there is no follower. It waits and rejects as {@link leader} does. Use `node(id).openSession()` to choose the node.
+   */
+  openSession(options?: SessionOptions): Promise<Session>;
+  /**
+   * Expires a session now, given as an object or by its id, which can also be 8 big-endian bytes. Resolves when every
+   * node of the quorum has deleted the session's ephemeral znodes. A network client loses its connection, and learns of
+   * the expiry when it reconnects.
+   *
+   * Rejects with UNKNOWN_SESSION if there is no such session, and with CONNECTION_LOSS if there is no quorum.
+   */
+  expire(session: Pick<Session, 'id'> | LongInput | Uint8Array): Promise<void>;
+  /**
+   * Stops a node, unless it is stopped. Its data is kept. Its in-process sessions become unusable, and expire after
+   * their timeout as those of a crashed process do.
+   */
+  stop(id: number): Promise<void>;
+  /** Starts a node with its data and its client port, after stopping it if it runs. Resolves with the new object. */
+  restart(id: number): Promise<EnsembleNode>;
+  /** Cuts a node off from all other nodes until {@link heal}, even across restarts. Clients still reach its port. */
+  isolate(id: number): Promise<void>;
+  /** Reconnects all isolated nodes. */
+  heal(): Promise<void>;
+  /**
+   * Aborts the recipes of in-process sessions, stops all nodes and closes their ports. It does not close network
+   * clients. Further calls join the first one.
+   */
+  close(): Promise<void>;
+}

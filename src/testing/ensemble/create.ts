@@ -1,0 +1,134 @@
+import type { ServerSpec } from '../../api/members.ts';
+import type { PortableNodeOptions } from '../../api/node-options.ts';
+import { NODE_RULES } from '../../node/option-tables.ts';
+import type { Logger } from '../../seams/logger.ts';
+import { systemClock, systemRandom } from '../../seams/system-clock.ts';
+import {
+  boolean,
+  callback,
+  checkedOnUse,
+  checkedOptions,
+  type OptionRules,
+  warnerOf,
+} from '../../session/option-rules.ts';
+import { integerOption } from '../../session/options.ts';
+import { memoryStorage } from '../../storage/memory-storage.ts';
+import { MemoryNetwork } from '../../transport/memory.ts';
+import type { TestEnsemble, TestEnsembleOptions } from './api.ts';
+import { MemoryEnsemble } from './ensemble.ts';
+import { LOOPBACK, LoopbackPort } from './loopback-port.ts';
+import { Member } from './member.ts';
+
+/** The node options that the ensemble sets itself. The compiler checks that the list is complete. */
+const OWN_OPTIONS: Record<Exclude<keyof PortableNodeOptions, keyof TestEnsembleOptions>, true> = {
+  id: true,
+  servers: true,
+  standalone: true,
+  autocreate: true,
+  transport: true,
+  storage: true,
+  clock: true,
+  random: true,
+  sockets: true,
+  clientPort: true,
+  clientHost: true,
+  secureSockets: true,
+  secureClientPort: true,
+  secureClientHost: true,
+};
+
+const RULES = {
+  ...Object.fromEntries(Object.entries(NODE_RULES).filter(([name]) => !(name in OWN_OPTIONS))),
+  size: checkedOnUse,
+  observers: checkedOnUse,
+  clientPorts: boolean,
+  logger: callback,
+} as OptionRules<TestEnsembleOptions>;
+
+/**
+ * Starts an ensemble in this process for a test, and resolves when all its nodes serve. The argument is the number of
+ * nodes, by default 3, or an options object. Close the ensemble when the test ends.
+ *
+ * Rejects with BAD_OPTIONS, and with PORT_UNAVAILABLE if `clientPorts` is set and a port cannot be opened. Nothing is
+ * left running after a rejection.
+ */
+export async function createTestEnsemble(options: number | TestEnsembleOptions = {}): Promise<TestEnsemble> {
+  const given = typeof options === 'number' ? { size: options } : options;
+  const { size = 3, observers = 0, clientPorts = false, ...shared } = checkedOptions(given, RULES, warnerOf(given));
+  const servers = serversOf(integerOption('size', size, 1, 31), integerOption('observers', observers, 0, 100));
+  const ports: LoopbackPort[] = [];
+  let ensemble: MemoryEnsemble | undefined;
+  try {
+    while (clientPorts && ports.length < servers.length) ports.push(await LoopbackPort.open());
+    ensemble = ensembleOf(servers, ports, shared);
+    await ensemble.start();
+    return ensemble;
+  } catch (error) {
+    await (ensemble?.close() ?? Promise.all(ports.map((port) => port.close())));
+    throw error;
+  }
+}
+
+/** The quorum and election ports only tell the servers apart. The memory network never opens them. */
+function serversOf(size: number, observers: number): ServerSpec[] {
+  return Array.from({ length: size + observers }, (_, i) => ({
+    id: i + 1,
+    host: 'memory',
+    quorumPort: 2001 + i,
+    electionPort: 3001 + i,
+    role: i < size ? 'participant' : 'observer',
+  }));
+}
+
+/**
+ * A leader notices a lost quorum within half a tick, so short ticks make faults take effect quickly. The timeouts are
+ * those of a production node, so that a busy test machine causes no election and no expiry.
+ */
+function shortTicks({ minSessionTimeout, maxSessionTimeout }: TestEnsembleOptions): Partial<PortableNodeOptions> {
+  return {
+    tickTime: 100,
+    initLimit: 200,
+    syncLimit: 100,
+    minSessionTimeout: Number.isInteger(maxSessionTimeout) ? Math.max(1, Math.min(4000, maxSessionTimeout!)) : 4000,
+    maxSessionTimeout: Math.max(40_000, minSessionTimeout ?? 0),
+  };
+}
+
+function ensembleOf(
+  addresses: readonly ServerSpec[],
+  ports: readonly LoopbackPort[],
+  shared: TestEnsembleOptions,
+): MemoryEnsemble {
+  const clock = systemClock();
+  const network = new MemoryNetwork(clock);
+  const servers = addresses.map((server, i) => ({
+    ...server,
+    client: ports[i] && { host: LOOPBACK, port: ports[i].number },
+  }));
+  let isClosing = false;
+  // The nodes are closed without waiting, which they would report as timeouts.
+  const logger: Logger = (...line) => void (isClosing || shared.logger?.(...line));
+  const optionsOf = ({ id, client }: ServerSpec, i: number): PortableNodeOptions => ({
+    // All clients of a test have the same address.
+    maxClientCnxns: 0,
+    fourLetterWords: ['*'],
+    ...(shared.tickTime === undefined && shortTicks(shared)),
+    ...shared,
+    ...(shared.logger && { logger }),
+    ...(client && { clientHost: client.host, clientPort: client.port, sockets: ports[i].sockets }),
+    id,
+    servers,
+    clock,
+    random: systemRandom(),
+    transport: network.transport(),
+    storage: memoryStorage(),
+  });
+  return new MemoryEnsemble({
+    network,
+    ports,
+    members: (changed) => servers.map((server, i) => new Member(optionsOf(server, i), changed)),
+    closing: () => {
+      isClosing = true;
+    },
+  });
+}

@@ -1,0 +1,225 @@
+import Long from 'long';
+import type { EnsembleNode } from '../../api/node.ts';
+import type { Session, SessionOptions } from '../../api/session.ts';
+import { ZabError } from '../../model/errors.ts';
+import { formatZxid, type LongInput } from '../../model/zxid.ts';
+import { badArgument, checkedLong } from '../../session/arguments.ts';
+import type { MemoryNetwork } from '../../transport/memory.ts';
+import type { TestEnsemble } from './api.ts';
+import { LOOPBACK, type LoopbackPort } from './loopback-port.ts';
+import type { Member } from './member.ts';
+
+export interface EnsembleParts {
+  readonly network: MemoryNetwork;
+  /** Empty without the option `clientPorts`. */
+  readonly ports: readonly LoopbackPort[];
+  /** Creates the members, which call `changed` whenever their state changes. */
+  members(changed: () => void): Member[];
+  /** Called when the ensemble begins to close. */
+  closing(): void;
+}
+
+/** The implementation of {@link TestEnsemble}. */
+export class MemoryEnsemble implements TestEnsemble {
+  readonly #parts: EnsembleParts;
+  readonly #members: readonly Member[];
+  /** Called at the next change of any member. */
+  #waiting: (() => void)[] = [];
+  /** The end of the stops and restarts that are in progress. They run one at a time. */
+  #lifecycle: Promise<unknown> = Promise.resolve();
+  #closed: Promise<void> | null = null;
+
+  constructor(parts: EnsembleParts) {
+    this.#parts = parts;
+    this.#members = parts.members(() => this.#changed());
+  }
+
+  async start(): Promise<void> {
+    await Promise.all(this.#members.map((member) => member.start()));
+  }
+
+  get nodes(): EnsembleNode[] {
+    return this.#members.map(({ node }) => node);
+  }
+
+  get connectString(): string {
+    const { ports } = this.#parts;
+    if (ports.length === 0) throw new ZabError('BAD_OPTIONS', 'option clientPorts: must be true for a connect string');
+    return ports.map(({ number }) => `${LOOPBACK}:${number}`).join(',');
+  }
+
+  node(id: number): EnsembleNode {
+    return this.#member(id).node;
+  }
+
+  async leader(): Promise<EnsembleNode> {
+    return (await this.#quorum())[0].node;
+  }
+
+  async followers(): Promise<EnsembleNode[]> {
+    return (await this.#quorum()).map(({ node }) => node).filter(({ role }) => role === 'following');
+  }
+
+  async openSession(options?: SessionOptions): Promise<Session> {
+    const nodes = (await this.#quorum()).map(({ node }) => node);
+    return (nodes.find(({ role }) => role === 'following') ?? nodes[0]).openSession(options);
+  }
+
+  async expire(session: Pick<Session, 'id'> | LongInput | Uint8Array): Promise<void> {
+    const id = sessionIdOf(session);
+    let [leader] = await this.#quorum();
+    if (!leader.hasSession(id))
+      throw new ZabError('UNKNOWN_SESSION', `UNKNOWN_SESSION: session ${formatZxid(id)} has ended, or never existed`);
+    while (leader.hasSession(id)) {
+      leader.expire(id);
+      [leader] = await this.#quorum();
+    }
+    // The other nodes might have completed their syncs before the leader committed the request.
+    await this.#settled();
+  }
+
+  async stop(id: number): Promise<void> {
+    const member = this.#member(id);
+    await this.#inTurn(() => member.stop());
+    await this.#settled();
+  }
+
+  async restart(id: number): Promise<EnsembleNode> {
+    const member = this.#member(id);
+    let started!: Promise<void>;
+    const node = await this.#inTurn(async () => {
+      await member.stop();
+      this.#checkOpen();
+      member.renew();
+      started = member.start().catch((error: unknown) => {
+        if ((error as ZabError).code !== 'NODE_STOPPED') throw error;
+      });
+      return member.node;
+    });
+    // Without a quorum the start stays pending, so only its failure matters.
+    const settled = this.#settled();
+    await Promise.race([settled, started.then(() => settled)]);
+    return node;
+  }
+
+  async isolate(id: number): Promise<void> {
+    const member = this.#member(id);
+    member.isIsolated = true;
+    for (const other of this.#members) if (other !== member) this.#parts.network.cut(id, other.id);
+    this.#changed();
+    await this.#settled();
+  }
+
+  async heal(): Promise<void> {
+    this.#checkOpen();
+    for (const member of this.#members) member.isIsolated = false;
+    this.#parts.network.heal();
+    this.#changed();
+    await this.#settled();
+  }
+
+  close(): Promise<void> {
+    // Deferred, because the listener of an aborted recipe can call this again.
+    this.#closed ??= Promise.resolve().then(async () => {
+      this.#parts.closing();
+      this.#changed();
+      await Promise.all(this.#members.map((member) => member.close()));
+      await Promise.all(this.#parts.ports.map((port) => port.close()));
+    });
+    return this.#closed;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  #checkOpen(): void {
+    if (this.#closed !== null) throw new ZabError('NODE_STOPPED', 'NODE_STOPPED: the test ensemble is closed');
+  }
+
+  #member(id: number): Member {
+    this.#checkOpen();
+    const member = this.#members.find((candidate) => candidate.id === id);
+    if (member !== undefined) return member;
+    const given = typeof id === 'number' ? id : `a value of type ${typeof id}`;
+    throw badArgument(`the node id must be a number from 1 to ${this.#members.length}, not ${given}`);
+  }
+
+  #inTurn<T>(step: () => Promise<T>): Promise<T> {
+    const done = this.#lifecycle.then(step);
+    this.#lifecycle = done.catch(() => {});
+    return done;
+  }
+
+  #changed(): void {
+    for (const wake of this.#waiting.splice(0)) wake();
+  }
+
+  /** The settled quorum, with its leader first. Rejects if there is none. */
+  async #quorum(): Promise<Member[]> {
+    const quorum = await this.#settled();
+    this.#checkOpen();
+    if (quorum.length > 0) return quorum;
+    const idsOf = (test: (member: Member) => boolean): string =>
+      this.#members.flatMap((member) => (test(member) ? member.id : [])).join(', ') || 'none';
+    const why = `stopped: ${idsOf(({ isRunning }) => !isRunning)}; isolated: ${idsOf(({ isIsolated }) => isIsolated)}`;
+    throw new ZabError('CONNECTION_LOSS', `CONNECTION_LOSS: the test ensemble has no quorum (${why})`);
+  }
+
+  /** Resolves with the members that serve, the leader first. Empty if no quorum is possible, or after `close`. */
+  async #settled(): Promise<Member[]> {
+    while (this.#closed === null) {
+      const lifecycle = this.#lifecycle;
+      await lifecycle;
+      let hasChanged = false;
+      const changed = new Promise<void>((resolve) =>
+        this.#waiting.push(() => {
+          hasChanged = true;
+          resolve();
+        }),
+      );
+      if (this.#closed !== null) break;
+      const quorum = settledQuorum(this.#members);
+      if (quorum === null || !(await areSynced(quorum))) await changed;
+      else if (!hasChanged && lifecycle === this.#lifecycle) return quorum;
+    }
+    return [];
+  }
+}
+
+/** The members that serve, the leader first; null while the role of any member has yet to change. */
+function settledQuorum(members: readonly Member[]): Member[] | null {
+  const running = members.filter(({ isRunning }) => isRunning);
+  const connected = running.filter(({ isIsolated }) => !isIsolated);
+  const alone = running.filter(({ isIsolated }) => isIsolated).map((member) => [member]);
+  const quorum = [connected, ...alone].find(isQuorum) ?? [];
+  if (running.some((member) => !quorum.includes(member) && member.node.role !== 'looking')) return null;
+  if (quorum.length === 0) return [];
+  const leader = quorum.find(({ node }) => node.role === 'leading');
+  if (leader === undefined || !quorum.every(({ node }) => node.serving && node.leaderId === leader.id)) return null;
+  return [leader, ...quorum.filter((member) => member !== leader)];
+}
+
+/** Whether the group has a majority of the voters in the newest membership that it knows. */
+function isQuorum(group: readonly Member[]): boolean {
+  const [newest] = group.map(({ node }) => node.members).sort((a, b) => b.version.compare(a.version));
+  const voters = newest?.servers.filter(({ role }) => role !== 'observer') ?? [];
+  return voters.filter(({ id }) => group.some((member) => member.id === id)).length > voters.length / 2;
+}
+
+/** Confirms the leader and brings every member up to date. False if a member has stopped serving meanwhile. */
+async function areSynced(members: readonly Member[]): Promise<boolean> {
+  try {
+    await Promise.all(members.map(({ node }) => node.sync()));
+    return true;
+  } catch (error) {
+    if (error instanceof ZabError && (error.code === 'CONNECTION_LOSS' || error.code === 'NODE_STOPPED')) return false;
+    throw error;
+  }
+}
+
+function sessionIdOf(session: Pick<Session, 'id'> | LongInput | Uint8Array): Long {
+  if (ArrayBuffer.isView(session) && session.length === 8) return Long.fromBytesBE([...session], true);
+  const isSession = typeof session === 'object' && session !== null && 'id' in session;
+  return checkedLong('the id of the session to expire', isSession ? session.id : (session as LongInput));
+}

@@ -1,0 +1,77 @@
+import type Long from 'long';
+import type { EnsembleNode } from '../../api/node.ts';
+import type { PortableNodeOptions } from '../../api/node-options.ts';
+import { Op } from '../../model/codes.ts';
+import { LocalNode } from '../../node/ensemble-node.ts';
+import type { Service } from '../../node/service.ts';
+import { resolveOptions } from '../../replica/options.ts';
+import { Replica } from '../../replica/replica.ts';
+
+/** One server of a test ensemble, across its restarts. */
+export class Member {
+  readonly id: number;
+  isIsolated = false;
+  /** False as soon as the node begins to stop, whoever stops it. */
+  isRunning = false;
+  readonly #options: PortableNodeOptions;
+  readonly #changed: () => void;
+  /** Every node so far, the current one last. Recipes can still be waiting on the sessions of a stopped one. */
+  readonly #nodes: EnsembleNode[] = [];
+  #replica!: Replica;
+
+  /** `changed` is called when the node's role or state has changed. Throws BAD_OPTIONS. */
+  constructor(options: PortableNodeOptions, changed: () => void) {
+    this.id = options.id;
+    this.#options = options;
+    this.#changed = changed;
+    this.renew();
+  }
+
+  get node(): EnsembleNode {
+    return this.#nodes[this.#nodes.length - 1];
+  }
+
+  /** Replaces the stopped node by a new one on the same storage. */
+  renew(): void {
+    const options = resolveOptions(this.#options);
+    // A service, because a test might remove all listeners of the node.
+    const observer: Service = {
+      open: () => {},
+      changed: this.#changed,
+      close: async () => {
+        if (node === this.node) this.isRunning = false;
+        this.#changed();
+      },
+    };
+    const node: EnsembleNode = new LocalNode(options, (hooks) => (this.#replica = new Replica(options, hooks)), [
+      observer,
+    ]);
+    this.#nodes.push(node);
+  }
+
+  /** Resolves when the node serves. */
+  start(): Promise<void> {
+    this.isRunning = true;
+    return this.node.start();
+  }
+
+  stop(): Promise<void> {
+    this.isRunning = false;
+    return this.node.stop();
+  }
+
+  hasSession(id: Long): boolean {
+    return this.#replica.tree.sessions.has(id);
+  }
+
+  /** Submits the request with which a leader expires a session. It is lost if the node stops serving. */
+  expire(sessionId: Long): void {
+    const op = Op.closeSession;
+    this.#replica.submit({ sessionId, cxid: 0, op, auth: [], record: { op }, body: null });
+  }
+
+  /** Aborts the recipes and stops, without waiting for their jobs or for a quorum. */
+  async close(): Promise<void> {
+    await Promise.all(this.#nodes.map((node) => Promise.all([node.shutdown({ timeout: 0 }), node.stop()])));
+  }
+}
