@@ -49,6 +49,11 @@ export class Shutdown {
     return this.#done;
   }
 
+  /** Only the first step: aborts the jobs and locks of recipes, and resolves when they have ended. */
+  drain(): Promise<void> {
+    return this.#host.sessions.drain.start(new ShutdownError());
+  }
+
   /** The node has stopped or failed, which makes the steps before the stop pointless. */
   nodeEnded(): void {
     this.#ended.abort();

@@ -3,6 +3,7 @@ import { createRequire } from 'node:module';
 import { createConnection } from 'node:net';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { connect, formatZxid, type Session } from '../../src/index.ts';
+import { json, Lock, Queue } from '../../src/recipes/index.ts';
 import { createTestEnsemble, type TestEnsemble, type TestEnsembleOptions } from '../../src/testing/index.ts';
 
 const cleanups: (() => unknown)[] = [];
@@ -102,9 +103,9 @@ describe('faults', () => {
 
   test('isolation lasts across restarts on both sides, until heal', async () => {
     const ensemble = await start();
-    await ensemble.stop(2);
+    await Promise.all([2, 3].map((id) => ensemble.stop(id)));
     await ensemble.isolate(1);
-    await ensemble.restart(2);
+    await Promise.all([2, 3].map((id) => ensemble.restart(id)));
     await ensemble.restart(1);
     await (await ensemble.openSession()).create('/a');
     expect(ensemble.node(1).role).toBe('looking');
@@ -210,7 +211,7 @@ describe('client ports', () => {
   });
 });
 
-describe('misuse', () => {
+describe('misuse and closing', () => {
   test('an unknown node id is rejected', async () => {
     const ensemble = await start();
     const error = { code: 'BAD_ARGUMENTS', message: expect.stringContaining('from 1 to 3, not 4') };
@@ -219,16 +220,31 @@ describe('misuse', () => {
       await expect(call).rejects.toMatchObject(error);
   });
 
+  test('close ends a running recipe as a shutdown does, without a rejection', async () => {
+    const ensemble = await start();
+    const queue = new Queue(await ensemble.openSession(), '/queue', { codec: json() });
+    await queue.put(1);
+    let working!: Promise<void>;
+    await new Promise<void>((resolve) => {
+      working = queue.work(() => resolve());
+    });
+    await Promise.all([ensemble.close(), expect(working).resolves.toBeUndefined()]);
+  });
+
+  test('close aborts a lock that is never released', async () => {
+    const ensemble = await start();
+    const hold = await new Lock(await ensemble.openSession(), '/lock').acquire();
+    await ensemble.close();
+    expect(hold.signal.aborted).toBe(true);
+  });
+
   test('close is idempotent, ends pending calls and rejects later ones', async () => {
-    const logger = vi.fn();
-    const ensemble = await start({ logger });
+    const ensemble = await start();
     const pending = Promise.allSettled([ensemble.restart(1), ensemble.leader()]);
-    expect(logger).toHaveBeenCalled();
     expect(ensemble.close()).toBe(ensemble[Symbol.asyncDispose]());
     await ensemble.close();
     expect(rolesOf(ensemble)).toEqual(['stopped', 'stopped', 'stopped']);
     expect(await pending).toMatchObject(Array(2).fill({ reason: { code: 'NODE_STOPPED' } }));
-    expect(logger.mock.calls.filter(([, text]) => /shutdown/.test(text))).toEqual([]);
     const calls = [ensemble.stop(1), ensemble.restart(1), ensemble.isolate(1), ensemble.heal(), ensemble.openSession()];
     for (const call of calls) await expect(call).rejects.toMatchObject({ code: 'NODE_STOPPED' });
   });

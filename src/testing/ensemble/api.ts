@@ -84,8 +84,8 @@ export interface TestEnsemble extends AsyncDisposable {
   /** Reconnects all isolated nodes. */
   heal(): Promise<void>;
   /**
-   * Aborts the recipes of in-process sessions, stops all nodes and closes their ports. It does not close network
-   * clients. Further calls join the first one.
+   * Aborts the recipes of in-process sessions as `EnsembleNode.shutdown` does and waits up to 250 ms for their jobs,
+   * then stops all nodes and closes their ports. It does not close network clients. Further calls join the first one.
    */
   close(): Promise<void>;
 }

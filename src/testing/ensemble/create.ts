@@ -1,16 +1,8 @@
 import type { ServerSpec } from '../../api/members.ts';
 import type { PortableNodeOptions } from '../../api/node-options.ts';
 import { NODE_RULES } from '../../node/option-tables.ts';
-import type { Logger } from '../../seams/logger.ts';
 import { systemClock, systemRandom } from '../../seams/system-clock.ts';
-import {
-  boolean,
-  callback,
-  checkedOnUse,
-  checkedOptions,
-  type OptionRules,
-  warnerOf,
-} from '../../session/option-rules.ts';
+import { boolean, checkedOnUse, checkedOptions, type OptionRules, warnerOf } from '../../session/option-rules.ts';
 import { integerOption } from '../../session/options.ts';
 import { memoryStorage } from '../../storage/memory-storage.ts';
 import { MemoryNetwork } from '../../transport/memory.ts';
@@ -42,7 +34,6 @@ const RULES = {
   size: checkedOnUse,
   observers: checkedOnUse,
   clientPorts: boolean,
-  logger: callback,
 } as OptionRules<TestEnsembleOptions>;
 
 /**
@@ -105,16 +96,12 @@ function ensembleOf(
     ...server,
     client: ports[i] && { host: LOOPBACK, port: ports[i].number },
   }));
-  let isClosing = false;
-  // The nodes are closed without waiting, which they would report as timeouts.
-  const logger: Logger = (...line) => void (isClosing || shared.logger?.(...line));
   const optionsOf = ({ id, client }: ServerSpec, i: number): PortableNodeOptions => ({
     // All clients of a test have the same address.
     maxClientCnxns: 0,
     fourLetterWords: ['*'],
     ...(shared.tickTime === undefined && shortTicks(shared)),
     ...shared,
-    ...(shared.logger && { logger }),
     ...(client && { clientHost: client.host, clientPort: client.port, sockets: ports[i].sockets }),
     id,
     servers,
@@ -127,8 +114,5 @@ function ensembleOf(
     network,
     ports,
     members: (changed) => servers.map((server, i) => new Member(optionsOf(server, i), changed)),
-    closing: () => {
-      isClosing = true;
-    },
   });
 }

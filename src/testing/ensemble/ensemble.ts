@@ -5,9 +5,13 @@ import { ZabError } from '../../model/errors.ts';
 import { formatZxid, type LongInput } from '../../model/zxid.ts';
 import { badArgument, checkedLong } from '../../session/arguments.ts';
 import type { MemoryNetwork } from '../../transport/memory.ts';
+import { clearTimeout, setTimeout } from '../../util/host-timers.ts';
 import type { TestEnsemble } from './api.ts';
 import { LOOPBACK, type LoopbackPort } from './loopback-port.ts';
 import type { Member } from './member.ts';
+
+/** How long `close` waits for the jobs of recipes to end, in ms. */
+const DRAIN_TIMEOUT = 250;
 
 export interface EnsembleParts {
   readonly network: MemoryNetwork;
@@ -15,8 +19,6 @@ export interface EnsembleParts {
   readonly ports: readonly LoopbackPort[];
   /** Creates the members, which call `changed` whenever their state changes. */
   members(changed: () => void): Member[];
-  /** Called when the ensemble begins to close. */
-  closing(): void;
 }
 
 /** The implementation of {@link TestEnsemble}. */
@@ -121,9 +123,11 @@ export class MemoryEnsemble implements TestEnsemble {
   close(): Promise<void> {
     // Deferred, because the listener of an aborted recipe can call this again.
     this.#closed ??= Promise.resolve().then(async () => {
-      this.#parts.closing();
       this.#changed();
-      await Promise.all(this.#members.map((member) => member.close()));
+      await this.#drain();
+      // The leader first, because its handover would wait for followers that have stopped.
+      await this.#members.find(({ node }) => node.role === 'leading')?.stop();
+      await Promise.all(this.#members.map((member) => member.stop()));
       await Promise.all(this.#parts.ports.map((port) => port.close()));
     });
     return this.#closed;
@@ -131,6 +135,16 @@ export class MemoryEnsemble implements TestEnsemble {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  /** Ends the recipes while the quorum still exists, which they need to finish without an error. */
+  async #drain(): Promise<void> {
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const timeout = new Promise<void>((resolve) => {
+      timer = setTimeout(resolve, DRAIN_TIMEOUT);
+    });
+    await Promise.race([Promise.all(this.#members.map((member) => member.drain())), timeout]);
+    clearTimeout(timer);
   }
 
   #checkOpen(): void {

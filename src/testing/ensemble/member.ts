@@ -16,7 +16,7 @@ export class Member {
   readonly #options: PortableNodeOptions;
   readonly #changed: () => void;
   /** Every node so far, the current one last. Recipes can still be waiting on the sessions of a stopped one. */
-  readonly #nodes: EnsembleNode[] = [];
+  readonly #nodes: LocalNode[] = [];
   #replica!: Replica;
 
   /** `changed` is called when the node's role or state has changed. Throws BAD_OPTIONS. */
@@ -43,7 +43,7 @@ export class Member {
         this.#changed();
       },
     };
-    const node: EnsembleNode = new LocalNode(options, (hooks) => (this.#replica = new Replica(options, hooks)), [
+    const node: LocalNode = new LocalNode(options, (hooks) => (this.#replica = new Replica(options, hooks)), [
       observer,
     ]);
     this.#nodes.push(node);
@@ -70,8 +70,8 @@ export class Member {
     this.#replica.submit({ sessionId, cxid: 0, op, auth: [], record: { op }, body: null });
   }
 
-  /** Aborts the recipes and stops, without waiting for their jobs or for a quorum. */
-  async close(): Promise<void> {
-    await Promise.all(this.#nodes.map((node) => Promise.all([node.shutdown({ timeout: 0 }), node.stop()])));
+  /** Aborts the recipes of its nodes, and resolves when their jobs have ended. */
+  async drain(): Promise<void> {
+    await Promise.all(this.#nodes.map((node) => node.shutdownSequence.drain()));
   }
 }
