@@ -69,6 +69,8 @@ export interface ByteSocket {
 
 /** A listening port. */
 export interface Listener {
+  /** The port that is open. Required if `listen` was called with port 0, which asks for a free port. */
+  readonly port?: number;
   /**
    * Stops accepting connections; existing ones are unaffected. Call it once. `done` is called once, never
    * synchronously, when the port is free.

@@ -95,12 +95,13 @@ export interface StorageOptions {
  *
  * **Life cycle.** {@link open} comes first, then {@link recover}. Until a recovery has succeeded, every method that
  * uses the log, the snapshots or the epochs fails, except {@link quarantine}. While the store is closed, every call
- * fails except `open` and `close`.
+ * fails except `open` and `close`; before the first `open`, defer such a failure with `systemClock()`.
  *
  * **Failures.** A call that is rejected for its arguments, or whose snapshot source throws, changes nothing and leaves
  * the store usable. So does a failed background call. After any other failed write the store is broken: every later
- * call fails with the same error, and nothing more is written. A failed fsync is never retried, because the system
- * might have dropped the data and report success the second time.
+ * call fails with the same error until the store is closed, and nothing more is written. A failed fsync is never
+ * retried, because the system might have dropped the data and report success the second time. An error needs a
+ * particular type or code only where a method says so.
  */
 export interface Storage {
   /**
@@ -118,7 +119,7 @@ export interface Storage {
    *
    * If the epoch of the last zxid is greater than `currentEpoch`, the recovery durably raises `currentEpoch` to it, and
    * `acceptedEpoch` too if that was never set. A crash between a synchronisation and {@link setCurrentEpoch} leaves
-   * such a history.
+   * such a history. A stored `acceptedEpoch` below that epoch is inconsistent: raise it too, or report corruption.
    *
    * Corrupt, missing or inconsistent data is a `DataError` with the code `CORRUPT`: nothing is changed then, and the
    * store stays open. That code can trigger self-repair, so report I/O errors and invalid options as other errors. If
@@ -161,8 +162,8 @@ export interface Storage {
   keepIdentity?(text: string, done: Done): void;
   /**
    * Reports that everything up to `zxid` is committed, which can be more than is durable. The store can record that
-   * lazily. It must forget a marker that a truncation, a snapshot or a quarantine removes from the history. Without
-   * this method, a diverged leader can replace committed transactions unnoticed after a restart.
+   * lazily. It must forget a marker that {@link truncate}, {@link installSnapshot} or {@link quarantine} removes from
+   * the history. Without this method, a diverged leader can replace committed transactions unnoticed after a restart.
    */
   markCommitted?(zxid: Long): void;
   /**

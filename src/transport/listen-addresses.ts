@@ -1,12 +1,7 @@
 import type { Logger } from '../seams/logger.ts';
 import type { Listener } from '../seams/sockets.ts';
 
-/** A listener that can report its port, which it must do if it was opened on port 0. */
-export interface BoundListener extends Listener {
-  readonly port?: number;
-}
-
-export type ListenDone = (error: Error | null, listener?: BoundListener) => void;
+export type ListenDone = (error: Error | null, listener?: Listener) => void;
 
 /** A port that listens on at least one of the requested addresses. */
 export interface MultiListener {

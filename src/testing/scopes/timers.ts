@@ -1,5 +1,4 @@
 import type { Clock, TimerHandle } from '../../seams/clock.ts';
-import { clearTimeout } from '../../util/host-timers.ts';
 
 /*
  * A timer is taken over when Node.js creates it, rather than by replacing `setTimeout`. That also covers
@@ -79,7 +78,7 @@ export class AdoptedTimers {
   /** Removes a timer from Node's list. It does not count as cleared, because `refresh` can start it again. */
   #retire(timeout: HostTimeout, parked: () => void): void {
     this.#pending.delete(timeout);
-    clearTimeout(timeout);
+    timeout.close();
     timeout._onTimeout = parked;
   }
 
@@ -95,7 +94,7 @@ export class AdoptedTimers {
 
   /** Frees the timers of a process that has ended. */
   clear(): void {
-    for (const timeout of this.#pending) clearTimeout(timeout);
+    for (const timeout of this.#pending) timeout.close();
     this.#pending.clear();
   }
 }
