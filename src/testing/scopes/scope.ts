@@ -15,7 +15,7 @@ export type ScopeKind = 'simulated' | 'checked' | 'scenario';
 
 const USE_THE_OPTION = "Set the option simulateGlobals, or use the program's sleep() or clock.";
 
-/** The code of one simulated process, from its start to its end, with all the callbacks and promises that it creates. */
+/** The code of one simulated process, from its start to its end, with the callbacks and promises that it creates. */
 export class Scope {
   readonly kind: ScopeKind;
   /** The clock of the machine. Its timers do nothing once the process has ended. */

@@ -116,7 +116,7 @@ export class Tracker {
     }
   };
 
-  /** A write to a connection that was opened outside the scope, such as that of a database pool, creates no resource. */
+  /** A write to a connection that was opened outside the scope, such as a database pool's, creates no resource. */
   readonly #writeToSocket = (write: () => unknown, _args: unknown[], socket: unknown): unknown => {
     const scope = this.#current();
     if (scope === undefined) return write();
