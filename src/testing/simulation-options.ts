@@ -7,8 +7,9 @@ import type { FileSystem } from '../seams/file-system.ts';
 import type { Sockets } from '../seams/sockets.ts';
 import type { Storage } from '../seams/storage.ts';
 import type { Transport } from '../seams/transport.ts';
-import { checkedOptions, warnerOf } from '../session/option-rules.ts';
+import { boolean, checkedOnUse, checkedOptions, type OptionRules, warnerOf } from '../session/option-rules.ts';
 import type { Chance } from './time/chance.ts';
+import { warnOnce } from './warn-once.ts';
 
 const QUORUM_PORT = 2888;
 const ELECTION_PORT = 3888;
@@ -116,6 +117,30 @@ export interface ProcessParts {
 export interface PartitionOptions {
   /** Holds back only what the first group sends to the second. @default false */
   readonly oneWay?: boolean;
+}
+
+const RULES: OptionRules<SimulationOptions> = {
+  seed: checkedOnUse,
+  servers: checkedOnUse,
+  observers: checkedOnUse,
+  ensemble: checkedOnUse,
+  latency: checkedOnUse,
+  diskLatency: checkedOnUse,
+  snapshotPause: checkedOnUse,
+  syncPause: checkedOnUse,
+  threadLatency: checkedOnUse,
+  preAllocSize: checkedOnUse,
+  logSizeLimit: checkedOnUse,
+  transport: checkedOnUse,
+  storage: checkedOnUse,
+  story: checkedOnUse,
+  maxEvents: checkedOnUse,
+  simulateGlobals: boolean,
+};
+
+/** Warns of a misspelt option, with which a run would test something else. */
+export function checkSimulationOptions(options: SimulationOptions): void {
+  checkedOptions(options, RULES, warnOnce);
 }
 
 /** The checked options of every node, with the defaults of a simulation. */

@@ -22,6 +22,7 @@ import type { Program } from './program.ts';
 import { Scopes } from './scopes/scopes.ts';
 import { SimServer } from './server.ts';
 import {
+  checkSimulationOptions,
   ENSEMBLE_NAME,
   type PartitionOptions,
   type SharedOptions,
@@ -93,6 +94,7 @@ export class Simulation implements Disposable {
     const { seed } = options;
     if (!Number.isSafeInteger(seed) || seed < 0)
       throw new RangeError(`seed must be an integer from 0 to 2^53 - 1, not ${String(seed)}`);
+    checkSimulationOptions(options);
     this.seed = seed;
     this.#options = options;
     this.kernel = new Kernel(new Trace(options.story ?? 1000), options.maxEvents ?? 20_000_000);
@@ -106,7 +108,6 @@ export class Simulation implements Disposable {
     this.participants = specs.filter((spec) => spec.role !== 'observer').map((spec) => spec.id);
     this.#own = new Machine(this.kernel, 0);
     this.clock = this.#own.clock;
-    this.#scopes = new Scopes(this.kernel, root.fork('scopes'), options.simulateGlobals ?? false);
     this.network = new SimNetwork(this.kernel, root.fork('network'));
     const [min, max] = options.latency ?? [0.1, 2];
     this.network.latency = { min, max };
@@ -115,6 +116,7 @@ export class Simulation implements Disposable {
     this.tickTime = this.#ensemble.tickTime ?? 2000;
     for (const spec of specs) this.#servers.set(spec.id, this.#newServer(spec, [...specs]));
     this.network.alias(ENSEMBLE_NAME, this.servers);
+    this.#scopes = new Scopes(this.kernel, root.fork('scopes'), options.simulateGlobals ?? false);
   }
 
   /**

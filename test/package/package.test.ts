@@ -380,6 +380,18 @@ test('the mock timers of node:test can be enabled before the package is loaded',
     expect(run(directory, process.execPath, file)).toMatch(/ pass 1\n. fail 0\n/);
 });
 
+/** Jest gives a test its own globals and a copy of `process`. */
+const SIMULATED_GLOBALS = `const { runSeed } = require('zab-ensemble/testing');
+test('simulated globals', async () => {
+  const scenario = async (sim) => {
+    sim.spawn(1, () => setTimeout(() => Promise.reject(new Error(new Date().toISOString())), 500));
+    await sim.advance(1000);
+  };
+  const { failure } = await runSeed(1, { simulateGlobals: true, faults: false, scenario });
+  expect(failure.message).toMatch(/unhandled rejection.*Error: 2020-01-01/);
+});
+`;
+
 test('the first test of the testing guide runs under Jest, whose fake timers can precede the package', () => {
   const config = '{ "jest": { "transform": {}, "testRegex": "\\\\.[cm]js$", "testTimeout": 60000 } }';
   const jest = (directory: string, ...flags: string[]): number[] => {
@@ -391,8 +403,9 @@ test('the first test of the testing guide runs under Jest, whose fake timers can
     'package.json': config,
     'first.cjs': withRequire(firstTest('')),
     'faked.cjs': underFakeTimers(`jest.useFakeTimers();\n${REQUIRES}`),
+    'simulated.cjs': SIMULATED_GLOBALS,
   });
-  expect(jest(commonJs)).toEqual([0, 2]);
+  expect(jest(commonJs)).toEqual([0, 3]);
   const modules = directoryWith('jest-esm', {
     'package.json': config,
     'first.mjs': firstTest(''),

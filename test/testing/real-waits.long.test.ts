@@ -1,17 +1,18 @@
 import { exec } from 'node:child_process';
-import { pbkdf2, pbkdf2Sync, randomBytes } from 'node:crypto';
+import { pbkdf2, pbkdf2Sync, randomBytes, scrypt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { gzip, gzipSync } from 'node:zlib';
+import { createGzip, gzip, gzipSync } from 'node:zlib';
+import { parseAstAsync } from 'rollup/parseAst';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { createSimulation, runSeed } from '../../src/testing/index.ts';
+import { createSimulation, explore, runSeed } from '../../src/testing/index.ts';
 
 const THIS_FILE = new URL(import.meta.url);
-const CALL_SITE = /\n +at .*real-waits\.long\.test\.ts:\d+/;
+const CALL_SITE = /^.*\n +at .*real-waits\.long\.test\.ts:\d+/;
 
 let warnings = [];
 beforeEach(() => {
@@ -50,9 +51,19 @@ describe('a real timer', () => {
     expect(warnings).toEqual([expect.stringMatching(CALL_SITE)]);
   });
 
+  test('that the test runner fakes gets a warning', async () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    await start(() => new Promise((resolve) => setTimeout(resolve, 10))).advance(1000);
+    expect(warnings).toEqual([expect.stringMatching(/fake timer.*\n.*real-waits/)]);
+  });
+
   test('in a scenario gets a warning, and fires', async () => {
     let hasFired = false;
-    const scenario = async () => void (hasFired = await sleep(1, true));
+    const scenario = async (sim) => {
+      await sim.advance(1);
+      hasFired = await sleep(1, true);
+    };
     const { failure } = await runSeed(1, { faults: false, scenario });
     expect([failure, hasFired]).toEqual([null, true]);
     expect(warnings).toEqual([expect.stringMatching(/^a scenario sets a real timer.*\n.*real-waits/)]);
@@ -81,8 +92,29 @@ describe.each([false, true])('with simulateGlobals: %s', (simulateGlobals) => {
     ['network I/O', () => createSocket('udp4').close()],
     ['child process', () => exec('exit')],
     ['a job in the thread pool', () => pbkdf2('a', 'b', 1, 8, 'sha1', () => {})],
-    ['a job in the thread pool', () => gzip('a', () => {})],
   ])('%s fails the run', (what, program) => expectReport(program, what));
+
+  test('a job in the thread pool is reported before it ends', async () => {
+    const sims = [() => scrypt('a', 'b', 8, () => {}), () => gzip('a', () => {})].map((job) =>
+      start(job, simulateGlobals),
+    );
+    await Promise.resolve();
+    expect(sims.map(({ failure }) => failure?.rule)).toEqual(['RealIo', 'RealIo']);
+  });
+
+  test('a stream that starts its job later fails the run', async () => {
+    let stream = null;
+    const reported = expectReport(() => void (stream = createGzip()), 'a job in the thread pool');
+    await Promise.resolve();
+    stream.end('a');
+    await reported;
+  });
+
+  test('an unhandled rejection fails the run', async () => {
+    const sim = start(({ sleep }) => void sleep(100).then(() => JSON.parse('{')), simulateGlobals);
+    await expect(sim.advance(1000)).rejects.toThrow(/^client 1: an unhandled rejection.*SyntaxError/);
+    expect(sim.now).toBe(100);
+  });
 
   test('a new connection, and a write to one that the test opened, fail the run', async () => {
     const server = createServer((peer) => peer.resume()).listen(0, '127.0.0.1');
@@ -102,10 +134,34 @@ describe.each([false, true])('with simulateGlobals: %s', (simulateGlobals) => {
     const sim = start(() => {
       console.log(readFileSync(THIS_FILE), randomBytes(4), pbkdf2Sync('a', 'b', 1, 8, 'sha1'), gzipSync('a'));
       process.stdout.write('');
+      for (const later of [queueMicrotask, process.nextTick, setImmediate]) later(() => {});
       isDone = true;
     }, simulateGlobals);
     await sim.advance(1000);
     expect(console.log).toHaveBeenCalledOnce();
     expect([isDone, warnings, log.mock.calls.length]).toEqual([true, [], 1]);
+  });
+});
+
+test('the asynchronous work of a native addon gets a warning', () => {
+  // Rollup, which tsup installs, has a native parser.
+  start(() => parseAstAsync('1'));
+  expect(warnings).toEqual([expect.stringMatching(/native addon.*real-waits/s)]);
+});
+
+describe('an exploration that would test nothing', () => {
+  const scenario = async () => {};
+
+  test.each([Number.NaN, -1, '10', undefined])('is refused with the seeds %s', async (seeds) => {
+    await expect(explore({ seeds, scenario })).rejects.toMatchObject({ code: 'BAD_OPTIONS' });
+  });
+
+  test('gets warnings for misspelt options and for a scenario that takes no time', async () => {
+    await explore({ seeds: 2, simulateGlobal: true, simulation: { server: 5 }, scenario });
+    expect(warnings).toEqual([
+      'option simulateGlobal is unknown; the closest match is simulateGlobals',
+      'option server is unknown; the closest match is servers',
+      expect.stringMatching(/^a scenario ended before any simulated time/),
+    ]);
   });
 });

@@ -106,6 +106,16 @@ test("a timer keeps the application's async context", async () => {
   expect(seen).toBe('first');
 });
 
+test('time passes for a loop that polls with setImmediate', async () => {
+  const { sim, client } = bed();
+  let isDone = false;
+  client.spawn(async () => {
+    while (performance.now() < 50) await timers.setImmediate();
+    isDone = true;
+  });
+  await sim.until(() => isDone, 100);
+});
+
 test('an error in a timer fails the run', async () => {
   const { sim, client } = bed();
   client.spawn(() => setTimeout(() => JSON.parse('{'), 10));
@@ -189,7 +199,16 @@ test('a program can wait for the simulation, which outlives it', async () => {
 
 describe('restoring the globals', () => {
   const globals = () => [
-    ...[Date, Date.now, Date.prototype.constructor, Math.random, performance.now, console.log],
+    ...[
+      Date,
+      Date.now,
+      Date.prototype.constructor,
+      Math.random,
+      performance.now,
+      console.log,
+      setTimeout,
+      process.emit,
+    ],
     ...[crypto.randomUUID, randomUUID, process.hrtime, process.hrtime.bigint, process.uptime],
   ];
   const changed = (before) => globals().filter((value, i) => value !== before[i]).length;
@@ -202,6 +221,16 @@ describe('restoring the globals', () => {
     expect(changed(before)).toBe(before.length);
     second.sim.close();
     expect(changed(before)).toBe(0);
+  });
+
+  test('leaves a stored copy working in later simulations, and real outside', () => {
+    const loading = createSimulation({ seed: 0, simulateGlobals: true });
+    const { now } = Date;
+    loading.close();
+    const times = [];
+    bed().client.spawn(() => times.push(now()));
+    expect(times).toEqual([Date.UTC(2020, 0)]);
+    expect(now()).toBeGreaterThan(Date.UTC(2025, 0));
   });
 
   test('happens after a run that fails', async () => {

@@ -19,6 +19,7 @@ import {
   type Session,
 } from '../../src/index.ts';
 import { type KeptSession, keepSession, Lock } from '../../src/recipes/index.ts';
+import { createTestEnsemble } from '../../src/testing/index.ts';
 
 /* `npm run check` compiles this directory. The exported functions are only compiled, never called. */
 
@@ -164,6 +165,12 @@ export async function untypedContexts(extended: ExtendedSession, mock: Omit<Sess
   const kept = await keepSession(async () => extended).ready();
   const keptMock = await keepSession(async () => mock).ready();
   return [narrow, first, kept, keptMock].map((session) => session.call<number>('anything', 1));
+}
+
+export async function inTestEnsemble(): Promise<void> {
+  const ensemble = await createTestEnsemble<typeof procedures>({ procedures });
+  for (const session of [await ensemble.openSession(), (await ensemble.leader()).session, ensemble.node(1).session])
+    expectTypeOf((await session.call('add', { a: 1 })).result).toEqualTypeOf<number>();
 }
 
 export class Wrapper implements Pick<Session, 'call'> {

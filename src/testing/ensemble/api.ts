@@ -42,28 +42,29 @@ export interface TestEnsembleOptions
  * under one leader and have applied all earlier writes, and the other nodes do not serve. Methods fail with
  * BAD_ARGUMENTS for an unknown node id, and with NODE_STOPPED after `close`.
  */
-export interface TestEnsemble extends AsyncDisposable {
+// biome-ignore lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
+export interface TestEnsemble<Procedures = any> extends AsyncDisposable {
   /** All nodes in the order of their ids, including stopped ones. A restart replaces a node's object. */
-  readonly nodes: readonly EnsembleNode[];
+  readonly nodes: readonly EnsembleNode<Procedures>[];
   /**
    * The client ports of all nodes in the order of their ids, such as `127.0.0.1:40001,127.0.0.1:40002`, for any
    * ZooKeeper client. It never changes. Throws BAD_OPTIONS without the option `clientPorts`.
    */
   readonly connectString: string;
   /** The current object of the node with this id. */
-  node(id: number): EnsembleNode;
+  node(id: number): EnsembleNode<Procedures>;
   /**
    * Resolves with the leader when the ensemble has settled. Rejects with CONNECTION_LOSS if too many nodes are stopped
    * or isolated for a quorum.
    */
-  leader(): Promise<EnsembleNode>;
+  leader(): Promise<EnsembleNode<Procedures>>;
   /** Resolves with the voting nodes that follow the leader. It waits and rejects as {@link leader} does. */
-  followers(): Promise<EnsembleNode[]>;
+  followers(): Promise<EnsembleNode<Procedures>[]>;
   /**
    * Opens an in-process session on a follower, so that it survives a stop of the current leader, or on the leader if
    * there is no follower. It waits and rejects as {@link leader} does. Use `node(id).openSession()` to choose the node.
    */
-  openSession(options?: SessionOptions): Promise<Session>;
+  openSession(options?: SessionOptions): Promise<Session<Procedures>>;
   /**
    * Expires a session now, given as an object or by its id, which can also be 8 big-endian bytes. Resolves when every
    * node of the quorum has deleted the session's ephemeral znodes. A network client loses its connection, and learns of
@@ -78,7 +79,7 @@ export interface TestEnsemble extends AsyncDisposable {
    */
   stop(id: number): Promise<void>;
   /** Starts a node with its data and its client port, after stopping it if it runs. Resolves with the new object. */
-  restart(id: number): Promise<EnsembleNode>;
+  restart(id: number): Promise<EnsembleNode<Procedures>>;
   /** Cuts a node off from all other nodes until {@link heal}, even across restarts. Clients still reach its port. */
   isolate(id: number): Promise<void>;
   /** Reconnects all isolated nodes. */

@@ -42,8 +42,13 @@ const RULES = {
  *
  * Rejects with BAD_OPTIONS, and with PORT_UNAVAILABLE if `clientPorts` is set and a port cannot be opened. Nothing is
  * left running after a rejection.
+ *
+ * @typeParam Procedures The type of the `procedures` option, which makes `session.call` type-safe.
  */
-export async function createTestEnsemble(options: number | TestEnsembleOptions = {}): Promise<TestEnsemble> {
+// biome-ignore lint/suspicious/noExplicitAny: only `any` converts to and from every set of procedures
+export async function createTestEnsemble<Procedures = any>(
+  options: number | TestEnsembleOptions = {},
+): Promise<TestEnsemble<Procedures>> {
   const given = typeof options === 'number' ? { size: options } : options;
   const { size = 3, observers = 0, clientPorts = false, ...shared } = checkedOptions(given, RULES, warnerOf(given));
   const servers = serversOf(integerOption('size', size, 1, 31), integerOption('observers', observers, 0, 100));

@@ -1,9 +1,18 @@
+import {
+  boolean,
+  callback,
+  checkedOnUse,
+  checkedOptions,
+  type OptionRules,
+  typed,
+} from '../../session/option-rules.ts';
 import { asError } from '../../util/assert.ts';
 import { setErrorName } from '../../util/error-name.ts';
 import { saveText } from '../../util/host-files.ts';
 import { playerOf } from '../player/record.ts';
 import { Violation } from '../probes/probe.ts';
 import { formatLine } from '../time/trace.ts';
+import { warnOnce } from '../warn-once.ts';
 import { describeFault, type Fault } from './faults.ts';
 import { type RunOptions, type RunResult, runSeed } from './run.ts';
 
@@ -30,6 +39,24 @@ export interface ExploreOptions extends RunOptions {
   /** Called after each run of a seed. */
   readonly onRun?: (result: RunResult) => void;
 }
+
+const isSeeds = (value: unknown): boolean =>
+  typeof value === 'number' ? value >= 0 : typeof value === 'object' && value !== null && Symbol.iterator in value;
+
+const RULES: OptionRules<ExploreOptions> = {
+  seeds: typed('a count from 0 or an iterable of seeds', isSeeds),
+  scenario: callback,
+  simulateGlobals: boolean,
+  simulation: checkedOnUse,
+  setup: checkedOnUse,
+  faults: checkedOnUse,
+  duration: checkedOnUse,
+  stopAtFirst: checkedOnUse,
+  shrinkRuns: checkedOnUse,
+  print: checkedOnUse,
+  player: checkedOnUse,
+  onRun: checkedOnUse,
+};
 
 /** The result of an exploration that was not stopped by a failure. */
 export interface Exploration {
@@ -70,6 +97,7 @@ const summary = ({ faults }: RunResult): string =>
  * random numbers from outside the simulation.
  */
 export async function explore(options: ExploreOptions): Promise<Exploration> {
+  checkedOptions(options, RULES, warnOnce, ['seeds']);
   const { seeds, stopAtFirst = true, shrinkRuns = 100, print = (line: string) => console.log(line), onRun } = options;
   const failures: RunResult[] = [];
   let [runs, events, simulatedMs] = [0, 0, 0];
@@ -101,7 +129,7 @@ async function savePlayer(result: RunResult, options: ExploreOptions): Promise<s
 }
 
 const NOT_REPEATABLE =
-  'THIS RUN CANNOT BE REPEATED: the same seed produced a different run. The code under test must take time and random numbers only from the simulation.';
+  'THIS RUN CANNOT BE REPEATED: the same seed produced a different run. The code under test must take time and random numbers only from the simulation, and its modules must not keep state from an earlier run.';
 
 /**
  * Replays one seed with the same options, or a run saved by {@link traceOf}. The result covers everything up to the

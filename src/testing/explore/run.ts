@@ -2,6 +2,7 @@ import { Coverage } from '../probes/coverage.ts';
 import { createSimulation, type Simulation, type SimulationOptions } from '../simulation.ts';
 import { Chance } from '../time/chance.ts';
 import type { TraceLine } from '../time/trace.ts';
+import { warnOnce } from '../warn-once.ts';
 import { drawFaults, type Fault, type FaultMix, type WholeFault, wholeFault } from './faults.ts';
 import { finale } from './finale.ts';
 import { Nemesis } from './nemesis.ts';
@@ -96,7 +97,7 @@ export async function runWatched(
 ): Promise<RunResult> {
   const { simulation = {}, duration = 20_000, simulateGlobals } = options;
   const drawn = typeof simulation === 'function' ? simulation(seed) : simulation;
-  const sim = createSimulation({ simulateGlobals, ...drawn, seed });
+  using sim = createSimulation({ simulateGlobals, ...drawn, seed });
   const coverage = new Coverage();
   sim.addProbe(coverage);
   watch(sim);
@@ -114,7 +115,7 @@ export async function runWatched(
   } catch (error) {
     failure = error instanceof Error ? error : new Error(String(error));
   }
-  const result = {
+  return {
     seed,
     failure: sim.failure ?? failure,
     digest: sim.digest,
@@ -126,8 +127,6 @@ export async function runWatched(
     counts,
     story: sim.kernel.trace.lines(),
   };
-  sim.close();
-  return result;
 }
 
 /** The plan in the options; null if the plan has to be drawn. */
@@ -152,7 +151,9 @@ async function run(sim: Simulation, nemesis: Nemesis, begin: () => void, duratio
       return nemesis.isIntact;
     },
   };
+  const began = sim.now;
   const counts = await sim.run(() => options.scenario(sim, control));
+  if (sim.now === began) warnOnce('a scenario ended before any simulated time had passed; await sim.advance(duration)');
   nemesis.end();
   await finale(sim);
   return counts instanceof Map ? (counts as ReadonlyMap<string, number>) : new Map<string, number>();

@@ -11,6 +11,9 @@ export interface AsyncStorage {
 
 interface AsyncHooks {
   readonly AsyncLocalStorage: { new (): AsyncStorage; snapshot(): (callback: () => void) => void };
+  readonly AsyncResource: abstract new (type: string) => object;
+  /** The types of Node's own native resources. */
+  readonly asyncWrapProviders: object;
   createHook(callbacks: {
     init?(id: number, type: string, trigger: number, resource: object): void;
     before?(id: number): void;
@@ -25,6 +28,8 @@ export interface Builtins {
   readonly net: { readonly Socket: { readonly prototype: object } };
   readonly perfHooks: { readonly performance: object };
   readonly process: NodeJS.Process;
+  /** The object on which Node.js emits events. Under Jest, `process` is a copy of it. */
+  readonly mainProcess: object;
 }
 
 const host = globalThis as { readonly process?: NodeJS.Process };
@@ -39,5 +44,6 @@ export function loadBuiltins(): Builtins | null {
     net: host.process.getBuiltinModule('node:net'),
     perfHooks: host.process.getBuiltinModule('node:perf_hooks'),
     process: host.process,
+    mainProcess: host.process.getBuiltinModule('node:vm').runInThisContext('process'),
   };
 }

@@ -31,9 +31,9 @@ export class Patches {
     key: string,
     call: (original: () => unknown, args: unknown[], self: unknown) => unknown,
   ): void {
-    const handler: ProxyHandler<AnyFunction> = {
-      apply: (target, self, args) => call(() => Reflect.apply(target, self, args), args, self),
-    };
+    const interceptedCall = (target: AnyFunction, self: unknown, args: unknown[]): unknown =>
+      call(() => Reflect.apply(target, self, args), args, self);
+    const handler = { apply: interceptedCall };
     if (typeof Reflect.get(owner, key) === 'function') this.replace(owner, key, (method) => new Proxy(method, handler));
   }
 

@@ -1,9 +1,11 @@
+import { ZabError } from '../../model/errors.ts';
 import type { Clock } from '../../seams/clock.ts';
+import { asError } from '../../util/assert.ts';
 import { Violation } from '../probes/probe.ts';
 import type { Chance } from '../time/chance.ts';
 import type { Machine } from '../time/machine.ts';
 import { whoIs } from '../time/trace.ts';
-import { warnOnce } from './real-waits.ts';
+import { warnOnce } from '../warn-once.ts';
 import { AdoptedTimers, type HostImmediate, type HostTimeout, type InContext } from './timers.ts';
 
 /**
@@ -65,6 +67,27 @@ export class Scope {
     warnOnce(`a simulated process sets a real timer, which will not fire. ${USE_THE_OPTION}`, site);
     const what = `waits for a real timer of ${timeout._idleTimeout} ms (setTimeout or similar). ${USE_THE_OPTION}`;
     this.#timers.adopt(timeout, (_, hasRef) => hasRef && this.#fail('RealTimer', what, site));
+  }
+
+  reportFakeTimer(site: string): void {
+    warnOnce(
+      "a simulation sets a test runner's fake timer, which does not follow simulated time. Turn them off.",
+      site,
+    );
+  }
+
+  /** Only a warning, because an addon can also create a resource for a synchronous callback. */
+  reportAddon(site: string): void {
+    warnOnce('a simulation starts asynchronous work in a native addon, which does not follow simulated time.', site);
+  }
+
+  /** As for a program that throws, an error that only says that the node has stopped is no failure. */
+  reportRejection(reason: unknown): void {
+    const { id, kernel } = this.#machine;
+    const cause = asError(reason);
+    if (this.#hasEnded || (cause instanceof ZabError && cause.code === 'NODE_STOPPED')) return;
+    const what = `an unhandled rejection would have crashed the process: ${cause.stack}`;
+    kernel.fail(new Error(`${whoIs(id)}: ${what}`, { cause }));
   }
 
   reportIo(name: string, site: string): void {

@@ -2,7 +2,7 @@ import { ZabError } from '../../model/errors.ts';
 import type { Chance } from '../time/chance.ts';
 import type { Kernel } from '../time/kernel.ts';
 import type { Machine } from '../time/machine.ts';
-import { warnOnce } from './real-waits.ts';
+import { warnOnce } from '../warn-once.ts';
 import { Scope, type ScopeKind } from './scope.ts';
 import { sharedTracker } from './tracker.ts';
 
@@ -22,19 +22,20 @@ export class Scopes {
   readonly #user = {};
   #state: 'idle' | 'tracking' | 'closed' = 'idle';
 
-  constructor(kernel: Kernel, chance: Chance, simulatesGlobals: unknown) {
+  constructor(kernel: Kernel, chance: Chance, simulatesGlobals: boolean) {
     const refuse = (why: string): never => {
       throw new ZabError('BAD_OPTIONS', `option simulateGlobals: ${why}`);
     };
     const tracker = this.#tracker;
-    if (typeof simulatesGlobals !== 'boolean') refuse(`must be true or false, not ${String(simulatesGlobals)}`);
     if (simulatesGlobals && tracker === null) refuse(`requires ${NEEDS}`);
     if (simulatesGlobals && tracker?.hasFakeTimers())
       refuse("the test runner's fake timers would get the timers of the simulated processes; turn them off");
     this.#kernel = kernel;
     this.#chance = chance;
-    this.#simulatesGlobals = simulatesGlobals === true;
+    this.#simulatesGlobals = simulatesGlobals;
     if (tracker !== null) kernel.outside = (fn) => tracker.run(undefined, fn);
+    // From now on, a module that stores `Date.now` in a variable gets the replacement.
+    if (simulatesGlobals) this.#track();
   }
 
   /** Runs the code that starts a server's process. A custom transport or storage can use the simulated globals too. */
@@ -59,15 +60,17 @@ export class Scopes {
     this.#tracker?.release(this.#user);
   }
 
+  #track(): void {
+    this.#state = 'tracking';
+    this.#tracker?.acquire(this.#user, this.#simulatesGlobals);
+    abandoned.register(this, this.#user);
+  }
+
   #run<T>(kind: ScopeKind, machine: Machine, fn: () => T): T {
     const tracker = this.#tracker;
-    if (tracker === null) warnOnce(`the simulator reports real timers and real I/O only on ${NEEDS}`, '');
+    if (tracker === null) warnOnce(`the simulator reports real timers and real I/O only on ${NEEDS}`);
     if (tracker === null || this.#state === 'closed') return fn();
-    if (this.#state === 'idle') {
-      this.#state = 'tracking';
-      tracker.acquire(this.#user, this.#simulatesGlobals);
-      abandoned.register(this, this.#user);
-    }
+    if (this.#state === 'idle') this.#track();
     let scope = this.#scopes.get(machine);
     if (scope === undefined) {
       const made = new Scope(kind, machine, this.#chance.fork(`${machine.id} ${machine.life}`));

@@ -23,6 +23,9 @@ export interface HostImmediate {
 /** The longest delay of a Node.js timer, ms. */
 const NEVER = 2 ** 31 - 1;
 
+/** The duration of a turn of the event loop, ms. Without one, a loop that polls with `setImmediate` would stop time. */
+const TURN = 0.1;
+
 /** The immediates that have left Node's queue and wait for their process. `clearImmediate` must remove them. */
 export const waitingImmediates = new WeakSet<object>();
 
@@ -86,7 +89,7 @@ export class AdoptedTimers {
     const { _onImmediate: callback, _argv: args = [] } = immediate;
     const parked = (): void => void waitingImmediates.add(immediate);
     immediate._onImmediate = parked;
-    this.#clock.defer(() => {
+    this.#clock.setTimer(TURN, () => {
       if (immediate._onImmediate === parked || waitingImmediates.has(immediate))
         inContext(() => Reflect.apply(callback!, immediate, args));
     });

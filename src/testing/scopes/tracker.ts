@@ -3,7 +3,7 @@ import { afterTurn } from '../../util/host-timers.ts';
 import { type AsyncHook, type AsyncStorage, type Builtins, loadBuiltins } from './builtins.ts';
 import { patchGlobals } from './globals.ts';
 import { Patches } from './patches.ts';
-import { callSite, isJob, REAL_IO } from './real-waits.ts';
+import { callSite, hasCallback, isJob, REAL_IO } from './real-waits.ts';
 import type { Scope } from './scope.ts';
 import type { HostImmediate, HostTimeout } from './timers.ts';
 
@@ -24,6 +24,8 @@ export class Tracker {
   readonly #users = new Set<object>();
   #hasPatchedGlobals = false;
   #isTracking = false;
+  /** How many timers of Node.js were created in scopes. */
+  #timeouts = 0;
 
   constructor(builtins: Builtins) {
     const { AsyncLocalStorage, createHook } = builtins.asyncHooks;
@@ -53,6 +55,8 @@ export class Tracker {
     // A test runner captures the output with timers and I/O of its own.
     for (const name of CONSOLE_METHODS) this.#patches.intercept(console, name, (call) => this.run(undefined, call));
     this.#patches.intercept(this.#builtins.net.Socket.prototype, 'write', this.#writeToSocket);
+    this.#patches.intercept(this.#builtins.mainProcess, 'emit', this.#emitOnProcess);
+    for (const name of ['setTimeout', 'setInterval']) this.#patches.intercept(globalThis, name, this.#setTimer);
     if (!simulatesGlobals) return;
     this.#hasPatchedGlobals = true;
     patchGlobals(this.#patches, this.#builtins, () => {
@@ -99,6 +103,7 @@ export class Tracker {
     if (scope === undefined) return;
     const { AsyncLocalStorage } = this.#builtins.asyncHooks;
     const io = REAL_IO.get(type);
+    if (type === 'Timeout') this.#timeouts++;
     if (scope.kind === 'simulated' && type === 'Timeout') {
       scope.simulateTimer(resource as HostTimeout, AsyncLocalStorage.snapshot());
     } else if (scope.kind === 'simulated' && type === 'Immediate') {
@@ -110,10 +115,44 @@ export class Tracker {
       const site = callSite(this.#created);
       this.run(undefined, () => scope.reportIo(io, site));
     } else if (isJob(type)) {
+      this.#watchJob(scope, id, resource, callSite(this.#created));
+    } else if (this.#isOfAddon(type, resource)) {
       const site = callSite(this.#created);
-      this.#jobs.set(id, () => this.run(undefined, () => scope.reportIo('a job in the thread pool', site)));
-      this.#callbacks.enable();
+      this.run(undefined, () => scope.reportAddon(site));
     }
+  };
+
+  #isOfAddon(type: string, resource: object): boolean {
+    const { AsyncResource, asyncWrapProviders } = this.#builtins.asyncHooks;
+    const isOfNode = type === 'TickObject' || type === 'Immediate' || type in asyncWrapProviders;
+    return !isOfNode && !(resource instanceof AsyncResource);
+  }
+
+  /** A job can outlast the run, so it is reported as early as possible. A stream starts its job later. */
+  #watchJob(scope: Scope, id: number, job: object, site: string): void {
+    const report = (): void => this.run(undefined, () => scope.reportIo('a job in the thread pool', site));
+    void Promise.resolve().then(() => hasCallback(job) && report());
+    this.#jobs.set(id, report);
+    this.#callbacks.enable();
+  }
+
+  /** A test runner's fake timer creates no resource. */
+  readonly #setTimer = (set: () => unknown): unknown => {
+    const [scope, before] = [this.#current(), this.#timeouts];
+    const timer = set();
+    if (scope !== undefined && this.#timeouts === before) {
+      const site = callSite(this.#setTimer);
+      this.run(undefined, () => scope.reportFakeTimer(site));
+    }
+    return timer;
+  };
+
+  /** Node.js emits an unhandled rejection in the async context of its promise. */
+  readonly #emitOnProcess = (emit: () => unknown, [event, reason]: unknown[]): unknown => {
+    const scope = event === 'unhandledRejection' ? this.#current() : undefined;
+    if (scope === undefined || scope.kind === 'scenario') return emit();
+    this.run(undefined, () => scope.reportRejection(reason));
+    return true;
   };
 
   /** A write to a connection that was opened outside the scope, such as a database pool's, creates no resource. */

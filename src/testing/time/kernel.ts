@@ -177,9 +177,11 @@ export class Kernel {
           end(() => reject(error));
         }
       };
-      const timeout = this.after(ms, null, 'timeout', () =>
-        end(() => reject(new Error(`not within ${ms} simulated ms: ${what()}`))),
-      );
+      const timeout = this.after(ms, null, 'timeout', () => {
+        // The microtasks of the previous event can have fulfilled the condition.
+        check();
+        end(() => reject(new Error(`not within ${ms} simulated ms: ${what()}`)));
+      });
       this.#conditions.add(check);
       check();
     });

@@ -1,0 +1,11 @@
+import { emitHostWarning } from '../util/host-warning.ts';
+
+const warned = new Set<string>();
+
+/** Warns once for each message and line of code, however many seeds run it. `site` is a list of stack frames. */
+export function warnOnce(message: string, site = ''): void {
+  const key = `${message}${site.split('\n', 1)}`;
+  if (warned.has(key)) return;
+  warned.add(key);
+  emitHostWarning(`${message}\n${site}`.trimEnd());
+}
