@@ -168,6 +168,19 @@ test('random numbers follow the seed, and differ between processes and restarts'
   expect(drawn[1]).toMatch(/^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
 });
 
+test('a test runner that formats a stack trace draws no random number of the process', () => {
+  const { prepareStackTrace } = Error;
+  Error.prepareStackTrace = () => String(Math.random());
+  const drawn = [];
+  for (const before of [() => {}, () => new Error().stack]) {
+    const { sim, client } = bed();
+    client.spawn(() => drawn.push([before(), Math.random()][1]));
+    sim.close();
+  }
+  Error.prepareStackTrace = prepareStackTrace;
+  expect(drawn[1]).toBe(drawn[0]);
+});
+
 test("a listener runs in its server's process", async () => {
   const { sim } = bed();
   await sim.start();

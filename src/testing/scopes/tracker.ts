@@ -52,8 +52,10 @@ export class Tracker {
     this.#isTracking = true;
     this.#creations.enable();
     simulatedHost.current = this.#current;
-    // A test runner captures the output with timers and I/O of its own.
-    for (const name of CONSOLE_METHODS) this.#patches.intercept(console, name, (call) => this.run(undefined, call));
+    // A test runner captures the output with timers and I/O of its own, and sorts a source map with Math.random.
+    const outside = (call: () => unknown): unknown => this.run(undefined, call);
+    for (const name of CONSOLE_METHODS) this.#patches.intercept(console, name, outside);
+    this.#patches.intercept(Error, 'prepareStackTrace', outside);
     this.#patches.intercept(this.#builtins.net.Socket.prototype, 'write', this.#writeToSocket);
     this.#patches.intercept(this.#builtins.mainProcess, 'emit', this.#emitOnProcess);
     for (const name of ['setTimeout', 'setInterval']) this.#patches.intercept(globalThis, name, this.#setTimer);
