@@ -96,9 +96,13 @@ async function oneMore(ensemble: MixedEnsemble): Promise<{ fifth: Member; line: 
 test('replicas go along when the ensemble gets other members, vote by them, and follow without a vote when they are none any more', async () => {
   ensemble = await MixedEnsemble.make({ servers: 'aoaO', apache: { config: { reconfigEnabled: 'true' } } });
   const { ledger } = ensemble;
-  await ensemble.startAll();
-  await ensemble.startClients();
   const [first, second, third, observer] = ensemble.members;
+  // Only Apache's servers have reconfigEnabled here, so one of them must lead: ours would refuse the new server.
+  await Promise.all([first.start(), third.start()]);
+  await ensemble.settled([first, third]);
+  await Promise.all([second.start(), observer.start()]);
+  expect(await ensemble.settled()).toBe(third);
+  await ensemble.startClients();
   const reconfig = (what: string) => python('reconfig.py', String(first.clientPort), SUPER, what);
   const knowsVoters = (member: Member, n: number) =>
     eventually(
