@@ -74,6 +74,14 @@ test('our server starts from the files that Apache’s has left: its zoo.cfg, wh
   ledger.verify(tree);
 });
 
+/** Returns the leader. Started together, two servers could elect one before the last JVM is running. */
+async function startApachesFirst(ensemble: MixedEnsemble): Promise<Member> {
+  await Promise.all(ensemble.apaches.map((member) => member.start()));
+  await ensemble.settled(ensemble.apaches);
+  await Promise.all(ensemble.ours.map((member) => member.start()));
+  return ensemble.settled();
+}
+
 /** Another of our voters beside those of the ensemble, and its line in a configuration. */
 async function oneMore(ensemble: MixedEnsemble): Promise<{ fifth: Member; line: string }> {
   const [quorumPort, electionPort, clientPort] = await freePorts(3);
@@ -98,10 +106,7 @@ test('replicas go along when the ensemble gets other members, vote by them, and 
   const { ledger } = ensemble;
   const [first, second, third, observer] = ensemble.members;
   // Only Apache's servers have reconfigEnabled here, so one of them must lead: ours would refuse the new server.
-  await Promise.all([first.start(), third.start()]);
-  await ensemble.settled([first, third]);
-  await Promise.all([second.start(), observer.start()]);
-  expect(await ensemble.settled()).toBe(third);
+  expect(await startApachesFirst(ensemble)).toBe(third);
   await ensemble.startClients();
   const reconfig = (what: string) => python('reconfig.py', String(first.clientPort), SUPER, what);
   const knowsVoters = (member: Member, n: number) =>
@@ -170,11 +175,7 @@ test('replicas go along when the ensemble gets other members, vote by them, and 
 test('a replica that the old leader names leads at once, and the others go straight to it', async () => {
   ensemble = await MixedEnsemble.make({ servers: 'oaa', apache: { config: { reconfigEnabled: 'true' } } });
   const [first, second, third] = ensemble.members;
-  // Started together, the first two could elect a leader before the third has its JVM running.
-  await Promise.all([second.start(), third.start()]);
-  await ensemble.settled([second, third]);
-  await first.start();
-  expect(await ensemble.settled()).toBe(third);
+  expect(await startApachesFirst(ensemble)).toBe(third);
   const elections = () => second.log().match(/New election/g)?.length;
   const before = elections();
   // The answer is often lost with the leader.
