@@ -48,16 +48,13 @@ test.runIf(has('openssl')).for([false, true])('port 0 selects free ports, with t
   expect(node.ports).toEqual({});
 });
 
+const nodeOn = (sockets: Sockets) =>
+  createEnsembleNode({ ...single, storage: memoryStorage(), sockets, clientHost: host, clientPort: 0 });
+
 test('the start waits for the number of a port that opens late', async () => {
   const real = nodeSockets();
   const sockets: Sockets = { ...real, listen: (...args) => void setTimeout(() => real.listen(...args), 100) };
-  await using node = createEnsembleNode({
-    ...single,
-    storage: memoryStorage(),
-    sockets,
-    clientHost: host,
-    clientPort: 0,
-  });
+  await using node = nodeOn(sockets);
   await node.start();
   expect(node.ports.client).toBeGreaterThan(0);
 });
@@ -66,13 +63,7 @@ test('the start fails if custom sockets do not report the port', async () => {
   const listener = { close: (done: () => void) => void setImmediate(done) };
   const listen: Sockets['listen'] = (_host, _port, _accept, done) => void setImmediate(done, null, listener);
   const sockets = { ...nodeSockets(), listen };
-  await using node = createEnsembleNode({
-    ...single,
-    storage: memoryStorage(),
-    sockets,
-    clientHost: host,
-    clientPort: 0,
-  });
+  await using node = nodeOn(sockets);
   await expect(node.start()).rejects.toMatchObject({
     code: 'PORT_UNAVAILABLE',
     message: expect.stringContaining('does not report the port'),
