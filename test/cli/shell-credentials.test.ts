@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { credentialsOf } from '../../src/cli/shell/sasl-options.ts';
+import { credentialsOf } from '../../src/cli/connection/sasl-options.ts';
 import { startServer, stopServers } from '../admin/http.ts';
 import { run } from './server-process.ts';
 

@@ -2,10 +2,9 @@ import { createInterface, type Interface } from 'node:readline';
 import { parseArgs } from 'node:util';
 import { type ConnectOptions, connect, type Session, TlsError, type WatchEvent, ZabError } from '../../index.ts';
 import { printableLines } from '../../util/printable.ts';
+import { CONNECTION_OPTIONS, CONNECTION_USAGE, connectOptionsOf } from '../connection/options.ts';
 import { COMMANDS, type CommandResult, type ShellContext } from './commands.ts';
-import { credentialsOf } from './sasl-options.ts';
 import { errorText, jsonText } from './text.ts';
-import { TLS_OPTIONS, tlsOf } from './tls-options.ts';
 import { Arguments, UsageError, wordsOf } from './words.ts';
 
 const USAGE = `Usage: zab-ensemble shell [host:port,...[/chroot]] [options] [command ...]
@@ -14,22 +13,7 @@ A ZooKeeper client like zkCli.sh. Given a command, it runs it and exits; otherwi
 command per line. Without an address it connects to localhost:2181. "help" lists the commands.
 
   --json              print results and errors as JSON, one line each
-  --timeout MS        the session timeout (default 30000)
-  --read-only         accept a server without a quorum
-  --auth SCHEME:DATA  an identity, such as digest:user:password or sasl:user:password; can be
-                      given more than once
-  --jaas FILE         authenticate with SASL, using the section Client of this JAAS file
-
-TLS options (files are PEM, PKCS12 or JKS):
-  --tls               connect over TLS; implied by the options below
-  --ca FILE           the CAs to trust (default: the public CAs)
-  --cert FILE         a client certificate, for mutual TLS
-  --key FILE          its private key, if that is in a separate file
-  --passphrase-file FILE
-                      a file with the password of these files
-  --servername NAME   the name to expect in the server certificate (default: the host name)
-  --insecure          accept any certificate, which allows man-in-the-middle attacks
-
+${CONNECTION_USAGE}
 Exit codes: 0 success, 1 the last command failed, 2 invalid command line, 127 unknown command.
 `;
 
@@ -86,12 +70,8 @@ interface ShellArguments {
 
 const OPTIONS = {
   json: { type: 'boolean', default: false },
-  timeout: { type: 'string', default: '30000' },
-  'read-only': { type: 'boolean', default: false },
-  auth: { type: 'string', multiple: true, default: [] as string[] },
-  jaas: { type: 'string' },
   help: { type: 'boolean', short: 'h', default: false },
-  ...TLS_OPTIONS,
+  ...CONNECTION_OPTIONS,
 } as const;
 
 const isCommand = (word: string): boolean => Object.hasOwn(COMMANDS, word) || Object.hasOwn(BUILTINS, word);
@@ -111,18 +91,9 @@ function parseShellArguments(given: readonly string[]): ShellArguments {
     hasAddress = true;
   }
   const { values, positionals } = parseArgs({ args: given.slice(0, at), allowPositionals: true, options: OPTIONS });
-  const timeout = Number(values.timeout);
-  if (!Number.isSafeInteger(timeout) || timeout <= 0)
-    throw new Error(`--timeout must be a positive integer (ms), not ${values.timeout}`);
   return {
     servers: positionals[0] ?? 'localhost:2181',
-    options: {
-      timeout,
-      ...credentialsOf(values.auth, values.jaas),
-      readOnly: values['read-only'],
-      openTimeout: timeout,
-      tls: tlsOf(values),
-    },
+    options: connectOptionsOf(values),
     isJson: values.json,
     isHelp: values.help,
     command: given.slice(at),

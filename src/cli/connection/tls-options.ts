@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import type { TlsClientOptions } from '../../index.ts';
 import { readKeyStore, readTrustStore } from '../../tls/key-store.ts';
 
-/** The options of the shell for TLS. */
+/** The command-line options for TLS. */
 export const TLS_OPTIONS = {
   tls: { type: 'boolean', default: false },
   ca: { type: 'string' },

@@ -1,0 +1,52 @@
+import type { ConnectOptions } from '../../index.ts';
+import { credentialsOf } from './sasl-options.ts';
+import { TLS_OPTIONS, type TlsValues, tlsOf } from './tls-options.ts';
+
+/** The options of every command that connects to an ensemble. */
+export const CONNECTION_OPTIONS = {
+  timeout: { type: 'string', default: '30000' },
+  'read-only': { type: 'boolean', default: false },
+  auth: { type: 'string', multiple: true, default: [] as string[] },
+  jaas: { type: 'string' },
+  ...TLS_OPTIONS,
+} as const;
+
+/** The values of {@link CONNECTION_OPTIONS}. */
+export interface ConnectionValues extends TlsValues {
+  readonly timeout: string;
+  readonly 'read-only': boolean;
+  readonly auth: readonly string[];
+  readonly jaas?: string;
+}
+
+/** The part of a help text that describes {@link CONNECTION_OPTIONS}. */
+export const CONNECTION_USAGE = `  --timeout MS        the session timeout (default 30000)
+  --read-only         accept a server without a quorum
+  --auth SCHEME:DATA  an identity, such as digest:user:password or sasl:user:password; can be
+                      given more than once
+  --jaas FILE         authenticate with SASL, using the section Client of this JAAS file
+
+TLS options (files are PEM, PKCS12 or JKS):
+  --tls               connect over TLS; implied by the options below
+  --ca FILE           the CAs to trust (default: the public CAs)
+  --cert FILE         a client certificate, for mutual TLS
+  --key FILE          its private key, if that is in a separate file
+  --passphrase-file FILE
+                      a file with the password of these files
+  --servername NAME   the name to expect in the server certificate (default: the host name)
+  --insecure          accept any certificate, which allows man-in-the-middle attacks
+`;
+
+/** Throws an error that names the option if a value or a file is unusable. */
+export function connectOptionsOf(values: ConnectionValues): ConnectOptions {
+  const timeout = Number(values.timeout);
+  if (!Number.isSafeInteger(timeout) || timeout <= 0)
+    throw new Error(`--timeout must be a positive integer (ms), not ${values.timeout}`);
+  return {
+    timeout,
+    ...credentialsOf(values.auth, values.jaas),
+    readOnly: values['read-only'],
+    openTimeout: timeout,
+    tls: tlsOf(values),
+  };
+}
