@@ -1,7 +1,8 @@
 import Long from 'long';
+import type { CreateOptions } from '../api/operations.ts';
 import type { SnapshotSink } from '../model/records.ts';
 import { compareZxid, formatZxid, type LongInput, maxZxid, ZXID_NONE, zxidEquals } from '../model/zxid.ts';
-import { badArgument, checkedLong, show } from '../session/arguments.ts';
+import { badArgument, checkedLong, checkedPath, show } from '../session/arguments.ts';
 import { TreeView } from '../session/local-tree.ts';
 import { corrupt } from '../storage/checksums.ts';
 import { DiskError } from '../storage/disk.ts';
@@ -9,7 +10,8 @@ import type { SnapshotFile } from '../storage/layout.ts';
 import { firstRecord, replay } from '../storage/log-files.ts';
 import { loadSnapshot } from '../storage/snapshots.ts';
 import { Cancelled, type Steps } from '../storage/steps.ts';
-import { CONFIG_PATH } from '../tree/paths.ts';
+import { modeOf } from '../tree/create-mode.ts';
+import { CONFIG_PATH, inner } from '../tree/paths.ts';
 import { ZnodeTree } from '../tree/tree.ts';
 import { TreeLoader } from '../tree/tree-loader.ts';
 import { SnapshotError } from '../wire/snapshot.ts';
@@ -29,10 +31,22 @@ export class PastTree extends TreeView {
    * the requested one.
    */
   readonly damage: string | undefined;
+  readonly #tree: ZnodeTree;
 
   constructor(tree: ZnodeTree, damage: string | undefined) {
     super({ tree });
     this.damage = damage;
+    this.#tree = tree;
+  }
+
+  /**
+   * Returns the `mode` and `ttl` with which a znode was created, or undefined if it does not exist. The mode is never a
+   * sequential one, because that is not stored.
+   */
+  getMode(path: string): Pick<CreateOptions, 'mode' | 'ttl'> | undefined {
+    const { table } = this.#tree;
+    const slot = table.find(inner(checkedPath(path)));
+    return slot === 0 ? undefined : modeOf(table, slot);
   }
 }
 

@@ -3,9 +3,11 @@ import { Err, Op, Perms } from '../model/codes.ts';
 import type { Id } from '../model/records.ts';
 import type { Access } from '../session/access.ts';
 import { namesOf } from '../session/authentication.ts';
+import { MODE_PATH, modeOf } from '../tree/create-mode.ts';
 import { inner } from '../tree/paths.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
 import type { WatchTable } from '../tree/watches.ts';
+import { octetsFromText } from '../util/bytes.ts';
 import {
   type MultiReadResult,
   writeAclAndStat,
@@ -105,7 +107,7 @@ export class Reads<W extends ReadingSession> {
       writeStat(w, tree.stat(slot));
       return Err.ok;
     }
-    if (slot === 0) return Err.noNode;
+    if (slot === 0) return op === Op.getData && path.startsWith(MODE_PATH) ? this.#getMode(path, auth, w) : Err.noNode;
     if (!this.#access.permitsSlot(slot, Perms.READ, auth)) return Err.noAuth;
     if (op === Op.getData) {
       if (watch) this.#watches.addData(path, reader);
@@ -116,6 +118,15 @@ export class Reads<W extends ReadingSession> {
     const stat = tree.stat(slot);
     this.#listingsOf(tree).write(w, slot, stat);
     if (op === Op.getChildren2) writeStat(w, stat);
+    return Err.ok;
+  }
+
+  #getMode(path: string, auth: readonly Id[], w: JuteWriter): number {
+    const tree = this.#tree();
+    const slot = tree.table.find(path.slice(MODE_PATH.length));
+    if (slot === 0) return Err.noNode;
+    if (!this.#access.permitsSlot(slot, Perms.READ, auth)) return Err.noAuth;
+    writeDataAndStat(w, octetsFromText(JSON.stringify(modeOf(tree.table, slot))), tree.stat(slot));
     return Err.ok;
   }
 
