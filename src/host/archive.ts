@@ -13,11 +13,15 @@ import { restore as portableRestore } from '../archive/restore.ts';
 import { systemClock } from '../seams/system-clock.ts';
 import { nodeFileSystem } from './disk/file-system.ts';
 import { nodeGunzip } from './disk/gunzip.ts';
+import { meteredFileSystem } from './disk/metered-file-system.ts';
 
 /* The functions of archive/, bound to the file system, gzip and clock of Node.js. */
 
 /** Options of {@link openAt}. */
-export interface ArchiveOptions extends Omit<PortableArchiveOptions, HostParts> {}
+export interface ArchiveOptions extends Omit<PortableArchiveOptions, HostParts> {
+  /** Called as the work proceeds, with the numbers of bytes that were read and written so far. */
+  readonly onProgress?: (read: number, written: number) => void;
+}
 
 /**
  * Reads a data directory at a point in time: after the transaction `zxid`, or at `time`, which means before the first
@@ -27,11 +31,11 @@ export interface ArchiveOptions extends Omit<PortableArchiveOptions, HostParts> 
  * Rejects with BAD_ARGUMENTS if the moment precedes the oldest files, or if `dataDir` is not a data directory.
  */
 export function openAt(dataDir: string, moment: Moment, options: ArchiveOptions = {}): Promise<PastTree> {
-  return portableOpenAt(dataDir, moment, { ...options, ...hostParts() });
+  return portableOpenAt(dataDir, moment, { ...options, ...hostParts(options) });
 }
 
 /** Options of {@link history}. */
-export interface HistoryOptions extends Omit<PortableHistoryOptions, HostParts> {}
+export interface HistoryOptions extends Omit<PortableHistoryOptions, HostParts>, ArchiveOptions {}
 
 /**
  * Yields every change of a znode since the oldest log in a data directory, in order. The files are only read, so a
@@ -45,11 +49,11 @@ export function history(
   path: string,
   options: HistoryOptions = {},
 ): AsyncGenerator<ZnodeChange, void, undefined> {
-  return portableHistory(dataDir, path, { ...options, ...hostParts() });
+  return portableHistory(dataDir, path, { ...options, ...hostParts(options) });
 }
 
 /** Options of {@link backup}. */
-export interface BackupOptions extends Omit<PortableBackupOptions, HostParts> {}
+export interface BackupOptions extends Omit<PortableBackupOptions, HostParts>, ArchiveOptions {}
 
 /**
  * Writes the state in a data directory to `snapshot.<zxid>` in the directory `target`, and verifies the file by reading
@@ -59,7 +63,7 @@ export interface BackupOptions extends Omit<PortableBackupOptions, HostParts> {}
  * Rejects with BAD_ARGUMENTS if `dataDir` is not a data directory, and with a DataError if data is corrupt or missing.
  */
 export function backup(dataDir: string, target: string, options: BackupOptions = {}): Promise<Backup> {
-  return portableBackup(dataDir, withSlashes(target), { ...options, ...hostParts() });
+  return portableBackup(dataDir, withSlashes(target), { ...options, ...hostParts(options) });
 }
 
 /**
@@ -72,7 +76,7 @@ export function backup(dataDir: string, target: string, options: BackupOptions =
  * the process, if the directory is in use.
  */
 export function restore(source: string, dataDir: string, options: ArchiveOptions = {}): Promise<Backup> {
-  return portableRestore(withSlashes(source), dataDir, { ...options, ...hostParts() });
+  return portableRestore(withSlashes(source), dataDir, { ...options, ...hostParts(options) });
 }
 
 /** For a path that archive/ splits into directory and name, which it does at `/`. Invalid values pass unchanged. */
@@ -85,8 +89,8 @@ const withSlashes = (path: string): string =>
  * @internal
  */
 type HostParts = 'fs' | 'gunzip' | 'clock';
-const hostParts = (): Pick<PortableArchiveOptions, HostParts> => ({
-  fs: nodeFileSystem(),
+const hostParts = ({ onProgress }: ArchiveOptions = {}): Pick<PortableArchiveOptions, HostParts> => ({
+  fs: onProgress === undefined ? nodeFileSystem() : meteredFileSystem(nodeFileSystem(), onProgress),
   gunzip: nodeGunzip,
   clock: systemClock(),
 });
