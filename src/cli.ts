@@ -1,12 +1,15 @@
 #!/usr/bin/env node
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { check } from './cli/check.ts';
 import { ConfigurationError, configureServer } from './cli/configured-server.ts';
-import type { FileCommand } from './cli/files/command.ts';
 import { members } from './cli/members.ts';
 import { serve } from './cli/serve.ts';
 import { EXIT, parseServerCommand, type ServerCommand, USAGE } from './cli/server-command.ts';
 import { processLogger } from './cli/server-log.ts';
+import { failOnLostOutput } from './cli/standard-output.ts';
+import type { Subcommand } from './cli/subcommand.ts';
+import { suggestion } from './util/closest.ts';
+import { printable } from './util/printable.ts';
 
 /*
  * The `zab-ensemble` command. It and the modules in cli/ import the library through index.ts, which the build keeps
@@ -16,14 +19,37 @@ import { processLogger } from './cli/server-log.ts';
 /** Subcommands that parse their own arguments and resolve to the exit code. Each is loaded on demand. */
 const SUBCOMMANDS: Readonly<Record<string, (args: readonly string[]) => Promise<number>>> = {
   shell: async (args) => (await import('./cli/shell/shell.ts')).runShell(args, version()),
-  history: async (args) => runOnFiles((await import('./cli/files/history.ts')).historyCommand, args),
-  show: async (args) => runOnFiles((await import('./cli/files/show.ts')).showCommand, args),
-  backup: async (args) => runOnFiles((await import('./cli/files/backup.ts')).backupCommand, args),
-  restore: async (args) => runOnFiles((await import('./cli/files/backup.ts')).restoreCommand, args),
+  export: async (args) => run((await import('./cli/subtree/commands.ts')).exportCommand, args),
+  import: async (args) => run((await import('./cli/subtree/commands.ts')).importCommand, args),
+  copy: async (args) => run((await import('./cli/subtree/commands.ts')).copyCommand, args),
+  history: async (args) => run((await import('./cli/files/history.ts')).historyCommand, args),
+  show: async (args) => run((await import('./cli/files/show.ts')).showCommand, args),
+  backup: async (args) => run((await import('./cli/files/backup.ts')).backupCommand, args),
+  restore: async (args) => run((await import('./cli/files/backup.ts')).restoreCommand, args),
+  help: ([topic]) => help(topic),
 };
 
-async function runOnFiles(command: FileCommand, args: readonly string[]): Promise<number> {
-  return (await import('./cli/files/command.ts')).runFileCommand(command, args);
+const COMMAND_NAMES = [...Object.keys(SUBCOMMANDS), 'members', 'version'];
+
+async function run(command: Subcommand, args: readonly string[]): Promise<number> {
+  return (await import('./cli/subcommand.ts')).runSubcommand(command, args);
+}
+
+async function help(topic = 'help'): Promise<number> {
+  if (topic !== 'help' && Object.hasOwn(SUBCOMMANDS, topic)) return SUBCOMMANDS[topic](['--help']);
+  if (!COMMAND_NAMES.includes(topic) && !topic.startsWith('-')) return misuse(unknownCommand(topic));
+  process.stdout.write(USAGE);
+  return EXIT.ok;
+}
+
+function unknownCommand(word: string): string {
+  const meant = suggestion(word, COMMAND_NAMES);
+  return `unknown command "${printable(word)}"${meant === undefined ? '' : `. Did you mean "${meant}"?`}`;
+}
+
+function misuse(message: string): number {
+  process.stderr.write(`zab-ensemble: ${message}\n\n${USAGE}`);
+  return EXIT.misconfigured;
 }
 
 function version(): string {
@@ -52,17 +78,37 @@ function reportFailure(error: unknown, command?: ServerCommand): number {
   return EXIT.failed;
 }
 
+/** Whether the arguments start a server from a file that has the name of a command, or no extension. */
+function namesFile([first, ...rest]: readonly string[]): boolean {
+  if (rest.length > 0 && !/^--(?:check|strict|log-|audit-log)/.test(rest[0])) return false;
+  return statSync(first, { throwIfNoEntry: false })?.isFile() ?? false;
+}
+
+/** Runs the command that the first argument names. Returns undefined if that is an option or a configuration file. */
+function runNamedCommand(args: readonly string[]): Promise<number> | number | undefined {
+  const [word = '', ...rest] = args;
+  if (!/^[A-Za-z]{1,40}$/.test(word) || word === 'members' || namesFile(args)) return undefined;
+  if (Object.hasOwn(SUBCOMMANDS, word)) {
+    failOnLostOutput();
+    return SUBCOMMANDS[word](rest);
+  }
+  if (word === 'version') return main(['--version']);
+  // Any other single word is reported as a missing file.
+  return rest.length > 0 || suggestion(word, COMMAND_NAMES) !== undefined ? misuse(unknownCommand(word)) : undefined;
+}
+
 async function main(args: readonly string[]): Promise<number> {
-  // A closed log pipe must not stop the server.
+  // A server keeps running if its log cannot be written.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
-  if (Object.hasOwn(SUBCOMMANDS, args[0] ?? '')) return SUBCOMMANDS[args[0]](args.slice(1));
+  const code = runNamedCommand(args);
+  if (code !== undefined) return code;
   let command: ReturnType<typeof parseServerCommand>;
   try {
     command = parseServerCommand(args);
   } catch (error) {
-    process.stderr.write(`zab-ensemble: ${(error as Error).message}\n\n${USAGE}`);
-    return EXIT.misconfigured;
+    return misuse((error as Error).message);
   }
+  if (typeof command !== 'object' || command.check || command.members !== undefined) failOnLostOutput();
   if (typeof command === 'object') return runServerCommand(command);
   process.stdout.write(command === 'help' ? USAGE : `${version()}\n`);
   return EXIT.ok;

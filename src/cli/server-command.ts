@@ -1,15 +1,19 @@
-import { parseArgs } from 'node:util';
 import type { LogLevel } from '../index.ts';
+import { parseOptions } from './parse-options.ts';
 
 /* The command line of the commands that take a ZooKeeper configuration file. */
 
 export const USAGE = `Usage: zab-ensemble [options] <zoo.cfg>
        zab-ensemble members <zoo.cfg> [<id>,<id>... [--force]]
        zab-ensemble shell [<host:port>,...] [<command>]
+       zab-ensemble export <host:port | dataDir> <path>
+       zab-ensemble import <file> <host:port> [<path>]
+       zab-ensemble copy <host:port | dataDir> <path> [<host:port>] [<path>]
        zab-ensemble history <dataDir> <path>
        zab-ensemble show <file>
        zab-ensemble backup <dataDir> <directory>
        zab-ensemble restore <backup> <dataDir>
+       zab-ensemble help [<command>]
 
 Runs a ZooKeeper server from a ZooKeeper configuration file until SIGTERM or SIGINT.
 
@@ -17,8 +21,8 @@ Runs a ZooKeeper server from a ZooKeeper configuration file until SIGTERM or SIG
 permanently, pass the ids of the surviving members to restart the ensemble with only those.
 Without --force it is a dry run that reports what would change and what data can be lost.
 
-"shell" is a client like zkCli.sh. "history", "show", "backup" and "restore" work on the files of
-a server. Each has its own --help.
+"shell" is a client like zkCli.sh. "export", "import" and "copy" move a subtree. "history", "show",
+"backup" and "restore" work on the files of a server. "help <command>" describes each.
 
   --check             report configuration errors, settings without effect, directories that this
                       user cannot write and corrupt or missing data, then exit
@@ -51,22 +55,20 @@ export interface ServerCommand {
   readonly isStrict?: boolean;
 }
 
+const OPTIONS = {
+  check: { type: 'boolean' },
+  strict: { type: 'boolean' },
+  force: { type: 'boolean', default: false },
+  'log-level': { type: 'string', default: 'info' },
+  'log-format': { type: 'string', default: 'text' },
+  'audit-log': { type: 'string' },
+  help: { type: 'boolean', short: 'h' },
+  version: { type: 'boolean', short: 'v' },
+} as const;
+
 /** Throws an error that describes what is wrong with the command line. */
 export function parseServerCommand(args: readonly string[]): ServerCommand | 'help' | 'version' {
-  const { values, positionals } = parseArgs({
-    args: [...args],
-    allowPositionals: true,
-    options: {
-      check: { type: 'boolean' },
-      strict: { type: 'boolean' },
-      force: { type: 'boolean', default: false },
-      'log-level': { type: 'string', default: 'info' },
-      'log-format': { type: 'string', default: 'text' },
-      'audit-log': { type: 'string' },
-      help: { type: 'boolean', short: 'h' },
-      version: { type: 'boolean', short: 'v' },
-    },
-  });
+  const { values, positionals } = parseOptions(args, OPTIONS);
   const common = {
     ...parseLogOptions(values['log-level'], values['log-format']),
     auditFile: values['audit-log'],

@@ -9,6 +9,14 @@ export function closest(word: string, names: readonly string[]): string {
   return names[costs.indexOf(Math.min(...costs))];
 }
 
+/** The name that `word` is probably a typo of, if any. */
+export function suggestion(word: string, names: readonly string[]): string | undefined {
+  const name = closest(word, names);
+  const [a, b] = [word.toLowerCase(), name.toLowerCase()];
+  const isPart = a.length > 2 && (b.startsWith(a) || b.endsWith(a));
+  return isPart || editDistance(a, b) <= Math.min(2, Math.floor(a.length / 2)) ? name : undefined;
+}
+
 /** The Levenshtein distance. */
 function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, j) => j);

@@ -5,6 +5,7 @@ import { afterAll, expect, test, vi } from 'vitest';
 import { freePorts, loopbackServers } from '../../examples/support/ports.ts';
 import { backup, compareZxid, connect, epochOf, restore, type Stat } from '../../src/index.ts';
 import { apacheServer, requirePackages } from './apache.ts';
+import { checkSubtreeCopy } from './subtrees.ts';
 
 /* A backup of a running server of ZooKeeper, with which an ensemble of ZooKeeper's servers begins. */
 
@@ -14,7 +15,7 @@ requirePackages('/usr/bin/java', 'zookeeper.jar');
 const folder = mkdtempSync(join(tmpdir(), 'zab-backup-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-test('ZooKeeper is backed up under load, and goes on from it as an ensemble', async () => {
+test('ZooKeeper is backed up under load, exchanges a subtree, and restarts from the backup as an ensemble', async () => {
   const [port, ...ports] = await freePorts(4);
   const old = apacheServer({ dir: join(folder, 'old'), clientPort: port });
   const acknowledged: { path: string; stat: Stat }[] = [];
@@ -30,6 +31,7 @@ test('ZooKeeper is backed up under load, and goes on from it as an ensemble', as
     isStopped = true;
     await writing;
     await session.close();
+    await checkSubtreeCopy(`127.0.0.1:${port}`, old.dataDir);
   } finally {
     await old.stop();
   }

@@ -1,7 +1,11 @@
 import { resolve } from 'node:path';
 import { type Backup, backup, formatZxid, restore } from '../../index.ts';
+import { MOMENT_USAGE, readMoment } from '../moments/moment.ts';
+import type { Output } from '../output.ts';
 import { jsonText } from '../shell/text.ts';
-import { EXIT, type FileCommand, findDirectories, type Output } from './command.ts';
+import { EXIT, type Subcommand } from '../subcommand.ts';
+import { findDirectories } from './directories.ts';
+import { progressOn } from './text.ts';
 
 const EXITS = 'Exit codes: 0 success, 1 failure (the reason is printed), 2 invalid command line or file.\n';
 
@@ -11,10 +15,10 @@ Writes the state of a server to snapshot.<zxid> in the directory, and verifies i
 The server can be running, and can be Apache ZooKeeper. Checksums and digests are verified too.
 Prints the file name, its last transaction and the digest of its znodes.
 
-  --to MOMENT  point-in-time backup: after a transaction, such as 0x500000123, or at a time, such as
-               2026-12-19T08:00Z
+  --to MOMENT  back up the state at that moment
   --json       print JSON
 
+${MOMENT_USAGE}
 ${EXITS}`;
 
 const RESTORE_USAGE = `Usage: zab-ensemble restore [options] <backup> <dataDir | zoo.cfg>
@@ -27,25 +31,28 @@ Run this for every server of the new ensemble before starting any of them.
 
 ${EXITS}`;
 
-export const backupCommand: FileCommand = {
+const BACKUP_OPTIONS = { to: { type: 'string' } } as const;
+
+export const backupCommand: Subcommand<typeof BACKUP_OPTIONS> = {
   usage: BACKUP_USAGE,
-  options: ['json', 'to'],
-  words: 2,
-  async run({ words: [place, target], to }, output) {
+  options: BACKUP_OPTIONS,
+  words: [2, 2],
+  async run({ words: [place, target], values }, output) {
+    const moment = readMoment('--to', values.to, output);
     const { dataDir, dataLogDir } = await findDirectories(place);
-    print(await backup(dataDir, resolve(target), { dataLogDir, moment: to }), output);
+    print(await backup(dataDir, resolve(target), { dataLogDir, moment, onProgress: progressOn(output) }), output);
     await output.flush();
     return EXIT.ok;
   },
 };
 
-export const restoreCommand: FileCommand = {
+export const restoreCommand: Subcommand = {
   usage: RESTORE_USAGE,
-  options: ['json'],
-  words: 2,
+  options: {},
+  words: [2, 2],
   async run({ words: [source, place] }, output) {
     const { dataDir, dataLogDir } = await findDirectories(place);
-    print(await restore(resolve(source), dataDir, { dataLogDir }), output);
+    print(await restore(resolve(source), dataDir, { dataLogDir, onProgress: progressOn(output) }), output);
     await output.flush();
     return EXIT.ok;
   },

@@ -1,30 +1,42 @@
-import { compareZxid, formatZxid, history, type Long, type Moment, type ZnodeChange } from '../../index.ts';
+import { compareZxid, formatZxid, history, type ZnodeChange } from '../../index.ts';
+import { type GivenMoment, MOMENT_USAGE, readMoment } from '../moments/moment.ts';
 import { jsonText } from '../shell/text.ts';
-import { EXIT, type FileCommand, findDirectories } from './command.ts';
-import { aclText, dataText, timeText } from './text.ts';
+import { EXIT, type Subcommand } from '../subcommand.ts';
+import { findDirectories } from './directories.ts';
+import { aclText, dataText, progressOn, timeText } from './text.ts';
 
 const USAGE = `Usage: zab-ensemble history [options] <dataDir | zoo.cfg> <path>
 
 Prints every change of a znode that is recorded in the files of a server: time, zxid, session, type
 of change and data. The server can be running.
 
-  --from MOMENT    omit earlier changes: a zxid such as 0x500000123, or a time such as 2026-12-19T08:00Z
+  --from MOMENT    omit earlier changes
   --to MOMENT      omit later changes
   -r, --recursive  include all znodes below the path
   --json           one JSON object per line
 
+${MOMENT_USAGE}
 Exit codes: 0 success, 1 corrupt files or not a data directory, 2 invalid command line.
 `;
 
-export const historyCommand: FileCommand = {
+const OPTIONS = {
+  from: { type: 'string' },
+  to: { type: 'string' },
+  recursive: { type: 'boolean', short: 'r', default: false },
+} as const;
+
+export const historyCommand: Subcommand<typeof OPTIONS> = {
   usage: USAGE,
-  options: ['json', 'from', 'to', 'recursive'],
-  words: 2,
-  async run({ words: [place, path], isRecursive, from, to }, output) {
+  options: OPTIONS,
+  words: [2, 2],
+  async run({ words: [place, path], values }, output) {
+    const [from, to] = [readMoment('--from', values.from, output), readMoment('--to', values.to, output)];
+    const isRecursive = values.recursive;
+    const onProgress = progressOn(output);
     const { dataDir, dataLogDir } = await findDirectories(place);
     let isEmpty = true;
     try {
-      for await (const change of history(dataDir, path, { dataLogDir, recursive: isRecursive })) {
+      for await (const change of history(dataDir, path, { dataLogDir, recursive: isRecursive, onProgress })) {
         if (from !== undefined && isBefore(change, from)) continue;
         if (to !== undefined && isAfter(change, to)) {
           // The znodes found at the start of the log are not in zxid order.
@@ -38,16 +50,17 @@ export const historyCommand: FileCommand = {
     } finally {
       await output.flush();
     }
-    if (isEmpty && !output.isJson) output.report('', `${path}: no changes recorded in ${dataDir}`);
+    if (isEmpty && !output.isJson)
+      output.note(`${path}: no changes recorded in ${dataDir}${from || to ? ' for that period' : ''}`);
     return EXIT.ok;
   },
 };
 
-const isBefore = ({ zxid, time }: ZnodeChange, moment: Moment): boolean =>
-  'time' in moment ? time < Number(moment.time) : compareZxid(zxid, moment.zxid as Long) < 0;
+const isBefore = ({ zxid, time }: ZnodeChange, moment: GivenMoment): boolean =>
+  'time' in moment ? time < moment.time : compareZxid(zxid, moment.zxid) < 0;
 
-const isAfter = ({ zxid, time }: ZnodeChange, moment: Moment): boolean =>
-  'time' in moment ? time > Number(moment.time) : compareZxid(zxid, moment.zxid as Long) > 0;
+const isAfter = ({ zxid, time }: ZnodeChange, moment: GivenMoment): boolean =>
+  'time' in moment ? time > moment.time : compareZxid(zxid, moment.zxid) > 0;
 
 const jsonOf = ({ time, ...change }: ZnodeChange): string => jsonText({ time: timeText(time), ...change });
 

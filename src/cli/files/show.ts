@@ -9,9 +9,10 @@ import { type Octets, octetsToBytes } from '../../util/bytes.ts';
 import { SnapshotError, SnapshotFileReader } from '../../wire/snapshot.ts';
 import { decodeTxn } from '../../wire/txn.ts';
 import { LogReader } from '../../wire/txnlog.ts';
+import type { Output } from '../output.ts';
 import { jsonText } from '../shell/text.ts';
-import { EXIT, type FileCommand, type Output } from './command.ts';
-import { timeText, valueText } from './text.ts';
+import { EXIT, type Subcommand } from '../subcommand.ts';
+import { progressOn, timeText, valueText } from './text.ts';
 
 const USAGE = `Usage: zab-ensemble show [--json] <file>
 
@@ -45,10 +46,10 @@ class FaultError extends Error implements FileFault {
   }
 }
 
-export const showCommand: FileCommand = {
+export const showCommand: Subcommand = {
   usage: USAGE,
-  options: ['json'],
-  words: 1,
+  options: {},
+  words: [1, 1],
   async run({ words: [path] }, output) {
     const kind = await kindOf(path);
     const print = (line: Line): void => output.line(output.isJson ? jsonText(line) : lineText(line));
@@ -94,6 +95,7 @@ async function read(
     for await (const chunk of unpacked) {
       reader.push(chunk as Uint8Array);
       if (!(await output.flushLater())) return undefined;
+      progressOn(output)(file.bytesRead);
     }
     reader.end();
     return undefined;

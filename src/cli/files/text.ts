@@ -1,5 +1,6 @@
 import { type Acl, formatZxid, Long, Perms } from '../../index.ts';
 import { printable } from '../../util/printable.ts';
+import type { Output } from '../output.ts';
 
 /* Values of logs and snapshots on one line. */
 
@@ -16,7 +17,7 @@ export function dataText(data: Uint8Array | null): string {
   }
 }
 
-const LETTERS = [
+export const PERMISSION_LETTERS = [
   [Perms.CREATE, 'c'],
   [Perms.DELETE, 'd'],
   [Perms.READ, 'r'],
@@ -24,13 +25,11 @@ const LETTERS = [
   [Perms.ADMIN, 'a'],
 ] as const;
 
+export const permissionsText = (perms: number): string =>
+  PERMISSION_LETTERS.map(([bit, letter]) => (perms & bit ? letter : '')).join('');
+
 export const aclText = (acl: readonly Acl[]): string =>
-  acl
-    .map(
-      ({ scheme, id, perms }) =>
-        `${scheme}:${id}:${LETTERS.map(([bit, letter]) => (perms & bit ? letter : '')).join('')}`,
-    )
-    .join(',');
+  acl.map(({ scheme, id, perms }) => `${scheme}:${id}:${permissionsText(perms)}`).join(',');
 
 /** Any field: a number as it is, a zxid or an id in hex, bytes and ACLs as above. */
 export function valueText(value: unknown): string {
@@ -39,3 +38,11 @@ export function valueText(value: unknown): string {
   if (Array.isArray(value)) return typeof value[0] === 'object' ? aclText(value as Acl[]) : value.join(',');
   return String(value);
 }
+
+const mebibytes = (bytes: number): string => `${Math.round(bytes / 0x100000)} MiB`;
+
+/** Returns a function that shows the progress of work on files. */
+export const progressOn =
+  (output: Output) =>
+  (read: number, written = 0): void =>
+    output.progress(`read ${mebibytes(read)}${written === 0 ? '' : `, written ${mebibytes(written)}`}`);

@@ -1,0 +1,39 @@
+import { open, readFile, stat } from 'node:fs/promises';
+import { resolve } from 'node:path';
+import { readProperties } from '../../config/properties.ts';
+import { readTextFile } from '../../util/text-file.ts';
+import { UsageError } from '../parse-options.ts';
+
+/** How a snapshot (plain, gzip or Snappy) and a log begin, in Latin-1. */
+const DATA_FILE_STARTS = ['ZKSN', '\x1f\x8b', '\x82SNA', 'ZKLG'];
+
+/**
+ * Resolves the directories of a server from its data directory or its configuration file. Only two keys of the file are
+ * read, so it can be a file that this server would reject.
+ */
+export async function findDirectories(
+  path: string,
+): Promise<{ readonly dataDir: string; readonly dataLogDir?: string }> {
+  const found = await stat(path).catch(() => undefined);
+  if (!found?.isFile()) return { dataDir: resolve(path) };
+  if (await isDataFile(path)) {
+    throw new UsageError(
+      `${path} is a snapshot or a log, not a data directory. To read a backup, restore it into an empty directory`,
+    );
+  }
+  const { text } = readTextFile(await readFile(path));
+  const values = new Map(readProperties(text).map(({ key, value }) => [key, value]));
+  const [dataDir, dataLogDir] = [values.get('dataDir'), values.get('dataLogDir')];
+  if (!dataDir) throw new UsageError(`${path}: dataDir is not set`);
+  return { dataDir: resolve(dataDir), dataLogDir: dataLogDir ? resolve(dataLogDir) : undefined };
+}
+
+async function isDataFile(path: string): Promise<boolean> {
+  const file = await open(path);
+  try {
+    const start = (await file.read(Buffer.alloc(4))).buffer.toString('latin1');
+    return DATA_FILE_STARTS.some((magic) => start.startsWith(magic));
+  } finally {
+    await file.close();
+  }
+}

@@ -1,0 +1,117 @@
+import { parseConnectString } from '../../client/address.ts';
+import { type ConnectOptions, digestId, type Id, type Session, ZabError } from '../../index.ts';
+import { MODE_PATH } from '../../tree/create-mode.ts';
+import { inner } from '../../tree/paths.ts';
+import { openSession } from '../connection/open.ts';
+import { readMode } from './file-format.ts';
+import { childPath, isWithin, type Mode, type StoredZnode, SYSTEM_PATH } from './subtree.ts';
+
+/** How many znodes are read concurrently. */
+const IN_FLIGHT = 250;
+
+/** The servers decide how large a znode can be. This only bounds the memory of one message. */
+const MAX_MESSAGE_BYTES = 1 << 28;
+
+export const hasCode = (error: unknown, code: string): error is ZabError =>
+  error instanceof ZabError && error.code === code;
+
+export interface WalkOptions {
+  /** Whether to read a child of a znode that was read, and then its children. */
+  readonly includes: (path: string) => boolean;
+  readonly onProgress: (count: number) => void;
+}
+
+/** A connection to the ensemble that a subtree is read from or written to. */
+export class Ensemble {
+  readonly session: Session;
+  /** Whether a server did not tell the mode of a znode, which then appears to be persistent. */
+  hidesModes = false;
+  /** The same without a chroot, for the modes. */
+  readonly #rootSession: Session;
+  readonly #chroot: string;
+  readonly #options: ConnectOptions;
+
+  private constructor(session: Session, rootSession: Session, chroot: string, options: ConnectOptions) {
+    this.session = session;
+    this.#rootSession = rootSession;
+    this.#chroot = chroot;
+    this.#options = options;
+  }
+
+  /** Connects, runs `work` and closes the connection. */
+  static async using<T>(address: string, given: ConnectOptions, work: (ensemble: Ensemble) => Promise<T>): Promise<T> {
+    const { servers, chroot } = parseConnectString(address, 'the address');
+    const options = { ...given, maxRequestBytes: MAX_MESSAGE_BYTES, maxReplyBytes: MAX_MESSAGE_BYTES };
+    const sessions = [await openSession(address, options)];
+    try {
+      const hosts = servers.map(({ host, port }) => `${host.includes(':') ? `[${host}]` : host}:${port}`);
+      if (chroot !== '') sessions.push(await openSession(hosts.join(','), options));
+      for (const session of sessions) if (!session.readOnly) await session.sync();
+      return await work(new Ensemble(sessions[0], sessions[sessions.length - 1], chroot, options));
+    } finally {
+      await Promise.allSettled(sessions.map((session) => session.close()));
+    }
+  }
+
+  isSystemPath(path: string): boolean {
+    return isWithin(this.#chroot + path, SYSTEM_PATH);
+  }
+
+  /** The identities of the session, as an ACL names them. */
+  async identities(): Promise<Id[]> {
+    // The server reports a digest identity without its hash.
+    const digests = (this.#options.auth ?? [])
+      .filter(({ scheme }) => scheme === 'digest')
+      .map(({ scheme, credential }) => ({ scheme, id: digestId(String(credential)) }));
+    return [...digests, ...(await this.session.whoAmI()).filter(({ scheme }) => scheme !== 'digest')];
+  }
+
+  /** Reads a znode and its descendants, parents first. A znode that is deleted in the meantime is omitted. */
+  async walk(root: string, { includes, onProgress }: WalkOptions): Promise<StoredZnode[]> {
+    const znodes: StoredZnode[] = [];
+    const paths = [root];
+    for (let next = 0; next < paths.length; ) {
+      const batch = paths.slice(next, next + IN_FLIGHT);
+      next += batch.length;
+      for (const found of await Promise.all(batch.map((path) => this.#read(path)))) {
+        if (found === undefined) continue;
+        znodes.push(found.znode);
+        for (const name of found.children) {
+          const path = childPath(found.znode.path, name);
+          if (!this.isSystemPath(path) && includes(path)) paths.push(path);
+        }
+      }
+      onProgress(znodes.length);
+    }
+    return znodes;
+  }
+
+  async #read(path: string): Promise<{ znode: StoredZnode; children: readonly string[] } | undefined> {
+    const { session } = this;
+    try {
+      const [told, { acl }, { data, stat }] = await Promise.all([
+        this.#askMode(path),
+        session.getAcl(path),
+        session.getData(path),
+      ]);
+      const children = stat.numChildren === 0 ? [] : (await session.getChildren(path)).children;
+      const isEphemeral = !stat.ephemeralOwner.isZero();
+      if (told === undefined && !isEphemeral) this.hidesModes = true;
+      const mode: Mode = isEphemeral ? { mode: 'ephemeral' } : (told ?? { mode: 'persistent' });
+      return { znode: { path, data, acl, ...mode, stat }, children };
+    } catch (error) {
+      if (hasCode(error, 'NO_NODE')) return undefined;
+      if (!hasCode(error, 'NO_AUTH')) throw error;
+      throw new ZabError('NO_AUTH', `no permission to read ${path}: pass an identity with --auth`, 'not-done', path);
+    }
+  }
+
+  async #askMode(path: string): Promise<Mode | undefined> {
+    try {
+      return readMode((await this.#rootSession.getData(MODE_PATH + this.#chroot + inner(path))).json() as object);
+    } catch (error) {
+      if (hasCode(error, 'NO_NODE')) return undefined;
+      throw error;
+    }
+  }
+}

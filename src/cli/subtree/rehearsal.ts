@@ -1,0 +1,94 @@
+import { randomUUID } from 'node:crypto';
+import { MultiError, type MultiOperation, type Session, ZabError } from '../../index.ts';
+import { hasCode } from './ensemble.ts';
+import { BATCH_BYTES, batchesOf, operationsOf, sizeOf } from './operations.ts';
+import type { Change } from './plan.ts';
+import { ancestorsOf } from './subtree.ts';
+import { firstAcl, type WorkingAcl } from './working-acls.ts';
+
+/*
+ * An import can take many transactions, and only the servers know which permissions, ACL schemes, modes and sizes they
+ * accept. So every request is first sent in a form that must fail at its last check, which changes nothing.
+ */
+
+type Creation = Extract<MultiOperation, { type: 'create' }>;
+
+/** Rejects with the error that the servers would give to one of the changes. */
+export async function rehearse(
+  session: Session,
+  changes: readonly Change[],
+  working: ReadonlyMap<string, WorkingAcl>,
+  onProgress: (count: number) => void,
+): Promise<void> {
+  for (const change of changes) {
+    if (change.type !== 'acl') continue;
+    const acl = firstAcl(change.to, working);
+    // The version is checked last.
+    await session.setAcl(change.path, acl, { version: 0x7fffffff }).catch((error) => {
+      if (!hasCode(error, 'BAD_VERSION')) throw error;
+    });
+  }
+  const shortened = changes.map((change) => (change.type === 'sequence' ? { ...change, to: change.from + 1 } : change));
+  const created = new Map<string, Creation>();
+  let count = 0;
+  for (const batch of batchesOf(operationsOf(shortened, working))) {
+    for (const operation of batch) if (operation.type === 'create') created.set(operation.path, operation);
+    await rehearseBatch(session, batch, created);
+    count += batch.length;
+    onProgress(count);
+  }
+}
+
+async function rehearseBatch(
+  session: Session,
+  batch: readonly MultiOperation[],
+  created: ReadonlyMap<string, Creation>,
+): Promise<void> {
+  const failing: MultiOperation = { type: 'check', path: `/${randomUUID()}` };
+  const parents = missingAncestors(batch, created);
+  const isLarge = sizeOf(batch[0]) > BATCH_BYTES;
+  const operations = [...parents, ...(isLarge ? [shrunk(batch[0], [...parents, failing])] : batch), failing];
+  try {
+    await session.multi(operations);
+  } catch (error) {
+    // A server either refuses a request that is too large or closes the connection.
+    if (isLarge && (hasCode(error, 'BAD_ARGUMENTS') || hasCode(error, 'CONNECTION_LOSS')))
+      throw tooLarge(batch[0], error);
+    if (!(error instanceof MultiError)) throw error;
+    const at = error.results.findIndex((result) => result !== null);
+    if (operations[at] === failing) return;
+    // Its children are deleted by an earlier batch.
+    if (error.code !== 'NOT_EMPTY') throw error.results[at];
+    const rest = operations.slice(at + 1, -1);
+    if (rest.length > 0) await rehearseBatch(session, rest, created);
+  }
+}
+
+/** The znodes that earlier batches would have created and this one needs, without their data. */
+function missingAncestors(batch: readonly MultiOperation[], created: ReadonlyMap<string, Creation>): Creation[] {
+  const present = new Set<string>();
+  const missing: Creation[] = [];
+  for (const { type, path } of batch) {
+    if (type !== 'create') continue;
+    for (const ancestor of ancestorsOf(path).reverse()) {
+      const creation = present.has(ancestor) ? undefined : created.get(ancestor);
+      if (creation !== undefined) missing.push({ ...creation, data: null });
+      present.add(ancestor);
+    }
+    present.add(path);
+  }
+  return missing;
+}
+
+/** Leaves out as much data as the other operations take, so that the request is as large as the real one. */
+function shrunk(operation: MultiOperation, others: readonly MultiOperation[]): MultiOperation {
+  if (!('data' in operation) || !(operation.data instanceof Uint8Array)) return operation;
+  const framing = 18;
+  const excess = others.reduce((sum, other) => sum + sizeOf(other), framing);
+  return { ...operation, data: operation.data.subarray(excess) };
+}
+
+function tooLarge(operation: MultiOperation, { code }: ZabError): ZabError {
+  const what = `the server did not accept the ${sizeOf(operation)} bytes of ${operation.path} (${code})`;
+  return new ZabError(code, `${what}, which probably exceed its jute.maxbuffer`, 'not-done', operation.path);
+}

@@ -1,0 +1,96 @@
+import { OPEN_ACL } from '../../index.ts';
+import { isOpenList } from '../../tree/acl.ts';
+import { aclText, dataText } from '../files/text.ts';
+import { znodeJson } from './file-format.ts';
+import type { Change, SkipReason } from './plan.ts';
+import { counted, type Znode } from './subtree.ts';
+
+/* The differences between a subtree and a target, for people and as JSON. */
+
+/** How many characters of data a line shows, and how many of them precede the first difference. */
+const SHOWN = 60;
+const CONTEXT = 15;
+
+const SKIPS: Readonly<Record<SkipReason, string>> = {
+  ephemeral: 'ephemeral',
+  mode: 'the mode differs and cannot be changed',
+  existing: 'differs and is kept',
+};
+
+export function changeText(change: Change): string {
+  const { type, path } = change;
+  switch (type) {
+    case 'create':
+      return `+ ${path} ${creationText(change.to)}`;
+    case 'data':
+      return `~ ${path} data ${differenceText(dataText(change.from.data), dataText(change.to.data))}`;
+    case 'acl':
+      return `~ ${path} acl ${aclText(change.from.acl ?? [])} -> ${aclText(change.to.acl ?? [])}`;
+    case 'sequence':
+      return `~ ${path} sequence ${change.from} -> ${change.to}`;
+    case 'delete':
+      return `- ${path}`;
+    default:
+      return `! ${path} ${SKIPS[change.reason]}`;
+  }
+}
+
+function creationText({ data, acl = OPEN_ACL, mode, ttl }: Znode): string {
+  const words = [excerpt(dataText(data), 0)];
+  if (mode !== 'persistent') words.push(ttl === undefined ? mode : `ttl ${ttl}`);
+  if (!isOpenList(acl)) words.push(`acl ${aclText(acl)}`);
+  return words.join(' ');
+}
+
+function differenceText(from: string, to: string): string {
+  let same = 0;
+  while (same < from.length && from[same] === to[same]) same++;
+  const start = same < SHOWN - CONTEXT ? 0 : same - CONTEXT;
+  return `${excerpt(from, start)} -> ${excerpt(to, start)}`;
+}
+
+const excerpt = (text: string, start: number): string =>
+  `${start > 0 ? '…' : ''}${text.slice(start, start + SHOWN)}${text.length > start + SHOWN ? '…' : ''}`;
+
+export function changeJson(change: Change): string {
+  const { type, path } = change;
+  if (type === 'create') return JSON.stringify({ type, ...znodeJson(change.to) });
+  if (type === 'delete') return JSON.stringify({ type, path });
+  if (type === 'data' || type === 'acl')
+    return JSON.stringify({ type, path, from: znodeJson(change.from)[type], to: znodeJson(change.to)[type] });
+  return JSON.stringify({ type, path, ...(change as object) });
+}
+
+/** Numbers of znodes. */
+export interface Summary {
+  readonly created: number;
+  readonly changed: number;
+  readonly deleted: number;
+  readonly skipped: number;
+}
+
+export function summaryOf(changes: readonly Change[]): Summary {
+  const pathsOf = (...types: readonly Change['type'][]): Set<string> =>
+    new Set(changes.filter(({ type }) => types.includes(type)).map(({ path }) => path));
+  const created = pathsOf('create');
+  const changed = [...pathsOf('data', 'acl', 'sequence')].filter((path) => !created.has(path));
+  return {
+    created: created.size,
+    changed: changed.length,
+    deleted: pathsOf('delete').size,
+    skipped: pathsOf('skip').size,
+  };
+}
+
+export const summaryText = ({ created, changed, deleted, skipped }: Summary, isDryRun: boolean): string =>
+  isDryRun
+    ? `dry run: would create ${counted(created)}, change ${changed}, delete ${deleted} and skip ${skipped}`
+    : `created ${counted(created)}, changed ${changed}, deleted ${deleted}, skipped ${skipped}`;
+
+/** One line for each reason why znodes were skipped. */
+export function skipNotes(changes: readonly Change[]): string[] {
+  return Object.entries(SKIPS).flatMap(([reason, text]) => {
+    const skipped = changes.filter((change) => change.type === 'skip' && change.reason === reason);
+    return skipped.length === 0 ? [] : [`skipped ${counted(skipped.length)}, such as ${skipped[0].path}: ${text}`];
+  });
+}
