@@ -38,6 +38,7 @@ const licensed = (name: string, mainFile: RegExp): Plugin => ({
 });
 
 const croner = licensed('croner', /[\\/]croner[\\/]dist[\\/]croner\.js$/);
+const snappy = licensed('snappyjs', /[\\/]snappyjs[\\/]index\.js$/);
 
 /** The public entry points. */
 const PUBLISHED = {
@@ -142,6 +143,7 @@ async function buildWorkerScript(): Promise<void> {
     format: 'cjs',
     plugins: [
       builtFiles,
+      snappy,
       computedImports('importModule('),
       licensed('eventemitter3', /[\\/]eventemitter3[\\/]index\.js$/),
     ],
@@ -185,14 +187,14 @@ const common: Options = {
 
 const library: Options = {
   ...common,
-  esbuildPlugins: [forgeLoader, packageFiles, croner, playerScript, runtimeImports],
+  esbuildPlugins: [forgeLoader, packageFiles, croner, snappy, playerScript, runtimeImports],
   sourcemap: true,
   // Inlines constants. V8 would otherwise look up a module variable at each use.
   minifySyntax: true,
   // One copy of each class for all entry points, so that `instanceof` works, also in CJS.
   splitting: true,
   // p-queue is published as ESM only: a CJS build that required it would fail. The runtime dependencies stay outside.
-  noExternal: ['croner', 'p-queue', 'p-timeout'],
+  noExternal: ['croner', 'p-queue', 'p-timeout', 'snappyjs'],
 };
 
 const BUILDS: Options[] = [
@@ -205,7 +207,7 @@ const BUILDS: Options[] = [
     entry: { cli: 'src/cli.ts' },
     format: ['esm'],
     // The command imports the built library next to it.
-    esbuildPlugins: [forgeLoader, external(/^(?:\.\.?\/)+index\.ts$/, './index.js')],
+    esbuildPlugins: [forgeLoader, snappy, external(/^(?:\.\.?\/)+index\.ts$/, './index.js')],
   },
 ];
 

@@ -5,6 +5,7 @@ import { badArgument } from '../session/arguments.ts';
 import { Disk } from '../storage/disk.ts';
 import { listSnapshots, parentDirOf, type SnapshotFile, snapshotAt, WATERMARK_FILE } from '../storage/layout.ts';
 import { openDirs, storeDirsOf } from '../storage/placement.ts';
+import { isSnappy } from '../storage/snappy.ts';
 import { type Steps, step } from '../storage/steps.ts';
 import { EMPTY_WATERMARK, encodeSlot, SLOT_BYTES } from '../storage/watermark.ts';
 import type { ZnodeTree } from '../tree/tree.ts';
@@ -101,9 +102,9 @@ function* readFile(disk: Disk, path: string, options: ArchiveOptions): Steps<Zno
 }
 
 function* compressionOf(disk: Disk, path: string): Steps<SnapshotFile['compression']> {
-  const [first, second] = (yield* disk.readStart(path, 2)) ?? [];
-  if (first === 0x1f && second === 0x8b) return 'gzip';
-  return first === 0x82 && second === 0x53 ? 'snappy' : 'none';
+  const start = (yield* disk.readStart(path, 2)) ?? [];
+  if (start[0] === 0x1f && start[1] === 0x8b) return 'gzip';
+  return isSnappy(start) ? 'snappy' : 'none';
 }
 
 function* requireEmpty(disk: Disk, directory: string, allowed: RegExp): Steps<void> {

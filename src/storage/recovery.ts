@@ -160,9 +160,7 @@ function withSkippedSnapshots(disk: Disk, rejected: readonly RejectedSnapshot[],
     .map(({ file, fault }) => describeFault(file, fault))
     .filter((fault) => !error.message.includes(fault));
   const message = faults.length === 0 ? error.message : `${error.message}; unusable snapshots: ${faults.join('; ')}`;
-  const isUnsupported = rejected.some(
-    ({ file }) => file.compression === 'snappy' || (file.compression === 'gzip' && !disk.gunzip),
-  );
+  const isUnsupported = rejected.some(({ file }) => file.compression === 'gzip' && !disk.gunzip);
   return error instanceof DataError && !isUnsupported ? corrupt(message) : new Error(message, { cause: error });
 }
 

@@ -24,6 +24,7 @@ import {
   pendingQuarantines,
   quarantineDirOf,
 } from './quarantine.ts';
+import { SnappyDecoder } from './snappy.ts';
 import { type Steps, step } from './steps.ts';
 
 /** Compressed bytes per turn of the event loop. They expand to several times as much. */
@@ -98,14 +99,16 @@ export function* finishInstall(disk: Disk, dirs: StoreDirs, logger: Logger): Ste
 
 /** Reads a snapshot into `sink`. Throws {@link SnapshotError} if it cannot be used. */
 export function* loadSnapshot(disk: Disk, file: SnapshotFile, sink: SnapshotSink): Steps<void> {
-  if (file.compression === 'snappy')
-    throw new SnapshotError('it is compressed with snappy, which is not supported', false);
   const size = yield* disk.size(file.path);
   const reader = new SnapshotFileReader(file.zxid, sink, file.compression === 'none' ? size : 0);
   if (file.compression === 'gzip') {
     if (disk.gunzip === undefined)
       throw new SnapshotError('it is compressed with gzip, and this storage has no `gunzip` to decompress it', false);
-    yield* decompress(disk, disk.gunzip, file.path, size, reader);
+    yield* readGzip(disk, disk.gunzip, file.path, size, reader);
+  } else if (file.compression === 'snappy') {
+    const decoder = new SnappyDecoder((chunk) => reader.push(chunk));
+    yield* readCompressed(disk, file.path, size, (chunk) => void decoder.push(chunk));
+    decoder.end();
   } else {
     yield* disk.readChunks(file.path, size, (chunk) => {
       reader.push(chunk);
@@ -115,34 +118,35 @@ export function* loadSnapshot(disk: Disk, file: SnapshotFile, sink: SnapshotSink
   reader.end();
 }
 
-function* decompress(
+/** Passes a file to `take` in small chunks, and runs the steps that it returns before reading on. */
+function* readCompressed(
   disk: Disk,
-  gunzip: NewGunzip,
   path: string,
   size: number,
-  reader: SnapshotFileReader,
+  take: (chunk: Uint8Array) => Steps<void> | undefined,
 ): Steps<void> {
-  const decompressor: Gunzip = gunzip((chunk) => reader.push(chunk));
   const file = yield* disk.open(path, 'read');
   try {
     for (let at = 0; at < size; at += COMPRESSED_BYTES) {
       const chunk = allocBytes(Math.min(COMPRESSED_BYTES, size - at));
       const count = yield* file.read(chunk, 0, chunk.length, at);
-      yield* decompressing(step((done) => decompressor.push(chunk.subarray(0, count), done)));
+      yield* take(chunk.subarray(0, count)) ?? [];
     }
-    yield* decompressing(step((done) => decompressor.end(done)));
   } finally {
-    decompressor.close();
     yield* file.close();
   }
 }
 
-function* decompressing(steps: Steps<void>): Steps<void> {
+function* readGzip(disk: Disk, gunzip: NewGunzip, path: string, size: number, reader: SnapshotFileReader): Steps<void> {
+  const decompressor: Gunzip = gunzip((chunk) => reader.push(chunk));
   try {
-    yield* steps;
+    yield* readCompressed(disk, path, size, (chunk) => step((done) => decompressor.push(chunk, done)));
+    yield* step((done) => decompressor.end(done));
   } catch (error) {
     if (error instanceof GunzipError) throw new SnapshotError(`invalid gzip data: ${error.message}`, error.incomplete);
     throw error;
+  } finally {
+    decompressor.close();
   }
 }
 

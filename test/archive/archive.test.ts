@@ -154,10 +154,11 @@ describe('a directory that a server is writing', () => {
 });
 
 describe('a directory of ZooKeeper', () => {
-  it.each(DIRECTORIES.filter((name) => !name.endsWith('snappy')))('shows every moment of %s', async (name) => {
+  it.each(DIRECTORIES)('shows every moment of %s', async (name) => {
     const dataDir = join(root, name);
     writeFiles(dataDir, unpack(name));
     const zxids = decodedLogs(name).flatMap(([, { records }]) => records.map(({ decoded }) => decoded.hdr.zxid));
+    zxids.sort((a, b) => Number(a) - Number(b));
     const latest = await openAt(dataDir, { time: Date.now() });
     expect(formatZxid(latest.lastZxid)).toBe(zxids.at(-1));
     const known: PastTree[] = [];

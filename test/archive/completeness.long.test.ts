@@ -86,12 +86,13 @@ it('keeps a copy apart from the log that its original has continued', async () =
   expect(await names({ dataDir: at('link'), dataLogDir: at('moved') })).toEqual(['a', 'last', 'later', 'zookeeper']);
 });
 
-it('reads past snappy snapshots only if the log replaces them', async () => {
+it('backs up a directory with Snappy snapshots, also without the start of its log', async () => {
   const at = scratch();
   writeFiles(at('data'), unpack('standalone-snappy'));
-  expect((await backup(at('data'), at('whole'))).znodes).toBeGreaterThan(50);
+  const { znodes } = await backup(at('data'), at('whole'));
+  expect(znodes).toBeGreaterThan(50);
   rmSync(logsOf(at('data'))[0]);
-  await expectRefused(at('data'), /snappy/);
+  expect(await backup(at('data'), at('purged'))).toMatchObject({ znodes });
 });
 
 it('refuses a log that ends before an unreadable snapshot', async () => {

@@ -13,6 +13,7 @@ import {
   systemClock,
 } from '../../src/index.ts';
 import { Lock } from '../../src/recipes/index.ts';
+import { snappyStream } from '../storage/snappy.ts';
 import { createEach, scratch, withServer } from './server.ts';
 
 const tokenOf = async (node: EnsembleNode): Promise<Long> =>
@@ -39,13 +40,14 @@ it('takes a backup of any name, compressed or not, and writes the same files eac
     'nightly.bak': bytes,
     'snapshot.7': bytes,
     packed: gzipSync(bytes),
+    snappy: snappyStream(bytes, 100),
   })) {
     writeFileSync(at(name), content);
     expect(await restore(at(name), at(`${name}-data`))).toMatchObject(made);
     const folder = at(`${name}-data/version-2`);
     written.push(readdirSync(folder).map((entry) => [entry, readFileSync(`${folder}/${entry}`)]));
   }
-  expect(written).toEqual([written[0], written[0], written[0]]);
+  expect(written).toEqual(Array(4).fill(written[0]));
   // Without its digest block the file is still a valid snapshot.
   writeFileSync(at('cut'), bytes.subarray(0, -33));
   await expect(restore(at('cut'), at('new'))).rejects.toThrow('no digest');

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { decodedLogs, decodedSnapshots, unpack, writeFiles } from '../storage/datadirs.ts';
+import { snappyStream } from '../storage/snappy.ts';
 import { run } from './in-process.ts';
 import { run as runProcess } from './server-process.ts';
 
@@ -99,6 +100,15 @@ describe('history', () => {
   });
 });
 
+it('show distinguishes a truncated Snappy snapshot from a corrupt one', async () => {
+  const path = join(folder, 'invalid.snappy');
+  const bytes = snappyStream(readFileSync(fileOf('snapshot.33')), 1000);
+  writeFileSync(path, bytes.subarray(0, -1));
+  expect(await run('show', path)).toMatchObject({ code: 3, stderr: expect.stringContaining('end of file') });
+  writeFileSync(path, bytes.fill(0xff, 16, 20));
+  expect(await run('show', path)).toMatchObject({ code: 1, stderr: expect.stringContaining('a block length') });
+});
+
 describe('show', () => {
   it('prints every transaction of a log', async () => {
     for (const [name, { records }] of decodedLogs(NAME)) {
@@ -111,7 +121,10 @@ describe('show', () => {
   it('prints every znode of a snapshot, compressed or not', async () => {
     const packed = join(folder, 'snapshot.33.gz');
     writeFileSync(packed, gzipSync(readFileSync(fileOf('snapshot.33'))));
+    const snappy = join(folder, 'snapshot.33.snappy');
+    writeFileSync(snappy, snappyStream(readFileSync(fileOf('snapshot.33')), 1000));
     for (const [path, found] of [
+      [snappy, decodedSnapshots(NAME).at(-1)![1]],
       [fileOf(decodedSnapshots(NAME).at(-1)![0]), decodedSnapshots(NAME).at(-1)![1]],
       [packed, decodedSnapshots(NAME).at(-1)![1]],
     ] as const) {

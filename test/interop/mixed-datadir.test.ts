@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -152,19 +153,19 @@ test('a server on its own, with snapshots compressed by gzip', async () => {
   expect(files(apache).some((name) => /^snapshot\..*\.gz$/.test(name))).toBe(true);
 });
 
-test('snapshots compressed by snappy are not read: all must be in the log, or it is refused', async () => {
+test('a server starts from the Snappy snapshots of an Apache server, without the start of the log', async () => {
   const { apache, ours } = await alone('snappy');
   await apache.start();
+  {
+    // Several blocks, with long literals and with copies.
+    await using session = await connect(`127.0.0.1:${apache.clientPort}`, { timeout: 20_000 });
+    await session.create('/large', Buffer.concat([randomBytes(100_000), Buffer.alloc(100_000, 'abc')]));
+  }
   await create(apache, '/first');
   const tree = await treeOf(apache);
   await apache.kill();
+  for (const name of ['log.1', 'snapshot.0.snappy']) rmSync(join(ours.dataDir, 'version-2', name));
   await ours.start();
   await eventually('it serves', async () => (await ours.mode()) !== undefined);
   expect(await treeOf(ours)).toEqual(tree);
-  await ours.kill();
-  for (const name of files(ours))
-    if (name === 'log.1' || /^snapshot\.[^.]*$/.test(name)) rmSync(join(ours.dataDir, 'version-2', name));
-  await ours.start();
-  await eventually('it has refused', () => /FATAL/.test(ours.log()));
-  expect(ours.log()).toMatch(/FATAL.*snapshot\.\w+\.snappy/);
 });

@@ -205,7 +205,8 @@ export const noDeadFiles: Rule = (files) => {
 export const declaredPackages: Rule = (files) => {
   const manifest = JSON.parse(files.get('package.json') ?? '{}') as { dependencies?: object; devDependencies?: object };
   // These are bundled into the build, so they are development dependencies on purpose.
-  const shipped = new Set([...Object.keys(manifest.dependencies ?? {}), 'croner', 'node-forge', 'p-queue', 'uplot']);
+  const bundled = ['croner', 'node-forge', 'p-queue', 'snappyjs', 'uplot'];
+  const shipped = new Set([...Object.keys(manifest.dependencies ?? {}), ...bundled]);
   return sourceImports(files)
     .filter(({ target, specifier }) => target === undefined && !isBuiltin(specifier) && !shipped.has(specifier))
     .map(({ from, specifier }) => `${from}: imports ${specifier}, which is no dependency`);

@@ -143,10 +143,21 @@ it('an unsupported format and an I/O error are not corruption', async () => {
   failing.failOn(/^write .*log\./, 'EIO');
   await expect((await opened(failing)).recover()).rejects.toMatchObject({ code: 'EIO' });
   disk.remove(`${V2}/snapshot.100000002`);
-  disk.put(`${V2}/snapshot.100000002.snappy`, Buffer.from('packed'));
+  disk.put(`${V2}/snapshot.100000002.gz`, gzipSync('packed'));
   await expect((await opened(disk)).recover()).rejects.toMatchObject({
     code: 'STORAGE_FAILED',
-    message: expect.stringContaining('snappy'),
+    message: expect.stringContaining('gzip'),
+  });
+});
+
+it('an invalid Snappy snapshot is corruption', async () => {
+  const { disk, calls } = await filled();
+  await calls.close();
+  disk.remove(`${V2}/snapshot.100000002`);
+  disk.put(`${V2}/snapshot.100000002.snappy`, Buffer.from('packed'));
+  await expect((await opened(disk)).recover()).rejects.toMatchObject({
+    code: 'CORRUPT',
+    message: expect.stringContaining('invalid Snappy data'),
   });
 });
 

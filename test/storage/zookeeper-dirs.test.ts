@@ -79,11 +79,10 @@ const records = (name: string) =>
     .map((record) => ({ zxid: record.decoded.hdr.zxid, hex: record.hex }))
     .sort((a, b) => Number(BigInt(a.zxid) - BigInt(b.zxid)));
 
-/** Names of the snapshots that can be read, oldest first. */
+/** Names of the snapshots, oldest first. */
 const snapshots = (name: string): string[] =>
   decodedSnapshots(name)
     .map(([file]) => file)
-    .filter((file) => !file.endsWith('.snappy'))
     .sort((a, b) => Number.parseInt(a.split('.')[1], 16) - Number.parseInt(b.split('.')[1], 16));
 
 describe.each(DIRECTORIES)('the data directory %s', (name) => {
@@ -138,36 +137,33 @@ describe.each(DIRECTORIES)('the data directory %s', (name) => {
   });
 });
 
-describe.each(DIRECTORIES.filter((name) => snapshots(name).length > 0))(
-  'corruption in the data directory %s',
-  (name) => {
-    const all = records(name);
+describe.each(DIRECTORIES)('corruption in the data directory %s', (name) => {
+  const all = records(name);
 
-    it('opens with each older snapshot when the newer ones are bad (ZOOKEEPER-2325, ZOOKEEPER-3056)', async () => {
-      const names = snapshots(name);
-      for (let good = 0; good < names.length - 1; good++) {
-        for (const how of ['cut', 'changed'] as const) {
-          const bad = names.slice(good + 1);
-          const dataDir = directory(name);
-          const files = new Map<string, Buffer>();
-          for (const file of bad) {
-            const bytes = Buffer.from(await readFile(join(dataDir, 'version-2', file)));
-            if (how === 'changed') bytes[bytes.length >> 1] ^= 0x40;
-            files.set(`version-2/${file}`, how === 'cut' ? bytes.subarray(0, bytes.length - 40) : bytes);
-          }
-          writeFiles(dataDir, files);
-          const { calls, found, sink } = await start(dataDir, await serverOf(dataDir));
-          const base = `0x${names[good].split('.')[1]}`;
-          expect(formatZxid(found.snapshotZxid)).toBe(base);
-          expect(sink.zxids).toEqual(
-            all.filter((record) => BigInt(record.zxid) > BigInt(base)).map((record) => record.zxid),
-          );
-          await calls.close();
+  it('opens with each older snapshot when the newer ones are bad (ZOOKEEPER-2325, ZOOKEEPER-3056)', async () => {
+    const names = snapshots(name);
+    for (let good = 0; good < names.length - 1; good++) {
+      for (const how of ['cut', 'changed'] as const) {
+        const bad = names.slice(good + 1);
+        const dataDir = directory(name);
+        const files = new Map<string, Buffer>();
+        for (const file of bad) {
+          const bytes = Buffer.from(await readFile(join(dataDir, 'version-2', file)));
+          if (how === 'changed') bytes[bytes.length >> 1] ^= 0x40;
+          files.set(`version-2/${file}`, how === 'cut' ? bytes.subarray(0, bytes.length - 40) : bytes);
         }
+        writeFiles(dataDir, files);
+        const { calls, found, sink } = await start(dataDir, await serverOf(dataDir));
+        const base = `0x${names[good].split('.')[1]}`;
+        expect(formatZxid(found.snapshotZxid)).toBe(base);
+        expect(sink.zxids).toEqual(
+          all.filter((record) => BigInt(record.zxid) > BigInt(base)).map((record) => record.zxid),
+        );
+        await calls.close();
       }
-    });
-  },
-);
+    }
+  });
+});
 
 describe.each(DIRECTORIES)('the log of %s alone', (name) => {
   const all = records(name);
@@ -184,12 +180,6 @@ describe.each(DIRECTORIES)('the log of %s alone', (name) => {
     const blank = directory(name, (file) => file.startsWith('snapshot') || file === first);
     await expect(start(blank, await serverOf(blank))).rejects.toThrow(/no snapshot|no usable snapshot/);
   });
-});
-
-it('a snappy snapshot is skipped if the log leads past it, and reported if not', async () => {
-  const name = 'standalone-snappy';
-  const blank = directory(name, (file) => file === 'log.1');
-  await expect(start(blank, 1)).rejects.toThrow(/snappy/);
 });
 
 it('a directory of another server is refused', async () => {

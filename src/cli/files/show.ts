@@ -5,6 +5,7 @@ import { createGunzip } from 'node:zlib';
 import { Op } from '../../model/codes.ts';
 import type { SnapshotSink, Txn, TxnBody, ZnodeRecord } from '../../model/records.ts';
 import { ZXID_NONE } from '../../model/zxid.ts';
+import { isSnappy, SnappyDecoder } from '../../storage/snappy.ts';
 import { type Octets, octetsToBytes } from '../../util/bytes.ts';
 import { SnapshotError, SnapshotFileReader } from '../../wire/snapshot.ts';
 import { decodeTxn } from '../../wire/txn.ts';
@@ -54,7 +55,7 @@ export const showCommand: Subcommand = {
     const kind = await kindOf(path);
     const print = (line: Line): void => output.line(output.isJson ? jsonText(line) : lineText(line));
     const reader = kind === 'log' ? new LogPrinter(print) : new SnapshotPrinter(print);
-    const fault = await read(path, kind === 'gzip', reader, output);
+    const fault = await read(path, kind === 'gzip', kind === 'snappy' ? withSnappy(reader) : reader, output);
     await output.flush();
     if (fault === undefined) return EXIT.ok;
     output.report(fault.isUnfinished ? 'UNFINISHED' : 'DAMAGED', `${path}: ${fault.message}`);
@@ -63,23 +64,33 @@ export const showCommand: Subcommand = {
 };
 
 /** Detects the type of a file from its first bytes, or from its name if those are corrupt. */
-async function kindOf(path: string): Promise<'log' | 'snapshot' | 'gzip'> {
+async function kindOf(path: string): Promise<'log' | 'snapshot' | 'gzip' | 'snappy'> {
   const file = await open(path);
   try {
-    const start = Buffer.alloc(8);
+    const start = Buffer.alloc(4);
     await file.read(start, 0, start.length, 0);
-    const magic = start.toString('latin1', 0, 4);
+    const magic = start.toString('latin1');
     if (magic === 'ZKLG') return 'log';
     if (magic === 'ZKSN') return 'snapshot';
     if (magic.startsWith('\x1f\x8b')) return 'gzip';
-    if (start.toString('latin1', 1, 7) === 'SNAPPY')
-      throw new Error(`${path}: it is compressed with snappy, which is not supported`);
+    if (isSnappy(start)) return 'snappy';
   } finally {
     await file.close();
   }
   const [, kind] = /^(log|snapshot)\.[\da-f]+$/.exec(basename(path)) ?? [];
   if (kind === undefined) throw new Error(`${path}: it is neither a transaction log nor a snapshot`);
   return kind as 'log' | 'snapshot';
+}
+
+function withSnappy(printer: FilePrinter): FilePrinter {
+  const decoder = new SnappyDecoder((chunk) => printer.push(chunk));
+  return {
+    push: (chunk) => decoder.push(chunk),
+    end() {
+      decoder.end();
+      printer.end();
+    },
+  };
 }
 
 async function read(
