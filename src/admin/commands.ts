@@ -3,7 +3,7 @@ import type { ServerSpec } from '../api/members.ts';
 import { mntrValues } from '../metrics/mntr.ts';
 import { counterOf, epochOf, formatZxid, zxidHex } from '../model/zxid.ts';
 import type { ServiceHost } from '../node/service.ts';
-import { fullVersion } from '../port/four-letter.ts';
+import { fullVersion, stateTexts } from '../port/four-letter.ts';
 import type { ConnectionView, PortView } from '../port/port-view.ts';
 import type { DiskUsage } from '../seams/storage.ts';
 import type { Caller } from './caller.ts';
@@ -64,6 +64,7 @@ export const COMMANDS: readonly AdminCommand[] = [
   { names: ['connection_stat_reset', 'crst'], word: 'crst', answer: reset(({ report }) => report.resetConnections()) },
   { names: ['connections', 'cons'], word: 'cons', answer: ({ report }) => connections(report, fullConnection) },
   { names: ['dump'], word: 'dump', answer: ({ report }, caller) => dump(report, caller) },
+  { names: ['observer_connection_stat_reset', 'orst'], word: 'crst', answer: reset(resetObservers) },
   { names: ['stat_reset', 'srst'], word: 'srst', answer: reset(({ report }) => report.resetServer()) },
   {
     names: ['watches', 'wchc'],
@@ -132,14 +133,14 @@ function lastSnapshot(report: PortView): Fields {
   const last = report.lastSnapshot;
   return {
     zxid: last === null ? '-1' : zxidHex(last.zxid),
-    timestamp: last === null ? -1 : Math.floor(last.time / 1000),
+    timestamp: last?.time === undefined ? -1 : Math.floor(last.time / 1000),
   };
 }
 
 /** As in `mntr`, but as numbers. */
 function monitor(report: PortView, caller: Caller): Fields {
   const measures = mntrValues(caller.visibleMetrics(report.families()));
-  return { version: fullVersion(report), server_state: report.mode, ...Object.fromEntries(measures) };
+  return { ...Object.fromEntries(stateTexts(report)), ...Object.fromEntries(measures) };
 }
 
 async function serverStats(report: PortView): Promise<Fields> {
@@ -158,7 +159,7 @@ async function serverStats(report: PortView): Promise<Fields> {
     server_stats: {
       packets_sent: report.sent,
       packets_received: report.received,
-      fsync_threshold_exceed_count: of('fsync_threshold_exceed_count'),
+      fsync_threshold_exceed_count: report.slowFsyncs,
       client_response_stats: answers,
       provider_null: false,
       uptime: of('uptime'),
@@ -171,8 +172,8 @@ async function serverStats(report: PortView): Promise<Fields> {
       last_processed_zxid: report.lastZxid,
       num_alive_client_connections: report.connectionCount,
       auth_failed_count: of('auth_failed_count'),
-      non_mtlsremote_conn_count: 0,
-      non_mtlslocal_conn_count: 0,
+      non_mtlsremote_conn_count: of('non_mtls_remote_conn_count'),
+      non_mtlslocal_conn_count: of('non_mtls_local_conn_count'),
     },
     client_response: answers,
     ...(mode === 'leader' && {
@@ -199,13 +200,22 @@ function observers(report: PortView): Fields {
   const observing = report.learners.filter(({ isParticipant, isActive }) => isActive && !isParticipant);
   return {
     synced_observers: observing.length,
-    observers: observing.map(({ remote, id, waiting, lastZxid }) => ({
-      remote_socket_address: `/${remote}`,
-      sid: id,
-      queued_packets_size: waiting,
-      last_zxid: lastZxid,
+    observers: observing.map((observer) => ({
+      remote_socket_address: `/${observer.remote}`,
+      sid: observer.id,
+      established: observer.established,
+      queued_packets: observer.waitingPackets,
+      queued_packets_size: observer.waiting,
+      packets_received: observer.received,
+      packets_sent: observer.sent,
+      requests: observer.requests,
+      last_zxid: observer.lastZxid,
     })),
   };
+}
+
+function resetObservers({ report }: ServiceHost): void {
+  for (const learner of report.learners) if (!learner.isParticipant) learner.resetCounters();
 }
 
 const addressText = (host: string, port: number): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;

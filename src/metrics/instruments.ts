@@ -31,17 +31,13 @@ export class Summary {
     if (value > this.#max) this.#max = value;
   }
 
-  /** 0 if there are no values, as for the next two getters. */
+  /** 0 if there are no values, like `max`. */
   get min(): number {
     return this.count === 0 ? 0 : this.#min;
   }
 
   get max(): number {
     return this.#max;
-  }
-
-  get average(): number {
-    return this.count === 0 ? 0 : this.sum / this.count;
   }
 
   reset(): void {
@@ -75,10 +71,18 @@ function middleOf(bucket: number): number {
 export class Distribution extends Summary {
   #recent = new Uint32Array(BUCKETS);
   #earlier = new Uint32Array(BUCKETS);
+  /** Whether all values were integers, such as sizes. Their quantiles are integers too. */
+  #isIntegral = true;
+
+  /** @param detail ZooKeeper's detail level, which determines the quantiles that are reported */
+  constructor(readonly detail: 'basic' | 'advanced' = 'advanced') {
+    super();
+  }
 
   override add(value: number, times = 1): void {
     super.add(value, times);
     this.#recent[value > 0 ? bucketOf(value) : 0] += times;
+    if (!Number.isInteger(value)) this.#isIntegral = false;
   }
 
   /** The value that the fraction `share` of all values does not exceed; undefined without recent values. */
@@ -90,7 +94,9 @@ export class Distribution extends Summary {
     let bucket = 0;
     while ((left -= this.#recent[bucket] + this.#earlier[bucket]) > 0) bucket++;
     // Whatever is below the lowest bucket counts as 0.
-    return bucket === 0 ? 0 : Math.min(Math.max(middleOf(bucket), this.min), this.max);
+    if (bucket === 0) return 0;
+    const middle = this.#isIntegral ? Math.floor(middleOf(bucket)) : middleOf(bucket);
+    return Math.min(Math.max(middle, this.min), this.max);
   }
 
   /** Drops the older of the two periods that quantiles cover. */
@@ -102,6 +108,7 @@ export class Distribution extends Summary {
 
   override reset(): void {
     super.reset();
+    this.#isIntegral = true;
     this.#recent.fill(0);
     this.#earlier.fill(0);
   }
@@ -110,25 +117,26 @@ export class Distribution extends Summary {
 /** The maximum number of distinct keys. Values under further keys are not measured. */
 const MAX_KEYS = 1000;
 
-/** One instrument for each key, such as a server or a part of the tree. */
-export class Keyed<T extends { reset(): void }> {
-  readonly byKey = new Map<string, T>();
-  readonly #create: () => T;
+/** One distribution for each key, such as a server or a part of the tree. */
+export class Keyed {
+  readonly byKey = new Map<string, Distribution>();
 
-  constructor(make: () => T) {
-    this.#create = make;
-  }
+  constructor(readonly detail: Distribution['detail']) {}
 
-  /** The instrument of `key`; undefined if there are too many keys. */
-  of(key: string): T | undefined {
+  /** The distribution of `key`; undefined if there are too many keys. */
+  of(key: string): Distribution | undefined {
     const found = this.byKey.get(key);
     if (found !== undefined || this.byKey.size >= MAX_KEYS) return found;
-    const created = this.#create();
+    const created = new Distribution(this.detail);
     this.byKey.set(key, created);
     return created;
   }
 
+  rotate(): void {
+    for (const distribution of this.byKey.values()) distribution.rotate();
+  }
+
   reset(): void {
-    for (const instrument of this.byKey.values()) instrument.reset();
+    for (const distribution of this.byKey.values()) distribution.reset();
   }
 }

@@ -9,26 +9,41 @@ const QUANTILES = [
   ['p999', 0.999],
 ] as const;
 
-/** The metrics as the four-letter word `mntr` names them, without `zk_`. */
+/** The metrics as the four-letter word `mntr` names them, without `zk_`. Each name occurs once. */
 export function* mntrValues(families: Iterable<Family>): Generator<[name: string, value: number]> {
   for (const { name, kind, values } of families) {
-    if (kind === 'summary') for (const [labels, value] of values) yield* spread(fullName(name, labels), value);
-    else for (const [labels, value] of values) yield [fullName(name, labels), value];
+    if (kind === 'summary') for (const [key, parts] of byFullName(name, values)) yield* spread(key, parts);
+    else for (const [key, parts] of byFullName(name, values)) yield [key, total(parts)];
   }
 }
 
 /**
- * Monitoring agents drop the entire response if a name has any other character, so a `-` in a znode name is replaced.
+ * Monitoring agents drop the entire response if a name has a character other than a letter, a digit or `_`, so those
+ * are replaced. The values of `/my-app` and `/my_app` then have the same name, and are reported together.
  */
-const fullName = (name: string, { key }: Labels): string =>
-  key === undefined ? name : `${key.replace(/\W/g, '_')}_${name}`;
+function byFullName<T>(name: string, values: readonly (readonly [Labels, T])[]): Map<string, T[]> {
+  const groups = new Map<string, T[]>();
+  for (const [{ key }, value] of values) {
+    const fullName = key === undefined ? name : `${key.replace(/\W/g, '_')}_${name}`;
+    const group = groups.get(fullName);
+    if (group === undefined) groups.set(fullName, [value]);
+    else group.push(value);
+  }
+  return groups;
+}
 
-function* spread(name: string, value: Summary): Generator<[string, number]> {
-  yield [`avg_${name}`, value.average];
-  yield [`min_${name}`, value.min];
-  yield [`max_${name}`, value.max];
-  yield [`cnt_${name}`, value.count];
-  yield [`sum_${name}`, value.sum];
-  if (value instanceof Distribution)
-    for (const [of, share] of QUANTILES) yield [`${of}_${name}`, value.quantile(share) ?? 0];
+const total = (values: readonly number[]): number => values.reduce((sum, value) => sum + value);
+
+/** Only summaries that are keyed by znode have several parts, and `mntr` has no quantiles for those. */
+function* spread(name: string, parts: readonly Summary[]): Generator<[string, number]> {
+  const count = total(parts.map((part) => part.count));
+  const sum = total(parts.map((part) => part.sum));
+  yield [`avg_${name}`, count === 0 ? 0 : sum / count];
+  yield [`min_${name}`, count === 0 ? 0 : Math.min(...parts.flatMap((part) => (part.count === 0 ? [] : part.min)))];
+  yield [`max_${name}`, Math.max(...parts.map((part) => part.max))];
+  yield [`cnt_${name}`, count];
+  yield [`sum_${name}`, sum];
+  const [first] = parts;
+  if (first instanceof Distribution && first.detail === 'advanced')
+    for (const [of, share] of QUANTILES) yield [`${of}_${name}`, first.quantile(share) ?? 0];
 }

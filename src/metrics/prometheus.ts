@@ -1,7 +1,7 @@
 import type { Family, Labels } from './families.ts';
 import { Distribution, type Summary } from './instruments.ts';
 
-const QUANTILES = [0.5, 0.9, 0.99] as const;
+const QUANTILES = { basic: [0.5], advanced: [0.5, 0.9, 0.99] } as const;
 
 /** Prometheus' text format 0.0.4, with the names that ZooKeeper's provider has. */
 export function prometheusText(families: Iterable<Family>): string {
@@ -16,7 +16,7 @@ export function prometheusText(families: Iterable<Family>): string {
 
 function* summaryLines(name: string, labels: Labels, value: Summary): Generator<string> {
   if (value instanceof Distribution) {
-    for (const quantile of QUANTILES) {
+    for (const quantile of QUANTILES[value.detail]) {
       yield `${name}${labelText({ ...labels, quantile: String(quantile) })} ${value.quantile(quantile) ?? Number.NaN}`;
     }
   }

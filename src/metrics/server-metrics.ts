@@ -1,11 +1,11 @@
 import { counter, type Family, summary } from './families.ts';
-import { Counter, Distribution, Keyed, Summary } from './instruments.ts';
+import { Counter, Distribution, Keyed } from './instruments.ts';
 import { UNUSED_COUNTERS, UNUSED_DISTRIBUTIONS, UNUSED_SUMMARIES } from './placeholders.ts';
 
 /** Quantiles cover the last one or two periods of this length, in ms. */
 const QUANTILE_PERIOD = 300_000;
 
-type Instrument = Counter | Summary | Keyed<Counter> | Keyed<Summary>;
+type Instrument = Counter | Distribution | Keyed;
 
 /**
  * A server's metrics, under ZooKeeper's names (docs/operations/monitoring.md#metrics). Times are in ms. Values that can
@@ -18,18 +18,23 @@ export class ServerMetrics {
   // ---- elections and roles ----
   readonly elections = this.#add('looking_count', new Counter());
   /** From the start of an election until this server knows its role. */
-  readonly electionTime = this.#add('election_time', new Summary());
+  readonly electionTime = this.#add('election_time', new Distribution('basic'));
   /** From when serving stops until it resumes. */
-  readonly unavailableTime = this.#add('unavailable_time', new Summary());
-  readonly leaderUnavailableTime = this.#add('leader_unavailable_time', new Summary());
+  readonly unavailableTime = this.#add('unavailable_time', new Distribution('basic'));
+  readonly leaderUnavailableTime = this.#add('leader_unavailable_time', new Distribution('basic'));
   /** From the end of the election until this server has synchronised with the leader. */
-  readonly followerSyncTime = this.#add('follower_sync_time', new Summary());
-  readonly observerSyncTime = this.#add('observer_sync_time', new Summary());
+  readonly followerSyncTime = this.#add('follower_sync_time', new Distribution('basic'));
+  readonly observerSyncTime = this.#add('observer_sync_time', new Distribution('basic'));
 
   // ---- the leader ----
   readonly commits = this.#add('commit_count', new Counter());
   /** From a proposal until a quorum has it on disk. */
   readonly quorumAckLatency = this.#add('quorum_ack_latency', new Distribution());
+  /** By server id: from when a proposal is sent to a follower until its ACK arrives. */
+  readonly ackLatency = this.#add('ack_latency', new Keyed('advanced'));
+  /** By server id: how many packets were waiting for a learner when another was sent, and how long each waited. */
+  readonly learnerQueueSize = this.#add('learner_handler_qp_size', new Keyed('basic'));
+  readonly learnerQueueTime = this.#add('learner_handler_qp_time_ms', new Keyed('advanced'));
   /** Learners that were synchronised from the log. */
   readonly diffs = this.#add('diff_count', new Counter());
   /** Learners that received a snapshot. */
@@ -52,18 +57,20 @@ export class ServerMetrics {
 
   // ---- the disk ----
   /** One write of the log, until it is durable. */
-  readonly fsyncTime = this.#add('fsynctime', new Summary());
+  readonly fsyncTime = this.#add('fsynctime', new Distribution('basic'));
+  /** Writes that took at least `fsyncWarningThreshold`. As in ZooKeeper, only `server_stats` reports them. */
+  readonly slowFsyncs = new Counter();
   readonly flushTime = this.#add('sync_processor_queue_flush_time_ms', new Distribution());
   /** From the call that appends to the log until that is durable. */
   readonly appendTime = this.#add('sync_processor_queue_and_flush_time_ms', new Distribution());
-  readonly batchSize = this.#add('sync_processor_batch_size', new Summary());
+  readonly batchSize = this.#add('sync_processor_batch_size', new Distribution('basic'));
   /** Grows while a write is overdue. ZooKeeper has no name for it. */
   readonly overdueWriteTime = this.#add('overdue_write_ms', new Counter());
-  readonly snapshotTime = this.#add('snapshottime', new Summary());
-  readonly startTime = this.#add('dbinittime', new Summary());
-  readonly startSnapshotTime = this.#add('startup_snap_load_time', new Summary());
-  readonly startLogTime = this.#add('startup_txns_load_time', new Summary());
-  readonly startTxns = this.#add('startup_txns_loaded', new Summary());
+  readonly snapshotTime = this.#add('snapshottime', new Distribution('basic'));
+  readonly startTime = this.#add('dbinittime', new Distribution('basic'));
+  readonly startSnapshotTime = this.#add('startup_snap_load_time', new Distribution('basic'));
+  readonly startLogTime = this.#add('startup_txns_load_time', new Distribution('basic'));
+  readonly startTxns = this.#add('startup_txns_loaded', new Distribution('basic'));
 
   // ---- clients ----
   readonly readLatency = this.#add('readlatency', new Distribution());
@@ -71,13 +78,13 @@ export class ServerMetrics {
   readonly revalidatedConnections = this.#add('connection_revalidate_count', new Counter());
   readonly silentConnections = this.#add('sessionless_connections_expired', new Counter());
   /** Watches that one event has fired. */
-  readonly createdWatches = this.#add('node_created_watch_count', new Summary());
-  readonly deletedWatches = this.#add('node_deleted_watch_count', new Summary());
-  readonly changedWatches = this.#add('node_changed_watch_count', new Summary());
-  readonly childrenWatches = this.#add('node_children_watch_count', new Summary());
+  readonly createdWatches = this.#add('node_created_watch_count', new Distribution('basic'));
+  readonly deletedWatches = this.#add('node_deleted_watch_count', new Distribution('basic'));
+  readonly changedWatches = this.#add('node_changed_watch_count', new Distribution('basic'));
+  readonly childrenWatches = this.#add('node_children_watch_count', new Distribution('basic'));
   /** Path and data, bytes, by the top-level znode. */
-  readonly #reads = new Namespaces(this.#add('read_per_namespace', new Keyed(() => new Summary())));
-  readonly #writes = new Namespaces(this.#add('write_per_namespace', new Keyed(() => new Summary())));
+  readonly #reads = new Namespaces(this.#add('read_per_namespace', new Keyed('basic')));
+  readonly #writes = new Namespaces(this.#add('write_per_namespace', new Keyed('basic')));
 
   // ---- the process ----
   /** How long the event loop was blocked. */
@@ -109,29 +116,22 @@ export class ServerMetrics {
 
   #rotate(now: number): void {
     this.#rotatedAt = now;
-    for (const instrument of this.#all.values()) if (instrument instanceof Distribution) instrument.rotate();
+    for (const instrument of this.#all.values()) if (!(instrument instanceof Counter)) instrument.rotate();
   }
 
   reset(): void {
     for (const instrument of this.#all.values()) instrument.reset();
+    this.slowFsyncs.reset();
   }
 }
 
-const NO_VALUES = new Summary();
+const NO_VALUES = new Distribution('basic');
 const NO_RECENT_VALUES = new Distribution();
 
 function familyOf(name: string, instrument: Instrument): Family {
   if (instrument instanceof Counter) return counter(name, instrument.value);
-  if (instrument instanceof Summary) return summary(name, instrument);
-  const counters: [{ key: string }, number][] = [];
-  const summaries: [{ key: string }, Summary][] = [];
-  for (const [key, one] of instrument.byKey) {
-    if (one instanceof Counter) counters.push([{ key }, one.value]);
-    else summaries.push([{ key }, one]);
-  }
-  return counters.length > 0
-    ? { name, kind: 'counter', values: counters }
-    : { name, kind: 'summary', values: summaries };
+  if (instrument instanceof Distribution) return summary(name, instrument);
+  return { name, kind: 'summary', values: [...instrument.byKey].map(([key, value]) => [{ key }, value]) };
 }
 
 /**
@@ -139,17 +139,17 @@ function familyOf(name: string, instrument: Instrument): Family {
  * a fraction of the time of extracting the name and looking it up.
  */
 class Namespaces {
-  readonly #all: Keyed<Summary>;
+  readonly #all: Keyed;
   /** The prefix of paths below the last top-level znode. */
   #prefix = '/';
-  #last: Summary | undefined;
+  #last: Distribution | undefined;
 
-  constructor(all: Keyed<Summary>) {
+  constructor(all: Keyed) {
     this.#all = all;
   }
 
   /** Undefined if there are too many. */
-  of(path: string): Summary | undefined {
+  of(path: string): Distribution | undefined {
     if (this.#last !== undefined && path.startsWith(this.#prefix)) return this.#last;
     const namespace = namespaceOf(path);
     const found = this.#all.of(namespace);

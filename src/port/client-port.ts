@@ -8,7 +8,7 @@ import type { ByteSocket, SocketHandler } from '../seams/sockets.ts';
 import type { Authentication } from '../session/authentication.ts';
 import type { TreeEvents } from '../session/tree-events.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
-import { addressOf, shownAddress } from './address.ts';
+import { addressOf, isLoopback, shownAddress } from './address.ts';
 import type { Client, ConnectionHost } from './client.ts';
 import { ClientConnection } from './client-connection.ts';
 import { ClientReads } from './client-reads.ts';
@@ -162,6 +162,7 @@ export class ClientPort implements ConnectionHost, SessionsHost, ReportedPort {
       return REFUSED;
     }
     this.#counts.set(address, count + 1);
+    if (socket.isSecure !== true) this.stats[isLoopback(address) ? 'plainLocal' : 'plainRemote']++;
     const client = new ClientConnection(this, socket, address);
     this.clients.add(client);
     return client;

@@ -199,12 +199,17 @@ function ensembleText({ mode, settings }: PortView): string {
 
 // ---- mntr ----
 
-function* measures(view: PortView): Generator<[string, string | number]> {
+/** The entries of `mntr` that are text. */
+export function* stateTexts(view: PortView): Generator<[string, string]> {
   const { mode } = view;
   yield ['version', fullVersion(view)];
   yield ['server_state', mode ?? ''];
   const activity = PEER_STATES[mode ?? ''];
   if (activity !== undefined) yield ['peer_state', `${activity} - broadcast`];
+}
+
+function* measures(view: PortView): Generator<[string, string | number]> {
+  yield* stateTexts(view);
   // Monitoring agents expect integers wherever ZooKeeper reports them.
   for (const [name, value] of mntrValues(view.families()))
     yield [name, FRACTIONS.test(name) ? decimal(value) : Math.round(value)];

@@ -89,6 +89,8 @@ export interface PortView {
   readonly received: number;
   readonly sent: number;
   readonly latency: LatencySummary;
+  /** Log writes that took at least `fsyncWarningThreshold`. */
+  readonly slowFsyncs: number;
   /** Sizes of the leader's proposals. */
   readonly proposals: Sizes;
   /** While this server leads, its learners. */

@@ -105,6 +105,10 @@ export class PortReport implements PortView {
     return this.#port.stats.latency.spread();
   }
 
+  get slowFsyncs(): number {
+    return this.#options.metrics.slowFsyncs.value;
+  }
+
   get proposals(): Sizes {
     return this.#control.report().proposals;
   }
@@ -255,6 +259,8 @@ export class PortReport implements PortView {
       [...sockets].reduce((all, one) => all + (one?.handshakes?.[of] ?? 0), 0);
     yield gauge('outstanding_tls_handshake', sum('underWay'));
     yield gauge('auth_failed_count', sum('refused'));
+    yield gauge('non_mtls_local_conn_count', this.#port.stats.plainLocal);
+    yield gauge('non_mtls_remote_conn_count', this.#port.stats.plainRemote);
   }
 
   *#treeGauges(): Generator<Family> {

@@ -48,6 +48,9 @@ export class PortStats {
   rejected = 0;
   /** Connections that have ended. */
   dropped = 0;
+  /** Connections without TLS that were accepted from a loopback address, and from any other. */
+  plainLocal = 0;
+  plainRemote = 0;
   /** Handshakes, for new and resumed sessions. */
   handshakes = 0;
   /** Requests since the start. `srst` does not reset this counter. */
@@ -61,6 +64,7 @@ export class PortStats {
     this.responseSizes.reset();
     this.bytesReceived = this.bytesSent = this.eventBytes = 0;
     this.rejected = this.dropped = this.handshakes = 0;
+    this.plainLocal = this.plainRemote = 0;
   }
 }
 

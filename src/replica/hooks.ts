@@ -77,7 +77,7 @@ export interface ReplicaReport {
   readonly pendingSyncs: number;
   /** While this server leads, its learners. */
   readonly learners: readonly LearnerReport[];
-  /** The last snapshot that this server has written since its start. */
+  /** The last snapshot that this server has written or loaded. */
   readonly lastSnapshot: WrittenSnapshot | null;
   /** Set if the server was started with `discover`. */
   readonly failuresTolerated?: number;
@@ -90,16 +90,24 @@ export interface LearnerReport {
   readonly isParticipant: boolean;
   /** Whether it is up to date. */
   readonly isActive: boolean;
-  /** The last transaction that it has acknowledged. */
+  /** The last transaction that a follower has acknowledged, or that was sent to an observer. */
   readonly lastZxid: Long;
   /** Bytes queued for it. */
   readonly waiting: number;
+  readonly waitingPackets: number;
+  /** When it connected, by the wall clock in ms. */
+  readonly established: number;
+  /** Packets to and from it, and the requests that it has forwarded, since it connected or `resetCounters`. */
+  readonly sent: number;
+  readonly received: number;
+  readonly requests: number;
+  resetCounters(): void;
 }
 
 export interface WrittenSnapshot {
   readonly zxid: Long;
-  /** By the wall clock, ms. */
-  readonly time: number;
+  /** When it was written, by the wall clock in ms. Undefined if it was loaded from a storage that does not know. */
+  readonly time: number | undefined;
 }
 
 /** The calls into the replica from the layer above it. */

@@ -6,6 +6,7 @@ import type { DiskMonitor } from './disk-monitor.ts';
 import type { ResolvedOptions } from './options.ts';
 import type { ReplicaMetrics } from './replica-metrics.ts';
 import type { ReplicaState } from './replica-state.ts';
+import type { SnapshotSchedule } from './snapshot-schedule.ts';
 import { TreeRecovery } from './tree-recovery.ts';
 
 const OP_DESCRIPTIONS: Readonly<Record<PersistOp['kind'], string>> = {
@@ -27,6 +28,7 @@ export class Persistence {
     readonly history: History,
     readonly state: ReplicaState,
     readonly measures: ReplicaMetrics,
+    readonly schedule: SnapshotSchedule,
     readonly watch: DiskMonitor,
     readonly durable: (error: Error | null, seq: number) => void,
   ) {}
@@ -58,9 +60,11 @@ export class Persistence {
         });
       case 'identity':
         return storage.keepIdentity!(op.text, done);
-      case 'installSnapshot':
+      case 'installSnapshot': {
         state.adoptSnapshot();
-        return storage.installSnapshot(watch.watching(state.openSnapshot()), done);
+        const source = watch.watching(state.openSnapshot());
+        return storage.installSnapshot(source, this.schedule.recording(source, done));
+      }
       case 'truncate':
         if (!op.reload) return storage.truncate(op.zxid, done);
         storage.truncate(op.zxid, (error) => error !== null && done(error));
@@ -86,8 +90,9 @@ export class Persistence {
    */
   #reload(done: (error: Error | null) => void): void {
     const sink = new TreeRecovery(this.state);
-    this.options.storage.recover(sink, (error) => {
+    this.options.storage.recover(sink, (error, found) => {
       if (error === null) this.state.incoming = sink.tree;
+      if (error === null && found !== undefined) this.schedule.loaded(found, sink.hasSnapshot);
       done(error);
     });
   }

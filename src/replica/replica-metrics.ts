@@ -39,6 +39,7 @@ export class ReplicaMetrics {
     this.#metrics.fsyncTime.add(ms);
     this.#metrics.flushTime.add(ms);
     if (ms < fsyncWarningThreshold) return;
+    this.#metrics.slowFsyncs.add();
     // ZooKeeper's wording, for operators who search for it.
     const took = `fsync-ing the write ahead log took ${Math.round(ms)}ms`;
     logger('warn', `${took}, and every write waits for it (fsyncWarningThreshold)`, { server: id });

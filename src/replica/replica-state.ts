@@ -13,7 +13,6 @@ import type {
   ZnodeRecord,
 } from '../model/records.ts';
 import { compareZxid, formatZxid, ZXID_NONE } from '../model/zxid.ts';
-import type { QuorumLink } from '../seams/transport.ts';
 import { ExactSnapshot } from '../tree/exact-snapshot.ts';
 import { CONFIG_PATH } from '../tree/paths.ts';
 import { Preparer } from '../tree/prepare.ts';
@@ -33,7 +32,7 @@ import type { SessionTouch } from '../zab/messages.ts';
 import type { LinkToken } from '../zab/outbox.ts';
 import { Cleaner } from './cleaner.ts';
 import { REQUEST_OVERHEAD } from './fair-queue.ts';
-import type { LearnerReport, ReplicaReport } from './hooks.ts';
+import type { ReplicaReport } from './hooks.ts';
 import type { ResolvedOptions } from './options.ts';
 import { Procedures } from './procedures.ts';
 import { markRestored } from './restored-state.ts';
@@ -366,14 +365,13 @@ export class ReplicaState implements StateMachine {
     return tracker?.has(sessionId) === true && tracker.touch(sessionId, timeout, now);
   }
 
-  report(learners: Iterable<LearnerHandle>): Pick<ReplicaReport, 'expiries' | 'proposals' | 'learners'> {
+  report(): Pick<ReplicaReport, 'expiries' | 'proposals'> {
     const now = this.#host.now();
     const tracker = this.#tracker;
     return {
       expiries:
         tracker === null ? null : [...tracker.buckets()].map(({ deadline, ids }) => ({ within: deadline - now, ids })),
       proposals: this.#proposals,
-      learners: [...learners].map(learnerReport),
     };
   }
 
@@ -398,18 +396,6 @@ export class ReplicaState implements StateMachine {
     }
     return requests;
   }
-}
-
-function learnerReport({
-  link,
-  serverId: id,
-  isParticipant,
-  phase,
-  acked,
-  waitingBytes,
-}: LearnerHandle): LearnerReport {
-  const { remote, buffered } = link as QuorumLink;
-  return { id, remote, isParticipant, isActive: phase === 'active', lastZxid: acked, waiting: buffered + waitingBytes };
 }
 
 /** The decoded form of an entry, which is cached in it. Throws JuteError if the bytes cannot be decoded. */

@@ -21,6 +21,7 @@ import type { SessionMessage } from './fair-queue.ts';
 import { type Guidance, type Guided, type HealthyLearner, healthyLearners } from './guidance.ts';
 import type { ReplicaControl, ReplicaHooks, ReplicaReport } from './hooks.ts';
 import { Integrity } from './integrity.ts';
+import { LearnerMetrics } from './learner-metrics.ts';
 import { LinkHandler, type LinkOwner } from './link-handler.ts';
 import { defaultSlicing, LinkPacer, type Slicing } from './link-pacer.ts';
 import type { ResolvedOptions } from './options.ts';
@@ -67,6 +68,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   readonly #time: ProtocolTime;
   readonly #durableSends = new DurableSends();
   readonly #replicaMetrics: ReplicaMetrics;
+  readonly #learnerMetrics: LearnerMetrics;
   readonly #links = new Set<QuorumLink>();
   readonly #ensemble: EnsembleConfig;
   readonly #transport: TransportManager;
@@ -115,6 +117,10 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       options.election,
       options.random.below(0x7fffffff),
     );
+    this.#learnerMetrics = new LearnerMetrics(options, {
+      learners: () => this.#peer.learners,
+      memberIds: () => ensemble.servers.map(({ id }) => id),
+    });
     this.#backpressure = new Backpressure(this.#peer, options.clock, {
       uncommittedBytes: () => this.#state.uncommittedBytes,
       touch: (touch) => this.#state.touch([touch]),
@@ -130,6 +136,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
       this.#history,
       this.#state,
       this.#replicaMetrics,
+      this.#schedule,
       this.#writes,
       this.#durable,
     );
@@ -215,9 +222,10 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   }
 
   report(): ReplicaReport {
-    const { pendingSyncs, learners } = this.#peer;
+    const { pendingSyncs } = this.#peer;
+    const learners = this.#learnerMetrics.reports();
     const lastSnapshot = this.#schedule.last;
-    return { ...this.#state.report(learners.values()), pendingSyncs, lastSnapshot, ...this.#fleetMetrics };
+    return { ...this.#state.report(), learners, pendingSyncs, lastSnapshot, ...this.#fleetMetrics };
   }
 
   metrics(): Record<string, number> {
@@ -413,6 +421,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
         // revalidation result, because the next message might close that session.
         if (this.#peer.serving !== this.#serving || batch[i].type === Packet.REVALIDATE) this.#drain();
       }
+      this.#learnerMetrics.received(link, batch);
     } catch (error) {
       return this.#fail(error);
     }
@@ -420,6 +429,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   }
 
   linkDrained(link: QuorumLink): void {
+    this.#learnerMetrics.drained(link);
     this.#pacer.wake(link);
   }
 
@@ -570,10 +580,12 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
   #send(): void {
     const { sendLinks, sendMessages, durableSends } = this.#out;
     const isUnbatched = this.#unbatchedWrites.areExpected(this.#inFlight);
+    this.#learnerMetrics.sending(sendLinks, sendMessages);
     // The last of several messages to a link flushes the others too.
     for (let i = 0; i < sendLinks.length; i++) {
       (sendLinks[i] as QuorumLink).send(sendMessages[i], isUnbatched && sendLinks[i + 1] !== sendLinks[i]);
     }
+    this.#learnerMetrics.sent();
     sendLinks.length = 0;
     sendMessages.length = 0;
     this.#durableSends.add(durableSends, isUnbatched);
@@ -646,6 +658,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
         // Otherwise it becomes visible when serving resumes, together with the watch events for the znode.
         if (this.#serving) this.#state.publishConfig();
         this.#keepConfig();
+        this.#learnerMetrics.prune();
         return this.#hooks.configChanged(this.#ensemble.version, this.#ensemble.servers);
       case 'log':
         return this.#log(action.level, action.text);
@@ -697,6 +710,7 @@ export class Replica implements ReplicaControl, Guided, TransportHandler, LinkOw
     this.#backpressure.forget(link);
     this.#streams.cancel(link);
     this.#pacer.wake(link);
+    this.#learnerMetrics.closed(link);
   }
 
   #readLog(link: QuorumLink, after: Long, upTo: Long): void {

@@ -1,4 +1,5 @@
 import type { SnapshotSource } from '../model/records.ts';
+import type { Done, Recovered } from '../seams/storage.ts';
 import { THRESHOLDS } from '../util/thresholds.ts';
 import type { WrittenSnapshot } from './hooks.ts';
 import type { ResolvedOptions } from './options.ts';
@@ -46,6 +47,19 @@ export class SnapshotSchedule {
     this.#since += Math.floor((logFiles * this.#options.snapCount) / THRESHOLDS.logFilesPerSnapshot);
   }
 
+  /** The tree was read from the store, starting from a snapshot if `hasSnapshot`. */
+  loaded({ snapshotZxid, snapshotTime }: Recovered, hasSnapshot: boolean): void {
+    this.last = hasSnapshot ? { zxid: snapshotZxid, time: snapshotTime } : null;
+  }
+
+  /** Wraps the callback of a write of `source`, so that a success makes it the last snapshot. */
+  recording({ zxid }: SnapshotSource, done: Done): Done {
+    return (error) => {
+      if (error === null) this.last = { zxid, time: this.#options.clock.wall() };
+      done(error);
+    };
+  }
+
   /**
    * Starts a snapshot if one is due. A failure is logged, and the next one is tried later: the log
    * alone holds all data.
@@ -64,9 +78,7 @@ export class SnapshotSchedule {
     const saved = end('writing a snapshot');
     const purged = end('purging old snapshots');
     const source = this.#open();
-    const { zxid } = source;
-    storage.saveSnapshot(source, (error) => {
-      if (error === null) this.last = { zxid, time: clock.wall() };
+    const done: Done = (error) => {
       metrics.snapshotTime.add(clock.now() - since);
       if (!saved(error) || snapRetainCount === Number.POSITIVE_INFINITY) {
         this.#running = false;
@@ -76,7 +88,8 @@ export class SnapshotSchedule {
         this.#running = false;
         purged(failure);
       });
-    });
+    };
+    storage.saveSnapshot(source, this.recording(source, done));
   }
 
   /** The log must also outgrow the tree, so that these snapshots at most double the bytes written. */

@@ -54,6 +54,7 @@ export function recoverStore(options: ResolvedOptions, parts: RecoveredParts, do
     history.mismatchEpoch = undefined;
     identity.load(parseIdentity(found.identity));
     schedule.recovered(found.logFiles ?? 0);
+    schedule.loaded(found, sink.hasSnapshot);
     state.incoming = sink.tree;
     if (endsInRestore(sink.tree)) history.heardEpoch = clockEpoch(options.clock.wall());
     logger('info', `recovered to ${formatZxid(found.lastZxid)}, epochs ${found.acceptedEpoch}/${found.currentEpoch}`, {
@@ -64,7 +65,8 @@ export function recoverStore(options: ResolvedOptions, parts: RecoveredParts, do
     if (fault !== null || hasFiles) return done(fault);
     // ZooKeeper refuses a directory that has a log but no snapshot. So an empty store first gets a snapshot of the
     // empty tree, as in ZooKeeper.
-    storage.saveSnapshot(state.openSnapshot(), done);
+    const source = state.openSnapshot();
+    storage.saveSnapshot(source, schedule.recording(source, done));
   });
 }
 

@@ -65,6 +65,11 @@ export interface FileSystem {
   readdir(path: string, done: (error: Error | null, names?: readonly string[]) => void): void;
   /** Size of a file in bytes; -1 if there is no such file. */
   stat(path: string, done: (error: Error | null, size?: number) => void): void;
+  /**
+   * When a file was last modified, in ms since 1970. Without this method, monitoring does not show the age of the
+   * snapshot that a server has started from.
+   */
+  mtime?(path: string, done: (error: Error | null, time?: number) => void): void;
   /** Renames a file atomically, also into another directory. Replaces `to` if it exists. */
   rename(from: string, to: string, done: FileDone): void;
   /** Deletes a file. */

@@ -13,6 +13,8 @@ export interface Recovered {
   readonly lastZxid: Long;
   /** The zxid of the snapshot that the recovery started from; zero if there was none. */
   readonly snapshotZxid: Long;
+  /** When that snapshot was written, in ms since 1970, if the store knows. It is used only for monitoring. */
+  readonly snapshotTime?: number;
   /**
    * The two epochs of Zab. 0 for an empty store. They must be durable: a server that forgets a
    * promised epoch can follow two leaders (ZOOKEEPER-335, ZOOKEEPER-3608).

@@ -220,7 +220,8 @@ export class DataDirectory implements Store {
     yield* claimLog(disk, this.#configuredDirs, this.#newLogId());
     const identity = yield* readIdentity(disk, dirs.snapshots, marks);
     const config = yield* readConfig(disk, this.#settings.dataDir, marks);
-    const { found, base = ZXID_NONE, fresh } = yield* readHistory(disk, dirs, marks, sink, logger);
+    const { found, base = ZXID_NONE, basePath, fresh } = yield* readHistory(disk, dirs, marks, sink, logger);
+    const snapshotTime = basePath === undefined ? undefined : yield* disk.mtime(basePath);
     const { epochs, stored, outdated } = yield* readEpochs(disk, dirs.snapshots, found.last);
     checkEpochs(dirs.snapshots, marks, epochs);
 
@@ -245,6 +246,7 @@ export class DataDirectory implements Store {
     return {
       lastZxid: found.last,
       snapshotZxid: base,
+      snapshotTime,
       logFiles: found.files,
       ...epochs,
       identity,

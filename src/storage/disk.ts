@@ -81,6 +81,12 @@ export class Disk {
     );
   }
 
+  /** When a file was last modified, in ms since 1970; undefined if that cannot be determined. */
+  *mtime(path: string): Steps<number | undefined> {
+    if (this.#fs.mtime === undefined) return undefined;
+    return yield* step<number | undefined>((done) => this.#fs.mtime?.(path, (_error, time) => done(null, time)));
+  }
+
   *rename(from: string, to: string): Steps<void> {
     yield* withDiskError(
       'rename',

@@ -34,6 +34,8 @@ export interface HistoryOnDisk {
   readonly found: Replay;
   /** zxid of the snapshot that it starts with; undefined if it starts without one. */
   readonly base: Long | undefined;
+  /** The path of that snapshot. */
+  readonly basePath: string | undefined;
   /** Nothing has ever been stored: no snapshot and no log record. */
   readonly fresh: boolean;
 }
@@ -122,7 +124,7 @@ export function* readHistory(
     if (found.firstFile === undefined) yield* checkLogless(disk, dirs, marks);
     for (const [i, bad] of rejected.entries()) checkSkipped(bad, found, found.met[i]);
     checkEnds(dirs, marks, base ?? ZXID_NONE, found.ends);
-    return { found, base, fresh: base === undefined && found.first === undefined };
+    return { found, base, basePath: file?.path, fresh: base === undefined && found.first === undefined };
   } catch (error) {
     throw withSkippedSnapshots(disk, rejected, error);
   }

@@ -27,6 +27,11 @@ export class Backlog {
     this.#send = send;
   }
 
+  /** The number of messages that were added and not yet sent. */
+  get length(): number {
+    return this.#added.length;
+  }
+
   /** After the release, each added message causes as many bytes to be sent, so the backlog drains under any load. */
   add(message: QuorumMessage): void {
     const size = sizeOf(message);

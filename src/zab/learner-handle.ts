@@ -105,6 +105,11 @@ export class LearnerHandle {
     return this.#afterSyncBytes + (this.#backlog?.bytes ?? 0);
   }
 
+  /** The number of queued messages. */
+  get waitingPackets(): number {
+    return this.#afterSync.length + this.#heldCommits.length + (this.#backlog?.length ?? 0);
+  }
+
   setVote(quorum: QuorumRules): void {
     this.bit = this.isParticipant ? quorum.bit(this.serverId as number) : 0;
   }

@@ -264,6 +264,7 @@ const ROWS: Record<string, Row> = {
   '/commands/watch_summary': report('wchs'),
   '/commands/connections': report('cons'),
   '/commands/connection_stat_reset': report('crst'),
+  '/commands/observer_connection_stat_reset': report('crst'),
   '/commands/stat_reset': report('srst'),
   '/commands/dump': report('dump', true),
   '/commands/watches': report('wchc', true),

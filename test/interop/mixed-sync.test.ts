@@ -1,6 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { connect } from '../../src/index.ts';
 import { eventually, within } from '../ensemble/client.ts';
+import { ask } from './apache.ts';
 import { MixedEnsemble } from './mixed.ts';
 
 /*
@@ -45,4 +46,7 @@ test('syncs and writes at once, at a follower and an observer of Apache’s unde
     /^zk_outstanding_requests\t0$/m.test(await apaches[0].fourLetter('mntr')),
   );
   await ensemble.equalTrees();
+  const metrics = await ask(leader.clientPort, 'mntr');
+  for (const { id } of apaches.filter(({ isObserver }) => !isObserver))
+    expect(metrics).toMatch(new RegExp(`^zk_cnt_${id}_ack_latency\\t\\d{3,}$`, 'm'));
 });

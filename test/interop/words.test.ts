@@ -9,6 +9,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
 import type { EnsembleNode } from '../../src/index.ts';
 import { createEnsembleNode } from '../../src/index.ts';
+import { expectedMetricNames, metricNames } from '../port/four-letter-vectors.ts';
 import { type ApacheServer, apacheClassPath, apacheServer, ask, requirePackages } from './apache.ts';
 
 /*
@@ -147,6 +148,11 @@ it.each(['srvr', 'stat', 'cons', 'conf', 'dirs', 'dump', 'wchs', 'wchc', 'wchp',
     expect(lines(ours)).toEqual(lines(theirs));
   },
 );
+
+it('mntr has the names of Apache’s server', async () => {
+  const [ours, theirs] = await Promise.all(ports.slice(0, 2).map((port) => ask(port, 'mntr')));
+  expect(metricNames(ours)).toEqual(expectedMetricNames(theirs));
+});
 
 it('counts as Apache’s server does', async () => {
   const shown = async (port: number): Promise<Record<string, string>> => {

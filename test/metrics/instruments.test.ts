@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
-import { Counter, Distribution, Keyed, Summary } from '../../src/metrics/instruments.ts';
+import { Distribution, Keyed, Summary } from '../../src/metrics/instruments.ts';
 
 it('a summary has count, sum and extremes, and is 0 without values', () => {
   const summary = new Summary();
-  const { count, sum, min, max, average } = summary;
-  expect([count, sum, min, max, average]).toEqual([0, 0, 0, 0, 0]);
+  const { count, sum, min, max } = summary;
+  expect([count, sum, min, max]).toEqual([0, 0, 0, 0]);
   summary.add(3);
   summary.add(1, 2);
-  expect([summary.count, summary.sum, summary.min, summary.max, summary.average]).toEqual([3, 5, 1, 3, 5 / 3]);
+  expect([summary.count, summary.sum, summary.min, summary.max]).toEqual([3, 5, 1, 3]);
   summary.reset();
   expect([summary.count, summary.min, summary.max]).toEqual([0, 0, 0]);
 });
@@ -38,6 +38,12 @@ it('a quantile is never outside the values, and covers only recent ones', () => 
   expect(distribution.count).toBe(6);
 });
 
+it('the quantiles of integers are integers', () => {
+  const distribution = new Distribution();
+  for (const value of [0, 1, 1, 1, 5, 9]) distribution.add(value);
+  expect([0.1, 0.5, 0.8].map((share) => distribution.quantile(share))).toEqual([0, 1, 5]);
+});
+
 it('invalid and extreme values break nothing', () => {
   const distribution = new Distribution();
   for (const value of [0, 1e300, Number.POSITIVE_INFINITY]) distribution.add(value);
@@ -46,9 +52,9 @@ it('invalid and extreme values break nothing', () => {
 });
 
 it('keys are bounded, so that creating znodes does not fill the memory', () => {
-  const keyed = new Keyed(() => new Counter());
-  for (let i = 0; i < 5000; i++) keyed.of(`k${i}`)?.add();
+  const keyed = new Keyed('basic');
+  for (let i = 0; i < 5000; i++) keyed.of(`k${i}`)?.add(1);
   expect(keyed.byKey.size).toBe(1000);
-  expect(keyed.of('k5')).toMatchObject({ value: 1 });
+  expect(keyed.of('k5')).toMatchObject({ count: 1 });
   expect(keyed.of('k4999')).toBeUndefined();
 });

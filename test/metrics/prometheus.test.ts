@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
-import { counter, gauge, keyedGauge, summary } from '../../src/metrics/families.ts';
-import { Distribution, Summary } from '../../src/metrics/instruments.ts';
+import { counter, type Family, gauge, keyedGauge, summary } from '../../src/metrics/families.ts';
+import { Distribution } from '../../src/metrics/instruments.ts';
 import { mntrValues } from '../../src/metrics/mntr.ts';
 import { prometheusText } from '../../src/metrics/prometheus.ts';
 
 const times = new Distribution();
 times.add(20, 10);
-const sizes = new Summary();
+const sizes = new Distribution('basic');
 sizes.add(5);
 const families = [
   gauge('znode_count', 14),
@@ -29,6 +29,7 @@ commit_count 3
 quota{key="my-\\"app\\"\\\\\\n"} 2
 # HELP fsynctime fsynctime
 # TYPE fsynctime summary
+fsynctime{quantile="0.5"} 5
 fsynctime_count 1
 fsynctime_sum 5
 # HELP readlatency readlatency
@@ -58,4 +59,21 @@ it('names them as mntr does, with letters, digits and _ only', () => {
     p999_readlatency: 20,
     p50_updatelatency: 0,
   });
+});
+
+it('mntr combines the values of keys that get the same name', () => {
+  const part = (key: string, ...values: number[]): [{ key: string }, Distribution] => {
+    const distribution = new Distribution('basic');
+    for (const value of values) distribution.add(value);
+    return [{ key }, distribution];
+  };
+  const written: Family = { name: 'w', kind: 'summary', values: [part('a-b', 2, 4), part('a.b'), part('a_b', 9)] };
+  expect([...mntrValues([written, keyedGauge('quota', Object.entries({ 'a-b': 1, a_b: 2 }))])]).toEqual([
+    ['avg_a_b_w', 5],
+    ['min_a_b_w', 2],
+    ['max_a_b_w', 9],
+    ['cnt_a_b_w', 3],
+    ['sum_a_b_w', 15],
+    ['a_b_quota', 3],
+  ]);
 });

@@ -253,9 +253,20 @@ function dumpOf(text: string): Partial<PortView> {
 }
 
 /** The only names in `mntr` that ZooKeeper does not have. */
-export const OWN_METRICS = [
-  'zk_foreign_refusals_count',
-  'zk_divergences_count',
-  'zk_repairs_count',
-  'zk_overdue_write_ms',
-];
+const OWN_METRICS = ['zk_foreign_refusals_count', 'zk_divergences_count', 'zk_repairs_count', 'zk_overdue_write_ms'];
+
+/**
+ * The names in a response to `mntr`, with one placeholder for all server ids. Those that depend on the znodes or on the
+ * operating system are left out.
+ */
+export function metricNames(text: string): string[] {
+  const names = [...text.matchAll(/^(\S+)\t/gm)].map(([, name]) => name.replace(/_\d+_/, '_ID_'));
+  return [...new Set(names)].filter((name) => !/_per_namespace$|_file_descriptor_count$/.test(name)).sort();
+}
+
+/** The names that a server must have if an Apache server in its role has sent `text`. */
+export function expectedMetricNames(text: string): string[] {
+  // ZooKeeper measures only every thousandth ACK, so a short run has no values.
+  const statistics = text.includes('zk_server_state\tleader') ? 'avg min max cnt sum p50 p95 p99 p999'.split(' ') : [];
+  return [...metricNames(text), ...OWN_METRICS, ...statistics.map((name) => `zk_${name}_ID_ack_latency`)].sort();
+}

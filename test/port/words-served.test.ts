@@ -2,7 +2,7 @@ import { afterEach, expect, it } from 'vitest';
 import { parseWord } from '../../src/port/four-letter.ts';
 import { eventually } from '../ensemble/client.ts';
 import { ask, linesOf } from './ask.ts';
-import { answersOf, OWN_METRICS } from './four-letter-vectors.ts';
+import { answersOf, expectedMetricNames, metricNames } from './four-letter-vectors.ts';
 import { PortRig } from './rig.ts';
 
 /* Which four-letter words are answered, and when. */
@@ -33,9 +33,7 @@ it('a standalone server, with a store in memory that takes nothing on the disk',
   );
   expect(await ask(port, 'dirs')).toBe('datadir_size: 0\nlogdir_size: 0\n');
   expect(await ask(port, 'hash')).toBe('');
-  const names = [...linesOf(await ask(port, 'mntr'), '\t').keys()];
-  const known = linesOf(answersOf('standalone').get('mntr')!, '\t');
-  expect(names.filter((name) => !known.has(name))).toEqual(OWN_METRICS);
+  expect(metricNames(await ask(port, 'mntr'))).toEqual(expectedMetricNames(answersOf('standalone').get('mntr')!));
 });
 
 it('times are taken anew: of each answer, and since it serves', async () => {
@@ -54,13 +52,13 @@ it('times are taken anew: of each answer, and since it serves', async () => {
   expect(await number('mntr', /^zk_uptime\t(\d+)$/m)).toBeLessThanOrEqual(performance.now() - before);
 });
 
-it('a server that was removed tells the ports that it had as a member', async () => {
+it('a removed server reports the ports that it had as a member, and the leader drops its series', async () => {
   rig = await PortRig.start({
     voters: 2,
     tickTime: 100,
     reconfigEnabled: true,
     skipAcl: true,
-    fourLetterWords: ['conf'],
+    fourLetterWords: ['conf', 'mntr'],
   });
   const [one] = rig.servers;
   const node = rig.node(2);
@@ -69,6 +67,10 @@ it('a server that was removed tells the ports that it had as a member', async ()
   await eventually('server 1 knows that', () => rig.node(1).members.servers.length === 1);
   const conf = linesOf(await ask(rig.port(1), 'conf'), '=');
   expect([conf.get('quorumPort'), conf.get('electionPort')]).toEqual(['2900', '3900']);
+  await rig.stop(1);
+  await eventually('its series are dropped', async () =>
+    /^(?!.*_1_learner_handler).*zk_learners\t0/s.test(await ask(rig.port(2), 'mntr')),
+  );
 });
 
 it('a server without a quorum', async () => {

@@ -6,7 +6,7 @@ import { formatZxid } from '../../src/index.ts';
 import { octetsFromText } from '../../src/util/bytes.ts';
 import { within } from '../ensemble/client.ts';
 import { type Asking, ask, linesOf } from './ask.ts';
-import { answersOf, OWN_METRICS } from './four-letter-vectors.ts';
+import { answersOf, expectedMetricNames, metricNames } from './four-letter-vectors.ts';
 import { ok, PortRig } from './rig.ts';
 
 /* Four-letter words to an ensemble with a client at each server. */
@@ -172,8 +172,7 @@ it('conf, dirs and hash', async () => {
   expect(hashes[0]).toMatch(/: -?\d+\n$/);
 });
 
-it('mntr: names that ZooKeeper has too, in each role, and numbers that are right', async () => {
-  const known = (file: string) => new Set(linesOf(answersOf(file).get('mntr')!, '\t').keys());
+it('mntr has the names of ZooKeeper in each role, and correct values', async () => {
   for (const [id, file] of [
     [leader, 'leader'],
     [follower, 'follower'],
@@ -181,9 +180,8 @@ it('mntr: names that ZooKeeper has too, in each role, and numbers that are right
   ] as const) {
     const text = await word(id, 'mntr');
     const fields = linesOf(text, '\t');
-    expect(
-      [...fields.keys()].filter((key) => !known(`ensemble-${file}`).has(key) && !key.endsWith('_per_namespace')),
-    ).toEqual(OWN_METRICS);
+    expect(metricNames(text)).toEqual(expectedMetricNames(answersOf(`ensemble-${file}`).get('mntr')!));
+    expect(fields.size).toBe(text.split('\n').length);
     expect(fields.get('zk_server_state')).toBe(file);
     expect(fields.get('zk_peer_state')).toMatch(/^(lead|follow|observ)ing - broadcast$/);
     const number = (name: string) => Number(fields.get(`zk_${name}`));
@@ -216,6 +214,11 @@ it('mntr: names that ZooKeeper has too, in each role, and numbers that are right
   const text = await word(leader, 'mntr');
   for (const line of ['learners\t3', 'synced_followers\t2', 'synced_observers\t1'])
     expect(text).toContain(`\nzk_${line}\n`);
+  const idsOf = (name: string): number[] =>
+    [...text.matchAll(new RegExp(`^zk_cnt_(\\d+)_${name}\\t[1-9]`, 'gm'))].map(([, id]) => Number(id)).sort();
+  const followers = [1, 2, 3].filter((id) => id !== leader);
+  expect(idsOf('ack_latency')).toEqual(followers);
+  for (const name of ['size', 'time_ms']) expect(idsOf(`learner_handler_qp_${name}`)).toEqual([...followers, OBSERVER]);
   expect(await word(OBSERVER, 'mntr')).toContain(`\nzk_observer_master_id\t${leader}\n`);
 });
 

@@ -99,3 +99,13 @@ it('turns the event loop between the replies of an I/O thread', async () => {
   await runToCompletion(systemClock(), new Disk(threadedFileSystem(), true).readChunks(path, 200_000, take), undefined);
   expect(events.join(' ')).toMatch(/^(chunk turn ?){5,}$/);
 });
+
+it('reads the modification time of a file, also in an I/O thread', async () => {
+  const path = join(folder, 'file');
+  fs.writeFileSync(path, '');
+  fs.utimesSync(path, 5, 1_700_000_000);
+  for (const files of [nodeFileSystem(), threadedFileSystem()]) {
+    const mtime = (of: string) => runToCompletion(systemClock(), new Disk(files, true).mtime(of), undefined);
+    expect([await mtime(path), await mtime(join(folder, 'none'))]).toEqual([1_700_000_000_000, undefined]);
+  }
+});

@@ -21,7 +21,7 @@ export interface FileCalls {
   fsync(fd: number, done: ErrorCallback): void;
   close(fd: number, done: ErrorCallback): void;
   readdir(path: string, done: ResultCallback<string[]>): void;
-  stat(path: string, done: ResultCallback<{ readonly size: number }>): void;
+  stat(path: string, done: ResultCallback<{ readonly size: number; readonly mtimeMs: number }>): void;
   rename(from: string, to: string, done: ErrorCallback): void;
   unlink(path: string, done: ErrorCallback): void;
   mkdir(path: string, options: { readonly recursive: true }, done: (error: Error | null, first?: string) => void): void;

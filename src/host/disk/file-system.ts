@@ -69,6 +69,8 @@ function fileSystemOn(lanes: () => Lanes): FileSystem {
         else done(error);
       });
     },
+    mtime: (path, done) =>
+      lanes().urgent.stat(path, (error, stats) => (error ? done(error) : done(null, stats.mtimeMs))),
     rename: (from, to, done) => renameFile(lanes().urgent, from, to, done),
     unlink: (path, done) => deleteFile(lanes().bulk, path, done),
     mkdir: (path, done) => mkdir(lanes().urgent, fsyncDir, path, unsynced, done),
