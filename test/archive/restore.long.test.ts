@@ -35,18 +35,21 @@ it('takes a backup of any name, compressed or not, and writes the same files eac
   await createEach({ dataDir: at('old') }, '/a');
   const { file, ...made } = await backup(at('old'), at('backups'));
   const bytes = readFileSync(file);
-  const written = [];
-  for (const [name, content] of Object.entries({
+  const backups = {
     'nightly.bak': bytes,
     'snapshot.7': bytes,
     packed: gzipSync(bytes),
     snappy: snappyStream(bytes, 100),
-  })) {
+  };
+  const restoreOne = async ([name, content]: [string, Buffer]): Promise<unknown> => {
     writeFileSync(at(name), content);
     expect(await restore(at(name), at(`${name}-data`))).toMatchObject(made);
     const folder = at(`${name}-data/version-2`);
-    written.push(readdirSync(folder).map((entry) => [entry, readFileSync(`${folder}/${entry}`)]));
-  }
+    return readdirSync(folder).map((entry) => [entry, readFileSync(`${folder}/${entry}`)]);
+  };
+  // Each restore waits for the next second, so the first one runs at another time than the rest.
+  const [first, ...rest] = Object.entries(backups);
+  const written = [await restoreOne(first), ...(await Promise.all(rest.map(restoreOne)))];
   expect(written).toEqual(Array(4).fill(written[0]));
   // Without its digest block the file is still a valid snapshot.
   writeFileSync(at('cut'), bytes.subarray(0, -33));
