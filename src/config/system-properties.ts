@@ -132,7 +132,7 @@ export const SYSTEM_PROPERTIES: ReadonlyMap<string, Setting> = new Map<string, S
     'snapshot.compression.method',
     (value, _, warn) => {
       if (value !== '')
-        warn('has no effect: snapshots are written uncompressed, and snapshots in gzip format can be read');
+        warn('has no effect: snapshots are written uncompressed, and snapshots in gzip or Snappy format can be read');
     },
   ],
 ]);
