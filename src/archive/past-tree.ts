@@ -81,8 +81,10 @@ export interface PastState {
 
 /** Reads the tree at a point in time. With `digest`, it verifies the digests in the files. */
 export function* readPast(files: DataFiles, moment: Moment, digest: boolean): Steps<PastState> {
-  const limit =
-    'zxid' in moment ? checkedLong('the zxid', moment.zxid) : yield* lastAt(files, checkedTime(moment.time));
+  const { limit, precedesLog } =
+    'zxid' in moment
+      ? { limit: checkedLong('the zxid', moment.zxid), precedesLog: false }
+      : yield* lastAt(files, checkedTime(moment.time));
   const faults: string[] = [];
   let start: BaseSnapshot | null = null;
   for (const snapshot of files.snapshots) {
@@ -94,6 +96,12 @@ export function* readPast(files: DataFiles, moment: Moment, digest: boolean): St
     if (faults.length > 0) throw corrupt(`no snapshot can be read: ${faults.join('; ')}`);
     if (first === undefined && files.snapshots.length === 0) throw badArgument(`${directory} holds no data yet`);
     throw badArgument(`the files in ${directory} do not go back to ${formatZxid(limit)}`);
+  }
+  // A snapshot has no timestamp. It might have come from a restore or from the leader after the requested time.
+  if (precedesLog && start !== null && !start.tree.lastZxid.isZero()) {
+    throw badArgument(
+      `the files in ${files.dirs.snapshots} do not go back to that time: their history starts with the snapshot ${formatZxid(start.tree.lastZxid)}`,
+    );
   }
   start ??= { tree: new ZnodeTree({ digest }), reach: ZXID_NONE };
   const corruption = yield* untilCorruption(complete(files, start, limit));
@@ -112,28 +120,36 @@ function checkedTime(time: Date | number): number {
   throw badArgument(`the time must be a Date or a number of ms since 1970, not ${show(time)}`);
 }
 
-/** The last transaction before the first one that is later than `time`. */
-function* lastAt({ disk, dirs, logs }: DataFiles, time: number): Steps<Long> {
+interface TimeInLog {
+  /** The last transaction before the first one that is later than the time. */
+  readonly limit: Long;
+  /** Whether even the first transaction of the log is later. */
+  readonly precedesLog: boolean;
+}
+
+function* lastAt({ disk, dirs, logs }: DataFiles, time: number): Steps<TimeInLog> {
   let begin = 0;
   for (let i = logs.length - 1; i > 0 && begin === 0; i--) {
     const first = yield* firstRecord(disk, logs[i]);
     if (first !== undefined && payloadTime(first.payload) <= time) begin = i;
   }
-  let last = Long.MAX_UNSIGNED_VALUE;
+  let position: TimeInLog = { limit: Long.MAX_UNSIGNED_VALUE, precedesLog: false };
+  let isFirst = true;
   const look = replay(
     disk,
     dirs,
     logs.length === 0 ? ZXID_NONE : precedingZxid(logs[begin].zxid),
     [],
     (zxid, payload) => {
-      if (payloadTime(payload) <= time) return true;
-      last = precedingZxid(zxid);
-      return false;
+      const isLater = payloadTime(payload) > time;
+      if (isLater) position = { limit: precedingZxid(zxid), precedesLog: isFirst };
+      isFirst = false;
+      return !isLater;
     },
   );
   // Corruption is reported when the tree is built.
   yield* untilCorruption(look);
-  return last;
+  return position;
 }
 
 /** Runs steps that read the log. Returns the corruption at which they had to stop, if any. */
