@@ -17,6 +17,9 @@ const findProgram = (name: string): string | undefined =>
 /** Debian's Chromium, or the browser that the variable CHROMIUM names. */
 export const findBrowser = (): string | undefined => process.env.CHROMIUM ?? findProgram('chromium');
 
+/** Debian installs it outside the PATH of ordinary users. */
+export const findNginx = (): string | undefined => findProgram('nginx') ?? ['/usr/sbin/nginx'].find(existsSync);
+
 const hasSecondLoopback = await new Promise<boolean>((resolve) => {
   const server = createServer().on('error', () => resolve(false));
   server.listen(0, '127.0.0.2', () => server.close(() => resolve(true)));
@@ -31,6 +34,7 @@ const PREREQUISITES = {
   openssl: program('openssl'),
   tar: program('tar'),
   chromium: () => findBrowser() !== undefined,
+  nginx: () => findNginx() !== undefined,
   '/proc': () => existsSync('/proc/self/fd'),
   '127.0.0.2': () => hasSecondLoopback,
   'permission to create PID namespaces': () =>
