@@ -48,7 +48,8 @@ export function checkedNodeOptions<T extends AnyOptions>(given: T, warn: Warn): 
 export function servicesOf(options: Partial<EnsembleNodeOptions>): Service[] {
   const { admin, prometheus, dataDir, dataLogDir } = options;
   const archive = dataDir === undefined ? undefined : pageArchive(dataDir, dataLogDir);
-  const surroundings: ServiceContext = { archive, needsCertificate: () => needsCertificate(options) };
+  const customSchemes = Object.keys(options.authProviders ?? {});
+  const surroundings: ServiceContext = { archive, customSchemes, needsCertificate: () => needsCertificate(options) };
   const services: Service[] = [];
   if (admin !== undefined) services.push(adminService(admin, surroundings));
   if (prometheus !== undefined) services.push(prometheusService(prometheus, surroundings));

@@ -29,6 +29,7 @@ export interface AdminOptions extends HttpAddress {
   readonly commandUrl?: string;
   /**
    * Host names under which the port is reached, in addition to `localhost`, the machine's name and the members' hosts.
+   * Behind a reverse proxy, list the name that it passes in `Host` or `X-Forwarded-Host`.
    */
   readonly allowedHosts?: readonly string[];
   /**

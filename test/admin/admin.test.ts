@@ -230,7 +230,8 @@ it('streams a snapshot to those who have every right', async () => {
 });
 
 it('has a page of links, health, and nothing else', async () => {
-  expect((await ask('/commands')).body).toContain('<a href="/commands/zabstate">zabstate</a>\n<br/>\n');
+  expect((await ask('/commands')).body).toContain('<a href="commands/zabstate">zabstate</a>\n<br/>\n');
+  expect((await ask('/commands/')).body).toContain('<a href="zabstate">');
   expect(await ask('/readyz')).toMatchObject({ status: 200, body: `serving: server 1, ${nodes[0].role}\n` });
   expect(await ask('/none')).toMatchObject({ status: 404 });
   expect(await ask('/commands/%ff')).toMatchObject({ status: 400 });

@@ -93,6 +93,11 @@ describe('other sites', () => {
     { origin: 'http://other.example' },
     { origin: 'null' },
     { 'sec-fetch-site': 'cross-site' },
+    { 'x-forwarded-host': 'other.example', origin: 'http://other.example' },
+    { 'x-forwarded-host': 'zk.example, other.example' },
+    { 'x-forwarded-host': 'zk.example', host: 'other.example' },
+    { 'x-forwarded-host': 'zk.example', origin: 'http://zk.example:81' },
+    { 'x-forwarded-host': 'zk.example', origin: 'http://zk.example', 'sec-fetch-site': 'same-site' },
   ];
 
   it('get no znodes and no sessions, and change nothing', async () => {
@@ -105,7 +110,9 @@ describe('other sites', () => {
       for (const headers of FOREIGN)
         expect([path, headers, await statusOf(path, headers)]).toEqual([path, headers, 403]);
       const own = { host: 'zk.example:8080', origin: 'http://zk.example:8080', 'sec-fetch-site': 'same-origin' };
-      expect(await statusOf(path, own)).toBe(path.endsWith('restore') ? 500 : 200);
+      const proxied = { 'x-forwarded-host': 'zk.example:8443', origin: 'https://zk.example:8443' };
+      for (const headers of [own, proxied])
+        expect(await statusOf(path, headers)).toBe(path.endsWith('restore') ? 500 : 200);
     }
   });
 
@@ -137,6 +144,22 @@ describe('credentials', () => {
     expect(log.filter((line) => line.includes('credentials'))).toEqual([
       'warn the credentials of an HTTP request from 127.0.0.1 were rejected',
     ]);
+  });
+
+  it("ignore a proxy's Authorization header, unless an auth provider has its scheme", async () => {
+    const Bearer = { authenticate: (token: Uint8Array) => (Buffer.from(token).toString() === 'valid' ? 'ann' : null) };
+    const { node, port } = await startServer({ authProviders: { Bearer } });
+    const acl = [{ perms: 31, scheme: 'digest', id: digestId('zoë:100% ß ') }];
+    await (await node.openSession()).create('/private', 'x', { acl });
+    const proxy = { authorization: `Basic ${btoa('ops:pass')}` };
+    const read = (headers: Record<string, string>) => askJson(port, '/api/znode?path=/private', { headers });
+    expect(await read(proxy)).toMatchObject({ isHidden: true });
+    expect(await ask(port, '/commands/snapshot', { headers: proxy })).toMatchObject({ status: 401 });
+    const own = `digest ${encodeURIComponent('zoë:100% ß ')}`;
+    expect(await read({ ...proxy, 'zab-authorization': own })).toMatchObject({ data: btoa('x') });
+    expect(await read({ ...proxy, 'zab-authorization': 'Basic x' })).toEqual({ error: 'Not authenticated' });
+    expect(await read({ authorization: 'Bearer forged' })).toEqual({ error: 'Not authenticated' });
+    expect(await read({ authorization: 'Bearer valid' })).toMatchObject({ isHidden: true });
   });
 });
 

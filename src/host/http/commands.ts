@@ -14,17 +14,19 @@ const baseOf = ({ commandUrl = '/commands' }: AdminOptions): string => commandUr
 /** The commands of ZooKeeper's admin server, and the page with links to them. */
 export function commandRoutes(options: AdminOptions): Route[] {
   const base = baseOf(options);
-  const links = COMMANDS.map(({ names }) => names[0])
-    .sort()
-    .map((name) => `<a href="${base}/${name}">${name}</a>\n<br/>\n`)
-    .join('');
+  const names = COMMANDS.map(({ names }) => names[0]).sort();
+  // The links are relative, because a proxy can serve the port below a path.
+  const links = ({ pathname }: URL): string => {
+    const directory = pathname.endsWith('/') ? '' : `${base.slice(base.lastIndexOf('/') + 1)}/`;
+    return names.map((name) => `<a href="${directory}${name}">${name}</a>\n<br/>\n`).join('');
+  };
   const commands = [...COMMANDS.map(reportRoute), snapshotRoute(options, new Turns()), restoreRoute(options)];
   return [
     {
       paths: [base, `${base}/`],
       policy: anyone,
       isCrossSite: true,
-      answer: () => ({ type: 'text/html; charset=utf-8', body: links }),
+      answer: ({ url }) => ({ type: 'text/html; charset=utf-8', body: links(url) }),
     },
     ...commands.map((route) => ({
       ...route,

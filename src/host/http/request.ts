@@ -10,17 +10,32 @@ import { type Octets, octetsFromText } from '../../util/bytes.ts';
 
 /* Extracts the sender's credentials and origin from an HTTP request. */
 
-export function requestCredentials({ socket, headersDistinct }: IncomingMessage): RequestCredentials {
+/** The schemes with which a reverse proxy authenticates its own users. It passes their header on. */
+const PROXY_SCHEMES = /^(?:basic|bearer|negotiate|ntlm)$/i;
+
+/** `customSchemes` are those of the option `authProviders`. They are verified even if a proxy could use them too. */
+export function requestCredentials(
+  { socket, headersDistinct }: IncomingMessage,
+  customSchemes: readonly string[],
+): RequestCredentials {
   const isSecure = socket instanceof TLSSocket;
   const client = {
     address: (socket.remoteAddress ?? '').replace(/^::ffff:/, ''),
     isSecure,
     peerCertificate: isSecure ? socket.getPeerX509Certificate()?.raw : undefined,
   };
-  return { client, credentials: (headersDistinct.authorization ?? []).map(credentialIn) };
+  const standard = (headersDistinct.authorization ?? [])
+    .map(credentialIn)
+    .filter(({ scheme }) => customSchemes.includes(scheme) || !PROXY_SCHEMES.test(scheme));
+  const encoded = (headersDistinct['zab-authorization'] ?? []).map(percentDecoded).map(credentialIn);
+  return { client, credentials: [...standard, ...encoded] };
 }
 
-/** Node.js decodes headers as Latin-1. curl and the admin page send UTF-8, and `fetch` sends Latin-1. */
+/** Yields one character per byte, as in any other header. */
+const percentDecoded = (header: string): string =>
+  header.replace(/%([\da-f]{2})/gi, (_escape, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
+
+/** Node.js decodes headers as Latin-1. curl sends UTF-8, and `fetch` sends Latin-1. */
 function credentialIn(header: string): HttpCredential {
   const [, scheme = '', text] = /^(\S+)(?: (.*))?$/s.exec(header) ?? [];
   if (text === undefined) return { scheme, secret: null };
@@ -28,9 +43,9 @@ function credentialIn(header: string): HttpCredential {
 }
 
 /**
- * Rejects cross-site requests from browsers. Another site can also resolve its own name to this server (DNS rebinding),
- * so the Host header must be one of this server's names. Over TLS, the browser has already verified the name against
- * the certificate.
+ * Rejects cross-site requests from browsers. Another site can also resolve its own name to this server or to its proxy
+ * (DNS rebinding), so Host and X-Forwarded-Host must be names of this server. Over TLS, the client has already verified
+ * Host against the certificate.
  */
 export function crossSiteRefusal(
   request: IncomingMessage,
@@ -38,18 +53,22 @@ export function crossSiteRefusal(
   { node }: ServiceHost,
 ): HttpRejection | undefined {
   const { host = '', origin, 'sec-fetch-site': site = 'none' } = request.headers;
-  const name = host.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
+  const forwarded = (request.headersDistinct['x-forwarded-host'] ?? []).flatMap((list) => list.split(/\s*,\s*/));
   const own = ['localhost', hostname(), ...node.members.servers.map((server) => server.host), ...names];
-  if (
-    !(request.socket instanceof TLSSocket) &&
-    isIP(name) === 0 &&
-    !own.some((one) => one.toLowerCase() === name.toLowerCase())
-  ) {
-    const error = `The Host ${JSON.stringify(name)} is not a name of this server: add it to admin.allowedHosts, or use an IP address.`;
+  const foreign = [...(request.socket instanceof TLSSocket ? [] : [host]), ...forwarded]
+    .map((address) => address.replace(/:\d+$/, '').replace(/^\[|\]$/g, ''))
+    .find((name) => isIP(name) === 0 && !own.some((one) => one.toLowerCase() === name.toLowerCase()));
+  if (foreign !== undefined) {
+    const error = `The Host ${JSON.stringify(foreign)} is not a name of this server: add it to admin.allowedHosts, or use an IP address.`;
     return { status: 403, error };
   }
-  const isOwnOrigin = origin === undefined || (URL.canParse(origin) && new URL(origin).host === host.toLowerCase());
   // A browser sends no Origin for an image or a link.
-  if (isOwnOrigin && (site === 'none' || site === 'same-origin')) return undefined;
-  return { status: 403, error: 'Cross-site requests are rejected.' };
+  if (site !== 'none' && site !== 'same-origin') return { status: 403, error: CROSS_SITE };
+  // The first proxy's entry is the address that the browser used.
+  const addresses = [host, ...forwarded.slice(0, 1)].map((address) => address.toLowerCase());
+  if (origin === undefined || (URL.canParse(origin) && addresses.includes(new URL(origin).host))) return undefined;
+  const advice = 'A proxy must pass the host and port of the browser in Host or X-Forwarded-Host.';
+  return { status: 403, error: `${CROSS_SITE} ${advice}` };
 }
+
+const CROSS_SITE = 'Cross-site requests are rejected.';

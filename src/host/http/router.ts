@@ -38,6 +38,8 @@ export interface Route {
 export interface RouterOptions {
   /** Host names of this server in addition to those of the members. */
   readonly hosts: readonly string[];
+  /** The schemes of the option `authProviders`. @default none */
+  readonly customSchemes?: readonly string[];
   /** Whether every client port requires a client certificate. */
   needsCertificate(): boolean;
   /** The response for a path without a route. It has no access to the server. */
@@ -60,7 +62,8 @@ export function router(routes: readonly Route[], options: RouterOptions): HttpHa
     // Health probes do not queue with other requests.
     if (route.policy !== anyone) await turns.take();
     if (request.socket.destroyed) return { status: 503, body: '' };
-    const caller = new Caller(requestCredentials(request), host, options.needsCertificate());
+    const credentials = requestCredentials(request, options.customSchemes ?? []);
+    const caller = new Caller(credentials, host, options.needsCertificate());
     const closed = new AbortController();
     const exchange: HttpExchange = { url, request, host, caller, signal: closed.signal };
     const refusal =

@@ -132,7 +132,9 @@ export class HttpService implements Service {
   }
 
   async #respond(request: IncomingMessage, response: ServerResponse, host: ServiceHost): Promise<void> {
-    const { method, url = '/' } = request;
+    const { method } = request;
+    // A proxy that strips a prefix can leave two slashes, after which a URL has a host name.
+    const url = (request.url ?? '/').replace(/^\/+/, '/');
     if (!URL.canParse(url, BASE)) return send(response, { status: 400, body: 'The URL is not valid.\n' });
     // A client that waits for the response is not idle, but one that is sending a body can be.
     if (method !== 'POST') request.socket.setTimeout(0);

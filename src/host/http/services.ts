@@ -6,6 +6,7 @@ import type { Service, ServiceHost } from '../../node/service.ts';
 import type { AdminOptions, HttpAddress, PrometheusOptions } from '../../seams/http.ts';
 import { portUnavailable } from '../../transport/open-port.ts';
 import { commandRoutes, unknownCommand } from './commands.ts';
+import { isLoopback } from './loopback.ts';
 import { pageRoutes } from './page.ts';
 import { type Route, router } from './router.ts';
 import { type HttpResponse, HttpService } from './server.ts';
@@ -14,6 +15,8 @@ import { type HttpResponse, HttpService } from './server.ts';
 export interface ServiceContext {
   /** Reads the history of this server, if it has a data directory. */
   readonly archive: PageArchive | undefined;
+  /** The schemes of the option `authProviders`. */
+  readonly customSchemes: readonly string[];
   /** Whether every client port requires a client certificate. */
   needsCertificate(): boolean;
 }
@@ -26,16 +29,16 @@ export const adminRoutes = (options: AdminOptions, archive: PageArchive | undefi
   ...commandRoutes(options),
 ];
 
-export function adminService(options: AdminOptions, { archive, needsCertificate }: ServiceContext): Service {
+export function adminService(options: AdminOptions, { archive, ...access }: ServiceContext): Service {
   const { host: listenHost = '127.0.0.1', allowedHosts = [], tls, portUnification } = options;
   const missing = (path: string): HttpResponse | undefined => unknownCommand(path, options);
   const handler = router(adminRoutes(options, archive), {
     hosts: [listenHost, ...allowedHosts],
-    needsCertificate,
+    ...access,
     missing,
   });
   const http = new HttpService('admin', 'admin server', options, handler);
-  const isExposed = !LOOPBACK.test(listenHost) && (tls === undefined || portUnification === true);
+  const isExposed = !isLoopback(listenHost) && (tls === undefined || portUnification === true);
   return {
     open: (host) => {
       const warning = `admin server accepts plain HTTP on ${listenHost}: credentials and data are not encrypted (admin.forceHttps, option admin.tls)`;
@@ -46,8 +49,6 @@ export function adminService(options: AdminOptions, { archive, needsCertificate 
     close: () => http.close(),
   };
 }
-
-const LOOPBACK = /^(?:localhost|127\.[\d.]+|::1)$/;
 
 /**
  * Liveness and readiness: an orchestrator restarts a server that is not live, and routes no clients to an unready one.
@@ -73,8 +74,11 @@ export const prometheusRoutes = ({ processMetrics = true }: PrometheusOptions): 
   },
 ];
 
-export function prometheusService(options: PrometheusOptions, { needsCertificate }: ServiceContext): Service {
-  const handler = router(prometheusRoutes(options), { hosts: [], needsCertificate });
+export function prometheusService(
+  options: PrometheusOptions,
+  { customSchemes, needsCertificate }: ServiceContext,
+): Service {
+  const handler = router(prometheusRoutes(options), { hosts: [], customSchemes, needsCertificate });
   const http = new HttpService('prometheus', 'metrics for Prometheus', options, handler);
   return { open: (host) => http.open(host), checkPort: () => checkPort(options), close: () => http.close() };
 }
