@@ -20,7 +20,7 @@ export class Turns {
 const MAX_RUNNING = 2;
 const MAX_WAITING = 100;
 
-/** Limits the long requests in flight, each of which might build its own tree. */
+/** Limits the long requests in flight, each of which might hold a past tree. */
 export class LongRequests {
   readonly #queue = new PQueue({ concurrency: MAX_RUNNING });
 

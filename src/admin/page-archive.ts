@@ -1,7 +1,12 @@
+import type Long from 'long';
+import PQueue from 'p-queue';
 import type { Moment, PastTree } from '../archive/past-tree.ts';
 import type { ZnodeChange } from '../archive/path-search.ts';
 import type { Acl } from '../model/records.ts';
+import { compareZxid, zxidEquals } from '../model/zxid.ts';
+import { abortError } from '../session/calls.ts';
 import { clearTimeout, setTimeout } from '../util/host-timers.ts';
+import { PageError } from './page-error.ts';
 
 export interface HistoryQuery {
   readonly signal: AbortSignal;
@@ -12,37 +17,67 @@ export interface HistoryQuery {
 
 /** The history of this server, read from its files. */
 export interface PageArchive {
-  openAt(moment: Moment): Promise<PastTree>;
+  openAt(moment: Moment, signal: AbortSignal): Promise<PastTree>;
   history(path: string, query: HistoryQuery): AsyncIterable<ZnodeChange>;
   /** The earliest time that can be shown, in ms. Undefined if there is none yet. */
-  beginning(): Promise<number | undefined>;
+  beginning(signal: AbortSignal): Promise<number | undefined>;
+  /** Whether the server has quarantined its history, and has not yet received the leader's. */
+  isRepairing(): Promise<boolean>;
 }
 
-/** How many trees are cached: the one at the slider's position, and the previous one. */
-const MAX_CACHED_TREES = 2;
-/** They are dropped after this time without a request, ms: each is as large as the replica's tree. */
+/** The cached tree is dropped after this time without a request, in ms: it is as large as the replica's tree. */
 const IDLE_TIMEOUT = 60_000;
 
-/** Caches the most recent point-in-time trees, because the page requests many znodes of the same tree. */
+/** The position of the replica when a tree is requested. */
+export interface ReplicaPosition {
+  readonly epoch: number;
+  readonly lastZxid: Long;
+}
+
+interface CachedTree {
+  readonly key: string;
+  readonly tree: PastTree;
+  /** The replica's last transaction before the build. */
+  readonly head: Long;
+}
+
+/** Builds one point-in-time tree at a time, and caches the last one, because the page reads many of its znodes. */
 export class PastTrees {
   readonly #archive: PageArchive;
-  readonly #trees = new Map<number, Promise<PastTree>>();
+  readonly #builds = new PQueue({ concurrency: 1 });
+  #cached: CachedTree | undefined;
   #expiry: ReturnType<typeof setTimeout> | undefined;
 
   constructor(archive: PageArchive) {
     this.#archive = archive;
   }
 
-  at(time: number): Promise<PastTree> {
-    const found = this.#trees.get(time) ?? this.#archive.openAt({ time });
-    this.#trees.delete(time);
-    this.#trees.set(time, found);
-    found.catch(() => this.#trees.delete(time));
-    const [oldest] = this.#trees.keys();
-    if (this.#trees.size > MAX_CACHED_TREES) this.#trees.delete(oldest);
-    clearTimeout(this.#expiry);
-    this.#expiry = setTimeout(() => this.#trees.clear(), IDLE_TIMEOUT);
-    this.#expiry.unref?.();
-    return found;
+  /** `signal` cancels the build. The next one starts only when that has ended. */
+  at(moment: Moment, position: ReplicaPosition, signal: AbortSignal): Promise<PastTree> {
+    return this.#builds.add(async () => {
+      const tree = await this.#get(moment, position, signal);
+      clearTimeout(this.#expiry);
+      this.#expiry = setTimeout(() => (this.#cached = undefined), IDLE_TIMEOUT);
+      this.#expiry.unref?.();
+      return tree;
+    });
+  }
+
+  async #get(moment: Moment, { epoch, lastZxid }: ReplicaPosition, signal: AbortSignal): Promise<PastTree> {
+    if (signal.aborted) throw abortError(signal, undefined, 'not-done');
+    // The history can be replaced between two epochs.
+    const key = `${epoch} ${'zxid' in moment ? `zxid ${moment.zxid}` : moment.time}`;
+    if (this.#cached?.key === key && isCurrent(this.#cached, lastZxid)) return this.#cached.tree;
+    this.#cached = undefined;
+    // Without a logged transaction, nothing dates the snapshot, which might be the result of a restore.
+    if ((await this.#archive.beginning(signal)) === undefined)
+      throw new PageError(404, 'The log of this server has no transaction yet, so no past state is known.');
+    const tree = await this.#archive.openAt(moment, signal);
+    this.#cached = { key, tree, head: lastZxid };
+    return tree;
   }
 }
+
+/** A tree that reached the end of the log might lack transactions that have arrived since. */
+const isCurrent = ({ tree, head }: CachedTree, lastZxid: Long): boolean =>
+  compareZxid(tree.lastZxid, head) < 0 || zxidEquals(head, lastZxid);

@@ -9,10 +9,13 @@ const MAX_CHANGES = 200;
 /** How many bytes of the data of each change are included. */
 const MAX_DATA = 4096;
 
+/** A change with the start of its data, and the full size. */
+type ShortenedChange = ZnodeChange & { readonly bytes: number };
+
 export interface VisibleHistory {
   readonly total: number;
   /** The last ones, in order. */
-  readonly changes: readonly ZnodeChange[];
+  readonly changes: readonly ShortenedChange[];
   /** Whether an ACL hides the znode, or earlier changes of it. */
   readonly isHidden: boolean;
 }
@@ -28,7 +31,7 @@ export async function visibleHistory(
 ): Promise<VisibleHistory> {
   const isDeniedNow = (): boolean => caller.permitsAt(path, Perms.READ) === false;
   if (isDeniedNow()) return HIDDEN;
-  let changes: ZnodeChange[] = [];
+  let changes: ShortenedChange[] = [];
   let total = 0;
   let isHidden = false;
   /** Undefined until the log names one: the znode is older than the log. */
@@ -46,7 +49,8 @@ export async function visibleHistory(
     if (acl === undefined && change.type === 'aclChanged' && denies(undefined)) hideEarlier();
     acl = change.acl ?? acl;
     total++;
-    changes.push({ ...change, data: change.data && new Uint8Array(change.data.subarray(0, MAX_DATA)) });
+    const { data } = change;
+    changes.push({ ...change, data: data && new Uint8Array(data.subarray(0, MAX_DATA)), bytes: data?.length ?? 0 });
     if (changes.length > MAX_CHANGES) changes.shift();
     // Without a change of the ACL, a znode that still exists has had the current one.
     if ((acl !== undefined || change.type === 'deleted') && denies(acl ?? aclInSnapshot)) hideEarlier();

@@ -1,4 +1,5 @@
-import type Long from 'long';
+import Long from 'long';
+import type { Moment } from '../archive/past-tree.ts';
 import { Perms } from '../model/codes.ts';
 import type { Stat } from '../model/records.ts';
 import { formatZxid } from '../model/zxid.ts';
@@ -10,7 +11,7 @@ import type { Caller } from './caller.ts';
 import { nextTurn } from './pacing.ts';
 import { type PageArchive, PastTrees } from './page-archive.ts';
 import { submitChange } from './page-changes.ts';
-import { PageError } from './page-error.ts';
+import { checkHasTree, PageError } from './page-error.ts';
 import { visibleHistory } from './page-history.ts';
 import { operators } from './policy.ts';
 import { currentRights, pastRights, type ReadRights, type Tree } from './read-rights.ts';
@@ -36,6 +37,8 @@ export interface PageRequest {
 interface ReadableTree {
   readonly tree: Tree;
   readonly rights: ReadRights;
+  /** Set if corrupt or missing files make a past tree older than requested: its last transaction. */
+  readonly damagedAfter?: string;
 }
 
 /** The page's API for the tree. The caller sees what the client port would return to the same identities. */
@@ -48,9 +51,13 @@ export class PageTree {
     this.#allowsChanges = allowsChanges;
   }
 
+  /** A znode with one page of its children, which starts at the index `from`. */
   async znode(request: PageRequest): Promise<unknown> {
     const path = pathOf(request);
-    return this.#znode(path, await this.#viewOf(request, path), request);
+    const from = request.url.searchParams.get('from') ?? '0';
+    if (!/^\d{1,10}$/.test(from)) throw new PageError(400, 'The parameter from must be the index of a child.');
+    const view = await this.#viewOf(request, path);
+    return { ...(await this.#znode(path, view, request, Number(from))), damagedAfter: view.damagedAfter };
   }
 
   /** Finds the paths that contain the text, yielding to the replica between slices. */
@@ -75,12 +82,12 @@ export class PageTree {
     const { total, changes, isHidden } = await visibleHistory(pathOf(request), this.#past().archive, caller, signal);
     // The id of a session is enough to close it.
     const seesSessions = operators('dump')(caller, host) === undefined;
-    const shown = changes.map(({ type, time, zxid, session, data }) => ({
+    const shown = changes.map(({ type, time, zxid, session, data, bytes }) => ({
       type,
       time,
       zxid: formatZxid(zxid),
       session: session === undefined || !seesSessions ? null : formatZxid(session),
-      isHidden: false,
+      bytes,
       data: data ? base64(data) : null,
     }));
     return { total, changes: shown.reverse(), isHidden };
@@ -117,21 +124,31 @@ export class PageTree {
   async #viewOf(request: PageRequest, root: string): Promise<ReadableTree> {
     const { url, host, caller, signal } = request;
     const at = url.searchParams.get('at');
-    if (at === null) return currentView(request);
+    if (at === null) {
+      checkHasTree(host);
+      return currentView(request);
+    }
     const { archive, trees } = this.#past();
-    if (!/^\d{1,15}$/.test(at)) throw new PageError(400, 'The time must be in ms since 1970.');
-    const past = await trees.at(Number(at));
-    return { tree: past, rights: pastRights(caller, { past, current: host.node.tree, archive, root, signal }) };
+    const { epoch, tree: current } = host.node;
+    const past = await trees.at(momentOf(at), { epoch, lastZxid: current.lastZxid }, signal);
+    return {
+      tree: past,
+      rights: pastRights(caller, { past, current, archive, root, signal }),
+      damagedAfter: past.damage === undefined ? undefined : formatZxid(past.lastZxid),
+    };
   }
 
   /** What getAcl, getData, getChildren and exists would return. */
-  async #znode(path: string, { tree, rights }: ReadableTree, { host, caller }: PageRequest): Promise<unknown> {
+  async #znode(path: string, { tree, rights }: ReadableTree, { host, caller }: PageRequest, from = 0): Promise<object> {
     const found = tree.getAcl(path);
     if (found === undefined) return { path, exists: false };
     const may = this.#allowsChanges && tree === host.node.tree ? changeRights(path, caller) : undefined;
     // All reads come before the first await, so they belong to the ACL that is checked.
     const data = tree.getData(path)?.data ?? null;
-    const names = (tree.getChildren(path) ?? []).sort().slice(0, LIMITS.children);
+    const all = (tree.getChildren(path) ?? []).sort();
+    // After deletions, the requested page might no longer exist.
+    const start = from < all.length ? from : Math.max(0, Math.ceil(all.length / LIMITS.children) - 1) * LIMITS.children;
+    const names = all.slice(start, start + LIMITS.children);
     const children = names.map((name) => ({ name, znode: tree.getAcl(childOf(path, name))! }));
     const own = await rights(path, found);
     if (own === 0) return { path, exists: true, may, isHidden: true };
@@ -150,11 +167,19 @@ export class PageTree {
       ...shown,
       data: data === null ? null : base64(data.subarray(0, LIMITS.bytes)),
       children: await Promise.all(views),
+      page: { from: start, size: LIMITS.children, total: all.length },
     };
   }
 }
 
 const pathOf = ({ url }: PageRequest): string => url.searchParams.get('path') ?? '/';
+
+/** A zxid distinguishes the transactions of one millisecond. */
+function momentOf(text: string): Moment {
+  if (/^\d{1,15}$/.test(text)) return { time: Number(text) };
+  if (/^0x[\da-f]{1,16}$/.test(text)) return { zxid: Long.fromString(text.slice(2), true, 16) };
+  throw new PageError(400, 'The point in time must be in ms since 1970, or a zxid such as 0x100000001.');
+}
 
 const childOf = (path: string, name: string): string => (path === '/' ? `/${name}` : `${path}/${name}`);
 

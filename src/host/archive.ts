@@ -1,3 +1,4 @@
+import { readdir } from 'node:fs/promises';
 import type { PageArchive } from '../admin/page-archive.ts';
 import {
   type Backup,
@@ -11,6 +12,8 @@ import { type Moment, type PastTree, openAt as portableOpenAt } from '../archive
 import type { ZnodeChange } from '../archive/path-search.ts';
 import { restore as portableRestore } from '../archive/restore.ts';
 import { systemClock } from '../seams/system-clock.ts';
+import { WAIT_FILE } from '../storage/layout.ts';
+import { isMarker } from '../storage/quarantine.ts';
 import { nodeFileSystem } from './disk/file-system.ts';
 import { nodeGunzip } from './disk/gunzip.ts';
 import { meteredFileSystem } from './disk/metered-file-system.ts';
@@ -97,8 +100,9 @@ const hostParts = ({ onProgress }: ArchiveOptions = {}): Pick<PortableArchiveOpt
 
 /** The admin page's access to the history in a server's own files. */
 export const pageArchive = (dataDir: string, dataLogDir: string | undefined): PageArchive => ({
-  openAt: (moment) => portableOpenAt(dataDir, moment, { dataLogDir, ...hostParts() }),
+  openAt: (moment, signal) => portableOpenAt(dataDir, moment, { dataLogDir, signal, ...hostParts() }),
   history: (path, { onFirstAcl, ...query }) =>
     portableHistory(dataDir, path, { dataLogDir, ...query, ...hostParts() }, onFirstAcl),
-  beginning: () => historyStartOf(dataDir, { dataLogDir, ...hostParts() }),
+  beginning: (signal) => historyStartOf(dataDir, { dataLogDir, signal, ...hostParts() }),
+  isRepairing: async () => (await readdir(`${dataDir}/version-2`)).some((name) => name === WAIT_FILE || isMarker(name)),
 });

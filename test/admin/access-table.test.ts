@@ -271,6 +271,7 @@ const ROWS: Record<string, Row> = {
   '/commands/watches_by_path': report('wchp', true),
   '/commands/snapshot': snapshot,
   '/commands/restore': restore,
+  '/api/status': served(async () => {}),
   '/api/overview': overview,
   '/api/sessions': report('dump', true),
   '/api/watches': report('wchp', true),

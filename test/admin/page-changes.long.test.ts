@@ -215,7 +215,6 @@ test('deletes a znode after a question, on a phone too', async () => {
     const { width, height } = (await dialog().boundingBox())!;
     expect([width <= 360, height <= 640]).toEqual([true, true]);
     expect(await dialog().evaluate((element) => element.scrollWidth <= element.clientWidth)).toBe(true);
-    await page.screenshot({ path: join(folder, `phone-${colorScheme}.png`) });
     await page.keyboard.press('Escape');
     await closed();
   }

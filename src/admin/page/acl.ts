@@ -15,7 +15,10 @@ export const OPEN: readonly AclEntry[] = [{ scheme: 'world', id: 'anyone', perms
 export function aclTable(acl: readonly AclEntry[]): HTMLElement {
   const permitted = (perms: number): string =>
     PERMISSIONS.flatMap(([bit, name]) => ((perms & bit) === 0 ? [] : [name])).join(', ');
-  const rows = acl.map(({ scheme, id, perms }) => [`${scheme}:${id}`, permitted(perms)]);
+  const rows = acl.map(({ scheme, id, perms }) => [
+    h('span', { class: 'identity' }, `${scheme}:${id}`),
+    permitted(perms),
+  ]);
   return h('div', { class: 'acl' }, table(['identity', 'permissions'], rows));
 }
 

@@ -1,39 +1,37 @@
-/* The types and the client of the server's api/ routes (src/admin/page-server.ts, src/admin/page-tree.ts). */
+/* The types and the client of the server's api/ routes (src/host/http/page.ts). Null stands for unknown. */
 
 export interface MemberView {
   readonly id: number;
   readonly host: string;
-  readonly role: string;
-  /** Whether the configuration names its client port. */
-  readonly isAsked: boolean;
-  /** The state that the member reports. Null if it does not respond. */
-  readonly state: {
-    readonly mode: string;
-    readonly zxid: string;
-    readonly connections: number;
-    readonly latency: number;
-  } | null;
+  readonly status: string;
+  readonly isUp: boolean | null;
+  readonly zxid: string | null;
+  readonly clients: number | null;
 }
 
-export interface Overview {
+export interface Status {
   readonly id: number;
-  readonly role: string;
+  /** Null while the server does not serve. */
   readonly mode: string | null;
-  readonly leader: number | null;
-  readonly epoch: number;
-  readonly zxid: string;
+  readonly epoch: number | null;
+}
+
+export type Metrics = Readonly<Record<string, number | null>>;
+
+export interface Overview extends Status {
+  readonly ensembleId: string | null;
+  readonly zxid: string | null;
   readonly version: string;
   readonly time: number;
-  readonly hasPast: boolean;
   readonly members: readonly MemberView[];
-  readonly learners: readonly {
-    readonly id: number | null;
-    readonly isActive: boolean;
-    readonly zxid: string;
-    readonly waiting: number;
-  }[];
+  /** The bounds of the number of further failures that the quorum survives. -1 stands for no quorum. */
+  readonly tolerated: { readonly least: number; readonly most: number };
+  /** Whether this server is replacing a corrupt or diverged history. */
+  readonly isRepairing: boolean | null;
+  /** The servers that this one, as the leader, is bringing up to date. */
+  readonly synchronising: readonly number[];
   /** Null if these credentials cannot monitor the server. */
-  readonly metrics: Readonly<Record<string, number>> | null;
+  readonly metrics: Metrics | null;
 }
 
 /** For a child that these credentials cannot read, only the name is included. */
@@ -62,6 +60,10 @@ export interface Znode {
   /** In base64. */
   readonly data?: string | null;
   readonly children?: readonly ChildView[];
+  /** The position of `children` among all children. */
+  readonly page?: { readonly from: number; readonly size: number; readonly total: number };
+  /** Set if damaged files end a past tree early: its last transaction. */
+  readonly damagedAfter?: string;
   /** The changes that these credentials permit. Absent if the page is read-only. */
   readonly may?: Readonly<Record<PageChange['kind'], boolean>>;
 }
@@ -90,7 +92,10 @@ export interface HistoryEntry {
   readonly time: number;
   readonly zxid: string;
   readonly session: string | null;
+  /** The start of the data, in base64. */
   readonly data: string | null;
+  /** The size of all data. */
+  readonly bytes: number;
 }
 
 export interface History {
@@ -103,7 +108,9 @@ export interface History {
 export interface SessionView {
   readonly id: string;
   readonly timeout: number;
+  /** The first of `ephemeralCount` paths. */
   readonly ephemerals: readonly string[];
+  readonly ephemeralCount: number;
   readonly client?: {
     readonly remote: string;
     readonly isSecure: boolean;
@@ -120,21 +127,36 @@ export const credentials = {
     text === '' ? sessionStorage.removeItem(CREDENTIALS) : sessionStorage.setItem(CREDENTIALS, text),
 };
 
+/** `Authorization` is left to the browser, which might need it for a proxy. */
 const authHeaders = (): Record<string, string> => {
   const text = credentials.get();
-  // A header takes one character for each byte.
-  return text === '' ? {} : { Authorization: String.fromCharCode(...new TextEncoder().encode(text)) };
+  return text === '' ? {} : { 'Zab-Authorization': encodeURIComponent(text) };
 };
 
 /** The server requires credentials, or different ones. */
 export class AccessDeniedError extends Error {}
 
-async function parseResponse<T>(asking: Promise<Response>): Promise<T> {
-  const response = await asking;
-  const answer = await response.json();
-  if (response.ok || answer.znode !== undefined) return answer;
-  const Failure = response.status === 401 || response.status === 403 ? AccessDeniedError : Error;
-  throw new Failure(answer.error ?? `status ${response.status}`);
+/** No response came from the server itself. */
+export class UnreachableError extends Error {}
+
+async function request<T>(url: string, init: RequestInit): Promise<T> {
+  let response: Response;
+  let body: string;
+  try {
+    response = await fetch(url, init);
+    body = await response.text();
+  } catch (cause) {
+    throw new UnreachableError('The server is not responding.', { cause });
+  }
+  const { ok, status, headers } = response;
+  if (headers.get('Content-Type') !== 'application/json') {
+    if (status === 500) throw new Error('The request failed. The log of the server has the cause.');
+    throw new UnreachableError(`A proxy responded in place of the server, with status ${status}.`);
+  }
+  const answer = JSON.parse(body);
+  if (ok || answer.znode !== undefined) return answer;
+  const Failure = status === 401 || status === 403 ? AccessDeniedError : Error;
+  throw new Failure(answer.error ?? `status ${status}`);
 }
 
 export function fetchApi<T>(
@@ -144,12 +166,12 @@ export function fetchApi<T>(
 ): Promise<T> {
   const query = new URLSearchParams();
   for (const [key, value] of Object.entries(parameters)) if (value !== undefined) query.set(key, String(value));
-  return parseResponse(fetch(`api/${name}?${query}`, { signal, headers: authHeaders() }));
+  return request(`api/${name}?${query}`, { signal, headers: authHeaders() });
 }
 
 export function requestChange(change: PageChange, signal: AbortSignal): Promise<ChangeResponse> {
   const headers = { ...authHeaders(), 'Content-Type': 'application/json' };
-  return parseResponse(fetch('api/change', { method: 'POST', signal, headers, body: JSON.stringify(change) }));
+  return request('api/change', { method: 'POST', signal, headers, body: JSON.stringify(change) });
 }
 
 export function base64(data: Uint8Array): string {

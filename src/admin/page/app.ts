@@ -1,8 +1,10 @@
-import { AccessDeniedError, fetchApi, type Overview } from './api.ts';
+import { AccessDeniedError, fetchApi, type Status, UnreachableError } from './api.ts';
 import { showSessions, showWatches } from './clients.ts';
 import { credentialsForm, logoutButton } from './credentials.ts';
 import { fill, h } from './dom.ts';
+import { momentIn } from './links.ts';
 import { showOverview } from './overview.ts';
+import { nextPoll } from './polling.ts';
 import { showTree } from './tree.ts';
 
 /* The admin page. The URL fragment selects the view. */
@@ -17,14 +19,34 @@ const PAGES = [
 const main = document.querySelector('main') as HTMLElement;
 const nav = document.querySelector('nav') as HTMLElement;
 const server = document.querySelector('#server') as HTMLElement;
+const notice = document.querySelector('#notice') as HTMLElement;
 
-/** Cancels the requests of the previous view. */
-const leaving = { controller: new AbortController() };
+/** How long the server can take to report its status, in ms. */
+const STATUS_TIMEOUT = 5000;
+
+const view = {
+  /** Cancels the requests of the view. */
+  controller: new AbortController(),
+  /** Whether it polls for its content. */
+  isLive: false,
+  /** Whether it shows that the server was unreachable. */
+  isUnreachable: false,
+  /** The server's condition at the last poll. */
+  condition: 'serving' as Condition,
+};
+
+type Condition = 'serving' | 'no quorum' | 'unreachable' | 'denied';
+
+const NOTICES: Partial<Record<Condition, string>> = {
+  'no quorum': 'This server has no quorum. What it shows might be out of date.',
+  unreachable: 'No contact with the server. This page might be out of date, and updates when the server is back.',
+};
 
 async function show(): Promise<void> {
-  leaving.controller.abort();
-  leaving.controller = new AbortController();
-  const { signal } = leaving.controller;
+  view.controller.abort();
+  view.controller = new AbortController();
+  view.isLive = view.isUnreachable = false;
+  const { signal } = view.controller;
   const [address, query] = location.hash.replace(/^#\/?/, '').split('?');
   const [page, ...rest] = address.split('/');
   const links = PAGES.map(([name, title]) =>
@@ -33,14 +55,17 @@ async function show(): Promise<void> {
   fill(nav, ...links, logoutButton());
   document.title = `${PAGES.find(([name]) => name === page)?.[1] ?? 'zab-ensemble'} · zab-ensemble`;
   try {
-    if (page === 'tree') {
-      const at = new URLSearchParams(query).get('at');
-      await showTree(main, signal, `/${rest.map(decodeURIComponent).join('/')}`, at === null ? undefined : Number(at));
-    } else if (page === 'sessions') await showSessions(main, signal);
+    if (page === 'tree') await showTree(main, signal, `/${rest.map(decodeURIComponent).join('/')}`, momentIn(query));
+    else if (page === 'sessions') await showSessions(main, signal);
     else if (page === 'watches') await showWatches(main, signal);
-    else await showOverview(main, signal);
+    else {
+      view.isLive = true;
+      await showOverview(main, signal);
+    }
   } catch (error) {
     if (signal.aborted) return;
+    view.isLive = false;
+    view.isUnreachable = error instanceof UnreachableError;
     const again = h('button', { type: 'button', onclick: () => void show() }, 'Try again');
     fill(
       main,
@@ -51,32 +76,42 @@ async function show(): Promise<void> {
 }
 
 /** Shows in the header, on every view, whether the server is serving. */
-async function showServer(): Promise<void> {
+async function showStatus(): Promise<Condition> {
+  const showState = (color: string, text: string): void => fill(server, h('span', { class: color }, '● '), text);
   try {
-    const { id, mode, epoch } = await fetchApi<Overview>('overview', {}, new AbortController().signal);
-    fill(
-      server,
-      h('span', { class: mode === null ? 'bad' : 'good' }, '● '),
-      `server ${id}, ${mode ?? 'no quorum'}, epoch ${epoch}`,
-    );
+    const { id, mode, epoch } = await fetchApi<Status>('status', {}, AbortSignal.timeout(STATUS_TIMEOUT));
+    if (epoch === null) showState('bad', `server ${id}, ${mode ?? 'no quorum'}`);
+    else showState('good', `server ${id}, ${mode}, epoch ${epoch}`);
+    return epoch === null ? 'no quorum' : 'serving';
   } catch (error) {
-    const [state, text] =
-      error instanceof AccessDeniedError ? ['warn', 'access denied'] : ['bad', 'the server is not responding'];
-    fill(server, h('span', { class: state }, '● '), text);
+    if (error instanceof AccessDeniedError) showState('warn', 'access denied');
+    else showState('bad', 'no contact');
+    return error instanceof AccessDeniedError ? 'denied' : 'unreachable';
   }
+}
+
+/** Reloads the view when the server recovers, so that neither an error nor old data remains. */
+async function checkServer(): Promise<void> {
+  const condition = await showStatus();
+  const hasRecovered = condition !== view.condition && NOTICES[view.condition] !== undefined;
+  view.condition = condition;
+  fill(notice, NOTICES[condition]);
+  notice.hidden = NOTICES[condition] === undefined;
+  // A reload would close the dialog and lose its input.
+  if (condition === 'unreachable' || document.querySelector('dialog') !== null) return;
+  if (view.isUnreachable || (hasRecovered && !view.isLive)) void show();
 }
 
 async function watchServer(): Promise<never> {
   for (;;) {
-    await showServer();
-    await new Promise((resolve) => setTimeout(resolve, 5000));
+    await checkServer();
+    await nextPoll();
   }
 }
 
-addEventListener('hashchange', (event) => {
+addEventListener('hashchange', () => {
   void show();
-  // The page itself sends an event without an address when the credentials have changed.
-  if (event.newURL === '') void showServer();
+  void checkServer();
 });
 void show();
 void watchServer();

@@ -1,5 +1,5 @@
 import { AclField, aclTable, OPEN } from './acl.ts';
-import { base64, type PageChange, requestChange, type Znode } from './api.ts';
+import { base64, type PageChange, requestChange, UnreachableError, type Znode } from './api.ts';
 import { DataField } from './data-field.ts';
 import { fill, h } from './dom.ts';
 import { bestFormat, bytesOf, shown } from './format.ts';
@@ -133,7 +133,8 @@ function open(
       fill(message, h('p', { class: 'warn' }, `Another client has changed the znode. Version ${version} is:`), now);
       fill(button, `${action} anyway`);
     } catch (error) {
-      if (!leaving.signal.aborted) fill(message, h('p', { class: 'bad' }, (error as Error).message));
+      const outcome = error instanceof UnreachableError && ' The outcome is unknown: check the znode.';
+      if (!leaving.signal.aborted) fill(message, h('p', { class: 'bad' }, (error as Error).message, outcome));
     } finally {
       button.disabled = false;
     }
@@ -159,7 +160,7 @@ function open(
 
 /** Navigates to the current state of a znode, and reloads it if it is already shown. */
 function goTo(path: string): void {
-  const hash = linkTo(path, undefined);
+  const hash = linkTo(path);
   if (location.hash === hash) dispatchEvent(new HashChangeEvent('hashchange'));
   else location.hash = hash;
 }

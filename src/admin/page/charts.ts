@@ -1,12 +1,10 @@
 import uPlot from 'uplot';
 import { h } from './dom.ts';
-import { time as full } from './format.ts';
+import { clock, zone } from './format.ts';
 
 /** Points that a chart keeps: ten minutes. */
 const MAX_POINTS = 300;
 const HEIGHT = 150;
-
-const clock = (ms: number): string => full(ms).slice(11);
 
 const color = (name: string): string => getComputedStyle(document.documentElement).getPropertyValue(name).trim();
 
@@ -42,12 +40,17 @@ export class Chart {
         cursor: { y: false },
         scales: { y: { range: (_plot, _min, max) => [0, Math.max(max * 1.1, 1)] } },
         axes: [
-          { ...axis, values: (_plot, times) => times.map((time) => clock(time * 1000)) },
+          { ...axis, space: 70, values: (_plot, times) => times.map((time) => clock(time * 1000)) },
           { ...axis, size: 55 },
         ],
         series: [
-          { value: (_plot, time) => (time === null ? '' : clock(time * 1000)) },
-          ...this.#labels.map((label, i) => ({ label, stroke: strokes[i], width: 1.5, points: { show: false } })),
+          { label: `Time (${zone(Date.now())})`, value: (_plot, time) => (time === null ? '' : clock(time * 1000)) },
+          ...this.#labels.map((label, i) => ({
+            label,
+            stroke: strokes[i],
+            width: 1.5,
+            points: { show: true, size: 3 },
+          })),
         ],
       },
       this.#values as uPlot.AlignedData,

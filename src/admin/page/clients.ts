@@ -1,35 +1,45 @@
 import { fetchApi, type SessionView } from './api.ts';
 import { card, fill, h, table } from './dom.ts';
-import { count, duration } from './format.ts';
+import { count, counted } from './format.ts';
+import { linkTo } from './links.ts';
 
-const linkTo = (path: string): HTMLElement =>
-  h('a', { href: `#/tree${path.split('/').map(encodeURIComponent).join('/')}` }, path);
+interface Sessions {
+  readonly total: number;
+  readonly server: number;
+  /** Whether these credentials can see the connections of this server. */
+  readonly seesClients: boolean;
+  readonly sessions: readonly SessionView[];
+}
 
-/** Collapses a list of more than three items. */
-function lines(items: readonly HTMLElement[]): HTMLElement {
+const pathLink = (path: string): HTMLElement => h('a', { href: linkTo(path) }, path);
+
+const note = (text: string): HTMLElement => h('p', { class: 'soft' }, text);
+
+/** Collapses a list of more than three items, which are the first of `total`. */
+function lines(items: readonly HTMLElement[], total = items.length): HTMLElement {
   const list = items.map((item) => h('div', {}, item));
-  return items.length <= 3 ? h('div', {}, ...list) : h('details', {}, h('summary', {}, count(items.length)), ...list);
+  const summary = total > items.length ? `the first ${count(items.length)} of ${count(total)}` : count(total);
+  return total <= 3 ? h('div', {}, ...list) : h('details', {}, h('summary', {}, summary), ...list);
 }
 
 export async function showSessions(main: HTMLElement, signal: AbortSignal): Promise<void> {
-  const { total, server, sessions } = await fetchApi<{ total: number; server: number; sessions: SessionView[] }>(
-    'sessions',
-    {},
-    signal,
-  );
-  const rows = sessions.map(({ id, timeout, client, ephemerals }) => [
+  const { total, server, seesClients, sessions } = await fetchApi<Sessions>('sessions', {}, signal);
+  const rows = sessions.map(({ id, timeout, client, ephemerals, ephemeralCount }) => [
     id,
-    duration(timeout),
+    `${count(timeout)} ms`,
     client === undefined
-      ? h('span', { class: 'soft' }, 'elsewhere')
+      ? h('span', { class: 'soft' }, seesClients ? 'no connection' : 'hidden')
       : `${client.remote}${client.isSecure ? ' (TLS)' : ''}`,
     client === undefined ? '' : `${count(client.latency.average)} ms, max ${count(client.latency.max)}`,
-    lines(ephemerals.map(linkTo)),
+    lines(ephemerals.map(pathLink), ephemeralCount),
   ]);
   const heads = ['session', 'timeout', `client at server ${server}`, 'latency', 'ephemeral znodes'];
   const title =
-    total > sessions.length ? `The first ${sessions.length} of ${count(total)}` : `${count(total)} in the ensemble`;
-  fill(main, h('h1', {}, 'Sessions'), card(title, table(heads, rows)));
+    total > sessions.length
+      ? `The first ${count(sessions.length)} of ${count(total)}`
+      : `${count(total)} in the ensemble`;
+  const omitted = note('Znodes that these credentials cannot see are not listed.');
+  fill(main, h('h1', {}, 'Sessions'), card(title, table(heads, rows)), omitted);
 }
 
 export async function showWatches(main: HTMLElement, signal: AbortSignal): Promise<void> {
@@ -38,10 +48,9 @@ export async function showWatches(main: HTMLElement, signal: AbortSignal): Promi
     {},
     signal,
   );
-  const rows = watches.map(({ path, sessions }) => [linkTo(path), lines(sessions.map((id) => h('span', {}, id)))]);
-  const title =
-    total > watches.length
-      ? `The first ${watches.length} of ${count(total)} paths`
-      : `${count(total)} paths, watched by clients of this server`;
-  fill(main, h('h1', {}, 'Data watches'), card(title, table(['path', 'sessions'], rows)));
+  const rows = watches.map(({ path, sessions }) => [pathLink(path), lines(sessions.map((id) => h('span', {}, id)))]);
+  const first = total > watches.length ? `The first ${count(watches.length)} of ` : '';
+  const title = `${first}${counted(total, 'path')} watched on the client port of this server`;
+  const omitted = note('Child watches, and paths that these credentials cannot see, are not listed.');
+  fill(main, h('h1', {}, 'Data watches'), card(title, table(['path', 'sessions'], rows)), omitted);
 }

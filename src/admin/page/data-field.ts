@@ -1,5 +1,6 @@
 import { fill, h } from './dom.ts';
 import { bestFormat, type DataFormat, isText } from './format.ts';
+import { compactJson, indentedJson, isJson } from './json-text.ts';
 
 /** An editor for data as text, JSON or hexadecimal bytes. */
 export class DataField {
@@ -31,7 +32,7 @@ export class DataField {
     const { value } = this.#area;
     if (this.#form === 'hex') return bytesOfHex(value);
     if (this.#form === 'json') JSON.parse(value);
-    return new TextEncoder().encode(this.#isCompact ? withoutBlanks(value) : value);
+    return new TextEncoder().encode(this.#isCompact ? compactJson(value) : value);
   }
 
   #change(form: DataFormat): void {
@@ -48,9 +49,8 @@ export class DataField {
 
   #show(data: Uint8Array, form: DataFormat): void {
     const text = form === 'hex' ? hexOf(data) : decode(data);
-    // Only if it is lossless: parsing rounds large numbers and drops duplicate keys.
-    this.#isCompact = form === 'json' && isPlainJson(text);
-    this.#area.value = this.#isCompact ? JSON.stringify(JSON.parse(text), null, 2) : text;
+    this.#isCompact = form === 'json' && isJson(text) && compactJson(text) === text;
+    this.#area.value = this.#isCompact ? indentedJson(text) : text;
     this.#form = form;
     for (const [one, button] of this.#buttons) button.setAttribute('aria-pressed', String(one === form));
   }
@@ -60,17 +60,6 @@ const decode = (data: Uint8Array): string => new TextDecoder('utf-8', { ignoreBO
 
 /** A textarea normalises every line ending to a line feed. */
 const isEditable = (data: Uint8Array): boolean => isText(data) && !data.includes(0x0d);
-
-function isPlainJson(text: string): boolean {
-  try {
-    return JSON.stringify(JSON.parse(text)) === text;
-  } catch {
-    return false;
-  }
-}
-
-/** Leaves strings and the digits of numbers as they are. */
-const withoutBlanks = (json: string): string => json.replace(/("(?:[^"\\]|\\.)*")|\s+/g, (_all, text) => text ?? '');
 
 const hexOf = (data: Uint8Array): string =>
   [...data].map((byte, i) => byte.toString(16).padStart(2, '0') + (i % 16 === 15 ? '\n' : ' ')).join('');

@@ -1,6 +1,11 @@
+import { indentedJson, isJson } from './json-text.ts';
+
 const numbers = new Intl.NumberFormat('en', { maximumFractionDigits: 1 });
 
 export const count = (value: number): string => numbers.format(value);
+
+/** A count with its noun, as in `1 path` and `2 paths`. */
+export const counted = (value: number, noun: string): string => `${count(value)} ${noun}${value === 1 ? '' : 's'}`;
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
 
@@ -26,12 +31,25 @@ export function duration(ms: number): string {
   return `${numbers.format(Math.floor((ms / size) * 10) / 10)} ${unit}`;
 }
 
-/** A time of day with its date, in the time zone of the browser. */
+const two = (value: number): string => String(value).padStart(2, '0');
+
+/** The browser's time zone at that time, as in `UTC+01:00`. */
+export function zone(ms: number): string {
+  const offset = -new Date(ms).getTimezoneOffset();
+  const minutes = Math.abs(offset);
+  return offset === 0 ? 'UTC' : `UTC${offset < 0 ? '-' : '+'}${two(Math.floor(minutes / 60))}:${two(minutes % 60)}`;
+}
+
+/** The time of day in the browser's time zone. */
+export function clock(ms: number): string {
+  const date = new Date(ms);
+  return `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
+}
+
+/** The date, the time of day and the time zone. */
 export function time(ms: number): string {
   const date = new Date(ms);
-  const two = (value: number): string => String(value).padStart(2, '0');
-  const day = `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`;
-  return `${day} ${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`;
+  return `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())} ${clock(ms)} ${zone(ms)}`;
 }
 
 export const bytesOf = (base64: string): Uint8Array => Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0));
@@ -61,12 +79,7 @@ export function isText(data: Uint8Array): boolean {
 export function shown(data: Uint8Array, form: DataFormat): string {
   if (form === 'hex') return hexLines(data);
   const text = new TextDecoder().decode(data);
-  if (form === 'text') return text;
-  try {
-    return JSON.stringify(JSON.parse(text), null, 2);
-  } catch {
-    return text;
-  }
+  return form === 'json' && isJson(text) ? indentedJson(text) : text;
 }
 
 /** A hex dump with 16 bytes per line, followed by their ASCII characters. */

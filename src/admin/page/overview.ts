@@ -1,102 +1,127 @@
-import { fetchApi, type MemberView, type Overview } from './api.ts';
+import { fetchApi, type MemberView, type Metrics, type Overview } from './api.ts';
 import { Chart } from './charts.ts';
 import { card, fill, h, table } from './dom.ts';
 import { bytes, count, duration } from './format.ts';
+import { nextPoll } from './polling.ts';
 
-/** The polling interval, in ms. */
-const PERIOD = 2000;
+type Fact = readonly [name: string, value: HTMLElement | string, isWide?: boolean];
+
+const unknown = (): HTMLElement => h('span', { class: 'soft' }, 'unknown');
+
+/** The same for a narrow column. */
+const unknownCell = (): HTMLElement => h('abbr', { class: 'soft', title: 'unknown' }, '?');
+
+const orUnknown = <T>(value: T | null, format: (value: T) => string = String): HTMLElement | string =>
+  value === null ? unknown() : format(value);
 
 /** Shows the ensemble overview until the signal aborts. */
 export async function showOverview(main: HTMLElement, signal: AbortSignal): Promise<void> {
+  const health = h('dl', { class: 'facts health' });
   const members = h('div');
   const facts = h('dl', { class: 'facts' });
   const rates = new Chart('Client requests per second', ['writes', 'reads']);
-  const latency = new Chart('Write latency, ms', ['median', 'p99']);
+  const latency = new Chart('Recent write latency, ms', ['median', 'p99']);
   const disk = new Chart('Average log fsync time, ms', ['fsync']);
   const charts = h('div', { class: 'grid' }, rates.element, latency.element, disk.element);
   fill(
     main,
     h('h1', {}, 'Ensemble'),
-    h('div', { class: 'grid' }, card('Members', members), card('This server', facts)),
+    h('div', { class: 'grid' }, card('Members', members, health), card('This server', facts)),
     charts,
   );
   let before: Overview | undefined;
   while (!signal.aborted) {
     const now = await fetchApi<Overview>('overview', {}, signal);
     fill(members, memberTable(now));
-    fill(facts, ...factsOf(now));
+    fill(health, ...healthFacts(now).map(factElement));
+    fill(facts, ...serverFacts(now).map(factElement));
     const { time, metrics } = now;
     if (metrics === null)
       charts.replaceWith(h('p', { class: 'soft' }, 'Only super users can see the metrics of this server.'));
     else {
-      const seconds = before === undefined ? 0 : (time - before.time) / 1000;
-      const rate = (name: string): number | null =>
-        before?.metrics == null || seconds <= 0 ? null : Math.max(0, (metrics[name] - before.metrics[name]) / seconds);
-      rates.add(time, [rate('cnt_updatelatency'), rate('cnt_readlatency')]);
-      latency.add(time, [metrics.p50_updatelatency, metrics.p99_updatelatency]);
-      disk.add(time, [metrics.avg_fsynctime]);
+      const grown = (name: string): number | null => increase(before?.metrics?.[name], metrics[name]);
+      const seconds = (time - (before?.time ?? time)) / 1000;
+      const writes = grown('cnt_updatelatency');
+      rates.add(time, [ratio(writes, seconds), ratio(grown('cnt_readlatency'), seconds)]);
+      // Without writes there is no latency, which is different from a latency of 0.
+      latency.add(time, writes ? [metrics.p50_updatelatency, metrics.p99_updatelatency] : [null, null]);
+      disk.add(time, [ratio(grown('sum_fsynctime'), grown('cnt_fsynctime'))]);
     }
     before = now;
-    await pause(PERIOD, signal);
+    await nextPoll();
   }
 }
 
-/** Waits for `ms`, and then for as long as the tab is hidden. */
-async function pause(ms: number, signal: AbortSignal): Promise<void> {
-  await new Promise((resolve) => setTimeout(resolve, ms));
-  while (document.hidden && !signal.aborted) await new Promise((resolve) => setTimeout(resolve, 500));
-}
+/** Null if the counter was reset in between. */
+const increase = (before: number | null | undefined, now: number | null): number | null =>
+  before == null || now === null || now < before ? null : now - before;
 
-function memberTable(now: Overview): HTMLElement {
-  const rows = now.members.map((member) => [
+const ratio = (amount: number | null, divisor: number | null): number | null =>
+  amount === null || divisor === null || divisor <= 0 ? null : amount / divisor;
+
+const factElement = ([name, value, isWide]: Fact): HTMLElement =>
+  h('div', { class: isWide === true && 'wide' }, h('dt', {}, name), h('dd', {}, value));
+
+function memberTable({ members }: Overview): HTMLElement {
+  const rows = members.map((member) => [
     h('strong', {}, `${member.id}`),
     member.host,
-    roleOf(member, now),
-    lagOf(member, now),
-    member.state === null ? '' : count(member.state.connections),
+    h('span', { class: member.isUp === null ? 'soft' : member.isUp ? 'good' : 'bad' }, member.status),
+    lagOf(member, members),
+    member.clients === null ? unknownCell() : count(member.clients),
   ]);
   return table(['id', 'host', 'role', 'lag', 'clients'], rows);
 }
 
-function roleOf({ id, role, isAsked, state }: MemberView, now: Overview): HTMLElement {
-  if (id === now.id) return h('span', { class: now.mode === null ? 'bad' : 'good' }, now.mode ?? 'no quorum');
-  const learner = now.learners.find((one) => one.id === id);
-  if (state !== null) return h('span', { class: 'good' }, state.mode);
-  if (id === now.leader && !isAsked) return h('span', { class: 'good' }, 'leader');
-  if (learner !== undefined)
-    return h('span', { class: learner.isActive ? 'good' : 'warn' }, learner.isActive ? 'in sync' : 'synchronising');
-  if (isAsked || (now.role === 'leading' && now.metrics !== null)) return h('span', { class: 'bad' }, 'no response');
-  return h('span', { class: 'soft' }, role);
+/** How many transactions a member is behind the most advanced one. */
+function lagOf({ zxid, isUp }: MemberView, members: readonly MemberView[]): HTMLElement | string {
+  if (zxid === null || !isUp) return unknownCell();
+  const own = BigInt(zxid);
+  // A follower that cannot ask the leader has nothing to compare itself with.
+  if (members.some((one) => one.status === 'leader' && one.zxid === null)) return unknownCell();
+  const [newest] = members
+    .flatMap((one) => (one.isUp && one.zxid !== null ? [BigInt(one.zxid)] : []))
+    .sort((a, b) => Number(b - a));
+  // Counters of different epochs cannot be subtracted.
+  return own >> 32n === newest >> 32n ? count(Number(newest - own)) : unknownCell();
 }
 
-/** How many transactions a member lags behind, if that is known. */
-function lagOf({ id, state }: MemberView, now: Overview): string {
-  const zxid = id === now.id ? now.zxid : (state?.zxid ?? now.learners.find((one) => one.id === id)?.zxid);
-  if (zxid === undefined) return '';
-  const newest = now.members
-    .map((member) => member.state?.zxid ?? '0x0')
-    .reduce((a, b) => (BigInt(a) > BigInt(b) ? a : b), now.zxid);
-  const [own, last] = [BigInt(zxid), BigInt(newest)];
-  if (own >> 32n !== last >> 32n) return own === 0n ? '' : 'an epoch';
-  return count(Number(last - own));
+const healthFacts = (now: Overview): Fact[] => [
+  ['failures tolerated', toleranceOf(now)],
+  ['repair in progress', repairOf(now)],
+  ['ensemble identity', now.ensembleId === null ? noIdentity(now) : h('code', {}, now.ensembleId)],
+];
+
+const noIdentity = ({ mode }: Overview): HTMLElement =>
+  mode === null ? unknown() : h('span', { class: 'soft' }, 'none');
+
+function toleranceOf({ tolerated: { least, most } }: Overview): HTMLElement {
+  if (most < 0) return h('span', { class: 'bad' }, 'none: no quorum');
+  if (least === most) return h('span', { class: least === 0 ? 'warn' : 'good' }, least);
+  return least > 0 ? h('span', { class: 'good' }, `at least ${least}`) : unknown();
 }
 
-function factsOf({ id, epoch, zxid, version, metrics }: Overview): HTMLElement[] {
-  const facts: [string, string][] = [
-    ['server', `${id}`],
-    ['epoch', `${epoch}`],
-    ['last transaction', zxid],
-    ...(metrics === null ? [] : measuredFacts(metrics)),
-    ['version', version.split(',')[0].replace('zab-ensemble-', '')],
-  ];
-  return facts.map(([name, value]) => h('div', {}, h('dt', {}, name), h('dd', {}, value)));
+function repairOf({ isRepairing, synchronising, members }: Overview): HTMLElement | string {
+  if (isRepairing === null) return unknown();
+  if (isRepairing) return h('span', { class: 'warn' }, "this server has quarantined its data and needs the leader's");
+  if (synchronising.length > 0)
+    return h('span', { class: 'warn' }, synchronising.map((id) => `server ${id} is synchronising`).join(', '));
+  // A server that repairs itself does not serve, and does not tell the others why.
+  return members.every(({ isUp }) => isUp) ? 'none' : 'none on this server';
 }
 
-const measuredFacts = (metrics: NonNullable<Overview['metrics']>): [string, string][] => [
-  ['uptime', duration(metrics.uptime)],
-  ['znodes', count(metrics.znode_count)],
-  ['data size', bytes(metrics.approximate_data_size)],
-  ['sessions', count(metrics.global_sessions)],
-  ['local clients', count(metrics.num_alive_connections)],
-  ['local watches', count(metrics.watch_count)],
+const serverFacts = ({ epoch, zxid, version, metrics }: Overview): Fact[] => [
+  ...(metrics === null ? [] : measuredFacts(metrics)),
+  ['epoch', orUnknown(epoch)],
+  ['version', version.split(',')[0].replace('zab-ensemble-', '')],
+  ['last transaction', orUnknown(zxid), true],
+];
+
+const measuredFacts = (metrics: Metrics): Fact[] => [
+  ['znodes', orUnknown(metrics.znodes, count)],
+  ['approx. size', orUnknown(metrics.approximate_data_size, bytes)],
+  ['sessions', orUnknown(metrics.global_sessions, count)],
+  ['local clients', orUnknown(metrics.clients, count)],
+  ['local watches', orUnknown(metrics.watch_count, count)],
+  ['serving for', metrics.uptime === null ? 'not serving' : duration(metrics.uptime)],
 ];

@@ -1,24 +1,28 @@
 import { connect } from 'node:net';
+import type { MemberState } from '../../admin/page-overview.ts';
 import type { ServerSpec } from '../../api/members.ts';
-
-/** The state that a member reports about itself. */
-export interface MemberState {
-  readonly mode: string;
-  readonly zxid: string;
-  readonly connections: number;
-  /** The average request latency, in ms. */
-  readonly latency: number;
-}
+import { isLoopback } from './loopback.ts';
 
 /** The timeout for a member's response, in ms. */
 const QUERY_TIMEOUT = 1000;
 
-/**
- * Queries a member's client port with `srvr`, which is always enabled. Resolves with null if the configuration has no
- * client port for the member, or if it does not respond.
- */
-export function queryMember({ host, client }: ServerSpec): Promise<MemberState | null> {
-  if (client === undefined) return Promise.resolve(null);
+/** Queries the client ports of other members with `srvr`, which is always enabled. */
+export class MemberProbes {
+  /** Concurrent requests share a probe, because a member counts each open probe as a client. */
+  readonly #pending = new Map<number, Promise<MemberState>>();
+
+  query(server: ServerSpec): Promise<MemberState> {
+    const { id } = server;
+    const pending = this.#pending.get(id) ?? probe(server).finally(() => this.#pending.delete(id));
+    this.#pending.set(id, pending);
+    return pending;
+  }
+}
+
+function probe({ host, client }: ServerSpec): Promise<MemberState> {
+  // The loopback address of another machine would reach a server on this one.
+  if (client === undefined || (isLoopback(client.host) && !isLoopback(host)))
+    return Promise.resolve({ kind: 'unknown' });
   const isWildcard = client.host === '0.0.0.0' || client.host === '::';
   return new Promise((resolve) => {
     let text = '';
@@ -29,15 +33,17 @@ export function queryMember({ host, client }: ServerSpec): Promise<MemberState |
     socket.on('data', (chunk) => {
       text += chunk;
     });
-    socket.on('error', () => {});
+    socket.on('error', ({ code }: NodeJS.ErrnoException) => code === 'ECONNREFUSED' && resolve({ kind: 'closed' }));
     socket.on('close', () => resolve(stateIn(text)));
   });
 }
 
-function stateIn(text: string): MemberState | null {
-  const field = (name: string): string => new RegExp(`^${name}: (.*)$`, 'm').exec(text)?.[1] ?? '';
-  const mode = field('Mode');
-  if (mode === '') return null;
-  const [, average] = field('Latency min/avg/max').split('/');
-  return { mode, zxid: field('Zxid'), connections: Number(field('Connections')), latency: Number(average) };
+function stateIn(text: string): MemberState {
+  if (text.includes('not currently serving')) return { kind: 'not-serving' };
+  const [mode, zxid, connections] = ['Mode', 'Zxid', 'Connections'].map(
+    (name) => new RegExp(`^${name}: (.*)$`, 'm').exec(text)?.[1] ?? '',
+  );
+  if (mode === '' || !/^0x[\da-f]+$/.test(zxid) || !/^[1-9]\d*$/.test(connections)) return { kind: 'silent' };
+  // `srvr` includes the connection that asks.
+  return { kind: 'serving', mode, zxid, clients: Number(connections) - 1 };
 }

@@ -1,15 +1,17 @@
+import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { LongRequests } from '../../admin/pacing.ts';
 import type { PageArchive } from '../../admin/page-archive.ts';
+import { sessions, watches } from '../../admin/page-clients.ts';
 import { PageError } from '../../admin/page-error.ts';
-import { overview, sessions, watches } from '../../admin/page-server.ts';
+import { overview, status } from '../../admin/page-overview.ts';
 import { PageTree } from '../../admin/page-tree.ts';
 import { anyone, clients, operators, type Policy } from '../../admin/policy.ts';
 import { isStorageError, ZabError } from '../../model/errors.ts';
 import { installedFile } from '../installed-file.ts';
 import { pageText } from '../package-files.ts';
-import { queryMember } from './members.ts';
+import { MemberProbes } from './members.ts';
 import type { HttpExchange, Route } from './router.ts';
 import { bodyOf, type HttpResponse } from './server.ts';
 
@@ -20,9 +22,12 @@ const FILES: readonly (readonly [path: string, name: string, type: string])[] = 
   ['/style.css', 'style.css', 'text/css; charset=utf-8'],
 ];
 
-/** The page loads nothing from other origins and cannot be framed. */
-const CONTENT_POLICY =
-  "default-src 'self'; img-src 'self' data:; style-src 'self' 'unsafe-inline'; frame-ancestors 'none'";
+/** The page loads nothing from other origins, runs no inline script but its own, and cannot be framed. */
+function contentPolicy(file: string): string {
+  const inline = /<script>(.*?)<\/script>/s.exec(file)?.[1].replaceAll('\r\n', '\n');
+  const hash = inline === undefined ? '' : ` 'sha256-${createHash('sha256').update(inline).digest('base64')}'`;
+  return `default-src 'self'; script-src 'self'${hash}; img-src 'self' data:; style-src 'self' 'unsafe-inline'; frame-ancestors 'none'`;
+}
 
 /** The maximum size of a change request, in bytes: the largest data that the page shows, in base64, plus an ACL. */
 const MAX_CHANGE = 2 << 20;
@@ -33,6 +38,7 @@ const READ_ONLY = 'This page is read-only: enable changes with admin.page.change
 export function pageRoutes(archive: PageArchive | undefined, allowsChanges: boolean): Route[] {
   const tree = new PageTree(archive, allowsChanges);
   const queue = new LongRequests();
+  const probes = new MemberProbes();
   const queued = (exchange: HttpExchange, work: () => Promise<unknown>): Promise<unknown> => {
     if (queue.isFull) throw new PageError(429, 'Too many history and search requests are queued. Try again later.');
     return queue
@@ -43,14 +49,17 @@ export function pageRoutes(archive: PageArchive | undefined, allowsChanges: bool
     exchange.url.searchParams.has('at') ? queued(exchange, () => tree.znode(exchange)) : tree.znode(exchange);
   return [
     ...FILES.map(fileRoute),
-    apiRoute('overview', clients, ({ host, caller }) => overview(host, caller, archive !== undefined, queryMember)),
+    apiRoute('status', clients, ({ host }) => status(host)),
+    apiRoute('overview', clients, ({ host, caller }) =>
+      overview(host, caller, archive, (server) => probes.query(server)),
+    ),
     apiRoute('sessions', operators('dump'), ({ host, caller }) => sessions(host, caller)),
     apiRoute('watches', operators('wchp'), ({ host, caller }) => watches(host, caller)),
     apiRoute('znode', clients, znode),
     apiRoute('search', clients, (exchange) => queued(exchange, () => tree.search(exchange))),
     apiRoute('history', clients, (exchange) => queued(exchange, () => tree.history(exchange))),
     apiRoute('beginning', clients, (exchange) =>
-      queued(exchange, async () => ({ time: (await archive?.beginning()) ?? null })),
+      queued(exchange, async () => ({ time: (await archive?.beginning(exchange.signal)) ?? null, now: Date.now() })),
     ),
     {
       ...apiRoute('change', clients, async (exchange) => tree.change(await readJson(exchange.request), exchange)),
@@ -71,16 +80,15 @@ const fileRoute = ([path, name, type]: (typeof FILES)[number]): Route => ({
   paths: [path],
   policy: anyone,
   isCrossSite: true,
-  answer: async () => ({
-    type,
-    headers: { 'Content-Security-Policy': CONTENT_POLICY },
-    body: await readPageFile(name),
-  }),
+  answer: async () => {
+    const body = await readPageFile(name);
+    return { type, headers: { 'Content-Security-Policy': contentPolicy(path === '/' ? body : '') }, body };
+  },
 });
 
-async function readPageFile(name: string): Promise<string | Uint8Array> {
+async function readPageFile(name: string): Promise<string> {
   const path = installedFile(`page/${name}`);
-  return path === undefined ? pageText(name) : readFile(path);
+  return path === undefined ? pageText(name) : readFile(path, 'utf8');
 }
 
 const apiRoute = (name: string, policy: Policy, answer: (exchange: HttpExchange) => unknown): Route => ({
