@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
@@ -307,16 +307,17 @@ describe.runIf(has('chromium'))('with credentials', () => {
     }
     await tab.goto(`http://other.localhost:${nginx.port}/zookeeper/#/tree`);
     await shows('.error', 'add it to admin.allowedHosts', tab);
-    await tab.goto(`${site}/zookeeper/`);
-    await showsFact('failures tolerated', '0', tab);
+    await tab.goto(`${site}/zookeeper/#/tree/private`);
+    await tab.getByRole('button', { name: 'Edit data' }).click();
     await node.stop();
-    await shows('.error', 'A proxy responded in place of the server, with status 502', tab);
+    await tab.getByRole('button', { name: 'Save' }).click();
+    await shows('dialog .bad', 'in place of the server, with status 502. The outcome is unknown', tab);
     await tab.close();
   });
 });
 
 describe.runIf(has('chromium'))('after failures', () => {
-  it('cancels the request for a past tree when the slider moves on, and refuses a time before a restore', async () => {
+  it('cancels an abandoned past tree, refuses a time before a restore, and reports damaged files', async () => {
     const { node, port } = await startServer({ dataDir: join(folder, 'restored'), admin: { restore: true } });
     await (await node.openSession()).create('/a', 'saved');
     const admin = as('digest any:thing');
@@ -337,6 +338,16 @@ describe.runIf(has('chromium'))('after failures', () => {
     await shows('.error', /cannot be shown.*do not go back to that time/, tab);
     await tab.getByRole('button', { name: 'Back to now' }).click();
     await shows('pre', 'saved', tab);
+
+    // A corrupt record ends the past tree early.
+    for (const data of ['corrupt me', 'later']) await node.session.setData('/a', data);
+    const files = join(folder, 'restored/version-2');
+    const log = join(files, readdirSync(files).find((name) => name.startsWith('log.'))!);
+    const bytes = readFileSync(log);
+    bytes[bytes.indexOf('corrupt me')]++;
+    writeFileSync(log, bytes, { flag: 'r+' });
+    await tab.goto(`http://127.0.0.1:${port}/#/tree/a?at=${Date.now()}`);
+    await shows('.error', 'older than requested', tab);
     await tab.close();
   });
 
