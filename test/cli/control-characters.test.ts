@@ -1,11 +1,13 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { PassThrough } from 'node:stream';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { runShell } from '../../src/cli/shell/shell.ts';
 import { connect, lineLogger } from '../../src/index.ts';
 import { type Server, startServer, stopServers } from '../admin/http.ts';
 import { run } from './in-process.ts';
+import { Capture } from './shell-rig.ts';
 
 /* What a client has chosen reaches logs and terminals as text. */
 
@@ -26,8 +28,6 @@ beforeAll(async () => {
   ]);
   await session.close();
 });
-
-afterEach(() => vi.restoreAllMocks());
 
 afterAll(async () => {
   await stopServers();
@@ -64,11 +64,9 @@ test('in history and show', async () => {
 });
 
 async function shell(isTTY: boolean, ...args: string[]): Promise<string> {
-  let text = '';
-  const stdout = { isTTY, write: (more: string) => (text += more) };
-  vi.spyOn(process, 'stdout', 'get').mockReturnValue(stdout as never);
-  expect(await runShell([server.clients, ...args], '')).toBe(0);
-  return text;
+  const stdout = new Capture(isTTY);
+  expect(await runShell([server.clients, ...args], '', { stdin: new PassThrough(), stdout, stderr: stdout })).toBe(0);
+  return stdout.text;
 }
 
 test('in the shell, whose data a pipe gets unchanged', async () => {

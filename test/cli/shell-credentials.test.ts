@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { credentialsOf } from '../../src/cli/connection/sasl-options.ts';
 import { startServer, stopServers } from '../admin/http.ts';
-import { run } from './server-process.ts';
+import { shell } from './shell-rig.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'zab-login-'));
 const jaas = join(directory, 'jaas.conf');
@@ -21,8 +21,8 @@ afterAll(async () => {
 test('the shell authenticates with SASL', async () => {
   const { clients } = await startServer({ saslUsers: { alice: 'se:cret' }, enforceAuthSchemes: ['sasl'] });
   const [byFile, wrong] = await Promise.all([
-    run('shell', clients, '--jaas', jaas, '--auth', 'digest:ann:pass', 'whoami'),
-    run('shell', clients, '--auth', 'sasl:alice:WRONG', 'whoami'),
+    shell([clients, '--jaas', jaas, '--auth', 'digest:ann:pass', 'whoami']),
+    shell([clients, '--auth', 'sasl:alice:WRONG', 'whoami']),
   ]);
   expect(byFile.stdout.split('\n')).toEqual(expect.arrayContaining(['sasl: alice', 'digest: ann']));
   expect(wrong).toMatchObject({ code: 1, stdout: '', stderr: expect.stringMatching(/AUTH/) });

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { freePorts } from '../../examples/support/ports.ts';
 import { createEnsembleNode, memoryStorage } from '../../src/index.ts';
-import { run } from './server-process.ts';
+import { shell } from './shell-rig.ts';
 
 const store = (name: string): string => fileURLToPath(new URL(`../vectors/stores/${name}`, import.meta.url));
 
@@ -31,15 +31,15 @@ test('the shell connects over TLS, with files of each kind', async () => {
   try {
     const passphrase = join(folder, 'passphrase');
     await writeFile(passphrase, 'secret\n');
-    const shell = ['shell', `localhost:${secureClientPort}`, '--ca', store('ca.pem')];
+    const target = [`localhost:${secureClientPort}`, '--ca', store('ca.pem')];
     const ls = ['ls', '/'];
     const pem = ['--cert', store('server.pem'), '--key', store('server.pem')];
     const java = ['--cert', store('server.jks'), '--ca', store('trust.p12'), '--passphrase-file', passphrase];
     for (const files of [pem, java])
-      expect(await run(...shell, ...files, ...ls)).toMatchObject({ code: 0, stdout: '[zookeeper]\n' });
-    const { code, stderr } = await run(...shell, '--json', ...ls);
+      expect(await shell([...target, ...files, ...ls])).toMatchObject({ code: 0, stdout: '[zookeeper]\n' });
+    const { code, stderr } = await shell([...target, '--json', ...ls]);
     expect([code, JSON.parse(stderr).error]).toEqual([1, 'TLS_CERTIFICATE_REQUIRED']);
-    const missing = await run(...shell, '--cert', '/none', ...ls);
+    const missing = await shell([...target, '--cert', '/none', ...ls]);
     expect(missing).toMatchObject({ code: 2, stderr: expect.stringContaining('--cert /none: ENOENT') });
   } finally {
     await secure.stop();

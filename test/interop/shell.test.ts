@@ -10,7 +10,8 @@ import { comparable, play } from './matrix/shell.ts';
 import { JAVA_FLAGS } from './matrix/tools.ts';
 
 /*
- * `zab-ensemble shell` prints what zkCli prints, at a server of ZooKeeper. docs/operations/shell.md lists what differs.
+ * `zab-ensemble shell` prints what zkCli prints, at a server of ZooKeeper. docs/reference/differences.md lists what
+ * differs.
  */
 
 const SCRIPT = `

@@ -1,33 +1,29 @@
+import { isUtf8 } from 'node:buffer';
 import {
   type CreateMode,
   Err,
   formatZxid,
   type MembersChange,
   parseZxidHex,
-  type Session,
   type Stat,
   type WatchEvent,
   ZabError,
 } from '../../index.ts';
 import { readServerLine } from '../../membership/server-line.ts';
 import { printable } from '../../util/printable.ts';
+import type { Arguments, CommandSyntax } from './arguments.ts';
+import type { Calls } from './calls.ts';
+import { unlessAborted } from './calls.ts';
+import { type DataSources, dataOf } from './data.ts';
+import type { CommandResult } from './output.ts';
 import { deleteQuota, type Limits, limitsText, quotaOf, setQuota } from './quotas.ts';
-import { aclLines, dataText, listText, readAcl, statLines } from './text.ts';
-import { type Arguments, type CommandSyntax, UsageError } from './words.ts';
-
-/** The result of a command. */
-export interface CommandResult {
-  /** The lines for the standard output. */
-  readonly lines?: readonly string[];
-  /** An additional message for standard error. */
-  readonly note?: string;
-  /** The result for `--json`. */
-  readonly value: unknown;
-}
+import { deleteAll, setAclOfTree, walk } from './recursive.ts';
+import { aclLines, listText, readAcl, statLines } from './text.ts';
+import { bytesOf, UsageError } from './words.ts';
 
 /** What the commands work on. */
-export interface ShellContext {
-  readonly session: Session;
+interface ShellContext extends DataSources {
+  readonly session: Calls;
   /** Prints an event of a watch. */
   readonly watcher: (event: WatchEvent) => void;
   /** The functions that remove the persistent watches, by path. */
@@ -35,7 +31,7 @@ export interface ShellContext {
 }
 
 export interface ShellCommand extends CommandSyntax {
-  readonly run: (place: ShellContext, args: Arguments) => Promise<CommandResult>;
+  readonly run: (context: ShellContext, args: Arguments) => Promise<CommandResult>;
 }
 
 const withStat = (args: Arguments, stat: Stat): readonly string[] => (args.has('s') ? statLines(stat) : []);
@@ -48,11 +44,44 @@ const LIMITS: Readonly<Record<string, keyof Limits>> = {
   B: 'byteHardLimit',
 };
 
-/** The paths of a subtree, in zkCli's order. */
-async function* walkSubtree(session: Session, path: string): AsyncGenerator<string> {
-  const { children } = await session.getChildren(path);
-  yield path;
-  for (const name of children.sort()) yield* walkSubtree(session, path === '/' ? `/${name}` : `${path}/${name}`);
+async function get({ session, watcher, output, stdin }: ShellContext, args: Arguments): Promise<CommandResult> {
+  const [path] = args.words;
+  if (args.has('raw') && (args.has('s') || args.has('b')))
+    throw new UsageError('-raw cannot be combined with -s or -b');
+  const { data, stat } = await session.getData(path, args.has('w') ? { watch: watcher } : {});
+  const bytes = Buffer.from(data ?? []);
+  const lines = withStat(args, stat);
+  if (args.has('b')) {
+    const base64 = bytes.toString('base64');
+    return { lines: [base64, ...lines], value: { path, data: data && { base64 }, stat } };
+  }
+  const value = { path, data, stat };
+  const isText = isUtf8(bytes);
+  // Binary data gets a newline only where other output might follow it.
+  const isOnlyOutput = stdin !== undefined && !args.has('s');
+  if (!output.isTerminal && (args.has('raw') || (!isText && isOnlyOutput))) return { data: bytes, value };
+  const note = output.isTerminal && !isText ? 'The data is not UTF-8; "get -b" prints it in base64.' : undefined;
+  return { data: bytes, lines: [data === null ? 'null' : '', ...lines], note, value };
+}
+
+async function listSubtree(
+  { session, watcher, output, signal }: ShellContext,
+  args: Arguments,
+): Promise<CommandResult> {
+  const [root] = args.words;
+  const options = args.has('w') ? { watch: watcher } : {};
+  // zkCli also watches the data of the first znode.
+  if (args.has('w')) await session.getData(root, options);
+  const all: string[] = [];
+  let count = 0;
+  for await (const paths of walk(session, root, options)) {
+    if (output.isJson) all.push(...paths);
+    else await unlessAborted(output.lines(paths), signal);
+    if (output.isBroken) break;
+    count += paths.length;
+    output.progress.update(`ls: ${count} znodes`);
+  }
+  return { value: all };
 }
 
 function modeOf(args: Arguments): CreateMode {
@@ -60,6 +89,7 @@ function modeOf(args: Arguments): CreateMode {
   if (args.has('c')) {
     if (isSequential || isEphemeral)
       throw new UsageError('-c cannot be combined with -s or -e. Containers cannot be ephemeral or sequential.');
+    if (args.has('t')) throw new UsageError('TTLs cannot be used with Container znodes');
     return 'container';
   }
   if (args.has('t')) {
@@ -84,7 +114,9 @@ function serverOf(entry: string): NonNullable<MembersChange['add']>[number] {
 const listOf = (texts: readonly string[]): string[] =>
   texts.flatMap((text) => text.split(',')).filter((text) => text.trim() !== '');
 
-export const COMMANDS: Readonly<Record<string, ShellCommand>> = {
+export type CommandName = keyof typeof COMMANDS;
+
+export const COMMANDS = {
   addWatch: {
     usage:
       '[-m mode] path # optional mode is one of [PERSISTENT, PERSISTENT_RECURSIVE] - default is PERSISTENT_RECURSIVE',
@@ -103,8 +135,9 @@ export const COMMANDS: Readonly<Record<string, ShellCommand>> = {
   addauth: {
     usage: 'scheme auth',
     words: [1, 2],
+    takesData: true,
     run: async ({ session }, { words: [scheme, credential = ''] }) => {
-      await session.addAuth(scheme, credential);
+      await session.addAuth(scheme, bytesOf(credential));
       return DONE;
     },
   },
@@ -122,19 +155,21 @@ export const COMMANDS: Readonly<Record<string, ShellCommand>> = {
     },
   },
   create: {
-    usage: '[-s] [-e] [-c] [-t ttl] path [data] [acl]',
-    flags: 's e c',
-    values: 't',
+    usage: '[-s] [-e] [-c] [-t ttl] [-b] path [data | -file file] [acl]',
+    flags: 's e c b',
+    values: 't file',
     words: [1, 3],
-    run: async ({ session }, args) => {
-      const [path, data, acl] = args.words;
-      const ttl = args.number('t');
-      const mode = modeOf(args);
-      const created = await session.create(path, data ?? null, {
-        mode,
-        ttl,
-        acl: acl === undefined ? undefined : readAcl(acl),
-      });
+    takesData: true,
+    run: async (context, args) => {
+      const [path, ...rest] = args.words;
+      const word = args.has('file') ? undefined : rest.shift();
+      if (rest.length > 1) throw args.usageError();
+      const options = {
+        ttl: args.number('t'),
+        mode: modeOf(args),
+        acl: rest.length > 0 ? readAcl(rest[0]) : undefined,
+      };
+      const created = await context.session.create(path, await dataOf(args, word, context), options);
       return { note: `Created ${created.path}`, value: created };
     },
   },
@@ -151,10 +186,10 @@ export const COMMANDS: Readonly<Record<string, ShellCommand>> = {
     usage: 'path [-b batch size]',
     values: 'b',
     words: [1, 1],
-    run: async ({ session }, { words: [path] }) => {
-      // `deleteTree` succeeds for a missing znode, but the command must fail.
-      await session.getChildren(path);
-      await session.deleteTree(path);
+    run: async ({ session, output }, args) => {
+      const size = args.number('b') ?? 1000;
+      // As in zkCli, a size that is not positive means no limit.
+      await deleteAll(session, args.words[0], size > 0 ? size : Infinity, (text) => output.progress.update(text));
       return DONE;
     },
   },
@@ -171,17 +206,11 @@ export const COMMANDS: Readonly<Record<string, ShellCommand>> = {
     },
   },
   get: {
-    usage: '[-s] [-w] path',
-    flags: 's w',
+    usage: '[-s] [-w] [-b] [-raw] path',
+    flags: 's w b raw',
     words: [1, 1],
-    run: async ({ session, watcher }, args) => {
-      const [path] = args.words;
-      const znode = await session.getData(path, args.has('w') ? { watch: watcher } : {});
-      return {
-        lines: [dataText(znode), ...withStat(args, znode.stat)],
-        value: { path, data: znode.data, stat: znode.stat },
-      };
-    },
+    hasOldWatchForm: true,
+    run: get,
   },
   getAcl: {
     usage: '[-s] path',
@@ -222,13 +251,11 @@ export const COMMANDS: Readonly<Record<string, ShellCommand>> = {
     usage: '[-s] [-w] [-R] path',
     flags: 's w R',
     words: [1, 1],
-    run: async ({ session, watcher }, args) => {
+    hasOldWatchForm: true,
+    run: async (context, args) => {
+      if (args.has('R')) return listSubtree(context, args);
+      const { session, watcher } = context;
       const [path] = args.words;
-      if (args.has('R')) {
-        const paths: string[] = [];
-        for await (const found of walkSubtree(session, path)) paths.push(found);
-        return { lines: paths, value: paths };
-      }
       const { children, stat } = await session.getChildren(path, args.has('w') ? { watch: watcher } : {});
       return { lines: [listText(children.sort()), ...withStat(args, stat)], value: { children, stat } };
     },
@@ -274,12 +301,16 @@ export const COMMANDS: Readonly<Record<string, ShellCommand>> = {
     },
   },
   set: {
-    usage: '[-s] [-v version] path data',
-    flags: 's',
-    values: 'v',
-    words: [2, 2],
-    run: async ({ session }, args) => {
-      const stat = await session.setData(args.words[0], args.words[1], { version: args.number('v') });
+    usage: '[-s] [-v version] [-b] path (data | -file file)',
+    flags: 's b',
+    values: 'v file',
+    words: [1, 2],
+    takesData: true,
+    run: async (context, args) => {
+      const [path, word] = args.words;
+      if (args.has('file') === (word !== undefined)) throw args.usageError();
+      const version = args.number('v');
+      const stat = await context.session.setData(path, await dataOf(args, word, context), { version });
       return { lines: withStat(args, stat), value: stat };
     },
   },
@@ -288,12 +319,11 @@ export const COMMANDS: Readonly<Record<string, ShellCommand>> = {
     flags: 's R',
     values: 'v',
     words: [2, 2],
-    run: async ({ session }, args) => {
+    run: async ({ session, output }, args) => {
       const [path, text] = args.words;
       const acl = readAcl(text);
       if (args.has('R')) {
-        for await (const one of walkSubtree(session, path))
-          await session.setAcl(one, acl, { version: args.number('v') });
+        await setAclOfTree(session, path, acl, args.number('v'), (done) => output.progress.update(done));
         return DONE;
       }
       const stat = await session.setAcl(path, acl, { version: args.number('v') });
@@ -320,6 +350,7 @@ export const COMMANDS: Readonly<Record<string, ShellCommand>> = {
     usage: '[-w] path',
     flags: 'w',
     words: [1, 1],
+    hasOldWatchForm: true,
     run: async ({ session, watcher }, args) => {
       const [path] = args.words;
       const stat = await session.exists(path, args.has('w') ? { watch: watcher } : {});
@@ -345,4 +376,4 @@ export const COMMANDS: Readonly<Record<string, ShellCommand>> = {
       };
     },
   },
-};
+} satisfies Record<string, ShellCommand>;

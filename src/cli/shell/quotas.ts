@@ -1,4 +1,4 @@
-import type { Session } from '../../index.ts';
+import { type Calls, hasCode } from './calls.ts';
 import { UsageError } from './words.ts';
 
 /*
@@ -10,6 +10,13 @@ const ROOT = '/zookeeper/quota';
 const quotaPathOf = (path: string): string => (path === '/' ? ROOT : ROOT + path);
 const limitsOf = (path: string): string => `${quotaPathOf(path)}/zookeeper_limits`;
 const statsOf = (path: string): string => `${quotaPathOf(path)}/zookeeper_stats`;
+
+/** Ignores the errors that another client causes by changing quotas at the same time. */
+const unless =
+  (...codes: readonly string[]) =>
+  (error: unknown): undefined => {
+    if (!hasCode(error, ...codes)) throw error;
+  };
 
 /** The limits of a znode and all below it; -1 for none. */
 export interface Limits {
@@ -32,7 +39,7 @@ function readLimits(text: string): Limits {
 
 /** The limits and what the servers have counted; undefined if there is no quota. */
 export async function quotaOf(
-  session: Session,
+  session: Calls,
   path: string,
 ): Promise<{ readonly limits: Limits; readonly used: string } | undefined> {
   if ((await session.exists(limitsOf(path))) === null) return undefined;
@@ -41,19 +48,23 @@ export async function quotaOf(
 }
 
 /** Sets limits. Resolves with warnings, in zkCli's wording, for those that are already exceeded. */
-export async function setQuota(session: Session, path: string, change: Partial<Limits>): Promise<string[]> {
+export async function setQuota(session: Calls, path: string, change: Partial<Limits>): Promise<string[]> {
+  if (path.startsWith(ROOT)) throw new UsageError(`cannot set a quota under the path: ${ROOT}`);
+  const { count = 1, countHardLimit = 1, bytes = 0, byteHardLimit = 0 } = change;
+  if (Math.min(count, countHardLimit) < 1) throw new UsageError('the num quota must be greater than zero');
+  if (Math.min(bytes, byteHardLimit) < 0) throw new UsageError('the bytes quota must be greater than or equal to zero');
   await writeLimits(session, path, change);
   const quota = await quotaOf(session, path);
   const used = readLimits(quota?.used ?? '');
-  return (['bytes', 'count'] as const).flatMap((name) => {
-    const limit = quota?.limits[name] ?? -1;
-    return limit >= 0 && limit < used[name]
+  const limits = quota?.limits ?? NONE;
+  const exceeded = (name: 'count' | 'bytes', hardLimit: number): string[] =>
+    [limits[name], hardLimit].some((limit) => limit >= 0 && limit < used[name])
       ? [`[Warning]: the ${name} quota you create is less than the existing ${name}:${used[name]}`]
       : [];
-  });
+  return [...exceeded('count', limits.countHardLimit), ...exceeded('bytes', limits.byteHardLimit)];
 }
 
-async function writeLimits(session: Session, path: string, change: Partial<Limits>): Promise<void> {
+async function writeLimits(session: Calls, path: string, change: Partial<Limits>): Promise<void> {
   if ((await session.exists(path)) === null) throw new UsageError(`${path} does not exist.`);
   const old = await quotaOf(session, path);
   const limits = limitsText({ ...NONE, ...old?.limits, ...change });
@@ -62,21 +73,25 @@ async function writeLimits(session: Session, path: string, change: Partial<Limit
     return;
   }
   await refuseOverlap(session, path);
-  await session.createPath(quotaPathOf(path)).catch(() => session.exists(quotaPathOf(path)));
+  let parent = '';
+  for (const name of quotaPathOf(path).split('/').slice(1)) {
+    parent += `/${name}`;
+    if ((await session.exists(parent)) === null) await session.create(parent, null).catch(unless('NODE_EXISTS'));
+  }
   await session.create(limitsOf(path), limits);
   await session.create(statsOf(path), 'count=0,bytes=0');
 }
 
 /** A znode can be under one quota only. */
-async function refuseOverlap(session: Session, path: string): Promise<void> {
+async function refuseOverlap(session: Calls, path: string): Promise<void> {
   for (let above = path; above.lastIndexOf('/') > 0; ) {
     above = above.slice(0, above.lastIndexOf('/'));
     if ((await quotaOf(session, above)) !== undefined)
       throw new UsageError(`${path} has a parent ${above} which has a quota`);
   }
   const below = async (quotaPath: string): Promise<string | undefined> => {
-    if ((await session.exists(quotaPath)) === null) return undefined;
-    for (const name of (await session.getChildren(quotaPath)).children) {
+    const listing = await session.getChildren(quotaPath).catch(unless('NO_NODE'));
+    for (const name of listing?.children ?? []) {
       const found = name === 'zookeeper_limits' ? quotaPath : await below(`${quotaPath}/${name}`);
       if (found !== undefined) return found;
     }
@@ -87,7 +102,7 @@ async function refuseOverlap(session: Session, path: string): Promise<void> {
 }
 
 /** Removes some limits, or the whole quota. Resolves with false if there is no quota. */
-export async function deleteQuota(session: Session, path: string, limits: readonly (keyof Limits)[]): Promise<boolean> {
+export async function deleteQuota(session: Calls, path: string, limits: readonly (keyof Limits)[]): Promise<boolean> {
   const old = await quotaOf(session, path);
   if (old === undefined) return false;
   if (limits.length > 0) {
@@ -104,8 +119,8 @@ export async function deleteQuota(session: Session, path: string, limits: readon
     quotaPath !== ROOT;
     quotaPath = quotaPath.slice(0, quotaPath.lastIndexOf('/'))
   ) {
-    if ((await session.getChildren(quotaPath)).children.length > 0) break;
-    await session.delete(quotaPath);
+    if ((await session.exists(quotaPath))?.numChildren !== 0) break;
+    await session.delete(quotaPath).catch(unless('NO_NODE', 'NOT_EMPTY'));
   }
   return true;
 }

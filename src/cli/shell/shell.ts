@@ -1,270 +1,224 @@
-import { createInterface, type Interface } from 'node:readline';
-import { parseArgs } from 'node:util';
-import { type ConnectOptions, connect, type Session, TlsError, type WatchEvent, ZabError } from '../../index.ts';
-import { printableLines } from '../../util/printable.ts';
-import { CONNECTION_OPTIONS, CONNECTION_USAGE, connectOptionsOf } from '../connection/options.ts';
-import { COMMANDS, type CommandResult, type ShellContext } from './commands.ts';
-import { errorText, jsonText } from './text.ts';
-import { Arguments, UsageError, wordsOf } from './words.ts';
+import type { Readable } from 'node:stream';
+import { setTimeout as delay } from 'node:timers/promises';
+import { type WatchEvent, ZabError } from '../../index.ts';
+import { Arguments } from './arguments.ts';
+import { callsOf, unlessAborted, Writes } from './calls.ts';
+import { COMMANDS, type CommandName, type ShellCommand } from './commands.ts';
+import { complete } from './completion.ts';
+import { Connection } from './connection.ts';
+import { COMMAND_NAMES, helpLines, unknownCommand } from './help.ts';
+import { scriptLines, Terminal } from './input.ts';
+import { type Invocation, parseInvocation, USAGE } from './invocation.ts';
+import { type CommandResult, Output, type OutputStream } from './output.ts';
+import { UsageError, wordsOf } from './words.ts';
 
-const USAGE = `Usage: zab-ensemble shell [host:port,...[/chroot]] [options] [command ...]
+const EXIT = { ok: 0, failed: 1, misused: 2, unknown: 127, interrupted: 130 } as const;
 
-A ZooKeeper client like zkCli.sh. Given a command, it runs it and exits; otherwise it reads one
-command per line. Without an address it connects to localhost:2181. "help" lists the commands.
+/** How long an interrupted shell waits for its session to close, in ms. After that the session is left to expire. */
+const CLOSE_WAIT = 500;
 
-  --json              print results and errors as JSON, one line each
-${CONNECTION_USAGE}
-Exit codes: 0 success, 1 the last command failed, 2 invalid command line, 127 unknown command.
-`;
+const DONE: CommandResult = { value: null };
 
-const EXIT = { ok: 0, failed: 1, misused: 2, unknown: 127 } as const;
-
-/** The commands that the shell handles itself, with their usage. */
-const BUILTINS: Readonly<Record<string, string>> = {
-  close: '',
-  connect: 'host:port',
-  help: '',
-  history: '',
-  printwatches: 'on|off',
-  quit: '',
-  redo: 'cmdno',
-  version: '',
-};
-
-const EVENTS: Readonly<Record<WatchEvent['type'], string>> = {
-  created: 'NodeCreated',
-  deleted: 'NodeDeleted',
-  dataChanged: 'NodeDataChanged',
-  childrenChanged: 'NodeChildrenChanged',
-  overflow: 'EventsMissed',
-};
+/** The standard streams. */
+export interface ShellStreams {
+  readonly stdin: Readable & { readonly isTTY?: boolean };
+  readonly stdout: OutputStream;
+  readonly stderr: OutputStream;
+}
 
 /** Runs `zab-ensemble shell`. Resolves to the exit code. */
-export async function runShell(given: readonly string[], version: string): Promise<number> {
-  let begin: ShellArguments;
+export async function runShell(
+  given: readonly string[],
+  version: string,
+  streams: ShellStreams = process,
+): Promise<number> {
+  let invocation: Invocation;
   try {
-    begin = parseShellArguments(given);
+    invocation = parseInvocation(given);
   } catch (error) {
-    process.stderr.write(`zab-ensemble: ${(error as Error).message}\n\n${USAGE}`);
+    streams.stderr.write(`zab-ensemble: ${(error as Error).message}\n\n${USAGE}`);
     return EXIT.misused;
   }
-  if (begin.isHelp) {
-    process.stdout.write(USAGE);
+  if (invocation.isHelp) {
+    streams.stdout.write(USAGE);
     return EXIT.ok;
   }
-  const shell = new Shell(begin, version);
-  try {
-    return begin.command.length > 0 ? await shell.run(begin.command) : await shell.readLines();
-  } finally {
-    await shell.close();
-  }
-}
-
-interface ShellArguments {
-  readonly servers: string;
-  readonly options: ConnectOptions;
-  readonly isJson: boolean;
-  readonly isHelp: boolean;
-  readonly command: readonly string[];
-}
-
-const OPTIONS = {
-  json: { type: 'boolean', default: false },
-  help: { type: 'boolean', short: 'h', default: false },
-  ...CONNECTION_OPTIONS,
-} as const;
-
-const isCommand = (word: string): boolean => Object.hasOwn(COMMANDS, word) || Object.hasOwn(BUILTINS, word);
-
-const takesValue = (word: string): boolean =>
-  Object.entries(OPTIONS).some(([name, { type }]) => word === `--${name}` && type === 'string');
-
-/** Options and the address precede the command, which has its own options. */
-function parseShellArguments(given: readonly string[]): ShellArguments {
-  let at = 0;
-  let hasAddress = false;
-  for (; at < given.length; at++) {
-    const word = given[at];
-    if (takesValue(word)) at++;
-    if (word.startsWith('-')) continue;
-    if (hasAddress || isCommand(word)) break;
-    hasAddress = true;
-  }
-  const { values, positionals } = parseArgs({ args: given.slice(0, at), allowPositionals: true, options: OPTIONS });
-  return {
-    servers: positionals[0] ?? 'localhost:2181',
-    options: connectOptionsOf(values),
-    isJson: values.json,
-    isHelp: values.help,
-    command: given.slice(at),
+  const shell = new Shell(invocation, version, streams);
+  const interrupt = (): void => {
+    // Ending by the signal, not with an exit code, also stops the script that has started this process.
+    shell.interrupt().then(() => process.kill(process.pid, 'SIGINT'));
   };
+  process.once('SIGINT', interrupt);
+  try {
+    return await shell.main();
+  } finally {
+    process.off('SIGINT', interrupt);
+  }
 }
 
 class Shell {
-  readonly #arguments: ShellArguments;
+  readonly #command: readonly string[];
   readonly #version: string;
-  #servers: string;
-  #context: ShellContext | undefined;
-  #printsWatches = true;
+  readonly #streams: ShellStreams;
+  readonly #output: Output;
+  readonly #connection: Connection;
   /** The lines so far, for `history` and `redo`. */
-  readonly #lines: string[] = [];
-  #input: Interface | undefined;
+  readonly #history: string[] = [];
+  #terminal: Terminal | undefined;
+  #printsWatches = true;
+  /** Cancels the latest command. */
+  #cancellation = new AbortController();
+  #running: Promise<unknown> | undefined;
+  #isInterrupted = false;
 
-  constructor(begin: ShellArguments, version: string) {
-    this.#arguments = begin;
+  constructor(
+    { servers, options, waitsForServer, isJson, command }: Invocation,
+    version: string,
+    streams: ShellStreams,
+  ) {
+    this.#command = command;
     this.#version = version;
-    this.#servers = begin.servers;
+    this.#streams = streams;
+    this.#output = new Output(streams.stdout, streams.stderr, isJson);
+    this.#connection = new Connection(servers, options, waitsForServer, () => this.#terminal?.redraw());
   }
 
-  /** Runs one command. Resolves to the exit code. */
-  async run([name, ...words]: readonly string[]): Promise<number> {
-    if (!isCommand(name)) {
-      this.#fail(new UsageError(`Command not found ${name}; "help" lists all commands`));
-      return EXIT.unknown;
-    }
+  /** Resolves to the exit code of the last command. */
+  async main(): Promise<number> {
+    const { stdin, stdout } = this.#streams;
     try {
-      this.#print(
-        Object.hasOwn(COMMANDS, name) ? await this.#runCommand(name, words) : await this.#runBuiltin(name, words),
-      );
-      return EXIT.ok;
-    } catch (error) {
-      this.#fail(error);
-      return EXIT.failed;
+      if (this.#command.length > 0) return await this.#run(this.#command);
+      if (!stdin.isTTY || !stdout.isTTY) return await this.#runLines(scriptLines(stdin));
+      this.#terminal = new Terminal(stdin, stdout, {
+        prompt: () => `${this.#connection.description}> `,
+        complete: (line) => complete(line, this.#connection.session),
+        cancel: () => this.#cancellation.abort(),
+      });
+      await this.#run(['connect']);
+      return await this.#runLines(this.#terminal.lines());
+    } finally {
+      this.#terminal?.close();
+      if (!this.#isInterrupted) await this.#connection.close();
     }
   }
 
-  async #runCommand(name: string, words: readonly string[]): Promise<CommandResult> {
-    const command = COMMANDS[name];
-    const args = new Arguments(name, command, words);
-    return command.run(await this.#connected(), args);
+  /** Cancels the running command and runs no other. Resolves when the process can end. */
+  async interrupt(): Promise<void> {
+    this.#isInterrupted = true;
+    this.#cancellation.abort();
+    await this.#running;
+    this.#terminal?.close();
+    await Promise.race([this.#connection.close(), delay(CLOSE_WAIT)]);
   }
 
-  async #connected(): Promise<ShellContext> {
-    if (this.#context !== undefined) return this.#context;
-    const session = await connect(this.#servers, this.#arguments.options);
-    // If the session ends, the next call reports it.
-    this.#context = { session, watcher: this.#watcher, watches: new Map() };
-    return this.#context;
-  }
-
-  async #runBuiltin(name: string, [word = '']: readonly string[]): Promise<CommandResult> {
-    switch (name) {
-      case 'close':
-        await this.close();
-        return { value: null };
-      case 'connect':
-        await this.close();
-        if (word !== '') this.#servers = word;
-        await this.#connected();
-        return { value: null };
-      case 'help':
-        return { lines: helpLines(), value: helpLines() };
-      case 'history': {
-        const from = Math.max(0, this.#lines.length - 11);
-        return { lines: this.#lines.slice(from).map((line, i) => `${from + i} - ${line}`), value: this.#lines };
-      }
-      case 'printwatches':
-        if (word !== '') this.#printsWatches = word === 'on';
-        return {
-          lines: word === '' ? [`printwatches is ${this.#printsWatches ? 'on' : 'off'}`] : [],
-          value: this.#printsWatches,
-        };
-      case 'redo': {
-        const line = this.#lines[Number(word)];
-        if (word === '' || line === undefined || line.startsWith('redo'))
-          throw new UsageError('Command index out of range');
-        await this.run(wordsOf(line));
-        return { value: null };
-      }
-      case 'version':
-        return { lines: [`zab-ensemble ${this.#version}`], value: this.#version };
-      default:
-        return { value: null };
-    }
-  }
-
-  /** Reads one command per line until the input ends or "quit". Resolves with the exit code of the last command. */
-  async readLines(): Promise<number> {
-    const isTerminal = process.stdin.isTTY && process.stdout.isTTY;
-    const input = createInterface({
-      input: process.stdin,
-      output: isTerminal ? process.stdout : undefined,
-      completer: (line: string, done: (error: null, result: [string[], string]) => void) => {
-        this.#complete(line).then((found) => done(null, found));
-      },
-      historySize: 1000,
-    });
-    this.#input = isTerminal ? input : undefined;
-    if (isTerminal) {
-      await this.run(['connect']);
-      input.setPrompt(`${this.#servers}> `);
-      input.prompt();
-    }
+  async #runLines(lines: AsyncIterable<string>): Promise<number> {
     let code: number = EXIT.ok;
-    for await (const line of input) {
-      const words = wordsOf(line);
-      if (words.length > 0) {
-        this.#lines.push(line);
-        if (words[0] === 'quit') break;
-        code = await this.run(words);
-      }
-      if (isTerminal) input.prompt();
+    for await (const line of lines) {
+      if (this.#isInterrupted) return EXIT.interrupted;
+      const words = wordsOf(line, this.#output.warn);
+      if (words.length === 0) continue;
+      if (words[0] === 'quit' || words[0] === 'exit') break;
+      this.#history.push(line);
+      code = await this.#run(words);
+      if (this.#output.isBroken) break;
     }
-    input.close();
     return code;
   }
 
-  /** Completes the name of a command, or a path. */
-  async #complete(line: string): Promise<[string[], string]> {
-    const last = line.slice(line.lastIndexOf(' ') + 1);
-    if (last === line)
-      return [
-        [...Object.keys(COMMANDS), ...Object.keys(BUILTINS)].filter((name) => name.startsWith(line)).sort(),
-        line,
-      ];
-    if (!last.startsWith('/')) return [[], last];
-    const parent = last.slice(0, last.lastIndexOf('/')) || '/';
+  /** Runs one command and prints its result. Resolves to the exit code. */
+  #run(words: readonly string[]): Promise<number> {
+    this.#cancellation = new AbortController();
+    const running = this.#runWith(this.#cancellation.signal, words);
+    this.#running = running;
+    return running;
+  }
+
+  async #runWith(signal: AbortSignal, [name, ...words]: readonly string[]): Promise<number> {
+    if (!COMMAND_NAMES.includes(name)) {
+      this.#output.error(unknownCommand(name));
+      return EXIT.unknown;
+    }
+    const writes = new Writes();
     try {
-      const { children } = await (await this.#connected()).session.getChildren(parent);
-      const paths = children.map((name) => (parent === '/' ? `/${name}` : `${parent}/${name}`));
-      return [paths.filter((path) => path.startsWith(last)).sort(), last];
-    } catch {
-      return [[], last];
+      if (name === 'redo') return await this.#runWith(signal, this.#recall(words[0]));
+      const result = Object.hasOwn(COMMANDS, name)
+        ? await this.#runCommand(name as CommandName, words, signal, writes)
+        : await this.#runBuiltin(name, words[0], signal);
+      await unlessAborted(this.#output.result(result), signal);
+      return this.#output.isBroken ? EXIT.failed : EXIT.ok;
+    } catch (error) {
+      if (signal.aborted) this.#output.error(new ZabError('ABORTED', `Cancelled: ${writes.outcome}`));
+      else this.#output.error(error, writes.applied > 0 ? writes.outcome : undefined);
+      return signal.aborted ? EXIT.interrupted : EXIT.failed;
+    } finally {
+      this.#output.progress.end();
     }
   }
 
-  readonly #watcher = ({ type, path }: WatchEvent): void => {
+  /** The words of an earlier line, which also replaces the `redo` in the history. */
+  #recall(number: string | undefined): string[] {
+    const line = /^\d+$/.test(number ?? '') ? this.#history.slice(0, -1)[Number(number)] : undefined;
+    if (line === undefined) throw new UsageError('Command index out of range');
+    const words = wordsOf(line, this.#output.warn);
+    if (words[0] === 'redo') throw new UsageError('No redoing redos');
+    this.#history[this.#history.length - 1] = line;
+    return words;
+  }
+
+  async #runCommand(
+    name: CommandName,
+    words: readonly string[],
+    signal: AbortSignal,
+    writes: Writes,
+  ): Promise<CommandResult> {
+    const command: ShellCommand = COMMANDS[name];
+    const args = new Arguments(name, command, words);
+    for (const warning of args.warnings) this.#output.warn(warning);
+    const context = {
+      session: callsOf(await this.#connection.open(signal), signal, writes),
+      watcher: this.#watcher,
+      watches: this.#connection.watches,
+      output: this.#output,
+      stdin: this.#command.length > 0 ? this.#streams.stdin : undefined,
+      signal,
+    };
+    return command.run(context, args);
+  }
+
+  async #runBuiltin(name: string, word: string | undefined, signal: AbortSignal): Promise<CommandResult> {
+    switch (name) {
+      case 'close':
+        await unlessAborted(this.#connection.close(), signal);
+        return DONE;
+      case 'connect':
+        if (word) this.#connection.servers = word;
+        await unlessAborted(this.#connection.close(), signal);
+        await this.#connection.open(signal);
+        return DONE;
+      case 'help': {
+        const lines = helpLines(word);
+        return { lines, value: lines, note: word === undefined ? '"help COMMAND" describes a command.' : undefined };
+      }
+      case 'history': {
+        const from = Math.max(0, this.#history.length - 11);
+        return { lines: this.#history.slice(from).map((line, i) => `${from + i} - ${line}`), value: this.#history };
+      }
+      case 'printwatches':
+        if (word !== undefined) this.#printsWatches = word === 'on';
+        return {
+          lines: word === undefined ? [`printwatches is ${this.#printsWatches ? 'on' : 'off'}`] : [],
+          value: this.#printsWatches,
+        };
+      case 'version':
+        return { lines: [`zab-ensemble ${this.#version}`], value: this.#version };
+      default:
+        return DONE;
+    }
+  }
+
+  readonly #watcher = (event: WatchEvent): void => {
     if (!this.#printsWatches) return;
-    if (this.#arguments.isJson) process.stdout.write(`${jsonText({ event: type, path })}\n`);
-    else write(process.stdout, `\nWATCHER::\n\nWatchedEvent state:SyncConnected type:${EVENTS[type]} path:${path}`);
-    this.#input?.prompt(true);
+    this.#output.event(event);
+    this.#terminal?.redraw();
   };
-
-  #print({ lines = [], note, value }: CommandResult): void {
-    if (this.#arguments.isJson) process.stdout.write(`${jsonText(value)}\n`);
-    else if (lines.length > 0) write(process.stdout, lines.join('\n'));
-    if (note !== undefined && !this.#arguments.isJson) write(process.stderr, note);
-  }
-
-  #fail(error: unknown): void {
-    const code = error instanceof TlsError ? error.fault : error instanceof ZabError ? error.code : 'USAGE';
-    const text = errorText(error);
-    write(process.stderr, this.#arguments.isJson ? jsonText({ error: code, message: text }) : text);
-  }
-
-  async close(): Promise<void> {
-    const session: Session | undefined = this.#context?.session;
-    this.#context = undefined;
-    await session?.close().catch(() => {});
-  }
-}
-
-/** Escapes control characters for a terminal, which would interpret them. A pipe gets the data unchanged. */
-function write(stream: NodeJS.WriteStream, text: string): void {
-  stream.write(`${stream.isTTY ? printableLines(text) : text}\n`);
-}
-
-function helpLines(): string[] {
-  const usages = [...Object.entries(COMMANDS).map(([name, { usage }]) => [name, usage]), ...Object.entries(BUILTINS)];
-  return usages.map(([name, usage]) => `\t${name} ${usage}`.trimEnd()).sort();
 }

@@ -1,4 +1,4 @@
-import { type Acl, formatZxid, Long, type Stat, ZabError, type ZnodeData } from '../../index.ts';
+import { type Acl, formatZxid, Long, type Stat, ZabError } from '../../index.ts';
 import { printable } from '../../util/printable.ts';
 import { UsageError } from './words.ts';
 
@@ -39,8 +39,6 @@ function timeText(ms: number): string {
   return `${part.weekday} ${part.month} ${part.day} ${part.hour}:${part.minute}:${part.second} ${part.timeZoneName} ${part.year}`;
 }
 
-export const dataText = (znode: ZnodeData): string => (znode.data === null ? 'null' : znode.text());
-
 export const listText = (names: readonly string[]): string => `[${names.join(', ')}]`;
 
 const PERMISSIONS = 'rwcda';
@@ -55,13 +53,16 @@ const bitOf = (letter: string): number => 1 << PERMISSIONS.indexOf(letter);
 
 /** Reads `scheme:id:permissions`, separated by commas. An id may have colons and commas in it. */
 export function readAcl(text: string): Acl[] {
-  return text.split(/,(?=[A-Za-z0-9]+:)/).map((entry) => {
-    const [, scheme, id, letters] = /^([^:]+):(.*):([^:]*)$/.exec(entry) ?? [];
-    if (scheme === undefined) throw new UsageError(`${entry} does not have the form scheme:id:perm`);
-    const unknown = [...letters].find((letter) => !PERMISSIONS.includes(letter));
-    if (unknown !== undefined) throw new UsageError(`Unknown perm type: ${unknown}`);
-    return { scheme, id, perms: [...letters].reduce((perms, letter) => perms | bitOf(letter), 0) };
-  });
+  return text
+    .replace(/,+$/, '')
+    .split(/,+(?=[A-Za-z0-9]+:)/)
+    .map((entry) => {
+      const [, scheme, id, letters] = /^([^:]+):(.*):([^:]*)$/.exec(entry) ?? [];
+      if (scheme === undefined) throw new UsageError(`${entry} does not have the form scheme:id:perm`);
+      const unknown = [...letters].find((letter) => !PERMISSIONS.includes(letter));
+      if (unknown !== undefined) throw new UsageError(`Unknown perm type: ${unknown}`);
+      return { scheme, id, perms: [...letters].reduce((perms, letter) => perms | bitOf(letter), 0) };
+    });
 }
 
 /** zkCli's messages for error codes. */
@@ -96,7 +97,7 @@ export function jsonText(value: unknown): string {
 
 function jsonData(bytes: Uint8Array): unknown {
   try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
   } catch {
     return { base64: Buffer.from(bytes).toString('base64') };
   }
