@@ -1,4 +1,6 @@
+import dns from 'node:dns';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough, Writable } from 'node:stream';
@@ -94,6 +96,7 @@ describe('the command line', () => {
     expect(await run('get', '/none')).toMatchObject({ code: 1, stdout: '', stderr: 'Node does not exist: /none\n' });
     const { code, stderr } = await run('--json', 'get', '/none');
     expect([code, JSON.parse(stderr)]).toEqual([1, { error: 'NO_NODE', message: 'Node does not exist: /none' }]);
+    expect(await run('deleteall', '')).toMatchObject({ code: 1, stderr: 'the first argument of deleteall is empty\n' });
     expect(await run('nonsense')).toMatchObject({ code: 127, stderr: expect.not.stringContaining('mean') });
     expect(await run('--nonsense')).toMatchObject({ code: 2, stderr: expect.not.stringContaining('mean') });
     expect(await shell([host], 'get /none\nredo 0\nexit\nget /a')).toMatchObject({ code: 1, stdout: '' });
@@ -119,6 +122,19 @@ describe('the command line', () => {
     expect(await shell([`${closedPort},${host}`], connects)).toMatchObject({ code: 0, stderr: '' });
   });
 
+  it('reports an unknown host name without waiting for the timeout', async () => {
+    const notFound = (name: string, _options: unknown, done: (error: Error) => void): void =>
+      done(new Error(`getaddrinfo ENOTFOUND ${name}`));
+    const lookup = vi.spyOn(dns, 'lookup').mockImplementation(notFound as never);
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      lookup.mockRestore();
+      syncBuiltinESMExports();
+    });
+    const { stderr } = await shell([`localhost:1,${closedPort}`, '--timeout', '3600000', 'ls', '/']);
+    expect(stderr).toMatch(/cannot connect to .*ENOTFOUND localhost; .*ECONNREFUSED/);
+  });
+
   it.each([
     ['craete', 'create'],
     ['getacl', 'getAcl'],
@@ -140,7 +156,7 @@ describe('the command line', () => {
       const description = (await help(name)).replace(/^.*\n/, '');
       for (const option of `${flags} ${values}`.match(/\S+/g) ?? []) expect(description).toContain(` -${option}`);
     }
-    expect(await shell([closedPort, 'help', 'gte'])).toMatchObject({
+    expect(await shell([closedPort, 'help', 'gett'])).toMatchObject({
       code: 1,
       stderr: expect.stringContaining('"get"'),
     });

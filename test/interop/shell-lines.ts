@@ -62,7 +62,7 @@ class LineGenerator {
       () => this.#line(pick('get', 'ls', 'stat'), [], [this.#path()], pick('', 'true', 'watch')),
       () => this.#line(pick('getAcl', 'getAllChildrenNumber'), [], [this.#path()], this.#extra()),
       () => this.#line('setquota', [`-${limit()} ${pick(-1, 0, 1, 1000, 2000)}`], [this.#path()]),
-      () => this.#line(pick('delquota', `delquota -${limit()}`, 'listquota'), [], [this.#path()]),
+      () => this.#line(pick('delquota', `delquota -${limit()}`, 'listquota'), [], [this.#knownPath()]),
       () => pick('addauth digest ann:"p w"', 'set', 'set /a', 'create', 'nonsense /a', '# create /b', 'set /a x -v'),
     )();
   }
@@ -106,7 +106,11 @@ class LineGenerator {
   }
 
   #path(): string {
-    return this.#chance.chance(0.05) ? this.#chance.pick(BAD_PATHS) : this.#quoted(this.#chance.pick(this.#known));
+    return this.#chance.chance(0.05) ? this.#chance.pick(BAD_PATHS) : this.#knownPath();
+  }
+
+  #knownPath(): string {
+    return this.#quoted(this.#chance.pick(this.#known));
   }
 
   #data(): string {

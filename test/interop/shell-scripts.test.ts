@@ -23,6 +23,7 @@ const DIFFERENCES: readonly (readonly [script: string, zkCli: string, ours: stri
   ['create /a x junk,world:anyone:r; ls /', '[a]', '[]'],
   ['create /a; create /a/b x; setAcl -R /a world:anyone:a; get /a/b', 'x', ''],
   ['create /a; setquota -n 5 -b 5 /a; ls /', '[a]', '[a, zookeeper]'],
+  ['setquota -n 5 /; ls /', '[]', '[zookeeper]'],
   ['create /a; deleteall /; ls /', '', '[a]'],
   ['create /a x; close; get /a', 'Not connected', 'x'],
 ];
@@ -92,9 +93,9 @@ test('generated scripts print the same and leave the same trees', () => {
     // zkCli prints the errors of `setAcl -R` to standard output.
     const transcript = ({ output }: Run): string[] =>
       SCRIPTS[seed].map((line, i) => `${line} => ${/setAcl.*\s-R/.test(line) ? '' : output[seed][i]}`);
-    expect(transcript(ours), `seed ${seed}`).toEqual(transcript(theirs));
+    expect.soft(transcript(ours), `seed ${seed}`).toEqual(transcript(theirs));
     const tree = treeOf(theirs, `/${seed}`);
-    expect(treeOf(ours, `/${seed}`), `seed ${seed}:\n${SCRIPTS[seed].join('\n')}`).toEqual(tree);
+    expect.soft(treeOf(ours, `/${seed}`), `seed ${seed}:\n${SCRIPTS[seed].join('\n')}`).toEqual(tree);
     znodes += tree.length;
   }
   expect(znodes).toBeGreaterThan(4 * SEEDS);

@@ -173,6 +173,9 @@ class Shell {
   ): Promise<CommandResult> {
     const command: ShellCommand = COMMANDS[name];
     const args = new Arguments(name, command, words);
+    // A session takes the empty path for the root, but in a script it is usually an unset variable.
+    if (args.words[0] === '' && name !== 'getEphemerals')
+      throw new UsageError(`the first argument of ${name} is empty`);
     for (const warning of args.warnings) this.#output.warn(warning);
     const context = {
       session: callsOf(await this.#connection.open(signal), signal, writes),

@@ -3,14 +3,18 @@ import { isUtf8 } from 'node:buffer';
 /** An invalid command. The message gives the reason or the correct usage. */
 export class UsageError extends Error {}
 
-/** A quoted word, a bare word, or an opening quote without a closing one. Only ASCII white space separates words. */
-const WORD = /"([^"]*)"|'([^']*)'|([^"' \t-\r][^ \t-\r]*)|["']/g;
+/**
+ * A quoted or a bare word with the ASCII white space around it, or else a quote that is never closed. As in zkCli, a
+ * blank after such a quote starts a bare word if nothing else can.
+ */
+const WORD = /[ \t-\r]*(?:"([^"]*)"|'([^']*)'|([^"'][^ \t-\r]*))[ \t-\r]*|["']/g;
 
 /**
  * Splits a line into words as zkCli does. A quote is special only at the start of a word, and there are no escapes. A
  * quote that is never closed is dropped with a warning.
  */
 export function wordsOf(line: string, warn: (text: string) => void): string[] {
+  if (line.trim() === '') return [];
   return [...line.matchAll(WORD)].flatMap(([match, double, single, bare]) => {
     const word = double ?? single ?? bare;
     if (word === undefined) warn(`ignored a ${match} that is never closed`);
