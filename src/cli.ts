@@ -2,13 +2,13 @@
 import { readFileSync, statSync } from 'node:fs';
 import { check } from './cli/check.ts';
 import { ConfigurationError, configureServer } from './cli/configured-server.ts';
+import { hint } from './cli/hint.ts';
 import { members } from './cli/members.ts';
 import { serve } from './cli/serve.ts';
 import { EXIT, parseServerCommand, type ServerCommand, USAGE } from './cli/server-command.ts';
 import { processLogger } from './cli/server-log.ts';
 import { failOnLostOutput } from './cli/standard-output.ts';
 import type { Subcommand } from './cli/subcommand.ts';
-import { suggestion } from './util/closest.ts';
 import { printable } from './util/printable.ts';
 
 /*
@@ -42,10 +42,7 @@ async function help(topic = 'help'): Promise<number> {
   return EXIT.ok;
 }
 
-function unknownCommand(word: string): string {
-  const meant = suggestion(word, COMMAND_NAMES);
-  return `unknown command "${printable(word)}"${meant === undefined ? '' : `. Did you mean "${meant}"?`}`;
-}
+const unknownCommand = (word: string): string => `unknown command "${printable(word)}".${hint(word, COMMAND_NAMES)}`;
 
 function misuse(message: string): number {
   process.stderr.write(`zab-ensemble: ${message}\n\n${USAGE}`);
@@ -94,7 +91,7 @@ function runNamedCommand(args: readonly string[]): Promise<number> | number | un
   }
   if (word === 'version') return main(['--version']);
   // Any other single word is reported as a missing file.
-  return rest.length > 0 || suggestion(word, COMMAND_NAMES) !== undefined ? misuse(unknownCommand(word)) : undefined;
+  return rest.length > 0 || hint(word, COMMAND_NAMES) !== '' ? misuse(unknownCommand(word)) : undefined;
 }
 
 async function main(args: readonly string[]): Promise<number> {

@@ -1,5 +1,5 @@
 import { type ParseArgsConfig, parseArgs } from 'node:util';
-import { suggestion } from '../util/closest.ts';
+import { hint } from './hint.ts';
 
 /** The command line is invalid. */
 export class UsageError extends Error {}
@@ -22,7 +22,7 @@ export function parseOptions<Options extends OptionTable>(args: readonly string[
     const unknown = tokens.find((token) => token.kind === 'option' && !Object.hasOwn(options, token.name));
     // The value after `=` can be a password.
     const [word] = args[unknown?.index ?? 0].split('=');
-    const meant = suggestion(word.replace(/^-+/, ''), Object.keys(options));
-    throw new UsageError(`Unknown option '${word}'${meant === undefined ? '' : `. Did you mean --${meant}?`}`);
+    const names = Object.keys(options).map((name) => `--${name}`);
+    throw new UsageError(`Unknown option '${word}'.${hint(word, names)}`);
   }
 }

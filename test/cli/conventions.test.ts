@@ -54,8 +54,10 @@ describe.concurrent('help and typos', () => {
   });
 
   it('suggests an option, if one is similar, and does not print its value', async () => {
-    expect((await run('import', '--dryrun')).stderr).toContain("Unknown option '--dryrun'. Did you mean --dry-run?");
-    expect((await run('export', '--password=secret')).stderr).toContain("Unknown option '--password'\n");
+    expect((await run('import', '--dryrun')).stderr).toContain(
+      'Unknown option \'--dryrun\'. Did you mean "--dry-run"?',
+    );
+    expect((await run('export', '--password=secret')).stderr).toContain("Unknown option '--password'.\n");
   });
 
   it('still runs a configuration file that has the name of a command', async () => {

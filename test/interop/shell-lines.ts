@@ -61,7 +61,7 @@ class LineGenerator {
       () => this.#line('ls', this.#options('swR'), [pick('/', this.#path())]),
       () => this.#line(pick('get', 'ls', 'stat'), [], [this.#path()], pick('', 'true', 'watch')),
       () => this.#line(pick('getAcl', 'getAllChildrenNumber'), [], [this.#path()], this.#extra()),
-      () => this.#line('setquota', [`-${limit()} ${pick(-1, 0, 1, 1000, 2000)}`], [this.#path()]),
+      () => this.#line('setquota', [`-${limit()} ${pick(-2, 1, 1000, 2000)}`], [this.#path()]),
       () => this.#line(pick('delquota', `delquota -${limit()}`, 'listquota'), [], [this.#knownPath()]),
       () => pick('addauth digest ann:"p w"', 'set', 'set /a', 'create', 'nonsense /a', '# create /b', 'set /a x -v'),
     )();

@@ -1,4 +1,4 @@
-import { hint } from './hint.ts';
+import { hint } from '../hint.ts';
 import { UsageError } from './words.ts';
 
 /** The syntax of a command. */

@@ -10,9 +10,6 @@ export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Prom
   });
 }
 
-export const hasCode = (error: unknown, ...codes: readonly string[]): boolean =>
-  error instanceof ZabError && codes.includes(error.code);
-
 /** Counts the writes of one command, to report what became of them if it stops early. */
 export class Writes {
   /** The changes that a server has confirmed. */

@@ -1,5 +1,5 @@
+import { hint } from '../hint.ts';
 import { COMMANDS, type CommandName } from './commands.ts';
-import { hint } from './hint.ts';
 import { UsageError } from './words.ts';
 
 /** The commands that the shell handles itself, with their usage. */

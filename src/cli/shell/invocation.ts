@@ -1,8 +1,8 @@
 import { parseArgs } from 'node:util';
 import type { ConnectOptions } from '../../index.ts';
 import { CONNECTION_OPTIONS, CONNECTION_USAGE, connectOptionsOf } from '../connection/options.ts';
+import { hint } from '../hint.ts';
 import { COMMAND_NAMES } from './help.ts';
-import { hint } from './hint.ts';
 
 export const USAGE = `Usage: zab-ensemble shell [host:port,...[/chroot]] [options] [command ...]
 

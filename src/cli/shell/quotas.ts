@@ -1,4 +1,5 @@
-import { type Calls, hasCode } from './calls.ts';
+import { hasCode } from '../has-code.ts';
+import type { Calls } from './calls.ts';
 import { UsageError } from './words.ts';
 
 /*
@@ -50,9 +51,8 @@ export async function quotaOf(
 /** Sets limits. Resolves with warnings, in zkCli's wording, for those that are already exceeded. */
 export async function setQuota(session: Calls, path: string, change: Partial<Limits>): Promise<string[]> {
   if (path.startsWith(ROOT)) throw new UsageError(`cannot set a quota under the path: ${ROOT}`);
-  const { count = 1, countHardLimit = 1, bytes = 0, byteHardLimit = 0 } = change;
-  if (Math.min(count, countHardLimit) < 1) throw new UsageError('the num quota must be greater than zero');
-  if (Math.min(bytes, byteHardLimit) < 0) throw new UsageError('the bytes quota must be greater than or equal to zero');
+  if (Object.values(change).some((limit) => limit < -1))
+    throw new UsageError('a quota must be 0 or more, or -1 for none');
   await writeLimits(session, path, change);
   const quota = await quotaOf(session, path);
   const used = readLimits(quota?.used ?? '');

@@ -1,5 +1,7 @@
 import type { Acl, MultiOperation, ReadOptions } from '../../index.ts';
-import { type Calls, hasCode } from './calls.ts';
+import { hasCode } from '../has-code.ts';
+import { childPath } from '../subtree/subtree.ts';
+import type { Calls } from './calls.ts';
 import { UsageError } from './words.ts';
 
 /* The recursive commands. Other clients can create and delete znodes in the subtree while they run. */
@@ -11,8 +13,6 @@ const WINDOW = 200;
 const MAX_BATCH_BYTES = 500_000;
 
 type Report = (text: string) => void;
-
-const childOf = (parent: string, name: string): string => (parent === '/' ? `/${name}` : `${parent}/${name}`);
 
 function* windowsOf<T>(items: readonly T[]): Generator<T[]> {
   for (let at = 0; at < items.length; at += WINDOW) yield items.slice(at, at + WINDOW);
@@ -26,7 +26,7 @@ async function settle<T>(calls: readonly Promise<T>[]): Promise<T[]> {
 
 async function childrenOf(session: Calls, path: string, options?: ReadOptions): Promise<string[]> {
   const { children } = await session.getChildren(path, options);
-  return children.sort().map((name) => childOf(path, name));
+  return children.sort().map((name) => childPath(path, name));
 }
 
 /** The children of a znode that might have been deleted. */

@@ -3,6 +3,7 @@ import { type ConnectOptions, digestId, type Id, type Session, ZabError } from '
 import { MODE_PATH } from '../../tree/create-mode.ts';
 import { inner } from '../../tree/paths.ts';
 import { openSession } from '../connection/open.ts';
+import { hasCode } from '../has-code.ts';
 import { readMode } from './file-format.ts';
 import { childPath, isWithin, type Mode, type StoredZnode, SYSTEM_PATH } from './subtree.ts';
 
@@ -11,9 +12,6 @@ const IN_FLIGHT = 250;
 
 /** The servers decide how large a znode can be. This only bounds the memory of one message. */
 const MAX_MESSAGE_BYTES = 1 << 28;
-
-export const hasCode = (error: unknown, code: string): error is ZabError =>
-  error instanceof ZabError && error.code === code;
 
 export interface WalkOptions {
   /** Whether to read a child of a znode that was read, and then its children. */

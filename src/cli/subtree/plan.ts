@@ -1,6 +1,7 @@
 import { type Acl, ZabError } from '../../index.ts';
 import { hideDigests } from '../../tree/acl.ts';
-import { type Ensemble, hasCode } from './ensemble.ts';
+import { hasCode } from '../has-code.ts';
+import type { Ensemble } from './ensemble.ts';
 import {
   ancestorsOf,
   isUnfinished,

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { MultiError, type MultiOperation, type Session, ZabError } from '../../index.ts';
-import { hasCode } from './ensemble.ts';
+import { hasCode } from '../has-code.ts';
 import { BATCH_BYTES, batchesOf, operationsOf, sizeOf } from './operations.ts';
 import type { Change } from './plan.ts';
 import { ancestorsOf } from './subtree.ts';
@@ -52,8 +52,7 @@ async function rehearseBatch(
     await session.multi(operations);
   } catch (error) {
     // A server either refuses a request that is too large or closes the connection.
-    if (isLarge && (hasCode(error, 'BAD_ARGUMENTS') || hasCode(error, 'CONNECTION_LOSS')))
-      throw tooLarge(batch[0], error);
+    if (isLarge && hasCode(error, 'BAD_ARGUMENTS', 'CONNECTION_LOSS')) throw tooLarge(batch[0], error as ZabError);
     if (!(error instanceof MultiError)) throw error;
     const at = error.results.findIndex((result) => result !== null);
     if (operations[at] === failing) return;
