@@ -163,6 +163,14 @@ describe('the command line', () => {
   });
 });
 
+it('takes a quota of -1 to mean none, and rejects a lower one', async () => {
+  await session.create('/limited');
+  await run('setquota', '-n', '0', '-b', '7', '/limited');
+  await run('setquota', '-b', '-1', '/limited');
+  expect((await run('setquota', '-n', '-2', '/limited')).code).toBe(1);
+  expect((await session.getData('/zookeeper/quota/limited/zookeeper_limits')).text()).toMatch(/^count=0,bytes=-1/);
+});
+
 describe('a script', () => {
   it('prints events', async () => {
     const [stdin, stdout] = [new PassThrough(), new Capture()];
