@@ -123,11 +123,11 @@ function checkedTime(time: Date | number): number {
 interface TimeInLog {
   /** The last transaction before the first one that is later than the time. */
   readonly limit: Long;
-  /** Whether even the first transaction of the log is later. */
+  /** Whether even the first transaction of the log is later, or without one, the file of the newest snapshot. */
   readonly precedesLog: boolean;
 }
 
-function* lastAt({ disk, dirs, logs }: DataFiles, time: number): Steps<TimeInLog> {
+function* lastAt({ disk, dirs, logs, snapshots }: DataFiles, time: number): Steps<TimeInLog> {
   let begin = 0;
   for (let i = logs.length - 1; i > 0 && begin === 0; i--) {
     const first = yield* firstRecord(disk, logs[i]);
@@ -148,8 +148,9 @@ function* lastAt({ disk, dirs, logs }: DataFiles, time: number): Steps<TimeInLog
     },
   );
   // Corruption is reported when the tree is built.
-  yield* untilCorruption(look);
-  return position;
+  const isEmpty = (yield* untilCorruption(look)) === undefined && isFirst;
+  const written = isEmpty && snapshots.length > 0 ? yield* disk.mtime(snapshots[0].path) : undefined;
+  return written === undefined ? position : { ...position, precedesLog: time < Math.floor(written) };
 }
 
 /** Runs steps that read the log. Returns the corruption at which they had to stop, if any. */
