@@ -2,6 +2,7 @@ import type { Session } from '../api/session.ts';
 import { Perms } from '../model/codes.ts';
 import { type ErrorCode, ZabError } from '../model/errors.ts';
 import type { Acl, Id } from '../model/records.ts';
+import { formatZxid } from '../model/zxid.ts';
 import type { ServiceHost } from '../node/service.ts';
 import { PageError } from './page-error.ts';
 
@@ -56,6 +57,7 @@ export async function submitChange(
   let session: Session | undefined;
   try {
     session = await host.openSession(ids, { signal });
+    await checkIdentity(requested.path, (change as Fields).czxid, session, signal);
     return await applyChange(requested, session, signal);
   } catch (error) {
     if (!(error instanceof ZabError)) throw error;
@@ -66,6 +68,13 @@ export async function submitChange(
     // A session that cannot be closed is detached, and expires.
     session?.close().catch(() => session?.detach().catch(() => {}));
   }
+}
+
+/** A znode that was deleted and created again can have the displayed version, but not the displayed `czxid`. */
+async function checkIdentity(path: string, czxid: unknown, session: Session, signal: AbortSignal): Promise<void> {
+  if (czxid === undefined) return;
+  const stat = await session.exists(path, { signal });
+  if (stat !== null && formatZxid(stat.czxid) !== czxid) throw new ZabError('BAD_VERSION', `${path} was replaced`);
 }
 
 async function applyChange(change: PageChange, session: Session, signal: AbortSignal): Promise<string> {

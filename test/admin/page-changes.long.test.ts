@@ -172,6 +172,13 @@ test('shows what somebody else has written meanwhile, and writes over it only wh
   await dialog().getByRole('button', { name: 'Save' }).click();
   await shows('dialog pre', 'theirs');
   expect(await stored('/app/made')).toBe('theirs');
+  // The replacement reaches the same version.
+  const { version } = (await session.exists('/app/made'))!;
+  await session.delete('/app/made');
+  await session.create('/app/made');
+  for (let i = 0; i < version; i++) await session.setData('/app/made', 'replaced');
+  await dialog().getByRole('button', { name: 'Save anyway' }).click();
+  await shows('dialog pre', 'replaced');
   await dialog().getByRole('button', { name: 'Save anyway' }).click();
   await closed();
   await shows('pre', 'mine');

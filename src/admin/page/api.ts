@@ -169,7 +169,10 @@ export function fetchApi<T>(
   return request(`api/${name}?${query}`, { signal, headers: authHeaders() });
 }
 
-export function requestChange(change: PageChange, signal: AbortSignal): Promise<ChangeResponse> {
+export function requestChange(
+  change: PageChange & { readonly czxid?: unknown },
+  signal: AbortSignal,
+): Promise<ChangeResponse> {
   const headers = { ...authHeaders(), 'Content-Type': 'application/json' };
   return request('api/change', { method: 'POST', signal, headers, body: JSON.stringify(change) });
 }

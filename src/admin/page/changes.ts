@@ -32,7 +32,7 @@ export function changeButtons(znode: Znode, signal: AbortSignal): HTMLElement[] 
     [may.delete, 'Delete', () => deleteDialog(znode)],
   ];
   return editings.flatMap(([isOffered, text, editing]) =>
-    isOffered ? [h('button', { type: 'button', onclick: () => open(editing(), signal) }, text)] : [],
+    isOffered ? [h('button', { type: 'button', onclick: () => open(editing(), znode, signal) }, text)] : [],
   );
 }
 
@@ -111,9 +111,11 @@ function deleteDialog({ path, stat }: Znode): EditDialog {
 /** Shows a dialog until the change is applied or cancelled. */
 function open(
   { title, action, fields, change, conflict, next = (path) => path, ...from }: EditDialog,
+  { stat }: Znode,
   signal: AbortSignal,
 ): void {
   let { version = 0 } = from;
+  let czxid = conflict && stat?.czxid;
   const message = h('div', { role: 'alert' });
   const button = h('button', { class: 'main' }, action);
   const cancel = h('button', { type: 'button', onclick: () => dialog.close() }, 'Cancel');
@@ -121,7 +123,7 @@ function open(
     event.preventDefault();
     button.disabled = true;
     try {
-      const changed = await requestChange(change(version), leaving.signal);
+      const changed = await requestChange({ ...change(version), czxid }, leaving.signal);
       if (changed.znode === undefined) {
         dialog.close();
         return goTo(next(changed.path));
@@ -130,6 +132,7 @@ function open(
       if (!znode.exists || conflict === undefined) throw new Error('Another client has deleted the znode.');
       const [now, itsVersion] = conflict(znode);
       version = itsVersion;
+      czxid = znode.stat?.czxid;
       fill(message, h('p', { class: 'warn' }, `Another client has changed the znode. Version ${version} is:`), now);
       fill(button, `${action} anyway`);
     } catch (error) {
