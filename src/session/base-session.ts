@@ -264,7 +264,7 @@ export abstract class BaseSession extends GuardedEmitter<SessionEvents> implemen
   protected endError(outcome: Outcome, path: string): ZabError {
     const code = this.endReason?.code ?? 'SESSION_EXPIRED';
     const why = this.endReason?.why ?? `the session is ${this.isFinal ? this.currentState : 'being closed'}`;
-    return new ZabError(code, `${code} ${path}: ${why}`, outcome, path);
+    return new ZabError(code, `${path === '' ? code : `${code} ${path}`}: ${why}`, outcome, path);
   }
 
   /** The error for a call that is rejected because the session is suspended. */

@@ -306,6 +306,8 @@ describe('on a terminal', () => {
     const terminal = new TerminalShell(closedPort);
     await terminal.type('', 'ECONNREFUSED', `${closedPort} (closed)> `);
     await terminal.type(`connect ${host}\r`, `${host}> `);
+    await session.create('/a/c d');
+    onTestFinished(() => session.delete('/a/c d'));
     await terminal.type('get /a/', '/a/');
     await terminal.type('\t', 'b');
     await terminal.type('\r', 'not UTF-8', `${host}> `);

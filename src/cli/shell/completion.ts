@@ -12,7 +12,8 @@ export async function complete(line: string, session: Session | undefined): Prom
   const prefix = last.slice(0, last.lastIndexOf('/'));
   try {
     const { children } = await session.getChildren(prefix || '/', { signal: AbortSignal.timeout(TIMEOUT) });
-    const paths = children.map((name) => `${prefix}/${name}`);
+    // Without quotes, a path with a blank would be read as a shorter one.
+    const paths = children.map((name) => `${prefix}/${name}`).filter((path) => !path.includes(' '));
     return [paths.filter((path) => path.startsWith(last)).sort(), last];
   } catch {
     return [[], last];

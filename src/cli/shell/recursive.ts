@@ -90,7 +90,7 @@ export async function deleteAll(session: Calls, root: string, batchSize: number,
       const parents = paths.slice(next, next + WINDOW);
       next += parents.length;
       for (const path of (await settle(parents.map((one) => remainingChildren(session, one)))).flat()) paths.push(path);
-      report(`deleteall: found ${deleted + paths.length} znodes`);
+      report(`deleteall: listed ${deleted + next} of ${deleted + paths.length} znodes`);
     }
     let remaining: readonly string[] = [];
     while (paths.length > 0) {
