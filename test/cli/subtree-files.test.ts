@@ -36,10 +36,17 @@ it.each<[string, string | Uint8Array]>([
   ['nobody would match it', withLast(acl('digest', 'ann:x'))],
   ['--sequence-limit', withLast({ nextSequence: 2_000_000_000 })],
   ['maintained by the servers', exportOf('/', [{ path: '/' }, { path: '/zookeeper' }])],
-  ['INVALID_ACL', withLast(acl('unknown', 'a'))],
+  ['does not accept the ACL of /t/z', withLast(acl('unknown', 'a'))],
   ['UNIMPLEMENTED', withLast({ mode: 'persistentTtl', ttl: 5000 })],
   ['NO_AUTH', withLast({ path: '/t/zlocked', data: 'new' })],
   ['NO_AUTH', withLast({ path: '/t/zlocked', data: 'old', ...acl('world', 'anyone', 'rw') })],
+  [
+    'too deep',
+    exportOf(
+      '/t',
+      Array.from({ length: 100 }, (_, i) => ({ path: `/t${`/${'x'.repeat(250)}`.repeat(i)}` })),
+    ),
+  ],
   ['jute.maxbuffer', withLast({ data: 'x'.repeat(1_048_576) })],
 ])('%s', async (problem, content) => {
   const before = state();

@@ -11,7 +11,7 @@ import { ANN, contents, createVariety, exportOf, fileWith, folder, many, SUPER, 
 const home = join(folder, 'home');
 mkdirSync(home);
 const dataDir = join(home, 'data');
-const { session, address } = await server({ dataDir });
+const { session, address, node } = await server({ dataDir });
 const other = await server();
 await createVariety(session, '/variety');
 
@@ -60,6 +60,7 @@ describe('round trips', () => {
     await session.create('/self/big', big);
     expect((await run('copy', address, '/self', '/self/a')).stderr).toBe('');
     expect(Object.keys(await contents(session, '/self/a')).sort()).toEqual(['', '/a', '/a/b', '/b', '/big']);
+    expect((await run('copy', address, '/self/a', '/self', '--delete')).stderr).toContain('would remove the source');
     expect(big.equals((await session.getData('/self/a/big')).data!)).toBe(true);
   });
 
@@ -74,6 +75,14 @@ describe('round trips', () => {
     expect((await copy()).code).toBe(0);
     expect(await contents(session, '/queue2')).toEqual(await contents(session, '/queue'));
     expect(await add('/queue2')).toBe('/queue2/n-0000000700');
+    await session.setData('/queue2/n-0000000001', 'another element');
+    expect((await copy('--keep-existing', ...SUPER)).stderr).toContain('another znode has its sequence number');
+  });
+
+  it('does not advance the counter of an empty container, or create a chroot', async () => {
+    const file = fileWith(exportOf('/lock', [{ path: '/lock', mode: 'container', nextSequence: 50 }]));
+    expect((await run('import', file, address, '--dry-run')).stdout).not.toContain('sequence');
+    expect((await run('import', file, `${address}/typo`)).stderr).toContain('the chroot of the target does not exist');
   });
 
   it('gives the target only its own credentials', async () => {
@@ -124,7 +133,7 @@ describe('existing znodes', () => {
   it('keeps them on request', async () => {
     const before = await prepare('/keep');
     expect((await importing(wanted('/keep'), '--keep-existing')).stderr).toContain(
-      '/keep/changed: differs and is kept',
+      '/keep/changed: keeps its other ACL',
     );
     expect(await contents(session, '/keep')).toEqual({ ...before, '/new': { data: 'ff', acl: OPEN_ACL } });
   });
@@ -246,6 +255,39 @@ describe('the manual', () => {
     const [, text] = /^```json\n([\s\S]+?)^```$/m.exec(page)!;
     expect((await importing(text, '/format')).stdout).toContain('created 3 znodes');
   });
+});
+
+it('finds a deletion that was interrupted, and points to it after a second attempt', async () => {
+  await importing(exportOf('/twice', many('/twice', 5)));
+  await session.multi(['/twice/n0', '/twice/n1'].map((path) => ({ type: 'delete', path })));
+  const first = formatZxid(session.lastZxid);
+  const undo = () => run('export', dataDir, '/twice', '--before', 'deletion');
+  expect((await undo()).stderr).toContain('exported 6 znodes');
+  await (await node.openSession()).deleteTree('/twice');
+  expect((await undo()).stderr).toMatch(new RegExp(`separately, the deletion of 2 znodes .* --before ${first}\n`));
+});
+
+it("does not take the servers' removal of a container for the deletion", async () => {
+  const quick = await server({
+    dataDir: join(folder, 'quick'),
+    containerCheckInterval: 10,
+    tickTime: 50,
+    maxSessionTimeout: 60_000,
+  });
+  await quick.session.createPath('/svc/config');
+  await quick.session.deleteTree('/svc');
+  await quick.session.create('/svc', null, { mode: 'container' });
+  await quick.session.delete((await quick.session.create('/svc/lock')).path);
+  await expect.poll(() => quick.node.tree.exists('/svc')).toBeUndefined();
+  expect((await run('export', join(folder, 'quick'), '/svc', '--before', 'deletion')).stdout).toContain('/svc/config');
+});
+
+it('exports from a restored backup, but not for a time before it was restored', async () => {
+  const [backups, restored] = [join(folder, 'backups'), join(folder, 'restored')];
+  await run('backup', dataDir, backups);
+  await run('restore', backups, restored);
+  expect((await run('export', restored, '/variety', '--at', 'now')).stderr).toContain('exported 12 znodes');
+  expect((await run('export', restored, '/variety', '--at', '1h')).stderr).toContain('do not go back to that time');
 });
 
 it('exports the state at and before a moment', async () => {

@@ -18,6 +18,8 @@ const FORMS = [
   `${CLOCK}${ZONE}`,
   // As the shell and zkCli print the times of a Stat.
   String.raw`(?:[A-Z]{3} )?(?<month>[A-Z]{3}) (?<day>\d\d?) ${CLOCK}${ZONE} (?<year>\d{4})`,
+  // As in mail headers, and as `date` prints it in some locales.
+  String.raw`(?:[A-Z]{3},? )?(?<day>\d\d?) (?<month>[A-Z]{3}) (?<year>\d{4}) ${CLOCK}${ZONE}`,
 ].map((form) => new RegExp(`^${form}$`, 'i'));
 
 type Fields = Readonly<Record<string, string | undefined>>;

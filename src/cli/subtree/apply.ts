@@ -1,6 +1,7 @@
 import { MultiError, type MultiOperation, type Session, ZabError } from '../../index.ts';
 import { batchesOf, operationsOf } from './operations.ts';
 import type { Change } from './plan.ts';
+import { causeText } from './report.ts';
 import { firstAcl, type WorkingAcl } from './working-acls.ts';
 
 export interface ApplyOptions {
@@ -63,9 +64,11 @@ function commit(session: Session, batch: readonly MultiOperation[]): Promise<unk
 function stopped(error: unknown, done: number, total: number, hasWorkingAcls: boolean): unknown {
   const cause = error instanceof MultiError ? error.results.find((result) => result !== null) : error;
   if (!(cause instanceof ZabError)) return error;
-  const { code, message, outcome, path } = cause;
+  const { code, outcome, path } = cause;
+  const message = causeText(cause);
   if (done === 0 && outcome === 'not-done') return new ZabError(code, `${message}. Nothing was changed`, outcome, path);
   const applied = `${outcome === 'not-done' ? '' : 'At least '}${done} of ${total} operations were applied`;
-  const advice = `Run the command again to finish${hasWorkingAcls ? ' and to remove temporary ACL entries' : ''}`;
+  const retry = code === 'QUOTA_EXCEEDED' ? 'Raise the quota and run' : 'Run';
+  const advice = `${retry} the command again to finish${hasWorkingAcls ? ' and to remove temporary ACL entries' : ''}`;
   return new ZabError(code, `${message}. ${applied}. ${advice}`, 'unknown', path);
 }

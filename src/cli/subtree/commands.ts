@@ -13,7 +13,7 @@ import { Ensemble } from './ensemble.ts';
 import { exportChunks, readSubtreeFile, writeExport } from './file.ts';
 import { type ImportOptions, importSubtree } from './import.ts';
 import { isAddress, readSource, type Source } from './source.ts';
-import { counted, movedTo, withoutAcls } from './subtree.ts';
+import { counted, isWithin, movedTo, withoutAcls } from './subtree.ts';
 
 /* The command lines of `export`, `import` and `copy`. */
 
@@ -115,7 +115,7 @@ Exports a subtree and imports it, within one ensemble or into another.
 
 ${SOURCE_USAGE}${IMPORT_USAGE}${CONNECTION_USAGE}
 The connection options apply to both sides. If any is given with the prefix "target-", such as
---target-auth or --target-ca, then the target gets only those.
+--target-auth or --target-ca, then the target gets only those and --timeout.
 
 ${MOMENT_USAGE}
 ${EXITS}, 130 interrupted.
@@ -128,6 +128,8 @@ ${EXITS}, 130 interrupted.
     const [source, options] = [sourceOf(place, path, values), importOptionsOf(values)];
     const connection = targetConnectionOf(values) ?? source.connection;
     checkTarget(address, newPath);
+    if (options.deletes && address === place && path !== newPath && isWithin(path, newPath))
+      throw new UsageError(`--delete would remove the source ${path}, which is under ${newPath}`);
     const subtree = movedTo(newPath, await readSource(source, output));
     await Ensemble.using(address, connection, (target) => importSubtree(subtree, target, options, output));
     return EXIT.ok;
@@ -167,11 +169,11 @@ function connectionOf(values: ConnectionValues, prefix = ''): ConnectOptions {
 }
 
 /** Undefined if no option has the prefix. */
-function targetConnectionOf(values: object): ConnectOptions | undefined {
+function targetConnectionOf(values: ConnectionValues): ConnectOptions | undefined {
   const given = Object.entries(values)
     .filter(([name]) => name.startsWith(TARGET_PREFIX))
     .map(([name, value]) => [name.slice(TARGET_PREFIX.length), value]);
   if (given.length === 0) return undefined;
   const defaults = parseOptions([], CONNECTION_OPTIONS).values;
-  return connectionOf({ ...defaults, ...Object.fromEntries(given) }, TARGET_PREFIX);
+  return connectionOf({ ...defaults, timeout: values.timeout, ...Object.fromEntries(given) }, TARGET_PREFIX);
 }

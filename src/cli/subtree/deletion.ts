@@ -1,41 +1,35 @@
-import { compareZxid, formatZxid, type HistoryOptions, history, type Long, type ZnodeChange } from '../../index.ts';
+import { compareZxid, formatZxid, type HistoryOptions, history, type Long } from '../../index.ts';
 
 /** A longer pause, in ms, between two deletions of a session makes them separate actions. */
 const MAX_PAUSE = 10_000;
 
 /** Consecutive deletions by one session. That is how `deleteall` removes a subtree, children first. */
 export interface Deletion {
-  readonly first: ZnodeChange;
-  readonly last: ZnodeChange;
-  readonly count: number;
+  /** The first transaction, and its time. */
+  readonly zxid: Long;
+  readonly time: number;
+  lastZxid: Long;
+  lastTime: number;
+  count: number;
+  /** Whether it ended with the root of the subtree. */
+  isComplete: boolean;
 }
 
-/** Finds the deletion in the subtree `root` that the transaction `zxid` is part of, or else the last one of `root`. */
-export async function findDeletion(
-  dataDir: string,
-  root: string,
-  zxid: Long | undefined,
-  options: HistoryOptions,
-): Promise<Deletion | undefined> {
+/** The clients' deletions in the subtree `root`, in order of their start. It omits single znodes below the root. */
+export async function findDeletions(dataDir: string, root: string, options: HistoryOptions): Promise<Deletion[]> {
   const current = new Map<string, Deletion>();
-  let found: Deletion | undefined;
-  for await (const change of history(dataDir, root, { ...options, recursive: true })) {
-    if (change.type === 'found') continue;
-    const order = zxid === undefined ? -1 : compareZxid(change.zxid, zxid);
-    if (order > 0) break;
-    const session = change.session === undefined ? '' : formatZxid(change.session);
-    const before = current.get(session);
-    current.delete(session);
-    if (change.type !== 'deleted') continue;
-    const continues = before !== undefined && change.time - before.last.time <= MAX_PAUSE;
-    const deletion = {
-      first: continues ? before.first : change,
-      last: change,
-      count: continues ? before.count + 1 : 1,
-    };
-    if (change.path !== root) current.set(session, deletion);
-    if (zxid === undefined ? change.path === root : order === 0) found = deletion;
-    if (order === 0) break;
+  const found = new Set<Deletion>();
+  for await (const { type, path, zxid, time, session } of history(dataDir, root, { ...options, recursive: true })) {
+    const key = session === undefined ? '' : formatZxid(session);
+    let deletion = current.get(key);
+    current.delete(key);
+    // The servers' removal of containers and TTL znodes has no session.
+    if (type !== 'deleted' || session === undefined || session.isZero()) continue;
+    if (deletion === undefined || time - deletion.lastTime > MAX_PAUSE)
+      deletion = { zxid, time, lastZxid: zxid, lastTime: time, count: 0, isComplete: false };
+    Object.assign(deletion, { lastZxid: zxid, lastTime: time, count: deletion.count + 1, isComplete: path === root });
+    if (!deletion.isComplete) current.set(key, deletion);
+    if (deletion.isComplete || deletion.count > 1) found.add(deletion);
   }
-  return found;
+  return [...found].sort((a, b) => compareZxid(a.zxid, b.zxid));
 }

@@ -100,7 +100,12 @@ export class Ensemble {
     } catch (error) {
       if (hasCode(error, 'NO_NODE')) return undefined;
       if (!hasCode(error, 'NO_AUTH')) throw error;
-      throw new ZabError('NO_AUTH', `no permission to read ${path}: pass an identity with --auth`, 'not-done', path);
+      throw new ZabError(
+        'NO_AUTH',
+        `no permission to read ${path}: pass an identity that has it with --auth`,
+        'not-done',
+        path,
+      );
     }
   }
 

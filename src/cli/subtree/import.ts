@@ -4,7 +4,7 @@ import { applyChanges } from './apply.ts';
 import type { Ensemble } from './ensemble.ts';
 import { type Change, isConflict, planChanges } from './plan.ts';
 import { rehearse } from './rehearsal.ts';
-import { changeJson, changeText, skipNotes, summaryOf, summaryText } from './report.ts';
+import { causeText, changeJson, changeText, skipNotes, summaryOf, summaryText } from './report.ts';
 import { counted, type Subtree } from './subtree.ts';
 import { type WorkingAcl, workingAcls } from './working-acls.ts';
 
@@ -27,7 +27,7 @@ export async function importSubtree(
   const { isDryRun } = options;
   const { changes, working } = await prepare(subtree, target, options, output).catch((error) => {
     if (!(error instanceof ZabError)) throw error;
-    throw new ZabError(error.code, `${error.message}. Nothing was changed`, 'not-done', error.path);
+    throw new ZabError(error.code, `${causeText(error)}. Nothing was changed`, 'not-done', error.path);
   });
   if (!isDryRun) {
     const onProgress = (done: number, total: number): void => output.progress(`applied ${done} of ${total} operations`);

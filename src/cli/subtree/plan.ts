@@ -25,9 +25,9 @@ export type Change = { readonly path: string } & (
 
 /**
  * Why a difference remains: an ephemeral znode belongs to a session, the mode of a znode cannot change, and the user
- * can ask to keep what exists.
+ * can ask to keep what exists. That can be another znode which has received the same sequence number.
  */
-export type SkipReason = 'ephemeral' | 'mode' | 'existing';
+export type SkipReason = 'ephemeral' | 'mode' | 'data' | 'acl' | 'number';
 
 /** Whether a change would replace something that the target has. */
 export const isConflict = (change: Change): boolean =>
@@ -48,6 +48,7 @@ export async function planChanges(subtree: Subtree, target: Ensemble, options: P
   const system = subtree.znodes.find(({ path }) => target.isSystemPath(path));
   if (system !== undefined)
     throw new ZabError('BAD_ARGUMENTS', `cannot write ${system.path}: ${SYSTEM_PATH} is maintained by the servers`);
+  if (!(await exists('/', target))) throw new ZabError('NO_NODE', 'the chroot of the target does not exist');
   const wanted = new Set(subtree.znodes.map(({ path }) => path));
   const includes = (path: string): boolean => options.deletes || wanted.has(path);
   const found = await target.walk(subtree.path, { includes, onProgress: options.onProgress });
@@ -64,13 +65,13 @@ export async function planChanges(subtree: Subtree, target: Ensemble, options: P
   ];
 }
 
-async function missingParents(root: string, { session }: Ensemble): Promise<Change[]> {
+const exists = (path: string, { session }: Ensemble): Promise<boolean> =>
+  session.exists(path).then(Boolean, (error) => hasCode(error, 'NO_AUTH') || Promise.reject(error));
+
+async function missingParents(root: string, target: Ensemble): Promise<Change[]> {
   const changes: Change[] = [];
   for (const path of ancestorsOf(root)) {
-    const exists = await session
-      .exists(path)
-      .then(Boolean, (error) => hasCode(error, 'NO_AUTH') || Promise.reject(error));
-    if (exists) break;
+    if (await exists(path, target)) break;
     changes.unshift({ type: 'create', path, to: { path, data: null, mode: 'persistent' } });
   }
   return changes;
@@ -83,8 +84,11 @@ function compare(from: StoredZnode | undefined, to: Znode, options: PlanOptions,
   const changes: Change[] = [];
   if (!isSameAcl(from.acl ?? [], to.acl)) changes.push({ type: 'acl', path, from, to });
   if (!isSameData(from.data, to.data)) changes.push({ type: 'data', path, from, to });
-  if (options.keepsExisting && changes.some(isConflict))
-    return [...changes.filter((change) => !isConflict(change)), { type: 'skip', path, reason: 'existing' }];
+  if (options.keepsExisting && changes.some(isConflict)) {
+    const differsInAcl = changes.some((change) => change.type === 'acl' && isConflict(change));
+    const reason = /\d{10}$/.test(path) ? 'number' : differsInAcl ? 'acl' : 'data';
+    return [...changes.filter((change) => !isConflict(change)), { type: 'skip', path, reason }];
+  }
   if (!hidesModes && (from.mode !== to.mode || from.ttl !== to.ttl))
     changes.push({ type: 'skip', path, reason: 'mode' });
   return changes;
@@ -108,9 +112,11 @@ function sequenceChanges(
 ): Change[] {
   const created = new Map<string, number>();
   for (const { type, path } of changes)
-    if (type === 'create' && path !== '/') created.set(parentPath(path), (created.get(parentPath(path)) ?? 0) + 1);
+    if (type === 'create') created.set(parentPath(path), (created.get(parentPath(path)) ?? 0) + 1);
+  const parents = new Set(znodes.filter(({ mode }) => mode !== 'ephemeral').map(({ path }) => parentPath(path)));
   return znodes.flatMap(({ path, mode, nextSequence: to }): Change[] => {
-    if (to === undefined || mode === 'ephemeral') return [];
+    // The servers would delete any other znode without children while its counter is advanced.
+    if (to === undefined || (mode !== 'persistent' && !parents.has(path))) return [];
     const stat = existing.get(path)?.stat;
     const from = (stat === undefined ? 0 : sequenceCounter(stat)) + (created.get(path) ?? 0);
     return from < to ? [{ type: 'sequence', path, from, to }] : [];

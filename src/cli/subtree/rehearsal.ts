@@ -11,6 +11,9 @@ import { firstAcl, type WorkingAcl } from './working-acls.ts';
  * accept. So every request is first sent in a form that must fail at its last check, which changes nothing.
  */
 
+/** With a batch, this fills a request of the servers' default size. */
+const MAX_ANCESTOR_KIB = 700;
+
 type Creation = Extract<MultiOperation, { type: 'create' }>;
 
 /** Rejects with the error that the servers would give to one of the changes. */
@@ -46,6 +49,10 @@ async function rehearseBatch(
 ): Promise<void> {
   const failing: MultiOperation = { type: 'check', path: `/${randomUUID()}` };
   const parents = missingAncestors(batch, created);
+  if (parents.reduce((sum, parent) => sum + sizeOf(parent), 0) > MAX_ANCESTOR_KIB * 1024) {
+    const problem = `the paths and ACLs of a znode's ${parents.length} new ancestors exceed ${MAX_ANCESTOR_KIB} KiB`;
+    throw new ZabError('BAD_ARGUMENTS', `the subtree is too deep: ${problem}. Import its upper levels first`);
+  }
   const isLarge = sizeOf(batch[0]) > BATCH_BYTES;
   const operations = [...parents, ...(isLarge ? [shrunk(batch[0], [...parents, failing])] : batch), failing];
   try {

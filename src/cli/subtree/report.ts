@@ -1,4 +1,4 @@
-import { OPEN_ACL } from '../../index.ts';
+import { OPEN_ACL, type ZabError } from '../../index.ts';
 import { isOpenList } from '../../tree/acl.ts';
 import { aclText, dataText } from '../files/text.ts';
 import { znodeJson } from './file-format.ts';
@@ -14,7 +14,9 @@ const CONTEXT = 15;
 const SKIPS: Readonly<Record<SkipReason, string>> = {
   ephemeral: 'ephemeral',
   mode: 'the mode differs and cannot be changed',
-  existing: 'differs and is kept',
+  data: 'keeps its other data',
+  acl: 'keeps its other ACL and its data, so check that it is protected',
+  number: 'another znode has its sequence number, so it is NOT restored; import to another path to get both',
 };
 
 export function changeText(change: Change): string {
@@ -93,4 +95,11 @@ export function skipNotes(changes: readonly Change[]): string[] {
     const skipped = changes.filter((change) => change.type === 'skip' && change.reason === reason);
     return skipped.length === 0 ? [] : [`skipped ${counted(skipped.length)}, such as ${skipped[0].path}: ${text}`];
   });
+}
+
+/** Why the servers did not accept a request, without the client's advice on retrying it. */
+export function causeText({ code, message, outcome, path }: ZabError): string {
+  if (code === 'CONNECTION_LOSS' && outcome === 'unknown') return 'the connection to the server was lost';
+  if (code !== 'INVALID_ACL') return message;
+  return `the target does not accept the ACL of ${path}, perhaps because it lacks a scheme: see --ignore-acls`;
 }

@@ -4,7 +4,7 @@ import { findDirectories } from '../files/directories.ts';
 import { progressOn } from '../files/text.ts';
 import type { Output } from '../output.ts';
 import { UsageError } from '../parse-options.ts';
-import { findDeletion } from './deletion.ts';
+import { findDeletions } from './deletion.ts';
 import { Ensemble } from './ensemble.ts';
 import { hasHiddenDigest, readMode } from './file-format.ts';
 import { type MomentOptions, pastMoment } from './past-moment.ts';
@@ -72,7 +72,7 @@ async function readFiles(source: Source, output: Output): Promise<Subtree> {
   if (isWithin(root, SYSTEM_PATH)) throw systemPathError();
   const { dataDir, dataLogDir } = await findDirectories(source.place);
   const options = { dataLogDir, onProgress: progressOn(output) };
-  const moment = await pastMoment(source, (zxid) => findDeletion(dataDir, root, zxid, options), output);
+  const moment = await pastMoment(source, () => findDeletions(dataDir, root, options), output);
   const tree = await openAt(dataDir, moment ?? { zxid: Long.MAX_UNSIGNED_VALUE }, options);
   const last = formatZxid(tree.lastZxid);
   if (tree.damage !== undefined) throw new Error(`${tree.damage}. The last readable state is --at ${last}`);
@@ -82,7 +82,7 @@ async function readFiles(source: Source, output: Output): Promise<Subtree> {
     if (isWithin(path, SYSTEM_PATH)) continue;
     znodes.push({ path, data, acl: tree.getAcl(path)?.acl, ...readMode(tree.getMode(path) ?? {}), stat });
   }
-  if (znodes.length === 0)
-    throw new ZabError('NO_NODE', `${root} does not exist as of ${last}. If it was deleted, pass --before deletion`);
+  const advice = moment === undefined ? '. If it was deleted, pass --before deletion' : '';
+  if (znodes.length === 0) throw new ZabError('NO_NODE', `${root} does not exist as of ${last}${advice}`);
   return subtreeOf(root, tree.lastZxid, znodes);
 }
