@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-import { readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { check } from './cli/check.ts';
 import { ConfigurationError, configureServer } from './cli/configured-server.ts';
 import { hint } from './cli/hint.ts';
@@ -75,10 +75,13 @@ function reportFailure(error: unknown, command?: ServerCommand): number {
   return EXIT.failed;
 }
 
-/** Whether the arguments start a server from a file that has the name of a command, or no extension. */
-function namesFile([first, ...rest]: readonly string[]): boolean {
-  if (rest.length > 0 && !/^--(?:check|strict|log-|audit-log)/.test(rest[0])) return false;
-  return statSync(first, { throwIfNoEntry: false })?.isFile() ?? false;
+/** A configuration file with the name of one of these commands must be given as `./NAME`. */
+const RESERVED_NAMES = ['shell', 'history', 'show', 'backup', 'restore'];
+
+/** Whether the arguments start a server from a file that has no extension, or even the name of a command. */
+function namesFile([first, next]: readonly string[]): boolean {
+  const mightBeServer = next === undefined || /^--(?:check|strict|log-|audit-log)/.test(next);
+  return mightBeServer && !RESERVED_NAMES.includes(first) && existsSync(first) && !statSync(first).isDirectory();
 }
 
 /** Runs the command that the first argument names. Returns undefined if that is an option or a configuration file. */
@@ -91,7 +94,9 @@ function runNamedCommand(args: readonly string[]): Promise<number> | number | un
   }
   if (word === 'version') return main(['--version']);
   // Any other single word is reported as a missing file.
-  return rest.length > 0 || hint(word, COMMAND_NAMES) !== '' ? misuse(unknownCommand(word)) : undefined;
+  return rest.some((arg) => !arg.startsWith('-')) || hint(word, COMMAND_NAMES) !== ''
+    ? misuse(unknownCommand(word))
+    : undefined;
 }
 
 async function main(args: readonly string[]): Promise<number> {

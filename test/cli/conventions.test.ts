@@ -63,6 +63,8 @@ describe.concurrent('help and typos', () => {
   it('still runs a configuration file that has the name of a command', async () => {
     writeFileSync(join(folder, 'copy'), 'tickTime=2000\n');
     expect((await script('zab copy --check')).stderr).toMatch(/copy: .*dataDir/);
+    writeFileSync(join(folder, 'shell'), '');
+    expect((await script('echo version | zab shell')).stdout).toMatch(/^zab-ensemble \d/);
   });
 });
 
