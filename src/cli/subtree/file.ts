@@ -1,6 +1,9 @@
 import { randomUUID } from 'node:crypto';
-import { createReadStream } from 'node:fs';
+import * as fs from 'node:fs';
 import { open, realpath, rename, rm, stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { promisify } from 'node:util';
+import { syncDirectory } from '../../host/disk/sync-directory.ts';
 import { ZabError } from '../../index.ts';
 import { printable } from '../../util/printable.ts';
 import { parseSubtree, subtreeLines } from './file-format.ts';
@@ -27,7 +30,7 @@ async function readBytes(file: string): Promise<Buffer> {
   if (file !== '-') check((await stat(file)).size);
   const chunks: Buffer[] = [];
   let size = 0;
-  for await (const chunk of file === '-' ? process.stdin : createReadStream(file)) {
+  for await (const chunk of file === '-' ? process.stdin : fs.createReadStream(file)) {
     size += chunk.length;
     check(size);
     chunks.push(chunk);
@@ -64,7 +67,7 @@ export function exportChunks(subtree: Subtree): Buffer[] {
   return [...chunks, Buffer.from(text)];
 }
 
-/** Replaces a file atomically. Only its owner can read it, because no ACL protects the data there. */
+/** Replaces a file atomically and durably. Only its owner can read it, because no ACL protects the data there. */
 export async function writeExport(file: string, chunks: readonly Buffer[]): Promise<void> {
   const existing = await stat(file).catch(() => undefined);
   const target = existing?.isFile() ? await realpath(file) : file;
@@ -79,7 +82,9 @@ export async function writeExport(file: string, chunks: readonly Buffer[]): Prom
     } finally {
       await handle.close();
     }
-    if (!isSpecial) await rename(written, target);
+    if (isSpecial) return;
+    await rename(written, target);
+    await promisify(syncDirectory)(fs, dirname(target));
   } catch (error) {
     if (!isSpecial) await rm(written, { force: true }).catch(() => {});
     throw new Error(`cannot write ${file}: ${(error as Error).message.replaceAll(written, file)}`);
