@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { formatZxid, OPEN_ACL, openAt, READ_ACL } from '../../src/index.ts';
+import { unpack, writeFiles } from '../storage/datadirs.ts';
 import { run } from './in-process.ts';
 import { COMMAND } from './server-process.ts';
 import { ANN, contents, createVariety, exportOf, fileWith, folder, many, SUPER, server } from './subtree-fixture.ts';
@@ -288,6 +289,16 @@ it('exports from a restored backup, but not for a time before it was restored', 
   await run('restore', backups, restored);
   expect((await run('export', restored, '/variety', '--at', 'now')).stderr).toContain('exported 12 znodes');
   expect((await run('export', restored, '/variety', '--at', '1h')).stderr).toContain('do not go back to that time');
+});
+
+it('exports from before a corruption, and warns that it could not look for a deletion', async () => {
+  const copy = join(folder, 'corrupt');
+  const files = new Map([...unpack('standalone-default')].map(([name, bytes]) => [name, Buffer.from(bytes)]));
+  const [, log] = [...files].find(([name, bytes]) => name.includes('/log.') && bytes.includes('version 4'))!;
+  log[log.indexOf('version 4')] ^= 1;
+  writeFiles(copy, files);
+  const { code, stderr } = await run('export', copy, '/app', '--before', '0x3');
+  expect([code, stderr]).toEqual([0, expect.stringContaining('cannot tell whether a deletion was in progress')]);
 });
 
 it('exports the state at and before a moment', async () => {

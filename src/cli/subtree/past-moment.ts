@@ -30,8 +30,11 @@ export async function pastMoment(
   if ('time' in moment) return { time: moment.time - 1 };
   if (moment.zxid.isZero()) throw new UsageError('nothing precedes the transaction 0x0');
   const { zxid } = moment;
-  // Corruption that affects the export is reported when the tree is read.
-  const deletions = await findDeletions().catch(() => []);
+  // The state before a corrupt part of the log can still be exported.
+  const deletions = await findDeletions().catch((error: Error) => {
+    output.note(`warning: cannot tell whether a deletion was in progress: ${error.message}`);
+    return [];
+  });
   const begun = deletions.find((one) => compareZxid(one.zxid, zxid) < 0 && compareZxid(zxid, one.lastZxid) <= 0);
   if (begun !== undefined) {
     const advice = `For all of it, pass --before ${formatZxid(begun.zxid)}`;
