@@ -55,6 +55,11 @@ export class Ensemble {
     return isWithin(this.#chroot + path, SYSTEM_PATH);
   }
 
+  /** A znode that the session may not read exists too. */
+  exists(path: string): Promise<boolean> {
+    return this.session.exists(path).then(Boolean, (error) => hasCode(error, 'NO_AUTH') || Promise.reject(error));
+  }
+
   /** The identities of the session, as an ACL names them. */
   async identities(): Promise<Id[]> {
     // The server reports a digest identity without its hash.

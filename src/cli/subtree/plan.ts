@@ -1,6 +1,5 @@
 import { type Acl, ZabError } from '../../index.ts';
 import { hideDigests } from '../../tree/acl.ts';
-import { hasCode } from '../has-code.ts';
 import type { Ensemble } from './ensemble.ts';
 import {
   ancestorsOf,
@@ -48,7 +47,7 @@ export async function planChanges(subtree: Subtree, target: Ensemble, options: P
   const system = subtree.znodes.find(({ path }) => target.isSystemPath(path));
   if (system !== undefined)
     throw new ZabError('BAD_ARGUMENTS', `cannot write ${system.path}: ${SYSTEM_PATH} is maintained by the servers`);
-  if (!(await exists('/', target))) throw new ZabError('NO_NODE', 'the chroot of the target does not exist');
+  if (!(await target.exists('/'))) throw new ZabError('NO_NODE', 'the chroot of the target does not exist');
   const wanted = new Set(subtree.znodes.map(({ path }) => path));
   const includes = (path: string): boolean => options.deletes || wanted.has(path);
   const found = await target.walk(subtree.path, { includes, onProgress: options.onProgress });
@@ -65,13 +64,10 @@ export async function planChanges(subtree: Subtree, target: Ensemble, options: P
   ];
 }
 
-const exists = (path: string, { session }: Ensemble): Promise<boolean> =>
-  session.exists(path).then(Boolean, (error) => hasCode(error, 'NO_AUTH') || Promise.reject(error));
-
 async function missingParents(root: string, target: Ensemble): Promise<Change[]> {
   const changes: Change[] = [];
   for (const path of ancestorsOf(root)) {
-    if (await exists(path, target)) break;
+    if (await target.exists(path)) break;
     changes.unshift({ type: 'create', path, to: { path, data: null, mode: 'persistent' } });
   }
   return changes;

@@ -40,8 +40,8 @@ const systemPathError = (): ZabError =>
 
 async function readEnsemble(ensemble: Ensemble, { path, ignoresAcls }: Source, output: Output): Promise<Subtree> {
   if (ensemble.isSystemPath(path)) throw systemPathError();
-  // The reply carries the server's last zxid.
-  await ensemble.session.exists(path).catch(() => {});
+  // Any reply carries the server's last zxid. A denied read is reported by the walk.
+  await ensemble.exists(path);
   const zxid = ensemble.session.lastZxid;
   const onProgress = (count: number): void => output.progress(`read ${counted(count)}`);
   const znodes = await ensemble.walk(path, { includes: () => true, onProgress });

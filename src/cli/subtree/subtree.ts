@@ -1,4 +1,5 @@
 import type { Acl, Long, Stat } from '../../index.ts';
+import { inner, outer, parentOf } from '../../tree/paths.ts';
 
 export const MODES = ['persistent', 'ephemeral', 'container', 'persistentTtl'] as const;
 
@@ -44,9 +45,9 @@ export const isUnfinished = ({ acl = [] }: Znode): boolean =>
 export const isWithin = (path: string, root: string): boolean =>
   root === '/' || path === root || path.startsWith(`${root}/`);
 
-export const parentPath = (path: string): string => path.slice(0, path.lastIndexOf('/')) || '/';
+export const parentPath = (path: string): string => outer(parentOf(path));
 
-export const childPath = (parent: string, name: string): string => `${parent === '/' ? '' : parent}/${name}`;
+export const childPath = (parent: string, name: string): string => `${inner(parent)}/${name}`;
 
 /** The ancestors of a path, from its parent up to the root. */
 export function ancestorsOf(path: string): string[] {
