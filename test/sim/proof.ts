@@ -38,6 +38,8 @@ export interface Variation {
    * have connected again
    */
   readonly linkOrder?: boolean;
+  /** Whether cuts drop packets, and TCP backs off. @default in some runs without a `script` */
+  readonly backoff?: boolean;
   readonly workload?: Partial<WorkloadPlan>;
   /** How many processes have their sessions over the wire. */
   readonly clients?: number;
@@ -90,6 +92,7 @@ export function proof(seed: number, variation: Variation = {}): RunOptions {
     duration,
     faults: (variation.faults ?? drawMix)(chance, { duration, servers, tickTime, syncLimit }),
     setup: async (sim) => {
+      sim.network.backoff = variation.backoff ?? (!variation.script && new Chance(seed, 'backoff').chance(0.3));
       if (variation.linkOrder ?? new Chance(seed, 'link order').chance(0.4)) askForLinkOrder(sim);
       if (variation.linkOrder) for (const id of sim.servers) if (id !== sim.leader) sim.network.reset(sim.leader!, id);
       for (let i = variation.clients ?? drawClients(seed); i > 0; i--) sim.client();

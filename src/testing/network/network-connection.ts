@@ -16,6 +16,8 @@ export interface Station {
   readonly isDown: boolean;
   /** How fast its process reads each connection, bytes per ms. */
   readonly readRate: number;
+  /** The ports whose incoming packets are dropped. */
+  readonly blocked: ReadonlySet<number>;
 }
 
 /** What a connection uses of its network. */
@@ -168,6 +170,7 @@ export class End implements ByteSocket, Sink, Source {
 
   #fail(reason: string): void {
     this.out.dropQueue();
+    this.out.abort();
     this.#reportClosed(reason);
   }
 
@@ -191,6 +194,8 @@ export class End implements ByteSocket, Sink, Source {
   lostPower(): void {
     this.out.dropQueue();
     this.out.truncate({ held: false });
+    // A machine that has not heard of the connection yet can still accept it later.
+    if (this.#life !== null || this.state === 'gone') this.out.abort();
     this.in.setSink(null);
     if (this.state === 'gone' || this.#life === null) return;
     this.#connection.left(this);
@@ -273,6 +278,7 @@ export class SimulatedConnection {
     this.client.out = this.server.in = there;
     this.client.in = this.server.out = back;
     Pipe.pair(there, back);
+    there.setBlocked(server.blocked.has(port));
     there.push('syn');
   }
 
@@ -311,7 +317,8 @@ export class SimulatedConnection {
       owner: null,
       take: (kind) => {
         if (answered || kind === 'fin' || kind === 'rst') return;
-        answered = true;
+        // With `backoff` a reset can be lost.
+        answered = !this.#switchboard.settings.backoff;
         end.out.push('rst');
       },
     };
@@ -326,11 +333,15 @@ export class SimulatedConnection {
     this.#switchboard.kernel.trace.mixBytes(bytes);
   }
 
-  /** One side has timed out. The other side receives nothing either, so it soon times out too. */
+  /**
+   * One side has timed out. The other side receives nothing either, so it soon times out too. With `backoff` it has
+   * timers of its own.
+   */
   timedOut(end: End): void {
     const { kernel, settings } = this.#switchboard;
     kernel.note(0, `${this.name} times out`);
     end.giveUp();
+    if (settings.backoff) return;
     const other = end === this.client ? this.server : this.client;
     const later = drawTime(this.chance, { min: 0, max: settings.breakAfter / 2 });
     if (other.state !== 'gone') kernel.after(later, null, 'patience', () => other.giveUp());
@@ -359,8 +370,8 @@ export class SimulatedConnection {
   regainedPower(here: End): void {
     const isNew = here.state !== 'gone';
     here.in.setSink(isNew ? this.#asked : this.afterwards(here));
-    if (isNew) return;
     const { kernel, settings } = this.#switchboard;
+    if (isNew || settings.backoff) return;
     const probe = Math.min(settings.breakAfter, 10_000);
     kernel.after(drawTime(this.chance, { min: 0, max: probe }), null, 'keep-alive', () => here.out.push('rst'));
   }

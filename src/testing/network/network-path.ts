@@ -36,6 +36,19 @@ export interface NetworkSettings extends PathSettings {
   retransmit: Range;
   /** How long a side waits without any response before the connection times out, in ms. Infinity means never. */
   breakAfter: number;
+  /**
+   * Whether a cut drops packets and the connections recover as those of Linux do, instead of by `retransmit` and
+   * `breakAfter`:
+   *
+   * - Data arrives only with its sender's next retransmission. The waits double from 200 ms to 120 s, and the sender
+   * gives up after 15 minutes. A sender whose acknowledgements are dropped stalls too.
+   * - An attempt to connect is repeated after 1, 3, 7, ... s and fails after 127 s, also if no machine has the address.
+   * - An idle connection is probed after 10 s, and times out after 10 s more.
+   * - A reset is sent only once, and a rebooted machine sends one only when a packet reaches it.
+   *
+   * @default false
+   */
+  backoff: boolean;
 }
 
 /** Counts the events in a network. */

@@ -3,6 +3,7 @@ import type { Chance } from '../time/chance.ts';
 import type { Kernel, Owner, Scheduled } from '../time/kernel.ts';
 import type { Machine } from '../time/machine.ts';
 import { countFault, drawTime, type NetworkCounts, type NetworkSettings, type Path } from './network-path.ts';
+import { TcpTimers } from './network-timers.ts';
 
 /**
  * The segments of a connection. `syn` requests it, `opened` answers, and `accept` notifies the listening process.
@@ -101,6 +102,15 @@ export class Pipe {
   #delivery: Scheduled | null = null;
   #timeoutEvent: Scheduled | null = null;
   #credit: Scheduled | null = null;
+  /** Whether a firewall drops the packets of this direction. */
+  #isBlocked = false;
+  /** With `backoff`: whether the sender's machine has forgotten the connection, and sends nothing but resets. */
+  #isAborted = false;
+  /** With `backoff`: whether the oldest segment without an acknowledgement has reached the receiver. */
+  #isOldestThere = false;
+  /** When the last segment that was not dropped arrives. */
+  #activeAt = -Infinity;
+  readonly #timers: TcpTimers;
   /** How fast the receiver reads, bytes per ms. */
   readonly #readRate: () => number;
 
@@ -120,6 +130,14 @@ export class Pipe {
     this.#source = source;
     this.#sink = sink;
     this.#readRate = readRate;
+    this.#timers = new TcpTimers(medium.kernel, {
+      retransmit: () => this.#retransmit(),
+      probe: () => this.#probe(),
+      giveUp: () => {
+        this.abort();
+        source.timedOut();
+      },
+    });
     path.travellers.add(this);
   }
 
@@ -127,6 +145,7 @@ export class Pipe {
   static pair(a: Pipe, b: Pipe): void {
     a.#twin = b;
     b.#twin = a;
+    if (a.#backsOff) return;
     a.#watch();
     b.#watch();
   }
@@ -158,6 +177,10 @@ export class Pipe {
     return this.#medium.kernel.now;
   }
 
+  get #backsOff(): boolean {
+    return this.#medium.settings.backoff;
+  }
+
   // ---- the sender ----
 
   /** Called when the sender knows that the connection is open. Written data may leave. */
@@ -187,6 +210,7 @@ export class Pipe {
   /** Sends a segment without data, after everything sent before. */
   push(kind: SegmentKind, extraDelay = 0): void {
     if (kind === 'fin') this.#finSent = true;
+    if (kind === 'rst') this.abort();
     this.#send({ kind, bytes: NO_BYTES, at: 0 }, extraDelay);
   }
 
@@ -268,12 +292,27 @@ export class Pipe {
 
   // ---- in transit ----
 
+  get #isCut(): boolean {
+    return this.#path.isCut || this.#isBlocked;
+  }
+
   get #isStuck(): boolean {
-    return this.#path.isCut || this.#sink === null;
+    return this.#isCut || this.#sink === null;
+  }
+
+  /** Whether a packet arrives and its acknowledgement returns. */
+  get #isAnswered(): boolean {
+    return !this.#isStuck && !this.#twin.#isCut;
+  }
+
+  /** Whether a segment is held up. All later ones wait behind it. */
+  get #isHolding(): boolean {
+    return this.#segments.length > 0 && this.#segments.at(this.#segments.length - 1).at === Infinity;
   }
 
   #send(segment: Segment, extraDelay: number): void {
-    if (this.#isStuck) segment.at = Infinity;
+    if (this.#backsOff && this.#isStuck && segment.kind === 'rst') return this.#twin.#suspect();
+    if (this.#isStuck || this.#isHolding || this.#timers.isStalled) segment.at = Infinity;
     else {
       let late = extraDelay;
       if (this.#path.loss > 0 && this.#chance.chance(this.#path.loss)) {
@@ -283,12 +322,21 @@ export class Pipe {
       this.#time(segment, late);
     }
     this.#segments.push(segment);
+    if (this.#backsOff && !this.#isAnswered) this.#unacknowledged(segment.at < Infinity);
     this.#schedule();
   }
 
   #time(segment: Segment, late: number): void {
     segment.at = Math.max(this.#last, this.#path.arrival(this.#now, segment.bytes.length, this.#chance) + late);
-    this.#last = segment.at;
+    this.#last = this.#activeAt = segment.at;
+  }
+
+  /** Starts or ends the dropping of this direction by a firewall. */
+  setBlocked(isBlocked: boolean): void {
+    if (isBlocked === this.#isBlocked) return;
+    this.#isBlocked = isBlocked;
+    if (isBlocked) this.cut();
+    else this.healed();
   }
 
   /**
@@ -301,7 +349,8 @@ export class Pipe {
   }
 
   healed(): void {
-    this.#release(drawTime(this.#chance, this.#medium.settings.retransmit));
+    if (this.#isCut) return;
+    this.#reopened();
     // This path also carries the acknowledgements of the other direction.
     const twin = this.#twin;
     const heard = twin.#unheard;
@@ -310,7 +359,7 @@ export class Pipe {
   }
 
   retimed(): void {
-    if (this.#isStuck) return;
+    if (this.#isStuck || this.#isHolding) return;
     this.#hold();
     this.#release(0);
   }
@@ -329,8 +378,14 @@ export class Pipe {
       while ((this.#segments.peek()?.at ?? Infinity) <= this.#now) this.#segments.shift();
       this.#hold();
       this.#watch();
-    } else if (wasDown) this.#release(drawTime(this.#chance, this.#medium.settings.retransmit));
+    } else if (wasDown) this.#reopened();
     this.#reschedule();
+  }
+
+  /** Packets may get through again. With `backoff` the sender does not know that. */
+  #reopened(): void {
+    if (!this.#backsOff) this.#release(drawTime(this.#chance, this.#medium.settings.retransmit));
+    else if (this.#isHolding) this.#unacknowledged(false);
   }
 
   #hold(): void {
@@ -355,6 +410,10 @@ export class Pipe {
    * notices that even if it has nothing to send.
    */
   #watch(): void {
+    if (this.#backsOff) {
+      for (const pipe of [this, this.#twin]) pipe.#disturbed();
+      return;
+    }
     const { breakAfter } = this.#medium.settings;
     if (!this.#isStuck || this.#timeoutEvent !== null || breakAfter === Infinity) return;
     const timeout = breakAfter + drawTime(this.#chance, { min: 0, max: breakAfter / 8 });
@@ -362,6 +421,57 @@ export class Pipe {
       this.#timeoutEvent = null;
       if (this.#isStuck) this.#source.timedOut();
     });
+  }
+
+  // ---- with `backoff` ----
+
+  /** The sender's machine forgets the connection, and with it all that it would have retransmitted. */
+  abort(): void {
+    if (!this.#backsOff) return;
+    this.#isAborted = true;
+    this.#timers.stop();
+    const underWay = [...this.#segments].filter(({ at }) => at < Infinity);
+    this.#segments.clear();
+    for (const segment of underWay) this.#segments.push(segment);
+  }
+
+  /** One of the two directions begins to drop packets. */
+  #disturbed(): void {
+    if (this.#isAborted) return this.abort();
+    if (this.#isHolding) this.#unacknowledged(false);
+    else if (this.#activeAt + this.#twin.#path.latency.max > this.#now) this.#unacknowledged(true);
+    this.#suspect();
+  }
+
+  #unacknowledged(hasArrived: boolean): void {
+    if (this.#isAborted) return;
+    this.#isOldestThere ||= hasArrived;
+    this.#timers.unacknowledged(!this.#isOpen);
+  }
+
+  #suspect(): void {
+    if (this.#isAborted || !this.#isOpen) return;
+    this.#timers.suspect(Math.max(0, this.#now - Math.max(this.#activeAt, this.#twin.#activeAt)));
+  }
+
+  #retransmit(): boolean {
+    if (this.#isAnswered) {
+      this.#isOldestThere = false;
+      this.#release(0);
+    } else if (!this.#isStuck && !this.#isOldestThere) {
+      this.#isOldestThere = true;
+      const oldest = [...this.#segments].find(({ at }) => at === Infinity);
+      if (oldest !== undefined) this.#time(oldest, 0);
+      this.#schedule();
+    }
+    return this.#probe();
+  }
+
+  /** Whether a packet is answered. A machine that does not know the connection answers with a reset. */
+  #probe(): boolean {
+    if (!this.#isAnswered) return false;
+    if (this.#twin.#isAborted || this.#broken) this.#twin.push('rst', drawTime(this.#chance, this.#path.latency));
+    return true;
   }
 
   // ---- the receiver ----
@@ -454,7 +564,7 @@ export class Pipe {
    */
   #acknowledge(bytes: number): void {
     const back = this.#twin.#path;
-    if (back.isCut) this.#unheard += bytes;
+    if (this.#twin.#isCut) this.#unheard += bytes;
     else if (this.#queue.length === 0) this.#unread -= bytes;
     else {
       this.#heard += bytes;
@@ -470,6 +580,7 @@ export class Pipe {
   /** Called when neither side has the connection any more. */
   dispose(): void {
     this.#path.travellers.delete(this);
+    this.#timers.stop();
     for (const event of [this.#delivery, this.#timeoutEvent, this.#credit])
       if (event !== null) this.#medium.kernel.cancel(event);
     this.#sink = null;

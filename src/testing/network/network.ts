@@ -12,6 +12,7 @@ import {
   type PathSettings,
   type Range,
 } from './network-path.ts';
+import { CONNECT_TIMEOUT } from './network-timers.ts';
 
 /**
  * How a process dies. `process`: its machine stays up and closes its connections. `power`: the
@@ -51,6 +52,7 @@ interface Host extends Station {
   readonly ports: Map<number, Port>;
   /** Ports that another process of the machine uses, and until when. */
   readonly taken: Map<number, number>;
+  readonly blocked: Set<number>;
   nextPort: number;
 }
 
@@ -79,6 +81,7 @@ export class SimNetwork implements Switchboard, NetworkSettings {
   tear = 0.1;
   retransmit: Range = { min: 1, max: 300 };
   breakAfter = 30_000;
+  backoff = false;
   readonly #chance: Chance;
   readonly #lookups: Chance;
   readonly #hosts = new Map<number, Host>();
@@ -116,6 +119,7 @@ export class SimNetwork implements Switchboard, NetworkSettings {
       unknownUntil: 0,
       ports: new Map(),
       taken: new Map(),
+      blocked: new Set(),
       nextPort: FIRST_CLIENT_PORT,
     };
     this.#hosts.set(id, host);
@@ -162,7 +166,7 @@ export class SimNetwork implements Switchboard, NetworkSettings {
 
   /**
    * Holds back everything that `from` sends to `to`, including connection attempts, until {@link heal}. Nothing is lost
-   * unless the cut lasts longer than `breakAfter`.
+   * unless the cut lasts longer than `breakAfter`. See also {@link backoff}.
    */
   cut(from: number, to: number): void {
     this.#count('cut');
@@ -190,8 +194,19 @@ export class SimNetwork implements Switchboard, NetworkSettings {
   }
 
   /**
+   * Cuts off what is sent to one port of a server until {@link heal}, as a firewall does. It affects existing
+   * connections and new ones.
+   */
+  block(id: number, port: number): void {
+    this.#count('blocked port');
+    const host = this.#host(id);
+    host.blocked.add(port);
+    this.#applyBlocks(host);
+  }
+
+  /**
    * Ends cuts and slow paths: from one server to another, of one server in both directions, or of
-   * all. Without `to` it also ends slow reading, failing look-ups and taken ports.
+   * all. Without `to` it also ends slow reading, failing look-ups, and taken and blocked ports.
    */
   heal(from?: number, to?: number): void {
     if (to === undefined)
@@ -200,6 +215,8 @@ export class SimNetwork implements Switchboard, NetworkSettings {
         this.#isolated.delete(host.machine.id);
         host.unknownUntil = 0;
         host.taken.clear();
+        host.blocked.clear();
+        this.#applyBlocks(host);
         this.slowReader(host.machine.id, null);
       }
     for (const path of this.#paths.values()) {
@@ -284,6 +301,11 @@ export class SimNetwork implements Switchboard, NetworkSettings {
     if (from !== to) this.#path(from, to).setCut(true);
   }
 
+  #applyBlocks(host: Host): void {
+    for (const { client, server, port } of this.#connections)
+      if (server.station === host) client.out.setBlocked(host.blocked.has(port));
+  }
+
   #count(kind: string): void {
     countFault(this.traffic, `network: ${kind}`);
   }
@@ -321,6 +343,7 @@ export class SimNetwork implements Switchboard, NetworkSettings {
     };
     if (!isPort(port)) return fails(`port should be from 1 to 65535, not ${port}`);
     const [target] = this.#find(host, to);
+    if (target === undefined && this.backoff && isAddress(to)) return unanswered(machine, `${to}:${port}`, handler);
     if (target === undefined)
       return fails(isAddress(to) ? `connect EHOSTUNREACH ${to}:${port}` : `getaddrinfo ENOTFOUND ${to}`);
     const from = machine.id;
@@ -450,6 +473,20 @@ export class SimNetwork implements Switchboard, NetworkSettings {
 const isPort = (port: number): boolean => Number.isInteger(port) && port >= 1 && port <= 65535;
 
 const isAddress = (name: string): boolean => /^[\d.]+$|:/.test(name);
+
+/** An attempt to connect to an address where no machine is. It hangs until it times out or is destroyed. */
+function unanswered(machine: Machine, remote: string, handler: SocketHandler): ByteSocket {
+  const { life } = machine;
+  let isOver = false;
+  const close = (reason: string): void => {
+    if (isOver || machine.life !== life) return;
+    isOver = true;
+    machine.kernel.cancel(timeout);
+    machine.after(0, 'closed', () => handler.closed(reason));
+  };
+  const timeout = machine.after(CONNECT_TIMEOUT, 'patience', () => close(`connect ETIMEDOUT ${remote}`));
+  return Object.assign(new FailedSocket(remote, ''), { destroy: () => close('') });
+}
 
 /** The socket of an attempt to connect that could not start. */
 class FailedSocket implements ByteSocket {
