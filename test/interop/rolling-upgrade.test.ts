@@ -6,25 +6,18 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'tsup';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { freePorts, loopbackServers } from '../../examples/support/ports.ts';
-import {
-  connect,
-  createEnsembleNode,
-  type EnsembleNode,
-  type EnsembleNodeOptions,
-  type Session,
-  ZabError,
-} from '../../src/index.ts';
+import { freePortRanges, freePorts, loopbackServers } from '../../examples/support/ports.ts';
+import { connect, createEnsembleNode, type EnsembleNode, type Session, ZabError } from '../../src/index.ts';
 import { IDENTITY_FILE } from '../../src/storage/layout.ts';
 import { treeOf } from '../releases/release.ts';
 
 /* One server after the other moves between a release and this version, while clients write. */
 
-const COMMITS = { '0.1.0': '12646c3', '0.2.0': 'b6114b9' };
+const COMMITS = { '0.1.0': '12646c3', '0.2.0': 'b6114b9', '0.3.0': 'bc18f75c' };
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const WAIT = { timeout: 90_000 };
 
-type Version = (options: EnsembleNodeOptions) => EnsembleNode;
+type Version = typeof createEnsembleNode;
 
 const folder = mkdtempSync(join(tmpdir(), 'zab-upgrade-'));
 const current: Version = createEnsembleNode;
@@ -98,6 +91,8 @@ test.for([
   { release: '0.1.0', order: 'first', settings: SHORT_LOG },
   { release: '0.2.0', order: 'last', settings: {} },
   { release: '0.2.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
+  { release: '0.3.0', order: 'last', settings: { leaderTimeout: 2000 } },
+  { release: '0.3.0', order: 'first', settings: { ...SHORT_LOG, reconfigEnabled: true } },
 ])('upgrade from $release, roll back and upgrade, the leader $order', async (scenario, { onTestFinished }) => {
   const { release, order, settings } = scenario;
   const released = releases.get(release)!;
@@ -147,4 +142,45 @@ test.for([
     identities.add(readFileSync(join(dataDirOf(id), 'version-2', IDENTITY_FILE), 'utf8').split('\n')[0]);
   expect([...identities]).toEqual([expect.stringMatching(/^[\da-f]{16}$/)]);
   console.log(`${release}, leader ${order}: 9 restarts, ${writers.acknowledged.length} acknowledged writes, none lost`);
+});
+
+test('a fleet upgrades from 0.3.0 on its disks, rolls back on new ones and upgrades', async ({ onTestFinished }) => {
+  const released = releases.get('0.3.0')!;
+  const [slots, ports] = [await freePortRanges(4, 3), await freePorts(4)];
+  const nodes: EnsembleNode[] = [];
+  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.stop()))));
+  const start = async (version: Version, i: number, disks: string): Promise<void> => {
+    nodes[i] = await version({
+      discover: slots.map((port) => `127.0.0.1:${port}`),
+      port: slots[i],
+      secret: 'secret',
+      dataDir: join(folder, 'fleet', disks, String(i)),
+      clientHost: '127.0.0.1',
+      clientPort: ports[i],
+    });
+  };
+  await Promise.all(slots.map((_, i) => start(i === 0 ? current : released, i, 'first')));
+  const { ensembleId } = nodes[0];
+  const address = ports.map((port) => `127.0.0.1:${port}`).join();
+  const writers = new Writers(await Promise.all([1, 2].map(() => connect(address, { timeout: 40_000 }))));
+
+  for (const [version, disks] of [
+    [current, 'first'],
+    [released, 'second'],
+    [current, 'third'],
+  ] as const) {
+    for (const i of slots.keys()) {
+      await nodes[i].shutdown({ timeout: 60_000 });
+      await start(version, i, disks);
+      await vi.waitUntil(() => nodes.every((node) => node.metrics().failuresTolerated === 1), WAIT);
+      await writers.progress();
+    }
+  }
+  await writers.stop();
+
+  await Promise.all(nodes.map((node) => node.sync()));
+  for (const node of nodes) {
+    expect(node.ensembleId).toBe(ensembleId);
+    expect(writers.acknowledged.filter((path) => node.tree.exists(path) === undefined)).toEqual([]);
+  }
 });

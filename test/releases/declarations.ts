@@ -120,6 +120,8 @@ function publicClasses(source: ts.SourceFile): Set<string> {
  * different.
  * - A class that is not exported becomes empty: its members are no promise.
  * - What only the package makes is taken from every release.
+ * - `call` is that of an untyped session, because two copies of a generic conditional type are never related. The
+ * programs of the releases check the typed one.
  */
 export function comparable(path: string, text: string): string {
   const source = ts.createSourceFile(path, text.replaceAll(/^( *)protected /gm, '$1'), ts.ScriptTarget.Latest, true);
@@ -163,6 +165,10 @@ export function comparable(path: string, text: string): string {
     if (ts.isTypeAliasDeclaration(node) && node.name.text === 'Octets') {
       const type = factory.createKeywordTypeNode(ts.SyntaxKind.StringKeyword);
       return factory.updateTypeAliasDeclaration(node, node.modifiers, node.name, undefined, type);
+    }
+    if (ts.isTypeAliasDeclaration(node) && node.name.text === 'SessionCall' && ts.isConditionalTypeNode(node.type)) {
+      const { modifiers, name, typeParameters, type } = node;
+      return factory.updateTypeAliasDeclaration(node, modifiers, name, typeParameters, type.trueType);
     }
     return node;
   };

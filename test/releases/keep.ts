@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readDeclarations, withoutComments } from './declarations.ts';
 import { ENSEMBLE_FILE, packEnsemble } from './ensemble.ts';
+import { FLEET_FILE, packFleet } from './fleet.ts';
 import { makeRelease } from './make.ts';
 import { programsOf, releases, root, runProgram } from './programs.ts';
 
@@ -23,3 +24,5 @@ for (const [name, text] of readDeclarations(join(root, 'dist'))) {
 for (const name of programsOf(version)) writeFileSync(join(folder, `${name}.txt`), runProgram(version, name));
 await makeRelease(join(releases, `${version}.tar.gz`));
 await packEnsemble(join(folder, ENSEMBLE_FILE));
+// Copies dial their former addresses, so those are outside the range that other tests use.
+await packFleet(join(folder, FLEET_FILE), [9880, 9883, 9886, 9889]);
