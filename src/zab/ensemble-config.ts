@@ -151,14 +151,12 @@ export class EnsembleConfig {
     return this.compare(text) !== 'old' || text.endsWith(`\n${PENDING}`);
   }
 
-  /** Whether a configuration contains one of the known servers, with the same id and address. */
-  sharesServerWith(text: string): boolean {
+  /** The known servers that a configuration contains with the same id and address. */
+  sharedWith(text: string): number[] {
     const known = addressesOf(this.known);
-    return (
-      serversIn(text)?.some((server) =>
-        [known.get(server.id), this.#reportedAddresses?.get(server.id)].includes(addressOf(server)),
-      ) === true
-    );
+    return (serversIn(text) ?? [])
+      .filter((server) => [known.get(server.id), this.#reportedAddresses?.get(server.id)].includes(addressOf(server)))
+      .map(({ id }) => id);
   }
 
   /** Whether the server has a vote here, or in a configuration that another server has logged. */

@@ -212,8 +212,9 @@ export class Peer implements ZabContext {
     }
     if (message.kind === 'notification' && message.extension?.heartbeat !== undefined) return;
     if (!this.screen.accepts(from, message)) return this.#refuse(from, message);
-    if (message.kind === 'notification' && message.config !== null && !this.#acceptsConfig(from, message.config)) {
-      return this.#warnAboutConfig(from, message.config);
+    if (message.kind === 'notification' && message.config !== null) {
+      if (!this.#acceptsConfig(from, message.config, message.extension))
+        return this.#warnAboutConfig(from, message.config);
     }
     const role = this.#role;
     if (message.kind === 'voteRequest') this.#respondToVoteRequest(from, message.xid);
@@ -539,13 +540,15 @@ export class Peer implements ZabContext {
    * Adopts the configuration in a vote if it is newer. Returns false if its membership differs and this server cannot
    * adopt it now. It must then ignore that voter, because two different quorums could elect two leaders (split brain).
    */
-  #acceptsConfig(from: number, text: string): boolean {
+  #acceptsConfig(from: number, text: string, extension: Extension | undefined): boolean {
     const { ensemble } = this.config;
     const what = ensemble.compare(text);
     if (what === 'old') {
       if (ensemble.learnsFromVotes && ensemble.noteAnnouncement(from, text)) this.out.act({ kind: 'serversChanged' });
       return true;
     }
+    // If it is this ensemble's, the leader sends it too.
+    if (!this.screen.trustsConfig(text, extension)) return what === 'newer';
     if (what === 'newer') this.#adoptConfig(text);
     if (what === 'newer') return true;
     if (

@@ -1,5 +1,6 @@
+import { counterOf, ZXID_NONE } from '../model/zxid.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
-import { describeConfig, type EnsembleConfig } from './ensemble-config.ts';
+import { describeConfig, type EnsembleConfig, versionOf } from './ensemble-config.ts';
 import type { Extension } from './extension.ts';
 import type { History } from './history.ts';
 import type { Identity } from './identity.ts';
@@ -74,11 +75,25 @@ export class VoteScreen {
     const { ensemble } = config;
     if (text === null || !ensemble.wouldLearnFrom(text)) return true;
     if (extension?.empty !== undefined && identity.committed !== undefined) return false;
-    if (ensemble.ids.has(from) || ensemble.sharesServerWith(text)) return true;
+    if (ensemble.ids.has(from) || ensemble.sharedWith(text).length > 0) return true;
     this.warn(
       `ignoring server ${from}: it is not a member, and its configuration shares no member with this server's: ${describeConfig(text)}`,
     );
     return false;
+  }
+
+  /**
+   * Whether the configuration in a vote can be adopted. A member's id proves nothing, because most ensembles number
+   * their servers from 1. Neither does this server's own address, which another ensemble might have used before.
+   */
+  trustsConfig(text: string, extension: Extension | undefined): boolean {
+    const { identity, config } = this.#host;
+    const { ensemble } = config;
+    if (identity.isShared(extension) || ensemble.sharedWith(text).some((id) => id !== config.id)) return true;
+    // A server that is new to the ensemble might know all others under different names.
+    if (ensemble.learnsFromVotes && identity.committed === undefined) return true;
+    // A version that comes from no reconfiguration changes no address, and is not stored.
+    return ensemble.compare(text) === 'newer' && counterOf(versionOf(text) ?? ZXID_NONE) === 0;
   }
 
   /** Whether the server belongs to another ensemble. If so, that is reported. */

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
 import { backup } from '../../src/archive/backup.ts';
 import { restore } from '../../src/archive/restore.ts';
+import { makeZxid } from '../../src/model/zxid.ts';
 import { memoryStorage } from '../../src/storage/memory-storage.ts';
 import { createSimulation } from '../../src/testing/simulation.ts';
-import { copyDirectory, OUTSIDE, Outsider, outsiders, runEpoch, specAt, write } from '../sim/outsiders.ts';
+import { copyDirectory, newHost, OUTSIDE, Outsider, outsiders, runEpoch, specAt, write } from '../sim/outsiders.ts';
 import { bring } from './kit.ts';
 
 const TIMES = { tickTime: 200 };
@@ -124,6 +125,29 @@ test.each([true, false])(
     expect([membersOf(a), a.names, membersOf(heir), heir.names]).toEqual([[1, 2, 3], ['mine'], [11, 12], ['theirs']]);
   },
 );
+
+test.each([
+  { reconfigEnabled: false, hasIdentity: true },
+  { reconfigEnabled: false, hasIdentity: false },
+  { reconfigEnabled: true, hasIdentity: true },
+])('a vote from another ensemble with the same ids changes no member: %o', async ({ reconfigEnabled, hasIdentity }) => {
+  const sim = createSimulation({ seed: 5 });
+  const mine = outsiders(sim, 10, [1, 2, 3], { ...TIMES, reconfigEnabled });
+  await runEpoch(mine, '/mine');
+  for (const server of mine) hasIdentity ? server.kill() : dropIdentity(server);
+  mine[0].start();
+  // The other ensemble has no identity, like Apache ZooKeeper. Its server 1 once had the address of ours.
+  const [stray] = outsiders(sim, 22, [3], TIMES);
+  await runEpoch([stray], '/theirs');
+  dropIdentity(stray);
+  const servers = [mine[0].host, newHost(sim, 21), stray.host].map((host, i) => specAt(host, i + 1));
+  stray.start({ servers, configVersion: makeZxid(7, 5) });
+  await sim.advance(3000);
+  stray.kill();
+  expect(mine[0].node.members.servers.map(({ host }) => host)).toEqual(mine.map(({ host }) => host.name));
+  await runEpoch(mine, '/more');
+  expect(mine.map(({ names }) => names)).toEqual(Array(3).fill(['mine', 'more']));
+});
 
 /** Replaces the directory of each target by a restore of the first backup of `source`. */
 async function restoreAt(sim, source, targets) {
