@@ -1,4 +1,5 @@
 import type { Engine } from '../node/ensemble-node.ts';
+import type { Service } from '../node/service.ts';
 import type { ReplicaHooks } from '../replica/hooks.ts';
 import type { ResolvedOptions } from '../replica/options.ts';
 import type { ThreadLink, ToApplication, ToReplica } from '../thread/link.ts';
@@ -15,6 +16,7 @@ export interface TwoThreads {
   /** See {@link ReplicaHost}. */
   readonly maxUnread?: number;
   readonly hangTimeout?: number;
+  readonly services?: readonly Service[];
 }
 
 /** One end of a simulated channel between two threads. Messages are cloned, as between real threads. */

@@ -1,4 +1,5 @@
 import { runSeed } from '../../src/testing/explore/run.ts';
+import { runLiveness } from '../sim/fleet/liveness.ts';
 import { type PlanName, planNamed, planOf, runOf } from '../sim/plans.ts';
 import type { Report } from './hunt.ts';
 
@@ -13,7 +14,7 @@ function planFor(seed: number): PlanName {
 }
 
 for (const seed of seeds.map(Number)) {
-  const { failure } = await runSeed(seed, runOf(seed, planFor(seed)));
+  const { failure } = await (name === 'fleet-liveness' ? runLiveness(seed) : runSeed(seed, runOf(seed, planFor(seed))));
   const report: Report = { seed, failure: failure === null ? null : failure.message };
   console.log(JSON.stringify(report));
 }

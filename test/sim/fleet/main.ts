@@ -1,20 +1,24 @@
 import { parseArgs } from 'node:util';
+import { runLiveness } from './liveness.ts';
 import { runFleet } from './run.ts';
 
-/* npm run sim:fleet -- [--seeds 100] [--from 1] [--story 60]. With --seed, it prints the story of one run. */
+/* npm run sim:fleet -- [--liveness] [--seeds 100] [--from 1] [--story 60]. With --seed, it prints the story of one run. */
 
 const text = { type: 'string' } as const;
-const { values } = parseArgs({ options: { seed: text, seeds: text, from: text, story: text } });
+const { values } = parseArgs({
+  options: { liveness: { type: 'boolean' }, seed: text, seeds: text, from: text, story: text },
+});
+const [run, mode] = values.liveness ? [runLiveness, '--liveness '] : [runFleet, ''];
 const from = Number(values.seed ?? values.from ?? 1);
 const seeds = values.seed === undefined ? Number(values.seeds ?? 100) : 1;
 const totals = new Map<string, number>();
 const failed: number[] = [];
 
 for (let seed = from; seed < from + seeds; seed++) {
-  const { failure, description, story, counts } = await runFleet(seed, Number(values.story ?? 60));
+  const { failure, description, story, counts } = await run(seed, Number(values.story ?? 60));
   if (values.seed !== undefined) console.log(story);
   if (failure !== null) {
-    console.log(`${description}: ${failure.message}\nreplay: npm run sim:fleet -- --seed ${seed}`);
+    console.log(`${description}: ${failure.message}\nreplay: npm run sim:fleet -- ${mode}--seed ${seed}`);
     failed.push(seed);
   }
   for (const [name, count] of Object.entries(counts)) totals.set(name, (totals.get(name) ?? 0) + count);

@@ -19,19 +19,28 @@ export async function runFleet(seed: number, storyLines = 60): Promise<FleetResu
   using world = new World({ seed, voters, thread, writes: true });
   for (let i = 0; i < size; i++) world.add();
   const faults = new FleetFaults(world);
-  let failure: Error | null = null;
-  try {
-    await faults.run(chance.pick([15_000, 40_000, 80_000]));
-    await world.settle();
-  } catch (error) {
-    failure = error as Error;
-  }
+  const run = faults.run(chance.pick([15_000, 40_000, 80_000])).then(() => world.settle());
+  return await resultOf(world, run, faults.counts, size, storyLines);
+}
+
+/** Waits for the end of `run`, and describes it. */
+export async function resultOf(
+  world: World,
+  run: Promise<void>,
+  faults: ReadonlyMap<string, number>,
+  size: number,
+  storyLines: number,
+): Promise<FleetResult> {
+  const failure = await run.then(
+    () => null,
+    (error: Error) => error,
+  );
   const counts = {
-    ...Object.fromEntries(faults.counts),
+    ...Object.fromEntries(faults),
     'acknowledged writes': world.acknowledged.length,
     reconfigurations: world.proposals.length,
     'voters replaced': world.lines.filter((line) => line.startsWith('autopilot: replacing')).length,
   };
-  const description = `seed ${seed}: ${size} copies, ${voters} voters${thread ? ', threads' : ''}`;
+  const description = `seed ${world.seed}: ${size} copies, ${world.voters} voters${world.hasThreads ? ', threads' : ''}`;
   return { failure, description, story: world.story(storyLines), digest: world.kernel.trace.digest, counts };
 }

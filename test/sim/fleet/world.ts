@@ -3,22 +3,24 @@ import type { EnsembleNode } from '../../../src/api/node.ts';
 import { type CopyHost, startCopy } from '../../../src/fleet/copy.ts';
 import { resolveFleet } from '../../../src/fleet/options.ts';
 import { LocalNode } from '../../../src/node/ensemble-node.ts';
+import type { Service } from '../../../src/node/service.ts';
 import type { Guided } from '../../../src/replica/guidance.ts';
 import { resolveOptions } from '../../../src/replica/options.ts';
 import { Replica } from '../../../src/replica/replica.ts';
 import type { Logger } from '../../../src/seams/logger.ts';
 import type { Sockets } from '../../../src/seams/sockets.ts';
 import { fileStorage } from '../../../src/storage/file-storage.ts';
-import { SimDisk } from '../../../src/testing/disk/disk.ts';
+import { type DiskImage, SimDisk } from '../../../src/testing/disk/disk.ts';
 import { SimNetwork } from '../../../src/testing/network/network.ts';
 import { Violation } from '../../../src/testing/probes/probe.ts';
-import { inTwoThreads } from '../../../src/testing/threads.ts';
+import { type Delay, inTwoThreads } from '../../../src/testing/threads.ts';
 import { Chance } from '../../../src/testing/time/chance.ts';
 import { Kernel } from '../../../src/testing/time/kernel.ts';
 import { Machine } from '../../../src/testing/time/machine.ts';
 import { formatLine, Trace } from '../../../src/testing/time/trace.ts';
 import { applicationOptions } from '../../../src/thread/application-options.ts';
 import { tcpTransport } from '../../../src/transport/tcp.ts';
+import { ApplicationThread } from './application.ts';
 
 /** A machine with a disk, on which the application runs. */
 export interface SimCopy {
@@ -28,11 +30,19 @@ export interface SimCopy {
   address: string;
   /** The node of the running process, once it exists. */
   node: EnsembleNode | null;
+  /** The node that has its replica: with threads, the one in the replica's thread. */
+  server: EnsembleNode | null;
+  application: ApplicationThread;
   /** Whether the start of the running process has resolved. */
   isReady: boolean;
   /** The server id, once a node has existed. */
   id?: number;
   downSince: number;
+  /** When its replica last began to serve, and how often it has stopped serving. */
+  servingSince: number;
+  interruptions: number;
+  /** Added to each of its lookups, in ms. */
+  lookupDelay: number;
 }
 
 export interface WorldOptions {
@@ -65,7 +75,11 @@ export class World implements Disposable {
   voters: number;
   machines = 0;
   ensembleId: string | undefined;
+  /** The latest epoch in which a server has served. */
+  epoch = 0;
   readonly #options: WorldOptions;
+  /** The latest membership that a server has committed. */
+  #agreed: { readonly version: bigint; readonly servers: readonly ServerSpec[] } | undefined;
   readonly #leaders = new Map<number, number>();
   #addresses = 0;
 
@@ -77,8 +91,22 @@ export class World implements Disposable {
   }
 
   get leader(): SimCopy | undefined {
-    const leaders = this.copies.filter(({ node }) => node?.role === 'leading' && node.serving);
-    return leaders.sort((a, b) => b.node!.epoch - a.node!.epoch)[0];
+    const leaders = this.copies.filter(({ server }) => server?.role === 'leading' && server.serving);
+    return leaders.sort((a, b) => b.server!.epoch - a.server!.epoch)[0];
+  }
+
+  get seed(): number {
+    return this.#options.seed;
+  }
+
+  get hasThreads(): boolean {
+    return this.#options.thread === true;
+  }
+
+  /** The membership that is in effect, and those that have been requested to replace it. */
+  get possibleMemberships(): (readonly ServerSpec[])[] {
+    const agreed = this.#agreed!;
+    return [agreed, ...this.proposals.filter(({ after }) => after >= agreed.version)].map(({ servers }) => servers);
   }
 
   newAddress(): string {
@@ -87,12 +115,33 @@ export class World implements Disposable {
 
   /** Adds a machine with an empty disk. Its process is not started. */
   add(address = this.newAddress()): SimCopy {
-    const machine = new Machine(this.kernel, ++this.machines, this.chance.below(1_000_000));
-    const disk = new SimDisk(machine, this.chance.fork(`disk ${machine.id}`));
-    const sockets = this.network.attach(machine, `machine${machine.id}`);
-    const copy: SimCopy = { machine, disk, sockets, address, node: null, isReady: false, downSince: this.kernel.now };
-    this.move(copy, address);
+    const copy = this.#newMachine(address);
     this.copies.push(copy);
+    return copy;
+  }
+
+  /** Adds a machine with a copy of a disk. It is not one of {@link copies}, and DNS does not list it. */
+  clone({ disk }: SimCopy): SimCopy {
+    return this.#newMachine(this.newAddress(), disk.image('all'));
+  }
+
+  #newMachine(address: string, image?: DiskImage): SimCopy {
+    const machine = new Machine(this.kernel, ++this.machines, this.chance.below(1_000_000));
+    const copy: SimCopy = {
+      machine,
+      disk: new SimDisk(machine, this.chance.fork(`disk ${machine.id}`), image),
+      sockets: this.network.attach(machine, `machine${machine.id}`),
+      address,
+      node: null,
+      server: null,
+      application: new ApplicationThread(machine),
+      isReady: false,
+      downSince: this.kernel.now,
+      servingSince: 0,
+      interruptions: 0,
+      lookupDelay: 0,
+    };
+    this.move(copy, address);
     return copy;
   }
 
@@ -107,7 +156,8 @@ export class World implements Disposable {
     this.network.crashed(copy.machine, how);
     copy.machine.kill();
     copy.disk.crash(how);
-    Object.assign(copy, { node: null, isReady: false, downSince: this.kernel.now });
+    Object.assign(copy, { node: null, server: null, isReady: false, downSince: this.kernel.now });
+    copy.interruptions++;
   }
 
   /** Ends a copy for good, and returns the address that it has left. */
@@ -126,6 +176,7 @@ export class World implements Disposable {
     const { machine } = copy;
     if (machine.up) return;
     machine.boot();
+    copy.application = new ApplicationThread(machine);
     this.kernel.note(machine.id, `starts at ${copy.address}`);
     const settings = { discover: 'app', name: 'shop', secret: 'secret', voters: this.voters };
     startCopy(
@@ -139,8 +190,10 @@ export class World implements Disposable {
   }
 
   #hostOf(copy: SimCopy): CopyHost {
-    const { machine, disk: fs } = copy;
+    const { machine, application, disk: fs } = copy;
     const { clock } = machine;
+    const { thread, ensembleId } = this.#options;
+    const applicationClock = thread ? application.clock : clock;
     const random = this.chance.fork(`machine ${machine.id} life ${machine.life}`);
     const logger: Logger = (level, message, { reason } = {}) => {
       if (level === 'debug') return;
@@ -150,7 +203,7 @@ export class World implements Disposable {
     };
     const lookup: Sockets['lookup'] = (name, done) => {
       if (name !== 'app') return copy.sockets.lookup(name, done);
-      machine.after(this.dnsDelay(), 'lookup', () => {
+      machine.after(this.dnsDelay() + copy.lookupDelay, 'lookup', () => {
         const all = this.dns(copy) ?? [];
         if (all.length === 0) done(new Error('getaddrinfo ENOTFOUND app'));
         else done(null, all[0], all);
@@ -162,46 +215,87 @@ export class World implements Disposable {
     const create: CopyHost['create'] = ({ listenHost, ...own }, service) => {
       const transport = tcpTransport({ sockets, listenHost });
       const storage = fileStorage({ dataDir: '/data', fs, preAllocSize: 65536, logSizeLimit: 65536 });
-      const given = { ...own, transport, storage, clock, random, logger, selfRepair: true, leaderTimeout: 1000 };
+      const given = {
+        ...own,
+        transport,
+        storage,
+        clock,
+        random,
+        logger,
+        selfRepair: true,
+        leaderTimeout: thread ? 600 : 1000,
+      };
       const resolved = {
         ...resolveOptions({ ...given, snapCount: 200, commitLogCount: 50 }),
         transparentFailover: true,
       };
       const local = (hooks: ConstructorParameters<typeof Replica>[1]) => new Replica(resolved, hooks);
-      const { thread } = this.#options;
-      const delay = (deliver: () => void): void => void clock.setTimer(0.5, deliver);
-      const engine = thread ? inTwoThreads(resolved, { engine: local, delay }) : local;
+      const services = [this.#observer(copy)];
+      const delay: Delay = (deliver, to) => void (to === 'replica' ? clock : applicationClock).setTimer(0.5, deliver);
+      const engine = thread ? inTwoThreads(resolved, { engine: local, delay, services }) : local;
       let replica!: Guided;
       const keep: typeof engine = (hooks) => {
         const made = engine(hooks) as Replica;
         replica = made;
         return made;
       };
-      const node = new LocalNode(thread ? applicationOptions(resolved) : resolved, keep, [service]);
+      const node = thread
+        ? new LocalNode({ ...applicationOptions(resolved), clock: applicationClock }, keep, [service])
+        : new LocalNode(resolved, keep, [service, ...services]);
       this.#observe(copy, node);
       return { node, replica };
     };
-    const { ensembleId } = this.#options;
-    return { dataDir: '/data', fs, sockets, clock, random, logger, ensembleId, releaseTimeout: 0, create };
+    const own = { sockets: thread ? application.sockets(sockets) : sockets, clock: applicationClock };
+    return { ...own, dataDir: '/data', fs, random, logger, ensembleId, releaseTimeout: 0, create };
   }
 
   #observe(copy: SimCopy, node: LocalNode): void {
-    const fail = (rule: string, text: string): void => this.kernel.fail(new Violation(rule, text));
-    if ((copy.id ?? node.id) !== node.id) fail('StableIdentity', `server ${copy.id} has become ${node.id}`);
+    if ((copy.id ?? node.id) !== node.id) this.#fail('StableIdentity', `server ${copy.id} has become ${node.id}`);
     Object.assign(copy, { node, id: node.id });
-    node.on('serving', (serving) => {
-      if (!serving) return;
-      this.ensembleId ??= node.ensembleId;
-      if (node.ensembleId !== this.ensembleId) fail('OneEnsemble', `${this.ensembleId} and ${node.ensembleId} serve`);
-      const leader = this.#leaders.get(node.epoch) ?? node.leaderId!;
-      if (leader !== node.leaderId) fail('OneLeader', `${leader} and ${node.leaderId} lead epoch ${node.epoch}`);
-      this.#leaders.set(node.epoch, leader);
-    });
+    if (this.hasThreads) this.#recordProposals(node);
+  }
+
+  /** Observes the node that has the replica. */
+  #observer(copy: SimCopy): Service {
+    const open: Service['open'] = ({ node }) => {
+      copy.server = node;
+      node.on('serving', (serving) => {
+        if (serving) this.#serves(copy, node);
+        else copy.interruptions++;
+      });
+      node.on('config', () => this.#recordMembers(node));
+      this.#recordProposals(node);
+    };
+    return { open, close: async () => {} };
+  }
+
+  #serves(copy: SimCopy, node: EnsembleNode): void {
+    const { ensembleId, epoch, leaderId } = node;
+    copy.servingSince = this.kernel.now;
+    this.epoch = Math.max(this.epoch, epoch);
+    this.#recordMembers(node);
+    this.ensembleId ??= ensembleId;
+    if (ensembleId !== this.ensembleId) this.#fail('OneEnsemble', `${this.ensembleId} and ${ensembleId} serve`);
+    const leader = this.#leaders.get(epoch) ?? leaderId!;
+    if (leader !== leaderId) this.#fail('OneLeader', `${leader} and ${leaderId} lead epoch ${epoch}`);
+    this.#leaders.set(epoch, leader);
+  }
+
+  #recordMembers({ members }: EnsembleNode): void {
+    const version = BigInt(members.version.toString());
+    if (version > (this.#agreed?.version ?? -1n)) this.#agreed = { version, servers: members.servers };
+  }
+
+  #recordProposals(node: EnsembleNode): void {
     const reconfigure = node.reconfigure.bind(node);
     node.reconfigure = (change, options) => {
       this.proposals.push({ after: BigInt(node.members.version.toString()), servers: change.servers! });
       return reconfigure(change, options);
     };
+  }
+
+  #fail(rule: string, text: string): void {
+    this.kernel.fail(new Violation(rule, text));
   }
 
   async #write({ machine }: SimCopy, node: EnsembleNode): Promise<void> {
@@ -240,8 +334,15 @@ export class World implements Disposable {
       if (this.kernel.now > deadline) throw new Violation('Restored', `after ${within} ms, ${this.defect}`);
       await this.kernel.sleep(100);
     }
+    await this.checkDurable(this.copies);
+  }
+
+  /** Checks that these copies have every acknowledged write: in the application's tree, unless that is blocked. */
+  async checkDurable(copies: readonly SimCopy[]): Promise<void> {
     const expected = [...this.acknowledged];
-    for (const { node, id } of this.copies) {
+    for (const copy of copies) {
+      const { id } = copy;
+      const node = copy.application.isBlocked ? copy.server : copy.node;
       const sync = (): Promise<unknown> => node!.sync().catch(() => node!.ready().then(sync));
       await this.kernel.keepRunning(sync());
       const lost = expected.find((path) => node!.tree.exists(path) === undefined);

@@ -1,0 +1,191 @@
+import type { Chance } from '../../../src/testing/time/chance.ts';
+import type { SimCopy, World } from './world.ts';
+
+/**
+ * What a fault means for a copy's vote:
+ *
+ * - `none`: its replica is as good as any other;
+ * - `partial`: it might be able to follow one leader and not another;
+ * - `unsteady`: it works only part of the time;
+ * - `total`: it cannot acknowledge a write.
+ */
+export type Harm = 'none' | 'partial' | 'unsteady' | 'total';
+
+/** A fault of one copy that lasts until it is cured. */
+export interface Ailment {
+  readonly name: AilmentName;
+  readonly harm: Harm;
+  /** Simulated ms. */
+  readonly since: number;
+}
+
+interface Course {
+  readonly harm: Harm;
+  /** Cuts the network. It is repeated whenever the network has been healed for another copy. */
+  readonly cut?: () => void;
+  readonly end?: () => void;
+}
+
+const NETWORK = ['isolation', 'partial partition', 'one-way link', 'blocked port'] as const;
+const MACHINE = ['crash', 'power loss', 'hung disk', 'crash loop'] as const;
+const APPLICATION = ['busy application', 'hung application', 'slow lookups'] as const;
+export const AILMENTS = [...NETWORK, ...MACHINE, ...APPLICATION];
+export type AilmentName = (typeof AILMENTS)[number];
+
+const PORTS = [2880, 2881, 2882];
+
+/** The lasting faults of a fleet, at most one per copy. */
+export class Ailments {
+  readonly counts = new Map<string, number>();
+  readonly #world: World;
+  readonly #chance: Chance;
+  readonly #active = new Map<SimCopy, Ailment & Course>();
+
+  constructor(world: World) {
+    this.#world = world;
+    this.#chance = world.chance.fork('ailments');
+  }
+
+  of(copy: SimCopy): Ailment | undefined {
+    return this.#active.get(copy);
+  }
+
+  harmOf(copy: SimCopy): Harm {
+    return this.of(copy)?.harm ?? 'none';
+  }
+
+  /** Replaces the copy's fault, if it has one. */
+  inflict(copy: SimCopy, name: AilmentName): void {
+    const { kernel } = this.#world;
+    this.cure(copy);
+    kernel.note(copy.machine.id, `fault: ${name}`);
+    const course = this.#begin(copy, name);
+    course.cut?.();
+    this.#active.set(copy, { ...course, name, since: kernel.now });
+    this.#count(name);
+  }
+
+  cure(copy: SimCopy): void {
+    const { kernel, network } = this.#world;
+    const ailment = this.#active.get(copy);
+    if (ailment === undefined) return;
+    kernel.note(copy.machine.id, `end of fault: ${ailment.name}`);
+    this.#active.delete(copy);
+    ailment.end?.();
+    if (ailment.cut === undefined) return;
+    network.heal(copy.machine.id);
+    for (const other of this.#active.values()) other.cut?.();
+  }
+
+  /** Starts a copy of the directory of `original` on another machine, again and again. Each start must be refused. */
+  clone(original: SimCopy): void {
+    const world = this.#world;
+    const clone = world.clone(original);
+    this.#count('cloned directory');
+    const start = (): void => {
+      // A copy that does not respond cannot expose its clone.
+      if (!original.isReady || original.application.isBlocked) return;
+      world.boot(clone, (error) => {
+        if (!/has the same id/.test(error.message)) return world.kernel.fail(error);
+        world.crash(clone);
+        world.kernel.after(this.#chance.between(500, 4000), null, 'fault', start);
+      });
+    };
+    start();
+  }
+
+  #count(name: string): void {
+    this.counts.set(name, (this.counts.get(name) ?? 0) + 1);
+  }
+
+  #begin(copy: SimCopy, name: AilmentName): Course {
+    const world = this.#world;
+    const { network } = world;
+    const chance = this.#chance;
+    const { id } = copy.machine;
+    const others = chance.shuffle(world.copies.filter((other) => other !== copy).map(({ machine }) => machine.id));
+    switch (name) {
+      case 'isolation':
+        return { harm: 'total', cut: () => network.isolate(id) };
+      case 'partial partition': {
+        const some = others.slice(0, chance.between(1, others.length - 1));
+        return { harm: 'partial', cut: () => network.partition([id], some) };
+      }
+      case 'one-way link': {
+        const [from, to] = chance.shuffle([[id], others.slice(0, chance.between(1, others.length))]);
+        return { harm: 'partial', cut: () => network.partition(from, to, { oneWay: true }) };
+      }
+      case 'blocked port': {
+        const port = chance.pick(PORTS);
+        return { harm: 'partial', cut: () => network.block(id, port) };
+      }
+      case 'crash':
+      case 'power loss':
+        world.crash(copy, name === 'crash' ? 'process' : 'power');
+        return { harm: 'total', end: () => world.boot(copy) };
+      case 'hung disk':
+        copy.disk.hang();
+        return { harm: 'total', end: () => copy.disk.resume() };
+      case 'crash loop':
+        return this.#crashLoop(copy);
+      case 'busy application':
+        return this.#stall(copy, chance.pick([300, 700, 1500]));
+      case 'hung application':
+        return this.#stall(copy, null);
+      case 'slow lookups':
+        copy.lookupDelay = chance.pick([3000, 30_000, 1e9]);
+        return { harm: 'none', end: () => Object.assign(copy, { lookupDelay: 0 }) };
+    }
+  }
+
+  #crashLoop(copy: SimCopy): Course {
+    const world = this.#world;
+    const [downtime, uptime] = [this.#chance.pick([50, 400, 2000]), this.#chance.pick([700, 2000, 4000])];
+    world.crash(copy);
+    const stop = this.#repeat(downtime, () => {
+      if (copy.machine.up) world.crash(copy);
+      else world.boot(copy);
+      return copy.machine.up ? uptime : downtime;
+    });
+    const end = (): void => {
+      stop();
+      world.boot(copy);
+    };
+    return { harm: 'unsteady', end };
+  }
+
+  /** The application's loop turns once every `slice` ms, or never. Without a thread, that is the replica's loop too. */
+  #stall({ machine, application, isReady }: SimCopy, slice: number | null): Course {
+    if (this.#world.hasThreads) {
+      // The application's own code runs only once the start has resolved.
+      if (!isReady) return { harm: 'none' };
+      application.block();
+      const stop = this.#repeat(slice ?? 1e9, () => {
+        application.turn();
+        return slice ?? 1e9;
+      });
+      const end = (): void => {
+        stop();
+        application.unblock();
+      };
+      return { harm: 'none', end };
+    }
+    // The pauses of a hung application overlap, and the last one ends soon after the cure.
+    const [pause, period] = slice === null ? [200, 100] : [slice, slice + 1];
+    const end = this.#repeat(0, () => {
+      machine.pause(pause);
+      return period;
+    });
+    return { harm: slice === null ? 'total' : 'partial', end };
+  }
+
+  /** Calls `step` after `delay` ms, and then after the ms that it returns. Returns a function that ends this. */
+  #repeat(delay: number, step: () => number): () => void {
+    const { kernel } = this.#world;
+    const run = (): void => {
+      next = kernel.after(step(), null, 'fault', run);
+    };
+    let next = kernel.after(delay, null, 'fault', run);
+    return () => kernel.cancel(next);
+  }
+}

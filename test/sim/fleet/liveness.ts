@@ -1,0 +1,244 @@
+import type { ServerSpec } from '../../../src/api/members.ts';
+import { voterIds } from '../../../src/fleet/policy.ts';
+import { Violation } from '../../../src/testing/probes/probe.ts';
+import { Chance } from '../../../src/testing/time/chance.ts';
+import { AILMENTS, Ailments } from './ailments.ts';
+import { type FleetResult, resultOf } from './run.ts';
+import { type SimCopy, World } from './world.ts';
+
+/** What a fleet with default options must achieve, in ms. */
+export const BOUNDS = {
+  /** From the healing of a quorum, or from one more failure, to an acknowledged write. */
+  write: 5000,
+  /** Added to that if a copy of the quorum has to start first. */
+  start: 2000,
+  /** Added for each hung disk, because a server withdraws from elections only when a write is overdue. */
+  hungDisk: 11_000,
+  /** Until `failuresTolerated` reflects a failure, on every copy. */
+  detection: 7000,
+  /** From the first write until healthy copies have the votes. A spare that has failed often waits longest. */
+  votes: 45_000,
+  /** From the death of a voter's process to its replacement, if a leader and a stable spare exist. */
+  replacement: 2000,
+};
+/** How long the leader must stay in office, in ms. */
+const CALM = 5000;
+const POLL = 100;
+
+/**
+ * Runs a fleet under random faults, heals one quorum, makes all other faults permanent, and requires progress, as in
+ * TigerBeetle's "Simulation Testing For Liveness".
+ */
+export async function runLiveness(seed: number, storyLines = 60): Promise<FleetResult> {
+  const chance = new Chance(seed, 'size');
+  const voters = chance.pick([3, 3, 3, 5]);
+  const size = voters + chance.pick([0, 1, 2, 2]);
+  const thread = chance.chance(0.4);
+  using world = new World({ seed, voters, thread });
+  world.network.backoff = true;
+  for (let i = 0; i < size; i++) world.boot(world.add());
+  const ailments = new Ailments(world);
+  const run = new Liveness(world, ailments).run();
+  return await resultOf(world, run, ailments.counts, size, storyLines);
+}
+
+class Liveness {
+  readonly #world: World;
+  readonly #ailments: Ailments;
+  readonly #chance: Chance;
+  /** Each run has its own mix, so that rare combinations occur. */
+  readonly #mix: typeof AILMENTS;
+  /** When the latest acknowledged write was sent, in simulated ms. */
+  #writtenAt = -1;
+
+  constructor(world: World, ailments: Ailments) {
+    this.#world = world;
+    this.#ailments = ailments;
+    this.#chance = world.chance.fork('liveness');
+    this.#mix = this.#chance.shuffle(AILMENTS).slice(0, this.#chance.between(1, 5));
+  }
+
+  async run(): Promise<void> {
+    await this.#world.settle();
+    this.#watch();
+    this.#write();
+    await this.#injectFaults();
+    await this.#requireWrite(this.#healQuorum());
+    await this.#requireHealthyVoters();
+    await this.#requireCalm();
+    await this.#failOnceMore();
+    await this.#world.checkDurable(this.#healthy.filter(({ server }) => server?.serving));
+  }
+
+  // ---- the phases ----
+
+  async #injectFaults(): Promise<void> {
+    const world = this.#world;
+    const chance = this.#chance;
+    for (let left = chance.between(1, 6); left > 0; left--) {
+      const victim = (chance.chance(0.3) ? world.leader : undefined) ?? chance.pick(world.copies);
+      this.#ailments.inflict(victim, chance.pick(this.#mix));
+      await world.kernel.sleep(chance.below(chance.pick([300, 2000, 6000])));
+      if (chance.chance(0.2)) this.#ailments.cure(chance.pick(world.copies));
+    }
+  }
+
+  /** Returns the time that the fleet gets for a write. */
+  #healQuorum(): number {
+    const world = this.#world;
+    const chance = this.#chance;
+    const ailments = this.#ailments;
+    const core = this.#chooseCore();
+    world.kernel.note(0, `the core: machines ${core.map(({ machine }) => machine.id).join(', ')}`);
+    // A fault that must not matter stays.
+    for (const copy of core) if (ailments.harmOf(copy) !== 'none') ailments.cure(copy);
+    for (const copy of world.copies) {
+      if (!core.includes(copy) && ailments.of(copy) === undefined && chance.chance(0.7))
+        ailments.inflict(copy, chance.pick(this.#mix));
+    }
+    const original = core.find((copy) => copy.isReady && ailments.of(copy) === undefined);
+    if (original !== undefined && chance.chance(0.2)) ailments.clone(original);
+    return this.#writeBound + (core.every(({ isReady }) => isReady) ? 0 : BOUNDS.start);
+  }
+
+  /** A majority of every membership that can still take effect, and most of the other copies. */
+  #chooseCore(): SimCopy[] {
+    const { copies, possibleMemberships } = this.#world;
+    const shuffled = this.#chance.shuffle(copies);
+    const core = new Set<SimCopy>();
+    for (const servers of possibleMemberships) {
+      const voters = shuffled.filter((copy) => isVoter(copy, servers));
+      for (const copy of voters.slice(0, majorityOf(servers))) core.add(copy);
+    }
+    const spares = copies.filter((copy) => !possibleMemberships.some((servers) => isVoter(copy, servers)));
+    return [...core, ...spares.filter(() => this.#chance.chance(0.7))];
+  }
+
+  async #requireWrite(bound: number): Promise<void> {
+    const since = this.#world.kernel.now;
+    await this.#require('Writes', bound, () => (this.#writtenAt >= since ? null : 'no write is acknowledged'));
+  }
+
+  async #requireHealthyVoters(): Promise<void> {
+    await this.#require('HealthyVoters', BOUNDS.votes, () => this.#misplacedVote);
+  }
+
+  /** Why the votes are not yet where they belong; null if they are. */
+  get #misplacedVote(): string | null {
+    const servers = this.#world.leader?.server?.members.servers;
+    if (servers === undefined) return 'there is no leader';
+    const voters = this.#world.copies.filter((copy) => isVoter(copy, servers));
+    const spare = this.#healthy.find((copy) => !voters.includes(copy));
+    // A voter with a partial fault can keep its vote while it follows the leader.
+    const isUseful = (copy: SimCopy): boolean =>
+      ['none', 'partial'].includes(this.#ailments.harmOf(copy)) && copy.server?.serving === true;
+    const waiting = this.#healthy.find((copy) => voters.includes(copy) && !isUseful(copy));
+    if (waiting !== undefined) return `the healthy voter on machine ${waiting.machine.id} does not serve`;
+    if (spare === undefined) return null;
+    const sick = voters.find((copy) => !isUseful(copy));
+    if (sick === undefined && voters.length >= this.#world.voters) return null;
+    const holder = sick && `machine ${sick.machine.id} (${this.#ailments.of(sick)?.name}) has a vote`;
+    return `${holder ?? 'a vote is missing'}, beside the healthy machine ${spare.machine.id}`;
+  }
+
+  /** One change of the leader is allowed: one with a fault might only now have to give way. */
+  async #requireCalm(): Promise<void> {
+    const world = this.#world;
+    for (let changes = 0; ; changes++) {
+      const { epoch } = world;
+      await world.kernel.sleep(CALM);
+      if (world.epoch === epoch) break;
+      if (changes > 0) throw new Violation('Calm', `the elections continue, now in epoch ${world.epoch}`);
+      await this.#requireWrite(this.#writeBound);
+    }
+    await this.#requireWrite(this.#writeBound);
+    await this.#requireHealthyVoters();
+  }
+
+  /** Kills a voter if the fleet claims to tolerate that, which it must do if all its voters are healthy. */
+  async #failOnceMore(): Promise<void> {
+    const world = this.#world;
+    const votersNow = (): SimCopy[] =>
+      world.copies.filter((copy) => isVoter(copy, world.leader?.server?.members.servers ?? []));
+    const isClaimed = (): boolean => (world.leader?.server?.metrics().failuresTolerated ?? 0) > 0;
+    if (votersNow().every((copy) => this.#ailments.harmOf(copy) === 'none'))
+      await this.#require('Tolerant', BOUNDS.votes, () => (isClaimed() ? null : 'failuresTolerated is 0'));
+    if (!isClaimed()) return;
+    const voters = votersNow();
+    const victim = this.#chance.pick(voters);
+    const isSettled = voters.every((copy) => this.#ailments.harmOf(copy) === 'none');
+    const hasSpare = this.#healthy.some((copy) => !voters.includes(copy) && this.#isStable(copy));
+    const isFollower = victim !== world.leader;
+    const how = this.#chance.pick(['crash', 'crash', 'power loss'] as const);
+    this.#ailments.inflict(victim, how);
+    const kept = (): string | null =>
+      votersNow().includes(victim) || world.leader === undefined ? `machine ${victim.machine.id} has a vote` : null;
+    if (isSettled && hasSpare && how === 'crash')
+      await this.#require('Replaced', BOUNDS.replacement + (isFollower ? 0 : 1000), kept);
+    await this.#requireWrite(this.#writeBound);
+  }
+
+  // ---- observations ----
+
+  get #healthy(): SimCopy[] {
+    return this.#world.copies.filter((copy) => this.#ailments.harmOf(copy) === 'none');
+  }
+
+  /** Whether a copy has served for some seconds, and has no history of interruptions. */
+  #isStable({ server, servingSince, interruptions }: SimCopy): boolean {
+    return server?.serving === true && this.#world.kernel.now - servingSince > CALM && interruptions < 2;
+  }
+
+  get #writeBound(): number {
+    const hung = this.#world.copies.filter((copy) => this.#ailments.of(copy)?.name === 'hung disk');
+    return BOUNDS.write + hung.length * BOUNDS.hungDisk;
+  }
+
+  async #require(rule: string, bound: number, defect: () => string | null): Promise<void> {
+    const { kernel } = this.#world;
+    for (const deadline = kernel.now + bound; defect() !== null; await kernel.sleep(POLL))
+      if (kernel.now >= deadline) throw new Violation(rule, `after ${bound} ms, ${defect()}`);
+  }
+
+  /** Writes at one healthy copy after another, in the thread of its replica. */
+  #write(count = 0): void {
+    const { kernel, acknowledged } = this.#world;
+    const serving = this.#healthy.filter(({ server }) => server?.serving);
+    const [path, sentAt] = [`/w-${count}`, kernel.now];
+    const written = (): void => {
+      acknowledged.push(path);
+      this.#writtenAt = Math.max(this.#writtenAt, sentAt);
+    };
+    serving[count % serving.length]?.server?.session.create(path, 'x').then(written, () => {});
+    kernel.after(400, null, 'write', () => this.#write(count + 1));
+  }
+
+  /** Checks the rules that hold at all times. */
+  #watch(): void {
+    const { kernel, copies } = this.#world;
+    const fail = (rule: string, text: string): void => kernel.fail(new Violation(rule, text));
+    const isOverdue = (copy: SimCopy): boolean => {
+      const ailment = this.#ailments.of(copy);
+      // A hung disk shows only when something is written.
+      const now = ailment?.name === 'hung disk' ? this.#writtenAt : kernel.now;
+      return ailment?.harm === 'total' && now - ailment.since > BOUNDS.detection;
+    };
+    for (const copy of copies) {
+      const { server, node, application, machine } = copy;
+      if (!server?.serving || machine.pausedUntil > kernel.now) continue;
+      const { servers } = server.members;
+      const sound = copies.filter((other) => isVoter(other, servers) && !isOverdue(other));
+      const actual = Math.max(0, sound.length - majorityOf(servers));
+      const nodes = application.isBlocked || node === null ? [server] : [server, node];
+      const claimed = Math.max(...nodes.map((one) => one.metrics().failuresTolerated));
+      if (claimed > actual) fail('Honest', `machine ${machine.id} tolerates ${claimed} failures, not ${actual}`);
+      const moved = servers.find(({ id, host }) => copies.find((other) => other.id === id)?.address !== host);
+      if (moved !== undefined) fail('OwnAddress', `server ${moved.id} is listed at ${moved.host}`);
+    }
+    kernel.after(5 * POLL, null, 'watch', () => this.#watch());
+  }
+}
+
+const isVoter = ({ id }: SimCopy, servers: readonly ServerSpec[]): boolean => voterIds(servers).includes(id as number);
+
+const majorityOf = (servers: readonly ServerSpec[]): number => Math.floor(voterIds(servers).length / 2) + 1;
