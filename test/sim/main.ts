@@ -20,6 +20,7 @@ npm run sim -- --seed 7 [--story 200] [--trace file] [--player file.html]
 npm run sim -- --minutes 10 [--from 1] [--jobs 2]  as many seeds as fit
 npm run sim -- --seeds 500 [--from 1]              so many seeds
 npm run sim -- --fixed --seeds 60                  the seeds that once found something, then the first 60
+npm run sim -- --liveness [--seeds 1000]           a connected quorum must write while all other faults last
 
 Each seed draws its plan, unless --plan NAME gives one: ${Object.keys(PLANS).join(', ')}`;
 
@@ -35,6 +36,7 @@ const { values } = parseArgs({
     trace: { type: 'string' },
     player: { type: 'string' },
     shrink: { type: 'string' },
+    liveness: { type: 'boolean' },
     fixed: { type: 'boolean' },
     worker: { type: 'string' },
     help: { type: 'boolean' },
@@ -43,7 +45,8 @@ const { values } = parseArgs({
 
 const number = (text: string | undefined, fallback: number): number => (text === undefined ? fallback : Number(text));
 
-const plan = values.plan === undefined ? undefined : planNamed(values.plan);
+const planName = values.liveness ? 'liveness' : values.plan;
+const plan = planName === undefined ? undefined : planNamed(planName);
 
 if (values.help) console.log(USAGE);
 else if (values.worker !== undefined) await work(JSON.parse(values.worker) as Share);

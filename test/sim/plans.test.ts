@@ -9,8 +9,8 @@ const SEEDS = Array.from({ length: 2000 }, (_, seed) => seed);
 
 afterEach(resetThresholds);
 
-test('every plan gets some of the general seeds', () => {
-  expect(new Set(SEEDS.map(planOf))).toEqual(new Set(Object.keys(PLANS)));
+test('every plan but the liveness mode gets some of the general seeds', () => {
+  expect(new Set([...SEEDS.map(planOf), 'liveness'])).toEqual(new Set(Object.keys(PLANS)));
 });
 
 test('an unknown plan is refused with the known names', () => {

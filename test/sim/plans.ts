@@ -15,6 +15,7 @@ import { dense, memberChurn } from './dense-plans.ts';
 import { descriptorShortages } from './descriptor-plan.ts';
 import { drawChanges, drawDepositions, drawLonely, drawReconnections } from './fault-plans.ts';
 import { grayFailures, hungLeaders, partialPartitions, silentLeaders, slowEnsembles } from './gray-plans.ts';
+import { liveness } from './liveness/plan.ts';
 import { absentVoters, demotions, overtakenFollowers } from './member-plans.ts';
 import { type Plan, proof } from './proof.ts';
 import {
@@ -89,11 +90,14 @@ export const PLANS = {
   restores,
   bursts,
   'link-order': (seed) => proof(seed, { linkOrder: true }),
+  liveness,
 } satisfies Record<string, Plan>;
 
 export type PlanName = keyof typeof PLANS;
 
 const NAMES = Object.keys(PLANS) as PlanName[];
+/** The liveness mode has its own seeds. */
+const MIXED = NAMES.filter((name) => name !== 'liveness');
 
 /** Checks a name from the command line. */
 export function planNamed(name: string): PlanName {
@@ -102,7 +106,8 @@ export function planNamed(name: string): PlanName {
 }
 
 /**
- * The plan of a seed in the general exploration. The broad plans get 70% of the seeds, and all plans share the rest.
+ * The plan of a seed in the general exploration. The broad plans get 70% of the seeds, and all but the liveness
+ * mode share the rest.
  */
 export function planOf(seed: number): PlanName {
   const chance = new Chance(seed, 'which plan');
@@ -110,7 +115,7 @@ export function planOf(seed: number): PlanName {
   if (percent < 30) return 'random';
   if (percent < 50) return 'tiny-sizes';
   if (percent < 65) return 'members';
-  return percent < 70 ? 'depositions' : chance.pick(NAMES);
+  return percent < 70 ? 'depositions' : chance.pick(MIXED);
 }
 
 /** The run of a seed. */
