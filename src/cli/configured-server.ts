@@ -1,3 +1,4 @@
+import { readZooCfg } from '../host/config/zoo-cfg-file.ts';
 import {
   configFromZooCfg,
   createEnsembleNode,
@@ -24,7 +25,7 @@ export interface ConfiguredServer {
 export async function configureServer(command: ServerCommand, log: Logger): Promise<ConfiguredServer> {
   const { file } = command;
   try {
-    const { options, warnings } = await configFromZooCfg(file);
+    const { options, warnings } = await (command.members === undefined ? configFromZooCfg : readZooCfg)(file);
     if (command.isStrict && warnings.length > 0)
       throw new ConfigurationError(warnings.map((text) => `${file}: ${text}`).join('\n'));
     for (const warning of warnings) log('warn', `${file}: ${warning}`);

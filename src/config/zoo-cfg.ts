@@ -162,7 +162,10 @@ function applySetting(property: LocatedProperty, draft: ConfigDraft, found: Diag
 
 function applyDynamicFile(text: string | undefined, members: MemberLines, found: Diagnostics): void {
   if (text === undefined) return void found.errors.push('dynamicConfigFile: no such file');
-  for (const property of propertiesOf(text, 'dynamic file, ', found)) {
+  const properties = propertiesOf(text, 'dynamic file, ', found);
+  // ZooKeeper would start a standalone server, which acknowledges writes that its ensemble never gets.
+  if (properties.length === 0) found.errors.push('dynamicConfigFile: the file has no server lines');
+  for (const property of properties) {
     if (MemberLines.has(property.key)) found.check(property, () => members.add(property.key, property.value));
     else
       found.check(property, () => refuse('is not allowed in a dynamic file: only server, group and weight lines are'));

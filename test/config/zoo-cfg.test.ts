@@ -229,6 +229,8 @@ describe('the dynamic file', () => {
   test.each<[string, ZooCfgContext, string]>([
     ['server.1=a:1:2', context, 'line 5: server.1=a:1:2: must be in the file that dynamicConfigFile names'],
     ['', { myid: '1' }, 'dynamicConfigFile: no such file'],
+    ['', { dynamicText: '' }, 'dynamicConfigFile: the file has no server lines'],
+    ['', { dynamicText: '# generated\n\n' }, 'dynamicConfigFile: the file has no server lines'],
     [
       '',
       { dynamicText: 'server.1=a\n' },

@@ -8,15 +8,9 @@ import { freePortRanges, freePorts } from '../../examples/support/ports.ts';
 import { forceMembers } from '../../src/config/forced-members.ts';
 import { Exchange } from '../../src/fleet/exchange.ts';
 import type { CopyStatus } from '../../src/fleet/status.ts';
+import { readZooCfg } from '../../src/host/config/zoo-cfg-file.ts';
 import type { EnsembleNode, FleetOptions } from '../../src/index.ts';
-import {
-  configFromZooCfg,
-  createEnsembleNode,
-  fileStorage,
-  nodeSockets,
-  systemClock,
-  systemRandom,
-} from '../../src/index.ts';
+import { createEnsembleNode, fileStorage, nodeSockets, systemClock, systemRandom } from '../../src/index.ts';
 import { Authority } from '../tls/certificates.ts';
 import { eventually, failureOf, within } from './client.ts';
 
@@ -183,7 +177,7 @@ test('the survivor of a lost majority is forced, and the fleet grows back around
   await before[survivor].session.create('/kept');
   await Promise.all(before.map((node) => node.stop()));
   await writeFile(join(root, 'copy.cfg'), `dataDir=${join(root, `${survivor}`)}`);
-  const { options: stopped } = await configFromZooCfg(join(root, 'copy.cfg'));
+  const { options: stopped } = await readZooCfg(join(root, 'copy.cfg'));
   const parts = { storage: fileStorage({ dataDir: stopped.dataDir! }), clock: systemClock(), logger: () => {} };
   await forceMembers({ ...stopped, ...parts }, [stopped.id], true);
 

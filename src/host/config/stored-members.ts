@@ -2,11 +2,12 @@ import * as fs from 'node:fs';
 import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import type { Members } from '../../api/members.ts';
 import type { MembershipStore } from '../../node/join.ts';
 import { CONFIG_FILE, IDENTITY_FILE, LOCK_FILE, PROPOSED_ID_FILE, readServerId } from '../../storage/layout.ts';
 import { storageError } from '../../storage/storage-error.ts';
 import { serversIn, versionOf } from '../../zab/ensemble-config.ts';
-import { parseIdentity } from '../../zab/identity.ts';
+import { type IdentityRecord, parseIdentity } from '../../zab/identity.ts';
 import { renameFile } from '../disk/busy-files.ts';
 import { takeLock } from '../disk/process-lock.ts';
 
@@ -20,13 +21,9 @@ export function membershipStore(dataDir: string): MembershipStore {
   return {
     async read() {
       if (fs.existsSync(dataDir)) await checkUnlocked(dataDir).catch(fail);
-      const text = await textOf(join(dataDir, CONFIG_FILE));
-      const servers = serversIn(text);
-      const version = versionOf(text);
-      const members = servers === null || version === undefined ? undefined : { version, servers };
-      const [identity] = (await textOf(join(dataDir, 'version-2', IDENTITY_FILE))).split('\n');
+      const { members, identity } = await storedEnsemble(dataDir);
       const ids = { id: readServerId(await textOf(myid)), proposedId: readServerId(await textOf(proposed)) };
-      return { ...ids, members, isAlone: parseIdentity(identity)?.isAlone };
+      return { ...ids, members, isAlone: identity?.isAlone };
     },
     proposeId,
     async commitId(id) {
@@ -34,6 +31,18 @@ export function membershipStore(dataDir: string): MembershipStore {
       await promisify(renameFile)(fs, proposed, myid).catch(fail);
     },
   };
+}
+
+/** The agreed members and the identity in a data directory, as far as it has them. */
+export async function storedEnsemble(
+  dataDir: string,
+): Promise<{ readonly members?: Members; readonly identity?: IdentityRecord }> {
+  const text = await textOf(join(dataDir, CONFIG_FILE));
+  const servers = serversIn(text);
+  const version = versionOf(text);
+  const members = servers === null || version === undefined ? undefined : { version, servers };
+  const [identity] = (await textOf(join(dataDir, 'version-2', IDENTITY_FILE))).split('\n');
+  return { members, identity: parseIdentity(identity) };
 }
 
 function checkUnlocked(dataDir: string): Promise<void> {

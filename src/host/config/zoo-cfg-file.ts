@@ -9,6 +9,7 @@ import { readTextFile, type TextFile } from '../../util/text-file.ts';
 import { adminTlsFromFiles } from './admin-tls.ts';
 import { loadAuthProviders } from './auth-modules.ts';
 import { fromJaasFile } from './jaas-file.ts';
+import { checkNoMemberIsLost } from './lost-members.ts';
 import { tlsFromFiles } from './tls-files.ts';
 
 type SaslOptions = Pick<ZooCfgOptions, 'saslUsers' | 'quorumSasl'>;
@@ -27,9 +28,16 @@ export interface ZooCfgFile {
  * server weaker than the file specifies.
  *
  * Rejects with a ZabError with code BAD_OPTIONS if a file cannot be read or has errors. The message names the file and
- * lists every error.
+ * lists every error. It is an error if the files leave a member of an ensemble without the other members.
  */
 export async function configFromZooCfg(path: string): Promise<ZooCfgFile> {
+  const file = await readZooCfg(path);
+  await checkNoMemberIsLost(path, file.options);
+  return file;
+}
+
+/** Reads the same files for a server that will not be started, so they need not list its members. */
+export async function readZooCfg(path: string): Promise<ZooCfgFile> {
   const file = await contentOf(path);
   if (file === undefined) throw new ZabError('BAD_OPTIONS', `${path}: no such file`);
   const { text } = file;
