@@ -44,6 +44,8 @@ const PASSWORD_BYTES = 16;
  * granted a longer one.
  */
 const MIN_CONNECT_TIMEOUT = 1000;
+/** An attempt that fails after this many ms has waited for a silent server. */
+const SILENT_MS = 900;
 /** A connection that lasts less than this many ms increases the backoff. */
 const SHORT_LIVED_MS = 100;
 /**
@@ -84,6 +86,9 @@ export class SessionKeeper implements ConnectionOwner {
   #isStopped = false;
   /** Rounds in a row in which no server has accepted the session. */
   #failedRounds = 0;
+  /** Those of them since an attempt last waited for a silent server. They determine the backoff. */
+  #refusedRounds = 0;
+  #dialledAt = 0;
   /** Connections in a row that ended soon after they were accepted. */
   #shortLivedCount = 0;
   #connectedAt = 0;
@@ -172,6 +177,7 @@ export class SessionKeeper implements ConnectionOwner {
     const connection = new ServerConnection(this.#options, server, connectRequest, this);
     this.#connection = connection;
     this.#server = server;
+    this.#dialledAt = this.#options.clock.now();
     // After a silent server times out, two thirds of the session timeout remain. Every other server must be tried in
     // that time, and twice with `readOnly`.
     const connectTimeout =
@@ -186,7 +192,7 @@ export class SessionKeeper implements ConnectionOwner {
     if (this.#isKnownToQuorum && this.#isWithoutSessionId && !readOnly) return this.#returnTo(connection);
     this.#attempt.clear();
     this.#expiry.clear();
-    this.#failedRounds = 0;
+    this.#failedRounds = this.#refusedRounds = 0;
     this.#isConnected = true;
     this.#connectedAt = this.#options.clock.now();
     if (!this.#isKnownToQuorum || !this.#isWithoutSessionId) {
@@ -208,7 +214,7 @@ export class SessionKeeper implements ConnectionOwner {
    * without an id. That session is left to expire, and the real one continues at this server.
    */
   #returnTo(connection: ServerConnection): void {
-    this.#failedRounds = 0;
+    this.#failedRounds = this.#refusedRounds = 0;
     this.#servers.startWith(this.#server!);
     connection.end('it has a quorum again');
   }
@@ -255,6 +261,8 @@ export class SessionKeeper implements ConnectionOwner {
     this.#server!.fault = fault;
     if (!this.#isConnected) {
       this.#options.logger('debug', `no session at ${connection.name}: ${reason}`);
+      // Waiting slows the attempts down enough. A backoff that grew during an outage would only prolong it.
+      if (this.#options.clock.now() - this.#dialledAt >= SILENT_MS) this.#refusedRounds = 0;
       return this.#attemptFailed();
     }
     this.#isConnected = false;
@@ -282,7 +290,8 @@ export class SessionKeeper implements ConnectionOwner {
       const { fault } = this.#servers;
       if (fault !== undefined && fault !== 'TLS_PLAIN_PORT') this.#host.tlsFailed(fault);
       if (this.#isStopped) return;
-      const maxDelay = this.#backoff(this.#failedRounds++);
+      this.#failedRounds++;
+      const maxDelay = this.#backoff(this.#refusedRounds++);
       this.#servers.includeInitialHosts();
       delay = maxDelay - this.#options.random.below(Math.floor(maxDelay / 2) + 1);
     }

@@ -65,10 +65,10 @@ export interface ConnectOptions extends SessionOptions {
    */
   readonly connectTimeout?: number;
   /**
-   * The exponential backoff between passes over the server list while no server responds, in ms. The delay doubles from
+   * The exponential backoff between passes over the server list while every server refuses, in ms. The delay doubles from
    * `min` to `max`, and jitter shortens it by up to half. It never exceeds a sixth of the session timeout.
    *
-   * @default min 50, max 2000
+   * @default min 50, max 1000
    */
   readonly backoff?: { readonly min?: number; readonly max?: number };
   /** The maximum request size, in bytes. It must not exceed the servers' `jute.maxbuffer`. @default 1048575 */
@@ -129,7 +129,7 @@ export function resolveConnectOptions(servers: string, options: ConnectOptions):
     openTimeout,
     connectTimeout: connectTimeout === undefined ? null : integerOption('connectTimeout', connectTimeout, 1),
     minBackoff,
-    maxBackoff: integerOption('backoff.max', options.backoff?.max ?? Math.max(2000, minBackoff), minBackoff),
+    maxBackoff: integerOption('backoff.max', options.backoff?.max ?? Math.max(1000, minBackoff), minBackoff),
     maxRequestBytes: integerOption('maxRequestBytes', options.maxRequestBytes ?? 0xfffff, 1024),
     maxReplyBytes: integerOption('maxReplyBytes', options.maxReplyBytes ?? 1 << 24, 1024),
     maxOutstanding: integerOption('maxOutstanding', options.maxOutstanding ?? 100_000, 1),

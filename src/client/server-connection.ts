@@ -13,11 +13,12 @@ import {
   encodeConnectRequest,
 } from '../wire/client-connect.ts';
 import { type ReplyHeader, readReplyHeader } from '../wire/client-replies.ts';
-import { encodeReadRequest, isReadOp, type ReadRequest, writeRequestHeader } from '../wire/client-requests.ts';
+import { encodeReadRequest, isReadOp, type ReadRequest, writeRequestHeader, Xid } from '../wire/client-requests.ts';
 import { FrameInput } from '../wire/frame-input.ts';
 import { JuteReader, JuteWriter } from '../wire/jute.ts';
 import { encodeRequestBody } from '../wire/requests.ts';
 import type { ClientRequest } from './chroot.ts';
+import { OutageWatch } from './outage-watch.ts';
 import { SaslFailure, SaslHandshake } from './sasl-handshake.ts';
 import type { ServerEndpoint } from './server-list.ts';
 
@@ -74,6 +75,7 @@ export class ServerConnection implements SocketHandler {
   readonly #owner: ConnectionOwner;
   readonly #connectRequest: ConnectRequest;
   readonly #socket: ByteSocket;
+  readonly #outages: OutageWatch;
   readonly #input = new FrameInput();
   readonly #reader: JuteReader;
   #batch = new JuteWriter();
@@ -87,6 +89,8 @@ export class ServerConnection implements SocketHandler {
   #flushScheduled = false;
   #requests = 0;
   #written = 0;
+  /** How many requests have a reply. */
+  #answered = 0;
 
   /** Starts to connect; `hello` is the handshake. */
   constructor(parts: ConnectionDependencies, server: ServerEndpoint, hello: ConnectRequest, owner: ConnectionOwner) {
@@ -96,7 +100,11 @@ export class ServerConnection implements SocketHandler {
     this.#owner = owner;
     this.#reader = new JuteReader(new Uint8Array(0), 0, 0, parts.maxReplyBytes);
     this.lastReceived = this.lastSent = parts.clock.now();
-    this.#socket = parts.sockets.connect(server.address, server.port, this, server.host);
+    const connect = (handler: SocketHandler): ByteSocket =>
+      parts.sockets.connect(server.address, server.port, handler, server.host);
+    this.#socket = connect(this);
+    this.#outages = new OutageWatch(parts.clock, connect, () => this.end('it stays silent after a network outage'));
+    this.#outages.expect(this.lastSent);
   }
 
   get isClosed(): boolean {
@@ -145,15 +153,21 @@ export class ServerConnection implements SocketHandler {
 
   #write(w: JuteWriter): void {
     this.lastSent = this.#parts.clock.now();
+    this.#outages.expect(this.lastSent);
     this.#socket.write(w.copy());
   }
 
   /** Closes the connection immediately. */
   end(reason: string, fault?: TlsFault): void {
     if (this.#isClosed) return;
-    this.#isClosed = true;
-    this.#socket.destroy();
+    this.#close();
     this.#owner.ended(reason, fault);
+  }
+
+  #close(): void {
+    this.#isClosed = true;
+    this.#outages.stop();
+    this.#socket.destroy();
   }
 
   // ---- socket events ----
@@ -161,6 +175,7 @@ export class ServerConnection implements SocketHandler {
   opened(): void {
     if (this.#isClosed) return;
     this.hasSentHandshake = true;
+    this.#outages.heard();
     const w = new JuteWriter(64);
     w.int(0);
     encodeConnectRequest(w, this.#connectRequest);
@@ -171,6 +186,7 @@ export class ServerConnection implements SocketHandler {
   data(chunk: Uint8Array): void {
     if (this.#isClosed) return;
     this.lastReceived = this.#parts.clock.now();
+    this.#outages.heard();
     const input = this.#input;
     input.push(chunk);
     while (!this.#isClosed && input.length >= 4) {
@@ -186,6 +202,13 @@ export class ServerConnection implements SocketHandler {
       this.#frame(start, start + used, isTooLong ? length : 0);
     }
     input.keep();
+    if (!this.#isClosed && (!this.#accepted || this.#answered < this.#written)) this.#outages.expect(this.lastReceived);
+  }
+
+  #replyHeader(): ReplyHeader {
+    const header = readReplyHeader(this.#reader);
+    if (header.xid !== Xid.notification) this.#answered++;
+    return header;
   }
 
   /** `tooLong` is the length of a reply over the limit, otherwise 0. */
@@ -195,10 +218,10 @@ export class ServerConnection implements SocketHandler {
     reader.pos = start;
     reader.end = end;
     try {
-      if (tooLong > 0) this.#owner.dropped(readReplyHeader(reader), tooLong);
-      else if (this.#accepted) this.#owner.received(readReplyHeader(reader), reader);
+      if (tooLong > 0) this.#owner.dropped(this.#replyHeader(), tooLong);
+      else if (this.#accepted) this.#owner.received(this.#replyHeader(), reader);
       else if (this.#sasl === null) this.#onConnectResponse(decodeConnectResponse(reader));
-      else if (this.#sasl.onResponse(readReplyHeader(reader), reader)) this.#accept(this.#response!);
+      else if (this.#sasl.onResponse(this.#replyHeader(), reader)) this.#accept(this.#response!);
     } catch (error) {
       if (error instanceof SaslFailure) return this.#authFailed(error.message);
       this.#parts.logger('warn', `${this.name} sent a malformed frame; closing the connection`, { error });
@@ -220,8 +243,7 @@ export class ServerConnection implements SocketHandler {
   }
 
   #authFailed(reason: string): void {
-    this.#isClosed = true;
-    this.#socket.destroy();
+    this.#close();
     this.#owner.authFailed(`${this.name}: ${reason}`);
   }
 

@@ -101,7 +101,8 @@ export class ClientConnection implements SocketHandler, RequestingClient, Output
 
   data(chunk: Uint8Array): void {
     if (this.#state === 'closed' || this.#state === 'ending') return;
-    this.#markActive();
+    // The handshake has a deadline, which its first bytes do not extend.
+    if (this.#state === 'open') this.#markActive();
     this.#host.stats.bytesReceived += chunk.length;
     this.#input.push(chunk);
     this.#advance();

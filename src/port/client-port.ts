@@ -20,7 +20,7 @@ import { RequestLimiter } from './request-limiter.ts';
 import { PortStats } from './stats.ts';
 import { Turn } from './turn.ts';
 
-/** How long a connection without an open session can be silent, in ms. */
+/** How long a client has for its first frame, and how long it can then stay without an open session, in ms. */
 const HANDSHAKE_TIMEOUT = 10_000;
 /** How often all connections are checked for silence, ms. */
 const SWEEP_INTERVAL = 1000;

@@ -14,9 +14,17 @@ import { checkedOptions } from './options.ts';
 import { SessionClock } from './session-clock.ts';
 import { abortable, isUnusable, onEnd, sleep, until, withWaitOptions } from './waits.ts';
 
+/** An attempt that fails after this many ms has waited itself. A longer pause after it would only prolong an outage. */
+const SLOW_ATTEMPT = 1000;
+
 /** Options of {@link keepSession}. */
 export interface KeepOptions {
-  /** Exponential backoff between attempts to open a session, in ms. @default 50 to 5000 */
+  /**
+   * Exponential backoff between attempts to open a session, in ms. It starts again after an attempt that took a second
+   * or longer.
+   *
+   * @default 50 to 5000
+   */
   readonly backoff?: { readonly min?: number; readonly max?: number };
   /** The clock of the backoff, and the default of recipes. @default the clock of the latest session */
   readonly clock?: Clock;
@@ -123,6 +131,7 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
   async #run(): Promise<void> {
     const { signal } = this.#closing;
     for (let pause = this.#min; !signal.aborted; ) {
+      const began = this.#clock.now();
       try {
         const session = await this.#openUnless(signal);
         this.#follow(session);
@@ -146,6 +155,7 @@ export class SessionLoop extends GuardedEmitter<KeptSessionEvents> implements Ke
         if (signal.aborted) return;
         this.#failure = error;
         this.emit('failed', error);
+        if (this.#clock.now() - began >= SLOW_ATTEMPT) pause = this.#min;
         await sleep(this.#clock, pause, signal).catch(() => {});
         pause = Math.min(2 * pause, this.#max);
       }

@@ -80,3 +80,17 @@ it('a client that waits for its response is not idle', async () => {
   expect(timeout).toBe(30_000);
   await service.close();
 });
+
+it('a client whose headers never end is disconnected after the idle timeout', async () => {
+  const [port] = await freePorts(1);
+  const service = new HttpService('admin', 'test', { port, idleTimeout: 300 }, async () => ({ body: '' }));
+  await new Promise((listening) =>
+    service.open({ node: { id: 1 }, listening, logger: () => {} } as unknown as ServiceHost),
+  );
+  const socket = new Socket().connect(port, '127.0.0.1').on('error', () => {});
+  socket.resume().write('GET /');
+  const drip = setInterval(() => socket.write('a'), 20);
+  await new Promise((closed) => socket.on('close', closed));
+  clearInterval(drip);
+  await service.close();
+}, 15_000);

@@ -84,6 +84,17 @@ it("shares concurrent probes, does not count them as clients, and skips another 
   expect(states).toMatchObject([{ clients: 2 }, { clients: 2 }, { kind: 'unknown' }]);
 });
 
+it('gives up on a member whose response never ends', async () => {
+  const member = createServer((socket) => {
+    const drip = setInterval(() => socket.write('.'), 50);
+    socket.on('error', () => {}).on('close', () => clearInterval(drip));
+  });
+  await new Promise<void>((resolve) => member.listen(0, '127.0.0.1', resolve));
+  const [server] = serversOf([{ client: { host: '127.0.0.1', port: (member.address() as AddressInfo).port } }]);
+  expect(await new MemberProbes().query(server)).toEqual({ kind: 'silent' });
+  member.close();
+});
+
 it('indents JSON without changing a token', () => {
   const plain = { a: [1, [], {}, { b: 'x, "y": [\\' }], c: null };
   expect(indentedJson(JSON.stringify(plain))).toBe(JSON.stringify(plain, null, 2));

@@ -199,7 +199,7 @@ test('a server that takes the session and drops it again and again: is asked eve
     lost = lab.clock.now();
   }
   // Servers that are replaced one after the other do not make a client wait.
-  expect(pauses).toEqual([1, 1, 1, 1, 3, 6, 12, 25, 50, 100, 200, 400, 800, 1600, 2000, 1]);
+  expect(pauses).toEqual([1, 1, 1, 1, 3, 6, 12, 25, 50, 100, 200, 400, 800, 1000, 1000, 1]);
 });
 
 test('a short timeout is wanted: a server has a second to answer all the same', async () => {

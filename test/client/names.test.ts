@@ -70,6 +70,8 @@ test.each([
   lab.server.welcome();
   await lab.clock.turn();
   expect(states).toEqual(['suspended', 'connected']);
+  // The watch for an overdue answer has ended by then, and only the ping is due.
+  await lab.clock.advance(2000);
   expect(lab.clock.timers.size).toBe(1);
 });
 

@@ -1,6 +1,7 @@
 import { connect } from 'node:net';
 import type { MemberState } from '../../admin/page-overview.ts';
 import type { ServerSpec } from '../../api/members.ts';
+import { clearTimeout, setTimeout } from '../../util/host-timers.ts';
 import { isLoopback } from './loopback.ts';
 
 /** The timeout for a member's response, in ms. */
@@ -29,12 +30,15 @@ function probe({ host, client }: ServerSpec): Promise<MemberState> {
     const socket = connect({ host: isWildcard ? host : client.host, port: client.port, autoSelectFamily: true }, () =>
       socket.write('srvr'),
     );
-    socket.setTimeout(QUERY_TIMEOUT, () => socket.destroy());
+    const deadline = setTimeout(() => socket.destroy(), QUERY_TIMEOUT);
     socket.on('data', (chunk) => {
       text += chunk;
     });
     socket.on('error', ({ code }: NodeJS.ErrnoException) => code === 'ECONNREFUSED' && resolve({ kind: 'closed' }));
-    socket.on('close', () => resolve(stateIn(text)));
+    socket.on('close', () => {
+      clearTimeout(deadline);
+      resolve(stateIn(text));
+    });
   });
 }
 

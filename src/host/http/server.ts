@@ -27,6 +27,7 @@ export type HttpHandler = (url: URL, request: IncomingMessage, host: ServiceHost
 /** The base for parsing a request path as a URL. */
 const BASE = 'http://localhost';
 const IDLE_TIMEOUT = 30_000;
+const KEEP_ALIVE_DELAY = 10_000;
 /** The maximum size of the URL and headers, in bytes, as in ZooKeeper. */
 const MAX_HEADERS = 8192;
 /** The maximum number of pipelined requests waiting on one connection. Exceeding it closes the connection. */
@@ -84,8 +85,16 @@ export class HttpService implements Service {
   #createServer(host: ServiceHost): Server {
     const { idleTimeout = IDLE_TIMEOUT } = this.#address;
     const server = createServer(
-      // A large body can take any time, as long as data keeps arriving.
-      { maxHeaderSize: MAX_HEADERS, requestTimeout: 0, headersTimeout: idleTimeout },
+      {
+        maxHeaderSize: MAX_HEADERS,
+        // A large body can take any time, as long as data keeps arriving.
+        requestTimeout: 0,
+        headersTimeout: idleTimeout,
+        connectionsCheckingInterval: Math.min(idleTimeout, IDLE_TIMEOUT),
+        // No timeout runs while a client waits for its response, so only this detects that it is gone.
+        keepAlive: true,
+        keepAliveInitialDelay: KEEP_ALIVE_DELAY,
+      },
       (request, response) => this.#enqueue(request, response, host),
     );
     server.keepAliveTimeout = idleTimeout;
