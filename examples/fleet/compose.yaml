@@ -1,18 +1,24 @@
 # SECRET=$(openssl rand -hex 32) docker compose up --build
 # Checked: `docker compose config` accepts it. It has not been run.
+x-copy: &copy
+  build: .
+  environment:
+    DISCOVER: flags1,flags2,flags3,flags4,flags5
+    SECRET: ${SECRET:?set SECRET to a long random string}
+  ports:
+    - "127.0.0.1::8080"
+  restart: unless-stopped
+  healthcheck:
+    test: [CMD, node, -e, "fetch('http://127.0.0.1:8080/health').then((r) => process.exit(r.ok ? 0 : 1))"]
+    interval: 5s
+
+# A service for each copy, because each needs a named volume of its own. The replicas of one service would share a
+# named volume, and anonymous volumes are not mounted again after `down` and `up`.
 services:
-  flags:
-    build: .
-    deploy:
-      replicas: 5
-    environment:
-      DISCOVER: flags # the name of a service resolves to all its running containers
-      SECRET: ${SECRET:?set SECRET to a long random string}
-    ports:
-      - "127.0.0.1::8080"
-    volumes:
-      - /data # an anonymous volume: one for each container
-    restart: unless-stopped
-    healthcheck:
-      test: [CMD, node, -e, "fetch('http://127.0.0.1:8080/health').then((r) => process.exit(r.ok ? 0 : 1))"]
-      interval: 5s
+  flags1: { <<: *copy, volumes: ["data1:/data"] }
+  flags2: { <<: *copy, volumes: ["data2:/data"] }
+  flags3: { <<: *copy, volumes: ["data3:/data"] }
+  flags4: { <<: *copy, volumes: ["data4:/data"] }
+  flags5: { <<: *copy, volumes: ["data5:/data"] }
+
+volumes: { data1: {}, data2: {}, data3: {}, data4: {}, data5: {} }

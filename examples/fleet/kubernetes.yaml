@@ -24,7 +24,7 @@ kind: PodDisruptionBudget
 metadata:
   name: flags
 spec:
-  maxUnavailable: 1
+  maxUnavailable: 1 # limits drains; not rolling updates, scaling, deletions or evictions under node pressure
   selector:
     matchLabels: { app: flags }
 ---
@@ -34,14 +34,16 @@ metadata:
   name: flags
 spec:
   serviceName: flags-copies
-  replicas: 5
-  podManagementPolicy: Parallel # the first pod cannot become ready alone
+  replicas: 5 # two spares, because the pod of an unreachable node is not replaced until that node is deleted
+  podManagementPolicy: Parallel # the first pod cannot become ready alone; a scale-down ends its pods all at once
+  minReadySeconds: 5 # a rolling update continues only when the new copy can take a vote
   selector:
     matchLabels: { app: flags }
   template:
     metadata:
       labels: { app: flags }
     spec:
+      terminationGracePeriodSeconds: 30 # covers preStop and the 5 s of shutdown()
       securityContext: { runAsNonRoot: true, fsGroup: 1000 }
       topologySpreadConstraints:
         - maxSkew: 1
@@ -57,6 +59,11 @@ spec:
             - name: SECRET
               valueFrom:
                 secretKeyRef: { name: flags, key: secret }
+          resources: # under memory pressure, pods that exceed their requests are evicted first, perhaps without SIGTERM
+            requests: { cpu: 100m, memory: 256Mi }
+          lifecycle:
+            preStop: # requests still arrive until every proxy has learnt that the pod terminates
+              exec: { command: [sleep, "5"] }
           readinessProbe: # no liveness probe on this path: restarting a copy does not bring a quorum back
             httpGet: { path: /health, port: 8080 }
             periodSeconds: 2

@@ -7,7 +7,11 @@ import { Schedule } from 'zab-ensemble/recipes';
 // is a single server.
 const { DISCOVER: discover, SECRET: secret, DATA_DIR: dataDir = './data', PORT = '8080', HOST } = process.env;
 const fleet = discover === undefined ? {} : { name: 'flags', discover, voters: 3, secret };
+// As process 1 of a container, Node.js ignores a signal without a handler, and the start can wait for long.
+let stop = (): unknown => process.exit();
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stop());
 const node = await createEnsembleNode({ ...fleet, dataDir, maxSessionTimeout: 5000, logger: lineLogger() });
+stop = () => node.shutdown();
 const { tree, session } = node;
 
 const flags = (): Record<string, string | undefined> =>
@@ -32,6 +36,5 @@ const server = createServer(async (request, response) => {
 const report = new Schedule(session, '/jobs/report', { every: 2000 }).on('failed', console.error);
 report.run(({ due }) => console.log(`report ${due.toISOString()}: ${Object.keys(flags()).length} flags`));
 
-for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => node.shutdown());
 await node.closed;
 server.close().closeAllConnections();
