@@ -1,0 +1,136 @@
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { openSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Host } from './hosts.ts';
+import type { Status, System } from './systems.ts';
+
+/** How often each member gets a new write, whether or not it has answered the earlier ones, ms. */
+const WRITE_INTERVAL = 100;
+/** How long a cluster without faults has to become whole, ms. */
+const PATIENCE = 120_000;
+
+interface Acknowledgement {
+  readonly host: Host;
+  readonly key: string;
+  readonly at: number;
+}
+
+/** The members of one system, under a steady load of writes, with their faults. */
+export class Cluster {
+  readonly #processes = new Map<Host, ChildProcess>();
+  readonly #dropped = new Map<Host, string[]>();
+  readonly #acknowledged: Acknowledgement[] = [];
+  #load: NodeJS.Timeout | undefined;
+
+  /** `name` resolves to the hosts. The members' data and logs are in `directory`. */
+  constructor(
+    readonly system: System,
+    readonly name: string,
+    readonly hosts: readonly Host[],
+    readonly directory: string,
+  ) {}
+
+  async start(): Promise<void> {
+    this.heal();
+    let writes = 0;
+    this.#load = setInterval(() => {
+      const [host, key] = [this.hosts[writes % this.hosts.length], `key${writes++}`];
+      this.system.put(host, key).then(
+        () => this.#acknowledged.push({ host, key, at: performance.now() }),
+        () => {},
+      );
+    }, WRITE_INTERVAL / this.hosts.length);
+    await this.whole();
+  }
+
+  async stop(): Promise<void> {
+    clearInterval(this.#load);
+    await Promise.all(this.hosts.map((host) => this.kill(host)));
+  }
+
+  // ---- faults ----
+
+  /** Drops what any of `from` sends to any of `to`. */
+  cut(from: readonly Host[], to: readonly Host[]): void {
+    for (const host of to) {
+      const senders = from.filter((sender) => sender !== host).map(({ address }) => address);
+      if (senders.length > 0) this.#drop(host, `ip saddr { ${senders} }`);
+    }
+  }
+
+  separate(a: readonly Host[], b: readonly Host[]): void {
+    this.cut(a, b);
+    if (a !== b) this.cut(b, a);
+  }
+
+  block(host: Host, port: number): void {
+    this.#drop(host, `tcp dport ${port}`);
+  }
+
+  #drop(host: Host, match: string): void {
+    this.#dropped.set(host, [...(this.#dropped.get(host) ?? []), match]);
+    host.drop(this.#dropped.get(host)!);
+  }
+
+  async kill(host: Host): Promise<void> {
+    const member = this.#processes.get(host);
+    this.#processes.delete(host);
+    if (member?.kill('SIGKILL')) await once(member, 'exit');
+  }
+
+  /** Opens all firewalls, and starts the members that were killed. */
+  heal(): void {
+    for (const host of this.#dropped.keys()) host.drop([]);
+    this.#dropped.clear();
+    for (const host of this.hosts.filter((member) => !this.#processes.has(member))) {
+      const dataDir = join(this.directory, host.address);
+      const [program, ...args] = this.system.command({ host, hosts: this.hosts, name: this.name, dataDir });
+      this.#processes.set(host, host.spawn(program, args, openSync(`${dataDir}.log`, 'a')));
+    }
+  }
+
+  // ---- observations ----
+
+  #statuses(): Promise<(Status | undefined)[]> {
+    return Promise.all(this.hosts.map((host) => this.system.status(host).catch(() => undefined)));
+  }
+
+  async epoch(): Promise<number> {
+    return Math.max(...(await this.#statuses()).map((status) => status?.epoch ?? 0));
+  }
+
+  /** Waits until every member has written again and all voters are in place. Resolves to the leader. */
+  async whole(): Promise<Host> {
+    const began = performance.now();
+    for (; performance.now() < began + PATIENCE; await sleep(200)) {
+      if (this.allWriteAfter(began) === Infinity) continue;
+      const statuses = await this.#statuses();
+      const leaders = this.hosts.filter((_, i) => statuses[i]?.leads);
+      if (leaders.length === 1 && statuses.every((status) => status?.isWhole)) return leaders[0];
+    }
+    throw new Error(`${this.system.name} is not whole after ${PATIENCE / 1000} s without faults`);
+  }
+
+  /** The longest time without an acknowledged write at any member, ms. Infinity if writes had not resumed by `to`. */
+  longestGap(from: number, to: number): number {
+    const times = [from, ...this.#acknowledged.map(({ at }) => at).filter((at) => at > from && at < to), to];
+    const gaps = times.slice(1).map((at, i) => at - times[i]);
+    return gaps.at(-1)! > (to - from) / 2 ? Infinity : Math.max(...gaps);
+  }
+
+  /** How long after `from` the last member had a write acknowledged, ms. Infinity if one has had none. */
+  allWriteAfter(from: number): number {
+    const firstAt = (host: Host): number =>
+      this.#acknowledged.find((write) => write.at > from && write.host === host)?.at ?? Infinity;
+    return Math.max(...this.hosts.map(firstAt)) - from;
+  }
+
+  /** Counts the acknowledged writes, and those that any member lacks. */
+  async audit(): Promise<{ acknowledged: number; lost: number }> {
+    const keys = this.#acknowledged.map(({ key }) => key);
+    const stored = await Promise.all(this.hosts.map(async (host) => new Set(await this.system.keys(host))));
+    return { acknowledged: keys.length, lost: keys.filter((key) => stored.some((set) => !set.has(key))).length };
+  }
+}
