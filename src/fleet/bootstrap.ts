@@ -9,6 +9,8 @@ import { type Address, specOf } from './status.ts';
 
 /** How long no new address must have appeared before an ensemble is founded, in ms. */
 const SETTLE_TIME = 1000;
+/** How long a copy whose discovery fails waits before it joins the ensemble of copies that have found it, in ms. */
+const DISCOVERY_WAIT = 10_000;
 
 /** What a copy without an ensemble knows. */
 export interface BootstrapView {
@@ -20,6 +22,8 @@ export interface BootstrapView {
   readonly peers: readonly Peer[];
   /** Its last round. */
   readonly round: Round;
+  /** The time since its start, in ms. */
+  readonly waitedFor: number;
   readonly voters: number;
   /** The only ensemble that it may join. It then never founds one. */
   readonly ensembleId: string | undefined;
@@ -28,12 +32,10 @@ export interface BootstrapView {
 /** The record to store next; `view.record` if it has to wait. The record has `ensemble` once that is decided. */
 export function nextRecord(view: BootstrapView, random: Random): CopyRecord {
   const { record, peers, round, ensembleId } = view;
-  const found = [...peers, ...round.peers].filter(
-    ({ status: { ensemble } }) => ensemble && ensemble.id === (ensembleId ?? ensemble.id),
-  );
-  const best = found.find(({ status }) => status.leader !== undefined) ?? found[0];
-  if (best !== undefined) return { id: record.id, name: record.name, ensemble: best.status.ensemble };
-  if (ensembleId !== undefined) return record;
+  const found = ensemblesIn(view);
+  const joined = found.find(({ id }) => id === ensembleToJoin(view, found));
+  if (joined !== undefined) return { id: record.id, name: record.name, ensemble: joined };
+  if (ensembleId !== undefined || found.length > 0) return record;
   const statuses = peers.map(({ status }) => status);
   const own = acknowledge(record, statuses);
   if (own !== record || obstacleOf(view) !== null) return own;
@@ -43,8 +45,31 @@ export function nextRecord(view: BootstrapView, random: Random): CopyRecord {
   return propose(own, group, () => newPlan(view, random));
 }
 
-/** Why the last round does not allow an ensemble to be founded; null if it does. */
-export function obstacleOf({ round, voters, ensembleId }: BootstrapView): string | null {
+/** The ensembles of the other copies, first as their leaders describe them. */
+function ensemblesIn({ peers, round }: BootstrapView): EnsembleInfo[] {
+  const statuses = [...peers, ...round.peers].map(({ status }) => status);
+  return [...statuses.filter(({ leader }) => leader), ...statuses].flatMap(({ ensemble }) => ensemble ?? []);
+}
+
+/**
+ * A stale or reused address can lead to another fleet with the same name and secret, so the first response decides
+ * nothing. An ensemble is joined if it has most of the discovered addresses, or if it is the only one once all of them
+ * have been tried.
+ */
+function ensembleToJoin(view: BootstrapView, found: readonly EnsembleInfo[]): string | undefined {
+  const { record, round, ensembleId, waitedFor } = view;
+  const ids = [...new Set(found.map(({ id }) => id))];
+  const known = ensembleId ?? ids.find((id) => id === record.accepted?.plan.id);
+  if (known !== undefined) return known;
+  const votes = round.listed?.flatMap((state) => (typeof state === 'string' ? state : (state.ensemble?.id ?? [])));
+  const majority = votes && ids.find((id) => 2 * votes.filter((vote) => vote === id).length > votes.length);
+  const isComplete = votes === undefined ? waitedFor >= DISCOVERY_WAIT : !votes.includes('pending');
+  return majority ?? (isComplete && ids.length === 1 ? ids[0] : undefined);
+}
+
+/** Why the last round does not allow an ensemble to be founded or joined; null if one can be founded. */
+export function obstacleOf(view: BootstrapView): string | null {
+  const { round, voters, ensembleId } = view;
   const { peers, gaps, quietFor } = round;
   const count = `found ${peers.length + 1} of the ${voters} copies that a new ensemble needs`;
   if (ensembleId !== undefined) {
@@ -52,15 +77,20 @@ export function obstacleOf({ round, voters, ensembleId }: BootstrapView): string
     const hint = other === undefined ? '' : `, but one of ensemble ${other}: check the option ensembleId`;
     return withGaps(`no copy of ensemble ${ensembleId} has responded${hint}`, round);
   }
+  const found = [...new Set(ensemblesIn(view).map(({ id }) => id))];
+  if (found.length > 1)
+    return `discovery leads to the ensembles ${found.join(' and ')}: correct it, or set the option ensembleId`;
+  if (found.length > 0) return withGaps(`checking that discovery leads to no ensemble but ${found[0]}`, round);
   if (peers.length + 1 < voters) return withGaps(count, round);
   if (gaps.length > 0) return withGaps('not founding an ensemble, because an unreachable copy might have one', round);
   return quietFor < SETTLE_TIME ? 'discovery is still finding new addresses' : null;
 }
 
-/** The first voters are the copies with the lowest ids, starting with the proposer. */
+/** The first voters are the copies with the lowest ids, starting with the proposer. The others are observers. */
 function newPlan({ record, address, client, round, voters }: BootstrapView, random: Random): EnsembleInfo {
   const others = round.peers.map(({ status, address }) => specOf(status.id, address, status.client));
   const servers = [specOf(record.id, address as Address, client), ...others.sort((a, b) => a.id - b.id)];
+  const members = servers.map((server, i) => (i < voters ? server : { ...server, role: 'observer' as const }));
   // The version has a counter, which marks the configuration as agreed, and it precedes every transaction.
-  return { id: newEnsembleId(random), config: configText(servers.slice(0, voters), makeZxid(0, 1)) };
+  return { id: newEnsembleId(random), config: configText(members, makeZxid(0, 1)) };
 }

@@ -3,9 +3,11 @@ import type { Clock } from '../seams/clock.ts';
 import type { FileSystem, LockNotes } from '../seams/file-system.ts';
 import { bytesOf, checksumOf, corrupt } from '../storage/checksums.ts';
 import { Disk } from '../storage/disk.ts';
-import { COPY_FILE, LOCK_FILE } from '../storage/layout.ts';
+import { identityIn } from '../storage/ensemble-files.ts';
+import { COPY_FILE, IDENTITY_FILE, LOCK_FILE } from '../storage/layout.ts';
 import { run, type Steps } from '../storage/steps.ts';
 import { storageError } from '../storage/storage-error.ts';
+import { parseIdentity } from '../zab/identity.ts';
 import type { BallotState, EnsembleInfo } from './ballots.ts';
 import { isCopyState, parseJson } from './status.ts';
 
@@ -71,8 +73,19 @@ export class CopyFile {
     if (checksum !== String(checksumOf(json)) || !isCopyState(record))
       throw corrupt(`${directory}/${COPY_FILE} is corrupt. ${advice}`);
     const stored = record as CopyRecord;
-    if (stored.name === name) return stored;
+    if (stored.name === name) return yield* this.#withForcedIdentity(stored);
     throw new DataError('FOREIGN', `${directory} belongs to the name ${stored.name}, not to ${name}. ${advice}`);
+  }
+
+  /** `members --force` changes the identity of the replica, which must be known before the first status is sent. */
+  *#withForcedIdentity(record: CopyRecord): Steps<CopyRecord> {
+    const text = yield* this.#disk.readUtf8(`${this.#directory}/version-2/${IDENTITY_FILE}`);
+    const identity = parseIdentity(text === undefined ? undefined : identityIn(text));
+    const { ensemble } = record;
+    if (identity?.forced === undefined || ensemble === undefined || ensemble.id === identity.id) return record;
+    const forced = { ...record, ensemble: { ...ensemble, id: identity.id } };
+    yield* this.#write(forced);
+    return forced;
   }
 
   *#write(record: CopyRecord): Steps<void> {

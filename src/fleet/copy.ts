@@ -1,3 +1,4 @@
+import type { ServerSpec } from '../api/members.ts';
 import type { EnsembleNode } from '../api/node.ts';
 import type { PortableNodeOptions } from '../api/node-options.ts';
 import { DataError, ZabError } from '../model/errors.ts';
@@ -20,22 +21,23 @@ import { serversIn, versionOf } from '../zab/ensemble-config.ts';
 import type { EnsembleInfo } from './ballots.ts';
 import { type BootstrapView, nextRecord, obstacleOf } from './bootstrap.ts';
 import { CopyFile, type CopyRecord } from './copy-file.ts';
-import { discover } from './discovery.ts';
+import { Discovery } from './discovery.ts';
 import { DiscoveryPort } from './discovery-port.ts';
 import { Membership } from './membership.ts';
 import type { ResolvedFleet, Slot } from './options.ts';
-import { Peers, type Round, withGaps } from './peers.ts';
+import { type Pace, type PollRole, paceOf } from './pace.ts';
+import { Peers, withGaps } from './peers.ts';
 import { voterIds } from './policy.ts';
+import { Resolver } from './resolver.ts';
 import { type Address, addressOf, type CopyState, formatAddress, specOf } from './status.ts';
 import { Wakeup } from './wakeup.ts';
 
-/** The delay between rounds, in ms: of the copy that proposes, of one without a leader, of the leader, and otherwise. */
-const POLL = { proposer: 50, lost: 500, leader: 5000, member: 20_000 };
-/** A copy queries at most one address per this many ms on average, unless it proposes. */
-const POLL_PER_ADDRESS = 100;
-/** How long a start waits for its first round, which can reveal a copy with the same id, in ms. */
+/** How often a start looks again without having been woken, in ms. */
+const START_PERIOD = 500;
+/** How long a member is without a leader before it looks for moved copies, in ms. Most elections are shorter. */
+const ELECTION_TIME = 500;
+/** How long a start waits for its first queries, which can reveal a copy with the same id, in ms. */
 const TWIN_WAIT = 1500;
-const NO_ROUND: Round = { peers: [], gaps: ['the first queries are in flight'], quietFor: 0 };
 /** A start that waits this long logs the reason, in ms. Without a logger it emits a warning after `WARN_AFTER`. */
 const LOG_AFTER = 3000;
 const WARN_AFTER = 10_000;
@@ -77,6 +79,7 @@ class Copy {
   readonly #host: CopyHost;
   readonly #logger: Logger;
   readonly #file: CopyFile;
+  readonly #resolver: Resolver;
   readonly #port: DiscoveryPort;
   /** Wake the start and the polling loop. */
   readonly #progress: Wakeup;
@@ -86,11 +89,13 @@ class Copy {
   #slot!: Slot;
   #record!: CopyRecord;
   #peers!: Peers;
-  #round = NO_ROUND;
+  #discovery!: Discovery;
+  /** Whether another running copy might have the stored id. */
+  #isTentative = false;
   #node: LocalNode | null = null;
   #membership: Membership | null = null;
-  /** When the node last started or stopped serving as a member, monotonic ms. */
-  #changedAt = 0;
+  /** When the node last stopped serving as a member, monotonic ms. */
+  #lostAt = Number.NEGATIVE_INFINITY;
   #wasActive = false;
   #closed: Promise<void> | null = null;
   #abortLock: () => void = () => {};
@@ -101,7 +106,9 @@ class Copy {
     this.#host = host;
     this.#logger = logger;
     this.#file = new CopyFile(fs, clock, dataDir);
-    this.#port = new DiscoveryPort({ ...host, login: { username: fleet.name, password: fleet.secret } }, logger);
+    this.#resolver = new Resolver(host.sockets, clock);
+    const login = { username: fleet.name, password: fleet.secret };
+    this.#port = new DiscoveryPort({ ...host, login }, this.#resolver, logger);
     this.#progress = new Wakeup(clock);
     this.#schedule = new Wakeup(clock);
     this.#startedAt = clock.now();
@@ -117,6 +124,7 @@ class Copy {
     try {
       await this.#claim();
       void this.#poll();
+      if (this.#isTentative) await this.#claimId();
       return await this.#serve(await this.#findEnsemble());
     } catch (error) {
       await this.#node?.stop();
@@ -129,14 +137,14 @@ class Copy {
 
   /** Waits for something to happen during the start. Throws if the start cannot continue. */
   async #next(): Promise<void> {
-    await this.#progress.wait(POLL.lost);
+    await this.#progress.wait(START_PERIOD);
     this.#host.signal?.throwIfAborted();
   }
 
   // ---- the directory and the port ----
 
   async #claim(): Promise<void> {
-    const { clock, random, sockets, signal, releaseTimeout } = this.#host;
+    const { clock, random, signal, releaseTimeout } = this.#host;
     const { name, defaultPort } = this.#fleet;
     const waiting = (reason: string, abort: () => void): void => {
       this.#abortLock = abort;
@@ -146,15 +154,28 @@ class Copy {
     release.begin();
     // If the lock is lost, so is that of the storage, which stops the node.
     await release.repeat(() => this.#file.lock({ waiting, lost: () => {} }), signal);
-    this.#record = (await this.#file.read(name)) ?? { name, id: randomServerId(random) };
+    const stored = await this.#file.read(name);
+    this.#record = stored ?? { name, id: randomServerId(random) };
+    this.#isTentative = stored !== undefined;
     this.#slot = await release.repeat(() => this.#listen(), signal);
+    this.#discovery = new Discovery({
+      source: this.#fleet.discover,
+      port: defaultPort,
+      resolver: this.#resolver,
+      clock,
+      logger: (...line) => this.#closed ?? this.#logger(...line),
+      returned: (addresses) => {
+        for (const address of addresses) this.#peers.add(address);
+        this.#update();
+      },
+    });
     this.#peers = new Peers({
       clock,
+      discovery: this.#discovery,
       port: this.#port,
       slot: this.#slot,
       run: random.below(0x7fffffff),
       state: () => this.#state,
-      discover: () => discover(this.#fleet.discover, defaultPort, sockets),
       changed: () => this.#update(),
     });
   }
@@ -183,34 +204,55 @@ class Copy {
 
   get #state(): CopyState {
     const { id, promised, accepted, ensemble } = this.#record;
-    return { id, promised, accepted, ensemble, client: this.#host.client, ...this.#membership?.state };
+    const own = { id, promised, accepted, ensemble, client: this.#host.client };
+    return { ...own, ...(this.#isTentative && { isTentative: true }), ...this.#membership?.state };
   }
 
   async #poll(): Promise<void> {
-    const { clock } = this.#host;
     while (this.#closed === null) {
       // The members might be reachable although discovery fails.
-      for (const server of serversIn(this.#state.ensemble?.config ?? '') ?? []) this.#peers.add(addressOf(server));
-      this.#round = await this.#peers.round();
-      this.#update();
-      const endedAt = clock.now();
-      const left = (): number => Math.max(endedAt, this.#changedAt) + this.#pollDelay - clock.now();
-      while (this.#closed === null && left() > 0) await this.#schedule.wait(left());
+      const members = serversIn(this.#state.ensemble?.config ?? '') ?? [];
+      for (const server of members) this.#peers.add(addressOf(server));
+      const pace = this.#paceAmong(members);
+      const delays = [this.#discovery.poll(pace.discovery), this.#peers.poll(pace)];
+      await this.#schedule.wait(Math.min(...delays, this.#graceLeft || Number.POSITIVE_INFINITY));
     }
   }
 
-  get #pollDelay(): number {
+  /** The ms for which a member that has lost its leader still polls like a member. */
+  get #graceLeft(): number {
+    return Math.max(0, this.#lostAt + ELECTION_TIME - this.#host.clock.now());
+  }
+
+  #paceAmong(members: readonly ServerSpec[]): Pace {
+    const peers = this.#peers;
+    const pace = (role: PollRole, awaited: readonly Address[] = []): Pace => paceOf(role, peers.addressCount, awaited);
     const { id, ensemble, promised } = this.#record;
-    if (ensemble === undefined && promised?.by === id && obstacleOf(this.#view) === null) return POLL.proposer;
-    const role = !this.#membership?.isActive ? 'lost' : this.#node?.role === 'leading' ? 'leader' : 'member';
-    return Math.max(POLL[role], POLL_PER_ADDRESS * this.#peers.addressCount);
+    if (ensemble === undefined) {
+      const [lowest] = peers.all.toSorted((a, b) => a.status.id - b.status.id);
+      if (promised?.by === id && obstacleOf(this.#view) === null) return pace('proposing');
+      return lowest?.status.id < id ? pace('lost', [lowest.address]) : pace('candidate');
+    }
+    const node = this.#node;
+    if (node === null || !this.#membership?.isActive) {
+      if (this.#graceLeft > 0) return pace('member');
+      const voters = members.filter(({ role }) => role !== 'observer');
+      return pace(
+        'lost',
+        voters.map((voter) => peers.get(voter.id)?.address ?? addressOf(voter)),
+      );
+    }
+    if (node.role === 'leading') return pace('leader');
+    // The leader announces itself only to the copies that it knows.
+    const leader = members.filter((server) => server.id === node.leaderId && !peers.get(server.id)?.status.leader);
+    return pace('member', leader.map(addressOf));
   }
 
   #update(): void {
     if (this.#closed !== null) return;
     this.#membership?.update();
     const isActive = this.#membership?.isActive === true;
-    if (isActive !== this.#wasActive) this.#changedAt = this.#host.clock.now();
+    if (this.#wasActive && !isActive) this.#lostAt = this.#host.clock.now();
     this.#wasActive = isActive;
     this.#progress.notify();
     this.#schedule.notify();
@@ -218,20 +260,27 @@ class Copy {
 
   get #view(): BootstrapView {
     const { client, ensembleId } = this.#host;
-    const { ownAddress: address, all: peers } = this.#peers;
+    const { ownAddress: address, all: peers, round } = this.#peers;
     const { voters } = this.#fleet;
-    return { record: this.#record, round: this.#round, address, peers, client, voters, ensembleId };
+    const waitedFor = this.#host.clock.now() - this.#startedAt;
+    return { record: this.#record, round, waitedFor, address, peers, client, voters, ensembleId };
   }
 
-  async #findEnsemble(): Promise<EnsembleInfo> {
+  /** Throws if another running copy has the stored id. Otherwise lets the others associate it with this address. */
+  async #claimId(): Promise<void> {
     const { clock } = this.#host;
     const deadline = clock.now() + TWIN_WAIT;
-    while (this.#round === NO_ROUND && clock.now() < deadline) await this.#next();
+    while (!this.#peers.hasTriedAll && clock.now() < deadline) await this.#next();
     const { twin } = this.#peers;
     if (twin !== undefined) {
       const cause = `the copy at ${formatAddress(twin)} has the same id, so one directory is a copy of the other`;
       throw new DataError('FOREIGN', `${this.#host.dataDir}: ${cause}. Start every new copy with an empty directory`);
     }
+    this.#isTentative = false;
+    this.#peers.announce();
+  }
+
+  async #findEnsemble(): Promise<EnsembleInfo> {
     while (this.#record.ensemble === undefined) {
       const record = nextRecord(this.#view, this.#host.random);
       if (record !== this.#record) await this.#store(record);
@@ -286,9 +335,10 @@ class Copy {
     if (serving) return 'the leader has not added this copy yet';
     if (role === 'stopped')
       return 'it is loading its data, or another process has one of its ports, such as the client or admin port';
-    const leader = this.#round.peers.find(({ status }) => status.leader !== undefined);
+    const { round } = this.#peers;
+    const leader = round.peers.find(({ status }) => status.leader !== undefined);
     if (leader !== undefined) return `not yet synchronised with the leader at ${formatAddress(leader.address)}`;
-    return withGaps(`no leader among the voters ${voterIds(members.servers).join(', ')}`, this.#round);
+    return withGaps(`no leader among the voters ${voterIds(members.servers).join(', ')}`, round);
   }
 
   /** A server must be in its own options. A non-member is listed as an observer in version 0, which nobody adopts. */
@@ -326,7 +376,7 @@ class Copy {
 
   async #release(): Promise<void> {
     this.#membership?.stop();
-    this.#peers?.stop();
+    this.#resolver.stop();
     this.#schedule.notify();
     await this.#port.close();
     await this.#file.unlock().catch((error: unknown) => this.#logger('warn', asError(error).message));

@@ -3,6 +3,7 @@ import type { ByteSocket, Listener, SocketHandler } from '../seams/sockets.ts';
 import { portUnavailable } from '../transport/open-port.ts';
 import { LogThrottle } from '../util/log-throttle.ts';
 import { Exchange, type ExchangeParts } from './exchange.ts';
+import type { Resolver } from './resolver.ts';
 import { type Address, type CopyStatus, formatAddress } from './status.ts';
 
 /** The maximum number of incoming connections. Beyond it, the oldest is closed. */
@@ -16,6 +17,7 @@ export class DiscoveryPort {
   /** Connections are refused until it is set. */
   responder: Responder | null = null;
   readonly #parts: ExchangeParts;
+  readonly #resolver: Resolver;
   readonly #logger: Logger;
   readonly #incoming = new Set<Exchange>();
   readonly #outgoing = new Set<Exchange>();
@@ -23,7 +25,8 @@ export class DiscoveryPort {
   #listener: Listener | undefined;
   #isClosed = false;
 
-  constructor(parts: ExchangeParts, logger: Logger) {
+  constructor(parts: ExchangeParts, resolver: Resolver, logger: Logger) {
+    this.#resolver = resolver;
     this.#parts = parts;
     this.#logger = logger;
   }
@@ -44,8 +47,11 @@ export class DiscoveryPort {
     });
   }
 
-  /** Resolves with the status of the copy at `address`, or with the reason why there is none. */
-  query(address: Address, request: () => CopyStatus): Promise<CopyStatus | string> {
+  /** Resolves with the status of the copy at an address, or with the reason why there is none. */
+  async query({ host, port }: Address, request: () => CopyStatus): Promise<CopyStatus | string> {
+    const hosts = await this.#resolver.recall(host);
+    if (typeof hosts === 'string') return hosts;
+    const address = { host: hosts[0], port, name: host };
     return new Promise((resolve) => {
       if (this.#isClosed) return resolve('this copy has stopped');
       const exchange = Exchange.dial(this.#parts, address, request, resolve, () => this.#outgoing.delete(exchange));

@@ -1,15 +1,21 @@
 import { parseAddress } from '../client/address.ts';
-import type { Sockets } from '../seams/sockets.ts';
+import type { Clock } from '../seams/clock.ts';
+import type { Logger } from '../seams/logger.ts';
 import { asError } from '../util/assert.ts';
-import { isIpAddress } from '../util/ip-address.ts';
+import { LogThrottle } from '../util/log-throttle.ts';
+import type { Resolver } from './resolver.ts';
 import { type Address, isHost, MAX_PORT } from './status.ts';
+
+/** After this many ms, a result of `discover` is outdated, and a call in flight no longer prevents another one. */
+const TIMEOUT = 10_000;
+const NOT_RETURNING = 'discover is not returning';
 
 type List = string | readonly string[];
 /** The option `discover`. */
 export type DiscoverySource = List | (() => List | Promise<List>);
 
 /** The addresses that `discover` has produced, and what prevented others. */
-export interface Discovered {
+interface Discovered {
   readonly addresses: readonly Address[];
   readonly failures: readonly string[];
 }
@@ -30,31 +36,88 @@ export function parseList(list: unknown, port: number): Address[] {
     });
 }
 
+export interface DiscoveryHost {
+  readonly source: DiscoverySource;
+  /** The port of entries that have none. */
+  readonly port: number;
+  readonly resolver: Resolver;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** `discover` has returned these addresses, or none if it has failed. */
+  returned(addresses: readonly Address[]): void;
+}
+
+/** Evaluates `discover` periodically, and keeps its last result. */
+export class Discovery {
+  readonly #host: DiscoveryHost;
+  readonly #throttle = new LogThrottle();
+  #startedAt = Number.NEGATIVE_INFINITY;
+  #inFlight: Promise<Discovered> | null = null;
+  #last: (Discovered & { readonly at: number }) | null = null;
+
+  constructor(host: DiscoveryHost) {
+    this.#host = host;
+  }
+
+  get hasReturned(): boolean {
+    return this.#last !== null;
+  }
+
+  /** The last result, unless that had no address. */
+  get addresses(): readonly Address[] | undefined {
+    return this.#last?.addresses.length ? this.#last.addresses : undefined;
+  }
+
+  /** Why the addresses might be incomplete or outdated. */
+  get failures(): readonly string[] {
+    const last = this.#last;
+    return last === null || this.#host.clock.now() - last.at > TIMEOUT ? [NOT_RETURNING] : last.failures;
+  }
+
+  /** Starts an evaluation if one is due. Returns the ms until the next one. */
+  poll(period: number): number {
+    const now = this.#host.clock.now();
+    const left = this.#startedAt + (this.#inFlight === null ? period : TIMEOUT) - now;
+    if (left > 0) return left;
+    if (this.#inFlight !== null) this.#warn(NOT_RETURNING);
+    this.#startedAt = now;
+    void this.#evaluate();
+    return TIMEOUT;
+  }
+
+  async #evaluate(): Promise<void> {
+    const evaluation = discover(this.#host);
+    this.#inFlight = evaluation;
+    const result = await evaluation;
+    if (this.#inFlight === evaluation) this.#inFlight = null;
+    this.#last = { ...result, at: this.#host.clock.now() };
+    // A list of names often has one whose copy is down.
+    if (result.addresses.length === 0) this.#warn(result.failures[0]);
+    else if (this.#throttle.forget('')) this.#host.logger('info', 'discovery works again');
+    this.#host.returned(result.addresses);
+  }
+
+  #warn(cause: string): void {
+    const { clock, logger } = this.#host;
+    if (this.#throttle.admits('', clock.now())) logger('warn', `discovery finds no copies: ${cause}`);
+  }
+}
+
 /** Evaluates `discover` and resolves its names. Never rejects. */
-export async function discover(source: DiscoverySource, port: number, sockets: Sockets): Promise<Discovered> {
+async function discover({ source, port, resolver }: DiscoveryHost): Promise<Discovered> {
   try {
     const listed = parseList(typeof source === 'function' ? await source() : source, port);
     if (listed.length === 0) return { addresses: [], failures: ['discover has returned no address'] };
-    const results = await Promise.all(listed.map((address) => resolve(address, sockets)));
+    const results = await Promise.all(listed.map(({ host }) => resolver.resolve(host)));
     return {
-      addresses: results.flatMap(({ addresses }) => addresses),
-      failures: results.flatMap(({ failures }) => failures),
+      addresses: results.flatMap((hosts, i) =>
+        typeof hosts === 'string' ? [] : hosts.map((host) => ({ host, port: listed[i].port })),
+      ),
+      failures: results.filter((hosts) => typeof hosts === 'string'),
     };
   } catch (error) {
     return { addresses: [], failures: [`discover failed: ${asError(error).message}`] };
   }
-}
-
-/** Of a name with both address families only IPv4 is used, because a copy might not be reachable over both. */
-function resolve({ host, port }: Address, sockets: Sockets): Promise<Discovered> {
-  return new Promise((done) => {
-    if (isIpAddress(host)) return done({ addresses: [{ host, port }], failures: [] });
-    sockets.lookup(host, (error, first, all = first === undefined ? [] : [first]) => {
-      const ipv4 = all.filter((address) => !address.includes(':'));
-      const addresses = (ipv4.length > 0 ? ipv4 : all).map((address) => ({ host: address, port }));
-      done({ addresses, failures: error === null ? [] : [`${host} does not resolve: ${error.message}`] });
-    });
-  });
 }
 
 export const isLoopback = (host: string): boolean => /^(?:127\.[\d.]+|::1|localhost)$/i.test(host);

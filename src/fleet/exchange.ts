@@ -7,10 +7,16 @@ import { QuorumHandshake } from '../transport/quorum-handshake.ts';
 import { readUtf8 } from '../util/bytes.ts';
 import { FrameInput } from '../wire/frame-input.ts';
 import { JuteWriter } from '../wire/jute.ts';
+import { sourceOf } from './own-address.ts';
 import { type Address, type CopyStatus, isCopyStatus, parseJson } from './status.ts';
 
-/** The time limit of a whole exchange, in ms. */
+/** The time limit of an exchange once it is connected, in ms. */
 const TIMEOUT = 4000;
+/**
+ * The time limit for connecting, in ms. TCP doubles the delay between its attempts, so a new connection notices the end
+ * of an outage sooner.
+ */
+const CONNECT_TIMEOUT = 2000;
 const MAX_MESSAGE_BYTES = 1 << 20;
 
 export interface ExchangeParts {
@@ -35,6 +41,8 @@ export class Exchange implements SocketHandler {
   #socket!: ByteSocket;
   #sasl: QuorumHandshake | null = null;
   #request: (() => CopyStatus) | null = null;
+  /** The address that was dialled. */
+  #host = '';
   #done: Result | null;
 
   private constructor(parts: ExchangeParts, done: Result, released: () => void) {
@@ -42,20 +50,21 @@ export class Exchange implements SocketHandler {
     this.#parts = parts;
     this.#done = done;
     this.#timer = new Timer(parts.clock);
-    this.#timer.set(TIMEOUT, () => this.close(`no response within ${TIMEOUT} ms`));
   }
 
   /** Sends `request` to another copy. `released` is called when the connection is closed. */
   static dial(
     parts: ExchangeParts,
-    { host, port }: Address,
+    { host, port, name }: Address & { readonly name?: string },
     request: () => CopyStatus,
     done: Result,
     released: () => void,
   ): Exchange {
     const exchange = new Exchange(parts, done, released);
     exchange.#request = request;
-    exchange.#socket = parts.sockets.connect(host, port, exchange);
+    exchange.#host = host;
+    exchange.#limit(CONNECT_TIMEOUT);
+    exchange.#socket = parts.sockets.connect(host, port, exchange, name);
     return exchange;
   }
 
@@ -65,6 +74,7 @@ export class Exchange implements SocketHandler {
     const exchange = new Exchange(parts, done, released);
     const auth = { login, users: new Map([[login.username, login.password]]), isRequired: true, random };
     exchange.#socket = socket;
+    exchange.#limit(TIMEOUT);
     exchange.#sasl = QuorumHandshake.accept(socket, auth, exchange.#authenticated);
     return exchange;
   }
@@ -82,6 +92,7 @@ export class Exchange implements SocketHandler {
   }
 
   opened(): void {
+    this.#limit(TIMEOUT);
     this.#sasl = QuorumHandshake.dial(this.#socket, this.#parts.login, this.#parts.random, this.#authenticated);
   }
 
@@ -95,8 +106,9 @@ export class Exchange implements SocketHandler {
     if (input.length < 4 + size) return input.keep();
     const status = parseJson(readUtf8(input.buf, input.pos + 4, input.pos + 4 + size));
     if (!isCopyStatus(status)) return this.close('its message is not a valid status');
-    this.#finish(status);
-    if (this.#request !== null) this.close('');
+    if (this.#request === null) return this.#finish(status);
+    this.#finish({ ...status, source: sourceOf(status.source, this.#host, this.#socket.localAddress) });
+    this.close('');
   }
 
   ended(): void {
@@ -115,6 +127,10 @@ export class Exchange implements SocketHandler {
     if (this.#request !== null) this.#send(this.#request());
     this.data(rest);
   };
+
+  #limit(timeout: number): void {
+    this.#timer.set(timeout, () => this.close(`no response within ${timeout} ms`));
+  }
 
   #reject(cause: string): void {
     this.isRejected = true;

@@ -138,7 +138,7 @@ export class Membership {
 
   #reportConflicts(): void {
     const { node, peers, fleet, clock, logger } = this.#host;
-    const foreign = peers.all.find(({ status }) => status.leader && status.ensemble?.id !== this.ensembleId);
+    const foreign = peers.all.find(({ status }) => status.ensemble && status.ensemble.id !== this.ensembleId);
     if (foreign === undefined || node.ensembleId === undefined || !this.#throttle.admits('foreign', clock.now()))
       return;
     const other = `the copy at ${formatAddress(foreign.address)} belongs to ensemble ${foreign.status.ensemble?.id}`;

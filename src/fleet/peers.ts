@@ -1,18 +1,17 @@
 import type { Clock } from '../seams/clock.ts';
-import { type Discovered, isLoopback } from './discovery.ts';
+import type { Discovery } from './discovery.ts';
 import type { DiscoveryPort } from './discovery-port.ts';
 import type { Slot } from './options.ts';
+import { chooseHost } from './own-address.ts';
+import type { Pace } from './pace.ts';
 import { type Address, type CopyState, type CopyStatus, formatAddress } from './status.ts';
-import { Wakeup } from './wakeup.ts';
 
 /** An address is forgotten when it has been neither discovered nor reached for this long, in ms. */
 const RETENTION = 30_000;
 /** Added to the age of a reported address, in ms, so that copies cannot keep it alive by repeating it to each other. */
 const HOP_AGE = 1000;
-/** How long a round waits for `discover`, in ms. A later result counts for the next round. */
-const DISCOVERY_WAIT = 1000;
-/** After this many ms, a result of `discover` is outdated, and a call in flight no longer prevents another one. */
-const DISCOVERY_TIMEOUT = 10_000;
+/** A query that fails after this many ms has met dropped packets rather than a closed port. */
+const SILENCE = 1000;
 const MAX_ADDRESSES = 1000;
 const MAX_LOGGED_GAPS = 5;
 
@@ -24,14 +23,16 @@ export interface Peer {
   readonly heardAt: number;
 }
 
-/** The result of querying every known address once. */
+/** The result of the last query of every known address. */
 export interface Round {
   /** The other copies that have responded. */
   readonly peers: readonly Peer[];
   /** What the round might have missed: discovery failures, and addresses without a response. */
   readonly gaps: readonly string[];
-  /** How long no new address had appeared when it began, in ms. Negative if one appeared during the round. */
+  /** How long no new address had appeared when its oldest query began, in ms. Negative if one has appeared since. */
   readonly quietFor: number;
+  /** The state of each other address in the last answer of `discover`; undefined while there is no such answer. */
+  readonly listed: readonly (CopyStatus | 'pending' | 'silent')[] | undefined;
 }
 
 /** Appends the first gaps of a round to a line of the log. */
@@ -43,42 +44,55 @@ export function withGaps(text: string, { gaps }: Round): string {
 export interface PeersHost {
   readonly clock: Clock;
   readonly port: DiscoveryPort;
+  readonly discovery: Discovery;
   readonly slot: Slot;
   readonly run: number;
   state(): CopyState;
-  discover(): Promise<Discovered>;
-  /** A status has arrived. */
+  /** A status has arrived, or a query has failed. */
   changed(): void;
 }
 
+/** An address that is queried. Times are monotonic ms. */
 interface Entry {
   readonly address: Address;
-  /** When it was last discovered or reached, monotonic ms. */
+  /** When it was last discovered or reached. */
   seenAt: number;
+  isInFlight: boolean;
+  /** The last query that has ended. A string is the cause of a failure. */
+  last?: {
+    readonly result: CopyStatus | string;
+    readonly startedAt: number;
+    readonly endedAt: number;
+  };
+  /** The number of announcements when it was last sent this copy's status. */
+  informedOf: number;
 }
 
-/** Finds the other copies and this copy's own address, by discovery and by asking each copy whom it knows. */
+/**
+ * Finds the other copies and this copy's own address, by discovery and by asking each copy whom it knows. Each address
+ * has its own schedule, so one that hangs delays no other.
+ */
 export class Peers {
   /** The address of another running copy with the id of this one. */
   twin: Address | undefined;
   readonly #host: PeersHost;
   readonly #entries = new Map<string, Entry>();
   readonly #peers = new Map<number, Peer>();
-  readonly #discovered: Wakeup;
   #ownHost: string | undefined;
+  /** Whether `#ownHost` was chosen with a result from every known address. */
+  #isLocated = false;
   #seq = 0;
+  #announcements = 0;
   #addedAt: number;
-  #discovery: { readonly startedAt: number } | null = null;
-  /** The failures in the last result of `discover`, and when it arrived. */
-  #lastResult: { readonly failures: readonly string[]; readonly at: number } | null = null;
 
   constructor(host: PeersHost) {
     this.#host = host;
     this.#ownHost = host.slot.host;
     this.#addedAt = host.clock.now();
-    this.#discovered = new Wakeup(host.clock);
     host.port.responder = (request, source) => {
-      this.#received(request, source);
+      // The source is no substitute for `host`: it might be a proxy, or an address at which the copy does not listen.
+      this.#received(request, request.host);
+      host.changed();
       return { ...this.#status(), source };
     };
   }
@@ -96,31 +110,58 @@ export class Peers {
     return this.#entries.size;
   }
 
+  /** Whether `discover` has returned, and every known address has been tried. */
+  get hasTriedAll(): boolean {
+    return this.#host.discovery.hasReturned && [...this.#entries.values()].every(({ last }) => last !== undefined);
+  }
+
+  get round(): Round {
+    const { clock, discovery, run } = this.#host;
+    const peers = new Map<number, Peer>();
+    const gaps = [...discovery.failures];
+    let startedAt = clock.now();
+    for (const { address, last } of this.#entries.values()) {
+      startedAt = Math.min(startedAt, last?.startedAt ?? Number.NEGATIVE_INFINITY);
+      const { result, endedAt = 0 } = last ?? {};
+      if (typeof result === 'string') gaps.push(`${formatAddress(address)} does not respond: ${result}`);
+      else if (result !== undefined && result.run !== run) peers.set(result.id, peerOf(result, address.host, endedAt));
+    }
+    const listed = discovery.addresses?.flatMap((address) => this.#stateAt(address) ?? []);
+    return { peers: [...peers.values()], gaps, quietFor: startedAt - this.#addedAt, listed };
+  }
+
   get(id: number | undefined): Peer | undefined {
     return id === undefined ? undefined : this.#peers.get(id);
   }
 
-  /** Includes an address in the next rounds. */
+  /** Has an address queried from now on. */
   add(address: Address, age = 0): void {
     const now = this.#host.clock.now();
     const key = formatAddress(address);
     const entry = this.#entries.get(key);
     if (entry !== undefined) entry.seenAt = Math.max(entry.seenAt, now - age);
     else if (age < RETENTION && this.#entries.size < MAX_ADDRESSES) {
-      this.#entries.set(key, { address: { host: address.host, port: address.port }, seenAt: now - age });
+      const { host, port } = address;
+      const informedOf = this.#announcements;
+      this.#entries.set(key, { address: { host, port }, seenAt: now - age, isInFlight: false, informedOf });
       this.#addedAt = now;
     }
   }
 
-  /** Sends this copy's status to the known copies, without waiting for them. */
+  /** Sends this copy's status to the known copies, without waiting for them. {@link poll} repeats what fails. */
   announce(): void {
-    for (const { address } of this.#peers.values()) void this.#query(address);
+    this.#announcements++;
+    for (const { address } of this.#peers.values()) {
+      const entry = this.#entries.get(formatAddress(address));
+      if (entry?.isInFlight === false) void this.#refresh(entry);
+    }
   }
 
   /** Exchanges the status with one copy. Undefined if it does not respond at its last known address. */
   async query(id: number | undefined): Promise<CopyStatus | undefined> {
     const peer = this.get(id);
-    const result = peer && (await this.#query(peer.address));
+    const result = peer && (await this.#exchange(peer.address));
+    if (peer !== undefined) this.#host.changed();
     return typeof result === 'object' && result.id === id ? result : undefined;
   }
 
@@ -136,46 +177,35 @@ export class Peers {
     });
   }
 
-  async round(): Promise<Round> {
-    await this.#discover();
+  /** Starts the queries that are due. Returns the ms until the next one, unless something changes before. */
+  poll(pace: Pace): number {
     this.#forgetOld();
-    const startedAt = this.#host.clock.now();
-    const last = this.#lastResult;
-    const gaps =
-      last === null || startedAt - last.at > DISCOVERY_TIMEOUT ? ['discover is not returning'] : [...last.failures];
-    const addresses = [...this.#entries.values()].map(({ address }) => address);
-    const results = await Promise.all(addresses.map((address) => this.#query(address)));
-    const peers = new Map<number, Peer>();
-    const selves: string[] = [];
-    for (const [i, result] of results.entries()) {
-      if (typeof result === 'string') gaps.push(`${formatAddress(addresses[i])} does not respond: ${result}`);
-      else if (result.run === this.#host.run) selves.push(addresses[i].host);
-      else peers.set(result.id, this.#peerOf(result, addresses[i].host));
+    const now = this.#host.clock.now();
+    const awaited = new Set(pace.awaited.map(formatAddress));
+    const copies = new Set(this.all.map(({ address }) => formatAddress(address)));
+    let delay = pace.ordinary;
+    for (const [key, entry] of this.#entries) {
+      if (entry.isInFlight) continue;
+      const { last } = entry;
+      const hasFailed = typeof last?.result === 'string';
+      const isOwed = copies.has(key) && entry.informedOf < this.#announcements;
+      const isSilent = hasFailed && last.endedAt - last.startedAt >= SILENCE;
+      const isUrgent = isOwed || awaited.has(key) || (isSilent && pace.isLost);
+      const isDue = last === undefined || (isOwed && !hasFailed);
+      const left = isDue ? 0 : last.startedAt + (isUrgent ? pace.urgent : pace.ordinary) - now;
+      if (left <= 0) void this.#refresh(entry);
+      else delay = Math.min(delay, left);
     }
-    this.#locate([...selves, ...[...peers.values()].flatMap(({ status }) => status.source ?? [])]);
-    const isComplete = this.#entries.size === addresses.length;
-    return { peers: [...peers.values()], gaps, quietFor: isComplete ? startedAt - this.#addedAt : -1 };
+    return delay;
   }
 
-  /** Ends the wait for `discover`. */
-  stop(): void {
-    this.#discovered.notify();
-  }
-
-  async #discover(): Promise<void> {
-    const startedAt = this.#host.clock.now();
-    if (this.#discovery !== null && startedAt - this.#discovery.startedAt < DISCOVERY_TIMEOUT) return;
-    const discovery = { startedAt };
-    this.#discovery = discovery;
-    let isAwaited = true;
-    void this.#host.discover().then(({ addresses, failures }) => {
-      if (this.#discovery === discovery) this.#discovery = null;
-      for (const address of addresses) this.add(address);
-      this.#lastResult = { failures, at: this.#host.clock.now() };
-      if (isAwaited) this.#discovered.notify();
-    });
-    await this.#discovered.wait(DISCOVERY_WAIT);
-    isAwaited = false;
+  /** Undefined for an address of this copy. */
+  #stateAt(address: Address): CopyStatus | 'pending' | 'silent' | undefined {
+    const result = this.#entries.get(formatAddress(address))?.last?.result;
+    if (typeof result !== 'object') return result === undefined ? 'pending' : 'silent';
+    if (result.run === this.#host.run) return undefined;
+    const latest = this.get(result.id)?.status;
+    return latest?.run === result.run && latest.seq > result.seq ? latest : result;
   }
 
   #forgetOld(): void {
@@ -184,40 +214,64 @@ export class Peers {
     for (const [id, { heardAt }] of this.#peers) if (heardAt < oldest) this.#peers.delete(id);
   }
 
-  /** Chooses this copy's address among those at which it is known to be, and keeps the current one if it can. */
-  #locate(hosts: readonly string[]): void {
-    const external = hosts.filter((host) => !isLoopback(host));
-    const candidates = external.length > 0 ? external : hosts;
-    if (this.#host.slot.host !== undefined || candidates.length === 0) return;
-    if (this.#ownHost !== undefined && candidates.includes(this.#ownHost)) return;
-    const hasMoved = this.#ownHost !== undefined;
-    this.#ownHost = candidates[0];
-    if (hasMoved) this.announce();
+  async #refresh(entry: Entry): Promise<void> {
+    const { clock } = this.#host;
+    const startedAt = clock.now();
+    const announcements = this.#announcements;
+    entry.isInFlight = true;
+    const result = await this.#exchange(entry.address);
+    entry.isInFlight = false;
+    entry.last = { result, startedAt, endedAt: clock.now() };
+    if (typeof result !== 'string') entry.informedOf = announcements;
+    this.#locate();
+    this.#host.changed();
   }
 
-  async #query(address: Address): Promise<CopyStatus | string> {
+  #locate(): void {
+    const { slot, run } = this.#host;
+    if (slot.host !== undefined) return;
+    const selves: string[] = [];
+    const sources: string[] = [];
+    for (const { address, last } of this.#entries.values()) {
+      if (typeof last?.result !== 'object') continue;
+      if (last.result.run === run) selves.push(address.host);
+      else if (last.result.source !== undefined) sources.push(last.result.source);
+    }
+    const before = this.#ownHost;
+    // The first response might not be the best evidence.
+    this.#ownHost = chooseHost(this.#isLocated ? before : undefined, selves, sources) ?? before;
+    this.#isLocated ||= this.#ownHost !== undefined && this.hasTriedAll;
+    if (before !== undefined && this.#ownHost !== before) this.announce();
+  }
+
+  async #exchange(address: Address): Promise<CopyStatus | string> {
     const result = await this.#host.port.query(address, () => this.#status());
     if (typeof result === 'string') return result;
-    this.add(address);
+    if (!this.#isForeign(result)) this.add(address);
     this.#received(result, address.host);
     return result;
   }
 
-  #peerOf(status: CopyStatus, host: string): Peer {
-    return { status, address: { host: status.host ?? host, port: status.port }, heardAt: this.#host.clock.now() };
+  #isForeign({ ensemble }: CopyStatus): boolean {
+    const own = this.#host.state().ensemble;
+    return own !== undefined && ensemble !== undefined && ensemble.id !== own.id;
   }
 
-  /** `host` is the address that the status came from. */
-  #received(status: CopyStatus, host: string): void {
-    if (status.run === this.#host.run) return;
-    const peer = this.#peerOf(status, host);
-    // A source address might be one at which the copy cannot be reached.
-    if (status.host !== undefined) this.add(peer.address);
-    for (const known of status.known) this.add(known, known.age + HOP_AGE);
+  /** `host` is where the sender can be reached, if that is known. */
+  #received(status: CopyStatus, host: string | undefined): void {
+    const { run, clock } = this.#host;
+    if (status.run === run) return;
+    const peer = host === undefined ? undefined : peerOf(status, host, clock.now());
+    // One reused address must not make two fleets query each other for good.
+    if (!this.#isForeign(status)) {
+      if (peer !== undefined && status.host !== undefined) this.add(peer.address);
+      for (const known of status.known) this.add(known, known.age + HOP_AGE);
+    }
+    if (peer === undefined) return;
     const before = this.#peers.get(status.id)?.status;
     if (status.id === this.#host.state().id) this.twin = peer.address;
+    else if (status.isTentative) return;
     else if (before?.run !== status.run || before.seq < status.seq) this.#peers.set(status.id, peer);
-    this.#host.changed();
   }
 
   #status(): CopyStatus {
@@ -230,3 +284,9 @@ export class Peers {
     return { ...this.#host.state(), run, seq: this.#seq++, host: this.#ownHost, port: slot.port, known };
   }
 }
+
+const peerOf = (status: CopyStatus, host: string, heardAt: number): Peer => ({
+  status,
+  address: { host: status.host ?? host, port: status.port },
+  heardAt,
+});

@@ -23,6 +23,8 @@ export interface CopyState extends BallotState {
   /** Set while it is the leader. A copy that is shutting down waits while its id is `needed`. */
   readonly leader?: { readonly failuresTolerated: number; readonly needed: readonly number[] };
   readonly isLeaving?: boolean;
+  /** Set while it looks for another copy with its id. Until then, the id says nothing about that member's address. */
+  readonly isTentative?: boolean;
   readonly client?: Address;
 }
 
@@ -103,6 +105,7 @@ export const isCopyStatus = shape({
   ...STATE,
   leader: optional(shape({ failuresTolerated: integer(0), needed: listOf(isId) })),
   isLeaving: optional(isFlag),
+  isTentative: optional(isFlag),
   client: optional(shape({ host: isHost, port: integer(1, 65535) })),
   run: integer(0),
   seq: integer(0),

@@ -33,6 +33,8 @@ export interface SocketHandler {
 export interface ByteSocket {
   /** The peer's address and port, for logs. Never empty. */
   readonly remote: string;
+  /** The IP address of this end, while the connection is open. An implementation can omit it. */
+  readonly localAddress?: string;
   /** Whether it is encrypted with TLS. */
   readonly isSecure?: boolean;
   /** The peer's verified certificate, in DER. */

@@ -13,6 +13,12 @@ import { type ConfigMark, dataLossError, type WatermarkValues } from './watermar
 const identityText = (identity: string): string =>
   `${identity}\n${checksumOf(identity).toString(16).padStart(8, '0')}\n`;
 
+/** The identity in the text of its file; undefined if that is corrupt. */
+export function identityIn(text: string): string | undefined {
+  const [identity] = text.split('\n');
+  return text === identityText(identity) ? identity : undefined;
+}
+
 export const writeIdentity = (disk: Disk, directory: string, identity: string): Steps<void> =>
   disk.replace(directory, IDENTITY_FILE, bytesOf(identityText(identity)));
 
@@ -24,8 +30,8 @@ export function* readIdentity(disk: Disk, directory: string, marks: WatermarkVal
     if (marks.hasIdentity) throw dataLossError(`${path} is missing`);
     return undefined;
   }
-  const [identity] = text.split('\n');
-  if (text !== identityText(identity)) throw corrupt(`${path}: checksum mismatch`);
+  const identity = identityIn(text);
+  if (identity === undefined) throw corrupt(`${path}: checksum mismatch`);
   return identity;
 }
 

@@ -7,6 +7,7 @@ import { setImmediate } from '../util/host-timers.ts';
 export interface NodeStream {
   readonly destroyed: boolean;
   readonly writableLength: number;
+  readonly localAddress?: string;
   readonly encrypted?: boolean;
   readonly authorized?: boolean;
   getPeerX509Certificate?(): { readonly raw: Uint8Array } | undefined;
@@ -50,6 +51,10 @@ export class NetSocket implements ByteSocket {
     this.remote = remote;
     this.isSecure = socket.encrypted === true;
     this.#explain = explain;
+  }
+
+  get localAddress(): string | undefined {
+    return this.#socket.localAddress;
   }
 
   get peerCertificate(): Uint8Array | undefined {

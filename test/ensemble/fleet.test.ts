@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -171,7 +172,8 @@ test('copies of two ensembles with one name report each other', async () => {
 });
 
 test('the survivor of a lost majority is forced, and the fleet grows back around it', async () => {
-  const options = { discover: listOf(await slots(3)) };
+  const ports = await slots(3);
+  const options = { discover: listOf(ports) };
   const before = await Promise.all([0, 1, 2].map((i) => start(i, options)));
   const survivor = before.findIndex(({ role }) => role === 'leading');
   await before[survivor].session.create('/kept');
@@ -181,8 +183,15 @@ test('the survivor of a lost majority is forced, and the fleet grows back around
   const parts = { storage: fileStorage({ dataDir: stopped.dataDir! }), clock: systemClock(), logger: () => {} };
   await forceMembers({ ...stopped, ...parts }, [stopped.id], true);
 
-  const first = await start(survivor, options);
-  const others = await Promise.all(['new1', 'new2'].map((name) => start(name, options)));
+  // Its discovery returns only when the others have stored an ensemble, so they ask it before it has loaded its data.
+  const hasChosen = (name: string) => existsSync(join(root, name, 'zab-ensemble.copy'));
+  const discover = () =>
+    eventually('a copy has chosen', () => ['new1', 'new2'].some(hasChosen)).then(() => options.discover);
+  const [own, ...free] = ports.map((port) => ({ host: '127.0.0.1', port }));
+  const [first, ...others] = await Promise.all([
+    start(survivor, { discover, ...own }),
+    ...['new1', 'new2'].map((name, i) => start(name, { ...options, ...free[i] })),
+  ]);
   await eventually('one failure is tolerated', () => first.metrics().failuresTolerated === 1);
   expect(first.ensembleId).not.toBe(before[0].ensembleId);
   for (const { tree } of others) expect(tree.exists('/kept')).toBeDefined();

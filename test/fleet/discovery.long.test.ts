@@ -1,0 +1,161 @@
+import { expect, test } from 'vitest';
+import { type SimCopy, World } from '../sim/fleet/world.ts';
+
+/* How copies find each other and their own addresses, in simulated time. */
+
+async function started(size: number, seed = 1, prepare = (_copy: SimCopy): void => {}): Promise<World> {
+  const world = new World({ seed, voters: 3, writes: true });
+  const copies = Array.from({ length: size }, () => world.add());
+  copies.forEach(prepare);
+  for (const copy of copies) world.boot(copy);
+  await world.settle();
+  return world;
+}
+
+const until = (world: World, condition: () => boolean, within = 60_000) =>
+  world.kernel.until(condition, within, () => `${condition}`);
+const hasLine = (world: World, pattern: RegExp): boolean => world.lines.some((line) => pattern.test(line));
+const follower = (world: World): SimCopy => world.copies.find(({ node }) => node?.role === 'following')!;
+
+/** The hosts to which a copy connects from its next start on. */
+function dialledBy({ sockets }: SimCopy): string[] {
+  const hosts: string[] = [];
+  const { connect } = sockets;
+  sockets.connect = (host, ...rest) => {
+    hosts.push(host);
+    return connect(host, ...rest);
+  };
+  return hosts;
+}
+
+test('30 copies form one ensemble without a reconfiguration', async () => {
+  using world = new World({ seed: 1, voters: 3 });
+  for (let i = 0; i < 30; i++) world.boot(world.add());
+  await world.settle(3000);
+  expect(world.proposals).toEqual([]);
+});
+
+test('a refused clone does not become the address of its original', async () => {
+  using world = await started(3);
+  const original = follower(world);
+  const clone = world.clone(original);
+  const errors: Error[] = [];
+  world.boot(clone, (error) => errors.push(error));
+  await world.kernel.sleep(3000);
+  expect(errors).toMatchObject([{ code: 'FOREIGN' }]);
+  expect(world.proposals).toEqual([]);
+  // The election needs the original's address.
+  world.destroy(world.leader!);
+  await until(world, () => world.leader !== undefined, 1000);
+});
+
+/** Starts a fleet, and a single copy of another with the same name and secret. */
+async function twoFleets(): Promise<{ world: World; own: string[]; stranger: SimCopy; dialled: string[] }> {
+  const world = await started(3);
+  const own = world.copies.map(({ address }) => address);
+  const stranger = world.add();
+  const dialled = dialledBy(stranger);
+  world.copies.pop();
+  world.dns = (copy) => (copy === stranger ? [stranger.address] : own);
+  const { ensembleId } = world;
+  // The invariants of the world are those of one ensemble.
+  const fail = world.kernel.fail.bind(world.kernel);
+  world.kernel.fail = (error) => void (/OneEnsemble|OneLeader/.test(error.message) || fail(error));
+  world.voters = 1;
+  world.boot(stranger);
+  await until(world, () => stranger.isReady);
+  world.voters = 3;
+  expect(stranger.node!.ensembleId).not.toBe(ensembleId);
+  return { world, own, stranger, dialled };
+}
+
+test('a new copy joins the ensemble at most of its addresses, and the two fleets forget each other', async () => {
+  const { world, own, stranger, dialled } = await twoFleets();
+  using _ = world;
+  const fresh = world.add();
+  const accurate = world.dns;
+  world.dns = (copy) => (copy === fresh ? [stranger.address, ...own] : accurate(copy));
+  // The stranger responds first.
+  for (const { machine } of world.copies.slice(0, 3)) machine.pause(300);
+  world.boot(fresh);
+  await until(world, () => fresh.isReady);
+  expect(fresh.node!.ensembleId).toBe(world.ensembleId);
+
+  world.dns = accurate;
+  await world.kernel.sleep(70_000);
+  dialled.length = 0;
+  await world.kernel.sleep(25_000);
+  expect(new Set(dialled)).toEqual(new Set([stranger.address]));
+});
+
+test('a new copy waits while its addresses are divided between two ensembles', async () => {
+  const { world, own, stranger } = await twoFleets();
+  using _ = world;
+  const fresh = world.add();
+  const accurate = world.dns;
+  world.dns = (copy) => (copy === fresh ? [stranger.address, own[0]] : accurate(copy));
+  world.boot(fresh);
+  await until(world, () => hasLine(world, /waiting to start: discovery leads to the ensembles \w+ and \w+/));
+  expect(fresh.node).toBeNull();
+  world.dns = accurate;
+  await until(world, () => fresh.isReady);
+  expect(fresh.node!.ensembleId).toBe(world.ensembleId);
+});
+
+test('a new copy with a slow lookup does not join a fleet that remembers its address', async () => {
+  const { world, stranger } = await twoFleets();
+  using _ = world;
+  const fresh = world.add();
+  const accurate = world.dns;
+  world.dns = (copy) => [...accurate(copy)!, ...(copy === stranger ? [fresh.address] : [])];
+  fresh.lookupDelay = 7000;
+  world.boot(fresh);
+  await until(world, () => fresh.node !== null);
+  await until(world, () => fresh.isReady);
+  expect(fresh.node!.ensembleId).toBe(world.ensembleId);
+});
+
+test.each([30_000, 31_000, 32_000, 33_000])(
+  'voters that have moved during an outage of %i ms write within 3 s, beside a dead address',
+  async (outage) => {
+    using world = await started(3);
+    const accurate = world.dns;
+    const dead = world.add();
+    world.copies.pop();
+    world.dns = (copy) => [...accurate(copy)!, dead.address];
+    world.network.crashed(dead.machine, 'power');
+    for (const copy of world.copies) {
+      world.crash(copy, 'power');
+      world.move(copy, world.newAddress());
+      world.network.isolate(copy.machine.id);
+      world.boot(copy);
+    }
+    await world.kernel.sleep(outage);
+    world.network.heal();
+    const before = world.acknowledged.length;
+    await until(world, () => world.acknowledged.length > before, 3000);
+  },
+);
+
+test('an announcement that is lost is repeated', async () => {
+  using world = await started(4);
+  const observer = world.copies.find(({ node }) => node?.role === 'observing')!;
+  const tolerated = () => observer.node!.metrics().failuresTolerated;
+  const victim = follower(world);
+  world.crash(victim);
+  await until(world, () => tolerated() === 0);
+  world.blocked.add(`${observer.address}:2880`);
+  world.boot(victim);
+  await until(world, () => world.leader!.node!.metrics().failuresTolerated === 1);
+  await world.kernel.sleep(100);
+  world.blocked.clear();
+  await until(world, () => tolerated() === 1, 1000);
+});
+
+test('a serving copy logs that discovery hangs, and that it has recovered', async () => {
+  using world = await started(3);
+  world.dnsDelay = () => 1e9;
+  await until(world, () => hasLine(world, /^discovery finds no copies: discover is not returning$/));
+  world.dnsDelay = () => 1;
+  await until(world, () => hasLine(world, /^discovery works again$/));
+});
